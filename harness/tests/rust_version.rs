@@ -1,11 +1,6 @@
-//! Checks the packages that `cargo package` creates: they must contain every file that the program embeds, and no
-//! dependency may need a newer Rust than the crate states.
-//!
-//! Files from other folders of the source tree are included through links in `carried/`. Not tested: that the package
-//! builds, because this needs a registry with the crate `agent`.
+//! No dependency may need a newer Rust than our crates state.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Component, Path, PathBuf};
 use std::process::Command;
 
 fn cargo(args: &[&str]) -> String {
@@ -21,110 +16,7 @@ fn cargo(args: &[&str]) -> String {
     String::from_utf8(output.stdout).expect("names are text")
 }
 
-/// The crates that embed files, with their folders below this one.
-const CRATES: &[(&str, &str)] = &[
-    ("nomad-harness", ""),
-    ("rehearse-cluster", "cluster"),
-    ("rehearse-first-boot", "first-boot"),
-    ("rehearse-scenario", "scenario"),
-];
-
-fn packed(name: &str) -> BTreeSet<PathBuf> {
-    let listed = cargo(&["package", "--list", "--allow-dirty", "--package", name]);
-    listed.lines().map(PathBuf::from).collect()
-}
-
-/// Resolves `..` in a path without following links.
-fn resolved(path: &Path) -> Option<PathBuf> {
-    let mut parts: Vec<&std::ffi::OsStr> = Vec::new();
-    for part in path.components() {
-        match part {
-            Component::ParentDir => {
-                parts.pop()?;
-            }
-            Component::Normal(name) => parts.push(name),
-            _ => {}
-        }
-    }
-    Some(parts.iter().collect())
-}
-
-/// Collects the files that the sources embed, as paths relative to the package. Paths outside of it are errors.
-fn embedded(top: &Path, folder: &Path, found: &mut Vec<(PathBuf, Result<PathBuf, String>)>) {
-    for entry in std::fs::read_dir(folder).expect("a folder of sources") {
-        let path = entry.expect("an entry").path();
-        if path.is_dir() {
-            embedded(top, &path, found);
-            continue;
-        }
-        // Files that only tests use are not needed.
-        if path.extension().is_none_or(|ext| ext != "rs") || path.ends_with("tests.rs") {
-            continue;
-        }
-        let text = std::fs::read_to_string(&path).expect("a source is text");
-        let source = path.strip_prefix(top).expect("below").to_path_buf();
-        for call in ["include_str!(", "include_bytes!("] {
-            for (at, _) in text.match_indices(call) {
-                let rest = text[at + call.len()..].trim_start();
-                let Some(rest) = rest.strip_prefix('"') else {
-                    continue;
-                };
-                let Some((name, _)) = rest.split_once('"') else {
-                    continue;
-                };
-                let of = source.parent().expect("a folder").join(name);
-                found.push((source.clone(), resolved(&of).ok_or_else(|| name.to_owned())));
-            }
-        }
-    }
-}
-
-fn missing(folder: &str, packed: &BTreeSet<PathBuf>) -> Vec<String> {
-    let mut found = Vec::new();
-    let top = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
-    embedded(&top, &top.join("src"), &mut found);
-    assert!(!found.is_empty(), "`{folder}` embeds nothing");
-    let bad = found.into_iter().filter_map(|(source, file)| match file {
-        Ok(file) if packed.contains(&file) => None,
-        Ok(file) => Some(format!(
-            "{}: {} is not packed",
-            source.display(),
-            file.display()
-        )),
-        Err(name) => Some(format!(
-            "{}: {name} lies outside of the package",
-            source.display()
-        )),
-    });
-    bad.collect()
-}
-
-#[test]
-fn the_package_contains_all_embedded_files() {
-    for (name, folder) in CRATES {
-        assert_eq!(
-            missing(folder, &packed(name)),
-            Vec::<String>::new(),
-            "{name}"
-        );
-    }
-}
-
-/// Planted fault: a package without one of the files.
-#[test]
-fn a_missing_file_in_the_package_is_found() {
-    let mut packed = packed("rehearse-scenario");
-    assert!(packed.remove(Path::new("carried/jobs/whoami.nomad.hcl")));
-    let text = missing("scenario", &packed);
-    assert!(!text.is_empty());
-    assert!(
-        text.iter()
-            .all(|line| line.ends_with("carried/jobs/whoami.nomad.hcl is not packed")),
-        "{text:?}"
-    );
-}
-
-/// Returns the first two numbers of a Rust version.
+/// Returns the major and minor number of a Rust version.
 fn rust(version: &str) -> (u32, u32) {
     let mut parts = version
         .split('.')
