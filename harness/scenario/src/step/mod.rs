@@ -65,14 +65,24 @@ pub use play::Place;
 pub use region::measure_in;
 pub use scene::{Cut, Left, Scene};
 
-/// Generates the list of steps from a table with their data, their syntax in scripts if they have their own,
-/// their implementation and their description in logs and reports.
+/// Generates the list of steps from a table. An entry has the step's data, its syntax in scripts if it has its own
+/// (`as`), and:
+///
+/// - `needs`, optional: the capabilities that the cluster must have.
+/// - `interruptible: false`, optional: a fault that was injected half-way could not be healed, and steps that contain
+///   others stop by themselves.
+/// - `does`: the implementation.
+/// - `says`: the description in logs and reports.
 macro_rules! steps {
     (($scene:ident, $place:ident, $f:ident) $(
         $(#[$doc:meta])* $name:ident
         $({ $($(#[$of:meta])* $field:ident: $kind:ty,)+ })?
         $(($whole:ident: $type:ty))?
-        $(as $form:path)?, does: $does:expr, says: $says:expr;
+        $(as $form:path)?,
+        $(needs: $needs:expr,)?
+        $(interruptible: $interruptible:literal,)?
+        does: $does:expr,
+        says: $says:expr;
     )+) => {
         /// The syntax of all kinds of steps.
         pub const FORMS: &[Form] = &[$($($form,)?)+];
@@ -89,6 +99,24 @@ macro_rules! steps {
             async fn run(&self, $scene: &Scene<'_>, $place: &Place) -> Result<String, StepError> {
                 match self {
                     $(Self::$name $({ $($field,)+ })? $(($whole))? => $does,)+
+                }
+            }
+
+            /// Returns the capabilities that the step needs.
+            #[must_use]
+            #[allow(unused_variables, reason = "most needs do not depend on the data")]
+            pub fn needs(&self) -> Vec<Capability> {
+                let mut needs: Vec<_> = self.inner().iter().flat_map(Self::needs).collect();
+                match self {
+                    $(Self::$name $({ $($field,)+ })? $(($whole))? => { $(needs.extend($needs);)? })+
+                }
+                needs
+            }
+
+            fn can_be_interrupted(&self) -> bool {
+                match self {
+                    $($(Self::$name { .. } => $interruptible,)?)+
+                    _ => true,
                 }
             }
         }
@@ -187,6 +215,8 @@ steps! {
         /// The agents.
         on: Pick,
     } as inject::FORM,
+    needs: fault.needs(),
+    interruptible: false,
     does: inject::run(scene, *fault, on).await,
     says: write!(f, "{fault} {on}");
 
@@ -197,6 +227,7 @@ steps! {
         /// Heals only agents with this role; default: all.
         of: Option<Role>,
     } as heal::FORM,
+    interruptible: false,
     does: heal::run(scene, *fault, *of).await,
     says: match of {
         None => write!(f, "heal {fault}"),
@@ -208,6 +239,8 @@ steps! {
         /// The agents.
         on: Pick,
     } as restart::FORM,
+    needs: Fault::Restart.needs(),
+    interruptible: false,
     does: restart::run(scene, on).await,
     says: write!(f, "stop and start {on}");
 
@@ -216,6 +249,8 @@ steps! {
         /// The agents.
         on: Pick,
     } as upgrade::FORM,
+    needs: [Capability::Upgrade],
+    interruptible: false,
     does: upgrade::run(scene, on).await,
     says: write!(f, "upgrade {on}");
 
@@ -330,6 +365,7 @@ steps! {
         /// Whether to leave the allocations of system jobs on the node.
         ignore_system_jobs: bool,
     } as drain::FORM,
+    interruptible: false,
     does: drain::run(scene, on, &drain::spec(*deadline, *force, *ignore_system_jobs)).await,
     says: drain::write_description(f, on, *deadline, *force, *ignore_system_jobs);
 
@@ -353,6 +389,8 @@ steps! {
 
     /// Replaces the gossip key of the servers.
     RotateGossipKey as rotate::GOSSIP_KEY,
+    needs: [Capability::Reconfigure],
+    interruptible: false,
     does: rotate::gossip_key(scene).await,
     says: f.write_str("rotate the gossip key");
 
@@ -361,6 +399,8 @@ steps! {
         /// The agents.
         on: Pick,
     } as rotate::CERTIFICATE,
+    needs: [Capability::Reconfigure],
+    interruptible: false,
     does: rotate::certificate(scene, on).await,
     says: write!(f, "rotate the certificate of {on}");
 
@@ -371,6 +411,8 @@ steps! {
 
     /// Replaces the authority that servers and clients trust.
     RotateAuthority as authority::FORM,
+    needs: [Capability::Reconfigure],
+    interruptible: false,
     does: authority::run(scene).await,
     says: f.write_str("replace the authority");
 
@@ -380,6 +422,7 @@ steps! {
         #[serde(with = "seconds")]
         by: Duration,
     } as skip_time::FORM,
+    needs: [Capability::Clock],
     does: skip_time::run(scene, *by).await,
     says: write!(f, "skip {} h", by.as_secs_f64() / 3600.0);
 
@@ -388,6 +431,8 @@ steps! {
         /// The servers.
         on: Pick,
     } as readdress::FORM,
+    needs: [Capability::Readdress],
+    interruptible: false,
     does: readdress::run(scene, on).await,
     says: write!(f, "give {on} other addresses");
 
@@ -396,11 +441,15 @@ steps! {
         /// The servers to replace.
         on: Pick,
     } as replace::FORM,
+    needs: [Capability::Readdress, Capability::Wipe],
+    interruptible: false,
     does: replace::run(scene, on).await,
     says: write!(f, "replace {on} by new servers");
 
     /// Writes the servers' addresses to their `peers.json`.
     RecoverPeers as recover_peers::FORM,
+    needs: [Capability::Reconfigure],
+    interruptible: false,
     does: recover_peers::run(scene).await,
     says: f.write_str("write `peers.json` and restart the servers");
 
@@ -416,6 +465,7 @@ steps! {
         #[serde(skip_serializing_if = "Option::is_none", default)]
         contains: Option<String>,
     } as exec::FORM,
+    needs: [Capability::Exec],
     does: exec::run(scene, on, command, *exit_code, contains.as_deref()).await,
     says: write!(f, "run `{}` at {on}", command.join(" "));
 
@@ -429,6 +479,7 @@ steps! {
         /// The steps.
         steps: Vec<Step>,
     } as parallel::FORM,
+    interruptible: false,
     does: parallel::run(scene, steps, place).await,
     says: write_steps(f, "side by side", steps);
 
@@ -439,6 +490,7 @@ steps! {
         /// The steps.
         steps: Vec<Step>,
     } as for_each::FORM,
+    interruptible: false,
     does: for_each::run(scene, agents, steps, place).await,
     says: write_steps(f, &format!("for each of {agents}"), steps);
 
@@ -449,6 +501,7 @@ steps! {
         /// The steps.
         steps: Vec<Step>,
     } as region::FORM,
+    interruptible: false,
     does: region::run(scene, region, steps, place).await,
     says: write_steps(f, &format!("in region `{region}`"), steps);
 }
@@ -532,28 +585,6 @@ impl From<JournalError> for StepError {
 }
 
 impl Step {
-    /// Returns whether the step can be interrupted. A fault that was injected half-way could not be healed,
-    /// and steps that contain others stop by themselves.
-    fn can_be_interrupted(&self) -> bool {
-        !matches!(
-            self,
-            Self::Inject { .. }
-                | Self::Drain { .. }
-                | Self::Heal { .. }
-                | Self::Restart { .. }
-                | Self::Upgrade { .. }
-                | Self::RotateGossipKey
-                | Self::RotateCertificate { .. }
-                | Self::RotateAuthority
-                | Self::Readdress { .. }
-                | Self::Replace { .. }
-                | Self::RecoverPeers
-                | Self::Parallel { .. }
-                | Self::ForEach { .. }
-                | Self::InRegion { .. }
-        )
-    }
-
     /// Returns the steps inside.
     #[must_use]
     pub fn inner(&self) -> &[Step] {
@@ -562,25 +593,6 @@ impl Step {
             | Self::ForEach { steps, .. }
             | Self::InRegion { steps, .. } => steps,
             _ => &[],
-        }
-    }
-
-    /// Returns the capabilities that the step needs.
-    #[must_use]
-    pub fn needs(&self) -> Vec<Capability> {
-        match self {
-            Self::Inject { fault, .. } => fault.needs().into_iter().collect(),
-            Self::Restart { .. } => Fault::Restart.needs().into_iter().collect(),
-            Self::Upgrade { .. } => vec![Capability::Upgrade],
-            Self::RotateGossipKey
-            | Self::RotateCertificate { .. }
-            | Self::RotateAuthority
-            | Self::RecoverPeers => vec![Capability::Reconfigure],
-            Self::SkipTime { .. } => vec![Capability::Clock],
-            Self::Readdress { .. } => vec![Capability::Readdress],
-            Self::Replace { .. } => vec![Capability::Readdress, Capability::Wipe],
-            Self::Exec { .. } => vec![Capability::Exec],
-            _ => self.inner().iter().flat_map(Self::needs).collect(),
         }
     }
 }
