@@ -3,7 +3,6 @@
 use async_trait::async_trait;
 
 use super::{FaultAction, FaultInfo};
-use crate::nomad::ApiError;
 use crate::spec::AgentName;
 use crate::target::{Capability, CertificateKind, ControlError, Target};
 
@@ -57,11 +56,7 @@ impl FaultAction for RestartWithCertificate {
 
     async fn trace(&self, target: &dyn Target, agent: &AgentName) -> Option<String> {
         // A client that trusts the cluster's authority refuses this certificate.
-        match target.api(agent).stale().leader().await {
-            Err(ApiError::Unreachable { reason, .. }) if reason.contains("certificate") => {
-                Some(reason)
-            }
-            _ => None,
-        }
+        let error = target.api(agent).stale().leader().await.err()?;
+        error.certificate_problem().map(str::to_owned)
     }
 }

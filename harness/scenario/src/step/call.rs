@@ -313,15 +313,11 @@ async fn call_once(api: &Api, call: &Call) -> Look<String> {
     };
     match api.exchange(&request).await {
         Ok(answer) => evaluate(call, answer.status, &String::from_utf8_lossy(&answer.body)),
-        Err(error) if call.status.is_none() && is_refusal(&error) => Look::Done(error.to_string()),
+        Err(error) if call.status.is_none() && error.is_tls_refusal() => {
+            Look::Done(error.to_string())
+        }
         Err(error) => Look::failed(&error),
     }
-}
-
-/// Only an error that the server sent counts as a refusal. A connection may also break for other reasons.
-fn is_refusal(error: &ApiError) -> bool {
-    matches!(error, ApiError::Unreachable { reason, .. } | ApiError::Broken { reason, .. }
-        if reason.contains("fatal alert"))
 }
 
 fn evaluate(call: &Call, status: u16, body: &str) -> Look<String> {

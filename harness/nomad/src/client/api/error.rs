@@ -1,5 +1,6 @@
 //! Why a call fails, and what follows from it.
 
+use std::error::Error;
 use std::fmt;
 use std::time::Duration;
 
@@ -46,7 +47,7 @@ pub enum ApiError {
     },
     /// The HTTP client could not be created.
     #[error("cannot create an HTTP client")]
-    Client(#[source] Box<dyn std::error::Error + Send + Sync>),
+    Client(#[source] Box<dyn Error + Send + Sync>),
     /// No connection: no process listens there, or the TLS handshake failed.
     #[error("{call}: cannot connect: {reason}")]
     Unreachable {
@@ -118,7 +119,31 @@ const TEMPORARY_ERRORS: [&str; 17] = [
     "no space left on device",
 ];
 
+/// How the reason begins if the agent ended the TLS handshake with an alert. This is not a variant of [`ApiError`],
+/// because a new variant would break programs that match all of them.
+const REFUSED_BY_AGENT: &str = "the agent refused the TLS connection";
+
+/// How the reason begins if this client did not accept the agent's certificate.
+const UNTRUSTED_AGENT: &str = "invalid peer certificate";
+
 impl ApiError {
+    /// Returns whether the agent refused the connection with a TLS alert, e.g. because of the client's certificate. A
+    /// closed port or an interrupted connection is not a refusal.
+    #[must_use]
+    pub fn is_tls_refusal(&self) -> bool {
+        matches!(self, Self::Unreachable { reason, .. } | Self::Broken { reason, .. }
+            if reason.starts_with(REFUSED_BY_AGENT))
+    }
+
+    /// Returns why this client did not accept the agent's certificate, if that is the error.
+    #[must_use]
+    pub fn certificate_problem(&self) -> Option<&str> {
+        match self {
+            Self::Unreachable { reason, .. } if reason.starts_with(UNTRUSTED_AGENT) => Some(reason),
+            _ => None,
+        }
+    }
+
     /// Returns whether the same call may succeed a moment later, e.g. if there is no leader yet, the
     /// connection was interrupted, or a server has just stopped. It does not say whether a write was
     /// executed.
@@ -196,7 +221,12 @@ impl ApiError {
 
 pub(super) fn sort_failure(call: &Call, after: Duration, error: &reqwest::Error) -> ApiError {
     let call = call.clone();
-    let reason = innermost(error);
+    let cause = innermost(error);
+    let reason = match cause.downcast_ref() {
+        Some(rustls::Error::AlertReceived(alert)) => format!("{REFUSED_BY_AGENT}: {alert:?}"),
+        Some(rustls::Error::InvalidCertificate(problem)) => format!("{UNTRUSTED_AGENT}: {problem}"),
+        _ => cause.to_string(),
+    };
     if error.is_connect() {
         ApiError::Unreachable { call, reason }
     } else if error.is_timeout() {
@@ -206,11 +236,11 @@ pub(super) fn sort_failure(call: &Call, after: Duration, error: &reqwest::Error)
     }
 }
 
-/// Returns the text of the last cause. The outer ones repeat the address.
-fn innermost(error: &reqwest::Error) -> String {
-    let mut last: &dyn std::error::Error = error;
-    while let Some(source) = last.source() {
-        last = source;
+/// Returns the last cause. The outer ones repeat the address.
+fn innermost<'a>(error: &'a (dyn Error + 'static)) -> &'a (dyn Error + 'static) {
+    // `source` of an I/O error skips the error that it wraps.
+    match error.downcast_ref().and_then(std::io::Error::get_ref) {
+        Some(wrapped) => innermost(wrapped),
+        None => error.source().map_or(error, innermost),
     }
-    last.to_string()
 }

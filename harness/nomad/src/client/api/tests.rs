@@ -4,8 +4,12 @@ use axum::Router;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::IntoResponse;
 use axum::routing::{any, get};
+use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::server::WebPkiClientVerifier;
 
 use super::*;
+use crate::tls::{Authority, Pair};
 
 async fn serve(router: Router) -> Api {
     let listener = tokio::net::TcpListener::bind(("127.0.0.1", 0))
@@ -118,6 +122,7 @@ async fn a_closed_port_is_unreachable_and_retryable() {
     drop(listener);
     let error = client(addr).leader().await.expect_err("the port is closed");
     assert!(matches!(error, ApiError::Unreachable { .. }), "{error:?}");
+    assert!(!error.is_tls_refusal(), "{error:?}");
     assert!(error.is_retryable() && error.surely_not_applied());
 }
 
@@ -236,4 +241,56 @@ async fn an_agent_with_a_new_address_is_reached_with_its_old_name() {
     // address, too.
     let moved = api.showing(None).unwrap();
     assert_eq!(moved.leader().await.unwrap().as_deref(), Some("two:4647"));
+}
+
+/// Calls a TLS server that only accepts certificates of its own authority. The client trusts the authority `trusted`,
+/// and presents a certificate of `presented`.
+async fn handshake_error(own: &Authority, trusted: &Authority, presented: &Authority) -> ApiError {
+    let der = |pair: &Pair| CertificateDer::from_pem_slice(pair.certificate.as_bytes()).unwrap();
+    let provider = std::sync::Arc::new(rustls::crypto::ring::default_provider());
+    let mut roots = rustls::RootCertStore::empty();
+    roots.add(der(own.pair())).unwrap();
+    let verifier = WebPkiClientVerifier::builder_with_provider(roots.into(), provider.clone());
+    let leaf = own.server_leaf(vec!["127.0.0.1".to_owned()]).unwrap();
+    let key = PrivateKeyDer::from_pem_slice(leaf.key.as_bytes()).unwrap();
+    let config = rustls::ServerConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()
+        .unwrap()
+        .with_client_cert_verifier(verifier.build().unwrap())
+        .with_single_cert(vec![der(&leaf)], key)
+        .unwrap();
+    let listener = std::net::TcpListener::bind(("127.0.0.1", 0)).unwrap();
+    let addr = format!("https://{}", listener.local_addr().unwrap());
+    let server = std::thread::spawn(move || {
+        let (mut stream, _) = listener.accept().unwrap();
+        let mut connection = rustls::ServerConnection::new(config.into()).unwrap();
+        connection.complete_io(&mut stream).unwrap_err();
+        // Closing the connection could discard the alert before the client has read it.
+        stream
+    });
+    let caller = presented.cli_leaf().unwrap();
+    let api = Api::new(ApiConfig {
+        addr,
+        ca_pem: trusted.pair().certificate.clone(),
+        cert_pem: caller.certificate,
+        key_pem: caller.key,
+        token: None,
+    });
+    let error = api.unwrap().leader().await.unwrap_err();
+    server.join().unwrap();
+    error
+}
+
+#[tokio::test]
+async fn a_failed_handshake_shows_which_side_refused_the_other() {
+    let authority = || Authority::new("global", time::OffsetDateTime::now_utc()).unwrap();
+    let (own, foreign) = (authority(), authority());
+
+    let by_agent = handshake_error(&own, &own, &foreign).await;
+    assert!(by_agent.is_tls_refusal(), "{by_agent}");
+    assert_eq!(by_agent.certificate_problem(), None);
+
+    let by_client = handshake_error(&own, &foreign, &own).await;
+    assert!(!by_client.is_tls_refusal(), "{by_client}");
+    assert!(by_client.certificate_problem().is_some(), "{by_client}");
 }
