@@ -253,6 +253,19 @@ pub(super) fn call(
             return Ok(placeholder_value.unwrap_or_else(|| unknown(format!("{name}: {what}"))));
         }
     }
+    apply(name, *needs, implementation, values, scope, site)
+}
+
+/// Computes a function. Unknown arguments give an unknown result, and a placeholder is passed on if the function cannot
+/// use it.
+fn apply(
+    name: &str,
+    needs: Needs,
+    implementation: impl Fn(&Args<'_>) -> Result<Value, String>,
+    values: Vec<Value>,
+    scope: &Scope<'_>,
+    site: &Site,
+) -> Result<Value, EvalError> {
     let path = values.first().and_then(Value::to_text).unwrap_or_default();
     let lacks_file = Cell::new(false);
     let computed = |values| {
@@ -264,7 +277,7 @@ pub(super) fn call(
             lacks_file: &lacks_file,
         })
     };
-    let unknowns = unknowns(*needs, &values);
+    let unknowns = unknowns(needs, &values);
     if !unknowns.is_empty() {
         return Ok(Value::Unknown(partly(name, values, &unknowns, computed)));
     }

@@ -200,30 +200,14 @@ impl Reconciler<'_> {
     ) -> bool {
         let job = self.job.expect("only called for a job that exists");
         let mut plan = GroupPlan::new(job, group, rollout);
-        let mut sorted = self.sort(own.to_vec(), rollout.current());
-        plan.stop_unneeded_canaries(&mut sorted, rollout);
-        let reconnected = decisions.reconnected.len();
-        plan.reconcile_reconnecting(self.state, &mut sorted, decisions);
-        plan.desired.reconnect = decisions.reconnected.len() - reconnected;
-        plan.desired.disconnect = sorted.disconnecting.len();
-        plan.desired.reschedule_later = sorted.later.len();
-        plan.keep_or_replace_unknown(&mut sorted, decisions);
+        let mut sorted = self.sort_and_reconnect(&mut plan, own, rollout, decisions);
         let waiting: BTreeSet<String> = sorted.later.iter().map(|(a, _)| a.id.clone()).collect();
         let canaries = plan.split_canaries(&sorted.untainted, rollout);
         let mut names = plan.name_index(&sorted);
         plan.compute_stops(&mut sorted, &canaries, &mut names);
 
-        let mut destructive = Allocs::new();
-        let mut in_place = Allocs::new();
-        for alloc in &sorted.untainted {
-            match self.change_of(alloc, group) {
-                Change::None => plan.desired.ignore += 1,
-                Change::InPlace => in_place.push(Arc::clone(alloc)),
-                Change::Destructive => destructive.push(Arc::clone(alloc)),
-            }
-        }
-        destructive.sort_by_key(|a| names::index_of(&a.name));
-        plan.desired.in_place_update = in_place.len();
+        // Only allocations that were not stopped are updated. Canaries get their names before other new allocations.
+        let (destructive, in_place) = self.find_updates(&mut plan, &sorted.untainted);
         if plan.is_canarying() {
             let ids: BTreeSet<&str> = canaries.iter().map(|a| a.id.as_str()).collect();
             sorted.untainted.retain(|a| !ids.contains(a.id.as_str()));
@@ -232,6 +216,8 @@ impl Reconciler<'_> {
         if requires_canaries {
             plan.place_canaries(&destructive, &canaries, &mut names);
         }
+
+        // New allocations use up `max_parallel` first. Replacements get the rest.
         let limit = plan.limit(&sorted.untainted, &destructive, rollout);
         let placements = plan.find_placements(&sorted, &mut names);
         plan.count_total(&placements, &destructive, &in_place);
@@ -240,6 +226,7 @@ impl Reconciler<'_> {
         let limit = plan.accept_placements(placements, &sorted, limit, rollout);
         plan.replace(&destructive, limit);
         plan.migrate(&sorted.migrate);
+
         let had_running = own.iter().any(|a| is_version(a, job));
         let updating = !destructive.is_empty() || !in_place.is_empty();
         plan.add_to_deployment(rollout, had_running, updating);
@@ -249,6 +236,46 @@ impl Reconciler<'_> {
         decisions.later.append(&mut sorted.later);
         plan.add_to(decisions);
         complete
+    }
+
+    /// Sorts the allocations of a group, and decides about old canaries and nodes without contact. This comes first,
+    /// because it changes which allocations count as running.
+    fn sort_and_reconnect(
+        &self,
+        plan: &mut GroupPlan<'_>,
+        own: &[Arc<Allocation>],
+        rollout: &Rollout,
+        decisions: &mut Decisions,
+    ) -> SortedAllocs {
+        let mut sorted = self.sort(own.to_vec(), rollout.current());
+        plan.stop_unneeded_canaries(&mut sorted, rollout);
+        let reconnected = decisions.reconnected.len();
+        plan.reconcile_reconnecting(self.state, &mut sorted, decisions);
+        plan.desired.reconnect = decisions.reconnected.len() - reconnected;
+        plan.desired.disconnect = sorted.disconnecting.len();
+        plan.desired.reschedule_later = sorted.later.len();
+        plan.keep_or_replace_unknown(&mut sorted, decisions);
+        sorted
+    }
+
+    /// Returns the allocations that must be replaced, and those that can be updated in place.
+    fn find_updates(
+        &self,
+        plan: &mut GroupPlan<'_>,
+        running: &[Arc<Allocation>],
+    ) -> (Allocs, Allocs) {
+        let mut destructive = Allocs::new();
+        let mut in_place = Allocs::new();
+        for alloc in running {
+            match self.change_of(alloc, plan.group) {
+                Change::None => plan.desired.ignore += 1,
+                Change::InPlace => in_place.push(Arc::clone(alloc)),
+                Change::Destructive => destructive.push(Arc::clone(alloc)),
+            }
+        }
+        destructive.sort_by_key(|a| names::index_of(&a.name));
+        plan.desired.in_place_update = in_place.len();
+        (destructive, in_place)
     }
 
     fn change_of(&self, alloc: &Allocation, group: &TaskGroup) -> Change {
