@@ -27,6 +27,7 @@ pub mod job_diff;
 pub mod jobspec;
 pub mod leader;
 mod logging;
+mod netlink;
 pub mod periodic;
 pub mod plant;
 pub mod processes;

@@ -7,7 +7,8 @@ use std::os::fd::{AsRawFd as _, BorrowedFd};
 use nix::errno::Errno;
 
 use super::NetError;
-use super::kernel::{ACK, CREATE, EXCLUSIVE, Kernel, REQUEST, attribute, message};
+use super::kernel::Kernel;
+use crate::netlink::{ACK, CREATE, EXCLUSIVE, REQUEST, attribute, message};
 
 // From linux/rtnetlink.h, linux/if_link.h, linux/if_addr.h, linux/if.h and linux/veth.h.
 const RTM_NEWLINK: u16 = 16;

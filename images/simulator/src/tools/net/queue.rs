@@ -8,11 +8,12 @@ use std::fmt::Write as _;
 
 use nix::errno::Errno;
 
-use super::kernel::{
-    ACK, CREATE, DUMP, EXCLUSIVE, Kernel, REQUEST, attribute, attributes, message, u32_at,
-};
+use super::kernel::Kernel;
 use super::routes::loopback;
 use super::{NetError, interface_name, sorted};
+use crate::netlink::{
+    ACK, CREATE, DUMP, EXCLUSIVE, REQUEST, attribute, attributes, message, u32_at,
+};
 
 // From linux/rtnetlink.h and linux/pkt_sched.h.
 const RTM_NEWQDISC: u16 = 36;

@@ -3,8 +3,9 @@
 use std::fmt::Write as _;
 use std::net::Ipv4Addr;
 
-use super::kernel::{ACK, CREATE, DUMP, Kernel, REPLACE, REQUEST, attribute, attributes, message};
+use super::kernel::Kernel;
 use super::{NetError, PROTOCOL, interface_name, sorted};
+use crate::netlink::{ACK, CREATE, DUMP, REPLACE, REQUEST, attribute, attributes, message};
 
 // From linux/rtnetlink.h.
 const RTM_NEWROUTE: u16 = 24;

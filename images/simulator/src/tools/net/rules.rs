@@ -18,11 +18,12 @@
 use std::fmt::Write as _;
 use std::net::Ipv4Addr;
 
-use super::kernel::{
-    ACK, CREATE, DUMP, EXCLUSIVE, Kernel, REQUEST, attribute, attributes, message, u16_at,
-};
+use super::kernel::Kernel;
 use super::routes::{self, TABLE_MAIN, TCP};
 use super::{FILTER, NetError, PROTOCOL, sorted};
+use crate::netlink::{
+    ACK, CREATE, DUMP, EXCLUSIVE, REQUEST, attribute, attributes, message, u16_at,
+};
 
 // From linux/rtnetlink.h and linux/fib_rules.h.
 const RTM_NEWRULE: u16 = 32;
