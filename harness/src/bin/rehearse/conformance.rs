@@ -20,7 +20,7 @@ use super::engines::TargetArgs;
 use super::failure::Failure;
 use super::output::{self, Format};
 use super::runs;
-use super::up;
+use super::signals;
 use super::view::View;
 
 /// Exit code when a law was broken.
@@ -84,7 +84,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let lock = context.root().lock(&name)?;
     let score = tokio::select! {
         score = check(&args, context, &cluster, &cases, Interrupt::never()) => Some(score),
-        () = up::interrupted() => None,
+        () = signals::interrupted() => None,
     };
     drop((cluster, lock));
     tear_down(&name, docker.as_ref(), &context.root(), &Progress::silent()).await?;
@@ -116,7 +116,7 @@ async fn create(
         &context.environment,
         docker,
         view.progress(),
-        Box::pin(up::interrupted()),
+        Box::pin(signals::interrupted()),
     );
     Ok(cluster.await?)
 }

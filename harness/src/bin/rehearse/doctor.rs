@@ -9,7 +9,7 @@ use nomad_harness::doctor::{self, Finding, Level};
 use super::Context;
 use super::failure::Failure;
 use super::output::{self, Format, wrap};
-use super::up::interrupted;
+use super::signals::interrupted;
 
 /// Exit code if no cluster can start on this machine.
 const ENVIRONMENT: u8 = 10;

@@ -16,11 +16,8 @@ use nomad_harness::terraform::aws::{AgentFiles, AwsCluster};
 use nomad_harness::{lint, spec};
 
 use super::Context;
-use super::boot_results::BootResults;
-use super::configured_elsewhere;
 use super::failure::Failure;
-use super::first_boot;
-use super::left_out::take_out_others;
+use super::first_boot::{self, BootResults, assume_roles, take_out_others};
 use super::output::{self, Format};
 use super::plan::ValueArgs;
 use super::view::View;
@@ -66,7 +63,7 @@ pub async fn run(
     context: &Context,
 ) -> Result<ExitCode, Failure> {
     let (configuration, mut aws, _) = values.read_counted(dir, true)?;
-    configured_elsewhere::assume_roles(&mut aws, dir);
+    assume_roles(&mut aws, dir);
     let left_out = take_out_others(&mut aws, dir);
     let cluster = context.open(name).await?;
     let not_executed = execute_user_data(&cluster, (dir, values), &mut aws, context).await?;

@@ -8,7 +8,7 @@ use clap::FromArgMatches as _;
 
 use super::engines::TargetArgs;
 use super::failure::Failure;
-use super::{Context, dispatch, output, up};
+use super::{Context, dispatch, output, signals};
 
 /// Default name of the tour's cluster.
 const NAME: &str = "tour";
@@ -156,7 +156,7 @@ impl Tour<'_> {
         if !self.args.yes {
             tokio::select! {
                 () = enter() => {}
-                () = up::interrupted() => return Ok(None),
+                () = signals::interrupted() => return Ok(None),
             }
         }
         let command = self.run_command(step);
@@ -165,7 +165,7 @@ impl Tour<'_> {
         }
         tokio::select! {
             outcome = command => outcome.map(Some),
-            () = up::interrupted() => Ok(None),
+            () = signals::interrupted() => Ok(None),
         }
     }
 

@@ -15,7 +15,7 @@ use tokio::net::TcpListener;
 
 use crate::failure::Failure;
 use crate::output;
-use crate::up;
+use crate::signals;
 
 /// Serves until the process is interrupted.
 pub async fn serve(dir: &Path, page: &Path, port: u16) -> Result<(), Failure> {
@@ -31,7 +31,7 @@ pub async fn serve(dir: &Path, page: &Path, port: u16) -> Result<(), Failure> {
     output::line(&format!("http://127.0.0.1:{port}/{name}"));
     tokio::select! {
         () = accept(listener, root) => {}
-        () = up::interrupted() => {}
+        () = signals::interrupted() => {}
     }
     Ok(())
 }

@@ -14,7 +14,7 @@ use nomad_harness::scenario::Scenario;
 use super::cluster_args::ClusterArgs;
 use super::failure::Failure;
 use super::live::Where;
-use super::{Context, leftovers, repeat, up};
+use super::{Context, leftovers, repeat, signals};
 
 use reporter::FILES;
 pub use reporter::Reporter;
@@ -45,7 +45,7 @@ impl ScenarioRun {
 pub fn interrupt() -> Interrupt {
     let (interrupter, interrupt) = Interrupt::new();
     tokio::spawn(async move {
-        up::interrupted().await;
+        signals::interrupted().await;
         interrupter.interrupt();
     });
     interrupt

@@ -20,7 +20,7 @@ use ratatui::crossterm::event::{self, Event, KeyCode, KeyEventKind, KeyModifiers
 use super::Context;
 use super::failure::Failure;
 use super::names;
-use super::{output, up};
+use super::{output, signals};
 use events::RecentEvents;
 
 /// How often the state is updated.
@@ -77,7 +77,7 @@ async fn show(
     terminal: &mut ratatui::DefaultTerminal,
 ) -> Result<(), Failure> {
     let mut keys = keys();
-    let mut interrupted = Box::pin(up::interrupted());
+    let mut interrupted = Box::pin(signals::interrupted());
     let mut clock = tokio::time::interval(INTERVAL);
     clock.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let mut state = None;

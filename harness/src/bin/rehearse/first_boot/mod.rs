@@ -1,6 +1,11 @@
 //! Executes user data in containers, for `rehearse plan --run`, and for `rehearse up --from`, which needs the
 //! configuration files that it writes.
 
+mod configured_elsewhere;
+mod left_out;
+mod results;
+mod summary;
+
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::ExitCode;
@@ -15,13 +20,15 @@ use nomad_harness::spec::Arch;
 use nomad_harness::terraform::aws::{AwsCluster, Machine};
 use serde::{Deserialize, Serialize};
 
+pub use self::configured_elsewhere::assume_roles;
+pub use self::left_out::take_out_others;
+pub use self::results::BootResults;
+pub use self::summary::NO_FILE;
+use self::summary::{BootSummary, made_up_note, merge_notes};
 use super::Context;
-use super::boot_results::BootResults;
-use super::boot_summary::{BootSummary, made_up_note, merge_notes};
-use super::configured_elsewhere;
 use super::failure::Failure;
 use super::output::{self, Format};
-use super::up;
+use super::signals;
 use super::view::View;
 
 /// Exit code if user data failed.
@@ -164,7 +171,7 @@ async fn unless_interrupted<T>(
 ) -> Result<T, Failure> {
     tokio::select! {
         done = work => Ok(done),
-        () = up::interrupted() => {
+        () = signals::interrupted() => {
             remove_labelled(docker, labels::RUN, run).await?;
             Err(Failure::interrupted())
         }

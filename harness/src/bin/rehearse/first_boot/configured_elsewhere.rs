@@ -8,8 +8,8 @@ use nomad_harness::boot::{installs_nomad, usual_configuration, usual_configurati
 use nomad_harness::spec::Role;
 use nomad_harness::terraform::aws::{AwsCluster, Image, Machine, playbook_near, runs_ansible};
 
-use super::boot_summary::BootSummary;
-use super::first_boot::{IN_IMAGE, NO_AGENT};
+use super::summary::BootSummary;
+use super::{IN_IMAGE, NO_AGENT};
 
 /// Where the configuration is written.
 const FILE: &str = "/etc/nomad.d/nomad.hcl";

@@ -4,8 +4,8 @@ use nomad_harness::boot::{self, Subject};
 use nomad_harness::spec::Role;
 use nomad_harness::terraform::aws::{AwsCluster, Machine};
 
-use super::failure::Failure;
-use super::first_boot::BootedAgent;
+use super::BootedAgent;
+use crate::failure::Failure;
 
 /// How the configuration of the agents was found.
 #[derive(Default)]

@@ -7,7 +7,7 @@ use nomad_harness::boot::{Subject, Terms};
 use nomad_harness::target::docker::Folder;
 use serde::{Deserialize, Serialize};
 
-use super::first_boot::BootedAgent;
+use super::BootedAgent;
 
 /// The agents that were set up, by the fingerprint of their machine's user data.
 #[derive(Default, Serialize, Deserialize)]

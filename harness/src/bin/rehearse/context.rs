@@ -1,0 +1,173 @@
+//! What every command gets: the environment, the settings, and ways to find and open a cluster.
+
+use std::sync::Arc;
+
+use clap::ArgMatches;
+use clap::parser::ValueSource;
+use nomad_harness::docker::{self, Docker};
+use nomad_harness::environment::Environment;
+use nomad_harness::target::docker::{
+    DockerCluster, FolderError, Health, LifecycleError, StateRoot, check, list,
+};
+
+use crate::failure::Failure;
+use crate::names::{self, ParsedNames, Selection};
+use crate::output::Format;
+use crate::{leftovers, settings};
+
+/// Data that every command gets.
+pub struct Context {
+    pub environment: Environment,
+    pub format: Format,
+    pub settings: settings::Settings,
+    pub cluster_typed: ClusterTyped,
+    /// The options of this command that are needed to repeat a run.
+    pub repeat_options: String,
+    /// The options of this command that are passed on to the workers of a fleet.
+    pub worker_options: Vec<String>,
+}
+
+/// How the cluster was named on the command line, if it was.
+#[derive(Clone, Copy, Default)]
+pub struct ClusterTyped {
+    /// As a positional argument, e.g. `status demo`.
+    pub positional: bool,
+    /// With `--cluster`.
+    pub option: bool,
+}
+
+impl ClusterTyped {
+    pub fn of(matches: &ArgMatches) -> Self {
+        let mut command = matches;
+        while let Some((_, below)) = command.subcommand() {
+            command = below;
+        }
+        let typed = |name: &str| {
+            command.ids().any(|id| id == name)
+                && command.value_source(name) == Some(ValueSource::CommandLine)
+        };
+        Self {
+            positional: typed("name"),
+            option: typed("cluster"),
+        }
+    }
+}
+
+impl Context {
+    pub async fn docker(&self) -> Result<Arc<Docker>, Failure> {
+        Ok(Arc::new(docker::connect(&self.environment).await?))
+    }
+
+    pub fn root(&self) -> StateRoot {
+        StateRoot::new(&self.environment.state_root)
+    }
+
+    /// Returns the name of the cluster to use: the positional argument, if it was typed, else the value of
+    /// `--cluster`, the environment or `rehearse.hcl`.
+    pub fn cluster_name(
+        &self,
+        positional: &str,
+        option: Option<&String>,
+    ) -> Result<String, Failure> {
+        let positional = self.cluster_typed.positional.then(|| positional.to_owned());
+        self.cluster_name_from(positional, option)
+    }
+
+    pub fn cluster_name_from(
+        &self,
+        positional: Option<String>,
+        option: Option<&String>,
+    ) -> Result<String, Failure> {
+        match (positional, option.filter(|name| !name.is_empty())) {
+            (Some(name), Some(option)) if self.cluster_typed.option && *option != name => {
+                let problem =
+                    format!("two clusters are named, `{name}` and `{option}`: name only one");
+                Err(Failure::input(problem))
+            }
+            (Some(name), _) => Ok(name),
+            (None, Some(option)) => Ok(option.clone()),
+            (None, None) => Ok(names::default_cluster().to_owned()),
+        }
+    }
+
+    /// Returns the cluster and the agents that the command line names.
+    pub fn selection(
+        &self,
+        names: &[String],
+        option: Option<&String>,
+    ) -> Result<Selection, Failure> {
+        let ParsedNames { cluster, agents } = names::parse(names)?;
+        Ok(Selection {
+            cluster: self.cluster_name_from(cluster, option)?,
+            agents,
+        })
+    }
+
+    /// If no cluster was named and exactly one exists, returns that one instead of `name`. For commands that
+    /// show a cluster or run jobs on it.
+    pub fn or_only_cluster(&self, name: String) -> String {
+        let typed = self.cluster_typed;
+        let is_named = typed.positional || typed.option || name != names::DEFAULT;
+        if is_named || self.root().cluster(&name).exists() {
+            return name;
+        }
+        match self.root().clusters().as_deref() {
+            Ok([only]) => only.name().to_owned(),
+            _ => name,
+        }
+    }
+
+    /// Checks that a cluster with this name exists and that its keys can be read.
+    pub async fn check_exists(&self, name: &str) -> Result<(), Failure> {
+        match self.root().cluster(name).read() {
+            Ok(_) => Ok(()),
+            Err(error @ FolderError::Absent { .. }) => {
+                let other_folder = self.in_other_state_folder(name).await;
+                Err(other_folder.unwrap_or_else(|| error.into()))
+            }
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    /// Returns the error for a cluster that runs on the engine but was created with another state folder.
+    /// Returns `None` if there is no such cluster, or if Docker does not answer.
+    pub async fn in_other_state_folder(&self, name: &str) -> Option<Failure> {
+        let docker = self.engine_of(name).await.ok()?;
+        let clusters = list(docker.as_ref(), &self.root()).await.ok()?;
+        let found = clusters.into_iter().find(|cluster| cluster.name == name)?;
+        let (name, folder) = (name.to_owned(), found.folder?);
+        Some(match found.health {
+            Health::Broken { missing } => LifecycleError::Broken { name, missing }.into(),
+            _ => LifecycleError::Elsewhere { name, folder }.into(),
+        })
+    }
+
+    /// Checks that no part of a cluster was removed without `rehearse`.
+    pub async fn check_complete(&self, name: &str) -> Result<(), Failure> {
+        let engine = self.engine_of(name).await?;
+        Ok(check(name, engine.as_ref(), &self.root()).await?)
+    }
+
+    /// Opens a cluster for a run, or to undo what a run left behind. Fails if a part of it is missing.
+    pub async fn open_complete(&self, name: &str) -> Result<DockerCluster, Failure> {
+        self.check_complete(name).await?;
+        self.check_exists(name).await?;
+        let docker = self.engine_of(name).await?;
+        let mut cluster = DockerCluster::open(name, &self.root(), docker).await?;
+        cluster.keep_journal();
+        Ok(cluster)
+    }
+
+    /// Opens a cluster by name, or the only existing one if none was named.
+    pub async fn open_any(&self, name: String) -> Result<DockerCluster, Failure> {
+        self.open(&self.or_only_cluster(name)).await
+    }
+
+    /// Opens an existing cluster. Prints a warning if a killed run left faults or jobs on it.
+    pub async fn open(&self, name: &str) -> Result<DockerCluster, Failure> {
+        self.check_exists(name).await?;
+        leftovers::warn(&self.root().cluster(name));
+        let docker = self.engine_of(name).await?;
+        Ok(DockerCluster::open(name, &self.root(), docker).await?)
+    }
+}

@@ -1,0 +1,18 @@
+//! Signals that end a command.
+
+/// Returns when the process gets SIGINT, SIGTERM or SIGHUP.
+pub async fn interrupted() {
+    use tokio::signal::unix::{SignalKind, signal};
+    let received = |kind| async move {
+        match signal(kind) {
+            Ok(mut signals) => signals.recv().await,
+            // Without a handler, the signal ends the process.
+            Err(_) => std::future::pending().await,
+        }
+    };
+    tokio::select! {
+        _ = received(SignalKind::interrupt()) => {}
+        _ = received(SignalKind::terminate()) => {}
+        _ = received(SignalKind::hangup()) => {}
+    }
+}
