@@ -45,6 +45,8 @@ struct ScriptStep {
     is_fault: bool,
     /// Whether it only waits.
     is_pause: bool,
+    /// Whether it starts or stops workloads, or submits a job that they may use.
+    is_workload: bool,
     /// The fault that it injects, or [`WORKLOADS`].
     begins: Option<String>,
     /// The fault that it heals, or [`WORKLOADS`].
@@ -96,6 +98,7 @@ impl Steps {
                     span: (before.unwrap_or(span.start), span.end),
                     is_fault: FAULT_STEPS.contains(&name),
                     is_pause: name == "hold",
+                    is_workload: matches!(name, "submit" | "start" | "stop"),
                     begins,
                     ends,
                 });
@@ -136,17 +139,14 @@ impl Steps {
     }
 
     /// Returns small selections of steps that often fail like the complete script: the step that fails with all
-    /// faults and pauses before it, and the same with the workloads.
+    /// faults and pauses before it, and the same with the workloads and their jobs.
     #[must_use]
     pub fn first_guesses(&self, failing: usize) -> [Vec<usize>; 2] {
         [false, true].map(|with_workloads| {
             let is_chosen = |number: &usize| {
                 let one = &self.all[*number];
-                let workloads = Some(WORKLOADS);
-                let is_workload =
-                    one.begins.as_deref() == workloads || one.ends.as_deref() == workloads;
                 let is_before = *number < failing && (one.is_fault || one.is_pause);
-                *number == failing || is_before || (with_workloads && is_workload)
+                *number == failing || is_before || (with_workloads && one.is_workload)
             };
             (0..self.count()).filter(is_chosen).collect()
         })
@@ -288,7 +288,7 @@ mod tests {
     #[test]
     fn the_first_guess_is_the_failing_step_with_the_faults_before_it() {
         let steps = Steps::of("a", SCRIPT).unwrap();
-        assert_eq!(steps.first_guesses(3), [[1, 2, 3], [1, 2, 3]]);
+        assert_eq!(steps.first_guesses(3), [vec![1, 2, 3], vec![0, 1, 2, 3]]);
         assert_eq!(steps.first_guesses(0), [[0], [0]]);
     }
 
