@@ -33,7 +33,8 @@ if [ ! -x "$place/bin/moto_server" ]; then
     echo "  hint: apt-get install python3-venv" >&2
     exit 10
   fi
-  if ! "$work/bin/pip" install --quiet "moto[server,ec2,iam,ssm,sts]==$version" >&2; then
+  # The server only needs Flask. `moto[server]` would install the dependencies of all other services, too.
+  if ! "$work/bin/pip" install --quiet "moto[ec2,iam,ssm,sts]==$version" flask flask-cors >&2; then
     echo "error: cannot install moto $version from PyPI" >&2
     exit 10
   fi

@@ -7,17 +7,33 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 part=${1:-1/1}
+
+# Only the optional feature `testcontainers` needs that crate, which changes the features of many others. So its test
+# has a build of its own, and all other tests use the same build as users.
+target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
+dev_agent=(env "REHEARSE_AGENT=$target/debug/rehearse" cargo test --locked --target-dir "$target/testcontainers"
+  -p rehearse-cluster --no-default-features --features testcontainers --test dev_agent)
+
 if ! cargo nextest --version >/dev/null 2>&1; then
   if [ "$part" = 1/1 ]; then
     cargo test --workspace --locked
-    cargo test --locked -p rehearse-cluster --no-default-features --features testcontainers --test dev_agent
-    exit
+    exec "${dev_agent[@]}"
   fi
   cargo install --locked cargo-nextest
 fi
+
+# The other tests often wait, so build it in the meantime, but only on idle processors. Errors are reported below.
+if [ "${part%%/*}" = 1 ]; then
+  set -m # so that it can be ended with everything that it has started
+  chrt --idle 0 "${dev_agent[@]}" --no-run </dev/null >/dev/null 2>&1 &
+  build=$!
+  set +m
+  trap 'kill -- "-$build" 2>/dev/null || true' EXIT
+fi
+
 cargo nextest run --workspace --locked --partition "hash:$part"
+if [ "${part%%/*}" = 1 ]; then
+  cargo test --workspace --locked --doc # nextest does not run the examples in the documentation
+  "${dev_agent[@]}"
+fi
 cargo nextest run --workspace --locked --partition "hash:$part" --profile documents --no-tests pass
-# nextest does not run the examples in the documentation. They belong to the first part.
-[ "${part%%/*}" != 1 ] || cargo test --workspace --locked --doc
-# Only the optional feature `testcontainers` needs that crate, so the tests above are built without it.
-[ "${part%%/*}" != 1 ] || cargo test --locked -p rehearse-cluster --no-default-features --features testcontainers --test dev_agent

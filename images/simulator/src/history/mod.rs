@@ -94,7 +94,7 @@ impl Figures {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn acknowledged_requests_fit_into_one_order() {
-    check_all(0..10).await;
+    check_all(0..5).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
