@@ -499,7 +499,7 @@ resource "aws_volume_attachment" "data" {
                 one.site.line
             )
         };
-        { all.iter() }
+        all.iter()
             .filter(|one| one.rule == rule)
             .map(place)
             .collect()

@@ -277,7 +277,9 @@ fn sarif_has_a_line_even_for_values_from_the_environment() {
     );
     let sarif: serde_json::Value = serde_json::from_str(&printed).unwrap();
     let results = sarif["runs"][0]["results"].as_array().unwrap();
-    let places = { results.iter() }.flat_map(|one| one["locations"].as_array().unwrap());
+    let places = results
+        .iter()
+        .flat_map(|one| one["locations"].as_array().unwrap());
     let places: Vec<_> = places.map(|one| &one["physicalLocation"]).collect();
     assert!(
         places

@@ -22,7 +22,9 @@ pub fn agent_files(booted: &Booted) -> Vec<(String, String)> {
     }
     let mut found: Vec<(String, String)> = Vec::new();
     for place in &named {
-        let mut files: Vec<_> = { booted.files.iter() }
+        let mut files: Vec<_> = booted
+            .files
+            .iter()
             .filter(|file| is_read(&file.path, place))
             .filter_map(|file| Some((file.path.clone(), file.text.clone()?)))
             .collect();
@@ -84,8 +86,10 @@ static CLOUD_JOIN: LazyLock<Regex> = LazyLock::new(|| {
 /// changes later are omitted.
 #[must_use]
 pub fn consul_joins(booted: &Booted) -> Vec<String> {
-    let files =
-        { booted.files.iter() }.filter(|file| file.path.contains("consul") && !file.program);
+    let files = booted
+        .files
+        .iter()
+        .filter(|file| file.path.contains("consul") && !file.program);
     let texts = files.filter_map(|file| file.text.as_deref());
     let texts = texts
         .flat_map(|text| text.lines())
@@ -95,7 +99,9 @@ pub fn consul_joins(booted: &Booted) -> Vec<String> {
         let text = found.name("a").or(found.name("b"))?;
         Some(text.as_str().replace("\\\"", "\""))
     };
-    let given = { booted.calls.iter() }
+    let given = booted
+        .calls
+        .iter()
         .filter(|call| call.kind == Kind::Start && call.program == "consul")
         .flat_map(|call| call.words.clone())
         .filter_map(|word| Some(word.get(word.find("provider=")?..)?.to_owned()));
@@ -148,10 +154,12 @@ fn named(booted: &Booted) -> Vec<String> {
 /// Returns the commands that start the agent, split into words. An image may contain a unit for servers and another for
 /// clients: if one is started, the others are ignored.
 fn started_with(booted: &Booted) -> Vec<Vec<String>> {
-    let started = { booted.calls.iter() }
+    let started = booted
+        .calls
+        .iter()
         .filter(|call| call.run == 1 && call.kind == Kind::Start && call.program == "nomad")
         .map(|call| call.words.clone());
-    let all_units = { booted.files.iter() }.filter_map(|file| {
+    let all_units = booted.files.iter().filter_map(|file| {
         let (_, unit) = file.path.split_once("/systemd/system/")?;
         let commands = commands(file.text.as_deref()?);
         (!commands.is_empty()).then_some((unit, commands))

@@ -434,7 +434,9 @@ mod tests {
         let json = serde_json::to_string(&booted).unwrap();
         assert!(!json.contains(key), "{json}");
         assert!(render(&booted).contains("install (sensitive value)"));
-        let named: Vec<&str> = { booted.notes.iter() }
+        let named: Vec<&str> = booted
+            .notes
+            .iter()
             .filter_map(|note| note.split('`').nth(1))
             .collect();
         let all = [

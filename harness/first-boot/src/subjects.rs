@@ -113,7 +113,7 @@ impl<'a> World<'a> {
                     lines += &format!("{} {}\n", described.name, described.address);
                 }
             }
-            let ids: Vec<String> = { 0..count.clamp(1, GROUP_MAX) }
+            let ids: Vec<String> = (0..count.clamp(1, GROUP_MAX))
                 .map(|number| id(&described, number))
                 .collect();
             for (number, id) in ids.iter().enumerate() {
@@ -210,7 +210,11 @@ impl<'a> World<'a> {
         }
         answers.insert("address".to_owned(), address);
         let block = |one: &Machine| one.address.split('[').next().unwrap_or_default().to_owned();
-        let peers = { self.cluster.machines.iter() }.filter(|one| block(one) == block(machine));
+        let peers = self
+            .cluster
+            .machines
+            .iter()
+            .filter(|one| block(one) == block(machine));
         let peers: usize = peers
             .map(|one| one.count.known().copied().unwrap_or(1))
             .sum();

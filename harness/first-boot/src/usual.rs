@@ -26,7 +26,8 @@ pub(super) fn wanted(booted: &Booted) -> BTreeSet<String> {
 /// Returns the same machine with these files in its image.
 pub(super) fn with_files(subject: &Subject, paths: &BTreeSet<String>) -> Subject {
     let mut subject = subject.clone();
-    let files: Vec<(String, String)> = { paths.iter() }
+    let files: Vec<(String, String)> = paths
+        .iter()
         .map(|path| (format!("usual{path}"), configuration(path, &subject)))
         .collect();
     subject.answers.extend(files);

@@ -14,7 +14,9 @@ use std::time::{Duration, Instant};
 pub fn replace(path: &Path, text: &str) -> io::Result<()> {
     let path = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
     let known = fs::metadata(&path).ok();
-    let mode = { known.as_ref() }.map_or(0o600, |known| known.permissions().mode() & 0o777);
+    let mode = known
+        .as_ref()
+        .map_or(0o600, |known| known.permissions().mode() & 0o777);
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let new_file = path.with_file_name(format!(".{name}.{}.half", std::process::id()));
     let mut options = OpenOptions::new();

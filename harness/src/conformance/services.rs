@@ -155,8 +155,11 @@ async fn started(fixture: &Fixture, job: &Value) -> Result<String, Broken> {
 async fn found(fixture: &Fixture, alloc: &str, status: &str) -> Result<Value, Broken> {
     let path = format!("client/allocation/{alloc}/checks");
     let only = |results: &Value| results.as_object()?.values().next().cloned();
-    let early =
-        |one: &Value| { one["Output"].as_str() }.is_some_and(|output| output.contains("refused"));
+    let early = |one: &Value| {
+        one["Output"]
+            .as_str()
+            .is_some_and(|output| output.contains("refused"))
+    };
     let matches =
         |results: &Value| only(results).is_some_and(|one| one["Status"] == status && !early(&one));
     let what = format!("a check that is a {status}");

@@ -235,7 +235,11 @@ impl Definition {
     }
 
     fn add_block(&mut self, declared: Declared<Block>, overrides: bool) -> Result<(), String> {
-        let labels = { declared.item.labels.iter() }.map(|label| label.as_str().to_owned());
+        let labels = declared
+            .item
+            .labels
+            .iter()
+            .map(|label| label.as_str().to_owned());
         let labels: Vec<String> = labels.collect();
         let word = declared.item.ident.value().to_string();
         match (word.as_str(), labels.as_slice()) {
@@ -315,7 +319,11 @@ impl Definition {
 fn quoted_type_message(declared: &Declared<Block>) -> Option<(Site, String)> {
     let (kind, origin) = declared.argument("type")?;
     let text = kind.value.as_str()?;
-    let is_json = { origin.source.path.extension() }.is_some_and(|end| end == "json");
+    let is_json = origin
+        .source
+        .path
+        .extension()
+        .is_some_and(|end| end == "json");
     let message = format!("write `type = {text}` without quotes");
     (!is_json).then(|| (origin.site(kind.key.span()), message))
 }

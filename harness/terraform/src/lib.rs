@@ -230,7 +230,10 @@ fn read_nested(dir: &Path, inputs: &Inputs, depth: usize) -> Result<Configuratio
     loop {
         let (configuration, needed_early) =
             evaluate_once(dir, inputs, &definition, &given, &folders, previous_values)?;
-        let cycles = { configuration.unevaluated.iter() }.filter(|part| is_cycle(&part.cause));
+        let cycles = configuration
+            .unevaluated
+            .iter()
+            .filter(|part| is_cycle(&part.cause));
         let cycles = cycles.count();
         let is_resolved = cycles == 0 && round > 1;
         let is_stuck = cycles >= previous_cycles;
@@ -294,7 +297,8 @@ fn evaluate_once(
     let root = ModuleInstance::root(Rc::clone(&shared), Rc::clone(definition), variables);
     let invalid = variables::check_conditions(definition, &root.scope());
     // If missing values are allowed, an invalid default value is not an error.
-    let (default_errors, invalid): (Vec<_>, Vec<_>) = { invalid.into_iter() }
+    let (default_errors, invalid): (Vec<_>, Vec<_>) = invalid
+        .into_iter()
         .partition(|error| inputs.missing_is_unknown && root.concerns_default_value(error));
     if !invalid.is_empty() {
         return Err(ReadError::Variables(invalid));
@@ -318,9 +322,8 @@ fn evaluate_once(
         return Err(ReadError::Refused(refused));
     }
     collector.remarks.extend(undeclared_remarks(given));
-    let outputs = definition
-        .outputs
-        .keys()
+    let names = definition.outputs.keys();
+    let outputs = names
         .filter_map(|name| Some((name.clone(), root.output(name)?)))
         .collect();
     collector.unevaluated.sort();
@@ -460,7 +463,8 @@ impl Collector {
     /// Adds files that functions read, so that their lines can be found.
     fn add_files(&mut self, files: &BTreeSet<PathBuf>) {
         let is_known = |path: &Path| self.sources.iter().any(|source| source.path == path);
-        let new: Vec<_> = { files.iter() }
+        let new: Vec<_> = files
+            .iter()
             .filter(|path| !is_known(path))
             .filter_map(|path| Source::read(path).ok())
             .collect();
@@ -534,7 +538,10 @@ fn locked_versions(dir: &Path) -> BTreeMap<String, String> {
 
 fn requirements(definition: &Definition, root: &ModuleInstance) -> Requirements {
     let block = definition.settings.first().map(|declared| &declared.site);
-    let file = { definition.sources.first() }.map(|source| Site::start_of(&source.path));
+    let file = definition
+        .sources
+        .first()
+        .map(|source| Site::start_of(&source.path));
     let mut requirements = Requirements {
         site: block.cloned().or(file),
         locked: locked_versions(&definition.dir),
@@ -690,7 +697,9 @@ resource "aws_eip" "a" {
 }
 "#;
         let read = configuration(text);
-        let all: Vec<&str> = { read.unevaluated.iter() }
+        let all: Vec<&str> = read
+            .unevaluated
+            .iter()
             .map(|part| part.cause.what.as_str())
             .collect();
         for part in [

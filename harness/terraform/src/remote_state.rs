@@ -110,7 +110,9 @@ impl OtherStates {
         };
         let read = read_nested(folder, &inputs, self.depth + 1);
         let outputs = read.ok().map(|read| read.outputs);
-        { self.known.borrow_mut() }.insert(folder.to_owned(), outputs.clone());
+        self.known
+            .borrow_mut()
+            .insert(folder.to_owned(), outputs.clone());
         outputs
     }
 }
@@ -166,7 +168,8 @@ fn from_json(json: serde_json::Value) -> Value {
 
 /// Returns the folder near `root` whose configuration stores its state where the data source reads it.
 fn folder_with_backend(root: &Path, backend: &str, config: &Value) -> Option<PathBuf> {
-    let wanted: Vec<(&str, String)> = { KEYS.iter() }
+    let wanted: Vec<(&str, String)> = KEYS
+        .iter()
         .filter_map(|key| Some((*key, member(config, key)?.to_text()?)))
         .collect();
     if wanted.is_empty() {

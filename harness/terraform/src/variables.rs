@@ -350,7 +350,9 @@ const TYPE_MAX: usize = 100;
 
 /// Returns a type in one line. If that is too long, without the members of its objects.
 fn shorten_type(kind: &str) -> String {
-    let lines = { kind.lines() }.map(|line| line.split_whitespace().collect::<Vec<_>>().join(" "));
+    let lines = kind
+        .lines()
+        .map(|line| line.split_whitespace().collect::<Vec<_>>().join(" "));
     let lines: Vec<String> = lines.filter(|line| !line.is_empty()).collect();
     let whole = lines.join(", ").replace("({, ", "({ ").replace(",,", ",");
     let whole = whole.replace(", })", " })");

@@ -359,7 +359,7 @@ async fn verdict(
     };
     let scenario = scenario.unwrap();
     let mut builder = builder.data_size(scenario.data_size());
-    if { scenario.needs().into_iter() }.any(process::needs_namespaces) {
+    if scenario.needs().into_iter().any(process::needs_namespaces) {
         builder = builder.all_faults();
     }
     let cluster = builder.start().await.unwrap();

@@ -238,7 +238,7 @@ fn joined(text: &str, offset: usize) -> Option<(String, String)> {
         }
         is_escaped = sign == '\\' && !is_escaped;
     }
-    let lines = { text.get(start..end?) }.filter(|lines| lines.contains('\n'))?;
+    let lines = text.get(start..end?).filter(|lines| lines.contains('\n'))?;
     let line = lines.replace(['\r', '\n'], " ");
     let message = "write a quoted text on one line, with `\\n` for each line break".to_owned();
     Some((replaced(text, start, lines.len(), &line), message))

@@ -243,8 +243,9 @@ impl<'a> Scan<'a> {
             if !opened {
                 continue;
             }
-            let depth =
-                { self.around() }.map_or(0, |code| code.depth + usize::from(code.operators >= 2));
+            let depth = self
+                .around()
+                .map_or(0, |code| code.depth + usize::from(code.operators >= 2));
             if depth > DEPTH_MAX {
                 self.too_deep = Some(start);
                 return;

@@ -65,7 +65,9 @@ impl ClientAgent {
         settings.docker = version.map(|version| Docker::at(&socket, version));
         let mut bind = config.bind.http;
         let mut servers = configured_servers(options).await;
-        let cloud: Vec<String> = { options.servers.iter() }
+        let cloud: Vec<String> = options
+            .servers
+            .iter()
             .filter(|text| text.contains('='))
             .cloned()
             .collect();

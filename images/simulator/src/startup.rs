@@ -148,7 +148,7 @@ pub(crate) fn prepare(config: &AgentConfig) -> Result<(), CannotStart> {
         "client" => config.client.is_some(),
         _ => true,
     };
-    let folders = { FOLDERS.iter() }
+    let folders = FOLDERS.iter()
         .filter(|folder| enabled(folder.role) && folder.since <= followed)
         .filter_map(|folder| {
             let path = folder.path(&config.data_dir, &config.files);
@@ -160,7 +160,8 @@ pub(crate) fn prepare(config: &AgentConfig) -> Result<(), CannotStart> {
                 folder.setting,
             ))
         });
-    let checks = { CHECKS.iter() }
+    let checks = CHECKS
+        .iter()
         .filter(|(role, since, _)| enabled(role) && *since <= followed)
         .filter_map(|(_, _, check)| check(&config.files));
     let problems: Vec<String> = folders.chain(checks).collect();

@@ -52,7 +52,8 @@ fn printed_error(lines: &[&str]) -> Option<String> {
         text.is_some_and(|text| !START_MESSAGES.iter().any(|usual| text.starts_with(usual)))
     };
     let at = lines.iter().rposition(is_error)?;
-    let more = { lines[at + 1..].iter() }
+    let more = lines[at + 1..]
+        .iter()
         .take_while(|line| !line.is_empty() && !line.starts_with("==> ") && !is_logged(line));
     let first = lines[at].trim_start_matches("==> ");
     let first = first

@@ -175,8 +175,7 @@ impl DockerCluster {
         };
         let mut errors = Vec::new();
         for line in self.responder_log().await {
-            let Some((address, rest)) =
-                { line.strip_prefix("ec2 ") }.and_then(|l| l.split_once(' '))
+            let Some((address, rest)) = line.strip_prefix("ec2 ").and_then(|l| l.split_once(' '))
             else {
                 continue;
             };

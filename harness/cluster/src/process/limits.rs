@@ -163,9 +163,13 @@ impl Groups {
     /// Returns how many of its processes the kernel killed because there was no memory left.
     pub(super) fn killed(&self) -> u64 {
         let files = ["memory.oom_control", "memory.events"];
-        let text = { files.iter() }.find_map(|name| fs::read_to_string(self.file(name)?).ok());
+        let text = files
+            .iter()
+            .find_map(|name| fs::read_to_string(self.file(name)?).ok());
         let text = text.unwrap_or_default();
-        let count = { text.lines() }.find_map(|line| line.strip_prefix("oom_kill ")?.parse().ok());
+        let count = text
+            .lines()
+            .find_map(|line| line.strip_prefix("oom_kill ")?.parse().ok());
         count.unwrap_or(0)
     }
 

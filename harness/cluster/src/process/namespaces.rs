@@ -108,10 +108,10 @@ fn make_groups(run: &Path, name: &str) -> std::io::Result<()> {
 
 /// Creates the control groups of an agent, if its run has any.
 pub(super) fn make_groups_of(run: &Path, name: &str) -> std::io::Result<()> {
-    let folders = group_folders(run)
+    let mut folders = group_folders(run)
         .into_iter()
         .filter(|folder| folder.exists());
-    { folders }.try_for_each(|folder| std::fs::create_dir_all(folder.join(name)))
+    folders.try_for_each(|folder| std::fs::create_dir_all(folder.join(name)))
 }
 
 fn command(program: &Path, words: &[&str]) -> Command {

@@ -20,7 +20,7 @@ pub(super) struct Place {
 impl Place {
     pub(super) fn new(folder: &Path, plan: &Plan) -> Self {
         let volumes_folder = folder.with_file_name("volumes");
-        let disks = { plan.disk }.and_then(|_| namespaces::disks(folder.parent()?));
+        let disks = plan.disk.and_then(|_| namespaces::disks(folder.parent()?));
         let disks = disks.map(|disks| (disks, volumes_folder.clone()));
         let volumes = plan
             .volumes

@@ -347,7 +347,11 @@ fn read_from(path: &Path, at: u64) -> io::Result<Vec<u8>> {
 fn last(text: &[u8], lines: Option<usize>) -> &[u8] {
     let Some(lines) = lines else { return text };
     let whole = text.strip_suffix(b"\n").unwrap_or(text);
-    let mut ends = { whole.iter().enumerate().rev() }.filter(|(_, byte)| **byte == b'\n');
+    let mut ends = whole
+        .iter()
+        .enumerate()
+        .rev()
+        .filter(|(_, byte)| **byte == b'\n');
     match lines {
         0 => &[],
         _ => &text[ends.nth(lines - 1).map_or(0, |(at, _)| at + 1)..],

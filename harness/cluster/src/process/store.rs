@@ -122,8 +122,9 @@ impl Processes {
     ) -> Result<(PathBuf, Plan), DockerError> {
         let folders = self.runs().into_iter();
         // An earlier removal may have been interrupted.
-        let folders = folders.flat_map(|run| [run.join(name), run.join(format!("{name}{GONE}"))]);
-        let found = { folders }.find_map(|folder| {
+        let mut folders =
+            folders.flat_map(|run| [run.join(name), run.join(format!("{name}{GONE}"))]);
+        let found = folders.find_map(|folder| {
             let plan = read(&folder.join(PLAN))?;
             Some((folder, plan))
         });

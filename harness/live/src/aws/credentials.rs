@@ -279,10 +279,12 @@ async fn from_process(profile: &str, command: &str) -> Result<Credentials, Crede
     let mut shell = tokio::process::Command::new("/bin/sh");
     shell.args(["-c", command]);
     let source = format!("`credential_process` of profile `{profile}`");
-    { from_output(&mut shell, source).await }.map_err(|reason| CredentialsError::Process {
-        profile: profile.to_owned(),
-        reason,
-    })
+    from_output(&mut shell, source)
+        .await
+        .map_err(|reason| CredentialsError::Process {
+            profile: profile.to_owned(),
+            reason,
+        })
 }
 
 /// Runs AWS's own command, which supports all ways to sign in. `without` is the error if it is not
@@ -300,7 +302,8 @@ async fn from_command(
         command.args(["--profile", profile]);
     }
     let source = "`aws configure export-credentials`".to_owned();
-    { from_output(&mut command, source).await }
+    from_output(&mut command, source)
+        .await
         .map_err(|reason| CredentialsError::Command { reason })
 }
 

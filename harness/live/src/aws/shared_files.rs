@@ -47,7 +47,10 @@ pub(super) fn sections(text: &str) -> BTreeMap<String, Section> {
 /// for all others. Profiles for replacements of AWS need them, because their keys are not valid on AWS.
 pub(super) fn endpoints(environment: &AwsEnvironment) -> BTreeMap<String, String> {
     let mut found = BTreeMap::new();
-    let text = { environment.config_file.as_ref() }.map(std::fs::read_to_string);
+    let text = environment
+        .config_file
+        .as_ref()
+        .map(std::fs::read_to_string);
     let (Some(Ok(text)), false) = (text, environment.ignore_endpoints) else {
         return found;
     };

@@ -231,8 +231,8 @@ pub fn render(
     version: &Version,
     secrets: Secrets<'_>,
 ) -> Result<String, ConfigError> {
-    let agents = spec.adoption.iter().flat_map(|adoption| &adoption.agents);
-    let adopted = { agents }.find(|adopted| adopted.name == agent.name);
+    let mut agents = spec.adoption.iter().flat_map(|adoption| &adoption.agents);
+    let adopted = agents.find(|adopted| adopted.name == agent.name);
     let mut file = File {
         tree: Tree::default(),
         version,
@@ -278,7 +278,7 @@ pub fn render(
 #[must_use]
 pub fn volume_folders(spec: &ClusterSpec, agent: &AgentPlan) -> Vec<String> {
     let agents = spec.adoption.iter().flat_map(|adoption| &adoption.agents);
-    { agents }
+    agents
         .filter(|adopted| adopted.name == agent.name)
         .flat_map(unusable::host_volumes)
         .map(|(_, folder)| folder)

@@ -141,7 +141,8 @@ impl Changes<'_> {
             Role::Server => ("server.server_join.retry_join", SERF_PORT),
             Role::Client => ("client.servers", RPC_PORT),
         };
-        let servers = { plan.iter() }
+        let servers = plan
+            .iter()
             .filter(|one| one.role == Role::Server && one.name != agent.name)
             .map(|one| format!("{}:{port}", one.address));
         self.set(key, list(servers), &why);
@@ -278,7 +279,8 @@ mod tests {
     /// Creates a configuration with these settings, and checks the new value of each; `None` if it is
     /// left out.
     fn assert_replaced(role: Role, version: &str, settings: &[(&str, Value, Option<&str>)]) {
-        let theirs: Vec<_> = { settings.iter() }
+        let theirs: Vec<_> = settings
+            .iter()
             .map(|(key, value, _)| (*key, value.clone()))
             .collect();
         let (text, declared) = written(&adopted(role, &theirs), version);

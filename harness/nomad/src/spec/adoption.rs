@@ -136,7 +136,9 @@ impl Adoption {
     /// Describes the differences from the original cluster in one line.
     #[must_use]
     pub fn note(&self) -> String {
-        let keys: BTreeSet<&str> = { self.agents.iter() }
+        let keys: BTreeSet<&str> = self
+            .agents
+            .iter()
             .flat_map(|agent| &agent.substitutions)
             .map(|change| change.key.as_str())
             .collect();

@@ -142,7 +142,9 @@ fn no_server_message(configuration: &Configuration, cluster: &AwsCluster, source
         let is_module = address.rsplit('.').nth(1) == Some("module");
         is_module || super::machines::creates_machines(address.split('[').next().unwrap_or(address))
     };
-    let errors = { cluster.unevaluated.iter() }
+    let errors = cluster
+        .unevaluated
+        .iter()
         .filter(|part| part.cause.why == Why::Error && may_create_machines(&part.address));
     for part in errors.take(LISTED_ERRORS_MAX) {
         let cause = &part.cause;
@@ -722,7 +724,9 @@ resource "aws_autoscaling_group" "nomad_server" {
         );
         assert_eq!(cloud.unsure, [""; 0]);
         let tagged = |one: &&crate::spec::CloudMachine| one.tags.contains_key("rehearse-join");
-        let found: Vec<&str> = { cloud.machines.iter() }
+        let found: Vec<&str> = cloud
+            .machines
+            .iter()
             .filter(tagged)
             .map(|one| one.agent.as_str())
             .collect();

@@ -96,7 +96,8 @@ impl AgentFiles {
         let passed_files = files_passed_to_agent(written);
         let is_read =
             |path: &str| passed_files.is_empty() || passed_files.iter().any(|one| one == path);
-        let mut own: Vec<&WrittenFile> = { written.iter() }
+        let mut own: Vec<&WrittenFile> = written
+            .iter()
             .filter(|file| is_agent_file(&file.path) && is_read(&file.path))
             .collect();
         // Nomad does not read the subfolders of its configuration folder, unless it is started with them.
@@ -671,7 +672,9 @@ mod tests {
         assert_eq!(files.flag("plugin.raw_exec.config.enabled"), Some(true));
         let place = |key: &str| files.get(key).unwrap().site.to_string();
         assert_eq!(place("server.encrypt"), format!("{path}:3"));
-        let empty: Vec<(String, usize)> = { files.empty_blocks(path).into_iter() }
+        let empty: Vec<(String, usize)> = files
+            .empty_blocks(path)
+            .into_iter()
             .map(|(key, site)| (key, site.line))
             .collect();
         assert_eq!(

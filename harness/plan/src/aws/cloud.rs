@@ -66,7 +66,9 @@ fn simulate_cloud(
         searched_regions.extend(arguments.get("region").cloned());
         keys.extend(arguments.get("tag_key").cloned());
     }
-    let regions: BTreeSet<&String> = { cluster.machines.iter() }
+    let regions: BTreeSet<&String> = cluster
+        .machines
+        .iter()
         .filter_map(|machine| machine.region.known())
         .collect();
     if regions.len() > 1 {

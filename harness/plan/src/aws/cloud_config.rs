@@ -336,7 +336,8 @@ impl CloudConfig {
             script.push('\n');
         };
         self.early.iter().cloned().for_each(&mut line);
-        { self.files.iter() }
+        self.files
+            .iter()
             .filter(|file| !file.deferred)
             .flat_map(CloudFile::lines)
             .for_each(&mut line);
@@ -345,7 +346,8 @@ impl CloudConfig {
                 self.packages.iter().map(|name| shell_quote(name)).collect();
             line(format!("apt-get install -y {}", packages.join(" ")));
         }
-        { self.files.iter() }
+        self.files
+            .iter()
             .filter(|file| file.deferred)
             .flat_map(CloudFile::lines)
             .for_each(&mut line);

@@ -18,8 +18,11 @@ pub fn consul_join_problems(configuration: &Configuration, cluster: &AwsCluster)
     let mut machines_by_reason: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for machine in &cluster.machines {
         // An agent with configured server addresses does not need Consul.
-        let texts =
-            { machine.agent.consul_joins.iter() }.filter(|_| machine.agent.joins().is_empty());
+        let texts = machine
+            .agent
+            .consul_joins
+            .iter()
+            .filter(|_| machine.agent.joins().is_empty());
         let results: Vec<Result<(), String>> = texts
             .map(|text| check_join_text(text, configuration, machine))
             .collect();

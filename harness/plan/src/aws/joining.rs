@@ -32,7 +32,8 @@ pub fn join_problems(adoption: &Adoption) -> Vec<String> {
     let mut problems = check_server_count(&servers);
     let mut isolated: Vec<(&Adopted, String)> = Vec::new();
     if servers.len() > 1 {
-        let results: Vec<ServersFound> = { servers.iter() }
+        let results: Vec<ServersFound> = servers
+            .iter()
             .map(|one| find_servers(one, SERVER_JOIN_KEYS, adoption))
             .collect();
         // Gossip spreads in both directions: a server that no other one looks for may itself contact
@@ -64,8 +65,9 @@ pub fn join_problems(adoption: &Adoption) -> Vec<String> {
         .map(|(one, why)| (one.role, why.as_str()))
         .collect();
     for (role, why) in reasons {
-        let affected =
-            { isolated.iter() }.filter(|(one, reason)| (one.role, reason.as_str()) == (role, why));
+        let affected = isolated
+            .iter()
+            .filter(|(one, reason)| (one.role, reason.as_str()) == (role, why));
         let names: Vec<String> = affected.map(|(one, _)| format!("`{}`", one.name)).collect();
         let finds = if names.len() == 1 { "finds" } else { "find" };
         let others = if role == Role::Server {
@@ -202,7 +204,9 @@ fn find_servers(agent: &Adopted, keys: &[&str], adoption: &Adoption) -> ServersF
             } else {
                 "servers` or `retry_join"
             };
-            let misplaced = { agent.settings.iter() }
+            let misplaced = agent
+                .settings
+                .iter()
                 .find(|one| one.key.ends_with("retry_join") || one.key.ends_with("start_join"));
             ServersFound::Nothing(match misplaced {
                 Some(one) => format!(
@@ -228,7 +232,10 @@ fn resolve_join_text(
         let arguments = agent::cloud::arguments(text);
         let arguments = arguments.map_err(|error| format!("Nomad cannot read {error}"))?;
         let machines = adoption.answered().map(|cloud| cloud.machines.iter());
-        let mut own = { machines.into_iter().flatten() }.filter(|one| one.agent == agent.name);
+        let mut own = machines
+            .into_iter()
+            .flatten()
+            .filter(|one| one.agent == agent.name);
         return match own.next().filter(|one| one.role.is_none()) {
             Some(_) if !arguments.contains_key("access_key_id") => Err(
                 "the machine has no `iam_instance_profile`, and EC2 refuses requests without a role"

@@ -47,7 +47,8 @@ impl<'a> MachineDefinition<'a> {
                 .map(|references| addresses(Some(references)));
             Some((text?.into_iter().next()?, resource.site_of(path)))
         };
-        let found = { paths.iter() }
+        let found = paths
+            .iter()
             .find_map(|path| find_template(configuration, path, resource.field(path)?));
         let references: Vec<(String, Site)> = paths.iter().filter_map(references).collect();
         match found {

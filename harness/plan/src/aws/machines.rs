@@ -243,8 +243,11 @@ impl Machine {
     pub fn booted(&mut self, files: &[(String, String)]) {
         self.agent = AgentFiles::left(files, &self.agent);
         let text = self.user_data.text.as_deref().unwrap_or_default();
-        let downloads =
-            { self.agent.unreadable.iter_mut() }.filter_map(|file| file.downloaded.as_mut());
+        let downloads = self
+            .agent
+            .unreadable
+            .iter_mut()
+            .filter_map(|file| file.downloaded.as_mut());
         downloads.for_each(|end| *end = complete_address(text, end).unwrap_or_else(|| end.clone()));
         if let Some((role, why)) = enabled_role(&self.agent) {
             (self.role, self.role_from) = (Some(role), why);
@@ -478,7 +481,7 @@ fn instance_types(
             .filter(|one| *one != Fact::Absent)
             .unwrap_or_else(by_requirements)
     };
-    let mut all = { 0..overrides.map_or(0, <[Value]>::len) }
+    let mut all = (0..overrides.map_or(0, <[Value]>::len))
         .map(override_type)
         .filter(|one| *one != Fact::Absent);
     match all.next() {

@@ -205,7 +205,10 @@ impl AwsCluster {
             machine.address == wanted || block == Some(wanted) || name == Some(wanted)
         };
         let before = self.machines.len();
-        let names = { self.machines.iter() }.map(|machine| format!("`{}`", machine.address));
+        let names = self
+            .machines
+            .iter()
+            .map(|machine| format!("`{}`", machine.address));
         let names: Vec<String> = names.collect();
         self.machines.retain(|machine| !is_wanted(machine));
         if self.machines.len() == before {

@@ -27,7 +27,10 @@ const HIDDEN_ARGUMENTS: &[&str] = &["description", "key_name", "name", "name_pre
 pub fn affects_output(configuration: &Configuration, variable: &str) -> bool {
     let variable = format!("var.{variable}");
     let is_caused_by_it = |cause: &Cause| cause.why == Why::NoValue && cause.what == variable;
-    let providers = { configuration.providers.iter() }.filter(|one| one.name == "aws");
+    let providers = configuration
+        .providers
+        .iter()
+        .filter(|one| one.name == "aws");
     let mut unknowns = Vec::new();
     for provider in providers {
         let arguments = ["region", "default_tags"].map(|name| provider.attributes.get(name));

@@ -53,7 +53,10 @@ pub(super) fn mentions_nomad(machine: &Machine) -> bool {
     let decisive_name = machine.role_from.rsplit('`').nth(1).unwrap_or_default();
     let known = data.unknown.is_empty() || names_something_else(decisive_name);
     let known = known && (data.text.is_some() || data.sha1.is_none());
-    let tags = { machine.tags.iter() }.flat_map(|(name, value)| [name.clone(), value.clone()]);
+    let tags = machine
+        .tags
+        .iter()
+        .flat_map(|(name, value)| [name.clone(), value.clone()]);
     let texts = [
         machine.address.clone(),
         machine.name.to_string(),
@@ -61,9 +64,7 @@ pub(super) fn mentions_nomad(machine: &Machine) -> bool {
         machine.profile.to_string(),
         data.text.clone().unwrap_or_default(),
     ];
-    let mut texts = { texts.into_iter() }
-        .chain(tags)
-        .chain(machine.groups.clone());
+    let mut texts = texts.into_iter().chain(tags).chain(machine.groups.clone());
     !known || texts.any(|text| contains_nomad(&text))
 }
 

@@ -163,7 +163,9 @@ fn search_folder(
     let ends_with = |path: &&PathBuf, end: &str| path.to_string_lossy().ends_with(end);
     let has_hcl_template = entries.iter().any(|path| ends_with(&path, ".pkr.hcl"));
     let is_small = |path: &PathBuf| path.metadata().is_ok_and(|file| file.len() <= TEMPLATE_MAX);
-    let jsons = { entries.iter() }.filter(|path| ends_with(path, ".json") && is_small(path));
+    let jsons = entries
+        .iter()
+        .filter(|path| ends_with(path, ".json") && is_small(path));
     let images = has_hcl_template.then(|| packer_hcl::images(folder));
     let images = images
         .into_iter()

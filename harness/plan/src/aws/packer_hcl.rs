@@ -78,7 +78,8 @@ pub(super) fn images(folder: &Path) -> Vec<Image> {
     let files: Vec<File> = paths.into_iter().filter_map(File::read).collect();
     // Packer is started for the folder, unless its files declare the same variable: then, it is started for a file.
     let mut names = BTreeSet::new();
-    let is_one_template = { files.iter() }
+    let is_one_template = files
+        .iter()
         .flat_map(File::variables)
         .all(|name| names.insert(name));
     let mut images = Vec::new();

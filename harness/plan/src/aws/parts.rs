@@ -327,7 +327,11 @@ pub(super) fn read(text: &str) -> (Vec<WrittenFile>, Vec<String>) {
             }
             Part::CloudConfig(config) => {
                 let (own, commands) = cloud_config_files(&config);
-                run.extend({ commands.into_iter() }.map(|(line, command)| (line + first, command)));
+                run.extend(
+                    commands
+                        .into_iter()
+                        .map(|(line, command)| (line + first, command)),
+                );
                 unread.extend(
                     config
                         .unread
@@ -402,7 +406,8 @@ fn cloud_config_files(config: &CloudConfig) -> (Vec<WrittenFile>, Vec<(usize, St
     let place = |line: usize| lines.get(line - 1).copied().unwrap_or(1);
     let commands = commands(&script);
     let variables = Variables::of(commands.iter().map(|(_, command)| command.as_str()));
-    let commands: Vec<(usize, String)> = { commands.iter() }
+    let commands: Vec<(usize, String)> = commands
+        .iter()
         .map(|(line, command)| (place(*line), variables.expand(command)))
         .collect();
     // The listed files exist when the commands run, regardless of their order in the text.

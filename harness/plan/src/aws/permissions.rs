@@ -98,7 +98,8 @@ pub fn may_not_describe(configuration: &Configuration, machine: &Machine) -> Opt
             || role.is_some_and(|role| role.to_text().is_some())
     };
     let kinds = ["aws_iam_role_policy", "aws_iam_role_policy_attachment"];
-    let all_known = { kinds.into_iter() }
+    let all_known = kinds
+        .into_iter()
         .all(|kind| all.resources_of_type(kind).all(has_known_role))
         && all
             .resources_of_type("aws_iam_policy_attachment")

@@ -83,7 +83,10 @@ impl Places {
     #[must_use]
     pub fn locate(&self, text: &str) -> Vec<Option<Site>> {
         let texts: Vec<&str> = text.lines().map(str::trim).collect();
-        let matches = { self.files.iter() }.map(|(path, known)| FileMatch::of(path, known, &texts));
+        let matches = self
+            .files
+            .iter()
+            .map(|(path, known)| FileMatch::of(path, known, &texts));
         let mut matches: Vec<FileMatch<'_>> = matches.collect();
         let mut is_unique: Vec<bool> = Vec::with_capacity(texts.len());
         for index in 0..texts.len() {

@@ -45,7 +45,8 @@ impl AwsCluster {
                 region_of(found)
             }
             None => {
-                let authoritative = { self.of_role(Role::Server) }
+                let authoritative = self
+                    .of_role(Role::Server)
                     .find_map(|one| setting_text(one, "server.authoritative_region"));
                 let most = servers.values().max().copied().unwrap_or_default();
                 let mut all = servers.iter().filter(|(_, count)| **count == most);

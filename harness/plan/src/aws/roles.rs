@@ -42,7 +42,8 @@ pub(super) fn determine_role(
     let may_mean_nomad = |(key, value): &(&String, &String)| {
         another_program.is_none() || [key, value].iter().any(|text| contains_nomad(text))
     };
-    let tagged = { tags.iter() }
+    let tagged = tags
+        .iter()
         .filter(|(key, _)| *key != "Name" && !names_another_program(key))
         .filter(may_mean_nomad)
         .find_map(|(key, value)| {
@@ -286,7 +287,8 @@ pub(super) fn remove_doubtful_roles(machines: &mut [Machine], is_silent: bool) {
             );
         }
     }
-    let configured: BTreeSet<Role> = { machines.iter() }
+    let configured: BTreeSet<Role> = machines
+        .iter()
         .filter_map(|machine| machine.agent.role())
         .collect();
     for machine in machines {

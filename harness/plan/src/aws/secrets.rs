@@ -155,7 +155,10 @@ impl Secrets {
         for place in positions.into_iter().rev() {
             hidden.replace_range(place, HIDDEN);
         }
-        let replaceable = { self.values.iter() }.filter(|value| value.len() >= CONTAINED_CHARS_MIN);
+        let replaceable = self
+            .values
+            .iter()
+            .filter(|value| value.len() >= CONTAINED_CHARS_MIN);
         replaceable.fold(hidden, |text, value| text.replace(value, HIDDEN))
     }
 

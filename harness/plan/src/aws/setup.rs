@@ -130,7 +130,9 @@ fn refers_to(resource: &Resource, address: &str) -> bool {
 /// Returns whether a resource's provisioners connect to the address of a machine.
 fn connects_to(resource: &Resource, machine: &Resource) -> bool {
     let addresses = ["private_ip", "public_ip"].map(|name| machine.field(name)?.to_text());
-    let mut hosts = { resource.provisioned.iter() }
+    let mut hosts = resource
+        .provisioned
+        .iter()
         .filter_map(|arguments| arguments.get(CONNECTION_HOST)?.to_text());
     hosts.any(|host| addresses.iter().flatten().any(|address| *address == host))
 }

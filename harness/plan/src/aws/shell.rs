@@ -41,7 +41,9 @@ pub(super) struct Variables {
 pub(crate) fn expanded_commands(script: &str) -> String {
     let commands = commands(script);
     let variables = Variables::of(commands.iter().map(|(_, command)| command.as_str()));
-    let lines = { commands.iter() }.map(|(_, command)| variables.expand(command));
+    let lines = commands
+        .iter()
+        .map(|(_, command)| variables.expand(command));
     lines.collect::<Vec<_>>().join("\n")
 }
 

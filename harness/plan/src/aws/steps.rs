@@ -26,7 +26,8 @@ pub fn steps(user_data: &str) -> Vec<Step> {
             steps.push(unchanged_step(one, text));
         }
     }
-    let configs: Vec<(&CloudConfig, usize)> = { all.iter() }
+    let configs: Vec<(&CloudConfig, usize)> = all
+        .iter()
         .filter_map(|one| match &one.part {
             Part::CloudConfig(config) => Some((config, one.first_line)),
             _ => None,

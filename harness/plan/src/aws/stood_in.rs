@@ -27,8 +27,7 @@ impl AwsCluster {
         };
         // Set addresses first, because other values may depend on them.
         let hosts = hosts::assumptions(&configuration, &self.hosts);
-        let mut assumed: BTreeSet<String> =
-            { hosts.iter() }.map(|(name, _)| name.clone()).collect();
+        let mut assumed: BTreeSet<String> = hosts.iter().map(|(name, _)| name.clone()).collect();
         inputs.assumptions.splice(0..0, hosts);
         let mut machines = Self::of(&configuration, dir).machines;
         let mut missing = values_from_providers(&self.machines, &configuration);
@@ -77,7 +76,8 @@ impl AwsCluster {
         let mut assumed: Vec<(String, String)> = Vec::new();
         for _ in 0..ROUNDS_MAX {
             let new = self.lists_that_determine_counts(configuration);
-            let new: Vec<_> = { new.into_iter() }
+            let new: Vec<_> = new
+                .into_iter()
                 .filter(|(address, _)| assumed.iter().all(|(known, _)| known != address))
                 .collect();
             if new.is_empty() {
@@ -112,7 +112,9 @@ impl AwsCluster {
                 .strip_suffix("[*]")
                 .is_some_and(may_create_machines)
         };
-        let causes = { configuration.unevaluated.iter() }
+        let causes = configuration
+            .unevaluated
+            .iter()
             .filter(several)
             .map(|part| &part.cause);
         let lists = causes.filter(|cause| cause.why == Why::DataSource && is_list(&cause.what));

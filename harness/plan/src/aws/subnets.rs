@@ -55,7 +55,8 @@ impl Location {
                 "network_interfaces[0].subnet_id",
             ])
         };
-        let mut own = { paths.iter() }
+        let mut own = paths
+            .iter()
             .filter_map(|path| Some((resource.field(path)?, resource.site_of(path))))
             .filter(|(value, _)| **value != Value::Null);
         let place = own
@@ -63,7 +64,8 @@ impl Location {
             .map_or_else(in_template, |(value, site)| place_fact(value, &site));
         let named = ["subnet_id", "vpc_zone_identifier"];
         let named = named.iter().find_map(|path| resource.field(path));
-        let subnets: Option<Vec<&Resource>> = { addresses(named).into_iter() }
+        let subnets: Option<Vec<&Resource>> = addresses(named)
+            .into_iter()
             .map(|address| subnet(configuration, &address))
             .collect();
         let subnets = subnets.unwrap_or_default();
@@ -91,7 +93,8 @@ fn place_fact(value: &Value, site: &Site) -> Fact<String> {
     let Some(elements) = value.elements() else {
         return Fact::text(Some(value), site);
     };
-    let facts: Vec<Fact<String>> = { elements.iter() }
+    let facts: Vec<Fact<String>> = elements
+        .iter()
         .map(|element| Fact::text(Some(element), site))
         .collect();
     let site = site.clone();

@@ -20,7 +20,10 @@ pub(super) fn render(cluster: &AwsCluster, all: bool) -> String {
 }
 
 fn write_machines(cluster: &AwsCluster, text: &mut Lines) -> std::fmt::Result {
-    let without_role = { cluster.machines.iter() }.filter(|machine| machine.role.is_none());
+    let without_role = cluster
+        .machines
+        .iter()
+        .filter(|machine| machine.role.is_none());
     let without_role = match without_role.count() {
         0 => String::new(),
         1 => ", 1 machine with an unknown role".to_owned(),
@@ -48,7 +51,7 @@ fn write_machines(cluster: &AwsCluster, text: &mut Lines) -> std::fmt::Result {
             writeln!(text, "not read: {one}")?;
         }
     }
-    if let Some(workspace) = { cluster.workspace.iter() }.find(|name| *name != DEFAULT) {
+    if let Some(workspace) = cluster.workspace.iter().find(|name| *name != DEFAULT) {
         writeln!(text, "workspace `{workspace}`")?;
     }
     let uncounted = uncounted(cluster);
@@ -58,7 +61,10 @@ fn write_machines(cluster: &AwsCluster, text: &mut Lines) -> std::fmt::Result {
             "not counted, because their number is unknown: {uncounted}"
         )?;
     }
-    let regions = { cluster.machines.iter() }.map(|machine| machine.region.to_string());
+    let regions = cluster
+        .machines
+        .iter()
+        .map(|machine| machine.region.to_string());
     let several_regions = regions.collect::<BTreeSet<_>>().len() > 1;
     for machine in &cluster.machines {
         writeln!(text)?;
@@ -85,7 +91,10 @@ fn write_machines(cluster: &AwsCluster, text: &mut Lines) -> std::fmt::Result {
 
 /// Returns the regions of the machines. If there is only one, also returns where it is set.
 fn regions(cluster: &AwsCluster) -> String {
-    let regions = { cluster.machines.iter() }.map(|machine| machine.region.to_string());
+    let regions = cluster
+        .machines
+        .iter()
+        .map(|machine| machine.region.to_string());
     let regions: BTreeSet<String> = regions.collect();
     if cluster.region == Fact::Absent && regions.len() < 2 {
         return "the region of `AWS_REGION`".to_owned();
@@ -98,7 +107,9 @@ fn regions(cluster: &AwsCluster) -> String {
 
 /// Returns a message about modules that are not downloaded yet, with the command for it.
 pub(super) fn not_downloaded(cluster: &AwsCluster) -> Option<String> {
-    let mut names: Vec<String> = { cluster.unevaluated.iter() }
+    let mut names: Vec<String> = cluster
+        .unevaluated
+        .iter()
         .filter(|part| part.is_absent_module())
         .map(|part| format!("`{}`", part.address))
         .collect();
@@ -151,7 +162,9 @@ fn may_create_machines(address: &str) -> bool {
 
 /// Returns the blocks that create machines, but are not counted.
 pub(super) fn uncounted(cluster: &AwsCluster) -> String {
-    let mut names: Vec<String> = { cluster.unevaluated.iter() }
+    let mut names: Vec<String> = cluster
+        .unevaluated
+        .iter()
         .filter(|part| is_uncounted(part))
         .map(|part| match part.cause.option() {
             Some(_) => format!("`{}` (by `{}`)", part.address, part.cause.what),
@@ -195,7 +208,7 @@ fn rows_of_machine(
             Fact::Unknown { .. } => "encryption unknown",
             Fact::Absent => "encryption by the account's default",
         };
-        let volume = { disk.volume.iter() }.map(|volume| format!(" ({volume})"));
+        let volume = disk.volume.iter().map(|volume| format!(" ({volume})"));
         let device = format!("{}{}", disk.device, volume.collect::<String>());
         format!("{device} {} GiB, {encrypted}", disk.size_gib)
     });

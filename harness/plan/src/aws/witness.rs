@@ -56,7 +56,11 @@ impl AwsCluster {
                     .push(format!("`{}` exists only there", machine.address));
             }
         }
-        for text in { witness.differences.iter_mut() }.chain(&mut witness.not_compared) {
+        for text in witness
+            .differences
+            .iter_mut()
+            .chain(&mut witness.not_compared)
+        {
             *text = other.secrets.hide(&self.secrets.hide(text));
         }
         witness

@@ -93,7 +93,10 @@ fn datacenter(machine: &Machine) -> Option<String> {
     match agent.get("datacenter") {
         _ if !whole => None,
         None => Some("dc1".to_owned()),
-        Some(setting) => { setting.value.to_text() }.filter(|name| !name.contains(['$', '<', '`'])),
+        Some(setting) => setting
+            .value
+            .to_text()
+            .filter(|name| !name.contains(['$', '<', '`'])),
     }
 }
 

@@ -198,7 +198,8 @@ fn not_pinned(subject: &Subject<'_>) -> Vec<Hit> {
     }
     let mut providers = configuration.providers.iter();
     let provider = providers.find(|provider| provider.name == "aws");
-    let site = { constraint.map(|(_, site)| site) }
+    let site = constraint
+        .map(|(_, site)| site)
         .or(provider.map(|provider| &provider.site))
         .or(requirements.site.as_ref());
     let hit = |site| Hit::new(site, "no version of the AWS provider is required");

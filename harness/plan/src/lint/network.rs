@@ -29,13 +29,15 @@ static NEEDS_INTERNET: LazyLock<Regex> = LazyLock::new(|| {
 
 fn machines_without_internet(subject: &Subject<'_>) -> Vec<Hit> {
     let configuration = subject.configuration;
-    let kinds: BTreeSet<&str> = { configuration.resources.iter() }
+    let kinds: BTreeSet<&str> = configuration
+        .resources
+        .iter()
         .map(|resource| resource.id.kind.as_str())
         .collect();
     // AWS endpoints may be sufficient. Missing modules may contain routes.
-    let unevaluated = configuration.unevaluated.iter();
-    if kinds.contains("aws_vpc_endpoint") || { unevaluated }
-        .any(|unevaluated| unevaluated.is_absent_module())
+    let mut unevaluated = configuration.unevaluated.iter();
+    if kinds.contains("aws_vpc_endpoint")
+        || unevaluated.any(|unevaluated| unevaluated.is_absent_module())
     {
         return Vec::new();
     }
@@ -187,7 +189,10 @@ fn has_address(configuration: &Configuration, machine: &Machine, subnet: &Resour
         Some(machine.address.as_str()),
         machine.launch_template.as_deref(),
     ];
-    let blocks = { blocks.into_iter().flatten() }.filter_map(|one| configuration.resource(one));
+    let blocks = blocks
+        .into_iter()
+        .flatten()
+        .filter_map(|one| configuration.resource(one));
     let own = blocks.flat_map(|one| fields.map(|field| flag(one.field(field))));
     let own: Vec<bool> = own.flatten().collect();
     match own.as_slice() {

@@ -115,7 +115,8 @@ pub(super) const RULES: &[Rule] = &[
         mend: "handle the one command that may fail (`if ! command; then ...`), and leave `set -e` on",
         check: |subject| {
             check_shell_scripts(subject, |text| {
-                let mut switches = { text.lines() }
+                let mut switches = text
+                    .lines()
                     .filter(|line| line.trim() == "set +e" || enables_errexit(line));
                 if switches
                     .next_back()

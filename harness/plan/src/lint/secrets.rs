@@ -111,8 +111,9 @@ fn secrets_in(text: &str, secrets: &[(&String, String)]) -> Vec<String> {
         (&CREDENTIAL, "a credential"),
     ];
     let known = known.into_iter().filter(|(one, _)| one.is_match(text));
-    let contained_values =
-        { secrets.iter() }.filter(|(name, secret)| contains_value(text, name, secret));
+    let contained_values = secrets
+        .iter()
+        .filter(|(name, secret)| contains_value(text, name, secret));
     known
         .map(|(_, what)| what.to_owned())
         .chain(contained_values.map(|(name, _)| format!("the value of variable `{name}`")))
@@ -128,7 +129,9 @@ const WORD_CHARS_MAX: usize = 16;
 fn secret_value(name: &str, variable: &Variable) -> Option<String> {
     let value = &variable.value;
     let harmless = value.as_bool().is_some() || is_reference_value(value);
-    let text = { value.to_text() }.filter(|text| text.len() >= 3 && !means_no_secret(text))?;
+    let text = value
+        .to_text()
+        .filter(|text| text.len() >= 3 && !means_no_secret(text))?;
     (!harmless && (variable.sensitive || names_a_secret(name))).then_some(text)
 }
 
@@ -199,7 +202,8 @@ fn is_reference_value(value: &Value) -> bool {
         }
         Value::Map(members) => !members.is_empty() && members.values().all(is_reference_value),
         Value::Bool(_) => true,
-        value => { value.elements() }
+        value => value
+            .elements()
             .is_some_and(|all| !all.is_empty() && all.iter().all(is_reference_value)),
     }
 }

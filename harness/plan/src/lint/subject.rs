@@ -57,8 +57,9 @@ impl<'a> Subject<'a> {
         jobs: &[JobFile],
     ) -> Self {
         let common_version = variable_version(configuration);
-        let version =
-            { common_version.clone() }.or_else(|| cluster.machines.iter().find_map(script_version));
+        let version = common_version
+            .clone()
+            .or_else(|| cluster.machines.iter().find_map(script_version));
         let jobs = jobs::findings(jobs, configuration, cluster, version.as_ref());
         Self {
             configuration,
@@ -254,12 +255,16 @@ pub(super) fn is_never_written(machine: &Machine, path: &str) -> bool {
     }
     // The agent's own configuration contains the path, but does not write the file.
     let paths = machine.agent.paths();
-    let own: BTreeSet<&str> = { data.files.iter() }
+    let own: BTreeSet<&str> = data
+        .files
+        .iter()
         .filter(|file| paths.contains(&file.path.as_str()))
         .flat_map(|file| file.content.lines().map(str::trim))
         .collect();
     let text = text.replace("\\\n", " ");
-    let lines = { text.lines().map(str::trim) }
+    let lines = text
+        .lines()
+        .map(str::trim)
         .filter(|line| !line.starts_with('#') && !own.contains(line));
     // If a loop waits for a file, something else must create it. So the whole line counts as one command.
     let is_waiting_loop = |line: &str| ["until ", "while "].iter().any(|one| line.starts_with(one));

@@ -217,7 +217,9 @@ fn possible_places(subject: &Subject<'_>, server: &Machine) -> Vec<Result<String
     if let Some(listed) = listed {
         let place = |zone: &Value| match zone {
             Value::Unknown(unknown) => place_of_expression(&unknown.expression),
-            zone => { zone.to_text() }.ok_or_else(|| format!("`{}`", zone.to_json())),
+            zone => zone
+                .to_text()
+                .ok_or_else(|| format!("`{}`", zone.to_json())),
         };
         return listed.iter().map(place).collect();
     }

@@ -101,7 +101,10 @@ async fn trace_ineligibility(target: &dyn Target, agent: &AgentName) -> Option<S
     let region = target.agent(agent)?.region.as_deref();
     let agents = Directory::of(target).of_region(region);
     let nodes = agents.ask(|api| async move { api.nodes().await }).await;
-    let node = { nodes.ok()?.into_iter() }.find(|node| node.name == agent.as_str())?;
+    let node = nodes
+        .ok()?
+        .into_iter()
+        .find(|node| node.name == agent.as_str())?;
     let is_out = node.scheduling_eligibility == "ineligible";
     is_out.then(|| "node ineligible".to_owned())
 }

@@ -108,22 +108,26 @@ fn replacement_steps(step: &Step, jobs: &[OwnJob]) -> Vec<Step> {
         Step::Hold {
             that: Some(that),
             lasting,
-        } => { replacement_conditions(that, jobs).into_iter() }
+        } => replacement_conditions(that, jobs)
+            .into_iter()
             .map(|that| Step::Hold {
                 that: Some(that),
                 lasting: *lasting,
             })
             .collect(),
-        Step::Call(call) => { replacement_calls(call, jobs).into_iter() }
+        Step::Call(call) => replacement_calls(call, jobs)
+            .into_iter()
             .map(Step::Call)
             .collect(),
-        Step::Never { that, lasting } => { replacement_conditions(that, jobs).into_iter() }
+        Step::Never { that, lasting } => replacement_conditions(that, jobs)
+            .into_iter()
             .map(|that| Step::Never {
                 that,
                 lasting: *lasting,
             })
             .collect(),
-        Step::Start { workload } => { replacement_workloads(workload, jobs).into_iter() }
+        Step::Start { workload } => replacement_workloads(workload, jobs)
+            .into_iter()
             .map(|workload| Step::Start { workload })
             .collect(),
         Step::Measure {
@@ -204,21 +208,24 @@ fn replacement_conditions(that: &Condition, jobs: &[OwnJob]) -> Vec<Condition> {
     match that {
         _ if that.job() != Some(SAMPLE_JOB) => vec![that.clone()],
         Condition::Version { .. } => vec![that.clone()],
-        Condition::SameAllocations { restarts, .. } => { jobs.iter() }
+        Condition::SameAllocations { restarts, .. } => jobs
+            .iter()
             .map(|job| Condition::SameAllocations {
                 job: job.id.clone(),
                 running: job.instances,
                 restarts: *restarts,
             })
             .collect(),
-        Condition::Deployment { status, .. } => { jobs.iter() }
+        Condition::Deployment { status, .. } => jobs
+            .iter()
             .filter(|job| job.has_deployments)
             .map(|job| Condition::Deployment {
                 job: job.id.clone(),
                 status: status.clone(),
             })
             .collect(),
-        Condition::Service { .. } => { jobs.iter() }
+        Condition::Service { .. } => jobs
+            .iter()
             .map(|job| Condition::OwnServices {
                 job: job.id.clone(),
                 instances: job.instances,
@@ -226,7 +233,8 @@ fn replacement_conditions(that: &Condition, jobs: &[OwnJob]) -> Vec<Condition> {
             })
             .collect(),
         // The number of instances comes from the job's file.
-        _ => { jobs.iter() }
+        _ => jobs
+            .iter()
             .map(|job| Condition::Allocations {
                 job: job.id.clone(),
                 running: job.instances,
@@ -268,7 +276,8 @@ fn replacement_workloads(workload: &Workload, jobs: &[OwnJob]) -> Vec<Workload> 
             rate,
             tolerant,
             ..
-        } if job == SAMPLE_JOB => { jobs.iter() }
+        } if job == SAMPLE_JOB => jobs
+            .iter()
             .flat_map(|job| &job.services)
             .map(|service| Workload::Service {
                 service: service.clone(),
@@ -276,7 +285,8 @@ fn replacement_workloads(workload: &Workload, jobs: &[OwnJob]) -> Vec<Workload> 
                 tolerant: *tolerant,
             })
             .collect(),
-        Workload::Rollout { job } if job == SAMPLE_JOB => { jobs.iter() }
+        Workload::Rollout { job } if job == SAMPLE_JOB => jobs
+            .iter()
             .filter(|job| job.has_deployments)
             .map(|job| Workload::Rollout {
                 job: job.id.clone(),

@@ -69,7 +69,7 @@ pub fn to_html(outcome: &Configurations, sides: &str) -> String {
             format_span(one.there),
         )
     };
-    let left_out: String = { not_compared(outcome) }
+    let left_out: String = not_compared(outcome)
         .map(|(word, reason)| format!("<li>{word}: {}</li>\n", escaped_with_code(reason)))
         .collect();
     let body = format!(
@@ -122,8 +122,14 @@ pub fn to_markdown(outcome: &Configurations, sides: &str) -> String {
 
 /// Returns what was not compared, and the machines whose user data was not executed, each with a heading.
 fn not_compared(outcome: &Configurations) -> impl Iterator<Item = (&'static str, &String)> {
-    let executed = { outcome.not_executed.iter() }.map(|reason| ("not executed", reason));
-    let compared = { outcome.not_compared.iter() }.map(|reason| ("not compared", reason));
+    let executed = outcome
+        .not_executed
+        .iter()
+        .map(|reason| ("not executed", reason));
+    let compared = outcome
+        .not_compared
+        .iter()
+        .map(|reason| ("not compared", reason));
     executed.chain(compared)
 }
 

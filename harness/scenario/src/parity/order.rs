@@ -62,7 +62,10 @@ fn leaders(timeline: &Timeline) -> Vec<String> {
     let lost = leaderless(timeline);
     // A short period without a leader is only seen if a sample was taken during it. So a change of the leader
     // also counts as a loss.
-    let leaders = { timeline.stretches.iter() }.filter(|one| one.standing == Standing::Leader);
+    let leaders = timeline
+        .stretches
+        .iter()
+        .filter(|one| one.standing == Standing::Leader);
     let leaders: BTreeSet<_> = leaders.map(|one| &one.agent).collect();
     if lost.is_empty() && leaders.len() < 2 {
         return vec!["never lost".to_owned()];

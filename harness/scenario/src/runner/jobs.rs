@@ -87,7 +87,9 @@ async fn restore_job(agents: &Directory, id: &str, job: &Value) -> Result<(), Po
     let what = format!("registering `{id}`");
     poll::eventually(STOPPED_WITHIN, INTERVAL, &what, || async {
         let registered = agents.ask(|api| async move { api.register(job).await });
-        { registered.await }.map_or_else(|error| Look::failed(&error), |_| Look::Done(()))
+        registered
+            .await
+            .map_or_else(|error| Look::failed(&error), |_| Look::Done(()))
     })
     .await?;
     let creates_other_jobs = ["Periodic", "ParameterizedJob"];

@@ -401,7 +401,7 @@ fn job_files_are_read_relative_to_the_scripts_folder() {
     assert!(message.contains("web.nomad.hcl:1:"), "{message}");
     assert!(
         !message.contains("submits job"),
-        "what follows from it is not told: {message}"
+        "what follows from it is not reported: {message}"
     );
     let message = problems_of("submit {\njob = \"none.nomad.hcl\"\n}");
     assert!(message.contains("expected one `job \"NAME\""), "{message}");

@@ -43,7 +43,9 @@ pub(super) fn list_ignored_parts(
             .message
             .strip_suffix(ENDING)
             .unwrap_or(&problem.message);
-        let is_reported = REPORTED_ELSEWHERE.iter().any(|told| what.starts_with(told));
+        let is_reported = REPORTED_ELSEWHERE
+            .iter()
+            .any(|start| what.starts_with(start));
         if !is_reported
             && !replaced_lines
                 .iter()
@@ -67,7 +69,9 @@ pub(super) fn list_ignored_parts(
 fn task_lines(source: &str, body: &Body, tasks: &[String]) -> Vec<Range<usize>> {
     let label = |block: &Block| block.labels.first().map(|one| one.as_str().to_owned());
     let mut found = Vec::new();
-    let groups = { body.get_blocks("job") }.flat_map(|job| job.body.get_blocks("group"));
+    let groups = body
+        .get_blocks("job")
+        .flat_map(|job| job.body.get_blocks("group"));
     for group in groups {
         for task in group.body.get_blocks("task") {
             let name = format!(

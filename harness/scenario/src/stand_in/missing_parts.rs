@@ -55,7 +55,9 @@ fn volume_mount(one: &JobFileBlock) -> Value {
 fn services(of: &mut Value, written: &JobFileBlock) {
     let services = list_mut(of, "Services").iter_mut();
     for (service, written) in services.zip(written.blocks("service")) {
-        let sidecar = { written.block("connect") }.and_then(|one| one.block("sidecar_service"));
+        let sidecar = written
+            .block("connect")
+            .and_then(|one| one.block("sidecar_service"));
         let Some(proxy) = sidecar.and_then(|one| one.block("proxy")) else {
             continue;
         };

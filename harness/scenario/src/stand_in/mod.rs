@@ -145,7 +145,7 @@ pub fn read(source: &str, values: &Values) -> Result<ParsedJob, Vec<JobspecError
     let (job, problems) = jobspec::parse_with_errors(source, &body, values);
     let is_ignored = |kind: &Problem| matches!(kind, Problem::NotSimulated | Problem::Unevaluated);
     let (ignored, errors): (Vec<_>, Vec<_>) =
-        { problems.into_iter() }.partition(|p| is_ignored(&p.kind));
+        problems.into_iter().partition(|p| is_ignored(&p.kind));
     let job = match job {
         Some(job) if errors.is_empty() => job,
         _ => return Err(errors),

@@ -63,8 +63,9 @@ pub(super) fn fit(
         }
         ports.extend(with_unique_labels(own, &ports, task, &name));
     }
-    let all_replaced =
-        { list(group, "Tasks").iter() }.all(|t| replaced.iter().any(|n| n == text(t, "Name")));
+    let all_replaced = list(group, "Tasks")
+        .iter()
+        .all(|t| replaced.iter().any(|n| n == text(t, "Name")));
     if contained == ContainerShare::Alone && !uses_client_network {
         containers::publish_ports(group, labels(&ports));
     } else if !all_replaced && !uses_client_network {
@@ -117,7 +118,8 @@ fn ports_of(networks: &[Value]) -> Vec<Port> {
 /// task's services.
 fn with_unique_labels(own: Vec<Port>, others: &[Port], task: &mut Value, name: &str) -> Vec<Port> {
     let is_used = |label: &str| others.iter().any(|port| port.label == label);
-    let renamed: BTreeMap<String, String> = { own.iter() }
+    let renamed: BTreeMap<String, String> = own
+        .iter()
         .filter(|port| is_used(&port.label))
         .map(|port| (port.label.clone(), format!("{name}-{}", port.label)))
         .collect();

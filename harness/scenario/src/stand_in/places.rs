@@ -82,10 +82,13 @@ pub(super) fn candidates(
     group: &Value,
     features: &ClusterFeatures,
 ) -> BTreeSet<String> {
-    let of_tasks = { list(group, "Tasks").iter() }.flat_map(|task| list(task, "Constraints"));
+    let of_tasks = list(group, "Tasks")
+        .iter()
+        .flat_map(|task| list(task, "Constraints"));
     let all = list(job, "Constraints").iter();
     let all = all.chain(list(group, "Constraints")).chain(of_tasks);
-    let all: Vec<Constraint> = { all.cloned() }
+    let all: Vec<Constraint> = all
+        .cloned()
         .filter_map(|one| serde_json::from_value(one).ok())
         .filter(|one: &Constraint| !GROUP_WIDE.contains(&one.operand.as_str()))
         .collect();

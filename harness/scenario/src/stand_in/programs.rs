@@ -110,7 +110,8 @@ fn commands(script: &str) -> BTreeSet<String> {
     let Some(plain) = without_quoted_texts(&without_actions(&script)) else {
         return found;
     };
-    let functions: BTreeSet<&str> = { plain.lines() }
+    let functions: BTreeSet<&str> = plain
+        .lines()
         .filter_map(|line| line.split_once("()"))
         .filter_map(|(before, _)| before.split_whitespace().last())
         .collect();

@@ -53,7 +53,8 @@ pub(super) fn fit(
     let mut names = Vec::new();
     let mut checked_more_often = false;
     let network = group["Networks"][0].clone();
-    let all_replaced = { list(group, "Tasks").iter() }
+    let all_replaced = list(group, "Tasks")
+        .iter()
         .all(|task| replaced.iter().any(|name| name == text(task, "Name")));
     let mut convert = |services: &mut [Value], is_replaced: bool| {
         for service in services {

@@ -76,7 +76,7 @@ impl Shape {
                 !spec.set.contains_key(*key) && !says_nothing
             };
             let settings = place.settings.iter().filter(given);
-            let mut own: BTreeMap<String, String> = { settings }
+            let mut own: BTreeMap<String, String> = settings
                 .map(|(key, value)| (key.clone(), value.clone()))
                 .collect();
             if let Some(datacenter) = &place.datacenter {
@@ -155,7 +155,10 @@ const CLIENT_MIB: u64 = crate::agent_config::CLIENT_MEMORY_MB as u64;
 fn required_places(jobs: &[Job]) -> Vec<Place> {
     let mut found: Vec<(Place, usize)> = Vec::new();
     for job in jobs {
-        let datacenters: Vec<&str> = { job.datacenters.iter().flatten() }
+        let datacenters: Vec<&str> = job
+            .datacenters
+            .iter()
+            .flatten()
             .map(String::as_str)
             .collect();
         for group in &job.task_groups {
@@ -242,7 +245,10 @@ fn required_settings(job: &Job, group: &TaskGroup) -> BTreeMap<String, String> {
     if pool != "all" {
         found.insert(NODE_POOL.to_owned(), pool.to_owned());
     }
-    let of_tasks = { group.tasks.iter() }.flat_map(|task| task.constraints.iter().flatten());
+    let of_tasks = group
+        .tasks
+        .iter()
+        .flat_map(|task| task.constraints.iter().flatten());
     let own = group.constraints.iter().flatten().chain(of_tasks);
     for constraint in job.constraints.iter().flatten().chain(own) {
         let Some(target) = constraint.l_target.strip_prefix("${") else {

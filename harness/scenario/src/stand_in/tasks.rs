@@ -90,7 +90,9 @@ fn needs_download(program: &str, task: &Value) -> bool {
     let is_own = own || programs::path_in_task_dir(program).is_some();
     let is_own = is_own || program.contains('/') && !program.starts_with('/');
     let name = programs::path_in_task_dir(program).unwrap_or(program);
-    let mut written = { list(task, "Templates").iter() }.map(|one| text(one, "DestPath"));
+    let mut written = list(task, "Templates")
+        .iter()
+        .map(|one| text(one, "DestPath"));
     is_own && !written.any(|path| programs::path_in_task_dir(path).unwrap_or(path) == name)
 }
 

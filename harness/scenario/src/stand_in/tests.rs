@@ -142,7 +142,7 @@ fn a_docker_job_with_consul_is_replaced_and_all_differences_are_listed() {
     assert_eq!(
         difference_texts.len(),
         3,
-        "what only the program would use is not told: {difference_texts:#?}"
+        "what only the program would use is not reported: {difference_texts:#?}"
     );
 }
 

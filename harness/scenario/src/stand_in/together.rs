@@ -226,7 +226,8 @@ mod tests {
     }
 
     fn job(id: &str, count: u64, ports: &[u64]) -> AdaptedJob {
-        let ports: Vec<Value> = { ports.iter() }
+        let ports: Vec<Value> = ports
+            .iter()
             .map(|port| json!({ "Label": format!("p{port}"), "Value": port, "To": 0 }))
             .collect();
         let task = json!({ "Name": "t", "Driver": "docker" });
@@ -253,7 +254,8 @@ mod tests {
     }
 
     fn together(mut jobs: Vec<AdaptedJob>) -> Vec<AdaptedJob> {
-        let mut named: Vec<(String, &mut AdaptedJob)> = { jobs.iter_mut() }
+        let mut named: Vec<(String, &mut AdaptedJob)> = jobs
+            .iter_mut()
             .map(|job| ("file.hcl".to_owned(), job))
             .collect();
         fit_together(&mut named, &features());

@@ -49,7 +49,9 @@ pub(super) fn fit(
     let all = upstreams(group);
     let tasks = list(group, "Tasks").iter();
     let stays = |task: &&Value| !replaced.iter().any(|name| name == text(task, "Name"));
-    let network = { tasks.clone().filter(stays) }
+    let network = tasks
+        .clone()
+        .filter(stays)
         .find(|task| text(task, "Driver") == DOCKER)
         .map(|task| text(&task["Config"], "network_mode").to_owned());
     if all.is_empty() || !tasks.clone().any(|task| stays(&task)) {
@@ -72,7 +74,8 @@ pub(super) fn fit(
             "ChangeMode": "noop",
         })
     };
-    let pairs: Vec<String> = { all.iter() }
+    let pairs: Vec<String> = all
+        .iter()
         .map(|one| format!("{}=${{NOMAD_TASK_DIR}}/upstream-{}", one.port, one.port))
         .collect();
     let args = json!([

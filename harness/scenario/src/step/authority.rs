@@ -30,7 +30,9 @@ pub(super) async fn run(scene: &Scene<'_>) -> Result<String, StepError> {
     let target = scene.target;
     let old = target.signer(CertificateKind::Own).await?;
     let new = target.signer(CertificateKind::Foreign).await?;
-    let agents: Vec<AgentName> = { target.agents().iter() }
+    let agents: Vec<AgentName> = target
+        .agents()
+        .iter()
         .map(|agent| agent.name.clone())
         .collect();
     let mut both = new.clone();

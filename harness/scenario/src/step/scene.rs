@@ -222,7 +222,10 @@ impl<'t> Scene<'t> {
         if untouched.servers().next().is_some() {
             return Ok(untouched);
         }
-        let unreachable: BTreeSet<_> = { self.ledger.entries().into_iter() }
+        let unreachable: BTreeSet<_> = self
+            .ledger
+            .entries()
+            .into_iter()
             .filter(|entry| !entry.fault.is_of_network())
             .map(|entry| entry.agent)
             .collect();

@@ -91,7 +91,8 @@ pub(super) async fn run(context: Context, rate: u32) -> Outcome {
     let (all_writes, ended) = futures::join!(lanes, stopped);
     let all_writes: Vec<_> = all_writes.into_iter().flatten().collect();
     // The futures are collected first, because the compiler cannot check a closure that lives as long as the stream.
-    let read: Vec<_> = { all_writes.iter() }
+    let read: Vec<_> = all_writes
+        .iter()
         .map(|writes| read_back(&context, writes))
         .collect();
     let read = stream::iter(read).buffer_unordered(READS_AT_ONCE);

@@ -17,7 +17,9 @@ pub async fn warnings(cluster: &DockerCluster) -> Vec<String> {
             continue;
         };
         let answer = cluster.api(&agent.name).agent_self_whole().await;
-        let settings = answer.ok().and_then(|answer| agent_config::told(&answer));
+        let settings = answer
+            .ok()
+            .and_then(|answer| agent_config::parse_agent_self(&answer));
         inert.extend(settings.into_iter().flat_map(|settings| settings.inert));
     }
     let ignored = set.keys().filter(|key| is_inert(key, &inert));

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use nomad_harness::target::docker::{
-    ClusterSummary, Health, LifecycleError, StateRoot, anew, list,
+    ClusterSummary, Health, LifecycleError, StateRoot, list, recreate_hint,
 };
 
 use super::Context;
@@ -61,7 +61,7 @@ pub async fn run(_: Args, context: &Context) -> Result<ExitCode, Failure> {
     }
     let is_broken = |cluster: &&ClusterSummary| matches!(cluster.health, Health::Broken { .. });
     for broken in clusters.iter().filter(is_broken) {
-        output::message(&format!("hint: {}", anew(&broken.name)));
+        output::message(&format!("hint: {}", recreate_hint(&broken.name)));
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -57,8 +57,8 @@ pub struct Args {
 pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
     if args.run {
         let source = &args.source;
-        let (_, mut cluster, told) = source.values.read_counted(&source.dir, false)?;
-        for line in told {
+        let (_, mut cluster, notes) = source.values.read_counted(&source.dir, false)?;
+        for line in notes {
             output::message(&format!("note: {line}"));
         }
         source.values.stand_in(&source.dir, &mut cluster)?;

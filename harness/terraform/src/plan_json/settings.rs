@@ -64,8 +64,9 @@ pub(super) fn providers(json: &Json, site: &Site, resources: &[Resource]) -> Vec
     };
     // A zone is the name of its region, followed by a letter.
     let by_zone = || {
-        let zone =
-            { resources.iter() }.find_map(|one| one.field("availability_zone")?.to_text())?;
+        let zone = resources
+            .iter()
+            .find_map(|one| one.field("availability_zone")?.to_text())?;
         let region = zone.trim_end_matches(|c: char| c.is_ascii_lowercase());
         Some(region.to_owned())
     };

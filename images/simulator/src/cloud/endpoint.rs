@@ -23,7 +23,7 @@ const TAG: (&str, &str) = ("rehearse", "server");
 
 /// The state that [`Endpoint`] shares with its listener.
 #[derive(Debug, Default)]
-struct Told {
+struct Switch {
     /// Whether requests are answered, and not refused.
     answers: AtomicBool,
     /// The number of refused requests.
@@ -34,7 +34,7 @@ struct Told {
 #[derive(Debug)]
 pub struct Endpoint {
     address: SocketAddr,
-    told: Arc<Told>,
+    state: Arc<Switch>,
     serving: JoinHandle<()>,
 }
 
@@ -53,15 +53,15 @@ impl Endpoint {
             source,
         };
         let address = listener.address().map_err(failed)?;
-        let told = Arc::new(Told::default());
-        let (all, shared) = (machines(addresses), Arc::clone(&told));
+        let state = Arc::new(Switch::default());
+        let (all, shared) = (machines(addresses), Arc::clone(&state));
         let router = Router::new().fallback(move || {
             let answer = answer(&all, &shared);
             async move { answer }
         });
         Ok(Self {
             address,
-            told,
+            state,
             serving: tokio::spawn(listener.serve(router)),
         })
     }
@@ -74,13 +74,13 @@ impl Endpoint {
 
     /// Sets whether requests are answered from now on. If not, they are refused.
     pub fn answer(&self, answers: bool) {
-        self.told.answers.store(answers, Ordering::Relaxed);
+        self.state.answers.store(answers, Ordering::Relaxed);
     }
 
     /// Returns the number of refused requests.
     #[must_use]
     pub fn refused(&self) -> u64 {
-        self.told.refused.load(Ordering::Relaxed)
+        self.state.refused.load(Ordering::Relaxed)
     }
 
     /// Returns the join text with which agents find these machines. It contains a region and keys, so that agents do
@@ -102,13 +102,13 @@ impl Drop for Endpoint {
     }
 }
 
-fn answer(machines: &[Machine], told: &Told) -> Response {
+fn answer(machines: &[Machine], state: &Switch) -> Response {
     let kind = [("content-type", "text/xml;charset=UTF-8")];
-    if told.answers.load(Ordering::Relaxed) {
+    if state.answers.load(Ordering::Relaxed) {
         let all: Vec<&Machine> = machines.iter().collect();
         return (kind, ec2::machines_xml(&all)).into_response();
     }
-    told.refused.fetch_add(1, Ordering::Relaxed);
+    state.refused.fetch_add(1, Ordering::Relaxed);
     (StatusCode::SERVICE_UNAVAILABLE, kind, AWAY).into_response()
 }
 

@@ -523,7 +523,9 @@ mod tests {
     #[test]
     fn the_position_of_a_value_is_where_it_was_set_last() {
         let block = parse("a = 1\nb = 2\na = 3\n").unwrap();
-        let places: Vec<_> = { block.items.iter() }
+        let places: Vec<_> = block
+            .items
+            .iter()
             .map(|item| (item.key.as_str(), item.at.line))
             .collect();
         assert_eq!(places, [("a", 3), ("b", 2)]);

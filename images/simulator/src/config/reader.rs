@@ -232,7 +232,9 @@ impl<'a> Reader<'a> {
     /// Accepts the keys that were not read, as keys without effect. Nomad does not check them in blocks that may occur
     /// several times.
     fn pass_over(self) {
-        let paths: Vec<String> = { self.unexpected().into_iter() }
+        let paths: Vec<String> = self
+            .unexpected()
+            .into_iter()
             .map(|key| self.full(key))
             .collect();
         self.findings.inert.extend(paths);

@@ -63,8 +63,9 @@ impl Engine {
         let connection_error = |error| EngineError::connection_error(&error);
         let stream = UnixStream::connect(&self.socket).await;
         let stream = stream.map_err(|error| EngineError::connection_error(&error))?;
-        let (mut sender, connection) =
-            { http1::handshake(TokioIo::new(stream)).await }.map_err(connection_error)?;
+        let (mut sender, connection) = http1::handshake(TokioIo::new(stream))
+            .await
+            .map_err(connection_error)?;
         // If the connection fails, reading the response returns the error.
         tokio::spawn(async move { drop(connection.with_upgrades().await) });
         let host = HeaderValue::from_static("docker");

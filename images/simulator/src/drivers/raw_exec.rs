@@ -296,7 +296,11 @@ fn find_program(command: &str, dir: &Path) -> Result<PathBuf, StartError> {
     if Path::new(command).is_absolute() {
         candidates.push(PathBuf::from(command));
         // Without a container, the program has another path.
-        candidates.extend({ std::env::current_exe().ok() }.filter(|_| command == crate::BUILT_IN));
+        candidates.extend(
+            std::env::current_exe()
+                .ok()
+                .filter(|_| command == crate::BUILT_IN),
+        );
     } else {
         candidates.push(dir.join("local").join(command));
         candidates.push(dir.join(command));

@@ -23,7 +23,9 @@ pub fn routes() -> Router<Context> {
 
 async fn host(call: Call) -> Reply {
     call.demand_agent(Level::Read)?;
-    let named = { ["server_id", "node_id"].iter() }.find_map(|name| call.parameter(name));
+    let named = ["server_id", "node_id"]
+        .iter()
+        .find_map(|name| call.parameter(name));
     let Some(named) = named.filter(|named| !named.is_empty()) else {
         return call.plain(&system());
     };

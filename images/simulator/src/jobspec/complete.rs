@@ -73,10 +73,15 @@ fn set_defaults(body: &mut Body, given: &Values, known: &hcl::Map<String, Value>
     let mut any = false;
     for block in body.blocks_mut() {
         let names: Vec<String> = match block.ident.as_str() {
-            "variable" => { block.labels.iter().take(1) }
+            "variable" => block
+                .labels
+                .iter()
+                .take(1)
                 .map(|label| label.as_str().to_owned())
                 .collect(),
-            "variables" => { block.body.attributes() }
+            "variables" => block
+                .body
+                .attributes()
                 .map(|one| one.key.as_str().to_owned())
                 .collect(),
             _ => continue,

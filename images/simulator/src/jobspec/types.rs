@@ -122,7 +122,9 @@ pub(super) fn number(value: &Value) -> Result<Value, String> {
         Value::Number(_) => return Ok(value.clone()),
         Value::String(text) if is_number(text) => match text.parse::<i64>() {
             Ok(whole) => Some(Value::from(whole)),
-            Err(_) => { text.parse().ok() }
+            Err(_) => text
+                .parse()
+                .ok()
                 .and_then(Number::from_f64)
                 .map(Value::Number),
         },
@@ -139,7 +141,8 @@ fn is_number(text: &str) -> bool {
 /// Converts an integer in this range, or a text that contains one.
 fn integer(value: &Value, min: i128, max: i128) -> Result<i64, String> {
     let exact = match value {
-        Value::Number(number) => { number.as_i64() }
+        Value::Number(number) => number
+            .as_i64()
             .map(i128::from)
             .or_else(|| number.as_u64().map(i128::from)),
         Value::String(text) => text.parse().ok(),

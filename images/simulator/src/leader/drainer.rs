@@ -70,7 +70,10 @@ fn relevant(state: &State) -> [u64; 3] {
 
 fn command(state: &State, wanted: &Advance, now: Nanos) -> Command {
     let mut commands = Vec::new();
-    let (batch, others): (Vec<_>, Vec<_>) = { wanted.moves.iter().cloned() }
+    let (batch, others): (Vec<_>, Vec<_>) = wanted
+        .moves
+        .iter()
+        .cloned()
         .partition(|id| state.allocs.get(id).is_some_and(|alloc| is_batch(alloc)));
     // From 1.11.0 on, drained batch allocations are stopped without a replacement.
     let ends = version::followed() >= Version::new(1, 11, 0);

@@ -58,7 +58,8 @@ pub(super) async fn settle(raft: Handle, folder: PathBuf, addresses: Addresses) 
     loop {
         let seen = metrics.borrow_and_update().clone();
         let membership = seen.membership_config.membership();
-        let known: BTreeMap<Uuid, BasicNode> = { membership.nodes() }
+        let known: BTreeMap<Uuid, BasicNode> = membership
+            .nodes()
             .map(|(id, node)| (*id, node.clone()))
             .collect();
         if known == wanted {

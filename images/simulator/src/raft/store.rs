@@ -223,8 +223,9 @@ impl Store {
             let mut table = write.open_table(SNAPSHOT)?;
             // A newer one may have arrived from the leader while this one was created. The log begins
             // after it.
-            let stored =
-                { table.get("meta")? }.and_then(|meta| decode::<SnapshotMeta>(meta.value()).ok());
+            let stored = table
+                .get("meta")?
+                .and_then(|meta| decode::<SnapshotMeta>(meta.value()).ok());
             if stored.is_some_and(|stored| stored.last_log_id > last) {
                 return Ok(());
             }

@@ -156,7 +156,7 @@ impl UpError {
             Self::NameTaken { name, .. } => Some(format!(
                 "rehearse down {name}    # or: rehearse up OTHER_NAME"
             )),
-            Self::Broken { name, .. } => Some(lifecycle::anew(name)),
+            Self::Broken { name, .. } => Some(lifecycle::recreate_hint(name)),
             Self::Folder(error) => error.hint(),
             Self::Engine(error) => error.hint(),
             Self::Emulation { hint, .. } => hint.clone(),

@@ -140,7 +140,9 @@ fn an_instance_takes_unset_attributes_from_its_launch_template() {
     assert_eq!(known(&server.profile), "nomad");
     assert_eq!(server.user_data.text.as_deref(), Some("#!/bin/sh\n"));
     assert_eq!(server.groups, ["sg-1"]);
-    let disks: Vec<&str> = { server.disks.iter() }
+    let disks: Vec<&str> = server
+        .disks
+        .iter()
         .map(|disk| disk.device.as_str())
         .collect();
     assert_eq!(disks, ["root", "/dev/sdb"]);
@@ -299,7 +301,9 @@ resource "aws_autoscaling_group" "server" {{
 "##
         );
         let cluster = cluster(&text);
-        let kinds: Vec<_> = { cluster.machines.iter() }
+        let kinds: Vec<_> = cluster
+            .machines
+            .iter()
             .map(|machine| machine.instance_type.to_string())
             .collect();
         assert_eq!(kinds, ["t3.large", "t3.small"], "{name}");

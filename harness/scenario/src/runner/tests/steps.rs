@@ -402,7 +402,9 @@ async fn the_report_contains_the_configuration_of_agents_that_answered() {
     let report = run_on(&target, vec![hold(300)]).await;
     let configuration = report.configuration.as_ref().expect("it was read");
     assert_eq!(configuration.not_read, []);
-    let groups: Vec<(Role, usize)> = { configuration.agents.iter() }
+    let groups: Vec<(Role, usize)> = configuration
+        .agents
+        .iter()
         .map(|group| (group.role, group.names.len()))
         .collect();
     assert_eq!(

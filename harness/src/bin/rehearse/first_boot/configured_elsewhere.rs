@@ -74,7 +74,9 @@ pub fn configure_others(
 
 /// Returns the line with the region that the other agents have, if they have one.
 fn common_region(cluster: &AwsCluster) -> String {
-    let mut regions = { cluster.machines.iter() }
+    let mut regions = cluster
+        .machines
+        .iter()
         .filter_map(|machine| machine.agent.get("region")?.value.to_text());
     let region = regions.next().filter(|region| !region.contains('$'));
     region.map_or_else(String::new, |region| format!("region = {region:?}\n"))

@@ -135,7 +135,8 @@ pub fn merge_notes(notes: Vec<(String, String)>) -> Vec<String> {
 
 /// Returns a note about values that only AWS knows.
 pub fn made_up_note(made_up: &[String]) -> Option<String> {
-    let (files, values): (Vec<&String>, Vec<&String>) = { made_up.iter() }
+    let (files, values): (Vec<&String>, Vec<&String>) = made_up
+        .iter()
         .partition(|one| one.starts_with(NO_FILE) || one.contains(char::is_whitespace));
     let quoted: Vec<String> = values.iter().map(|one| format!("`{one}`")).collect();
     let values = (!values.is_empty()).then(|| {
@@ -144,7 +145,8 @@ pub fn made_up_note(made_up: &[String]) -> Option<String> {
             quoted.join(", ")
         )
     });
-    let files: Vec<&str> = { files.iter() }
+    let files: Vec<&str> = files
+        .iter()
         .map(|one| one.trim_start_matches(NO_FILE))
         .collect();
     let files = (!files.is_empty()).then(|| {

@@ -134,8 +134,8 @@ async fn submit(
 fn permanent_failure(allocations: &[AllocStub]) -> Option<(&AllocStub, &str)> {
     allocations.iter().find_map(|one| {
         let events = one.task_states.values().flat_map(|task| &task.events);
-        let codes = events.filter_map(|event| event.details.get("exit_code"));
-        let code = { codes }.find(|code| PERMANENT.contains(&code.as_str()))?;
+        let mut codes = events.filter_map(|event| event.details.get("exit_code"));
+        let code = codes.find(|code| PERMANENT.contains(&code.as_str()))?;
         Some((one, code.as_str()))
     })
 }

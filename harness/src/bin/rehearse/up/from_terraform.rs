@@ -113,7 +113,10 @@ fn check_files(
     aws: &AwsCluster,
     from: &Path,
 ) -> Result<(), Failure> {
-    let open = { aws.machines.iter() }.filter(|machine| machine.user_data.stood_in.is_none());
+    let open = aws
+        .machines
+        .iter()
+        .filter(|machine| machine.user_data.stood_in.is_none());
     let mut causes = open.flat_map(|machine| &machine.user_data.unknown);
     let missing = causes
         .find(|cause| cause.what.starts_with(NO_FILE))

@@ -88,7 +88,10 @@ impl TaskRunner {
             tracing::warn!(target: "client.template", why, "template not written");
             return None;
         }
-        if { changed.iter() }.any(|template| template.change_mode == "restart") {
+        if changed
+            .iter()
+            .any(|template| template.change_mode == "restart")
+        {
             return Some(TaskCommand::Restart(
                 "Template with change_mode restart re-rendered",
             ));

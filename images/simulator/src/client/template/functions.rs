@@ -336,9 +336,9 @@ fn call_list(name: &str, arguments: &[Value]) -> Result<Option<Value>, String> {
         elements.iter().map(|(_, one)| one.text()).collect()
     };
     let found = match (name, arguments) {
-        ("index", [value, keys @ ..]) => {
-            { keys.iter() }.try_fold(value.clone(), |value, key| element(&value, key))?
-        }
+        ("index", [value, keys @ ..]) => keys
+            .iter()
+            .try_fold(value.clone(), |value, key| element(&value, key))?,
         ("slice", [Value::List(items), ends @ ..]) => {
             let end = |at: usize, default: usize| {
                 let given = ends.get(at).map(Value::text);

@@ -72,7 +72,7 @@ impl Survey {
     /// needs a special form.
     pub(super) fn extend(&self, trace: &Rc<Trace>, end: usize) {
         let mut calls = self.calls.borrow_mut();
-        if let Some(one) = { calls.values_mut() }.find(|one| Rc::ptr_eq(&one.trace, trace)) {
+        if let Some(one) = calls.values_mut().find(|one| Rc::ptr_eq(&one.trace, trace)) {
             one.span.end = one.span.end.max(end);
         }
     }
@@ -177,7 +177,8 @@ impl Trace {
             None => {}
         }
         let fields = self.fields.borrow();
-        let mut object: serde_json::Map<String, Json> = { fields.iter() }
+        let mut object: serde_json::Map<String, Json> = fields
+            .iter()
             .map(|(name, one)| (name.clone(), one.placeholder()))
             .collect();
         if let (true, Some(element)) = (object.is_empty(), &*self.element.borrow()) {

@@ -56,7 +56,8 @@ impl Value {
             Self::Float(number) => (*number).into(),
             Self::Text(text) | Self::Item(_, text) => text.clone().into(),
             Self::List(items) => items.iter().map(Self::json).collect(),
-            Self::Map(fields) => { fields.iter() }
+            Self::Map(fields) => fields
+                .iter()
                 .map(|(key, one)| (key.clone(), one.json()))
                 .collect::<serde_json::Map<_, _>>()
                 .into(),
@@ -130,13 +131,17 @@ impl Value {
         let int = |at: usize| Self::Int(i64::try_from(at).unwrap_or(i64::MAX));
         Ok(match self {
             Self::Nil => Vec::new(),
-            Self::List(items) => { items.iter().enumerate() }
+            Self::List(items) => items
+                .iter()
+                .enumerate()
                 .map(|(at, one)| (int(at), one.clone()))
                 .collect(),
-            Self::Map(fields) => { fields.iter() }
+            Self::Map(fields) => fields
+                .iter()
                 .map(|(key, one)| (Self::Text(key.clone()), one.clone()))
                 .collect(),
-            Self::Items(items) => { items.iter() }
+            Self::Items(items) => items
+                .iter()
                 .map(|(key, one)| {
                     let item = Self::Item(key.clone(), one.clone());
                     (Self::Text(key.clone()), item)
@@ -164,7 +169,9 @@ impl Value {
         let numbers = matches!(self, Self::Int(_) | Self::Float(_))
             || matches!(other, Self::Int(_) | Self::Float(_));
         let compared = match numbers {
-            true => { self.number().zip(other.number()) }
+            true => self
+                .number()
+                .zip(other.number())
                 .and_then(|(one, other)| one.partial_cmp(&other)),
             false => Some(self.text().cmp(&other.text())),
         };

@@ -67,7 +67,9 @@ impl GroupPlan<'_> {
     ) {
         for original in std::mem::take(&mut sorted.reconnecting) {
             let replacements = replacement_ids(state, &original);
-            let replacement_index = { sorted.untainted.iter() }
+            let replacement_index = sorted
+                .untainted
+                .iter()
                 .position(|a| replacements.contains(&a.id.as_str()) && !a.is_terminal());
             let replacement = replacement_index.map(|at| Arc::clone(&sorted.untainted[at]));
             let fits = is_version(&original, self.job);

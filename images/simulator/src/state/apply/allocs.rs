@@ -23,7 +23,10 @@ impl State {
             let deployment = state.deployments.get(id);
             deployment.is_some_and(|deployment| !deployment.status.is_active())
         };
-        let deployment = { plan.deployment.as_ref() }.filter(|one| !has_ended(self, &one.id));
+        let deployment = plan
+            .deployment
+            .as_ref()
+            .filter(|one| !has_ended(self, &one.id));
         if let Some(deployment) = deployment {
             self.upsert_deployment(index, deployment);
         }
