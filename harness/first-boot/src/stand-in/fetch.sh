@@ -183,6 +183,11 @@ long_option() {
   return $next
 }
 
+# is_plain_word TEXT: succeeds for a word like `none`, which scripts pass instead of an address to skip a download.
+is_plain_word() {
+  case $1 in localhost | *[!A-Za-z]*) return 1 ;; esac
+}
+
 # fetch WORDS...: curl and wget.
 fetch() {
   urls='' to='' format='' folder='' named=no kept=yes fails=no token=no headers=no exists=no
@@ -200,6 +205,11 @@ fetch() {
   [ -z "$folder" ] || mkdir -p "$folder"
   result=0
   for url in $urls; do
+    if is_plain_word "$url"; then
+      echo "$me: cannot resolve host: $url" >&2
+      result=6 code=000
+      continue
+    fi
     # The default is HTTP.
     case $url in *://*) ;; *) url=http://$url ;; esac
     into=$to
@@ -208,6 +218,6 @@ fetch() {
     get "$url" "$into" || result=$?
   done
   [ -z "$format" ] || written "$format" "$url"
-  [ $result = 0 ] || [ $me = curl ] || result=8
+  case $me-$result in *-0 | curl-*) ;; wget-6) result=4 ;; *) result=8 ;; esac
   return $result
 }
