@@ -273,18 +273,31 @@ pub(super) fn add_roles_by_context(machines: &mut [Machine], is_about_nomad: boo
 
 /// Removes roles that are only based on a name, if nothing about the machine mentions Nomad. An example
 /// is `mail-server`. This applies if nothing in the whole configuration mentions Nomad, or if other
-/// machines have that role in their agent's configuration.
+/// machines have that role and mention Nomad, or have it in their agent's configuration.
 pub(super) fn remove_doubtful_roles(machines: &mut [Machine], is_silent: bool) {
-    for machine in machines.iter_mut().filter(|_| is_silent) {
+    let has_nomad_server = machines
+        .iter()
+        .any(|machine| machine.role == Some(Role::Server) && mentions_nomad(machine));
+    for machine in machines.iter_mut() {
+        // A client may be named after its workload, and a script may set up Nomad without naming it.
+        let is_bare_server = machine.role == Some(Role::Server)
+            && machine.user_data.text.is_none()
+            && machine.user_data.unknown.is_empty()
+            && machine.setup.is_empty();
+        let why = if is_silent {
+            "nothing in the configuration mentions Nomad"
+        } else if is_bare_server && has_nomad_server {
+            "it has no user data, and only the other servers mention Nomad"
+        } else {
+            continue;
+        };
         let decisive_name = machine.role_from.rsplit('`').nth(1).unwrap_or_default();
         if machine.agent.role().is_none()
             && !mentions_nomad(machine)
             && names_something_else(decisive_name)
         {
             machine.role = None;
-            machine.role_from = format!(
-                "`{decisive_name}` could be any server: nothing in the configuration mentions Nomad"
-            );
+            machine.role_from = format!("`{decisive_name}` could be any server: {why}");
         }
     }
     let configured: BTreeSet<Role> = machines

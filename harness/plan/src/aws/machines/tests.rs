@@ -409,6 +409,23 @@ fn an_api_server_has_no_role_if_nothing_mentions_nomad() {
 }
 
 #[test]
+fn an_app_server_beside_the_servers_of_nomad_has_no_role() {
+    let role = |name: &str| {
+        let text = format!(
+            "resource \"aws_instance\" \"{name}\" {{}}\nresource \"aws_instance\" \"nomad_server\" {{}}\n"
+        );
+        let mut machines = cluster(&text).machines.into_iter();
+        machines
+            .find(|one| one.address.ends_with(name))
+            .unwrap()
+            .role
+    };
+    assert_eq!(role("app_server"), None);
+    assert_eq!(role("server_2"), Some(Role::Server));
+    assert_eq!(role("app_client"), Some(Role::Client));
+}
+
+#[test]
 fn attached_volumes_are_listed_as_disks() {
     let cluster = cluster(
         r#"
