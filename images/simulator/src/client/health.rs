@@ -3,11 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use super::lifecycle::Phase;
 use crate::clock;
 use crate::jobspec::duration;
 use crate::plant::{self, Plant};
-use crate::types::{Allocation, JobType, Nanos, Task, TaskState, TaskStateKind};
+use crate::types::{Allocation, Hook, JobType, Nanos, Task, TaskState, TaskStateKind};
 
 /// The result.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -83,10 +82,16 @@ impl HealthRule {
         checks: bool,
         now: Nanos,
     ) -> Verdict {
-        // Prestart, poststart and poststop tasks need not keep running, but they must not fail.
+        // Hooks may end, but must not fail, and poststop tasks have not started yet. As in Nomad, this does not apply to
+        // sidecars, so an allocation with a poststop sidecar never becomes healthy.
         let counts = |(name, state): &(&String, &TaskState)| {
-            let mut own = group.iter().filter(|task| task.name == **name);
-            state.failed || !own.any(|task| Phase::of(task).is_ephemeral())
+            let task = group.iter().find(|task| task.name == **name);
+            match task.and_then(|task| task.lifecycle.as_ref()) {
+                Some(lifecycle) if !lifecycle.sidecar && !state.failed => {
+                    lifecycle.hook != Hook::Poststop && state.state != TaskStateKind::Dead
+                }
+                _ => true,
+            }
         };
         let counted = states.iter().filter(counts);
         let tasks: BTreeMap<String, TaskState> = counted
@@ -134,7 +139,7 @@ impl HealthRule {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::types::SECOND;
+    use crate::types::{Lifecycle, SECOND};
 
     const RULE: HealthRule = HealthRule {
         min_healthy_time: 10 * SECOND,
@@ -229,6 +234,34 @@ mod tests {
         };
         assert_eq!(why["bad"], "Unhealthy because of failed task");
         assert_eq!(why["good"], "Unhealthy because of dead task");
+    }
+
+    #[test]
+    fn a_hook_counts_until_it_has_ended_and_a_sidecar_always() {
+        use TaskStateKind::{Dead, Pending, Running};
+        for (hook, sidecar, state, expected) in [
+            (Hook::Prestart, false, Running, Verdict::Undecided),
+            (Hook::Prestart, false, Dead, Verdict::Healthy),
+            (Hook::Poststart, false, Dead, Verdict::Healthy),
+            (Hook::Poststop, false, Pending, Verdict::Healthy),
+            (Hook::Poststop, true, Pending, Verdict::Undecided),
+        ] {
+            let task = Task {
+                name: "t".to_owned(),
+                lifecycle: Some(Lifecycle { hook, sidecar }),
+                ..Task::default()
+            };
+            let states = BTreeMap::from([(
+                "t".to_owned(),
+                TaskState {
+                    state,
+                    ..TaskState::default()
+                },
+            )]);
+            let started = BTreeMap::from([("t".to_owned(), 101 * SECOND)]);
+            let verdict = RULE.evaluate(&[task], &states, &started, true, 105 * SECOND);
+            assert_eq!(verdict, expected, "{hook:?}, sidecar: {sidecar}");
+        }
     }
 
     #[test]
