@@ -109,6 +109,9 @@ pub(super) fn obstacle(task: &Value, features: &ClusterFeatures) -> Option<Strin
     if config["privileged"] == true {
         return Some("clients run no privileged containers".to_owned());
     }
+    if task["CSIPluginConfig"].is_object() {
+        return Some("a storage plugin needs the devices of its client".to_owned());
+    }
     if !is_image_name(image) {
         return Some("this is not the name of an image".to_owned());
     }
@@ -403,9 +406,14 @@ pub(super) fn publish_mapped_port(task: &mut Value, label: &str) -> i64 {
     to
 }
 
-/// Removes the `port_map` of all tasks, because the group's ports now contain this information.
-pub(super) fn remove_port_maps(group: &mut Value) {
-    for task in list_mut(group, "Tasks") {
+/// Removes a task's `port_map` before its own network is moved to the group, or if Nomad ignores it. Otherwise it stays,
+/// so that the task fails as it would in production.
+pub(super) fn remove_port_map(task: &mut Value) {
+    let config = &task["Config"];
+    let mapped = block(config, "port_map").as_object();
+    let is_ignored =
+        mapped.is_none_or(serde_json::Map::is_empty) || !list(config, "ports").is_empty();
+    if is_ignored || !list(&task["Resources"], "Networks").is_empty() {
         remove_fields(&mut task["Config"], &["port_map"]);
     }
 }
@@ -450,6 +458,16 @@ mod tests {
         });
         assert_eq!(group["Tasks"][0]["Config"], expected);
         assert_eq!(notes.0.len(), 10, "{notes:#?}");
+    }
+
+    #[test]
+    fn a_storage_plugin_cannot_run_as_a_container() {
+        let why = |plugin| {
+            let task = json!({ "Config": { "image": "a" }, "CSIPluginConfig": plugin });
+            obstacle(&task, &ClusterFeatures::default())
+        };
+        assert!(why(json!({ "ID": "ebs" })).is_some());
+        assert_eq!(why(Value::Null), None);
     }
 
     #[test]

@@ -58,6 +58,7 @@ pub(super) fn fit(
             ..port
         };
         let own = own.into_iter().map(mapped).collect();
+        containers::remove_port_map(task);
         if task["Resources"].is_object() {
             task["Resources"]["Networks"] = Value::Null;
         }
@@ -94,7 +95,10 @@ pub(super) fn fit(
             port.value = 0;
         }
     }
-    containers::remove_port_maps(group);
+    // More ports may have been published.
+    list_mut(group, "Tasks")
+        .iter_mut()
+        .for_each(containers::remove_port_map);
     group["Networks"] = network(&ports, into_containers);
 }
 

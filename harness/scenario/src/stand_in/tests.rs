@@ -578,6 +578,23 @@ fn a_container_is_only_replaced_if_its_image_is_missing() {
 }
 
 #[test]
+fn a_port_map_that_nomad_refuses_is_not_hidden() {
+    let network = "network {\n port \"http\" {}\n }";
+    let keeps_port_map = |of_group: &str, of_task: &str, ports: &str| {
+        let text = format!(
+            "job \"a\" {{\n group \"g\" {{\n {of_group}\n task \"t\" {{\n driver = \"docker\"\n config {{\n \
+             image = \"a\"\n {ports}\n port_map {{ http = 80 }}\n }}\n resources {{\n {of_task}\n }}\n }}\n }}\n}}"
+        );
+        let draft = read(&text, &Values::default()).unwrap();
+        let job = draft.fit(&features_with_containers()).job;
+        !job["TaskGroups"][0]["Tasks"][0]["Config"]["port_map"].is_null()
+    };
+    assert!(keeps_port_map(network, "", ""));
+    assert!(!keeps_port_map(network, "", "ports = [\"http\"]"));
+    assert!(!keeps_port_map("", network, ""));
+}
+
+#[test]
 fn a_stand_in_does_not_listen_on_the_port_of_a_container() {
     let text = r#"
         job "j" {

@@ -77,6 +77,10 @@ const NOT_SIMULATED: &[&str] = &[
 pub fn config_problem(config: Option<&Map<String, Value>>) -> Option<String> {
     let mut keys = config.into_iter().flat_map(Map::keys);
     let problem = match keys.find(|key| !SUPPORTED.contains(&key.as_str())) {
+        // Simulated agents only have networks of groups.
+        Some(key) if key == "port_map" && config.is_some_and(|config| !config.contains_key("ports")) => {
+            return Some("'port_map' cannot map group network ports, use 'ports' instead".to_owned());
+        }
         Some(key) if NOT_SIMULATED.contains(&key.as_str()) => {
             format!("Not simulated: The argument {key:?} of driver docker.")
         }
@@ -405,6 +409,10 @@ mod tests {
     fn config_errors_name_the_invalid_option() {
         for (config, expected) in [
             (json!({}), "\"image\" is required"),
+            (
+                json!({ "image": "a", "port_map": [{ "http": 80 }] }),
+                "use 'ports' instead",
+            ),
             (json!({ "image": "a", "imge": 1 }), "is named \"imge\""),
             (
                 json!({ "image": "a", "devices": [] }),
