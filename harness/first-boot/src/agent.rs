@@ -59,6 +59,28 @@ pub fn starts_agent(booted: &Booted) -> bool {
     runs_beside(booted, "nomad")
 }
 
+/// The configuration file of HashiCorp's package, as `stand-in/packages.sh` writes it.
+const PACKAGE_CONFIGURATION: &str = r#"data_dir  = "/opt/nomad/data"
+bind_addr = "0.0.0.0"
+
+server {
+  enabled          = true
+  bootstrap_expect = 1
+}
+
+client {
+  enabled = true
+  servers = ["127.0.0.1"]
+}
+"#;
+
+/// Returns whether Nomad's package is installed, but its agent is neither configured nor started.
+#[must_use]
+pub fn is_only_installed(booted: &Booted) -> bool {
+    !starts_agent(booted)
+        && matches!(&agent_files(booted)[..], [(_, text)] if text == PACKAGE_CONFIGURATION)
+}
+
 /// Returns whether the agent of a program, e.g. of Consul, runs after the first boot.
 #[must_use]
 pub fn runs_beside(booted: &Booted, program: &str) -> bool {

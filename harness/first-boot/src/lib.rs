@@ -30,7 +30,9 @@ use rehearse_cluster::docker::DockerError;
 use rehearse_cluster::engine::EngineError;
 use rehearse_plan::aws::{Image, Secrets, Setup};
 
-pub use self::agent::{agent_files, consul_denies, consul_joins, runs_beside, starts_agent};
+pub use self::agent::{
+    agent_files, consul_denies, consul_joins, is_only_installed, runs_beside, starts_agent,
+};
 pub use self::container::{RUNS_AS, boot};
 pub use self::files::BootFile;
 pub use self::log::{Call, Kind};

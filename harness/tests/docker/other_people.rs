@@ -81,6 +81,15 @@ resource "aws_instance" "client" {
 }
 "##;
 
+/// A machine that installs Nomad only for its command line.
+const TOOLS: &str = r##"
+resource "aws_instance" "tools" {
+  ami           = "ami-1"
+  instance_type = "t3.small"
+  user_data     = "#!/bin/sh\napt-get install -y nomad\n"
+}
+"##;
+
 fn write(dir: &Path, text: &str) {
     std::fs::write(dir.join("main.tf"), format!("{ROLE}{text}")).unwrap();
     let client = "data_dir = \"/opt/nomad/data\"\nclient {\n  enabled = true\n  servers = [\"SERVER:4647\"]\n}\n";
@@ -93,7 +102,7 @@ async fn agents_that_are_both_server_and_client_come_up_without_changes() {
         return;
     };
     let dir = tempfile::tempdir().unwrap();
-    write(dir.path(), LAB);
+    write(dir.path(), &format!("{LAB}{TOOLS}"));
     let from = dir.path().to_str().unwrap();
     let out = sandbox
         .run_ok(&["up", "lab", "--from", from, "--engine", "simulator"])
@@ -102,6 +111,7 @@ async fn agents_that_are_both_server_and_client_come_up_without_changes() {
         "`provider=aws` is not changed",
         "1 clients: client.servers: [\"192.0.2.10:4647\"] on AWS, ",
         "3 servers on ",
+        "left out: its user data sets up no Nomad agent",
     ] {
         assert!(out.contains(expected), "{expected}\n{out}");
     }

@@ -248,7 +248,7 @@ pub async fn read_agent_files(
     for ((at, subject), outcome) in subjects.iter().zip(outcomes) {
         let machine = &mut cluster.machines[*at];
         let address = machine.address.clone();
-        match outcome {
+        match outcome.and_then(|agent| agent_of(machine, agent)) {
             Ok(agent) => summary.take_over(agent, machine, subject),
             Err(why) => {
                 if runs_no_agent(machine, subject, &why) {
@@ -310,10 +310,22 @@ async fn boot_agents(
     Ok(outcomes)
 }
 
+/// Returns the agent, unless the machine only has Nomad for its command line.
+fn agent_of(machine: &Machine, agent: BootedAgent) -> Result<BootedAgent, String> {
+    match agent.is_only_installed && may_be_other(machine) {
+        true => Err(NO_AGENT.to_owned()),
+        false => Ok(agent),
+    }
+}
+
+/// Returns whether a machine may be meant for another program than Nomad.
+fn may_be_other(machine: &Machine) -> bool {
+    machine.role.is_none() || is_other_program(&machine.address)
+}
+
 /// Returns whether a machine runs another program than Nomad, if `why` is the reason why its user data set up no agent.
 fn runs_no_agent(machine: &Machine, subject: &Subject, why: &str) -> bool {
-    let may_be_other = machine.role.is_none() || is_other_program(&machine.address);
-    may_be_other && (why.starts_with(NO_AGENT) || !sets_up_nomad(&subject.user_data))
+    may_be_other(machine) && (why.starts_with(NO_AGENT) || !sets_up_nomad(&subject.user_data))
 }
 
 /// The reason if user data sets up no agent.
@@ -392,6 +404,9 @@ pub struct BootedAgent {
     pub consul_joins: Vec<String>,
     /// Whether that Consul agent denies the Nomad agent's requests.
     pub consul_denies: bool,
+    /// Whether Nomad is installed, but neither configured nor started.
+    #[serde(default)]
+    pub is_only_installed: bool,
     /// Notes about the execution.
     pub notes: Vec<String>,
 }
@@ -446,6 +461,7 @@ async fn boot_agent(
         has_consul: boot::runs_beside(&booted, "consul"),
         consul_joins: boot::consul_joins(&booted),
         consul_denies: boot::consul_denies(&booted),
+        is_only_installed: boot::is_only_installed(&booted),
         notes,
     })
 }

@@ -86,6 +86,7 @@ mod tests {
             has_consul: false,
             consul_joins: Vec::new(),
             consul_denies: false,
+            is_only_installed: false,
             notes: Vec::new(),
         };
         let mut results = BootResults::default();
