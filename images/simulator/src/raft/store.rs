@@ -81,6 +81,10 @@ impl StorageBackend for Unsynced {
     }
 
     fn read(&self, offset: u64, len: usize) -> std::io::Result<Vec<u8>> {
+        // A damaged file can name a page of terabytes, and redb would allocate it before it reads.
+        if offset.saturating_add(len as u64) > self.0.len()? {
+            return Err(std::io::ErrorKind::UnexpectedEof.into());
+        }
         self.0.read(offset, len)
     }
 
@@ -299,12 +303,14 @@ fn check_file(path: &Path) -> Result<(), String> {
             .create_with_backend(Unsynced::open(&copy)?)?;
         Ok(db.check_integrity()?)
     };
-    let checked = check();
+    // redb follows some pointers before it compares checksums, and panics if they are damaged.
+    let checked = std::panic::catch_unwind(check);
     std::fs::remove_file(&copy).map_err(|error| error.to_string())?;
     match checked {
-        Ok(true) => Ok(()),
-        Ok(false) => Err("its checksums are wrong".to_owned()),
-        Err(problem) => Err(problem.to_string()),
+        Ok(Ok(true)) => Ok(()),
+        Ok(Ok(false)) => Err("its checksums are wrong".to_owned()),
+        Ok(Err(problem)) => Err(problem.to_string()),
+        Err(_panic) => Err("it is damaged".to_owned()),
     }
 }
 

@@ -129,8 +129,11 @@ async fn a_damaged_file_is_refused_unless_nothing_is_lost() {
         let offset = page.iter().rposition(|byte| *byte != 0)?;
         Some(number * PAGE + offset)
     });
-    // Each test needs several syncs of the disk, so only some of the pages are tested.
-    for place in used.step_by(6) {
+    // A page of redb's trees begins with its kind, 1 or 2. With another kind, redb panics.
+    let starts = (0..whole.len()).step_by(PAGE);
+    let kinds = starts.filter(|start| matches!(whole[*start], 1 | 2));
+    // Each try opens the file twice, so only some of the other places are tested.
+    for place in kinds.chain(used.step_by(6)) {
         let mut damaged = whole.clone();
         damaged[place] ^= 0x55;
         match File::of(&damaged).open() {
@@ -143,6 +146,15 @@ async fn a_damaged_file_is_refused_unless_nothing_is_lost() {
         }
     }
     assert!(refused > 0, "no page in use was damaged");
+}
+
+#[test]
+fn a_page_larger_than_the_file_is_not_allocated() {
+    let file = File::of(&[0; PAGE]);
+    let disk = Unsynced::open(&file.path()).unwrap();
+    assert_eq!(disk.read(0, PAGE).unwrap().len(), PAGE);
+    let error = disk.read(0, usize::MAX / 2).unwrap_err();
+    assert_eq!(error.kind(), std::io::ErrorKind::UnexpectedEof);
 }
 
 #[tokio::test]
