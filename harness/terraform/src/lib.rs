@@ -101,17 +101,18 @@ pub struct Configuration {
 
 impl Configuration {
     /// Returns the errors that would prevent Terraform from creating anything, without duplicates. For a
-    /// configuration in the syntax of Terraform 0.11, returns only those about undeclared names, because that version
-    /// refuses these, too.
+    /// configuration in the syntax of Terraform 0.11, returns only those about undeclared names and missing arguments
+    /// of modules, because that version refuses these, too.
     #[must_use]
     pub fn refused(&self) -> Vec<&Unevaluated> {
         let is_refused = |part: &&Unevaluated| {
             let cause = &part.cause;
-            let is_undeclared = cause.what.starts_with("there is no ");
+            let is_missing =
+                cause.what.starts_with("there is no ") || cause.what.contains("` has no value");
             let is_outdated = |one: &Remark| one.message == cause.what && one.site == cause.site;
             cause.why == Why::Error
                 && (self.outdated.is_empty()
-                    || (is_undeclared && !self.outdated.iter().any(is_outdated)))
+                    || (is_missing && !self.outdated.iter().any(is_outdated)))
         };
         let mut refused: Vec<&Unevaluated> = Vec::new();
         for part in self.unevaluated.iter().filter(is_refused) {
@@ -671,6 +672,37 @@ output check.text { value = "${data.template_file.check.rendered}" }
         let refused = read.refused().into_iter();
         let refused: Vec<&str> = refused.map(|part| part.cause.what.as_str()).collect();
         assert_eq!(refused, ["there is no variable `b`"]);
+    }
+
+    #[test]
+    fn a_missing_argument_of_a_module_is_refused_beside_outdated_syntax() {
+        let main = "module \"a\" {\n  source = \"./a\"\n  b = \"${list(1)}\"\n}\n";
+        let module = "variable \"b\" {\n  type = \"list\"\n}\nvariable \"size\" {}\n";
+        let other = "variable \"c\" {\n  type = \"list\"\n  default = []\n}\n";
+        let read = files(&[("main.tf", main), ("c.tf", other), ("a/main.tf", module)]);
+        assert!(!read.outdated.is_empty());
+        let refused = read.refused();
+        assert_eq!(refused.len(), 1, "{refused:?}");
+        assert!(refused[0].cause.what.ends_with("`size` has no value"));
+    }
+
+    #[test]
+    fn only_terraform_0_11_converts_between_numbers_and_conditions() {
+        let text = r#"
+variable "on" { default = true }
+variable "one" { default = 1 }
+resource "aws_eip" "a" { count = "${var.on}" }
+resource "aws_eip" "b" { count = "${1 - var.on}" }
+resource "aws_eip" "c" { count = "${var.one ? 2 : 0}" }
+"#;
+        let read = configuration(text);
+        let made = read.resources.iter().map(|one| one.address.as_str());
+        let expected = ["aws_eip.a[0]", "aws_eip.c[0]", "aws_eip.c[1]"];
+        assert_eq!(made.collect::<Vec<_>>(), expected);
+        assert_eq!(read.outdated.len(), 3, "{:?}", read.outdated);
+        let current = format!("{text}locals {{\n  a = var.on\n}}\n").replace("count =", "size =");
+        let current = configuration(&current);
+        assert!(current.refused()[0].cause.what.contains("takes numbers"));
     }
 
     #[test]

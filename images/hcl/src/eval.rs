@@ -15,6 +15,7 @@ use super::language::{Language, Named, TERRAFORM};
 use super::loops::for_value;
 use super::number::Number;
 use super::operators;
+use super::outdated;
 use super::render::{heredoc, render, render_parsed};
 use super::sensitive::is_sensitive;
 use super::source::{Code, Origin, Site, SyntaxError};
@@ -297,6 +298,12 @@ pub fn eval(expr: &Expression, origin: &Origin, scope: &Scope<'_>) -> Evaluated 
                 return Ok(decided);
             }
             let right = eval(&op.rhs_expr, origin, scope)?;
+            let [left, right] = [left, right].map(|side| match side {
+                Value::Bool(_) if operators::takes_numbers(operator) => {
+                    outdated::bool_as_number(side, scope, &site())
+                }
+                side => side,
+            });
             operators::binary(left, operator, right, &text_of(expr, origin))
                 .map_err(|message| fault(site(), message))
         }
@@ -416,10 +423,11 @@ fn conditional_value(
             unknown.within(text_of(&conditional.cond_expr, origin) + " ? .."),
         ));
     }
-    let Some(condition) = condition.as_bool() else {
-        let site = origin.site(conditional.cond_expr.span());
+    let site = || origin.site(conditional.cond_expr.span());
+    let outdated = || outdated::number_as_bool(condition.clone(), scope, &site()).as_bool();
+    let Some(condition) = condition.as_bool().or_else(outdated) else {
         return Err(fault(
-            site,
+            site(),
             format!(
                 "a condition must be true or false, this is a {}",
                 condition.type_name()

@@ -1,8 +1,10 @@
 //! Syntax that Terraform supported up to version 0.11, and that later versions refuse. It is replaced
 //! with current syntax of the same length, so that all positions stay the same.
 
+use crate::eval::Scope;
 use crate::slips;
 use crate::source::{Site, Source, SyntaxError, body_of};
+use crate::value::Value;
 
 /// The maximum number of replacements in a file. For each, the file is parsed once more.
 const REPLACEMENTS_MAX: usize = 500;
@@ -32,6 +34,32 @@ pub fn is_outdated<'a>(texts: impl Iterator<Item = &'a str>) -> bool {
         quoted |= value.starts_with("\"${");
     }
     quoted
+}
+
+/// Converts `true` and `false` to 1 and 0 in a module for Terraform 0.11, as in `count = "${1 - var.enabled}"`.
+/// Returns other values unchanged.
+#[must_use]
+pub fn bool_as_number(value: Value, scope: &Scope<'_>, site: &Site) -> Value {
+    match (value, scope.names.filter(|names| names.is_outdated())) {
+        (Value::Bool(flag), Some(names)) => {
+            let message = "`true` and `false` are not numbers: write `CONDITION ? 1 : 0`";
+            names.note_outdated(site, message);
+            Value::whole(usize::from(flag))
+        }
+        (value, _) => value,
+    }
+}
+
+/// Converts 1 and 0 to `true` and `false` in a module for Terraform 0.11. Returns other values unchanged.
+pub(crate) fn number_as_bool(value: Value, scope: &Scope<'_>, site: &Site) -> Value {
+    let is_bit = value == Value::whole(0) || value == Value::whole(1);
+    match scope.names.filter(|names| is_bit && names.is_outdated()) {
+        Some(names) => {
+            names.note_outdated(site, "a number is not a condition: write `NUMBER == 1`");
+            Value::Bool(value == Value::whole(1))
+        }
+        None => value,
+    }
 }
 
 /// Parses a file for Terraform 0.11. Also returns what later versions refuse, and the current syntax.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use hcl_edit::Span;
 use hcl_edit::structure::Block;
+use rehearse_hcl::outdated::bool_as_number;
 
 use super::ModuleInstance;
 use crate::definition::Declared;
@@ -70,7 +71,7 @@ impl ModuleInstance {
         }
         if let Some((count, origin)) = declared.argument("count") {
             let site = origin.site(count.key.span());
-            let count = match eval(&count.value, origin, &scope)? {
+            let count = match bool_as_number(eval(&count.value, origin, &scope)?, &scope, &site) {
                 Value::Unknown(why) => return unknown(why, "count"),
                 value => value
                     .as_number()
