@@ -343,6 +343,12 @@ pub(super) fn container_share(group: &Value) -> ContainerShare {
     }
 }
 
+/// Returns whether the group's first container has `network_mode = "host"`.
+pub(super) fn first_uses_client_network(group: &Value) -> bool {
+    let first = list(group, "Tasks").iter().find(is_container);
+    first.is_some_and(|task| text(&task["Config"], "network_mode") == "host")
+}
+
 /// Opens ports of the group's first container.
 pub(super) fn publish_ports(group: &mut Value, labels: Vec<String>) {
     let mut tasks = list_mut(group, "Tasks").iter_mut();

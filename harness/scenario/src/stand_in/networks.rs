@@ -81,7 +81,9 @@ pub(super) fn fit(
     }
     let into_containers = contained == ContainerShare::Alone
         || contained != ContainerShare::None && uses_client_network;
-    let numbered = add_numbered_ports(group, &ports, all_replaced, into_containers);
+    // Docker maps no ports of a container in the client's network.
+    let is_mapped = into_containers && !containers::first_uses_client_network(group);
+    let numbered = add_numbered_ports(group, &ports, all_replaced, is_mapped);
     containers::publish_ports(group, labels(&numbered));
     ports.extend(numbered);
     let mut seen = BTreeSet::new();

@@ -595,6 +595,21 @@ fn a_port_map_that_nomad_refuses_is_not_hidden() {
 }
 
 #[test]
+fn a_port_number_of_a_service_is_mapped_unless_the_container_uses_the_clients_network() {
+    let network = |mode: &str| {
+        let text = format!(
+            "job \"a\" {{\n group \"g\" {{\n task \"t\" {{\n driver = \"docker\"\n config {{\n image = \"a\"\n \
+             network_mode = \"{mode}\"\n }}\n service {{\n name = \"s\"\n port = 9090\n address_mode = \"driver\"\n \
+             }}\n }}\n }}\n}}"
+        );
+        let draft = read(&text, &Values::default()).unwrap();
+        draft.fit(&features_with_containers()).job["TaskGroups"][0]["Networks"][0].clone()
+    };
+    assert_eq!(network("bridge")["DynamicPorts"][0]["To"], 9090);
+    assert_eq!(network("host")["ReservedPorts"][0]["Value"], 9090);
+}
+
+#[test]
 fn a_stand_in_does_not_listen_on_the_port_of_a_container() {
     let text = r#"
         job "j" {
