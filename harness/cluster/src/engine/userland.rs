@@ -2,7 +2,7 @@
 //! driver `raw_exec`, expect a shell and the usual programs.
 
 use super::{EngineContext, EngineError, assembly, elf};
-use crate::docker::archive::ImageRecipe;
+use crate::docker::archive::{Content, ImageRecipe};
 use crate::spec::Arch;
 
 /// Programs that scripts expect: those of POSIX, and others that every distribution has.
@@ -32,7 +32,6 @@ pub(super) const PROGRAMS: &[&str] = &[
     "fold",
     "getent",
     "grep",
-    "gunzip",
     "gzip",
     "head",
     "hostname",
@@ -45,6 +44,7 @@ pub(super) const PROGRAMS: &[&str] = &[
     "ls",
     "md5sum",
     "mkdir",
+    "mkfifo",
     "mktemp",
     "mv",
     "nproc",
@@ -82,9 +82,13 @@ pub(super) const PROGRAMS: &[&str] = &[
     "uname",
     "uniq",
     "wc",
-    "which",
     "whoami",
     "xargs",
+];
+/// Programs that are shell scripts on many machines, so that they cannot be copied: name and text.
+const SCRIPTS: &[(&str, &str)] = &[
+    ("gunzip", "#!/bin/sh\nexec gzip -d \"$@\"\n"),
+    ("which", include_str!("which.sh")),
 ];
 /// Additional programs for jobs.
 const FOR_JOBS: &[&str] = &["curl"];
@@ -100,10 +104,19 @@ pub(super) fn add(
     for name in PROGRAMS.iter().chain(FOR_JOBS) {
         add_program(recipe, context, name)?;
     }
+    add_scripts(recipe);
     recipe.link("/bin", "usr/bin");
     recipe.env.sort();
     recipe.env.dedup();
     Ok(())
+}
+
+/// Adds the programs that are short shell scripts.
+pub(super) fn add_scripts(recipe: &mut ImageRecipe) {
+    for (name, text) in SCRIPTS {
+        let content = Content::Text((*text).to_owned());
+        recipe.file(&format!("/usr/bin/{name}"), 0o755, content);
+    }
 }
 
 /// Adds one program with its libraries to an image. Returns whether this machine has it.

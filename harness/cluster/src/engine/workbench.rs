@@ -155,8 +155,9 @@ const NEEDED: &[&str] = &["sh", "bash", "cat", "grep", "sed", "head"];
 
 /// Additional programs that most machines have.
 const FOR_MACHINES: &[&str] = &[
-    "column", "df", "du", "envsubst", "expand", "file", "free", "getopt", "numfmt", "perl",
-    "pgrep", "printenv", "rev", "truncate", "uuidgen", "xxd", "xz", "yes",
+    "bc", "bzip2", "column", "df", "du", "envsubst", "expand", "file", "free", "getopt", "lscpu",
+    "mknod", "numfmt", "patch", "perl", "pgrep", "printenv", "rev", "rsync", "truncate", "uptime",
+    "xxd", "xz", "yes",
 ];
 
 /// Returns the name of an image in which scripts run. `base` is an image of the user.
@@ -235,6 +236,7 @@ fn recipe(context: &EngineContext<'_>) -> Result<ImageRecipe, EngineError> {
             ),
         });
     }
+    userland::add_scripts(&mut recipe);
     recipe.link("/bin", "usr/bin");
     recipe.link("/sbin", "usr/sbin");
     recipe.link("/var/run", "/run");
