@@ -96,11 +96,28 @@ impl Context {
         names: &[String],
         option: Option<&String>,
     ) -> Result<Selection, Failure> {
-        let ParsedNames { cluster, agents } = names::parse(names)?;
+        let exists = |name: &&String| self.root().cluster(name).exists();
+        let typed = option.filter(|_| self.cluster_typed.option);
+        let likely = match typed.or_else(|| names.iter().find(exists)) {
+            Some(name) => name.clone(),
+            None => self.or_only_cluster(self.cluster_name_from(None, option)?),
+        };
+        let mut adopted = self.adopted_agents(&likely);
+        // An agent that is named like its cluster needs `--cluster`.
+        adopted.retain(|agent| typed.is_some() || *agent != likely);
+        let ParsedNames { cluster, agents } = names::parse(names, &adopted)?;
         Ok(Selection {
             cluster: self.cluster_name_from(cluster, option)?,
             agents,
         })
+    }
+
+    /// Returns the names of a cluster's agents if they come from a Terraform configuration.
+    fn adopted_agents(&self, cluster: &str) -> Vec<String> {
+        let record = self.root().cluster(cluster).read().ok();
+        let adoption = record.and_then(|record| record.spec.adoption);
+        let agents = adoption.into_iter().flat_map(|adoption| adoption.agents);
+        agents.map(|agent| agent.name.0).collect()
     }
 
     /// If no cluster was named and exactly one exists, returns that one instead of `name`. For commands that

@@ -1,5 +1,5 @@
-//! Finds out which cluster and agents a command line names. Agents are always called `server-N` and
-//! `client-N`, so clusters and agents can be given in any order: `rehearse logs demo server-1`.
+//! Finds out which cluster and agents a command line names. Agents are called `server-N` and `client-N`, or
+//! like the machines of a Terraform configuration. Clusters and agents can be given in any order: `rehearse logs demo server-1`.
 
 use std::sync::OnceLock;
 
@@ -86,16 +86,21 @@ pub struct Selection {
     pub agents: Vec<String>,
 }
 
-/// Splits names into at most one cluster and any number of agents.
-pub fn parse(names: &[String]) -> Result<ParsedNames, Failure> {
-    let (agents, clusters): (Vec<&String>, Vec<&String>) =
-        names.iter().partition(|name| is_agent(name));
+/// Splits names into at most one cluster and any number of agents. `adopted` are the agents of the cluster if they
+/// come from a Terraform configuration.
+pub fn parse(names: &[String], adopted: &[String]) -> Result<ParsedNames, Failure> {
+    let (agents, clusters): (Vec<&String>, Vec<&String>) = names
+        .iter()
+        .partition(|name| is_agent(name) || adopted.contains(name));
+    let examples = match adopted {
+        [] => "server-1`, `client-2`, ...".to_owned(),
+        _ => format!("{}`", adopted.join("`, `")),
+    };
     match clusters.as_slice() {
         [] => Ok(None),
         [one] => Ok(Some((*one).clone())),
         [one, other, ..] => Err(Failure::input(format!(
-            "two clusters are named, `{one}` and `{other}`: name only one (agents are called \
-             `server-1`, `client-2`, ...)"
+            "two clusters are named, `{one}` and `{other}`: name only one (agents are called `{examples})"
         ))),
     }
     .map(|cluster| ParsedNames {
@@ -126,7 +131,7 @@ mod tests {
 
     fn parsed(names: &[&str]) -> ParsedNames {
         let names: Vec<String> = names.iter().map(|name| (*name).to_owned()).collect();
-        parse(&names).unwrap()
+        parse(&names, &[]).unwrap()
     }
 
     #[test]
@@ -138,6 +143,8 @@ mod tests {
         assert_eq!(both.agents, ["client-2", "client-3"]);
         let cluster = parsed(&["server-x"]).cluster;
         assert_eq!(cluster.as_deref(), Some("server-x"));
-        assert!(parse(&["a".to_owned(), "b".to_owned()]).is_err());
+        let names = ["a".to_owned(), "b".to_owned()];
+        assert!(parse(&names, &[]).is_err());
+        assert_eq!(parse(&names, &names[1..]).unwrap().agents, ["b"]);
     }
 }
