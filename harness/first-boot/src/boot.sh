@@ -38,11 +38,21 @@ for volume in /rehearse/own/volumes/*; do
   done
 done 2> /dev/null
 # The user data gets a copy of the kernel's settings.
-if [ $run = 1 ] && grep -qs /rehearse/kernel/ /rehearse/parts/*; then
+if [ $run = 1 ] && grep -qrs /rehearse/kernel/ /rehearse/parts /rehearse/put; then
   mkdir -p /rehearse/kernel/net/bridge
   cp -r /proc/sys/* /rehearse/kernel/ 2> /dev/null
   for name in iptables ip6tables arptables; do echo 1 > /rehearse/kernel/net/bridge/bridge-nf-call-$name; done
   chmod -R u+w /rehearse/kernel
+fi
+if [ $run = 1 ] && grep -qrsE '/rehearse/(memory|interfaces)/' /rehearse/parts /rehearse/put; then
+  mkdir -p /rehearse/memory/transparent_hugepage/khugepaged /rehearse/memory/ksm /rehearse/memory/hugepages/hugepages-2048kB
+  for name in enabled defrag; do echo 'always [madvise] never' > /rehearse/memory/transparent_hugepage/$name; done
+  for name in ens5 eth0; do
+    mkdir -p /rehearse/interfaces/$name
+    echo 02:00:0a:00:00:07 > /rehearse/interfaces/$name/address
+    echo 9001 > /rehearse/interfaces/$name/mtu
+    echo up > /rehearse/interfaces/$name/operstate
+  done
 fi
 : > /rehearse/kernel.read
 failed=0
@@ -114,6 +124,8 @@ collect() {
     for name in log part trace failures said absent endless failed.part failed.trace; do
       [ ! -f $name ] || echo /rehearse/$name
     done
+    # An agent also reads the configuration that the image already contains.
+    [ ! -e started-is-enough ] || find /etc/nomad* /opt/nomad/config /etc/systemd/system/nomad* -type f ! -cnewer mark
     find / -xdev \( -path /rehearse -o -path /proc -o -path /sys -o -path /dev -o -path /run -o -path /tmp \
       -o -path /var/tmp -o -path /var/log -o -path /var/cache \) -prune \
       -o -type f -cnewer /rehearse/mark -size -65536k -print

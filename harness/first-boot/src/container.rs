@@ -10,7 +10,7 @@ use futures::TryStreamExt as _;
 use super::files::{self, BootFile, Names};
 use super::lacking::missing;
 use super::log::{self, Kind};
-use super::runnable::{self, Program, there};
+use super::runnable::{self, Program, here, there};
 use super::stand_ins::{SEEN, SHIM, TAKEN};
 use super::trace::{self, Last};
 use super::usual;
@@ -247,6 +247,7 @@ impl Container<'_> {
         let mut members = vec![
             text("boot.sh", 0o755, include_str!("boot.sh")),
             text("trace.sh", 0o644, include_str!("trace.sh")),
+            text("ulimit.sh", 0o644, include_str!("ulimit.sh")),
             text("shim", 0o755, SHIM),
             text("run", 0o644, "0\n"),
             text("log", 0o666, ""),
@@ -281,7 +282,8 @@ impl Container<'_> {
                 } else {
                     0o644
                 };
-                members.push(text(&format!("put/{}/{path}", put.number), mode, content));
+                let path = format!("put/{}/{path}", put.number);
+                members.push(text(&path, mode, &here(content)));
             }
         }
         let link = |at: String| Member::link(at, "/rehearse/shim");
@@ -405,7 +407,14 @@ impl Container<'_> {
         let Some(part) = self.program.scripts.iter().find(|part| part.name == name) else {
             return Ok(None);
         };
-        let line = trace::refused(said, &name).or_else(|| trace::last_line(&trace, part, last));
+        let failures = self.own("failures").await?;
+        let line = trace::refused(said, &name).or_else(|| {
+            let traced = trace::last_line(&trace, part, last)?;
+            match trace::ends_trace(&part.place(traced).1) {
+                true => trace::last_failure(&failures, &name).filter(|_| last == Last::Ended),
+                false => Some(traced),
+            }
+        });
         Ok(line.map(|line| part.place(line)))
     }
 

@@ -9,6 +9,7 @@
 mod agent;
 mod container;
 mod files;
+mod in_container;
 mod lacking;
 mod log;
 mod runnable;

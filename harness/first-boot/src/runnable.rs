@@ -3,8 +3,13 @@
 use rehearse_plan::aws::parts::{Part, parts};
 use rehearse_plan::aws::{Setup, steps};
 
-/// Replacement for `/proc/sys`: the container must not change the kernel.
-const KERNEL: [&str; 2] = ["/proc/sys/", "/rehearse/kernel/"];
+/// Folders of the kernel, and the copies that `boot.sh` makes of them. The container must not change the kernel, and
+/// has no network interface.
+const KERNEL: &[(&str, &str)] = &[
+    ("/proc/sys/", "/rehearse/kernel/"),
+    ("/sys/kernel/mm/", "/rehearse/memory/"),
+    ("/sys/class/net/", "/rehearse/interfaces/"),
+];
 
 /// Replaces `~` at the start of a destination with the home folder of the user who signs in.
 const AT_HOME: &str = "case $to in '~'*) to=${HOME:-/root}${to#?} ;; esac\n";
@@ -51,13 +56,26 @@ impl Runnable {
 
     /// Returns the text that runs in the container.
     pub(super) fn here(&self) -> String {
-        self.text.replace(KERNEL[0], KERNEL[1])
+        let text = here(&self.text);
+        // `sh` has no file that it reads first. It ignores the line `#!`, so all other lines keep their numbers.
+        let needs_ulimit = self.name.ends_with(".sh") && text.contains("ulimit ");
+        match text.split_once('\n').filter(|_| needs_ulimit) {
+            Some((_, rest)) => format!(". /rehearse/ulimit.sh\n{rest}"),
+            None => text,
+        }
     }
+}
+
+/// Converts a text for a real machine to one for the container.
+pub(super) fn here(text: &str) -> String {
+    let replace = |text: String, (real, copy): &(&str, &str)| text.replace(real, copy);
+    KERNEL.iter().fold(text.to_owned(), replace)
 }
 
 /// Converts output of the container to that of a real machine.
 pub(super) fn there(text: &str) -> String {
-    text.replace(KERNEL[1], KERNEL[0])
+    let replace = |text: String, (real, copy): &(&str, &str)| text.replace(copy, real);
+    KERNEL.iter().fold(text.to_owned(), replace)
 }
 
 /// Files that the script copies. In the container, they are in a folder with this number.

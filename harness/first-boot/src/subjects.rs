@@ -6,7 +6,7 @@ use std::net::Ipv4Addr;
 use std::path::Path;
 
 use agent::cloud::Machine as Described;
-use rehearse_nomad::spec::{Arch, Role, STAND_IN_ADDRESS, STAND_IN_INSTANCE};
+use rehearse_nomad::spec::{Arch, Role, STAND_IN_ADDRESS, STAND_IN_INSTANCE, member_address};
 use rehearse_plan::aws::{AwsCluster, Image, Machine, image_downloads};
 
 use super::Subject;
@@ -109,8 +109,9 @@ impl<'a> World<'a> {
             let described = world.described(machine);
             let count = machine.count.known().copied().unwrap_or(1);
             if !servers || machine.role == Some(Role::Server) {
-                for _ in 0..count {
-                    lines += &format!("{} {}\n", described.name, described.address);
+                for number in 0..count {
+                    let address = member_address(described.address, number);
+                    lines += &format!("{} {address}\n", described.name);
                 }
             }
             let ids: Vec<String> = (0..count.clamp(1, GROUP_MAX))
@@ -119,9 +120,14 @@ impl<'a> World<'a> {
             for (number, id) in ids.iter().enumerate() {
                 let folder = match number {
                     0 => format!("machines/{at}"),
-                    _ => format!("machines/{at}-{number}"),
+                    // These are listed first, so a script that takes the first machine does not find itself.
+                    _ => format!("machines/+{at}-{number}"),
                 };
-                let answers = ec2_answers(&described, id).into_iter();
+                let member = Described {
+                    address: member_address(described.address, number),
+                    ..described.clone()
+                };
+                let answers = ec2_answers(&member, id).into_iter();
                 let answers = answers.map(|(path, text)| (format!("{folder}/{path}"), text));
                 world.common.extend(answers);
             }

@@ -68,6 +68,22 @@ pub(super) fn refused(said: &[String], part: &str) -> Option<usize> {
         .flatten()
 }
 
+/// A command after which the trace has no lines, or none with numbers.
+static ENDS_TRACE: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"\bPS4=|\bset \+(?:[a-z]*x|o xtrace)").expect("a valid pattern"));
+
+/// Returns whether the trace does not show what happens after a line of a script.
+pub(super) fn ends_trace(line: &str) -> bool {
+    ENDS_TRACE.is_match(line)
+}
+
+/// Returns the last line of a part that failed, from the records that `trace.sh` writes.
+pub(super) fn last_failure(failures: &str, part: &str) -> Option<usize> {
+    let mut records = failures.lines().rev();
+    let record = records.find_map(|record| record.strip_prefix(part)?.strip_prefix(':'))?;
+    record.split(':').next()?.parse().ok()
+}
+
 /// Returns whether a line of the output belongs to the trace.
 pub(super) fn is_of_trace(line: &str) -> bool {
     TRACED.is_match(line)

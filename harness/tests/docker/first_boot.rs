@@ -125,6 +125,26 @@ async fn a_script_that_fails_or_loops_is_reported_with_its_line_and_output() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn what_root_may_do_on_a_machine_also_works_in_the_container() {
+    let Some(sandbox) = Sandbox::new().await else {
+        return;
+    };
+    let script = "set -e\nulimit -n 1048576\nulimit -l unlimited\n\
+        echo never > /sys/kernel/mm/transparent_hugepage/enabled\ngrep -q : /sys/class/net/ens5/address\n\
+        apt-get install -y nomad\n[ \"$(which nomad)\" = /usr/bin/nomad ]\nif which missing; then exit 1; fi\n\
+        mknod /dev/sdd b 7 1\necho n | fdisk /dev/sdd\n[ -b /dev/sdd1 ]\n";
+    for shell in ["bash", "sh"] {
+        let script = format!("#!/bin/{shell}\n{script}");
+        let (code, booted) = sandbox.first_boot(&script, &["--once"]).await;
+        assert_eq!(code, 0, "{shell}: {booted:#}");
+    }
+    // The line is also found if the script has its own trace.
+    let traced = "#!/bin/bash\nset -e\nPS4='[now] '\nset -x\nulimit --wrong\ntrue\n";
+    let (_, booted) = sandbox.first_boot(traced, &[]).await;
+    assert_eq!(booted["first"]["line"][0], 5, "{booted:#}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn problems_of_a_second_run_are_found() {
     let Some(sandbox) = Sandbox::new().await else {
         return;

@@ -1,7 +1,14 @@
 //! `rehearse up --from` with configurations as other people write them: they come up here if, and only if, they would
 //! on AWS.
 
+use std::collections::BTreeMap;
 use std::path::Path;
+
+use nomad_harness::docker::archive::{Content, ImageRecipe};
+use nomad_harness::docker::{LayerPlan, labels};
+use nomad_harness::engine::workbench;
+use nomad_harness::progress::Progress;
+use nomad_harness::spec::Arch;
 
 use super::Sandbox;
 
@@ -120,8 +127,97 @@ async fn agents_that_are_both_server_and_client_come_up_without_changes() {
     for name in ["lab-node-0", "lab-node-1", "lab-node-2", "client"] {
         assert!(status.contains(&format!("\"{name}\"")), "{status}");
     }
+    // Commands accept these names.
+    for args in [&["logs", "lab", "lab-node-1"][..], &["logs", "lab-node-1"]] {
+        let log = sandbox.run_ok(args).await;
+        assert!(log.contains("Server: true"), "{log}");
+    }
     sandbox.run_ok(&["down", "lab"]).await;
     sandbox.assert_nothing_left("lab").await;
+}
+
+/// Servers of an autoscaling group that ask EC2 for the others. Their script is for an image that contains the rest of
+/// their configuration.
+const GROUP: &str = r##"
+resource "aws_launch_template" "server" {
+  image_id      = "ami-1"
+  instance_type = "t3.small"
+  user_data = base64encode(<<-X
+    #!/bin/bash
+    set -e
+    OWN=$(curl -s http://instance-data/latest/meta-data/local-ipv4)
+    OTHERS=$(aws ec2 describe-instances --query 'Reservations[].Instances[].[PrivateIpAddress]' --output text | grep -v $OWN)
+    echo "server { retry_join = [$(printf '"%s",' $OTHERS)] }" > /etc/nomad.d/join.hcl
+    systemctl start nomad
+  X
+  )
+}
+resource "aws_autoscaling_group" "server" {
+  desired_capacity = 3
+  min_size         = 3
+  max_size         = 3
+  launch_template { id = aws_launch_template.server.id }
+}
+"##;
+
+/// Creates an image for user data that also contains a file. Returns its name.
+async fn image_with(sandbox: &Sandbox, path: &str, text: &str) -> String {
+    let (docker, arch) = (sandbox.docker.as_ref(), Arch::host().unwrap());
+    let base = workbench(
+        None,
+        arch,
+        &sandbox.environment,
+        docker,
+        &Progress::silent(),
+    )
+    .await;
+    let base = docker.image(&base.unwrap()).await.unwrap().unwrap().id;
+    let mut recipe = ImageRecipe::new(arch);
+    recipe.base = Some(base.clone());
+    recipe.file(path, 0o644, Content::Text(text.to_owned()));
+    let archive = recipe.seal("rehearse/test").unwrap();
+    let plan = LayerPlan {
+        name: archive.name().to_owned(),
+        base,
+        platform: arch.platform(),
+        env: Vec::new(),
+        labels: BTreeMap::new(),
+        tool: labels::of_tool("baked-image"),
+    };
+    docker.layer_image(&plan, archive.layer()).await.unwrap();
+    plan.name
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn servers_of_a_group_find_each_other_with_the_aws_command_and_use_the_files_of_their_image()
+{
+    let Some(sandbox) = Sandbox::new().await else {
+        return;
+    };
+    let baked =
+        "data_dir = \"/opt/baked\"\nserver {\n  enabled = true\n  bootstrap_expect = 3\n}\n";
+    let image = image_with(&sandbox, "/etc/nomad.d/server.hcl", baked).await;
+    let dir = tempfile::tempdir().unwrap();
+    write(dir.path(), GROUP);
+    let from = dir.path().to_str().unwrap();
+    let up = [
+        "up",
+        "group",
+        "--from",
+        from,
+        "--engine",
+        "simulator",
+        "--boot-image",
+        &image,
+    ];
+    let (code, out, err) = sandbox.run(&up).await;
+    sandbox.docker.remove_image(&image).await.unwrap();
+    assert_eq!(code, 0, "{out}{err}");
+    assert!(
+        out.contains("3 servers: data_dir: \"/opt/baked\" on AWS"),
+        "{out}"
+    );
+    sandbox.run_ok(&["down", "group"]).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

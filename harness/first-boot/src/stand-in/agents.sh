@@ -265,6 +265,43 @@ run_module() {
   note start agent "$@"
 }
 
+# hashi_up PROGRAM COMMAND WORDS...: `hashi-up PROGRAM install`, which installs an agent, writes its configuration from the
+# options, and starts it. What it does on other machines is only logged.
+hashi_up() {
+  note install "$@"
+  case "$2 $(option --ssh-target-addr "$@")$(option -r "$@")" in
+    'install ' | 'install 127.0.0.1' | 'install localhost' | "install $(cat $dir/address)") ;;
+    *) return 0 ;;
+  esac
+  me=$1
+  mkdir -p "$etc/$me.d"
+  program "$me" "${etc%/etc}/usr/local/bin"
+  given=$(option --config-file "$@")$(option -c "$@")
+  if [ -n "$given" ]; then
+    cp "$given" "$etc/$me.d/$me.hcl"
+  elif [ "$me" = nomad ]; then
+    hashi_up_configuration "$@" > $etc/nomad.d/nomad.hcl
+  fi
+  case " $* " in *' --skip-enable '*) return 0 ;; esac
+  : > "$dir/services/$me"
+  note start agent
+}
+
+# hashi_up_configuration WORDS...: prints the configuration of Nomad that `hashi-up` writes for these options.
+hashi_up_configuration() {
+  joins='' before=''
+  for word in "$@"; do
+    case "$before $word" in '--retry-join '* | *' --retry-join='*) joins="$joins\"${word#--retry-join=}\", " ;; esac
+    before=$word
+  done
+  [ -z "$joins" ] || joins="server_join { retry_join = [$joins] }"
+  datacenter=$(option --datacenter "$@") expected=$(option --bootstrap-expect "$@") class=$(option --node-class "$@")
+  printf 'datacenter = "%s"\ndata_dir = "/opt/nomad"\n' "${datacenter:-dc1}"
+  case " $* " in *' --server '*) printf 'server {\nenabled = true\nbootstrap_expect = %s\n%s\n}\n' "${expected:-1}" "$joins" ;; esac
+  case " $* " in *' --client '*) printf 'client {\nenabled = true\nnode_class = "%s"\n%s\n}\n' "$class" "$joins" ;; esac
+  case " $* " in *' --acl '*) printf 'acl {\nenabled = true\n}\n' ;; esac
+}
+
 # write_vault_files FILE...: writes the files that Vault's agent creates after it has signed in, because scripts wait for
 # them: its token, and the results of templates.
 write_vault_files() {

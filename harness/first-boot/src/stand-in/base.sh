@@ -169,6 +169,15 @@ disks() {
   done
 }
 
+# add_partitions WORDS...: adds two partitions to each disk among the words, because scripts wait for their devices.
+add_partitions() {
+  for disk in "$@"; do
+    case $disk in /dev/*) [ -b "$disk" ] || continue ;; *) continue ;; esac
+    # Scripts may have followed a link to the NVMe device, whose partitions have a `p` in their names.
+    for suffix in 1 2 p1 p2; do [ -e "$disk$suffix" ] || cp -a "$disk" "$disk$suffix"; done
+  done
+}
+
 # file_system WORDS...: `blkid`, `lsblk` and `file`. Devices are empty until the script formats them.
 file_system() {
   device=''

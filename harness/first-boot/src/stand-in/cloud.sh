@@ -105,26 +105,35 @@ format_json() {
 
 # find_machines WORDS...: prints the folders of the machines that match EC2's filters: tags or IDs.
 find_machines() {
+  ids=''
+  for word in "$@"; do
+    case $word in i-* | --instance-id*=i-* | [Nn]ame=instance-id,*) ids="$ids,${word##*=}" ;; esac
+  done
+  ids=$(echo "$ids" | tr -s ' \t\n' , | sed 's/^,*$//')
   for machine in $dir/machines/*; do
+    own=none
+    [ "${machine##*/}" != "$(cat $dir/own/machine 2> /dev/null)" ] || own=$(metadata_at instance-id)
+    case $ids in '' | *",$(cat "$machine/id"),"* | *",$own,"*) ;; *) continue ;; esac
     fits=yes
     for word in "$@"; do
-      case $word in
+      case ${word#--filter*=} in
         Name=tag:*,Values=* | name=tag:*,values=*)
           key=${word#*:} key=${key%%,*} wanted=${word#*alues=}
-          case ",$wanted," in *",$(cat "$machine/tags/$key" 2> /dev/null),"*) ;; *) fits=no ;; esac
-          ;;
-        i-*)
-          case $word in
-            "$(cat "$machine/id")") ;;
-            "$(metadata_at instance-id)") [ "${machine##*/}" = "$(cat $dir/own/machine)" ] || fits=no ;;
-            *) fits=no ;;
-          esac
+          has_value "$(cat "$machine/tags/$key" 2> /dev/null)" "$wanted" || fits=no
           ;;
       esac
     done
     [ $fits = no ] || echo "$machine"
   done
 }
+
+# has_value TEXT VALUES: whether a text matches one of the values of a filter. They may contain `*` and `?`.
+has_value() (
+  set -f
+  IFS=,
+  for pattern in $2; do case $1 in '') ;; $pattern) exit 0 ;; esac; done
+  exit 1
+)
 
 # fields QUERY: prints the attributes that a query selects, in its order.
 fields() {

@@ -265,7 +265,11 @@ case $me in
       kill -9 -1
     fi
     ;;
-  logger)
+  # Colours for a terminal.
+  tput | clear) ;;
+  uuidgen) cat /proc/sys/kernel/random/uuid ;;
+  dpkg-query) exit 1 ;;
+  logger | systemd-cat)
     note machine "$@"
     [ ! -p /dev/stdin ] || cat >> $dir/journal 2> /dev/null
     ;;
@@ -294,11 +298,12 @@ case $me in
       *) [ ! -f "$file" ] || echo "$last = $(cat "$file")" ;;
     esac
     ;;
-  fdisk | sfdisk | iptables-restore | nc)
+  fdisk | sfdisk | sgdisk | parted)
     note machine "$@"
     discard_input
+    add_partitions "$@"
     ;;
-  crontab)
+  iptables-restore | nc | crontab | at)
     note machine "$@"
     discard_input
     ;;
@@ -410,7 +415,8 @@ case $me in
       *' status '* | '  ') echo " Static hostname: $(cat $etc/hostname)" ;;
     esac
     ;;
-  uname)
+  uname | arch)
+    [ $me = uname ] || set -- -m
     case " $* " in
       *' -n '* | *' --nodename '*) cat $etc/hostname ;;
       *' -m '* | *' -p '*) case $(cat $dir/arch) in amd64) echo x86_64 ;; arm64) echo aarch64 ;; *) cat $dir/arch ;; esac ;;
@@ -531,6 +537,7 @@ case $me in
     case " $* " in *' clone '*) git_clone "$@" ;; esac
     ;;
   run-nomad | run-consul | run-vault) run_module "$@" ;;
+  hashi-up) hashi_up "$@" ;;
   install-nomad | install-consul | install-vault)
     note install "$@"
     name=${me#install-}
@@ -563,6 +570,13 @@ case $me in
         me=$2 && note install docker
         mkdir -p $etc/docker
         start_installed docker
+        ;;
+      # `get.NAME.dev` has the installer of a program. For other users than root, it downloads it to their folder.
+      get.*.*)
+        name=${2#get.} name=${name%%.*}
+        me=$2 && note install "$name"
+        program "$name" /usr/local/bin
+        echo "$PWD" >> $dir/unpacked
         ;;
       *) note machine "$@" ;;
     esac

@@ -219,13 +219,7 @@ fn replace_addresses(
     agent: &AgentPlan,
 ) -> String {
     let here = |host: &str| {
-        let adopted = spec.adoption.iter().flat_map(|one| &one.agents);
-        let same: Vec<_> = adopted.filter(|one| one.host == host).collect();
-        // All machines of a group have the same original address. Each of them uses it for itself.
-        let machine = same
-            .iter()
-            .find(|one| one.name == agent.name)
-            .or(same.first())?;
+        let machine = spec.adoption.as_ref()?.agent_at(host, &agent.name)?;
         let found = plan.iter().find(|one| one.name == machine.name)?;
         Some(found.address.to_string())
     };
@@ -236,7 +230,7 @@ fn replace_addresses(
         let word = &rest[begin..end.map_or(rest.len(), |end| begin + end)];
         out.push_str(&rest[..begin]);
         let host = word.trim_end_matches('.');
-        match here(host).filter(|_| !host.is_empty()) {
+        match here(host) {
             Some(address) => out.push_str(&word.replacen(host, &address, 1)),
             None => out.push_str(word),
         }

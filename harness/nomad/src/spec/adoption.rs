@@ -1,6 +1,7 @@
 //! Agents that are adopted from another cluster's configuration.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::Ipv4Addr;
 
 use serde::{Deserialize, Serialize};
 
@@ -13,6 +14,17 @@ pub const STAND_IN_ADDRESS: &str = "192.0.2.10";
 pub const STAND_IN_INSTANCE: &str = "i-00000000000000000";
 /// A part of all texts that replace secrets and downloads.
 pub const STAND_IN: &str = "stand-in";
+
+/// Returns the address that user data sees for a machine of an autoscaling group. The user data runs once for the whole
+/// group, as its machine 0, which has the address `group`. The others have lower addresses, so a script that takes the
+/// first one of a sorted list does not find itself.
+#[must_use]
+pub fn member_address(group: Ipv4Addr, number: usize) -> Ipv4Addr {
+    match u8::try_from(number) {
+        Ok(0) | Err(_) => group,
+        Ok(number) => Ipv4Addr::new(100, 127, group.octets()[3], number),
+    }
+}
 
 /// The agents of another configuration. They keep their settings, except for declared changes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -184,6 +196,22 @@ impl Adoption {
     pub fn is_both(&self, agent: &AgentName) -> bool {
         let mut agents = self.agents.iter();
         agents.any(|one| one.name == *agent && one.role == Role::Server && one.is_client)
+    }
+
+    /// Returns the agent that an address means in the configuration of the agent `seen_by`. In its own group, each
+    /// agent is machine 0 of [`member_address`].
+    #[must_use]
+    pub fn agent_at(&self, address: &str, seen_by: &AgentName) -> Option<&Adopted> {
+        let wanted: Ipv4Addr = address.parse().ok()?;
+        let (own, others): (Vec<_>, Vec<_>) =
+            self.agents.iter().partition(|one| one.name == *seen_by);
+        let mut counted: BTreeMap<&str, usize> = BTreeMap::new();
+        own.into_iter().chain(others).find(|one| {
+            let count = counted.entry(&one.host).or_default();
+            let number = std::mem::replace(count, *count + 1);
+            let group = one.host.parse();
+            group.is_ok_and(|group| member_address(group, number) == wanted)
+        })
     }
 
     /// Returns the filters for traffic to an agent.

@@ -248,20 +248,14 @@ fn resolve_join_text(
     let Ok(address) = host.parse::<Ipv4Addr>() else {
         return Ok(None);
     };
-    let mut agents = adoption.agents.iter().filter(|one| one.host == host);
-    let other = agents
-        .clone()
-        .find(|one| one.role == Role::Server && one.name != agent.name);
-    match (other, agents.next()) {
-        (Some(server), _) => Ok(Some(server.host.clone())),
-        (None, Some(one)) if one.name == agent.name => {
-            Err(format!("`{text}` is the machine itself"))
-        }
-        (None, Some(one)) => Err(format!("`{text}` is `{}`, which is not a server", one.name)),
-        (None, None) if address.is_loopback() => Err(format!(
+    match adoption.agent_at(host, &agent.name) {
+        Some(one) if one.name == agent.name => Err(format!("`{text}` is the machine itself")),
+        Some(one) if one.role == Role::Server => Ok(Some(one.host.clone())),
+        Some(one) => Err(format!("`{text}` is `{}`, which is not a server", one.name)),
+        None if address.is_loopback() => Err(format!(
             "`{text}` is the machine itself, which runs no server"
         )),
-        (None, None) => Err(format!(
+        None => Err(format!(
             "no server has the address `{host}` (AWS chooses the addresses, unless `private_ip` is set)"
         )),
     }
@@ -318,6 +312,23 @@ mod tests {
                 &[("client.servers", json!([client]))],
             ),
         ])
+    }
+
+    #[test]
+    fn servers_of_a_group_must_look_for_another_one_than_themselves() {
+        let group = "192.0.2.10";
+        let problems = |number: usize| {
+            let address = crate::spec::member_address(group.parse().unwrap(), number);
+            let join = [("server.retry_join", json!([address]))];
+            problems_of(
+                ["a", "b", "c"]
+                    .map(|name| agent(name, Role::Server, group, &join))
+                    .into(),
+            )
+        };
+        assert_eq!(problems(2), [""; 0]);
+        assert!(problems(0)[0].contains("`192.0.2.10` is the machine itself"));
+        assert!(problems(3)[0].contains("no server has the address"));
     }
 
     #[test]

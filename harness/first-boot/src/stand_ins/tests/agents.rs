@@ -187,3 +187,20 @@ fn files_that_vault_writes_after_its_start_are_there() {
     let field = with_stand_ins("vault kv get -field=key secret/a");
     assert_eq!(field, "stand-in for a token\n");
 }
+
+#[test]
+fn hashi_up_writes_the_configuration_of_this_machines_agent() {
+    let written = |options: &str| {
+        let script =
+            format!("hashi-up nomad install {options}\ncat ../etc/nomad.d/nomad.hcl || true");
+        with_stand_ins(&script).replace('\n', " ")
+    };
+    let server = written("--local --server --bootstrap-expect 3 --retry-join a --retry-join=b");
+    let expected = "server { enabled = true bootstrap_expect = 3 server_join { retry_join = [\"a\", \"b\", ] } }";
+    assert!(
+        server.contains(expected) && !server.contains("client"),
+        "{server}"
+    );
+    assert!(written("--ssh-target-addr 10.0.0.7 --client").contains("client { enabled = true"));
+    assert_eq!(written("--ssh-target-addr 10.0.0.8 --client"), "");
+}

@@ -118,3 +118,24 @@ fn cloud_init_answers_queries() {
     );
     assert_eq!(said, "status: done\neu-central-1\n10.0.0.7\ni-1\n");
 }
+
+#[test]
+fn machines_are_found_by_any_of_their_ids_and_by_patterns_for_tags() {
+    let machines = "for n in a b c; do m=../rehearse/machines/$n; mkdir -p $m/tags\n\
+                    echo i-$n > $m/id; echo $n > $m/PrivateIpAddress; echo web-$n > $m/tags/Name; done\n";
+    for (options, expected) in [
+        ("", "a\nb\nc\n"),
+        ("--instance-ids i-a i-c", "a\nc\n"),
+        ("--instance-ids=i-b", "b\n"),
+        ("--instance-ids 'i-a i-b'", "a\nb\n"),
+        ("--filters Name=instance-id,Values=i-b,i-c", "b\nc\n"),
+        ("--filters 'Name=tag:Name,Values=*-a,web-c'", "a\nc\n"),
+        ("--filters=Name=tag:Name,Values=web-b", "b\n"),
+        ("--filters 'Name=tag:Role,Values=*'", ""),
+    ] {
+        let script = format!(
+            "{machines}aws ec2 describe-instances {options} --query '*.PrivateIpAddress' --output text"
+        );
+        assert_eq!(with_stand_ins(&script), expected, "{options}");
+    }
+}

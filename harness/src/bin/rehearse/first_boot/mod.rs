@@ -437,7 +437,14 @@ async fn boot_agent(
     // What the user data adds to a file of its image is not the whole configuration.
     let is_part = !missing.is_empty() && !files.iter().any(|(_, text)| text.contains("enabled"));
     if files.is_empty() || is_part {
-        return Err(format!("{NO_AGENT}{}", image_hint(&missing)));
+        let hint = match missing.is_empty() && !subject.is_stock {
+            true => {
+                "; if its image contains them, name such an image with `--boot-image REFERENCE`"
+                    .to_owned()
+            }
+            false => image_hint(&missing),
+        };
+        return Err(format!("{NO_AGENT}{hint}"));
     }
     let mut notes: Vec<String> = booted
         .notes

@@ -1,0 +1,110 @@
+//! Finds agents that a machine starts as containers, e.g. with `docker run hashicorp/consul agent ...`.
+
+use std::sync::LazyLock;
+
+use regex::Regex;
+
+use super::Booted;
+
+/// Returns the command line of the agent of `program` if a command starts one in a container. Paths in it are
+/// converted to those on the machine.
+pub(super) fn agent_command(command: &[String], program: &str) -> Option<Vec<String>> {
+    let is_engine = |word: &String| matches!(word.rsplit('/').next(), Some("docker" | "podman"));
+    let after_engine = &command[command.iter().position(is_engine)?..];
+    let words = &after_engine[after_engine.iter().position(|word| word == "run")?..];
+    // The container may have the same name as its image, but only the image is followed by `agent`.
+    let is_image = |pair: &[String]| image_name(&pair[0]) == program && pair[1] == "agent";
+    let (options, rest) = words.split_at(words.windows(2).position(is_image)?);
+    let volumes = volumes(options);
+    let on_machine = |word: &String| {
+        let start = word.find('/').unwrap_or(word.len());
+        let (flag, path) = word.split_at(start);
+        let converted = volumes.iter().find_map(|(outside, inside)| {
+            let rest = path.strip_prefix(inside)?;
+            (rest.is_empty() || rest.starts_with('/')).then(|| format!("{flag}{outside}{rest}"))
+        });
+        converted.unwrap_or_else(|| word.clone())
+    };
+    Some(rest[1..].iter().map(on_machine).collect())
+}
+
+/// Returns the name of an image without its registry, owner and tag.
+fn image_name(image: &str) -> &str {
+    let last = image.rsplit('/').next().unwrap_or(image);
+    let name = last.split([':', '@']).next().unwrap_or(last);
+    name.strip_suffix("-enterprise").unwrap_or(name)
+}
+
+/// Returns the folders that the options of `docker run` mount: the path on the machine, and in the container.
+fn volumes(options: &[String]) -> Vec<(&str, &str)> {
+    let values = options
+        .windows(2)
+        .filter_map(|pair| match pair[0].as_str() {
+            "-v" | "--volume" => Some(pair[1].as_str()),
+            _ => None,
+        });
+    let joined = options
+        .iter()
+        .filter_map(|word| word.strip_prefix("--volume="));
+    let volumes = values.chain(joined).filter_map(|volume| {
+        let mut paths = volume.split(':').map(|path| path.trim_end_matches('/'));
+        paths.next().zip(paths.next())
+    });
+    volumes.collect()
+}
+
+/// Returns the command lines of the agents of `program` that the scripts start in containers.
+pub(super) fn started(booted: &Booted, program: &str) -> Vec<Vec<String>> {
+    let calls = booted.calls.iter().filter(|call| call.run == 1);
+    let commands = calls.map(|call| [std::slice::from_ref(&call.program), &call.words].concat());
+    commands
+        .filter_map(|command| agent_command(&command, program))
+        .collect()
+}
+
+static COMPOSE_IMAGE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"(?m)^\s*image:\s*["']?(?<image>[^\s"']+)"#).expect("a valid pattern")
+});
+
+/// Returns whether the scripts start a Compose file with the image of `program`.
+pub(super) fn is_composed(booted: &Booted, program: &str) -> bool {
+    let starts = booted.calls.iter().any(|call| {
+        let has = |word: &str| call.words.iter().any(|one| one == word);
+        has("up") && (call.program == "docker-compose" || has("compose"))
+    });
+    let texts = booted.files.iter().filter_map(|file| file.text.as_deref());
+    let mut images = texts.flat_map(|text| COMPOSE_IMAGE.captures_iter(text));
+    starts && images.any(|found| image_name(&found["image"]) == program)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn command(line: &str, program: &str) -> Option<String> {
+        let words: Vec<String> = line.split(' ').map(str::to_owned).collect();
+        agent_command(&words, program).map(|words| words.join(" "))
+    }
+
+    #[test]
+    fn paths_of_an_agent_in_a_container_are_those_of_the_machine() {
+        let line = "/usr/bin/docker run --name nomad -v /etc/n/:/config:ro --volume=/srv:/data \
+                    hashicorp/nomad:1.6 agent -config=/config/a.hcl -data-dir /data -config /configs";
+        let expected = "agent -config=/etc/n/a.hcl -data-dir /srv -config /configs";
+        assert_eq!(command(line, "nomad").as_deref(), Some(expected));
+    }
+
+    #[test]
+    fn other_containers_are_not_agents() {
+        assert!(command("docker run docker.io/consul:1.0.1 agent", "consul").is_some());
+        for line in [
+            "docker pull consul",
+            "docker run consul members",
+            "docker run hashicorp/consul-template agent",
+            "docker run --name consul vault agent",
+            "echo run consul agent",
+        ] {
+            assert_eq!(command(line, "consul"), None, "{line}");
+        }
+    }
+}
