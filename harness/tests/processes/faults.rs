@@ -1,13 +1,17 @@
 //! Faults of networks, disks and limits on plain processes. They work as in containers if the system allows it, and
 //! are removed completely.
 
+use std::path::PathBuf;
+use std::time::Duration;
+
 use nomad_harness::Cluster;
 use nomad_harness::fault::Fault;
+use nomad_harness::poll::{Look, eventually};
 use nomad_harness::process::Processes;
 use nomad_harness::spec::AgentName;
 use nomad_harness::target::{AgentState, Capability, Target as _};
 
-use super::Sandbox;
+use super::{Sandbox, TICK};
 
 impl Sandbox {
     /// Returns the reason if agents cannot have separate networks, disks and limits on this machine.
@@ -95,4 +99,48 @@ async fn agents_on_this_machines_network_cannot_be_isolated() {
     );
     cluster.tear_down().await.unwrap();
     sandbox.assert_nothing_left().await;
+}
+
+/// Returns the folder in `/proc` of a process whose `file` there contains all of these texts.
+fn process_with(file: &str, texts: &[&str]) -> PathBuf {
+    let processes = std::fs::read_dir("/proc").unwrap().flatten();
+    let found = processes.map(|entry| entry.path()).find(|process| {
+        let content = std::fs::read_to_string(process.join(file)).unwrap_or_default();
+        texts.iter().all(|text| content.contains(text))
+    });
+    found.unwrap_or_else(|| panic!("no process has {texts:?} in `{file}`"))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_agent_with_its_own_network_answers_right_after_a_restart() {
+    let sandbox = Sandbox::new();
+    if let Some(why) = sandbox.lacks_namespaces().await {
+        eprintln!("\n*** NOT TESTED, agents cannot have their own networks here: {why} ***\n");
+        return;
+    }
+    let builder = sandbox.builder().servers(1).clients(0).all_faults();
+    let cluster = builder.start().await.unwrap();
+    let server = cluster.servers().next().unwrap();
+    // Keep its old network alive, as a connection that is not closed yet would.
+    let address = format!("-- {}\n", server.info().address);
+    let network = process_with("net/fib_trie", &[&address]).join("ns/net");
+    let _old_network = std::fs::File::open(network).unwrap();
+    let folder = sandbox.folder.path().to_str().unwrap();
+    let bridge = process_with("cmdline", &[folder, "namespaces\0hold"]).join("net/dev");
+    let interfaces = || std::fs::read_to_string(&bridge).unwrap().lines().count();
+    let before = interfaces();
+    server.kill().await.unwrap();
+    server.start().await.unwrap();
+    let look = || async {
+        match server.api().leader().await {
+            Ok(_) => Look::Done(()),
+            Err(error) => Look::Silent(error.to_string()),
+        }
+    };
+    // This machine remembers a neighbour's hardware address for at least 15 s.
+    let answers = eventually(Duration::from_secs(12), TICK, "the server answers", look).await;
+    let after = interfaces();
+    cluster.tear_down().await.unwrap();
+    answers.unwrap();
+    assert_eq!(after, before, "the old network is still connected");
 }

@@ -83,7 +83,7 @@ pub(super) fn join(holder: &AgentProcess, address: &str) -> io::Result<()> {
     unshare(CloneFlags::CLONE_NEWNET)?;
     let network = File::open("/proc/self/ns/net")?;
     let plug_in = || -> Result<(), NetError> {
-        bridge.plug(network.as_fd(), INTERFACE)?;
+        bridge.plug(network.as_fd(), INTERFACE, address)?;
         links::switch_on("lo")?;
         links::give_address(INTERFACE, address, bits)
     };
@@ -169,7 +169,7 @@ fn link(holder: &AgentProcess, name: &str, address: &str) -> io::Result<()> {
     )?;
     let bridge = Bridge::here().map_err(io::Error::other)?;
     setns(&here, CloneFlags::CLONE_NEWNET)?;
-    let plugged = bridge.plug(here.as_fd(), name);
+    let plugged = bridge.plug(here.as_fd(), name, address);
     let reached = plugged.and_then(|()| links::give_address(name, address, bits));
     reached.map_err(io::Error::other)
 }

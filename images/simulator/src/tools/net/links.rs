@@ -12,7 +12,9 @@ use crate::netlink::{ACK, CREATE, EXCLUSIVE, REQUEST, attribute, message};
 
 // From linux/rtnetlink.h, linux/if_link.h, linux/if_addr.h, linux/if.h and linux/veth.h.
 const RTM_NEWLINK: u16 = 16;
+const RTM_DELLINK: u16 = 17;
 const RTM_NEWADDR: u16 = 20;
+const IFLA_ADDRESS: u16 = 1;
 const IFLA_IFNAME: u16 = 3;
 const IFLA_MASTER: u16 = 10;
 const IFLA_LINKINFO: u16 = 18;
@@ -53,11 +55,22 @@ impl Bridge {
         })
     }
 
-    /// Connects another network namespace. `name` is the name of the interface there.
-    pub(crate) fn plug(&self, network: BorrowedFd<'_>, name: &str) -> Result<(), NetError> {
+    /// Connects another network namespace. `name` is the name of the interface there, which will get `address`.
+    pub(crate) fn plug(
+        &self,
+        network: BorrowedFd<'_>,
+        name: &str,
+        address: Ipv4Addr,
+    ) -> Result<(), NetError> {
+        let port = format!("veth{:08x}", address.to_bits());
+        self.unplug(&port)?;
         // It can be enabled as soon as its other end exists.
         let mut peer = vec![0; link(0).len()];
         attribute(&mut peer, IFLA_IFNAME, &text(name));
+        // As in Docker, the hardware address follows from the IP address. With a random one, others would send to the
+        // old one for up to a minute after an agent's restart.
+        let hardware = [&[0x02, 0x42], &address.octets()[..]].concat();
+        attribute(&mut peer, IFLA_ADDRESS, &hardware);
         let network = network.as_raw_fd().to_ne_bytes();
         attribute(&mut peer, IFLA_NET_NS_FD, &network);
         let mut data = Vec::new();
@@ -66,9 +79,26 @@ impl Bridge {
         attribute(&mut kind, IFLA_INFO_KIND, b"veth\0");
         attribute(&mut kind, IFLA_INFO_DATA, &data);
         let mut body = link(0);
+        attribute(&mut body, IFLA_IFNAME, &text(&port));
         attribute(&mut body, IFLA_MASTER, &self.index.to_ne_bytes());
         attribute(&mut body, IFLA_LINKINFO, &kind);
         make(&self.kernel, &body, "connect a network")
+    }
+
+    /// Removes a cable, if it exists. The kernel keeps the network of a killed agent until its connections have timed
+    /// out, and that network would answer for the agent's address.
+    fn unplug(&self, port: &str) -> Result<(), NetError> {
+        let mut body = link(0);
+        attribute(&mut body, IFLA_IFNAME, &text(port));
+        let request = message(RTM_DELLINK, REQUEST | ACK, &body);
+        match self.kernel.ask(&request, "disconnect a network") {
+            Ok(_)
+            | Err(NetError::Kernel {
+                reason: Errno::ENODEV,
+                ..
+            }) => Ok(()),
+            Err(error) => Err(error),
+        }
     }
 }
 
