@@ -86,22 +86,27 @@ pub(super) fn fit(
     let numbered = add_numbered_ports(group, &ports, all_replaced, is_mapped);
     containers::publish_ports(group, labels(&numbered));
     ports.extend(numbered);
-    let mut seen = BTreeSet::new();
-    for port in &mut ports {
-        if port.value != 0 && !seen.insert(port.value) {
-            let what = format!(
-                "port `{}`: {} is used by another port of the group, so it gets a free one",
-                port.label, port.value
-            );
-            notes.add(&place, what);
-            port.value = 0;
-        }
-    }
+    free_repeated_ports(&mut ports, &place, notes);
     // More ports may have been published.
     list_mut(group, "Tasks")
         .iter_mut()
         .for_each(containers::remove_port_map);
     group["Networks"] = network(&ports, into_containers);
+}
+
+/// Makes each fixed port dynamic if an earlier one has the same number.
+fn free_repeated_ports(ports: &mut [Port], place: &str, notes: &mut Notes) {
+    let mut seen = BTreeSet::new();
+    for port in ports {
+        if port.value != 0 && !seen.insert(port.value) {
+            let what = format!(
+                "port `{}`: {} is used by another port of the group, so it gets a free one",
+                port.label, port.value
+            );
+            notes.add(place, what);
+            port.value = 0;
+        }
+    }
 }
 
 fn labels(ports: &[Port]) -> Vec<String> {
