@@ -4,9 +4,9 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-/// The messages of bash and `sh` for a missing program.
+/// The messages of bash and `sh` for a missing program. With `sudo`, the stand-in starts it with `exec`.
 static MISSING: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"(?:^|: )(?<bash>[\w./+-]+): command not found|^\S+: (?:line )?\d+: (?<sh>[\w./+-]+): not found$")
+    Regex::new(r"(?:^|: )(?<bash>[\w./+-]+): command not found|^\S+: (?:line )?\d+: (?:exec: )?(?<sh>[\w./+-]+): not found$")
         .expect("a valid pattern")
 });
 
@@ -28,4 +28,15 @@ pub(super) fn absent(line: &str) -> Option<String> {
     let found = ABSENT.captures(line)?;
     let name = found.name("who").or(found.name("file"))?;
     Some(name.as_str().to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::missing;
+
+    #[test]
+    fn a_program_that_sudo_cannot_start_is_missing() {
+        let line = "/rehearse/shims/sudo: 41: exec: /opt/nomad/bin/run-nomad: not found";
+        assert_eq!(missing(line).as_deref(), Some("/opt/nomad/bin/run-nomad"));
+    }
 }

@@ -1,5 +1,6 @@
 # Sourced by bash before the user data. Logs each line that runs, and each that fails without ending the script. A script
 # with its own ERR trap replaces this one.
+{ set +x; } 2> /dev/null
 unset BASH_ENV
 . /rehearse/ulimit.sh
 export -f ulimit

@@ -116,7 +116,7 @@ async fn agents_that_are_both_server_and_client_come_up_without_changes() {
         .await;
     for expected in [
         "`provider=aws` is not changed",
-        "1 clients: client.servers: [\"192.0.2.10:4647\"] on AWS, ",
+        "1 client: client.servers: [\"192.0.2.10:4647\"] on AWS, ",
         "3 servers on ",
         "left out: its user data sets up no Nomad agent",
     ] {
@@ -366,6 +366,7 @@ async fn a_configuration_for_terraform_0_11_comes_up_with_a_note_about_its_age()
     ] {
         assert!(out.contains(expected), "{expected}\n{out}");
     }
+    assert!(!out.contains("may not start on AWS: write"), "{out}");
     sandbox.run_ok(&["down", "older"]).await;
     sandbox.assert_nothing_left("older").await;
 }

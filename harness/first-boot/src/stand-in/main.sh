@@ -1,6 +1,13 @@
 
 # The installer of AWS's command line has the same name as a program of every image.
-case $0 in */aws/install) note install "$@" && exit ;; esac
+case $0 in
+  */aws/install)
+    note install "$@"
+    folder=$(option --bin-dir "$@")$(option -b "$@")
+    program aws "${folder:-${etc%/etc}/usr/local/bin}"
+    exit
+    ;;
+esac
 
 case $me in
   sudo | doas)

@@ -250,6 +250,10 @@ git_clone() {
     *) into=$PWD/$last ;;
   esac
   mkdir -p "$into"
+  # Scripts go into folders of the repository.
+  grep -ohE "cd +[^ ;&|]*${into##*/}/[A-Za-z0-9_./-]+" $dir/parts/* 2> /dev/null | while read -r command; do
+    mkdir -p "$into/${command#*"${into##*/}/"}"
+  done
   grep -ohE "$into/[A-Za-z0-9_./-]+" $dir/parts/* 2> /dev/null | sort -u | while read -r named; do
     case $named in */ | *.*) ;; *) program "${named##*/}" "${named%/*}" ;; esac
   done

@@ -52,6 +52,7 @@ const NAMES: &[&str] = &[
     "stand-in",
     "ec2-metadata",
     "ec2metadata",
+    "git",
     "hashi-up",
     "hostname",
     "hostnamectl",

@@ -193,10 +193,13 @@ fn read_json_template(path: &Path) -> Option<Image> {
     template.get("builders")?;
     let folder = path.parent()?;
     let variable = Regex::new(r#"\{\{\s*user\s*[`"']([^`"']+)[`"']\s*\}\}"#).ok()?;
+    // The default of a variable may come from the environment, which is empty here.
+    let environment = Regex::new(r"\{\{\s*env\s[^}]*\}\}").ok()?;
     let with_variables = |text: &str| {
         let variable_value = |found: &regex::Captures<'_>| {
             let value = template.get("variables").and_then(|all| all.get(&found[1]));
-            value.and_then(Json::as_str).unwrap_or_default().to_owned()
+            let value = value.and_then(Json::as_str).unwrap_or_default();
+            environment.replace_all(value, "").into_owned()
         };
         let text = variable.replace_all(text, variable_value);
         let own = folder.to_string_lossy();
@@ -297,7 +300,7 @@ build {
   provisioner "ansible" { playbook_file = "x.yml" }
 }
 "##;
-    const JSON: &str = r#"{"variables": {"version": "1.8.3"}, "builders": [], "provisioners": [
+    const JSON: &str = r#"{"variables": {"version": "1.8.3{{env `EDITION`}}"}, "builders": [], "provisioners": [
         {"type": "shell", "inline": ["sudo mkdir /ops", "echo nomad $VERSION"],
          "environment_vars": ["VERSION={{user `version`}}"]},
         {"type": "file", "source": "{{template_dir}}/shared", "destination": "/ops"},

@@ -76,7 +76,12 @@ pub(super) const RULES: &[Rule] = &[
             let groups = configuration.resources.iter();
             let groups = groups.filter(|one| one.id.kind == "aws_autoscaling_group");
             let tagged = groups.filter(|one| one.field("tags").is_some());
-            let message = |one: &Resource| format!("`{}` has `tags`", one.address);
+            let message = |one: &Resource| {
+                format!(
+                    "`{}`: the AWS provider no longer has the argument `tags`",
+                    one.address
+                )
+            };
             let resources = configuration.resources.iter();
             let removed = resources.filter(|one| one.id.kind == "aws_subnet_ids");
             let removed = removed.map(|one| {

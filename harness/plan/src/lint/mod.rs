@@ -36,6 +36,7 @@ use crate::terraform::source::Site;
 
 pub use self::format::{sarif, text};
 pub use self::jobs::{JobFile, JobFileError};
+pub use self::unknown::OUTDATED;
 
 /// How serious a finding is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]

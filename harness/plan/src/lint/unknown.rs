@@ -9,7 +9,7 @@ use crate::terraform::value::{Cause, Value, Why};
 /// The rule that reports missing modules.
 pub(super) const NOT_DOWNLOADED: &str = "module-not-downloaded";
 /// The rule that reports syntax of Terraform 0.11. There may be hundreds of such places.
-pub(super) const OUTDATED: &str = "outdated-syntax";
+pub const OUTDATED: &str = "outdated-syntax";
 
 pub(super) const RULES: &[Rule] = &[
     Rule {

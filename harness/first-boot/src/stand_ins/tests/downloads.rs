@@ -101,7 +101,7 @@ fn what_a_stand_in_is_not_asked_for_it_leaves_alone() {
     let upload = "echo a > a; aws s3 cp a s3://b/a > /dev/null; cat a";
     assert_eq!(with_stand_ins(upload), "a\n");
     let installer = "curl -so awscliv2.zip https://awscli.amazonaws.com/awscli-exe-linux-x86_64.zip\n\
-                     unzip -q awscliv2.zip; ./aws/install --update";
+                     unzip -q awscliv2.zip; ./aws/install --update; [ -x ../usr/local/bin/aws ]";
     assert_eq!(with_stand_ins(installer), "");
     let checked = "curl -fsSLO https://x.invalid/nomad_1.11.3_SHA256SUMS; head -c 8 *SUMS > /dev/null\n\
                    curl -fsSLo nomad_1.11.3_linux_amd64.zip https://x.invalid/nomad_1.11.3_linux_amd64.zip\n\
@@ -176,4 +176,13 @@ fn wget_keeps_the_file_that_is_there() {
     for options in ["-qN", "-c", "-q -nc", "-O a.zip", "--timestamping"] {
         assert_eq!(twice(options), "a.zip\n", "{options}");
     }
+}
+
+#[test]
+fn a_cloned_repository_has_the_folders_into_which_scripts_go() {
+    let commands = "git clone https://x.invalid/a/infra.git; cd infra/nomad/server";
+    let script = format!(
+        "mkdir ../rehearse/parts; echo '{commands}' > ../rehearse/parts/0\n{commands}\nbasename $PWD"
+    );
+    assert_eq!(with_stand_ins(&script), "server\n");
 }

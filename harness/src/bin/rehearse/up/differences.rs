@@ -54,7 +54,9 @@ pub fn text(adoption: &Adoption) -> String {
         text.push_str(&format!("\n  {}", difference(version)));
     }
     for ((role, _), (count, change)) in lines {
-        text.push_str(&format!("\n  {count} {role}s: {}", difference(change)));
+        let plural = if count == 1 { "" } else { "s" };
+        let line = difference(change);
+        text.push_str(&format!("\n  {count} {role}{plural}: {line}"));
     }
     text
 }

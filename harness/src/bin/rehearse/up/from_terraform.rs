@@ -78,7 +78,8 @@ pub async fn fill_spec(
 /// Returns a note if `lint` finds errors that may keep the cluster from starting on AWS, although it may start here.
 fn obstacles(configuration: &Configuration, aws: &AwsCluster, from: &Path) -> Option<String> {
     let findings = lint::check(configuration, aws, &[]);
-    let mut errors = findings.iter();
+    // Outdated syntax has a note of its own.
+    let mut errors = findings.iter().filter(|one| one.rule != lint::OUTDATED);
     let first =
         errors.find(|one| one.severity == Severity::Error && one.effect == Effect::Start)?;
     Some(format!(

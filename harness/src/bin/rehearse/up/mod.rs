@@ -192,7 +192,7 @@ fn counted(cluster: &DockerCluster, role: Role) -> String {
         let adoption = cluster.record().spec.adoption.iter();
         let mut agents = adoption.flat_map(|adoption| &adoption.agents);
         return match role == Role::Client && agents.any(|agent| agent.is_client) {
-            true => "which are also clients".to_owned(),
+            true => "each is also a client".to_owned(),
             false => format!("no {role}s"),
         };
     }
