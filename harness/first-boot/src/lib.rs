@@ -7,6 +7,7 @@
 //! request, or how long anything takes. The agent does not run. Its stand-in answers like a healthy agent.
 
 mod agent;
+mod attempts;
 mod container;
 mod files;
 mod in_container;
@@ -34,7 +35,7 @@ use rehearse_plan::aws::{Image, Secrets, Setup};
 pub use self::agent::{
     agent_files, consul_denies, consul_joins, is_only_installed, runs_beside, starts_agent,
 };
-pub use self::container::{RUNS_AS, boot};
+pub use self::attempts::{RUNS_AS, boot};
 pub use self::files::BootFile;
 pub use self::log::{Call, Kind};
 pub use self::runnable::{installs_nomad, nothing_to_run};

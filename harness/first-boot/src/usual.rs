@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use rehearse_nomad::spec::Role;
 
-use super::container::RUNS_AS;
+use super::attempts::RUNS_AS;
 use super::{Booted, Subject};
 
 /// Part of the note about a machine whose configuration files come from its image.
