@@ -12,7 +12,7 @@ use super::lacking::missing;
 use super::log::{self, Kind};
 use super::runnable::{self, Program, here, there};
 use super::stand_ins::{SEEN, SHIM, TAKEN};
-use super::trace::{self, Last};
+use super::trace::{self, Failure, Last};
 use super::{Again, BootError, Booted, End, Run, Subject, Terms, WentOn};
 use rehearse_cluster::docker::archive::{self, Member};
 use rehearse_cluster::docker::{ContainerPlan, DockerEngine, DockerError, Trouble, labels};
@@ -232,13 +232,17 @@ impl Container<'_> {
             .iter()
             .map(|line| (*line).to_owned())
             .collect::<Vec<String>>();
-        let line = match end {
+        let failures = trace::failures(&self.own("failures").await?);
+        let last = match end {
             End::Exited(0) => None,
-            End::Exited(_) => self.line(Last::Ended, &said).await?,
-            End::OverTime(_) if !endless.is_empty() => self.line(Last::Ended, &said).await?,
-            End::OverTime(_) => self.line(Last::Running, &said).await?,
+            End::OverTime(_) if endless.is_empty() => Some(Last::Running),
+            End::Exited(_) | End::OverTime(_) => Some(Last::Ended),
         };
-        let mut went_on = self.went_on().await?;
+        let line = match last {
+            Some(last) => self.line(last, &said, &failures).await?,
+            None => None,
+        };
+        let mut went_on = self.went_on(&failures);
         // The command that ended the script is not one of those after which it continued.
         went_on.retain(|one| Some(one.line) != line.as_ref().map(|(at, _)| *at));
         Ok(Run {
@@ -252,24 +256,20 @@ impl Container<'_> {
     }
 
     /// Returns the commands that failed without ending the script.
-    async fn went_on(&self) -> Result<Vec<WentOn>, DockerError> {
-        let failures = self.own("failures").await?;
-        let place = |record: &str| {
-            let (name, rest) = record.split_once(':')?;
-            let (line, code) = rest.split_once(':')?;
-            let part = self.program.scripts.iter().find(|part| part.name == name)?;
-            let (line, text) = part.place(line.parse().ok()?);
-            let code = code.parse().ok()?;
+    fn went_on(&self, failures: &[Failure]) -> Vec<WentOn> {
+        let locate = |failure: &Failure| {
+            let (line, text) = self.program.script(&failure.part)?.place(failure.line);
+            let code = failure.code;
             Some(WentOn { line, text, code })
         };
         let mut found: Vec<WentOn> = Vec::new();
-        for failure in failures.lines().filter_map(place) {
+        for failure in failures.iter().filter_map(locate) {
             // In a loop, the same line may fail many times.
             if !found.contains(&failure) {
                 found.push(failure);
             }
         }
-        Ok(found)
+        found
     }
 
     /// Returns the last executed line, as a line of the user data.
@@ -277,6 +277,7 @@ impl Container<'_> {
         &self,
         last: Last,
         said: &[String],
+        failures: &[Failure],
     ) -> Result<Option<(usize, String)>, DockerError> {
         let before = if last == Last::Ended { "failed." } else { "" };
         let part = self.own(&format!("{before}part")).await?;
@@ -291,14 +292,13 @@ impl Container<'_> {
         if last == Last::Running {
             trace += &self.own("said").await?;
         }
-        let Some(part) = self.program.scripts.iter().find(|part| part.name == name) else {
+        let Some(part) = self.program.script(&name) else {
             return Ok(None);
         };
-        let failures = self.own("failures").await?;
         let line = trace::refused(said, &name).or_else(|| {
             let traced = trace::last_line(&trace, part, last)?;
             match trace::ends_trace(&part.place(traced).1) {
-                true => trace::last_failure(&failures, &name).filter(|_| last == Last::Ended),
+                true => trace::last_failure(failures, &name).filter(|_| last == Last::Ended),
                 false => Some(traced),
             }
         });

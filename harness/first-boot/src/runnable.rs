@@ -110,6 +110,11 @@ impl Program {
         all
     }
 
+    /// Returns the script with this file name.
+    pub(super) fn script(&self, name: &str) -> Option<&Runnable> {
+        self.scripts.iter().find(|script| script.name == name)
+    }
+
     fn set_up(&mut self, setup: &Setup) {
         let number = self.scripts.len();
         let place = format!("/rehearse/put/{number}");

@@ -77,11 +77,35 @@ pub(super) fn ends_trace(line: &str) -> bool {
     ENDS_TRACE.is_match(line)
 }
 
-/// Returns the last line of a part that failed, from the records that `trace.sh` writes.
-pub(super) fn last_failure(failures: &str, part: &str) -> Option<usize> {
-    let mut records = failures.lines().rev();
-    let record = records.find_map(|record| record.strip_prefix(part)?.strip_prefix(':'))?;
-    record.split(':').next()?.parse().ok()
+/// A failed command, as `trace.sh` records it.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Failure {
+    /// The file name of the script.
+    pub(super) part: String,
+    /// The line of that script, from 1.
+    pub(super) line: usize,
+    /// The exit code.
+    pub(super) code: i64,
+}
+
+/// Parses the records that `trace.sh` writes, one `PART:LINE:CODE` per line.
+pub(super) fn failures(records: &str) -> Vec<Failure> {
+    let parse = |record: &str| {
+        let (part, rest) = record.split_once(':')?;
+        let (line, code) = rest.split_once(':')?;
+        Some(Failure {
+            part: part.to_owned(),
+            line: line.parse().ok()?,
+            code: code.parse().ok()?,
+        })
+    };
+    records.lines().filter_map(parse).collect()
+}
+
+/// Returns the last line of a part that failed.
+pub(super) fn last_failure(failures: &[Failure], part: &str) -> Option<usize> {
+    let failure = failures.iter().rfind(|failure| failure.part == part)?;
+    Some(failure.line)
 }
 
 /// Returns whether a line of the output belongs to the trace.
@@ -180,6 +204,15 @@ mod tests {
         );
         assert_eq!(said("/opt/other.sh: line 12: x: unbound variable"), None);
         assert_eq!(refused(&[], "00.bash"), None);
+    }
+
+    #[test]
+    fn the_last_failure_is_found_for_each_part() {
+        let all = failures("00.bash:3:1\n00.bash:8:127\n01.bash:2:1\nincomplete\n");
+        assert_eq!(all.len(), 3);
+        assert_eq!((all[1].line, all[1].code), (8, 127));
+        assert_eq!(last_failure(&all, "00.bash"), Some(8));
+        assert_eq!(last_failure(&all, "02.bash"), None);
     }
 
     #[test]
