@@ -125,7 +125,7 @@ collect() {
       [ ! -f $name ] || echo /rehearse/$name
     done
     # An agent also reads the configuration that the image already contains.
-    [ ! -e started-is-enough ] || find /etc/nomad* /opt/nomad/config /etc/systemd/system/nomad* -type f ! -cnewer mark
+    [ ! -e collect-image-config ] || find /etc/nomad* /opt/nomad/config /etc/systemd/system/nomad* -type f ! -cnewer mark
     find / -xdev \( -path /rehearse -o -path /proc -o -path /sys -o -path /dev -o -path /run -o -path /tmp \
       -o -path /var/tmp -o -path /var/log -o -path /var/cache \) -prune \
       -o -type f -cnewer /rehearse/mark -size -65536k -print

@@ -148,6 +148,8 @@ impl Container<'_> {
         ];
         if self.terms.started_is_enough {
             members.push(text("started-is-enough", 0o644, ""));
+            // These runs are for the agent's configuration, and the image may contain a part of it.
+            members.push(text("collect-image-config", 0o644, ""));
         }
         match self.brings {
             Brings::Usual | Brings::Template => {}
