@@ -7,7 +7,7 @@ use regex::Regex;
 use super::{Booted, Kind, in_container};
 
 /// The default folder with the agent's configuration.
-const USUAL: &str = "/etc/nomad.d";
+const DEFAULT_FOLDER: &str = "/etc/nomad.d";
 
 /// Returns the files of the agent's configuration, as path and text, in the order in which the agent reads them.
 ///
@@ -16,16 +16,16 @@ const USUAL: &str = "/etc/nomad.d";
 /// additional file, which comes last.
 #[must_use]
 pub fn agent_files(booted: &Booted) -> Vec<(String, String)> {
-    let mut named = named(booted);
-    if named.is_empty() {
-        named.push(USUAL.to_owned());
+    let mut paths = config_paths(booted);
+    if paths.is_empty() {
+        paths.push(DEFAULT_FOLDER.to_owned());
     }
     let mut found: Vec<(String, String)> = Vec::new();
-    for place in &named {
+    for config_path in &paths {
         let mut files: Vec<_> = booted
             .files
             .iter()
-            .filter(|file| is_read(&file.path, place))
+            .filter(|file| is_read(&file.path, config_path))
             .filter_map(|file| Some((file.path.clone(), file.text.clone()?)))
             .collect();
         files.sort();
@@ -36,14 +36,14 @@ pub fn agent_files(booted: &Booted) -> Vec<(String, String)> {
     found
 }
 
-/// Returns whether an agent that is started with `-config PLACE` reads a file. Subfolders are ignored.
-fn is_read(path: &str, place: &str) -> bool {
-    let place = place.trim_end_matches('/');
-    if path == place {
+/// Returns whether an agent that is started with `-config PATH` reads a file. Subfolders are ignored.
+fn is_read(path: &str, config_path: &str) -> bool {
+    let config_path = config_path.trim_end_matches('/');
+    if path == config_path {
         return true;
     }
     let inside = path
-        .strip_prefix(place)
+        .strip_prefix(config_path)
         .and_then(|rest| rest.strip_prefix('/'));
     let is_configuration = |name: &str| {
         (name.ends_with(".hcl") || name.ends_with(".json"))
@@ -56,7 +56,7 @@ fn is_read(path: &str, place: &str) -> bool {
 /// Returns whether the agent runs after the first boot: it is started, or its service is enabled.
 #[must_use]
 pub fn starts_agent(booted: &Booted) -> bool {
-    runs_beside(booted, "nomad")
+    starts_agent_of(booted, "nomad")
 }
 
 /// The configuration file of HashiCorp's package, as `stand-in/packages.sh` writes it.
@@ -83,30 +83,30 @@ pub fn is_only_installed(booted: &Booted) -> bool {
 
 /// Returns whether the agent of a program, e.g. of Consul, runs after the first boot.
 #[must_use]
-pub fn runs_beside(booted: &Booted, program: &str) -> bool {
-    let is_meant = |word: &str| {
+pub fn starts_agent_of(booted: &Booted, program: &str) -> bool {
+    let is_match = |word: &str| {
         let word = word.strip_suffix(".service").unwrap_or(word);
         word == program
             || word
                 .strip_prefix(program)
                 .is_some_and(|rest| rest.starts_with(['-', '_']))
     };
-    starts_service(booted, is_meant)
+    starts_service(booted, is_match)
         || !started_by_scripts(booted, program).is_empty()
-        || in_container::is_composed(booted, program)
+        || in_container::is_started_by_compose(booted, program)
 }
 
-/// Returns the command lines with which the scripts themselves start the agent of a program.
+/// Returns the command lines of the agents of `program` that the scripts start directly, without a service.
 fn started_by_scripts(booted: &Booted, program: &str) -> Vec<Vec<String>> {
     let calls = booted.calls.iter();
     calls
         .filter(|call| call.run == 1 && call.kind == Kind::Start && call.program == program)
         .map(|call| call.words.clone())
-        .chain(in_container::started(booted, program))
+        .chain(in_container::agent_commands(booted, program))
         .collect()
 }
 
-/// A quoted text with which an agent looks for others in a cloud.
+/// A quoted cloud auto-join string, e.g. `"provider=aws tag_key=a"`.
 static CLOUD_JOIN: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(
         r#""(?<a>(?:[^"\\\n]|\\.)*provider=(?:[^"\\\n]|\\.)*)"|'(?<b>[^'\n]*provider=[^'\n]*)'"#,
@@ -114,7 +114,7 @@ static CLOUD_JOIN: LazyLock<Regex> = LazyLock::new(|| {
     .expect("a valid pattern")
 });
 
-/// Returns the texts with which Consul's agent looks for others in a cloud. Texts that the machine
+/// Returns the cloud auto-join strings of Consul's agent. Strings that the machine
 /// changes later are omitted.
 #[must_use]
 pub fn consul_joins(booted: &Booted) -> Vec<String> {
@@ -131,18 +131,18 @@ pub fn consul_joins(booted: &Booted) -> Vec<String> {
         let text = found.name("a").or(found.name("b"))?;
         Some(text.as_str().replace("\\\"", "\""))
     };
-    let given = started_by_scripts(booted, "consul")
+    let from_options = started_by_scripts(booted, "consul")
         .into_iter()
         .flatten()
         .filter_map(|word| Some(word.get(word.find("provider=")?..)?.to_owned()));
-    let mut all: Vec<String> = found.filter_map(text).chain(given).collect();
+    let mut all: Vec<String> = found.filter_map(text).chain(from_options).collect();
     all.retain(|text| !text.contains(['$', '<']));
     all.sort();
     all.dedup();
     all
 }
 
-static DENIES: LazyLock<Regex> =
+static DENY_POLICY: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r#"default_policy"?\s*[=:]\s*"deny""#).expect("a valid pattern"));
 
 /// A setting that gives a token to Nomad's requests: in Consul's configuration, in Nomad's, or in the environment.
@@ -151,43 +151,43 @@ static TOKEN: LazyLock<Regex> = LazyLock::new(|| {
         .expect("a valid pattern")
 });
 
-/// Returns whether the Consul agent on the machine denies what the Nomad agent asks: its access control lists allow
-/// nothing by default, and no setting gives Nomad a token. Scripts that call `consul acl` may change that.
+/// Returns whether the Consul agent on the machine denies the requests of the Nomad agent: its default ACL policy is
+/// `deny`, and no setting gives Nomad a token. Scripts that call `consul acl` may change that.
 #[must_use]
 pub fn consul_denies(booted: &Booted) -> bool {
     let texts = || {
         let files = booted.files.iter().filter(|file| !file.program);
         files.filter_map(|file| file.text.as_deref())
     };
-    let changes_lists = |call: &&super::Call| {
+    let changes_acls = |call: &&super::Call| {
         let words = call.words.join(" ");
         words.contains("acl") && (call.program == "consul" || words.contains("8500"))
     };
-    texts().any(|text| DENIES.is_match(text))
+    texts().any(|text| DENY_POLICY.is_match(text))
         && !texts().any(|text| TOKEN.is_match(text) || text.contains("consul acl"))
-        && !booted.calls.iter().any(|call| changes_lists(&call))
+        && !booted.calls.iter().any(|call| changes_acls(&call))
 }
 
 /// Returns the files and folders that are named in the commands that start the agent.
-fn named(booted: &Booted) -> Vec<String> {
-    let mut places = Vec::new();
-    for words in started_with(booted) {
-        for place in configs(&words) {
-            if !places.contains(&place) {
-                places.push(place);
+fn config_paths(booted: &Booted) -> Vec<String> {
+    let mut paths = Vec::new();
+    for words in start_commands(booted) {
+        for config_path in config_options(&words) {
+            if !paths.contains(&config_path) {
+                paths.push(config_path);
             }
         }
     }
-    places
+    paths
 }
 
 /// Returns the commands that start the agent, split into words. An image may contain a unit for servers and another for
 /// clients: if one is started, the others are ignored.
-fn started_with(booted: &Booted) -> Vec<Vec<String>> {
+fn start_commands(booted: &Booted) -> Vec<Vec<String>> {
     let started = started_by_scripts(booted, "nomad").into_iter();
     let all_units = booted.files.iter().filter_map(|file| {
         let (_, unit) = file.path.split_once("/systemd/system/")?;
-        let commands = commands(file.text.as_deref()?);
+        let commands = unit_commands(file.text.as_deref()?);
         (!commands.is_empty()).then_some((unit, commands))
     });
     let (used, unused): (Vec<_>, Vec<_>) =
@@ -202,8 +202,8 @@ fn is_unit(word: &str, file_name: &str) -> bool {
     word.strip_suffix(".service").unwrap_or(word) == file_name.trim_end_matches(".service")
 }
 
-/// Returns whether a command of the first run starts or enables a service for which `is_meant` returns true.
-fn starts_service(booted: &Booted, is_meant: impl Fn(&str) -> bool) -> bool {
+/// Returns whether a command of the first run starts or enables a service whose name `is_match` accepts.
+fn starts_service(booted: &Booted, is_match: impl Fn(&str) -> bool) -> bool {
     const STARTS: &[&str] = &["start", "restart", "enable", "reload-or-restart"];
     let mut calls = booted.calls.iter();
     calls.any(|call| {
@@ -211,7 +211,7 @@ fn starts_service(booted: &Booted, is_meant: impl Fn(&str) -> bool) -> bool {
         call.run == 1
             && call.kind == Kind::Service
             && words.clone().any(|word| STARTS.contains(&word.as_str()))
-            && words.any(|word| is_meant(word))
+            && words.any(|word| is_match(word))
     })
 }
 
@@ -248,7 +248,7 @@ const DEV_MODE: &[(&str, &str)] = &[
 fn command_line(booted: &Booted) -> Option<(String, String)> {
     let mut settings: std::collections::BTreeMap<&str, Vec<String>> =
         std::collections::BTreeMap::new();
-    for words in started_with(booted) {
+    for words in start_commands(booted) {
         let mut words = words.iter().peekable();
         while let Some(word) = words.next() {
             let Some(flag) = word.strip_prefix('-') else {
@@ -328,14 +328,14 @@ fn addresses_set_later(booted: &Booted) -> Vec<(&'static str, String)> {
             _ => return None,
         })
     });
-    let each = commands.flat_map(|(key, addresses)| {
+    let pairs = commands.flat_map(|(key, addresses)| {
         let addresses = addresses.into_iter();
         addresses.map(move |address| (key, address.to_owned()))
     });
-    each.collect()
+    pairs.collect()
 }
 
-/// Options of Nomad's commands that have no value.
+/// Options of Nomad's commands that take no value.
 const SWITCHES: &[&str] = &[
     "-update-servers",
     "-tls-skip-verify",
@@ -358,8 +358,8 @@ fn operands<'a>(words: &[&'a str]) -> Vec<&'a str> {
 }
 
 /// Returns the commands of a systemd unit that start Nomad's agent, split into words.
-fn commands(unit: &str) -> Vec<Vec<String>> {
-    let whole = unit.replace("\\\n", " ");
+fn unit_commands(unit: &str) -> Vec<Vec<String>> {
+    let joined = unit.replace("\\\n", " ");
     let words = |line: &str| -> Option<Vec<String>> {
         let command = line.trim().strip_prefix("ExecStart=")?;
         let words: Vec<String> = command
@@ -373,11 +373,11 @@ fn commands(unit: &str) -> Vec<Vec<String>> {
         let is_agent = words.get(program + 1).is_some_and(|word| word == "agent");
         is_agent.then_some(words)
     };
-    whole.lines().filter_map(words).collect()
+    joined.lines().filter_map(words).collect()
 }
 
 /// Returns the values of `-config`.
-fn configs(words: &[String]) -> Vec<String> {
+fn config_options(words: &[String]) -> Vec<String> {
     let mut found = Vec::new();
     let mut words = words.iter();
     while let Some(word) = words.next() {

@@ -3,8 +3,8 @@
 use rehearse_cluster::docker::DockerEngine;
 use rehearse_plan::aws::Image;
 
-use super::container::{Brings, boot_once};
-use super::{BootError, Booted, Subject, Terms, runnable, usual};
+use super::container::{ImageContent, boot_once};
+use super::{BootError, Booted, Subject, Terms, scripts, usual};
 
 /// Part of each note about the image that replaces the machine's own.
 pub const RUNS_AS: &str = "so it runs as";
@@ -24,34 +24,35 @@ pub async fn boot(
     subject: &Subject,
     terms: &Terms,
 ) -> Result<Booted, BootError> {
-    let leaves_none = |booted: &Booted| super::agent_files(booted).is_empty();
-    let works = |made: &Booted| !leaves_none(made) && (made.is_well() || super::starts_agent(made));
+    let works = |booted: &Booted| {
+        !has_no_config(booted) && (booted.is_well() || super::starts_agent(booted))
+    };
     let image = subject.image.as_deref();
-    let mut by_template = None;
+    let mut with_template = None;
     if let Some(image) = image.filter(|image| image.is_needed(&subject.user_data)) {
-        let made = boot_made(docker, subject, terms, image).await?;
-        if works(&made) {
-            return Ok(made);
+        let booted = boot_with_template(docker, subject, terms, image).await?;
+        if works(&booted) {
+            return Ok(booted);
         }
-        by_template = Some(made);
+        with_template = Some(booted);
     }
-    let plain = boot_once(docker, subject, terms, Brings::Usual).await?;
+    let plain = boot_once(docker, subject, terms, ImageContent::Usual).await?;
     // Without `set -e`, a script may succeed although a program is missing. It then creates no configuration.
-    let names_nomad = subject.user_data.contains("nomad") || subject.user_data.is_empty();
-    let by_image = subject.is_agent && image.is_some();
-    let silent = (names_nomad || by_image) && leaves_none(&plain);
-    if plain.is_well() && !silent {
+    let mentions_nomad = subject.user_data.contains("nomad") || subject.user_data.is_empty();
+    let agent_from_image = subject.is_agent && image.is_some();
+    let fails_silently = (mentions_nomad || agent_from_image) && has_no_config(&plain);
+    if plain.is_well() && !fails_silently {
         return Ok(plain);
     }
-    if let Some(image) = image.filter(|_| by_template.is_none()) {
-        let made = boot_made(docker, subject, terms, image).await?;
-        if works(&made) {
-            return Ok(made);
+    if let Some(image) = image.filter(|_| with_template.is_none()) {
+        let booted = boot_with_template(docker, subject, terms, image).await?;
+        if works(&booted) {
+            return Ok(booted);
         }
-        by_template = Some(made);
+        with_template = Some(booted);
     }
-    if runnable::installs_nomad(&subject.user_data) && plain.lacks_any_of(CONSUL_PROGRAMS) {
-        let mut booted = boot_once(docker, subject, terms, Brings::Consul).await?;
+    if scripts::installs_nomad(&subject.user_data) && plain.is_any_missing(CONSUL_PROGRAMS) {
+        let mut booted = boot_once(docker, subject, terms, ImageContent::Consul).await?;
         if works(&booted) {
             booted.notes.push(format!(
                 "it does not install Consul, {RUNS_AS} if the image contained Consul and Vault"
@@ -61,59 +62,75 @@ pub async fn boot(
     }
     // If something is still missing with the template, the cause is the template or this program, not
     // the user data.
-    let by_template = by_template.filter(|made| !made.is_well() && !plain.all_missing().is_empty());
-    let lacks = silent || plain.lacks_nomad();
-    let installs = runnable::installs_nomad(&subject.user_data);
-    let is_folder = |path: &String| path.trim_end_matches('/') == "/etc/nomad.d";
-    let lacks_folder =
-        !subject.is_stock && super::missing_agent_files(&plain).iter().any(is_folder);
-    if (!lacks || installs) && !lacks_folder {
-        return Ok(by_template.unwrap_or(plain));
+    let with_template =
+        with_template.filter(|booted| !booted.is_well() && !plain.all_missing().is_empty());
+    let needs_nomad = fails_silently || plain.is_nomad_missing();
+    let installs = scripts::installs_nomad(&subject.user_data);
+    let is_config_folder = |path: &String| path.trim_end_matches('/') == "/etc/nomad.d";
+    let needs_folder = !subject.is_stock
+        && super::missing_agent_files(&plain)
+            .iter()
+            .any(is_config_folder);
+    if (!needs_nomad || installs) && !needs_folder {
+        return Ok(with_template.unwrap_or(plain));
     }
-    let mut booted = boot_once(docker, subject, terms, Brings::Nomad).await?;
-    let wanted = usual::wanted(&booted);
-    if !wanted.is_empty() {
-        let subject = usual::with_files(subject, &wanted);
-        let mut usual = boot_once(docker, &subject, terms, Brings::Agent).await?;
-        usual.notes.push(usual::note(&wanted));
-        return Ok(usual);
+    let fallback = with_template.or_else(|| plain.is_well().then_some(plain));
+    boot_with_nomad(docker, subject, terms, fallback).await
+}
+
+fn has_no_config(booted: &Booted) -> bool {
+    super::agent_files(booted).is_empty()
+}
+
+/// Runs user data on a machine whose image contains Nomad. Returns `fallback`, if there is one, when the
+/// agent still has no configuration.
+async fn boot_with_nomad(
+    docker: &dyn DockerEngine,
+    subject: &Subject,
+    terms: &Terms,
+    fallback: Option<Booted>,
+) -> Result<Booted, BootError> {
+    let mut booted = boot_once(docker, subject, terms, ImageContent::Nomad).await?;
+    let missing = usual::missing_files(&booted);
+    if !missing.is_empty() {
+        let subject = usual::with_files(subject, &missing);
+        let mut booted = boot_once(docker, &subject, terms, ImageContent::Agent).await?;
+        booted.notes.push(usual::note(&missing));
+        return Ok(booted);
     }
-    if leaves_none(&booted) {
-        if let Some(made) = by_template {
-            return Ok(made);
-        }
-        if plain.is_well() {
-            return Ok(plain);
-        }
+    if let Some(fallback) = fallback.filter(|_| has_no_config(&booted)) {
+        return Ok(fallback);
     }
-    let lacking = match installs {
+    let omitted = match scripts::installs_nomad(&subject.user_data) {
         true => "create Nomad's folder",
         false => "install Nomad",
     };
     booted.notes.push(format!(
-        "it does not {lacking}, {RUNS_AS} if the image contained Nomad, its user and its folders"
+        "it does not {omitted}, {RUNS_AS} if the image contained Nomad, its user and its folders"
     ));
     Ok(booted)
 }
 
 /// Runs user data on a machine that was prepared by its Packer template.
-async fn boot_made(
+async fn boot_with_template(
     docker: &dyn DockerEngine,
     subject: &Subject,
     terms: &Terms,
     image: &Image,
 ) -> Result<Booted, BootError> {
-    let mut made = boot_once(docker, subject, terms, Brings::Template).await?;
-    made.notes.extend(of_template(image));
-    Ok(made)
+    let mut booted = boot_once(docker, subject, terms, ImageContent::Template).await?;
+    booted.notes.extend(template_notes(image));
+    Ok(booted)
 }
 
 /// Returns the notes for a machine that was prepared by its Packer template.
-fn of_template(image: &Image) -> Vec<String> {
+fn template_notes(image: &Image) -> Vec<String> {
     let template = image.template.display();
-    let made =
+    let note =
         format!("it needs files of its image, {RUNS_AS} on the image that `{template}` creates");
-    let unread = image.unread.iter();
-    let unread = unread.map(|kind| format!("the provisioner `{kind}` of `{template}` is not run"));
-    std::iter::once(made).chain(unread).collect()
+    let skipped = image
+        .unread
+        .iter()
+        .map(|kind| format!("the provisioner `{kind}` of `{template}` is not run"));
+    std::iter::once(note).chain(skipped).collect()
 }

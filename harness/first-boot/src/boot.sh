@@ -10,14 +10,14 @@ echo $run > /rehearse/run
 : > /rehearse/trace
 : > /rehearse/steps
 : > /rehearse/failures
-rm -f /rehearse/failed.part /rehearse/failed.trace /rehearse/waits /rehearse/endless /rehearse/absent /rehearse/left.tar
+rm -f /rehearse/failed.part /rehearse/failed.trace /rehearse/waits /rehearse/endless /rehearse/missing-files /rehearse/results.tar
 # Messages for the machine's log are also printed.
 ln -sf /proc/1/fd/1 /rehearse/journal
 # Prepares an image that contains Nomad, its user and its folders, but no configuration.
-if [ -e /rehearse/with ] && [ $run = 1 ]; then
-  apt-get install $(cat /rehearse/with) docker-ce
+if [ -e /rehearse/preinstalled ] && [ $run = 1 ]; then
+  apt-get install $(cat /rehearse/preinstalled) docker-ce
   rm -f /etc/nomad.d/nomad.hcl
-  for name in $(cat /rehearse/with); do
+  for name in $(cat /rehearse/preinstalled); do
     mkdir -p /opt/$name/bin /opt/$name/config
     cp /rehearse/shim /opt/$name/bin/run-$name
   done
@@ -26,7 +26,7 @@ if [ -e /rehearse/with ] && [ $run = 1 ]; then
   : > /rehearse/log
   : > /rehearse/steps
 fi
-# Attached volumes have empty devices, with the name in the configuration and with their NVMe name.
+# Each attached volume gets two empty devices: one with its name in the configuration, and one with its NVMe name.
 number=0
 for volume in /rehearse/own/volumes/*; do
   [ -f "$volume" ] && [ $run = 1 ] || continue
@@ -57,9 +57,9 @@ fi
 : > /rehearse/kernel.read
 failed=0
 
-# settle: waits a moment for processes in the background, because the container ends with this script.
-settle() {
-  for turn in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20; do
+# wait_for_background: waits a moment for processes in the background, because the container ends with this script.
+wait_for_background() {
+  for attempt in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20; do
     others=no
     for process in /proc/[0-9]*; do
       case $process in /proc/1 | /proc/$$) ;; *) others=yes ;; esac
@@ -71,14 +71,14 @@ settle() {
 
 for part in /rehearse/parts/*; do
   [ -e "$part" ] || continue
-  # The steps that create the image, and those of provisioners, run once.
+  # Image build steps and provisioners run only once.
   case $part in *.once.*) [ $run = 1 ] || continue ;; esac
   # Provisioners wait until cloud-init has finished.
   finished=/var/lib/cloud/instance/boot-finished
   case $part in *.once.*) mkdir -p ${finished%/*} && : > $finished ;; *) rm -f $finished ;; esac
   echo "$part" > /rehearse/part
   code=0
-  # Provisioners start in the home folder of the user who signs in.
+  # Provisioners start in the home folder of the login user.
   home=
   cd /
   for user in ubuntu ec2-user admin; do
@@ -89,13 +89,13 @@ for part in /rehearse/parts/*; do
   # As with cloud-init, the environment has no HOME.
   case $part in
     *.bash) env -i PATH="$PATH" LANG=C.UTF-8 $home BASH_ENV=/rehearse/trace.sh bash $flags "$part" || code=$? ;;
-    *.sh) env -i PATH="$PATH" LANG=C.UTF-8 $home PS4='+rehearse:$LINENO:' sh -x $flags "$part" 2> /rehearse/said || code=$? ;;
+    *.sh) env -i PATH="$PATH" LANG=C.UTF-8 $home PS4='+rehearse:$LINENO:' sh -x $flags "$part" 2> /rehearse/stderr || code=$? ;;
     *) env -i PATH="$PATH" LANG=C.UTF-8 $home "$part" || code=$? ;;
   esac
   case $part in
     *.sh)
-      grep '^+*rehearse:' /rehearse/said >> /rehearse/trace
-      grep -v '^+*rehearse:' /rehearse/said >&2
+      grep '^+*rehearse:' /rehearse/stderr >> /rehearse/trace
+      grep -v '^+*rehearse:' /rehearse/stderr >&2
       ;;
   esac
   if [ $code != 0 ] && [ $failed = 0 ]; then
@@ -103,12 +103,12 @@ for part in /rehearse/parts/*; do
     cp /rehearse/part /rehearse/failed.part
     cp /rehearse/trace /rehearse/failed.trace
     # Scripts often log through another process, which may still have their last lines.
-    settle
+    wait_for_background
     echo '+rehearse::failed' >&2
   fi
   [ $failed != 0 ] || : > /rehearse/trace
 done
-settle
+wait_for_background
 # Logs changed kernel settings like calls of `sysctl`.
 [ ! -d /rehearse/kernel ] || find /rehearse/kernel -type f -newer /rehearse/kernel.read | sort | while read -r path; do
   key=$(echo "${path#/rehearse/kernel/}" | tr / .)
@@ -121,7 +121,7 @@ collect() {
   cd /rehearse
   {
     ls /etc/passwd /etc/group
-    for name in log part trace failures said absent endless failed.part failed.trace; do
+    for name in log part trace failures stderr missing-files endless failed.part failed.trace; do
       [ ! -f $name ] || echo /rehearse/$name
     done
     # An agent also reads the configuration that the image already contains.
@@ -129,8 +129,8 @@ collect() {
     find / -xdev \( -path /rehearse -o -path /proc -o -path /sys -o -path /dev -o -path /run -o -path /tmp \
       -o -path /var/tmp -o -path /var/log -o -path /var/cache \) -prune \
       -o -type f -cnewer /rehearse/mark -size -65536k -print
-  } > left.list
-  tar -cf left.part --no-unquote -T left.list && mv left.part left.tar
+  } > results.list
+  tar -cf results.part --no-unquote -T results.list && mv results.part results.tar
 }
 collect > /dev/null 2>&1
 exit $failed

@@ -2,17 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read as _;
-use std::sync::Mutex;
+use std::sync::{Mutex, MutexGuard};
 use std::time::Instant;
 
 use futures::TryStreamExt as _;
 
 use super::files::{self, BootFile, Names};
-use super::lacking::missing;
 use super::log::{self, Kind};
-use super::runnable::{self, Program, here, there};
-use super::stand_ins::{SEEN, SHIM, TAKEN};
-use super::trace::{self, Failure, Last};
+use super::missing;
+use super::scripts::{self, BootScripts, for_container, from_container};
+use super::stand_ins::{REPLACED, SHIM, WRAPPED};
+use super::trace::{self, Failure, LastLine};
 use super::{Again, BootError, Booted, End, Run, Subject, Terms, WentOn};
 use rehearse_cluster::docker::archive::{self, Member};
 use rehearse_cluster::docker::{ContainerPlan, DockerEngine, DockerError, Trouble, labels};
@@ -20,14 +20,14 @@ use rehearse_cluster::docker::{ContainerPlan, DockerEngine, DockerError, Trouble
 /// The search path for programs. The stand-ins come first.
 const PATH: &str =
     "PATH=/rehearse/shims:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-/// How many lines of the output are kept.
-const SAID_LINES: usize = 12;
-/// How many lines of the output are searched for missing programs.
-const READ_LINES: usize = 2000;
+/// The number of output lines that are kept.
+const KEPT_LINES: usize = 12;
+/// The number of output lines that are searched for missing programs.
+const SEARCHED_LINES: usize = 2000;
 
 /// What the machine's image contains.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Brings {
+pub(super) enum ImageContent {
     /// The usual programs.
     Usual,
     /// The result of its Packer template.
@@ -36,7 +36,7 @@ pub(super) enum Brings {
     Consul,
     /// Also Nomad, with its user and folders.
     Nomad,
-    /// Also usual configuration files of the agent.
+    /// Also the usual configuration files of the agent.
     Agent,
 }
 
@@ -45,14 +45,14 @@ pub(super) async fn boot_once(
     docker: &dyn DockerEngine,
     subject: &Subject,
     terms: &Terms,
-    brings: Brings,
+    image_content: ImageContent,
 ) -> Result<Booted, BootError> {
     let image = subject
         .image
         .as_ref()
-        .filter(|_| brings == Brings::Template);
+        .filter(|_| image_content == ImageContent::Template);
     let image = image.map_or_else(Vec::new, |image| image.setup.clone());
-    let program = Program::new(&image, &subject.user_data, &subject.setup);
+    let boot_scripts = BootScripts::new(&image, &subject.user_data, &subject.setup);
     let unique = uuid::Uuid::new_v4().simple().to_string();
     let command = ["/bin/sh", "/rehearse/boot.sh"].map(str::to_owned).to_vec();
     let plan = ContainerPlan {
@@ -71,17 +71,17 @@ pub(super) async fn boot_once(
     let container = Container {
         docker,
         id: &id,
-        program: &program,
+        scripts: &boot_scripts,
         terms,
-        brings,
-        left: Mutex::default(),
+        image_content,
+        results: Mutex::default(),
     };
-    let outcome = container.twice(subject).await;
+    let outcome = container.run_twice(subject).await;
     docker.remove_container(&id).await?;
     let mut booted = outcome?;
-    booted.unread = runnable::unread(&subject.user_data);
-    booted.notes = runnable::notes(&subject.user_data);
-    booted.note_missing();
+    booted.unread = scripts::unsupported(&subject.user_data);
+    booted.notes = scripts::notes(&subject.user_data);
+    booted.add_missing_notes();
     booted.hide(&subject.secrets.and_of(&subject.user_data));
     Ok(booted)
 }
@@ -89,19 +89,19 @@ pub(super) async fn boot_once(
 struct Container<'a> {
     docker: &'a dyn DockerEngine,
     id: &'a str,
-    program: &'a Program,
+    scripts: &'a BootScripts,
     terms: &'a Terms,
-    brings: Brings,
-    /// The archive with the files of the last run. It is empty if the run was ended before writing it.
-    left: Mutex<Vec<u8>>,
+    image_content: ImageContent,
+    /// The archive with the files of the last run. It is empty if the run was killed before writing it.
+    results: Mutex<Vec<u8>>,
 }
 
 type Files = BTreeMap<String, BootFile>;
 
 impl Container<'_> {
-    async fn twice(&self, subject: &Subject) -> Result<Booted, BootError> {
+    async fn run_twice(&self, subject: &Subject) -> Result<Booted, BootError> {
         self.docker
-            .upload(self.id, archive::bundle(&self.members(subject)))
+            .upload(self.id, archive::bundle(&self.uploads(subject)))
             .await?;
         let first = self.run().await?;
         let files = self.files().await?;
@@ -109,7 +109,7 @@ impl Container<'_> {
             let second = self.run().await?;
             if second.end == End::Exited(0) {
                 let after = self.files().await?;
-                difference(&files, &after, &self.calls().await?)
+                compare_runs(&files, &after, &self.calls().await?)
             } else {
                 Again::Fails(second)
             }
@@ -127,11 +127,11 @@ impl Container<'_> {
         })
     }
 
-    fn members(&self, subject: &Subject) -> Vec<Member> {
+    fn uploads(&self, subject: &Subject) -> Vec<Member> {
         let text = |path: &str, mode: u32, text: &str| {
             Member::file(format!("/rehearse/{path}"), mode, text)
         };
-        let mut members = vec![
+        let mut uploads = vec![
             text("boot.sh", 0o755, include_str!("boot.sh")),
             text("trace.sh", 0o644, include_str!("trace.sh")),
             text("ulimit.sh", 0o644, include_str!("ulimit.sh")),
@@ -147,50 +147,54 @@ impl Container<'_> {
             text("enabled/.keep", 0o644, ""),
         ];
         if self.terms.started_is_enough {
-            members.push(text("started-is-enough", 0o644, ""));
+            uploads.push(text("started-is-enough", 0o644, ""));
             // These runs are for the agent's configuration, and the image may contain a part of it.
-            members.push(text("collect-image-config", 0o644, ""));
+            uploads.push(text("collect-image-config", 0o644, ""));
         }
-        match self.brings {
-            Brings::Usual | Brings::Template => {}
-            Brings::Consul => members.push(text("with", 0o644, "consul vault\n")),
-            Brings::Nomad | Brings::Agent => {
-                members.push(text("with", 0o644, "nomad consul vault\n"));
+        match self.image_content {
+            ImageContent::Usual | ImageContent::Template => {}
+            ImageContent::Consul => uploads.push(text("preinstalled", 0o644, "consul vault\n")),
+            ImageContent::Nomad | ImageContent::Agent => {
+                uploads.push(text("preinstalled", 0o644, "nomad consul vault\n"));
             }
         }
         let answers = subject.answers.iter();
-        members.extend(answers.map(|(path, said)| text(path, 0o644, said)));
-        for part in &self.program.scripts {
-            members.push(text(&format!("parts/{}", part.name), 0o755, &part.here()));
-            members.push(text(&format!("flags/{}", part.name), 0o644, &part.flags));
+        uploads.extend(answers.map(|(path, answer)| text(path, 0o644, answer)));
+        for part in &self.scripts.parts {
+            uploads.push(text(
+                &format!("parts/{}", part.name),
+                0o755,
+                &part.for_container(),
+            ));
+            uploads.push(text(&format!("flags/{}", part.name), 0o644, &part.flags));
         }
-        for put in &self.program.files {
-            for (path, content) in &put.files {
+        for upload in &self.scripts.files {
+            for (path, content) in &upload.files {
                 let mode = if content.starts_with("#!") {
                     0o755
                 } else {
                     0o644
                 };
-                let path = format!("put/{}/{path}", put.number);
-                members.push(text(&path, mode, &here(content)));
+                let path = format!("put/{}/{path}", upload.number);
+                uploads.push(text(&path, mode, &for_container(content)));
             }
         }
-        let link = |at: String| Member::link(at, "/rehearse/shim");
-        members.extend(
-            TAKEN
+        let link = |path: String| Member::link(path, "/rehearse/shim");
+        uploads.extend(
+            REPLACED
                 .iter()
-                .chain(SEEN)
+                .chain(WRAPPED)
                 .map(|name| link(format!("/rehearse/shims/{name}"))),
         );
-        // Some scripts start a program with its complete path, or set their own search path.
+        // Some scripts start a program with its full path, or set their own search path.
         for folder in ["/usr/bin", "/usr/sbin"] {
-            members.extend(TAKEN.iter().map(|name| link(format!("{folder}/{name}"))));
+            uploads.extend(REPLACED.iter().map(|name| link(format!("{folder}/{name}"))));
         }
-        members
+        uploads
     }
 
     async fn run(&self) -> Result<Run, DockerError> {
-        let began = Instant::now();
+        let started = Instant::now();
         self.docker.start_container(self.id).await?;
         let end = match tokio::time::timeout(self.terms.limit, self.docker.wait_container(self.id))
             .await
@@ -202,65 +206,69 @@ impl Container<'_> {
                 End::OverTime(self.terms.limit.as_secs())
             }
         };
-        let left = self.download("/rehearse/left.tar").await?;
-        *self.left.lock().expect("nobody panicked") = left;
-        let endless = self.own("endless").await?;
+        let results = self.download("/rehearse/results.tar").await?;
+        *self.lock_results() = results;
+        let endless_waits = self.read_state("endless").await?;
         let end = match end {
-            End::Exited(_) if !endless.is_empty() => End::OverTime(waited_seconds(&endless)),
+            End::Exited(_) if !endless_waits.is_empty() => {
+                End::OverTime(waited_seconds(&endless_waits))
+            }
             end => end,
         };
-        let millis = u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
-        let mut said = Vec::new();
-        let mut log = self.docker.logs(self.id, Some(READ_LINES), false);
-        while let Some(piece) = log.try_next().await? {
-            said.extend_from_slice(piece.bytes());
-        }
-        let mut said = String::from_utf8_lossy(&said).into_owned();
-        if matches!(end, End::OverTime(_)) && endless.is_empty() {
-            // The output of `sh` is only printed when it ends, so read it from its file.
-            said += &self.own("said").await?;
-        }
-        // The output after this mark belongs to other commands.
-        let said = there(&said);
-        let said = said.split("+rehearse::failed\n").next().unwrap_or_default();
-        let said: Vec<&str> = said
-            .lines()
-            .filter(|line| !trace::is_of_trace(line))
-            .collect();
-        let absent = self.own("absent").await?;
-        let lacking = said.iter().filter_map(|line| missing(line));
-        let lacking = lacking.chain(absent.lines().map(str::to_owned)).collect();
-        let said = said[said.len().saturating_sub(SAID_LINES)..]
-            .iter()
-            .map(|line| (*line).to_owned())
-            .collect::<Vec<String>>();
-        let failures = trace::failures(&self.own("failures").await?);
+        let millis = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
+        let timed_out = matches!(end, End::OverTime(_)) && endless_waits.is_empty();
+        let mut output = self.output(timed_out).await?;
+        let missing_files = self.read_state("missing-files").await?;
+        let programs = output.iter().filter_map(|line| missing::program(line));
+        let files = missing_files.lines().map(str::to_owned);
+        let missing_names = programs.chain(files).collect();
+        let output = output.split_off(output.len().saturating_sub(KEPT_LINES));
+        let failures = trace::failures(&self.read_state("failures").await?);
         let last = match end {
             End::Exited(0) => None,
-            End::OverTime(_) if endless.is_empty() => Some(Last::Running),
-            End::Exited(_) | End::OverTime(_) => Some(Last::Ended),
+            _ if timed_out => Some(LastLine::Running),
+            _ => Some(LastLine::Ended),
         };
         let line = match last {
-            Some(last) => self.line(last, &said, &failures).await?,
+            Some(last) => self.last_line(last, &output, &failures).await?,
             None => None,
         };
-        let mut went_on = self.went_on(&failures);
-        // The command that ended the script is not one of those after which it continued.
-        went_on.retain(|one| Some(one.line) != line.as_ref().map(|(at, _)| *at));
+        let mut went_on = self.ignored_failures(&failures);
+        // The failure that ended the script was not ignored.
+        went_on.retain(|failure| Some(failure.line) != line.as_ref().map(|(at, _)| *at));
         Ok(Run {
             end,
             millis,
             line,
             went_on,
-            said,
-            lacking,
+            said: output,
+            lacking: missing_names,
         })
     }
 
+    /// Returns the lines of the output up to the first failure, without the trace.
+    async fn output(&self, timed_out: bool) -> Result<Vec<String>, DockerError> {
+        let mut bytes = Vec::new();
+        let mut log = self.docker.logs(self.id, Some(SEARCHED_LINES), false);
+        while let Some(chunk) = log.try_next().await? {
+            bytes.extend_from_slice(chunk.bytes());
+        }
+        let mut text = String::from_utf8_lossy(&bytes).into_owned();
+        if timed_out {
+            // The output of `sh` is only printed when it ends, so read it from its file.
+            text += &self.read_state("stderr").await?;
+        }
+        let text = from_container(&text);
+        // The output after this marker belongs to other commands.
+        let text = text.split("+rehearse::failed\n").next().unwrap_or_default();
+        let lines = text.lines().filter(|line| !trace::is_trace_line(line));
+        Ok(lines.map(str::to_owned).collect())
+    }
+
     /// Returns the commands that failed without ending the script.
-    fn went_on(&self, failures: &[Failure]) -> Vec<WentOn> {
+    fn ignored_failures(&self, failures: &[Failure]) -> Vec<WentOn> {
         let locate = |failure: &Failure| {
-            let (line, text) = self.program.script(&failure.part)?.place(failure.line);
+            let (line, text) = self.scripts.part(&failure.part)?.source_line(failure.line);
             let code = failure.code;
             Some(WentOn { line, text, code })
         };
@@ -275,56 +283,64 @@ impl Container<'_> {
     }
 
     /// Returns the last executed line, as a line of the user data.
-    async fn line(
+    async fn last_line(
         &self,
-        last: Last,
-        said: &[String],
+        last: LastLine,
+        output: &[String],
         failures: &[Failure],
     ) -> Result<Option<(usize, String)>, DockerError> {
-        let before = if last == Last::Ended { "failed." } else { "" };
-        let part = self.own(&format!("{before}part")).await?;
+        let prefix = if last == LastLine::Ended {
+            "failed."
+        } else {
+            ""
+        };
+        let part = self.read_state(&format!("{prefix}part")).await?;
         let name = part
             .trim()
             .rsplit('/')
             .next()
             .unwrap_or_default()
             .to_owned();
-        // If a script of `sh` did not end, its trace is part of its output.
-        let mut trace = self.own(&format!("{before}trace")).await?;
-        if last == Last::Running {
-            trace += &self.own("said").await?;
+        // If an `sh` script did not end, its trace is part of its output.
+        let mut trace = self.read_state(&format!("{prefix}trace")).await?;
+        if last == LastLine::Running {
+            trace += &self.read_state("stderr").await?;
         }
-        let Some(part) = self.program.script(&name) else {
+        let Some(part) = self.scripts.part(&name) else {
             return Ok(None);
         };
-        let line = trace::refused(said, &name).or_else(|| {
+        let line = trace::rejected_line(output, &name).or_else(|| {
             let traced = trace::last_line(&trace, part, last)?;
-            match trace::ends_trace(&part.place(traced).1) {
-                true => trace::last_failure(failures, &name).filter(|_| last == Last::Ended),
+            match trace::ends_trace(&part.source_line(traced).1) {
+                true => trace::last_failure(failures, &name).filter(|_| last == LastLine::Ended),
                 false => Some(traced),
             }
         });
-        Ok(line.map(|line| part.place(line)))
+        Ok(line.map(|line| part.source_line(line)))
     }
 
     /// Returns the content of a file below `/rehearse` in the container; empty if it does not exist.
-    async fn own(&self, name: &str) -> Result<String, DockerError> {
-        self.text(&format!("/rehearse/{name}")).await
+    async fn read_state(&self, name: &str) -> Result<String, DockerError> {
+        self.read_text(&format!("/rehearse/{name}")).await
     }
 
-    async fn text(&self, path: &str) -> Result<String, DockerError> {
-        let left = files::member(&self.left.lock().expect("nobody panicked"), path);
-        let bytes = match left {
+    async fn read_text(&self, path: &str) -> Result<String, DockerError> {
+        let member = files::member(&self.lock_results(), path);
+        let bytes = match member {
             Some(bytes) => bytes,
-            None if self.has_left() => Vec::new(),
+            None if self.has_results() => Vec::new(),
             None => self.download(path).await?,
         };
         Ok(String::from_utf8_lossy(&bytes).into_owned())
     }
 
-    /// Returns whether the last run left an archive.
-    fn has_left(&self) -> bool {
-        !self.left.lock().expect("nobody panicked").is_empty()
+    fn lock_results(&self) -> MutexGuard<'_, Vec<u8>> {
+        self.results.lock().expect("the lock is not poisoned")
+    }
+
+    /// Returns whether the last run wrote its archive.
+    fn has_results(&self) -> bool {
+        !self.lock_results().is_empty()
     }
 
     /// Returns the content of a file in the container; empty if it does not exist.
@@ -345,29 +361,29 @@ impl Container<'_> {
     }
 
     async fn calls(&self) -> Result<Vec<log::Call>, DockerError> {
-        Ok(log::read(&self.own("log").await?))
+        Ok(log::read(&self.read_state("log").await?))
     }
 
     async fn files(&self) -> Result<Files, BootError> {
         let names = Names::new(
-            &self.text("/etc/passwd").await?,
-            &self.text("/etc/group").await?,
+            &self.read_text("/etc/passwd").await?,
+            &self.read_text("/etc/group").await?,
         );
-        let found = match self.has_left() {
-            true => files::unpack("/", &self.left.lock().expect("nobody panicked"), &names)?,
+        let found = match self.has_results() {
+            true => files::unpack("/", &self.lock_results(), &names)?,
             false => self.changed_files(&names).await?,
         };
-        let is_own = |file: &BootFile| {
-            let own = [
+        let is_ignored = |file: &BootFile| {
+            let ignored = [
                 "/etc/passwd",
                 "/etc/group",
                 "/etc/hosts",
                 "/etc/hostname",
                 "/etc/resolv.conf",
             ];
-            own.contains(&file.path.as_str()) || file.path.starts_with("/rehearse/")
+            ignored.contains(&file.path.as_str()) || file.path.starts_with("/rehearse/")
         };
-        let kept = found.into_iter().filter(|file| !is_own(file));
+        let kept = found.into_iter().filter(|file| !is_ignored(file));
         Ok(kept.map(|file| (file.path.clone(), file)).collect())
     }
 
@@ -375,7 +391,7 @@ impl Container<'_> {
     async fn changed_files(&self, names: &Names) -> Result<Vec<BootFile>, BootError> {
         let changed = self.docker.changes(self.id).await?;
         let mut found = Vec::new();
-        for root in files::roots(&changed, &put_before()) {
+        for root in files::roots(&changed, &stand_in_paths()) {
             let tar = match self.docker.download(self.id, &root).await {
                 Ok(tar) => tar,
                 // Broken links and sockets cannot be downloaded.
@@ -388,12 +404,12 @@ impl Container<'_> {
     }
 }
 
-/// Returns the paths that exist before the first run because the stand-ins are there.
-fn put_before() -> BTreeSet<String> {
+/// Returns the paths of the stand-ins and their folders, which exist before the first run.
+fn stand_in_paths() -> BTreeSet<String> {
     let folders = ["/usr/bin", "/usr/sbin"];
     let links = folders
         .iter()
-        .flat_map(|folder| TAKEN.iter().map(move |name| format!("{folder}/{name}")));
+        .flat_map(|folder| REPLACED.iter().map(move |name| format!("{folder}/{name}")));
     let parents = folders
         .iter()
         .chain(&["/usr"])
@@ -419,7 +435,8 @@ fn waited_seconds(waits: &str) -> u64 {
     waits.split_whitespace().map(seconds).sum::<f64>() as u64
 }
 
-fn difference(first: &Files, second: &Files, calls: &[log::Call]) -> Again {
+/// Returns what the second run changed or restarted.
+fn compare_runs(first: &Files, second: &Files, calls: &[log::Call]) -> Again {
     let same = |file: &BootFile, other: &BootFile| {
         (&file.mode, &file.owner, &file.sha256) == (&other.mode, &other.owner, &other.sha256)
     };
@@ -453,12 +470,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn waits_are_counted_in_the_time_of_the_script() {
+    fn the_arguments_of_sleep_are_added_up() {
         assert_eq!(waited_seconds("5\n0.5\n1m 2s\n$X\n"), 67);
     }
 
     #[test]
-    fn a_second_run_is_harmless_only_if_nothing_is_other() {
+    fn a_second_run_is_harmless_only_if_nothing_changes() {
         let file = |mode: &str, sum: &str| BootFile {
             path: "/etc/a".to_owned(),
             mode: mode.to_owned(),
@@ -470,22 +487,22 @@ mod tests {
         };
         let map = |file: BootFile| Files::from([(file.path.clone(), file)]);
         let first = map(file("0600", "a"));
-        assert_eq!(difference(&first, &first, &[]), Again::Harmless);
+        assert_eq!(compare_runs(&first, &first, &[]), Again::Harmless);
         for other in [map(file("0600", "b")), map(file("0644", "a")), Files::new()] {
             assert!(
-                matches!(difference(&first, &other, &[]), Again::Changes { files, .. } if files == ["/etc/a"])
+                matches!(compare_runs(&first, &other, &[]), Again::Changes { files, .. } if files == ["/etc/a"])
             );
         }
         let restart = log::read(
             "1\u{1f}service\u{1f}systemctl\u{1f}restart\u{1f}nomad\u{1e}2\u{1f}service\u{1f}systemctl\u{1f}restart\u{1f}nomad\u{1e}",
         );
         assert!(
-            matches!(difference(&first, &first, &restart), Again::Changes { restarts, .. } if restarts.len() == 1)
+            matches!(compare_runs(&first, &first, &restart), Again::Changes { restarts, .. } if restarts.len() == 1)
         );
-        assert_eq!(difference(&first, &first, &restart[..1]), Again::Harmless);
+        assert_eq!(compare_runs(&first, &first, &restart[..1]), Again::Harmless);
         let second_agent = log::read("2\u{1f}start\u{1f}nomad\u{1f}agent\u{1e}");
         assert!(
-            matches!(difference(&first, &first, &second_agent), Again::Changes { restarts, .. } if restarts == ["nomad agent"])
+            matches!(compare_runs(&first, &first, &second_agent), Again::Changes { restarts, .. } if restarts == ["nomad agent"])
         );
     }
 }

@@ -8,8 +8,8 @@ use sha2::{Digest as _, Sha256};
 
 /// The content of larger files is not read.
 const TEXT_MAX: u64 = 256 * 1024;
-/// Folders whose content does not matter.
-const PASSING: &[&str] = &[
+/// Folders whose content is ignored.
+const IGNORED: &[&str] = &[
     "/rehearse",
     "/proc",
     "/sys",
@@ -45,22 +45,22 @@ pub struct BootFile {
 /// Returns the paths to download: everything that was added or changed, except for paths in `before`. A
 /// new folder is downloaded as a whole.
 pub(super) fn roots(changed: &[String], before: &BTreeSet<String>) -> Vec<String> {
-    let passing = |path: &str| {
-        PASSING
+    let is_ignored = |path: &str| {
+        IGNORED
             .iter()
             .any(|folder| path == *folder || path.starts_with(&format!("{folder}/")))
     };
     let kept: BTreeSet<&String> = changed
         .iter()
-        .filter(|path| !passing(path) && !before.contains(*path))
+        .filter(|path| !is_ignored(path) && !before.contains(*path))
         .collect();
     // The engine also lists the parent folders. Only download the deepest paths.
-    let leads_on = |path: &str| {
+    let has_children = |path: &str| {
         let below = format!("{path}/");
         kept.iter().any(|other| other.starts_with(&below))
     };
     kept.iter()
-        .filter(|path| !leads_on(path))
+        .filter(|path| !has_children(path))
         .map(|path| (**path).clone())
         .collect()
 }
@@ -114,14 +114,14 @@ impl Names {
     }
 }
 
-/// Returns the content of a file in an archive with complete paths.
+/// Returns the content of a file in an archive with full paths.
 pub(super) fn member(tar: &[u8], path: &str) -> Option<Vec<u8>> {
     let mut archive = tar::Archive::new(tar);
-    let is_meant = |entry: &tar::Entry<'_, &[u8]>| {
+    let is_match = |entry: &tar::Entry<'_, &[u8]>| {
         let found = entry.path();
         found.is_ok_and(|found| found == std::path::Path::new(path.trim_start_matches('/')))
     };
-    let mut entry = archive.entries().ok()?.flatten().find(is_meant)?;
+    let mut entry = archive.entries().ok()?.flatten().find(is_match)?;
     let mut bytes = Vec::new();
     entry.read_to_end(&mut bytes).ok()?;
     Some(bytes)
@@ -149,7 +149,7 @@ pub(super) fn unpack(root: &str, tar: &[u8], names: &Names) -> std::io::Result<V
         let text = String::from_utf8(content)
             .ok()
             .filter(|_| bytes <= TEXT_MAX)
-            .map(|text| super::runnable::there(&text));
+            .map(|text| super::scripts::from_container(&text));
         files.push(BootFile {
             path,
             mode: format!("{mode:04o}"),
@@ -168,7 +168,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_ends_of_ways_are_fetched_and_nothing_that_passes() {
+    fn only_the_deepest_paths_outside_ignored_folders_are_downloaded() {
         let paths = |list: &[&str]| {
             list.iter()
                 .map(|path| (*path).to_owned())

@@ -7,7 +7,7 @@ use regex::Regex;
 use super::Booted;
 
 /// Returns the command line of the agent of `program` if a command starts one in a container. Paths in it are
-/// converted to those on the machine.
+/// converted to paths on the machine.
 pub(super) fn agent_command(command: &[String], program: &str) -> Option<Vec<String>> {
     let is_engine = |word: &String| matches!(word.rsplit('/').next(), Some("docker" | "podman"));
     let after_engine = &command[command.iter().position(is_engine)?..];
@@ -19,9 +19,9 @@ pub(super) fn agent_command(command: &[String], program: &str) -> Option<Vec<Str
     let on_machine = |word: &String| {
         let start = word.find('/').unwrap_or(word.len());
         let (flag, path) = word.split_at(start);
-        let converted = volumes.iter().find_map(|(outside, inside)| {
-            let rest = path.strip_prefix(inside)?;
-            (rest.is_empty() || rest.starts_with('/')).then(|| format!("{flag}{outside}{rest}"))
+        let converted = volumes.iter().find_map(|(host_path, container_path)| {
+            let rest = path.strip_prefix(container_path)?;
+            (rest.is_empty() || rest.starts_with('/')).then(|| format!("{flag}{host_path}{rest}"))
         });
         converted.unwrap_or_else(|| word.clone())
     };
@@ -54,7 +54,7 @@ fn volumes(options: &[String]) -> Vec<(&str, &str)> {
 }
 
 /// Returns the command lines of the agents of `program` that the scripts start in containers.
-pub(super) fn started(booted: &Booted, program: &str) -> Vec<Vec<String>> {
+pub(super) fn agent_commands(booted: &Booted, program: &str) -> Vec<Vec<String>> {
     let calls = booted.calls.iter().filter(|call| call.run == 1);
     let commands = calls.map(|call| [std::slice::from_ref(&call.program), &call.words].concat());
     commands
@@ -67,9 +67,9 @@ static COMPOSE_IMAGE: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// Returns whether the scripts start a Compose file with the image of `program`.
-pub(super) fn is_composed(booted: &Booted, program: &str) -> bool {
+pub(super) fn is_started_by_compose(booted: &Booted, program: &str) -> bool {
     let starts = booted.calls.iter().any(|call| {
-        let has = |word: &str| call.words.iter().any(|one| one == word);
+        let has = |word: &str| call.words.iter().any(|argument| argument == word);
         has("up") && (call.program == "docker-compose" || has("compose"))
     });
     let texts = booted.files.iter().filter_map(|file| file.text.as_deref());
@@ -87,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn paths_of_an_agent_in_a_container_are_those_of_the_machine() {
+    fn container_paths_are_converted_to_paths_on_the_machine() {
         let line = "/usr/bin/docker run --name nomad -v /etc/n/:/config:ro --volume=/srv:/data \
                     hashicorp/nomad:1.6 agent -config=/config/a.hcl -data-dir /data -config /configs";
         let expected = "agent -config=/etc/n/a.hcl -data-dir /srv -config /configs";

@@ -3,7 +3,7 @@
 //! files with modes and owners, and a list of what would have been installed and started.
 //!
 //! The user data is executed because a script's text does not show which branches run, what `$(...)` returns,
-//! and who owns a file. This does not show whether a package or an address exists, whether AWS allows a
+//! or who owns a file. This does not show whether a package or an address exists, whether AWS allows a
 //! request, or how long anything takes. The agent does not run. Its stand-in answers like a healthy agent.
 
 mod agent;
@@ -11,9 +11,9 @@ mod attempts;
 mod container;
 mod files;
 mod in_container;
-mod lacking;
 mod log;
-mod runnable;
+mod missing;
+mod scripts;
 mod stand_ins;
 mod subjects;
 mod template;
@@ -33,19 +33,19 @@ use rehearse_cluster::engine::EngineError;
 use rehearse_plan::aws::{Image, Secrets, Setup};
 
 pub use self::agent::{
-    agent_files, consul_denies, consul_joins, is_only_installed, runs_beside, starts_agent,
+    agent_files, consul_denies, consul_joins, is_only_installed, starts_agent, starts_agent_of,
 };
 pub use self::attempts::{RUNS_AS, boot};
 pub use self::files::BootFile;
 pub use self::log::{Call, Kind};
-pub use self::runnable::{installs_nomad, nothing_to_run};
+pub use self::scripts::{installs_nomad, nothing_to_run};
 pub use self::subjects::subjects;
 pub use self::text::{ended, outcome, render};
 pub use self::usual::{IMAGE_CONFIGURES, usual_configuration, usual_configuration_of_both};
 
-/// Returns the missing programs, users and files because of which the user data failed.
+/// Returns the missing programs, users and files that made the user data fail.
 #[must_use]
-pub fn lacking(booted: &Booted) -> BTreeSet<String> {
+pub fn all_missing(booted: &Booted) -> BTreeSet<String> {
     booted.all_missing()
 }
 
@@ -53,9 +53,11 @@ pub fn lacking(booted: &Booted) -> BTreeSet<String> {
 /// must contain them.
 #[must_use]
 pub fn missing_agent_files(booted: &Booted) -> BTreeSet<String> {
-    let said = booted.first.said.iter();
-    let absent = said.filter_map(|line| lacking::absent(line));
-    absent
+    booted
+        .first
+        .said
+        .iter()
+        .filter_map(|line| missing::user_or_file(line))
         .chain(booted.first.lacking.iter().cloned())
         .filter(|name| name.starts_with('/') && name.contains("nomad"))
         .collect()
@@ -93,11 +95,11 @@ pub struct Subject {
     pub secrets: Secrets,
     /// Its architecture, as Debian calls it.
     pub arch: String,
-    /// AWS's region.
+    /// Its AWS region.
     pub region: String,
     /// Its availability zone.
     pub zone: String,
-    /// The answers of the stand-ins: path in their folder, and text.
+    /// The answers of the stand-ins, by their path below `/rehearse`.
     pub answers: BTreeMap<String, String>,
     /// Other changes to the machine, e.g. by provisioners.
     pub setup: Vec<Setup>,
@@ -110,7 +112,7 @@ pub struct Subject {
 }
 
 impl Subject {
-    /// Returns a text that only changes if the result of running the machine's user data could change.
+    /// Returns a hash that only changes if the result of running the machine's user data could change.
     #[must_use]
     pub fn fingerprint(&self, terms: &Terms) -> String {
         let Terms {
@@ -124,7 +126,7 @@ impl Subject {
         digest.iter().map(|byte| format!("{byte:02x}")).collect()
     }
 
-    /// Returns the name that AWS gives the machine: not that of its tag `Name`, but one that contains its address.
+    /// Returns the host name that AWS gives the machine. It is derived from the address, not from the tag `Name`.
     #[must_use]
     pub fn hostname(&self) -> String {
         let address = self.answers.get("address").map_or("", String::as_str);
@@ -134,8 +136,8 @@ impl Subject {
     /// Returns whether only user data configures the machine.
     #[must_use]
     pub fn is_bare(&self) -> bool {
-        let by_image = self.user_data.is_empty() && self.image.is_some();
-        self.setup.is_empty() && !by_image
+        let image_only = self.user_data.is_empty() && self.image.is_some();
+        self.setup.is_empty() && !image_only
     }
 }
 
@@ -168,7 +170,7 @@ pub struct Booted {
     pub calls: Vec<Call>,
     /// Parts of the user data that are not supported here.
     pub unread: Vec<String>,
-    /// Differences that are possible on the real machine.
+    /// Notes on what may differ on the real machine.
     pub notes: Vec<String>,
 }
 
@@ -212,7 +214,7 @@ pub enum End {
     OverTime(u64),
 }
 
-/// The result of a second run. On a real machine, this may happen after a reboot, or with an image that
+/// The result of a second run. On a real machine, one may happen after a reboot, or with an image that
 /// was made from the machine.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
@@ -254,8 +256,8 @@ impl Run {
         for line in &mut self.said {
             *line = secrets.hide(line);
         }
-        for one in &mut self.went_on {
-            one.text = secrets.hide(&one.text);
+        for failure in &mut self.went_on {
+            failure.text = secrets.hide(&failure.text);
         }
     }
 }
@@ -279,33 +281,33 @@ impl Booted {
         }
     }
 
-    /// Adds a note for each missing program, user and file because of which a run failed. The script
+    /// Adds a note for each missing program, user and file that made a run fail. The script
     /// may be correct, because the image of the real machine may contain them.
-    fn note_missing(&mut self) {
+    fn add_missing_notes(&mut self) {
         let notes = self.all_missing().into_iter().map(|name| {
-            let whose = match name.contains('/') && !name.starts_with('/') {
+            let remark = match name.contains('/') && !name.starts_with('/') {
                 true => "nor in the stand-ins for downloads",
                 false => "which may have it",
             };
             format!(
-                "`{name}` is not in the image that is used instead of the machine's own, {whose}: `--base-image REFERENCE` sets another one"
+                "`{name}` is not in the image that is used instead of the machine's own, {remark}: `--base-image REFERENCE` sets another one"
             )
         });
         self.notes.extend(notes);
     }
 
     /// Returns whether Nomad's program or user was missing.
-    fn lacks_nomad(&self) -> bool {
-        self.lacks_any_of(&["nomad", "run-nomad", "run-consul"])
+    fn is_nomad_missing(&self) -> bool {
+        self.is_any_missing(&["nomad", "run-nomad", "run-consul"])
     }
 
     /// Returns whether one of these programs or users was missing.
-    fn lacks_any_of(&self, names: &[&str]) -> bool {
-        let is_meant = |name: &String| {
+    fn is_any_missing(&self, names: &[&str]) -> bool {
+        let is_match = |name: &String| {
             let last = name.split([':', '/']).next_back().unwrap_or_default();
             names.contains(&last)
         };
-        self.all_missing().iter().any(is_meant)
+        self.all_missing().iter().any(is_match)
     }
 
     /// Returns missing programs. If a run failed, also returns missing users and files.
@@ -316,47 +318,52 @@ impl Booted {
         }
         let programs = runs.iter().flat_map(|run| run.lacking.iter().cloned());
         let failed = runs.iter().filter(|run| run.end != End::Exited(0));
-        let others =
-            failed.flat_map(|run| run.said.iter().filter_map(|line| lacking::absent(line)));
+        let others = failed.flat_map(|run| {
+            run.said
+                .iter()
+                .filter_map(|line| missing::user_or_file(line))
+        });
         programs.chain(others).collect()
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::lacking::missing;
-    use super::runnable::{Program, installs_nomad, notes};
+    use super::scripts::{BootScripts, installs_nomad, notes};
     use super::*;
 
     #[test]
-    fn a_part_is_run_by_what_its_first_line_says() {
+    fn the_first_line_of_a_part_selects_its_shell() {
         let first = |text: &str| {
-            let one = Program::new(&[], text, &[]).scripts.remove(0);
-            (one.name, one.flags)
+            let script = BootScripts::new(&[], text, &[]).parts.remove(0);
+            (script.name, script.flags)
         };
-        let run_by = |name: &str, flags: &str| (name.to_owned(), flags.to_owned());
-        assert_eq!(first("#!/bin/bash -ex\necho\n"), run_by("000.bash", "-ex"));
-        assert_eq!(first("#!/usr/bin/env bash\n"), run_by("000.bash", ""));
+        let expected = |name: &str, flags: &str| (name.to_owned(), flags.to_owned());
+        assert_eq!(
+            first("#!/bin/bash -ex\necho\n"),
+            expected("000.bash", "-ex")
+        );
+        assert_eq!(first("#!/usr/bin/env bash\n"), expected("000.bash", ""));
         let config = "#cloud-config\nruncmd: [ls]\nusers: []\n";
-        assert_eq!(first(config), run_by("000.sh", ""));
-        assert_eq!(runnable::unread(config), ["`users` of `#cloud-config`"]);
+        assert_eq!(first(config), expected("000.sh", ""));
+        assert_eq!(scripts::unsupported(config), ["`users` of `#cloud-config`"]);
         assert_eq!(nothing_to_run("#!/bin/sh\n"), None);
-        let why = nothing_to_run("echo hi > /etc/hi\n").unwrap();
+        let reason = nothing_to_run("echo hi > /etc/hi\n").unwrap();
         assert!(
-            why.contains("cloud-init ignores it with a warning"),
-            "{why}"
+            reason.contains("cloud-init ignores it with a warning"),
+            "{reason}"
         );
     }
 
     #[test]
-    fn a_file_of_somebody_who_is_not_there_yet_is_noted() {
+    fn a_file_whose_owner_does_not_exist_yet_gets_a_note() {
         let config = "#cloud-config\nwrite_files:\n  - path: /etc/a\n    owner: nomad:nomad\n";
         assert_eq!(notes(config).len(), 1);
         assert_eq!(notes("#!/bin/sh\nchown nomad:nomad /etc/a\n"), [""; 0]);
     }
 
     #[test]
-    fn who_installs_nomad_is_told_by_the_text() {
+    fn installing_nomad_is_detected_in_the_text() {
         for (text, installs) in [
             ("systemctl restart nomad\n# install nomad first\n", false),
             ("apt-get install -y nomad=1.8.3-1\n", true),
@@ -399,7 +406,7 @@ mod tests {
     }
 
     #[test]
-    fn secrets_are_told_nowhere_and_the_image_is_blamed_for_what_it_lacks() {
+    fn secrets_are_hidden_and_missing_programs_users_and_files_get_notes() {
         let key = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
         let lines = [
             "/rehearse/parts/00.bash: line 3: frob: command not found",
@@ -419,7 +426,10 @@ mod tests {
                 "cp: cannot stat 'cni/bridge': No such file or directory".to_owned(),
             ],
             // These programs are named in an earlier part of the output.
-            lacking: lines.iter().filter_map(|line| missing(line)).collect(),
+            lacking: lines
+                .iter()
+                .filter_map(|line| missing::program(line))
+                .collect(),
         };
         let line = format!("nomad operator gossip keyring install {key}");
         let mut booted = Booted {
@@ -434,7 +444,7 @@ mod tests {
             notes: Vec::new(),
         };
         booted.hide(&Secrets::default().and_of(&format!("encrypt = \"{key}\"\n")));
-        booted.note_missing();
+        booted.add_missing_notes();
         let json = serde_json::to_string(&booted).unwrap();
         assert!(!json.contains(key), "{json}");
         assert!(render(&booted).contains("install (sensitive value)"));

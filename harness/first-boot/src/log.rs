@@ -70,15 +70,15 @@ impl Call {
 /// Parses the log. If the time limit ended the script, an incomplete last record is ignored.
 pub(super) fn read(text: &str) -> Vec<Call> {
     let mut calls: Vec<Call> = Vec::new();
-    for new in text.split_terminator(RECORD).filter_map(call) {
+    for new in text.split_terminator(RECORD).filter_map(parse_record) {
         // The order only matters for calls that change something, not for waiting and requests.
-        let asks = matches!(new.kind, Kind::Wait | Kind::Agent | Kind::Download);
-        let far = if asks { calls.len() } else { 1 };
+        let is_poll = matches!(new.kind, Kind::Wait | Kind::Agent | Kind::Download);
+        let lookback = if is_poll { calls.len() } else { 1 };
         match calls
             .iter_mut()
             .rev()
-            .take(far)
-            .find(|call| same(call, &new))
+            .take(lookback)
+            .find(|call| is_same(call, &new))
         {
             Some(call) => call.times += 1,
             None => calls.push(new),
@@ -87,12 +87,12 @@ pub(super) fn read(text: &str) -> Vec<Call> {
     calls
 }
 
-fn same(one: &Call, other: &Call) -> bool {
+fn is_same(one: &Call, other: &Call) -> bool {
     (one.run, one.kind, &one.program, &one.words)
         == (other.run, other.kind, &other.program, &other.words)
 }
 
-fn call(record: &str) -> Option<Call> {
+fn parse_record(record: &str) -> Option<Call> {
     // Each field ends with the separator.
     let mut fields = record.strip_suffix(FIELD).unwrap_or(record).split(FIELD);
     let run = fields.next()?.trim().parse().ok()?;
@@ -123,10 +123,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn records_are_read_with_whatever_their_words_hold() {
+    fn arguments_may_contain_spaces_and_newlines() {
         let text = "1\u{1f}service\u{1f}systemctl\u{1f}restart\u{1f}nomad\u{1e}2\u{1f}cloud\u{1f}aws\u{1f}a b\nc\u{1e}3\u{1f}wa";
         let calls = read(text);
-        assert_eq!(calls.len(), 2, "a record that was cut short is none");
+        assert_eq!(calls.len(), 2, "a truncated record is ignored");
         assert_eq!((calls[0].run, calls[0].kind), (1, Kind::Service));
         assert_eq!(calls[0].line(), "systemctl restart nomad");
         assert_eq!(calls[1].words, ["a b\nc"]);
@@ -134,10 +134,10 @@ mod tests {
     }
 
     #[test]
-    fn what_a_loop_asks_is_one_record_and_changes_keep_their_order() {
+    fn polling_calls_are_combined_and_changes_keep_their_order() {
         let record = |kind: &str, words: &str| format!("1\u{1f}{kind}\u{1f}p\u{1f}{words}\u{1e}");
-        let turn = record("agent", "status") + &record("wait", "5");
-        let calls = read(&turn.repeat(1000));
+        let iteration = record("agent", "status") + &record("wait", "5");
+        let calls = read(&iteration.repeat(1000));
         let counts: Vec<_> = calls.iter().map(|call| (call.kind, call.times)).collect();
         assert_eq!(counts, [(Kind::Agent, 1000), (Kind::Wait, 1000)]);
         let service = record("service", "stop") + &record("service", "start");

@@ -10,8 +10,8 @@ pub(super) const SHIM: &str = concat!(
     include_str!("stand-in/main.sh"),
 );
 
-/// Programs that are always replaced, also if they are called by their path.
-pub(super) const TAKEN: &[&str] = &[
+/// Programs that are always replaced, even if they are called by their path.
+pub(super) const REPLACED: &[&str] = &[
     "sudo",
     "doas",
     "nohup",
@@ -242,8 +242,8 @@ pub(super) const TAKEN: &[&str] = &[
     // Replaces a downloaded script that a shell would run.
     "stand-in",
 ];
-/// Programs that are checked first. If the call is harmless, the image's own program runs.
-pub(super) const SEEN: &[&str] = &[
+/// Programs that are wrapped. If the call is harmless, the stand-in runs the image's own program.
+pub(super) const WRAPPED: &[&str] = &[
     "sleep",
     "file",
     "timeout",

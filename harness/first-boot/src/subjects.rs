@@ -5,35 +5,35 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::path::Path;
 
-use agent::cloud::Machine as Described;
+use agent::cloud::Machine as CloudMachine;
 use rehearse_nomad::spec::{Arch, Role, STAND_IN_ADDRESS, STAND_IN_INSTANCE, member_address};
 use rehearse_plan::aws::{AwsCluster, Image, Machine, image_downloads};
 
 use super::Subject;
-use super::template::filled_in;
+use super::template;
 
 /// Returns the machines whose user data is completely known, with their positions, and why the others are omitted.
 /// `dir` is the configuration's folder. The Packer templates of images are searched there and in its parents.
 #[must_use]
 pub fn subjects(cluster: &AwsCluster, dir: &Path) -> (Vec<(usize, Subject)>, Vec<String>) {
     let images = Image::find_near(dir);
-    let world = World::new(cluster, &image_downloads(&images, dir));
+    let cluster_answers = Answers::new(cluster, &image_downloads(&images, dir));
     let mut subjects = Vec::new();
-    let mut left_out = Vec::new();
+    let mut skipped = Vec::new();
     for (at, machine) in cluster.machines.iter().enumerate() {
         let image = Image::of(&images, machine);
-        let answers = world.answers(machine);
+        let answers = cluster_answers.answers(machine);
         match user_data(machine, image.is_some()) {
             Ok(user_data) => subjects.push((
                 at,
                 Subject {
                     name: name(machine),
                     label: label(cluster, machine),
-                    user_data: filled_in(&user_data, &answers),
+                    user_data: template::expand(&user_data, &answers),
                     secrets: cluster.secrets.clone(),
                     arch: machine.arch.unwrap_or(Arch::Amd64).to_string(),
-                    region: world.region(machine).to_owned(),
-                    zone: machine.zone(world.region(machine)),
+                    region: cluster_answers.region(machine).to_owned(),
+                    zone: machine.zone(cluster_answers.region(machine)),
                     answers,
                     setup: machine.setup.clone(),
                     image,
@@ -41,27 +41,30 @@ pub fn subjects(cluster: &AwsCluster, dir: &Path) -> (Vec<(usize, Subject)>, Vec
                     is_stock: machine.is_stock,
                 },
             )),
-            Err(why) => left_out.push(format!("`{}`: {why}", machine.address)),
+            Err(reason) => skipped.push(format!("`{}`: {reason}", machine.address)),
         }
     }
-    (subjects, left_out)
+    (subjects, skipped)
 }
 
 fn name(machine: &Machine) -> String {
     machine.name.known().unwrap_or(&machine.address).clone()
 }
 
-/// Returns the machine's name. If others have the same name, also returns its address.
+/// Returns the machine's name, followed by its address if others have the same name.
 fn label(cluster: &AwsCluster, machine: &Machine) -> String {
-    let own = name(machine);
-    let others = cluster.machines.iter().filter(|one| name(one) == own);
+    let own_name = name(machine);
+    let others = cluster
+        .machines
+        .iter()
+        .filter(|other| name(other) == own_name);
     match others.count() {
-        1 => own,
-        _ => format!("{own} ({})", machine.address),
+        1 => own_name,
+        _ => format!("{own_name} ({})", machine.address),
     }
 }
 
-/// Returns the user data to run. It may be empty if the machine's image or its provisioners can contain everything.
+/// Returns the user data to run. It may be empty if the machine's image or its provisioners may do all the setup.
 fn user_data(machine: &Machine, has_template: bool) -> Result<String, String> {
     let data = &machine.user_data;
     if let Some(text) = &data.stood_in {
@@ -88,34 +91,34 @@ fn user_data(machine: &Machine, has_template: bool) -> Result<String, String> {
 }
 
 /// The answers for all machines.
-struct World<'a> {
+struct Answers<'a> {
     cluster: &'a AwsCluster,
     region: String,
-    common: BTreeMap<String, String>,
+    shared: BTreeMap<String, String>,
 }
 
-impl<'a> World<'a> {
-    /// Creates the common answers. `given` contains the files that images download and that the repository contains.
-    fn new(cluster: &'a AwsCluster, given: &[(String, String)]) -> Self {
+impl<'a> Answers<'a> {
+    /// Creates the shared answers. `downloads` has the files that images download and that are in the repository.
+    fn new(cluster: &'a AwsCluster, downloads: &[(String, String)]) -> Self {
         let region = cluster.region.known().cloned();
-        let mut world = Self {
+        let mut cluster_answers = Self {
             cluster,
             region: region.unwrap_or_else(|| "us-east-1".to_owned()),
-            common: BTreeMap::new(),
+            shared: BTreeMap::new(),
         };
-        let servers = cluster.of_role(Role::Server).count() > 0;
+        let has_servers = cluster.of_role(Role::Server).count() > 0;
         let mut lines = String::new();
         for (at, machine) in cluster.machines.iter().enumerate() {
-            let described = world.described(machine);
+            let cloud_machine = cluster_answers.describe(machine);
             let count = machine.count.known().copied().unwrap_or(1);
-            if !servers || machine.role == Some(Role::Server) {
+            if !has_servers || machine.role == Some(Role::Server) {
                 for number in 0..count {
-                    let address = member_address(described.address, number);
-                    lines += &format!("{} {address}\n", described.name);
+                    let address = member_address(cloud_machine.address, number);
+                    lines += &format!("{} {address}\n", cloud_machine.name);
                 }
             }
             let ids: Vec<String> = (0..count.clamp(1, GROUP_MAX))
-                .map(|number| id(&described, number))
+                .map(|number| id(&cloud_machine, number))
                 .collect();
             for (number, id) in ids.iter().enumerate() {
                 let folder = match number {
@@ -123,31 +126,42 @@ impl<'a> World<'a> {
                     // These are listed first, so a script that takes the first machine does not find itself.
                     _ => format!("machines/+{at}-{number}"),
                 };
-                let member = Described {
-                    address: member_address(described.address, number),
-                    ..described.clone()
+                let member = CloudMachine {
+                    address: member_address(cloud_machine.address, number),
+                    ..cloud_machine.clone()
                 };
                 let answers = ec2_answers(&member, id).into_iter();
                 let answers = answers.map(|(path, text)| (format!("{folder}/{path}"), text));
-                world.common.extend(answers);
+                cluster_answers.shared.extend(answers);
             }
-            if let Some(name) = described.tags.get(GROUP) {
+            if let Some(name) = cloud_machine.tags.get(GROUP_TAG) {
                 let mut add = |path: &str, text: String| {
-                    world.common.insert(format!("groups/{at}/{path}"), text);
+                    cluster_answers
+                        .shared
+                        .insert(format!("groups/{at}/{path}"), text);
                 };
                 add("name", name.clone());
                 add("ids", ids.join("\n") + "\n");
-                add("json", group(name, &ids, &described.zone));
+                add("json", group_json(name, &ids, &cloud_machine.zone));
             }
         }
-        world.common.insert("servers".to_owned(), lines);
+        cluster_answers.shared.insert("servers".to_owned(), lines);
         let mut index = String::new();
-        for (at, (address, text)) in cluster.available_downloads.iter().chain(given).enumerate() {
+        for (at, (address, text)) in cluster
+            .available_downloads
+            .iter()
+            .chain(downloads)
+            .enumerate()
+        {
             index += &format!("{address} /rehearse/given/{at}\n");
-            world.common.insert(format!("given/{at}"), text.clone());
+            cluster_answers
+                .shared
+                .insert(format!("given/{at}"), text.clone());
         }
-        world.common.insert("given/index".to_owned(), index);
-        world
+        cluster_answers
+            .shared
+            .insert("given/index".to_owned(), index);
+        cluster_answers
     }
 
     /// Returns the machine's region, or that of the configuration.
@@ -161,11 +175,12 @@ impl<'a> World<'a> {
         host.parse().unwrap_or(Ipv4Addr::LOCALHOST)
     }
 
-    /// Returns the data that a machine's metadata service has.
-    fn described(&self, machine: &Machine) -> Described {
-        let is = |fact: Option<&String>, word: &str| fact.is_some_and(|known| known == word);
-        let known_or =
-            |fact: Option<&String>, usual: &str| fact.map_or(usual, String::as_str).to_owned();
+    /// Returns the data for a machine's metadata service.
+    fn describe(&self, machine: &Machine) -> CloudMachine {
+        let equals = |value: Option<&String>, word: &str| value.is_some_and(|known| known == word);
+        let known_or = |value: Option<&String>, default: &str| {
+            value.map_or(default, String::as_str).to_owned()
+        };
         let tags = machine
             .tags
             .iter()
@@ -175,9 +190,9 @@ impl<'a> World<'a> {
             .collect();
         if machine.address.contains("aws_autoscaling_group.") {
             let group = machine.scaling_group.clone();
-            tags.insert(GROUP.to_owned(), group.unwrap_or_else(|| name(machine)));
+            tags.insert(GROUP_TAG.to_owned(), group.unwrap_or_else(|| name(machine)));
         }
-        Described {
+        CloudMachine {
             name: name(machine),
             address: self.host(machine),
             link_local: Ipv4Addr::LOCALHOST,
@@ -189,20 +204,20 @@ impl<'a> World<'a> {
                 _ => "x86_64".to_owned(),
             },
             tags,
-            metadata: !is(machine.metadata.endpoint.known(), "disabled"),
-            tokens: is(machine.metadata.tokens.known(), "required"),
-            shows_tags: is(machine.metadata.tags.known(), "enabled"),
+            metadata: !equals(machine.metadata.endpoint.known(), "disabled"),
+            tokens: equals(machine.metadata.tokens.known(), "required"),
+            shows_tags: equals(machine.metadata.tags.known(), "enabled"),
             role: None,
             may_describe: true,
         }
     }
 
     fn answers(&self, machine: &Machine) -> BTreeMap<String, String> {
-        let mut answers = self.common.clone();
-        let described = self.described(machine);
-        let id = described.id();
-        let address = described.address.to_string();
-        let mut metadata = described.instance_metadata(self.region(machine));
+        let mut answers = self.shared.clone();
+        let cloud_machine = self.describe(machine);
+        let id = cloud_machine.id();
+        let address = cloud_machine.address.to_string();
+        let mut metadata = cloud_machine.instance_metadata(self.region(machine));
         // On AWS, the public address is always a different one. Here, the machine has only one address.
         metadata.insert("meta-data/public-ipv4".to_owned(), address.clone());
         for (path, text) in metadata {
@@ -211,24 +226,35 @@ impl<'a> World<'a> {
                 text.replace(&id, STAND_IN_INSTANCE),
             );
         }
-        if described.tokens {
+        if cloud_machine.tokens {
             answers.insert("tokens-required".to_owned(), String::new());
         }
         answers.insert("address".to_owned(), address);
-        let block = |one: &Machine| one.address.split('[').next().unwrap_or_default().to_owned();
+        let block = |other: &Machine| {
+            other
+                .address
+                .split('[')
+                .next()
+                .unwrap_or_default()
+                .to_owned()
+        };
         let peers = self
             .cluster
             .machines
             .iter()
-            .filter(|one| block(one) == block(machine));
+            .filter(|other| block(other) == block(machine));
         let peers: usize = peers
-            .map(|one| one.count.known().copied().unwrap_or(1))
+            .map(|other| other.count.known().copied().unwrap_or(1))
             .sum();
         answers.insert("own/count".to_owned(), peers.to_string());
-        let own = |one: &Machine| one.address == machine.address;
-        let own = self.cluster.machines.iter().position(own);
-        answers.extend(own.map(|at| ("own/machine".to_owned(), at.to_string())));
-        for (key, value) in described.tags.iter().filter(|(key, _)| !key.contains('/')) {
+        let is_this = |other: &Machine| other.address == machine.address;
+        let position = self.cluster.machines.iter().position(is_this);
+        answers.extend(position.map(|at| ("own/machine".to_owned(), at.to_string())));
+        for (key, value) in cloud_machine
+            .tags
+            .iter()
+            .filter(|(key, _)| !key.contains('/'))
+        {
             answers.insert(format!("own/tags/{key}"), value.clone());
         }
         for disk in &machine.disks {
@@ -242,12 +268,12 @@ impl<'a> World<'a> {
 }
 
 /// The tag with the name of a machine's group.
-const GROUP: &str = "aws:autoscaling:groupName";
+const GROUP_TAG: &str = "aws:autoscaling:groupName";
 /// The maximum number of machines in a group that get separate answers.
 const GROUP_MAX: usize = 64;
 
 /// Returns the ID of one of the machines in a group.
-fn id(machine: &Described, number: usize) -> String {
+fn id(machine: &CloudMachine, number: usize) -> String {
     let id = machine.id();
     match number {
         0 => id,
@@ -256,11 +282,11 @@ fn id(machine: &Described, number: usize) -> String {
 }
 
 /// Returns EC2's answers about a machine, each with its path in the machine's folder.
-fn ec2_answers(machine: &Described, id: &str) -> Vec<(String, String)> {
+fn ec2_answers(machine: &CloudMachine, id: &str) -> Vec<(String, String)> {
     let address = machine.address.to_string();
     let host = format!("ip-{}.ec2.internal", address.replace('.', "-"));
     let mut answers = vec![
-        ("json".to_owned(), json(machine, id, &host)),
+        ("json".to_owned(), instance_json(machine, id, &host)),
         ("id".to_owned(), id.to_owned()),
         ("InstanceId".to_owned(), id.to_owned()),
         ("PrivateIpAddress".to_owned(), address),
@@ -272,8 +298,8 @@ fn ec2_answers(machine: &Described, id: &str) -> Vec<(String, String)> {
     answers
 }
 
-/// Returns a group in the format of AWS's command line.
-fn group(name: &str, ids: &[String], zone: &str) -> String {
+/// Returns a group in the format of the AWS CLI.
+fn group_json(name: &str, ids: &[String], zone: &str) -> String {
     let machines = ids.iter().map(|id| {
         serde_json::json!({
             "InstanceId": id,
@@ -292,8 +318,8 @@ fn group(name: &str, ids: &[String], zone: &str) -> String {
     .to_string()
 }
 
-/// Returns a machine in the format of AWS's command line.
-fn json(machine: &Described, id: &str, host: &str) -> String {
+/// Returns a machine in the format of the AWS CLI.
+fn instance_json(machine: &CloudMachine, id: &str, host: &str) -> String {
     let tags = machine.tags.iter();
     let tags: Vec<_> = tags
         .map(|(key, value)| serde_json::json!({ "Key": key, "Value": value }))

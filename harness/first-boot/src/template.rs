@@ -9,7 +9,7 @@ use rehearse_plan::aws::parts::JINJA;
 
 /// A variable of cloud-init: `{{ v1.region }}`, `{{ ds.meta_data.local_ipv4 }}`. Others may belong to
 /// templates that the machine's programs use.
-static FACT: LazyLock<Regex> = LazyLock::new(|| {
+static VARIABLE: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(
         r"\{\{-?\s*(?:(?<data>ds\.meta_data\.)|v1\.|(?<bare>))(?<name>[a-z0-9_.]+)\s*(?:\|[^}]*)?\}\}",
     )
@@ -17,15 +17,15 @@ static FACT: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// Variables that also work without a prefix, with their paths in the metadata.
-const FACTS: &[(&str, &str)] = &[
+const METADATA_PATHS: &[(&str, &str)] = &[
     ("availability_zone", "placement/availability-zone"),
     ("instance_id", "instance-id"),
     ("local_hostname", "local-hostname"),
     ("region", "placement/region"),
 ];
 
-/// Other variables that also work without a prefix, with their usual values.
-const USUAL: &[(&str, &str)] = &[
+/// Other variables that also work without a prefix, with the values that are used here.
+const DEFAULTS: &[(&str, &str)] = &[
     ("cloud_id", "aws"),
     ("cloud_name", "aws"),
     ("distro", "ubuntu"),
@@ -35,11 +35,11 @@ const USUAL: &[(&str, &str)] = &[
 ];
 
 /// Replaces the variables that cloud-init replaces. `answers` contains the machine's metadata.
-pub(super) fn filled_in(text: &str, answers: &BTreeMap<String, String>) -> String {
+pub(super) fn expand(text: &str, answers: &BTreeMap<String, String>) -> String {
     if !text.contains(JINJA) {
         return text.to_owned();
     }
-    let fact = |found: &Captures<'_>| {
+    let replace = |found: &Captures<'_>| {
         let name = &found["name"];
         let known = |all: &[(&str, &'static str)]| {
             let found = all.iter().find(|(known, _)| *known == name);
@@ -47,17 +47,17 @@ pub(super) fn filled_in(text: &str, answers: &BTreeMap<String, String>) -> Strin
         };
         let path = match found.name("data") {
             Some(_) => Some(name.replace('.', "/").replace('_', "-")),
-            None => known(FACTS).map(str::to_owned),
+            None => known(METADATA_PATHS).map(str::to_owned),
         };
         let metadata = path.map(|path| answers.get(&format!("metadata/meta-data/{path}")));
-        match (metadata, known(USUAL)) {
+        match (metadata, known(DEFAULTS)) {
             (Some(value), _) => value.cloned().unwrap_or_else(|| STAND_IN.to_owned()),
-            (None, Some(usual)) => usual.to_owned(),
+            (None, Some(default)) => default.to_owned(),
             (None, None) if found.name("bare").is_some() => found[0].to_owned(),
             (None, None) => STAND_IN.to_owned(),
         }
     };
-    FACT.replace_all(text, fact).into_owned()
+    VARIABLE.replace_all(text, replace).into_owned()
 }
 
 #[cfg(test)]
@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_template_gets_the_facts_of_its_machine() {
+    fn variables_are_replaced_with_the_metadata_of_the_machine() {
         let answers = [
             ("placement/region", "eu-west-1"),
             ("local-ipv4", "10.0.0.9"),
@@ -74,10 +74,10 @@ mod tests {
             answers.map(|(path, text)| (format!("metadata/meta-data/{path}"), text.to_owned()));
         let answers = BTreeMap::from(answers);
         let text = "## template: jinja\n#!/bin/sh\necho {{ v1.region }} {{region}} {{ ds.meta_data.local_ipv4 }} {{ v1.distro }} {{ key }} {{ v1.other }}\n";
-        let filled = filled_in(text, &answers);
+        let expanded = expand(text, &answers);
         let expected = "echo eu-west-1 eu-west-1 10.0.0.9 ubuntu {{ key }} stand-in\n";
-        assert!(filled.ends_with(expected), "{filled}");
+        assert!(expanded.ends_with(expected), "{expanded}");
         let plain = &text[JINJA.len()..];
-        assert_eq!(filled_in(plain, &answers), plain);
+        assert_eq!(expand(plain, &answers), plain);
     }
 }

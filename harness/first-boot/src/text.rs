@@ -1,4 +1,4 @@
-//! Prints the result of a first boot as readable text.
+//! Formats the result of a first boot as readable text.
 
 use std::collections::BTreeMap;
 
@@ -24,18 +24,18 @@ fn write(booted: &Booted, text: &mut Lines) -> std::fmt::Result {
         ended(&booted.first)
     )?;
     if booted.is_well() {
-        writeln!(text, "  second run   {}", again(&booted.again))?;
+        writeln!(text, "  second run   {}", second_run(&booted.again))?;
     } else {
         for line in &booted.first.said {
             writeln!(text, "    | {line}")?;
         }
     }
-    for one in booted.first.went_on.iter().take(CALLS_SHOWN) {
+    for failure in booted.first.went_on.iter().take(CALLS_SHOWN) {
         let WentOn {
             line,
             text: command,
             code,
-        } = one;
+        } = failure;
         writeln!(
             text,
             "  continued     after line {line} failed with exit code {code}: `{command}`"
@@ -50,8 +50,8 @@ fn write(booted: &Booted, text: &mut Lines) -> std::fmt::Result {
     {
         writeln!(text, "                and after {more} more")?;
     }
-    files(booted, text)?;
-    calls(booted, text)?;
+    write_files(booted, text)?;
+    write_calls(booted, text)?;
     for unread in &booted.unread {
         writeln!(text, "  not run: {unread}")?;
     }
@@ -61,32 +61,32 @@ fn write(booted: &Booted, text: &mut Lines) -> std::fmt::Result {
     Ok(())
 }
 
-fn files(booted: &Booted, text: &mut Lines) -> std::fmt::Result {
+fn write_files(booted: &Booted, text: &mut Lines) -> std::fmt::Result {
     if booted.files.is_empty() {
         return Ok(());
     }
-    let until = if booted.is_well() {
+    let title = if booted.is_well() {
         "files"
     } else {
         "files until then"
     };
-    writeln!(text, "  {until}")?;
+    writeln!(text, "  {title}")?;
     for file in &booted.files {
-        let what = if file.program {
+        let description = if file.program {
             "stand-in for a program".to_owned()
         } else {
             format!("{} bytes", file.bytes)
         };
         writeln!(
             text,
-            "    {} {:<15} {}  {what}",
+            "    {} {:<15} {}  {description}",
             file.mode, file.owner, file.path
         )?;
     }
     Ok(())
 }
 
-fn calls(booted: &Booted, text: &mut Lines) -> std::fmt::Result {
+fn write_calls(booted: &Booted, text: &mut Lines) -> std::fmt::Result {
     let mut kinds: BTreeMap<Kind, Vec<&Call>> = BTreeMap::new();
     for call in booted.calls.iter().filter(|call| call.run == 1) {
         kinds.entry(call.kind).or_default().push(call);
@@ -98,7 +98,7 @@ fn calls(booted: &Booted, text: &mut Lines) -> std::fmt::Result {
                 text,
                 "    {} times, {} s in all",
                 calls.iter().map(|call| call.times).sum::<usize>(),
-                seconds(&calls)
+                waited_seconds(&calls)
             )?;
             continue;
         }
@@ -131,17 +131,17 @@ pub fn outcome(run: &Run) -> String {
 
 /// Returns how a run ended. `took` is a text about its duration, or empty.
 fn outcome_and_duration(run: &Run, took: &str) -> String {
-    let at = run.line.as_ref().map_or_else(String::new, |(line, text)| {
+    let location = run.line.as_ref().map_or_else(String::new, |(line, text)| {
         format!(" in line {line}: `{text}`")
     });
     match run.end {
         End::Exited(0) => format!("succeeded{took}"),
-        End::Exited(code) => format!("failed with exit code {code}{took}{at}"),
-        End::OverTime(limit) => format!("did not end within {limit} s{at}"),
+        End::Exited(code) => format!("failed with exit code {code}{took}{location}"),
+        End::OverTime(limit) => format!("did not end within {limit} s{location}"),
     }
 }
 
-fn again(again: &Again) -> String {
+fn second_run(again: &Again) -> String {
     match again {
         Again::Harmless => "harmless: no file changes, no service is restarted".to_owned(),
         Again::Changes { files, restarts } => {
@@ -175,13 +175,13 @@ fn heading(kind: Kind) -> &'static str {
     }
 }
 
-fn seconds(calls: &[&Call]) -> f64 {
-    let of = |call: &&Call| -> f64 {
+fn waited_seconds(calls: &[&Call]) -> f64 {
+    let total = |call: &&Call| -> f64 {
         let texts = call.words.iter();
         let once: f64 = texts
             .filter_map(|word| word.trim_end_matches('s').parse::<f64>().ok())
             .sum();
         once * call.times as f64
     };
-    calls.iter().map(of).sum()
+    calls.iter().map(total).sum()
 }

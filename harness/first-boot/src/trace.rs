@@ -7,24 +7,24 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use super::runnable::Runnable;
+use super::scripts::Script;
 
-static TRACED: LazyLock<Regex> = LazyLock::new(|| {
+static TRACE_LINE: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"^(?<depth>\++)rehearse:(?:(?<part>[^:]*):)?(?<line>\d*):(?<words>.*)")
         .expect("a valid pattern")
 });
 
-/// The messages of bash when it stops at a line before executing it. The trace does not contain that line.
-static REFUSED: LazyLock<Regex> = LazyLock::new(|| {
+/// The messages that bash prints when it stops at a line before executing it. The trace does not contain that line.
+static REJECTED: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"^\S*?(?<part>[^/\s]+): line (?<line>\d+): .*(?:unbound variable|parameter null or not set|parameter not set|bad substitution|syntax error.*)$")
         .expect("a valid pattern")
 });
 
 /// Which last line is wanted: the one at which a script ended, or the current one of a script that did not end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Last {
+pub(super) enum LastLine {
     /// The last line of the script itself. Background commands (`exec > >(tee ...)`) and subshells
-    /// (`$(...)`) may write to the trace later. Commands of an exit trap are not the place where it ended.
+    /// (`$(...)`) may write to the trace later. Commands of an exit trap do not count.
     Ended,
     /// The last line of anything that runs.
     Running,
@@ -32,12 +32,12 @@ pub(super) enum Last {
 
 /// Returns the last line of a part in a trace, from 1. For commands of traps, `bash` writes line 1, so
 /// line 1 is ignored.
-pub(super) fn last_line(trace: &str, part: &Runnable, last: Last) -> Option<usize> {
+pub(super) fn last_line(trace: &str, part: &Script, last: LastLine) -> Option<usize> {
     let mut numbered = None;
-    let mut within = None;
+    let mut nested = None;
     let mut commands: Vec<&str> = Vec::new();
     for line in trace.lines() {
-        let Some(found) = TRACED.captures(line) else {
+        let Some(found) = TRACE_LINE.captures(line) else {
             continue;
         };
         if found
@@ -46,23 +46,23 @@ pub(super) fn last_line(trace: &str, part: &Runnable, last: Last) -> Option<usiz
         {
             continue;
         }
-        let beside = last == Last::Ended && found["depth"].len() > 1;
+        let is_subshell = last == LastLine::Ended && found["depth"].len() > 1;
         match found["line"].parse::<usize>() {
-            Ok(line) if line > 1 && beside => within = Some(line),
+            Ok(line) if line > 1 && is_subshell => nested = Some(line),
             Ok(line) if line > 1 => numbered = Some(line),
-            Ok(_) if last == Last::Ended && numbered.is_some() => break,
+            Ok(_) if last == LastLine::Ended && numbered.is_some() => break,
             Ok(_) => {}
             Err(_) => commands.push(found.name("words").map_or("", |words| words.as_str())),
         }
     }
     numbered
-        .or(within)
-        .or_else(|| by_words(&commands, &part.text))
+        .or(nested)
+        .or_else(|| find_by_words(&commands, &part.text))
 }
 
 /// Returns the line that bash could not execute, if the last line of the output reports one.
-pub(super) fn refused(said: &[String], part: &str) -> Option<usize> {
-    let found = REFUSED.captures(said.last()?)?;
+pub(super) fn rejected_line(output: &[String], part: &str) -> Option<usize> {
+    let found = REJECTED.captures(output.last()?)?;
     (&found["part"] == part)
         .then(|| found["line"].parse().ok())
         .flatten()
@@ -102,26 +102,27 @@ pub(super) fn failures(records: &str) -> Vec<Failure> {
     records.lines().filter_map(parse).collect()
 }
 
-/// Returns the last line of a part that failed.
+/// Returns the line of the last failed command of a part.
 pub(super) fn last_failure(failures: &[Failure], part: &str) -> Option<usize> {
     let failure = failures.iter().rfind(|failure| failure.part == part)?;
     Some(failure.line)
 }
 
 /// Returns whether a line of the output belongs to the trace.
-pub(super) fn is_of_trace(line: &str) -> bool {
-    TRACED.is_match(line)
+pub(super) fn is_trace_line(line: &str) -> bool {
+    TRACE_LINE.is_match(line)
 }
 
 /// Follows the commands through the script. Each command is assumed to be in the next line that contains
 /// most of its words. Because of loops, the search continues at the top after the last line.
-fn by_words(commands: &[&str], script: &str) -> Option<usize> {
-    let lines: Vec<String> = script.lines().map(plain).collect();
+fn find_by_words(commands: &[&str], script: &str) -> Option<usize> {
+    let lines: Vec<String> = script.lines().map(without_quoting).collect();
     let mut at = None;
     for command in commands {
         let words: Vec<&str> = command.split_whitespace().collect();
-        let has =
-            |count: usize, line: &str| !line.starts_with('#') && within(line, &words[..count]);
+        let has = |count: usize, line: &str| {
+            !line.starts_with('#') && contains_words(line, &words[..count])
+        };
         let best = (1..=words.len())
             .rev()
             .find(|count| lines.iter().any(|line| has(*count, line)));
@@ -129,25 +130,25 @@ fn by_words(commands: &[&str], script: &str) -> Option<usize> {
             continue;
         };
         let from = at.unwrap_or(0);
-        let mut places = (from..lines.len()).chain(0..from);
-        at = places.find(|place| has(best, &lines[*place])).or(at);
+        let mut candidates = (from..lines.len()).chain(0..from);
+        at = candidates.find(|index| has(best, &lines[*index])).or(at);
     }
     at.map(|line| line + 1)
 }
 
 /// Returns whether a line contains these words in this order, without others between them.
-fn within(line: &str, words: &[&str]) -> bool {
+fn contains_words(line: &str, words: &[&str]) -> bool {
     let all: Vec<&str> = line.split_whitespace().collect();
     all.windows(words.len()).any(|window| {
         window
             .iter()
             .zip(words)
-            .all(|(one, word)| one.trim_end_matches(';') == *word)
+            .all(|(actual, word)| actual.trim_end_matches(';') == *word)
     })
 }
 
 /// Returns a line without the characters that the shell removes.
-fn plain(line: &str) -> String {
+fn without_quoting(line: &str) -> String {
     line.trim()
         .chars()
         .filter(|c| !matches!(c, '"' | '\'' | '\\' | '(' | ')' | '`'))
@@ -158,8 +159,8 @@ fn plain(line: &str) -> String {
 mod tests {
     use super::*;
 
-    fn last(trace: &str, name: &str, text: &str, last: Last) -> Option<usize> {
-        let part = Runnable {
+    fn last(trace: &str, name: &str, text: &str, last: LastLine) -> Option<usize> {
+        let part = Script {
             name: name.to_owned(),
             flags: String::new(),
             text: text.to_owned(),
@@ -169,41 +170,45 @@ mod tests {
     }
 
     #[test]
-    fn the_last_line_is_of_the_script_itself() {
+    fn lines_of_sourced_files_and_traps_are_ignored() {
         let trace = "+rehearse:00.bash:3:set -e\n++rehearse:00.bash:7:date\n+rehearse:os-release:9:ID=x\n+rehearse:00.bash:1:rm -rf /tmp/x\n";
-        assert_eq!(last(trace, "00.bash", "", Last::Running), Some(7));
+        assert_eq!(last(trace, "00.bash", "", LastLine::Running), Some(7));
         assert_eq!(
-            last("+rehearse:4:false\n", "00.sh", "", Last::Ended),
+            last("+rehearse:4:false\n", "00.sh", "", LastLine::Ended),
             Some(4)
         );
-        assert_eq!(last("", "00.sh", "false\n", Last::Ended), None);
+        assert_eq!(last("", "00.sh", "false\n", LastLine::Ended), None);
     }
 
     #[test]
-    fn where_a_script_ended_is_not_where_its_log_or_its_trap_is() {
+    fn background_commands_and_exit_traps_are_not_the_last_line() {
         let trace = "+rehearse:00.bash:2:exec\n+rehearse:00.bash:3:trap cleanup EXIT\n+rehearse:00.bash:9:false\n\
             ++rehearse:00.bash:2:tee /var/log/x\n+rehearse:00.bash:1:cleanup\n+rehearse:00.bash:5:rm -rf /tmp/x\n";
-        assert_eq!(last(trace, "00.bash", "", Last::Ended), Some(9));
+        assert_eq!(last(trace, "00.bash", "", LastLine::Ended), Some(9));
         let inner = "++rehearse:00.bash:7:date\n";
-        assert_eq!(last(inner, "00.bash", "", Last::Ended), Some(7));
+        assert_eq!(last(inner, "00.bash", "", LastLine::Ended), Some(7));
     }
 
     #[test]
-    fn what_bash_gave_up_in_is_told_by_bash() {
-        let said = |line: &str| refused(&["other".to_owned(), line.to_owned()], "00.bash");
+    fn a_rejected_line_is_found_in_the_error_message_of_bash() {
+        let rejected =
+            |line: &str| rejected_line(&["other".to_owned(), line.to_owned()], "00.bash");
         let at = "/rehearse/parts/00.bash: line 12: ";
-        assert_eq!(said(&format!("{at}ADDR: unbound variable")), Some(12));
+        assert_eq!(rejected(&format!("{at}ADDR: unbound variable")), Some(12));
         assert_eq!(
-            said(&format!("{at}syntax error near unexpected token `fi'")),
+            rejected(&format!("{at}syntax error near unexpected token `fi'")),
             Some(12)
         );
         assert_eq!(
-            said(&format!("{at}ls: command not found")),
+            rejected(&format!("{at}ls: command not found")),
             None,
-            "the trace has it"
+            "this line is in the trace"
         );
-        assert_eq!(said("/opt/other.sh: line 12: x: unbound variable"), None);
-        assert_eq!(refused(&[], "00.bash"), None);
+        assert_eq!(
+            rejected("/opt/other.sh: line 12: x: unbound variable"),
+            None
+        );
+        assert_eq!(rejected_line(&[], "00.bash"), None);
     }
 
     #[test]
@@ -216,20 +221,20 @@ mod tests {
     }
 
     #[test]
-    fn a_shell_without_numbers_has_its_lines_found_by_their_words() {
+    fn lines_are_found_by_their_words_if_the_trace_has_no_numbers() {
         let script = "#!/bin/sh\n# sleep 5\nsleep 5\ncurl -o \"$TO\" x\nuntil nslookup 'a b' 2> /dev/null; do\n  sleep 5\ndone; date\n";
         let line = |commands: &[&str]| {
             let trace: String = commands
                 .iter()
                 .map(|command| format!("+rehearse::{command}\n"))
                 .collect();
-            last(&trace, "00.sh", script, Last::Ended)
+            last(&trace, "00.sh", script, LastLine::Ended)
         };
         assert_eq!(line(&["sleep 5"]), Some(3));
         assert_eq!(line(&["sleep 5", "curl -o /tmp/x x"]), Some(4), "expanded");
         let looped = ["sleep 5", "curl -o /t x", "nslookup a b", "sleep 5"];
-        assert_eq!(line(&looped), Some(6), "the second of two alike");
+        assert_eq!(line(&looped), Some(6), "the second of two equal lines");
         assert_eq!(line(&["nslookup a b", "sleep 5", "nslookup a b"]), Some(5));
-        assert_eq!(line(&["unheard of"]), None);
+        assert_eq!(line(&["unknown command"]), None);
     }
 }

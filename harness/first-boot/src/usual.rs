@@ -13,14 +13,14 @@ pub const IMAGE_CONFIGURES: &str = "its image configures the agent";
 
 /// Returns the agent's configuration files that the user data changes, but that neither the user data nor the image
 /// used here provides. There are none if another file enables the agent.
-pub(super) fn wanted(booted: &Booted) -> BTreeSet<String> {
+pub(super) fn missing_files(booted: &Booted) -> BTreeSet<String> {
     let files = super::agent_files(booted);
     if files.iter().any(|(_, text)| text.contains("enabled")) {
         return BTreeSet::new();
     }
-    let mut wanted = super::missing_agent_files(booted);
-    wanted.retain(|path| path.ends_with(".hcl") || path.ends_with(".json"));
-    wanted
+    let mut missing = super::missing_agent_files(booted);
+    missing.retain(|path| path.ends_with(".hcl") || path.ends_with(".json"));
+    missing
 }
 
 /// Returns the same machine with these files in its image.
@@ -45,10 +45,10 @@ pub(super) fn note(paths: &BTreeSet<String>) -> String {
 
 /// Returns the usual content of a file. The file's name determines the role, or else the machine's name.
 fn configuration(path: &str, subject: &Subject) -> String {
-    let is_of_client = |text: &str| ["client", "worker"].iter().any(|word| text.contains(word));
+    let names_client = |text: &str| ["client", "worker"].iter().any(|word| text.contains(word));
     let file = path.rsplit('/').next().unwrap_or_default();
     let is_client =
-        is_of_client(file) || (!file.contains("server") && is_of_client(&subject.label));
+        names_client(file) || (!file.contains("server") && names_client(&subject.label));
     let role = if is_client {
         Role::Client
     } else {
@@ -88,7 +88,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_of_the_image_has_the_role_of_its_name() {
+    fn the_name_of_a_file_determines_its_role() {
         let subject = Subject {
             name: "node-1".to_owned(),
             label: "node-1".to_owned(),
@@ -115,8 +115,8 @@ mod tests {
             ),
         ] {
             let paths = BTreeSet::from([path.to_owned()]);
-            let with = with_files(&subject, &paths);
-            assert_eq!(with.answers[&format!("usual{path}")], expected);
+            let changed = with_files(&subject, &paths);
+            assert_eq!(changed.answers[&format!("usual{path}")], expected);
         }
     }
 }

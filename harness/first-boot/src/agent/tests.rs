@@ -1,4 +1,4 @@
-//! Tests with the files and calls that a first boot leaves.
+//! Tests with the files and calls that result from a first boot.
 
 use super::super::{Again, BootFile, Call, End, Run};
 use super::*;
@@ -41,7 +41,7 @@ fn booted(files: &[(&str, &str)], started: &[&str]) -> Booted {
     }
 }
 
-fn left(files: &[(&str, &str)], started: &[&str]) -> Vec<String> {
+fn config_files(files: &[(&str, &str)], started: &[&str]) -> Vec<String> {
     agent_files(&booted(files, started))
         .into_iter()
         .map(|(path, _)| path)
@@ -104,7 +104,7 @@ fn addresses_that_a_script_passes_to_the_running_agent_are_used() {
 }
 
 #[test]
-fn the_folder_of_the_package_is_read_in_the_order_of_its_names() {
+fn the_default_folder_is_read_in_alphabetical_order() {
     let files = [
         ("/etc/nomad.d/server.hcl", "server {}"),
         ("/etc/nomad.d/base.hcl", "name = \"a\""),
@@ -113,7 +113,7 @@ fn the_folder_of_the_package_is_read_in_the_order_of_its_names() {
         ("/etc/nomad.d/.hidden.hcl", ""),
         ("/opt/nomad/jobs/web.nomad.hcl", "job \"web\" {}"),
     ];
-    let found = left(&files, &[]);
+    let found = config_files(&files, &[]);
     assert_eq!(found, ["/etc/nomad.d/base.hcl", "/etc/nomad.d/server.hcl"]);
 }
 
@@ -144,7 +144,7 @@ fn only_the_started_unit_of_an_image_counts() {
 }
 
 #[test]
-fn what_the_agent_is_started_with_is_read_and_nothing_else() {
+fn only_files_named_in_the_start_command_are_read() {
     let unit = "[Service]\nExecStart=/usr/bin/nomad agent \\\n  -config /opt/n/a.hcl -config=\"/opt/n/d\"\n";
     let files = [
         ("/etc/nomad.d/nomad.hcl", "client {}"),
@@ -153,9 +153,12 @@ fn what_the_agent_is_started_with_is_read_and_nothing_else() {
         ("/opt/n/b.hcl", ""),
         ("/opt/n/d/c.json", "{}"),
     ];
-    assert_eq!(left(&files, &[]), ["/opt/n/a.hcl", "/opt/n/d/c.json"]);
+    assert_eq!(
+        config_files(&files, &[]),
+        ["/opt/n/a.hcl", "/opt/n/d/c.json"]
+    );
     let started = ["agent", "-config=/opt/n/b.hcl"];
-    assert_eq!(left(&files[2..], &started), ["/opt/n/b.hcl"]);
+    assert_eq!(config_files(&files[2..], &started), ["/opt/n/b.hcl"]);
     let flags = [
         "agent",
         "-config=/opt/n/b.hcl",
@@ -165,7 +168,7 @@ fn what_the_agent_is_started_with_is_read_and_nothing_else() {
         "10.0.0.1",
     ];
     assert_eq!(
-        left(&files[2..], &flags),
+        config_files(&files[2..], &flags),
         ["/opt/n/b.hcl", "the agent's command line"]
     );
     let dev = agent_files(&booted(&[], &["agent", "-dev", "-bind", "10.0.0.1"]));
@@ -179,7 +182,7 @@ fn what_the_agent_is_started_with_is_read_and_nothing_else() {
             "[Service]\nExecStart=/usr/bin/consul agent -config-dir /etc/consul.d\n",
         ),
     ];
-    assert_eq!(left(&other, &[]), ["/etc/nomad.d/nomad.hcl"]);
+    assert_eq!(config_files(&other, &[]), ["/etc/nomad.d/nomad.hcl"]);
 }
 
 #[test]
@@ -193,18 +196,18 @@ fn agents_may_run_in_containers() {
         &[],
         &["run", "-d", "consul:1.0", "agent", "-retry-join", join],
     );
-    assert!(runs_beside(&consul, "consul") && !starts_agent(&consul));
+    assert!(starts_agent_of(&consul, "consul") && !starts_agent(&consul));
     assert_eq!(consul_joins(&consul), [join]);
 
     let compose = [(
         "/opt/compose.yml",
         "services:\n  a:\n    image: hashicorp/consul\n",
     )];
-    assert!(runs_beside(
+    assert!(starts_agent_of(
         &after(&compose, &["compose", "up", "-d"]),
         "consul"
     ));
-    assert!(!runs_beside(
+    assert!(!starts_agent_of(
         &after(&compose, &["compose", "pull"]),
         "consul"
     ));
@@ -214,5 +217,5 @@ fn agents_may_run_in_containers() {
         ("/etc/systemd/system/nomad.service", unit),
         ("/srv/n/a.hcl", ""),
     ];
-    assert_eq!(left(&files, &[]), ["/srv/n/a.hcl"]);
+    assert_eq!(config_files(&files, &[]), ["/srv/n/a.hcl"]);
 }

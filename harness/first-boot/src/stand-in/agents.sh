@@ -1,5 +1,5 @@
 
-# Answers of agents of Nomad, Consul and Vault, as if the whole cluster ran. /rehearse/servers has a line for each server,
+# Responses of Nomad, Consul and Vault, as if the whole cluster were running. /rehearse/servers has a line for each server,
 # with its name and address.
 
 # addresses PORT: prints the servers' addresses as a JSON list.
@@ -35,10 +35,10 @@ datacenter() {
 # service URL: sets the name of the requested service, and its port.
 service() {
   service=${1#*/service/} service=${service%%[?/]*}
-  case $service in consul) of_service=8300 ;; vault) of_service=8200 ;; nomad*) of_service=4646 ;; *) of_service=80 ;; esac
+  case $service in consul) service_port=8300 ;; vault) service_port=8200 ;; nomad*) service_port=4646 ;; *) service_port=80 ;; esac
 }
 
-# agent_api URL: prints the answer of an agent's HTTP API.
+# agent_api URL: prints the response of an agent's HTTP API.
 agent_api() {
   port=4647
   case $1 in *:8500/*) port=8300 ;; esac
@@ -49,8 +49,8 @@ agent_api() {
     */v1/acl/bootstrap* | */v1/acl/token | */v1/acl/token/*)
       printf '{"AccessorID":"%s","SecretID":"%s"}' 'stand-in for a token' 'stand-in for a token'
       ;;
-    # Other answers about access contain secrets, too. `jq` prints the whole text for each part.
-    */v1/acl/*) printf 'stand-in for %s' "$(last_of "$1")" ;;
+    # Other ACL responses also contain secrets. `jq` returns the whole text for every query.
+    */v1/acl/*) printf 'stand-in for %s' "$(url_basename "$1")" ;;
     *:8500/v1/agent/self* | *:8501/v1/agent/self*)
       printf '{"Config":{"Datacenter":"%s","NodeName":"%s"},"Member":{"Name":"%s","Addr":"%s"}}' \
         "$(datacenter consul)" "$(cat $etc/hostname)" "$(cat $etc/hostname)" "$(cat $dir/address)"
@@ -64,8 +64,8 @@ agent_api() {
     */v1/sys/health* | */v1/sys/init* | */v1/sys/seal-status*)
       printf '{"initialized":true,"sealed":false,"standby":false}'
       ;;
-    # The parts of a secret are not known. `jq` prints the whole text for each.
-    */v1/kv/* | *:8200/v1/*) printf 'stand-in for %s' "$(last_of "$1")" ;;
+    # The fields of a secret are unknown. `jq` returns the whole text for every query.
+    */v1/kv/* | *:8200/v1/*) printf 'stand-in for %s' "$(url_basename "$1")" ;;
     */v1/agent/members*)
       members=$(sed 's/\(.*\) \(.*\)/{"Name":"\1.global","Addr":"\2","Status":"alive"}/' $dir/servers | paste -sd , -)
       printf '{"ServerName":"%s","Members":[%s]}' "$(hostname)" "$members"
@@ -79,11 +79,11 @@ agent_api() {
       ;;
     */v1/catalog/service/*)
       service "$1"
-      for_servers '{"ID":"@ID","Node":"@NAME","Address":"@ADDRESS","NodeMeta":{'"$(node_meta)"'},"ServiceName":"'"$service"'","ServiceAddress":"@ADDRESS","ServicePort":'$of_service'}'
+      for_servers '{"ID":"@ID","Node":"@NAME","Address":"@ADDRESS","NodeMeta":{'"$(node_meta)"'},"ServiceName":"'"$service"'","ServiceAddress":"@ADDRESS","ServicePort":'$service_port'}'
       ;;
     */v1/health/service/*)
       service "$1"
-      for_servers '{"Node":{"ID":"@ID","Node":"@NAME","Address":"@ADDRESS"},"Service":{"Service":"'"$service"'","Address":"@ADDRESS","Port":'$of_service'},"Checks":[{"Status":"passing"}]}'
+      for_servers '{"Node":{"ID":"@ID","Node":"@NAME","Address":"@ADDRESS"},"Service":{"Service":"'"$service"'","Address":"@ADDRESS","Port":'$service_port'},"Checks":[{"Status":"passing"}]}'
       ;;
     */v1/catalog/nodes*) for_servers '{"ID":"@ID","Node":"@NAME","Address":"@ADDRESS"}' ;;
     */v1/nodes* | */v1/jobs* | */v1/allocations* | */v1/health/* | */v1/catalog/*) printf '[]' ;;
@@ -91,15 +91,15 @@ agent_api() {
   esac
 }
 
-# make_certificate WORDS...: `tls ca create` and `tls cert create` of Nomad and Consul. Only the files must exist.
+# make_certificate WORDS...: `tls ca create` and `tls cert create` of Nomad and Consul. The files only need to exist.
 make_certificate() {
-  domain=$(option -domain "$@") place=$(option -region "$@")$(option -dc "$@") number=0
+  domain=$(option -domain "$@") location=$(option -region "$@")$(option -dc "$@") number=0
   for role in client cli server; do case " $* " in *" -$role "*) break ;; esac; done
   case "$me $*" in
     *' ca create'*) name=${domain:-$me}-agent-ca ;;
-    nomad*) name=${place:-global}-$role-${domain:-nomad} ;;
+    nomad*) name=${location:-global}-$role-${domain:-nomad} ;;
     *)
-      name=${place:-dc1}-$role-${domain:-consul}
+      name=${location:-dc1}-$role-${domain:-consul}
       while [ -e "$name-$number.pem" ]; do number=$((number + 1)); done
       name=$name-$number
       ;;
@@ -111,8 +111,8 @@ make_certificate() {
   for end in .pem -key.pem; do echo 'stand-in for a certificate' > "$name$end"; done
 }
 
-# answer WORDS...: prints the output of a command of Nomad, Consul or Vault.
-answer() {
+# agent_command WORDS...: prints the output of a command of Nomad, Consul or Vault.
+agent_command() {
   token='stand-in for a token'
   case "$me $*" in
     *' tls ca create'* | *' tls cert create'*) make_certificate "$@" ;;
@@ -159,7 +159,7 @@ answer() {
   esac
 }
 
-# address_of LINK: prints the address of a network interface. That of Docker is always the same.
+# address_of LINK: prints the address of a network interface. Docker's bridge always has the same one.
 address_of() {
   case $1 in docker*) echo 172.17.0.1 ;; *) cat $dir/address ;; esac
 }
@@ -167,7 +167,7 @@ address_of() {
 # network WORDS...: prints the output of `ip`. The machine has one address.
 network() {
   case " $* " in
-    *' add '* | *' del '* | *' set '* | *' replace '* | *' flush '*) note machine "$@" && return ;;
+    *' add '* | *' del '* | *' set '* | *' replace '* | *' flush '*) log_call machine "$@" && return ;;
   esac
   link='' lines=several
   for word in "$@"; do
@@ -178,7 +178,7 @@ network() {
       *) link=$word ;;
     esac
   done
-  named=${link:-no}
+  named_link=${link:-no}
   link=${link:-ens5}
   address=$(address_of "$link")
   state='<BROADCAST,MULTICAST,UP,LOWER_UP> mtu 9001 qdisc mq state UP'
@@ -192,11 +192,11 @@ network() {
     *' get '*) echo "1.1.1.1 via 10.255.255.254 dev $link src $address uid 0" ;;
     *' route '* | *' r '* | *' ro '*) echo "default via 10.255.255.254 dev $link proto dhcp src $address metric 100" ;;
     *' addr '*one | *' a '*one | *' address '*one | *' ad '*one)
-      case "$named $*" in 'no '*global*) ;; 'no '*) echo '1: lo    inet 127.0.0.1/8 scope host lo' ;; esac
+      case "$named_link $*" in 'no '*global*) ;; 'no '*) echo '1: lo    inet 127.0.0.1/8 scope host lo' ;; esac
       echo "2: $link    inet $address/24 brd 10.255.255.255 scope global dynamic $link"
       ;;
     *' addr '* | *' a '* | *' address '* | *' ad '*)
-      case "$named $*" in
+      case "$named_link $*" in
         'no '*global*) ;;
         'no '*)
           echo '1: lo: <LOOPBACK,UP,LOWER_UP> mtu 65536 qdisc noqueue state UNKNOWN group default qlen 1000'
@@ -226,8 +226,8 @@ interfaces() {
   echo "        inet $address  netmask 255.255.255.0  broadcast 10.255.255.255"
 }
 
-# lookup WORDS...: prints the output of `dig`, `host` and `nslookup`. Names of Consul are those of the servers, and names of
-# AWS those of this machine. Other names do not exist.
+# lookup WORDS...: prints the output of `dig`, `host` and `nslookup`. Consul's names resolve to the servers, and AWS's
+# names to this machine. Other names do not exist.
 lookup() {
   name=''
   for word in "$@"; do case $word in -* | +* | @*) ;; *.*) [ -n "$name" ] || name=$word ;; esac; done
@@ -262,13 +262,13 @@ run_module() {
   fi
   me=$name
   : > $dir/services/$name
-  note start agent "$@"
+  log_call start agent "$@"
 }
 
 # hashi_up PROGRAM COMMAND WORDS...: `hashi-up PROGRAM install`, which installs an agent, writes its configuration from the
 # options, and starts it. What it does on other machines is only logged.
 hashi_up() {
-  note install "$@"
+  log_call install "$@"
   case "$2 $(option --ssh-target-addr "$@")$(option -r "$@")" in
     'install ' | 'install 127.0.0.1' | 'install localhost' | "install $(cat $dir/address)") ;;
     *) return 0 ;;
@@ -276,15 +276,15 @@ hashi_up() {
   me=$1
   mkdir -p "$etc/$me.d"
   program "$me" "${etc%/etc}/usr/local/bin"
-  given=$(option --config-file "$@")$(option -c "$@")
-  if [ -n "$given" ]; then
-    cp "$given" "$etc/$me.d/$me.hcl"
+  config_file=$(option --config-file "$@")$(option -c "$@")
+  if [ -n "$config_file" ]; then
+    cp "$config_file" "$etc/$me.d/$me.hcl"
   elif [ "$me" = nomad ]; then
     hashi_up_configuration "$@" > $etc/nomad.d/nomad.hcl
   fi
   case " $* " in *' --skip-enable '*) return 0 ;; esac
   : > "$dir/services/$me"
-  note start agent
+  log_call start agent
 }
 
 # hashi_up_configuration WORDS...: prints the configuration of Nomad that `hashi-up` writes for these options.
@@ -302,7 +302,7 @@ hashi_up_configuration() {
   case " $* " in *' --acl '*) printf 'acl {\nenabled = true\n}\n' ;; esac
 }
 
-# write_vault_files FILE...: writes the files that Vault's agent creates after it has signed in, because scripts wait for
+# write_vault_files FILE...: writes the files that Vault's agent creates after it has logged in, because scripts wait for
 # them: its token, and the results of templates.
 write_vault_files() {
   for file in "$@" $etc/vault*/*.hcl; do

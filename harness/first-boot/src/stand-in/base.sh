@@ -1,21 +1,21 @@
 #!/bin/sh
-# Stand-in for programs that would change the machine or use the network. It logs each call, and answers as if the
-# program had succeeded. The name by which it is called tells which program it replaces.
+# Stand-in for programs that would change the machine or use the network. It logs each call, and responds as if the
+# program had succeeded. The name by which it is called selects the program that it replaces.
 #
-# A "downloaded" file contains only `stand-in for` and the end of its address. So its content is known even if it is
+# A "downloaded" file contains only `stand-in for` and the end of its URL, so it can be recognized even after it is
 # renamed. Secrets have the same form.
 me=${0##*/}
 dir=/rehearse
-# This script itself calls the programs of the image. Programs that it starts for others find the stand-ins first.
+# This script uses the image's own programs. Commands that it runs for the caller get the original search path.
 path=$PATH
 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 
-# note KIND WORDS...: logs a call. log.rs has the kinds. The character 037 separates fields, and 036 records.
-note() {
+# log_call KIND WORDS...: logs a call. log.rs lists the kinds. The character 037 separates fields, and 036 records.
+log_call() {
   kind=$1
   shift
   record=$(printf '%s\037' "$(cat $dir/run)" "$kind" "$me" "$@" && printf '\036')
-  # In one write, because two programs of a pipeline may log at the same time.
+  # Use a single write, because two programs of a pipeline may log at the same time.
   printf '%s' "$record" >> $dir/log
   slow_down $kind
 }
@@ -30,19 +30,19 @@ slow_down() {
 # removed.
 etc=/etc
 
-# is_mounted FILE: whether a file is one of them.
+# is_mounted FILE: whether a file is one of these three.
 is_mounted() {
   case $1 in $etc/hosts | $etc/hostname | $etc/resolv.conf) ;; *) return 1 ;; esac
 }
 
-# run WORDS...: runs a command that another program was asked to run.
+# run WORDS...: runs the command that was passed to a wrapper like `sudo`.
 run() {
   PATH=$path
   exec "$@"
 }
 
-# become USER LOGIN: sets the home folder of the user as which a program runs. Goes there if the user signs in. Sets
-# `shell` to the user's shell.
+# become USER LOGIN: sets HOME to the home folder of a user, and changes to that folder if LOGIN is `yes`. Sets `shell`
+# to the user's shell.
 become() {
   shell=$(command -v bash || echo sh)
   home=$(sed -n "s/^$1:[^:]*:[^:]*:[^:]*:[^:]*:\([^:]*\):.*/\1/p" $etc/passwd 2> /dev/null)
@@ -56,7 +56,7 @@ is_stand_in() {
   [ -f "$1" ] && head -c 60 "$1" 2> /dev/null | grep -qE '^(# S|s)tand-in for '
 }
 
-# real WORDS...: runs the program of the image with this name.
+# real WORDS...: runs the image's own program instead of this stand-in.
 real() {
   for folder in /usr/local/sbin /usr/local/bin /usr/sbin /usr/bin /sbin /bin; do
     if [ -x "$folder/$me" ] && ! is_stand_in "$folder/$me"; then
@@ -67,8 +67,8 @@ real() {
   exit 127
 }
 
-# discard_input: reads what comes through a pipe, because the program that writes it would be killed otherwise. Some
-# programs, like `yes`, write without end.
+# discard_input: reads piped input, because the writing program would otherwise be killed. The amount is limited, because
+# programs like `yes` never stop.
 discard_input() {
   [ ! -p /dev/stdin ] || head -c 100000000 > /dev/null
 }
@@ -153,8 +153,8 @@ domain_name() {
   esac
 }
 
-# labelled LABEL VALUE: prints a line of `lsb_release`.
-labelled() {
+# print_field LABEL VALUE: prints a line of `lsb_release`.
+print_field() {
   if [ $labels = yes ]; then printf '%s:\t%s\n' "$1" "$2"; else echo "$2"; fi
 }
 
@@ -169,7 +169,7 @@ disks() {
   done
 }
 
-# add_partitions WORDS...: adds two partitions to each disk among the words, because scripts wait for their devices.
+# add_partitions WORDS...: adds two partitions to each disk in the arguments, because scripts wait for their devices.
 add_partitions() {
   for disk in "$@"; do
     case $disk in /dev/*) [ -b "$disk" ] || continue ;; *) continue ;; esac
@@ -183,7 +183,7 @@ file_system() {
   device=''
   for word in "$@"; do case $word in /dev/*) device=$word ;; esac; done
   [ $me != file ] || [ -n "$device" ] || real "$@"
-  note machine "$@"
+  log_call machine "$@"
   type=$(sed -n "s|^$device ||p" $dir/formatted 2> /dev/null | tail -n 1)
   id=00000000-0000-0000-0000-000000000001
   if [ -z "$device" ]; then
@@ -201,15 +201,15 @@ file_system() {
   esac
 }
 
-# note_missing FILE...: logs files of the agent that a script needs, but that do not exist. The script's own message may
+# log_missing FILE...: logs files of the agent that a script needs, but that do not exist. The script's own message may
 # be hidden.
-note_missing() {
+log_missing() {
   for file in "$@"; do
-    case $file in /*nomad*.hcl | /*nomad*.json | /*nomad*.service | /*nomad*.sh) [ -e "$file" ] || echo "$file" >> $dir/absent ;; esac
+    case $file in /*nomad*.hcl | /*nomad*.json | /*nomad*.service | /*nomad*.sh) [ -e "$file" ] || echo "$file" >> $dir/missing-files ;; esac
   done
 }
 
-# made_up FILE: prints a text if it was made up. Fails otherwise.
-made_up() {
+# print_if_made_up FILE: prints a file if a stand-in made up its content. Fails otherwise.
+print_if_made_up() {
   case $(head -c 9 "$1" | tr -d '"') in stand-in*) cat "$1" ;; *) return 1 ;; esac
 }

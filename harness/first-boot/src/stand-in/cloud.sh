@@ -1,8 +1,8 @@
 
-# Answers of the metadata service and of AWS's command line. /rehearse/metadata has a file for each path of the service.
+# Responses of the metadata service and of the AWS CLI. /rehearse/metadata has a file for each path of the service.
 # /rehearse/machines has a folder for each machine of the configuration, with EC2's data about it.
 
-# metadata URL: sets `text` and `code` to the answer of the metadata service.
+# metadata URL: sets `text` and `code` to the response of the metadata service.
 metadata() {
   path=${1#*://*/}
   path=$dir/metadata/${path#*/}
@@ -11,7 +11,7 @@ metadata() {
   if [ -e $dir/tokens-required ] && [ $token = no ]; then
     text='401 - Unauthorized' code=401
   elif [ -d "$path" ]; then
-    text=$(cd "$path" && for one in *; do if [ -d "$one" ]; then echo "$one/"; else echo "$one"; fi; done)
+    text=$(cd "$path" && for item in *; do if [ -d "$item" ]; then echo "$item/"; else echo "$item"; fi; done)
   elif [ -f "$path" ]; then
     text=$(cat "$path")
   else
@@ -26,30 +26,30 @@ metadata_at() {
 
 # ec2_metadata WORDS...: `ec2-metadata` (Amazon) and `ec2metadata` (Ubuntu).
 ec2_metadata() {
-  note machine "$@"
-  asked='' bare=no
+  log_call machine "$@"
+  requested='' bare=no
   [ "$me" = ec2-metadata ] || bare=yes
   for word in "$@"; do
     case $word in
       -q | --quiet) bare=yes ;;
-      -i) asked="$asked instance-id" ;;
-      -o) asked="$asked local-ipv4" ;;
-      -v) asked="$asked public-ipv4" ;;
-      -h) asked="$asked local-hostname" ;;
-      -p) asked="$asked public-hostname" ;;
-      -a) asked="$asked ami-id" ;;
-      -t) asked="$asked instance-type" ;;
-      -z) asked="$asked availability-zone" ;;
-      -R) asked="$asked region" ;;
-      -s) asked="$asked security-groups" ;;
-      --*) asked="$asked ${word#--}" ;;
+      -i) requested="$requested instance-id" ;;
+      -o) requested="$requested local-ipv4" ;;
+      -v) requested="$requested public-ipv4" ;;
+      -h) requested="$requested local-hostname" ;;
+      -p) requested="$requested public-hostname" ;;
+      -a) requested="$requested ami-id" ;;
+      -t) requested="$requested instance-type" ;;
+      -z) requested="$requested availability-zone" ;;
+      -R) requested="$requested region" ;;
+      -s) requested="$requested security-groups" ;;
+      --*) requested="$requested ${word#--}" ;;
     esac
   done
-  for one in ${asked:-ami-id instance-id instance-type local-hostname local-ipv4 availability-zone region}; do
-    case $one in
-      availability-zone) path=placement/$one label=placement ;;
-      region) path=placement/$one label=$one ;;
-      *) path=$one label=$one ;;
+  for item in ${requested:-ami-id instance-id instance-type local-hostname local-ipv4 availability-zone region}; do
+    case $item in
+      availability-zone) path=placement/$item label=placement ;;
+      region) path=placement/$item label=$item ;;
+      *) path=$item label=$item ;;
     esac
     if [ $bare = yes ]; then echo "$(metadata_at $path)"; else echo "$label: $(metadata_at $path)"; fi
   done
@@ -69,30 +69,30 @@ copy_s3() {
     [ $# -eq 0 ] || shift
   done
   case $from in s3://*) ;; *) discard_input && return ;; esac
-  fails=no headers=no exists=no
+  fail_on_error=no headers=no check_only=no
   case $to in
     -) get "$from" && return ;;
     s3://*) return ;;
     */) mkdir -p "$to" ;;
   esac
-  [ ! -d "$to" ] || to=${to%/}/$(last_of "$from")
+  [ ! -d "$to" ] || to=${to%/}/$(url_basename "$from")
   get "$from" "$to"
 }
 
-# format_json: formats JSON like AWS's command line. Scripts without `jq` search it line by line.
+# format_json: formats JSON like the AWS CLI. Scripts without `jq` search it line by line.
 format_json() {
   awk 'function line() { return sprintf("\n%" (level * 4) "s", "") }
     BEGIN { RS = "\001" }
     {
-      level = 0; said = 0; out = ""
+      level = 0; in_string = 0; out = ""
       for (at = 1; at <= length($0); at++) {
-        c = substr($0, at, 1); next_one = substr($0, at + 1, 1)
-        if (said) {
+        c = substr($0, at, 1); next_char = substr($0, at + 1, 1)
+        if (in_string) {
           out = out c
-          if (c == "\\") { out = out next_one; at++ }
-          if (c == "\"") said = 0
-        } else if (c == "\"") { said = 1; out = out c }
-        else if ((c == "{" && next_one == "}") || (c == "[" && next_one == "]")) { out = out c next_one; at++ }
+          if (c == "\\") { out = out next_char; at++ }
+          if (c == "\"") in_string = 0
+        } else if (c == "\"") { in_string = 1; out = out c }
+        else if ((c == "{" && next_char == "}") || (c == "[" && next_char == "]")) { out = out c next_char; at++ }
         else if (c == "{" || c == "[") { level++; out = out c line() }
         else if (c == "}" || c == "]") { level--; out = out line() c }
         else if (c == ",") out = out c line()
@@ -111,19 +111,19 @@ find_machines() {
   done
   ids=$(echo "$ids" | tr -s ' \t\n' , | sed 's/^,*$//')
   for machine in $dir/machines/*; do
-    own=none
-    [ "${machine##*/}" != "$(cat $dir/own/machine 2> /dev/null)" ] || own=$(metadata_at instance-id)
-    case $ids in '' | *",$(cat "$machine/id"),"* | *",$own,"*) ;; *) continue ;; esac
-    fits=yes
+    own_id=none
+    [ "${machine##*/}" != "$(cat $dir/own/machine 2> /dev/null)" ] || own_id=$(metadata_at instance-id)
+    case $ids in '' | *",$(cat "$machine/id"),"* | *",$own_id,"*) ;; *) continue ;; esac
+    is_match=yes
     for word in "$@"; do
       case ${word#--filter*=} in
         Name=tag:*,Values=* | name=tag:*,values=*)
           key=${word#*:} key=${key%%,*} wanted=${word#*alues=}
-          has_value "$(cat "$machine/tags/$key" 2> /dev/null)" "$wanted" || fits=no
+          has_value "$(cat "$machine/tags/$key" 2> /dev/null)" "$wanted" || is_match=no
           ;;
       esac
     done
-    [ $fits = no ] || echo "$machine"
+    [ $is_match = no ] || echo "$machine"
   done
 }
 
@@ -142,10 +142,10 @@ fields() {
 
 # instances WORDS...: `aws ec2 describe-instances` with a query.
 instances() {
-  asked=$(fields "$query")
+  requested=$(fields "$query")
   for machine in $(find_machines "$@"); do
     line=''
-    for field in ${asked:-InstanceId PrivateIpAddress}; do
+    for field in ${requested:-InstanceId PrivateIpAddress}; do
       case $field in
         Value)
           key=$(printf '%s' "$query" | sed -nE "s/.*Key *== *[\`'\"]+([^\`'\"]+).*/\1/p")
@@ -160,20 +160,20 @@ instances() {
   done
 }
 
-# all_of_instances WORDS...: the same without a query, as JSON.
-all_of_instances() {
-  between=''
+# instances_json WORDS...: the same without a query, as JSON.
+instances_json() {
+  separator=''
   printf '{"Reservations":[{"Instances":['
   for machine in $(find_machines "$@"); do
-    printf '%s' "$between" && cat "$machine/json"
-    between=,
+    printf '%s' "$separator" && cat "$machine/json"
+    separator=,
   done
   printf ']}]}\n'
 }
 
 # scaling_groups WORDS...: `aws autoscaling describe-auto-scaling-groups`.
 scaling_groups() {
-  between=''
+  separator=''
   [ -n "$query" ] || printf '{"AutoScalingGroups":['
   for group in $dir/groups/*; do
     [ -d "$group" ] || continue
@@ -184,27 +184,27 @@ scaling_groups() {
         ;;
     esac
     case $query in
-      '') printf '%s' "$between" && cat "$group/json" ;;
+      '') printf '%s' "$separator" && cat "$group/json" ;;
       *AutoScalingGroupName*) echo "$name" ;;
       *InstanceId*) cat "$group/ids" ;;
       *) wc -l < "$group/ids" | tr -d ' ' ;;
     esac
-    between=,
+    separator=,
   done
   [ -n "$query" ] || printf ']}\n'
 }
 
 # scaling_instances WORDS...: `aws autoscaling describe-auto-scaling-instances`.
 scaling_instances() {
-  between=''
+  separator=''
   [ -n "$query" ] || printf '{"AutoScalingInstances":['
   for machine in $(find_machines "$@"); do
     name=$(cat "$machine/tags/aws:autoscaling:groupName" 2> /dev/null) || continue
     if [ -n "$query" ]; then
       echo "$name"
     else
-      printf '%s{"InstanceId":"%s","AutoScalingGroupName":"%s"}' "$between" "$(cat "$machine/id")" "$name"
-      between=,
+      printf '%s{"InstanceId":"%s","AutoScalingGroupName":"%s"}' "$separator" "$(cat "$machine/id")" "$name"
+      separator=,
     fi
   done
   [ -n "$query" ] || printf ']}\n'
@@ -212,27 +212,27 @@ scaling_instances() {
 
 # own_tags WORDS...: `aws ec2 describe-tags`, for this machine.
 own_tags() {
-  key='' between=''
+  key='' separator=''
   for word in "$@"; do case $word in [Nn]ame=key,[Vv]alues=*) key=${word#*alues=} ;; esac; done
-  [ $form = text ] || [ -n "$query" ] || printf '{"Tags":['
+  [ $output_format = text ] || [ -n "$query" ] || printf '{"Tags":['
   for file in $dir/own/tags/${key:-*}; do
     [ -f "$file" ] || continue
     value=$(cat "$file") name=${file##*/}
     if [ -n "$query" ]; then
       echo "$value"
-    elif [ $form = text ]; then
+    elif [ $output_format = text ]; then
       printf 'TAGS\t%s\t%s\tinstance\t%s\n' "$name" "$(metadata_at instance-id)" "$value"
     else
-      printf '%s{"Key":"%s","ResourceId":"%s","ResourceType":"instance","Value":"%s"}' "$between" "$name" "$(metadata_at instance-id)" "$value"
-      between=,
+      printf '%s{"Key":"%s","ResourceId":"%s","ResourceType":"instance","Value":"%s"}' "$separator" "$name" "$(metadata_at instance-id)" "$value"
+      separator=,
     fi
   done
-  [ $form = text ] || [ -n "$query" ] || printf ']}\n'
+  [ $output_format = text ] || [ -n "$query" ] || printf ']}\n'
 }
 
-# format_list: formats the lines of an answer as requested: as text, or as JSON.
+# format_list: formats the lines of a response as requested: as text, or as JSON.
 format_list() {
-  if [ $form = text ]; then cat && return; fi
+  if [ $output_format = text ]; then cat && return; fi
   case $query in
     *'[0]'*) sed 's/.*/"&"/' ;;
     *'.['*) sed 's/	/","/g; s/.*/["&"]/' | paste -sd , - | sed 's/.*/[&]/' | format_json ;;
@@ -241,9 +241,9 @@ format_list() {
 }
 
 aws_cli() {
-  note cloud "$@"
-  form=$(option --output "$@") query=$(option --query "$@") value=''
-  form=${form:-json}
+  log_call cloud "$@"
+  output_format=$(option --output "$@") query=$(option --query "$@") value=''
+  output_format=${output_format:-json}
   case "$*" in
     *ssm\ get-parameters\ *) parameters "$@" ;;
     *ssm\ get-parameter*) secret "$(option --name "$@")" Parameter Value ;;
@@ -252,21 +252,21 @@ aws_cli() {
     *s3\ cp*) copy_s3 "$@" ;;
     *s3api\ get-object\ *)
       for last in "$@"; do :; done
-      fails=no headers=no exists=no
+      fail_on_error=no headers=no check_only=no
       get "s3://$(option --bucket "$@")/$(option --key "$@")" "$last"
       echo '{"ContentLength":1}' | format_json
       ;;
-    # The answer is a command that the script runs.
+    # The output is a command that the script runs.
     *ecr\ get-login\ * | *ecr\ get-login)
       echo 'docker login --username AWS --password stand-in https://registry.invalid'
       ;;
     *ecr\ get-login-password*) echo 'stand-in for a password' ;;
     --version) echo 'aws-cli/2.0.0 Python/3.0.0 Linux/6.0.0 exe/x86_64' ;;
     *ec2\ describe-instances*)
-      if [ -n "$query" ] || [ $form = text ]; then instances "$@" | format_list; else all_of_instances "$@" | format_json; fi
+      if [ -n "$query" ] || [ $output_format = text ]; then instances "$@" | format_list; else instances_json "$@" | format_json; fi
       ;;
     *ec2\ describe-tags*)
-      if [ -n "$query" ]; then own_tags "$@" | format_list; elif [ $form = text ]; then own_tags "$@"; else own_tags "$@" | format_json; fi
+      if [ -n "$query" ]; then own_tags "$@" | format_list; elif [ $output_format = text ]; then own_tags "$@"; else own_tags "$@" | format_json; fi
       ;;
     *autoscaling\ describe-auto-scaling-groups*)
       if [ -n "$query" ]; then scaling_groups "$@" | format_list; else scaling_groups "$@" | format_json; fi
@@ -281,7 +281,7 @@ aws_cli() {
       done | format_list
       ;;
     *sts\ get-caller-identity*)
-      case $form$query in
+      case $output_format$query in
         text*Arn) echo 'arn:aws:sts::000000000000:assumed-role/stand-in/stand-in' ;;
         text* | *Account) echo 000000000000 ;;
         *) echo '{"UserId":"stand-in","Account":"000000000000","Arn":"arn:aws:sts::000000000000:assumed-role/stand-in/stand-in"}' | format_json ;;
@@ -290,7 +290,7 @@ aws_cli() {
     *configure\ get\ region*) metadata_at placement/region ;;
     # These print nothing, or lines that are not JSON.
     *configure\ * | *\ wait\ * | s3\ * | *\ s3\ *) ;;
-    *) [ $form = text ] || echo '{}' ;;
+    *) [ $output_format = text ] || echo '{}' ;;
   esac
 }
 
@@ -303,18 +303,18 @@ parameters() {
     case $1 in -*) break ;; *) names="$names $1" ;; esac
     shift
   done
-  whole=$query query='' between='' wanted=$form form=text
-  if [ -n "$whole" ] || [ "$wanted" = text ]; then
-    query=$whole values=$(for name in $names; do secret "$name"; done)
-    form=$wanted
-    if [ $form = text ]; then echo "$values" | paste -s -; else echo "$values" | format_list; fi
+  saved_query=$query query='' separator='' wanted=$output_format output_format=text
+  if [ -n "$saved_query" ] || [ "$wanted" = text ]; then
+    query=$saved_query values=$(for name in $names; do secret "$name"; done)
+    output_format=$wanted
+    if [ $output_format = text ]; then echo "$values" | paste -s -; else echo "$values" | format_list; fi
     return
   fi
   {
     printf '{"Parameters":['
     for name in $names; do
-      printf '%s{"Name":"%s","Value":"%s"}' "$between" "$name" "$(secret "$name")"
-      between=,
+      printf '%s{"Name":"%s","Value":"%s"}' "$separator" "$name" "$(secret "$name")"
+      separator=,
     done
     printf ']}\n'
   } | format_json
@@ -322,9 +322,9 @@ parameters() {
 
 # secret NAME OUTER FIELD: prints the made-up value of a secret.
 secret() {
-  known=$(given "secret:$1")
+  known=$(known_file "secret:$1")
   if [ -n "$known" ]; then value=$(cat "$known"); else value="stand-in for $1"; fi
-  case $form in
+  case $output_format in
     text) printf '%s\n' "$value" ;;
     *)
       if [ -n "$query" ]; then

@@ -1,7 +1,7 @@
 
 # Downloads.
 
-# host_of URL: prints the host of an address.
+# host_of URL: prints the host of a URL.
 host_of() {
   set -- "${1#*://}"
   set -- "${1%%/*}"
@@ -9,22 +9,22 @@ host_of() {
   echo "${1%:*}"
 }
 
-# get URL FILE: downloads a file, or prints it if no file is named. Sets `code` to the status of the answer.
+# get URL FILE: downloads a file, or prints it if no file is named. Sets `code` to the HTTP status.
 get() {
-  code=200 given=''
+  code=200 content_file=''
   case $(host_of "$1") in
     169.254.169.254 | instance-data | instance-data.* | *fd00:ec2*)
-      note machine "$1"
+      log_call machine "$1"
       metadata "$1"
       ;;
     127.0.0.1 | localhost | "$(cat $dir/address)" | *.service.consul | "$(server_of "$1")")
-      note agent "$1"
+      log_call agent "$1"
       text=$(agent_api "$1")
       ;;
     *)
-      note download "$1"
-      given=$(given "${1%%\?*}")
-      text=$(site "$1")
+      log_call download "$1"
+      content_file=$(known_file "${1%%\?*}")
+      text=$(site_response "$1")
       ;;
   esac
   if [ $me = wget ]; then
@@ -32,56 +32,56 @@ get() {
   elif [ $headers != no ]; then
     # The dot keeps the empty line at the end.
     before=$(headers "$1" && echo && echo .) before=${before%.}
-    case $headers in only) given='' text=$before ;; *) text=$before$text ;; esac
+    case $headers in only) content_file='' text=$before ;; *) text=$before$text ;; esac
   fi
-  if [ "$code" -ge 400 ] && [ $fails = yes ]; then return 22; fi
-  [ $exists = no ] || return 0
+  if [ "$code" -ge 400 ] && [ $fail_on_error = yes ]; then return 22; fi
+  [ $check_only = no ] || return 0
   case $2 in
     # The image already has this program.
-    */bin/*) [ ! -x "$2" ] || made_up "$2" > /dev/null || return 0 ;;
+    */bin/*) [ ! -x "$2" ] || print_if_made_up "$2" > /dev/null || return 0 ;;
   esac
   case $2 in
-    '' | -) if [ -n "$given" ]; then cat "$given"; else printf '%s' "$text"; fi ;;
-    *) if [ -n "$given" ]; then cat "$given" > "$2"; else printf '%s' "$text" > "$2"; fi || return 23 ;;
+    '' | -) if [ -n "$content_file" ]; then cat "$content_file"; else printf '%s' "$text"; fi ;;
+    *) if [ -n "$content_file" ]; then cat "$content_file" > "$2"; else printf '%s' "$text" > "$2"; fi || return 23 ;;
   esac
 }
 
-# server_of URL: prints the host of an address if it is one of the servers.
+# server_of URL: prints the host of a URL if it is one of the servers.
 server_of() {
   host=$(host_of "$1")
   case " $(tr '\n' ' ' < $dir/servers)" in *" $host "*) echo "$host" ;; *) echo none ;; esac
 }
 
-# redirected URL: prints where an address leads. GitHub redirects from the latest release to its version.
-redirected() {
+# redirect_target URL: prints the URL after redirects. GitHub redirects from the latest release to its version.
+redirect_target() {
   case $1 in */releases/latest) echo "${1%latest}tag/v0.0.0" ;; *) echo "$1" ;; esac
 }
 
-# headers URL: prints the first lines of an answer.
+# headers URL: prints the status line and the headers of a response.
 headers() {
   case $code in 200) reason=OK ;; 401) reason=Unauthorized ;; *) reason='Not Found' ;; esac
   echo "HTTP/1.1 $code $reason"
-  [ "$(redirected "$1")" = "$1" ] || echo "location: $(redirected "$1")"
+  [ "$(redirect_target "$1")" = "$1" ] || echo "location: $(redirect_target "$1")"
 }
 
-# written FORMAT URL: prints what `curl --write-out` adds to the answer.
-written() {
-  address=$(redirected "$2" | sed 's/[&|\\]/\\&/g')
+# write_out FORMAT URL: prints what `curl --write-out` adds to the response.
+write_out() {
+  address=$(redirect_target "$2" | sed 's/[&|\\]/\\&/g')
   printf '%b' "$(printf '%s' "$1" | sed "s|%{http_code}|$code|g; s|%{response_code}|$code|g
     s|%{url_effective}|$address|g; s|%{redirect_url}|$address|g; s|%{[a-z_]*}|0|g")"
 }
 
-# given ADDRESS: prints the path of the real content, if it is known for this address or its end.
-given() {
+# known_file URL: prints the path of the real content, if it is known for this URL or for its end.
+known_file() {
   while read -r address file; do
     case $1 in *"$address") echo "$file" && return ;; esac
   done < $dir/given/index
 }
 
-# site URL: prints what a website would answer: a stand-in, or a text in the form that scripts parse.
-site() {
+# site_response URL: prints the response of a website: a stand-in, or a text in the format that scripts parse.
+site_response() {
   case $1 in
-    *//checkpoint-api.hashicorp.com/*) printf '{"product":"%s","current_version":"0.0.0"}' "$(last_of "$1")" ;;
+    *//checkpoint-api.hashicorp.com/*) printf '{"product":"%s","current_version":"0.0.0"}' "$(url_basename "$1")" ;;
     *//api.github.com/*/releases*) printf '{\n  "tag_name": "v0.0.0",\n  "name": "v0.0.0"\n}' ;;
     *//checkip.amazonaws.com* | *//ifconfig.* | *//icanhazip.com* | *//ipinfo.io/ip* | *//api.ipify.org* | *//ipecho.net/*)
       cat $dir/address
@@ -94,23 +94,23 @@ site() {
         echo "$(printf 'stand-in for %s' "$zip" | sha256sum | cut -d ' ' -f 1)  $zip"
       done
       ;;
-    *) printf 'stand-in for %s' "$(last_of "$1")" ;;
+    *) printf 'stand-in for %s' "$(url_basename "$1")" ;;
   esac
 }
 
-# file_of URL: prints the name of the file in which a program saves an address. Only wget decodes it.
-file_of() {
-  if [ $me = wget ]; then last_of "$1" | sed 's/%2[Bb]/+/g; s/%20/ /g'; else last_of "$1"; fi
+# download_name URL: prints the name of the file in which a download is saved. Only wget decodes it.
+download_name() {
+  if [ $me = wget ]; then url_basename "$1" | sed 's/%2[Bb]/+/g; s/%20/ /g'; else url_basename "$1"; fi
 }
 
-# unused FILE: prints the name of the file that wget writes. It does not overwrite files.
-unused() {
-  one=$1 count=0
-  while [ $kept = no ] && [ -e "$one" ]; do
+# unused_name FILE: prints the name of the file that wget writes. It does not overwrite files.
+unused_name() {
+  candidate=$1 count=0
+  while [ $reuse_name = no ] && [ -e "$candidate" ]; do
     count=$((count + 1))
-    one=$1.$count
+    candidate=$1.$count
   done
-  echo "$one"
+  echo "$candidate"
 }
 
 # short_options WORD NEXT: reads several short options in one word, e.g. `-fsSLo`. The first one with a value uses the rest
@@ -122,8 +122,8 @@ short_options() {
     case $me in
       curl)
         case $letter in
-          O) named=yes ;;
-          f) fails=yes ;;
+          O) remote_name=yes ;;
+          f) fail_on_error=yes ;;
           I) headers=only ;;
           i) headers=also ;;
           [AbcCdDeEFHKmoPQrtTuUwxXyYz]) ;;
@@ -133,11 +133,11 @@ short_options() {
         ;;
       *)
         case $letter in
-          N | c) kept=yes && continue ;;
+          N | c) reuse_name=yes && continue ;;
           S) headers=also && continue ;;
           [aeiBtOTwQPUlARDIXo]) ;;
           # These have two letters: -nv, -nc, -nd.
-          n) [ "${rest%"${rest#?}"}" != c ] || kept=yes && return 0 ;;
+          n) [ "${rest%"${rest#?}"}" != c ] || reuse_name=yes && return 0 ;;
           *) continue ;;
         esac
         ;;
@@ -154,7 +154,7 @@ short_options() {
   done
 }
 
-# header TEXT: notes whether a request for metadata has a token, as in version 2 of the service.
+# header TEXT: records whether a request for metadata has a token, as in version 2 of the service.
 header() {
   case $(printf '%s' "$1" | tr 'A-Z' 'a-z' | tr -d ' ') in x-aws-ec2-metadata-token:?*) token=yes ;; esac
 }
@@ -171,36 +171,36 @@ long_option() {
     --output-dir | --directory-prefix) folder=$value ;;
     --header) header "$value" ;;
     --url) urls="$urls $value" ;;
-    --remote-name | --remote-name-all) named=yes && return 0 ;;
-    --fail | --fail-with-body) fails=yes && return 0 ;;
-    --timestamping | --continue | --no-clobber) kept=yes && return 0 ;;
+    --remote-name | --remote-name-all) remote_name=yes && return 0 ;;
+    --fail | --fail-with-body) fail_on_error=yes && return 0 ;;
+    --timestamping | --continue | --no-clobber) reuse_name=yes && return 0 ;;
     --head) headers=only && return 0 ;;
     --include | --server-response) headers=also && return 0 ;;
-    --spider) exists=yes && return 0 ;;
+    --spider) check_only=yes && return 0 ;;
     --request | --data* | --form* | --max-time | --retry | --retry-delay | --retry-max-time | --connect-timeout | --user | --user-agent | --cacert | --cert | --cert-type | --key | --tries | --timeout | --proto | --proto-default | --proxy | --noproxy | --resolve | --cookie | --cookie-jar | --referer | --upload-file | --range | --limit-rate | --max-redirs | --unix-socket | --interface | --ciphers | --output-file | --append-output | --password | --wait | --waitretry | --ca-certificate | --certificate | --private-key | --post-data | --post-file | --http-user | --http-password | --level | --dump-header | --config | --max-filesize | --speed-time | --speed-limit | --aws-sigv4 | --oauth2-bearer) ;;
     *) return 0 ;;
   esac
   return $next
 }
 
-# is_plain_word TEXT: succeeds for a word like `none`, which scripts pass instead of an address to skip a download.
+# is_plain_word TEXT: succeeds for a word like `none`, which scripts pass instead of a URL to skip a download.
 is_plain_word() {
   case $1 in localhost | *[!A-Za-z]*) return 1 ;; esac
 }
 
 # fetch WORDS...: curl and wget.
 fetch() {
-  urls='' to='' format='' folder='' named=no kept=yes fails=no token=no headers=no exists=no
-  [ "$me" = curl ] || named=yes kept=no fails=yes
+  urls='' to='' format='' folder='' remote_name=no reuse_name=yes fail_on_error=no token=no headers=no check_only=no
+  [ "$me" = curl ] || remote_name=yes reuse_name=no fail_on_error=yes
   while [ $# -gt 0 ]; do
-    taken=0
+    used_next=0
     case $1 in
-      --?*) long_option "$1" "$2" || taken=1 ;;
-      -?*) short_options "$1" "$2" || taken=1 ;;
+      --?*) long_option "$1" "$2" || used_next=1 ;;
+      -?*) short_options "$1" "$2" || used_next=1 ;;
       *) urls="$urls $1" ;;
     esac
     shift
-    [ $taken = 0 ] || [ $# -eq 0 ] || shift
+    [ $used_next = 0 ] || [ $# -eq 0 ] || shift
   done
   [ -z "$folder" ] || mkdir -p "$folder"
   result=0
@@ -212,12 +212,12 @@ fetch() {
     fi
     # The default is HTTP.
     case $url in *://*) ;; *) url=http://$url ;; esac
-    into=$to
-    [ -n "$to" ] || [ $named = no ] || into=$(unused "${folder:+$folder/}$(file_of "$url")")
-    [ -z "$to" ] || [ "$to" = - ] || into=${folder:+$folder/}$to
-    get "$url" "$into" || result=$?
+    destination=$to
+    [ -n "$to" ] || [ $remote_name = no ] || destination=$(unused_name "${folder:+$folder/}$(download_name "$url")")
+    [ -z "$to" ] || [ "$to" = - ] || destination=${folder:+$folder/}$to
+    get "$url" "$destination" || result=$?
   done
-  [ -z "$format" ] || written "$format" "$url"
+  [ -z "$format" ] || write_out "$format" "$url"
   case $me-$result in *-0 | curl-*) ;; wget-6) result=4 ;; *) result=8 ;; esac
   return $result
 }

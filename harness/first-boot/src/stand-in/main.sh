@@ -1,8 +1,8 @@
 
-# The installer of AWS's command line has the same name as a program of every image.
+# The installer of the AWS CLI is called `install`, like the standard program.
 case $0 in
   */aws/install)
-    note install "$@"
+    log_call install "$@"
     folder=$(option --bin-dir "$@")$(option -b "$@")
     program aws "${folder:-${etc%/etc}/usr/local/bin}"
     exit
@@ -11,12 +11,12 @@ esac
 
 case $me in
   sudo | doas)
-    user=root login=no kept=no reads=no
+    user=root login=no keep_env=no starts_shell=no
     while [ $# -gt 0 ]; do
       case $1 in
-        -i | -i[a-zA-Z]* | --login) login=yes reads=yes ;;
-        -s | --shell) reads=yes ;;
-        -E | --preserve-env) kept=yes ;;
+        -i | -i[a-zA-Z]* | --login) login=yes starts_shell=yes ;;
+        -s | --shell) starts_shell=yes ;;
+        -E | --preserve-env) keep_env=yes ;;
       esac
       case $1 in
         --user=*) user=${1#*=} && shift ;;
@@ -30,10 +30,10 @@ case $me in
     done
     before=$HOME
     become "$user" $login
-    [ $kept = no ] || [ -z "$before" ] || export HOME="$before"
+    [ $keep_env = no ] || [ -z "$before" ] || export HOME="$before"
     if [ $# -gt 0 ]; then run "$@"; fi
     # Without a command, the shell reads its input.
-    [ $reads = no ] || run "$shell"
+    [ $starts_shell = no ] || run "$shell"
     ;;
   su | runuser)
     user='' login=no command=''
@@ -60,14 +60,14 @@ case $me in
     done
     run "$@"
     ;;
-  # A shell with another group, which reads its input.
+  # Starts a shell with another group. The shell reads commands from its input.
   newgrp) run sh ;;
   sg)
     [ "$2" != -c ] || shift
     run sh -c "$2"
     ;;
   apt-get | apt | yum | dnf | microdnf | tdnf | zypper | apk | snap | pip | pip3 | apt-key | add-apt-repository | apt-add-repository | yum-config-manager | amazon-linux-extras)
-    note install "$@"
+    log_call install "$@"
     case "$me $*" in 'apt-key '*' -') discard_input ;; esac
     case " $* " in
       *' install '* | *' add '*)
@@ -79,13 +79,13 @@ case $me in
   dpkg | rpm)
     case $1 in
       --print-architecture) cat $dir/arch ;;
-      # The main version of the system, for `rpm -E %rhel`.
+      # The major version of the system, for `rpm -E %rhel`.
       -E | --eval) sed -nE 's/^VERSION_ID="?([0-9]+).*/\1/p' $etc/os-release ;;
-      # No package is known.
+      # Queries find no packages.
       -[qlLsSVW]* | --list* | --status | --search | --query* | --verify | --get-selections) exit 1 ;;
       --compare-versions) compare_versions "$2" "$3" "$4" ;;
       *)
-        note install "$@"
+        log_call install "$@"
         for word in "$@"; do case $word in *.deb | *.rpm) package "$word" ;; esac; done
         ;;
     esac
@@ -93,26 +93,26 @@ case $me in
   systemctl | service | chkconfig | update-rc.d | initctl | start | stop | restart)
     # Upstart has a program for each command.
     case $me in start | stop | restart) set -- $me "$@" && me=initctl ;; esac
-    note service "$@"
+    log_call service "$@"
     for last in "$@"; do :; done
     all=" $* "
     while case $1 in -*) true ;; *) false ;; esac do shift; done
-    # `service NAME start` has the other order.
+    # In `service NAME start`, the name comes first.
     [ $me != service ] || [ $# -lt 2 ] || { last=$1 && set -- "$2" "$1"; }
     case "$1" in
       start | restart | reload-or-restart | try-restart)
-        note_services services "$@"
+        add_services services "$@"
         case $all in *' vault'*) write_vault_files ;; esac
         ;;
       enable | reenable)
-        note_services enabled "$@"
-        case $all in *' --now '*) note_services services "$@" ;; esac
+        add_services enabled "$@"
+        case $all in *' --now '*) add_services services "$@" ;; esac
         ;;
       disable | mask)
-        forget_services enabled "$@"
-        case $all in *' --now '*) forget_services services "$@" ;; esac
+        remove_services enabled "$@"
+        case $all in *' --now '*) remove_services services "$@" ;; esac
         ;;
-      stop) forget_services services "$@" ;;
+      stop) remove_services services "$@" ;;
       list-unit-files) unit_files "$@" ;;
       cat)
         for folder in $etc /lib /usr/lib; do
@@ -139,8 +139,8 @@ case $me in
     ;;
   curl | wget) fetch "$@" ;;
   unzip)
-    fake_among "$@" || real "$@"
-    note unpack "$fake"
+    find_download "$@" || real "$@"
+    log_call unpack "$fake"
     folder=$(option -d "$@")
     case $1 in
       # Print the content.
@@ -151,23 +151,23 @@ case $me in
     esac
     ;;
   python3 | python)
-    if [ "$1 $2 $3" = '-m zipfile -e' ] && fake_among "$4"; then
-      note unpack "$4"
+    if [ "$1 $2 $3" = '-m zipfile -e' ] && find_download "$4"; then
+      log_call unpack "$4"
       unpack "$4" "$5"
     else
       real "$@"
     fi
     ;;
   tar | bsdtar)
-    if [ -p /dev/stdin ] && ! archive_among "$@"; then
+    if [ -p /dev/stdin ] && ! has_file_argument "$@"; then
       # The archive comes through a pipe, so read it first to see whether it is a real one.
       piped=$(mktemp)
       cat > "$piped"
-      fake_among "$piped" || real "$@" < "$piped"
-      note unpack "$@"
+      find_download "$piped" || real "$@" < "$piped"
+      log_call unpack "$@"
     else
-      fake_among "$@" || real "$@"
-      note unpack "$fake"
+      find_download "$@" || real "$@"
+      log_call unpack "$fake"
     fi
     folder=$(option -C "$@")
     [ -n "$folder" ] || folder=$(option --directory "$@")
@@ -187,8 +187,8 @@ case $me in
     case $0 in */egrep) real -E "$@" ;; *) real -F "$@" ;; esac
     ;;
   zcat | gunzip | gzcat)
-    if fake_among "$@"; then
-      note unpack "$fake"
+    if find_download "$@"; then
+      log_call unpack "$fake"
       [ $me = gunzip ] && mv "$fake" "${fake%.gz}" || cat "$fake"
       exit
     fi
@@ -198,14 +198,14 @@ case $me in
     real $options "$@"
     ;;
   dpkg-deb)
-    fake_among "$@" || real "$@"
-    note unpack "$fake"
+    find_download "$@" || real "$@"
+    log_call unpack "$fake"
     ;;
   sha256sum | sha512sum | sha1sum | md5sum | shasum)
     case " $* " in
       *' -c '* | *' --check '*)
         discard_input
-        note verify "$@"
+        log_call verify "$@"
         ;;
       *) real "$@" ;;
     esac
@@ -213,11 +213,11 @@ case $me in
   gpg | gpg2)
     to=$(option -o "$@")
     [ -n "$to" ] || to=$(option --output "$@")
-    note verify "$@"
+    log_call verify "$@"
     if [ -z "$to" ]; then
       case " $* " in *' --dearmor '*) cat ;; *) ! keys_piped "$@" || discard_input ;; esac
     else
-      # Like gpg without a terminal.
+      # Without a terminal, gpg refuses to overwrite a file.
       case " $* " in
         *' --yes '*) ;;
         *) [ ! -e "$to" ] || { echo "gpg: File '$to' exists" >&2 && exit 2; } ;;
@@ -227,28 +227,28 @@ case $me in
     fi
     ;;
   useradd | adduser | groupadd | addgroup)
-    note account "$@"
+    log_call account "$@"
     add_account "$@"
     ;;
   chpasswd | debconf-set-selections)
-    note account "$@"
+    log_call account "$@"
     discard_input
     ;;
-  usermod | gpasswd | passwd | groupmod) note account "$@" ;;
+  usermod | gpasswd | passwd | groupmod) log_call account "$@" ;;
   lsb_release)
     . $etc/os-release 2> /dev/null
     labels=yes
     for word in "$@"; do case $word in --short | -s* | -[a-z]*s*) labels=no ;; esac; done
     for word in "$@"; do
       case $word in -a | --all) word=-idrc ;; --[a-z]*) word=-$(echo "$word" | cut -c 3) ;; esac
-      case $word in *i*) labelled 'Distributor ID' "${NAME%% *}" ;; esac
-      case $word in *d*) labelled Description "$PRETTY_NAME" ;; esac
-      case $word in *r*) labelled Release "$VERSION_ID" ;; esac
-      case $word in *c*) labelled Codename "${VERSION_CODENAME:-stable}" ;; esac
+      case $word in *i*) print_field 'Distributor ID' "${NAME%% *}" ;; esac
+      case $word in *d*) print_field Description "$PRETTY_NAME" ;; esac
+      case $word in *r*) print_field Release "$VERSION_ID" ;; esac
+      case $word in *c*) print_field Codename "${VERSION_CODENAME:-stable}" ;; esac
     done
     ;;
   timeout)
-    # Waiting is shorter here: a second for each minute.
+    # Shorten the time limit to one second per minute.
     options=''
     while case $1 in -*) true ;; *) false ;; esac do
       options="$options $1"
@@ -260,7 +260,7 @@ case $me in
     PATH=$path exec /usr/bin/timeout $options $((($seconds) / 60 + 2)) "$@"
     ;;
   sleep)
-    note wait "$@"
+    log_call wait "$@"
     echo "$*" >> $dir/waits
     waits=$(wc -l < $dir/waits)
     if [ -e $dir/started-is-enough ] && [ -e $dir/services/nomad ]; then
@@ -277,12 +277,12 @@ case $me in
   uuidgen) cat /proc/sys/kernel/random/uuid ;;
   dpkg-query) exit 1 ;;
   logger | systemd-cat)
-    note machine "$@"
+    log_call machine "$@"
     [ ! -p /dev/stdin ] || cat >> $dir/journal 2> /dev/null
     ;;
-  # The files of a key must exist.
+  # Scripts expect the key files to exist.
   ssh-keygen)
-    note machine "$@"
+    log_call machine "$@"
     key=$(option -f "$@")
     case " $* " in
       *' -y '*) echo 'ssh-rsa stand-in' ;;
@@ -296,7 +296,7 @@ case $me in
     esac
     ;;
   sysctl)
-    note machine "$@"
+    log_call machine "$@"
     for last in "$@"; do :; done
     file=/proc/sys/$(echo "$last" | tr . /)
     case " $* " in
@@ -306,22 +306,22 @@ case $me in
     esac
     ;;
   fdisk | sfdisk | sgdisk | parted)
-    note machine "$@"
+    log_call machine "$@"
     discard_input
     add_partitions "$@"
     ;;
   iptables-restore | nc | crontab | at)
-    note machine "$@"
+    log_call machine "$@"
     discard_input
     ;;
   fallocate)
     # The file exists, but uses no space.
-    note machine "$@"
+    log_call machine "$@"
     for last in "$@"; do :; done
     : >> "$last"
     ;;
   ip) network "$@" ;;
-  # Print the name with which a volume was attached. The last word is its NVMe device.
+  # Print the device name under which a volume was attached. The last argument is its NVMe device.
   ebsnvme-id | nvme)
     for last in "$@"; do :; done
     attached=$(cat $dir/nvme/${last##*/} 2> /dev/null) || exit 1
@@ -336,11 +336,11 @@ case $me in
     complete_unpacked "$@"
     before='' last=''
     for word in "$@"; do
-      # Licenses are not published, so the file is only missing here.
+      # Licenses are not committed to repositories, so assume that the real machine has the file.
       case $last in *.hclic) [ -e "$last" ] || [ ! -d "${last%/*}" ] || echo 'stand-in for a license' > "$last" ;; esac
       # Every system has time zones.
       case $last in /usr/share/zoneinfo/*) [ -e "$last" ] || { mkdir -p "${last%/*}" && : > "$last"; } ;; esac
-      [ -z "$last" ] || note_missing "$last"
+      [ -z "$last" ] || log_missing "$last"
       before=$last last=$word
     done
     if [ $me = mv ] && is_mounted "$last"; then
@@ -361,7 +361,7 @@ case $me in
     [ ! -d "$last" ] || last=${last%/}/${source##*/}
     # A stand-in does not exist on the real machine.
     is_mounted "$last" || is_stand_in "$last" || real "$@"
-    note machine "$@"
+    log_call machine "$@"
     ;;
   rm)
     others=no
@@ -378,7 +378,7 @@ case $me in
     ;;
   sed)
     for last in "$@"; do :; done
-    note_missing "$last"
+    log_missing "$last"
     is_mounted "$last" || real "$@"
     copy=$(mktemp)
     cat "$last" > "$copy"
@@ -409,7 +409,7 @@ case $me in
     esac
     ;;
   hostnamectl)
-    note machine "$@"
+    log_call machine "$@"
     for last in "$@"; do :; done
     case " $* " in
       *' set-hostname '* | *' hostname '*' '*)
@@ -430,14 +430,14 @@ case $me in
       *) real "$@" ;;
     esac
     ;;
-  # The agents get certificates of this cluster. Only the files must exist.
+  # The agents get the rehearsed cluster's certificates, so these files only need to exist.
   cfssl)
-    note machine "$@"
+    log_call machine "$@"
     discard_input
     echo '{}'
     ;;
   cfssljson)
-    note machine "$@"
+    log_call machine "$@"
     discard_input
     name=$(option -bare "$@")
     for end in .pem -key.pem .csr; do echo "stand-in for a certificate" > "${name:-cert}$end"; done
@@ -450,18 +450,18 @@ case $me in
         echo "$name v$(cat $dir/$me-version 2> /dev/null || echo 0.0.0)"
         ;;
       agent)
-        note start "$@"
+        log_call start "$@"
         [ $me != vault ] || write_vault_files "$(option -config "$@")"
         ;;
       *)
-        note agent "$@"
+        log_call agent "$@"
         case " $* " in *' - '*) discard_input ;; esac
-        answer "$@"
+        agent_command "$@"
         ;;
     esac
     ;;
   cloud-init)
-    note machine "$@"
+    log_call machine "$@"
     case " $* " in
       *' query '*)
         for last in "$@"; do :; done
@@ -476,7 +476,7 @@ case $me in
     esac
     ;;
   mount)
-    note machine "$@"
+    log_call machine "$@"
     for last in "$@"; do :; done
     # `mount -a` reads the folders from a file.
     case $last in
@@ -485,7 +485,7 @@ case $me in
     esac >> $dir/mounted
     ;;
   umount)
-    note machine "$@"
+    log_call machine "$@"
     for last in "$@"; do :; done
     left=$(grep -vxF "${last%/}" $dir/mounted 2> /dev/null)
     echo "$left" > $dir/mounted
@@ -496,16 +496,16 @@ case $me in
     case " $* " in *' -q '*) ;; *) echo "$last is a mountpoint" ;; esac
     ;;
   mkfs | mkfs.*)
-    note machine "$@"
+    log_call machine "$@"
     for last in "$@"; do :; done
     type=$(option -t "$@")
     [ $me = mkfs ] || type=${me#mkfs.}
     echo "$last ${type:-ext4}" >> $dir/formatted
     ;;
   blkid | lsblk | file) file_system "$@" ;;
-  # There are no locks of other programs.
+  # No other program holds a lock.
   lsof | fuser)
-    case " $* " in *lock*) exit 1 ;; *) note machine "$@" ;; esac
+    case " $* " in *lock*) exit 1 ;; *) log_call machine "$@" ;; esac
     ;;
   flock)
     while case $1 in -*) true ;; *) false ;; esac do
@@ -520,8 +520,8 @@ case $me in
     esac
     ;;
   docker)
-    note machine "$@"
-    # After signing in, the credentials are in the home folders.
+    log_call machine "$@"
+    # `docker login` saves the credentials in the home folder.
     case " $* " in
       *' login '*)
         for home in "$HOME" /home/*; do
@@ -540,13 +540,13 @@ case $me in
     esac
     ;;
   git)
-    note download "$@"
+    log_call download "$@"
     case " $* " in *' clone '*) git_clone "$@" ;; esac
     ;;
   run-nomad | run-consul | run-vault) run_module "$@" ;;
   hashi-up) hashi_up "$@" ;;
   install-nomad | install-consul | install-vault)
-    note install "$@"
+    log_call install "$@"
     name=${me#install-}
     program "$name" /usr/local/bin
     program "run-$name" "/opt/$name/bin"
@@ -554,39 +554,40 @@ case $me in
     account "$name" || :
     ;;
   ec2-metadata | ec2metadata) ec2_metadata "$@" ;;
-  # A made-up secret has no structure, so each of its parts is the whole text.
+  # A made-up secret has no structure, so every query returns the whole text.
   jq)
     for word in "$@"; do
       case $word in -n | --null-input) real "$@" ;; esac
-      if [ -f "$word" ]; then made_up "$word" || real "$@" && exit; fi
+      if [ -f "$word" ]; then print_if_made_up "$word" || real "$@" && exit; fi
     done
     input=$(mktemp)
     cat > "$input"
-    made_up "$input" || real "$@" < "$input"
+    print_if_made_up "$input" || real "$@" < "$input"
     ;;
   base64)
     case " $* " in *' -d'* | *' --decode '* | *' -D '*) ;; *) real "$@" ;; esac
     for input in "$@"; do :; done
     [ -f "$input" ] || { input=$(mktemp) && cat > "$input"; }
-    made_up "$input" || real -d "$input"
+    print_if_made_up "$input" || real -d "$input"
     ;;
-  # A shell runs a "downloaded" script: `stand-in for ADDRESS`.
+  # A shell runs a "downloaded" script: `stand-in for URL`.
   stand-in)
     case $2 in
       *docker*)
-        me=$2 && note install docker
+        me=$2 && log_call install docker
         mkdir -p $etc/docker
         start_installed docker
         ;;
-      # `get.NAME.dev` has the installer of a program. For other users than root, it downloads it to their folder.
+      # A site like `get.NAME.dev` serves the installer of the program NAME. Unless it runs as root, the real installer
+      # saves the program in the current folder, so scripts may copy it from there.
       get.*.*)
         name=${2#get.} name=${name%%.*}
-        me=$2 && note install "$name"
+        me=$2 && log_call install "$name"
         program "$name" /usr/local/bin
         echo "$PWD" >> $dir/unpacked
         ;;
-      *) note machine "$@" ;;
+      *) log_call machine "$@" ;;
     esac
     ;;
-  *) note machine "$@" ;;
+  *) log_call machine "$@" ;;
 esac

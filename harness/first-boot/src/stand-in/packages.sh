@@ -7,22 +7,22 @@ keys_piped() {
     *' --dearmor '* | *' --import'* | *' --decrypt '* | *' -d '* | *' --verify '*) ;;
     *) return 1 ;;
   esac
-  ring=$(option --keyring "$@")
+  keyring=$(option --keyring "$@")
   for word in "$@"; do
-    if [ -f "$word" ] && [ "$word" != "$to" ] && [ "$word" != "$ring" ]; then return 1; fi
+    if [ -f "$word" ] && [ "$word" != "$to" ] && [ "$word" != "$keyring" ]; then return 1; fi
   done
 }
 
-# fake_among WORDS...: whether a word is the path of a "downloaded" file. Sets `fake` to it.
-fake_among() {
+# find_download WORDS...: whether an argument is the path of a "downloaded" file. Sets `fake` to it.
+find_download() {
   for fake in "$@"; do
     if [ -f "$fake" ] && head -c 12 "$fake" 2> /dev/null | grep -q 'stand-in for'; then return 0; fi
   done
   return 1
 }
 
-# archive_among WORDS...: whether a word is the path of an existing file, which must be the archive.
-archive_among() {
+# has_file_argument WORDS...: whether an argument is the path of an existing file, which must be the archive.
+has_file_argument() {
   for word in "$@"; do [ ! -f "$word" ] || return 0; done
   return 1
 }
@@ -34,19 +34,19 @@ program() {
   chmod 0755 "$2/$1"
 }
 
-# last_of URL: prints the last part of an address, without its query.
-last_of() {
+# url_basename URL: prints the last part of a URL, without its query.
+url_basename() {
   set -- "${1%%\?*}"
   set -- "${1%/}"
   echo "${1##*/}"
 }
 
-# archive FILE: prints the original name of a "downloaded" archive. Other files have their own name.
+# archive FILE: prints the original name of a "downloaded" archive. For other files, prints their own name.
 archive() {
   origin=$(sed -n '1s/^stand-in for //p' "$1" 2> /dev/null)
   case $origin in
-    *.zip | *.tgz | *.txz | *.tar | *.tar.* | *.deb | *.rpm) last_of "$origin" ;;
-    *) last_of "$1" ;;
+    *.zip | *.tgz | *.txz | *.tar | *.tar.* | *.deb | *.rpm) url_basename "$origin" ;;
+    *) url_basename "$1" ;;
   esac
 }
 
@@ -61,13 +61,13 @@ unpack() {
   version=$(archive "$1" | sed -nE 's/^[a-z-]*[_-]v?([0-9][0-9.]*[0-9](\+ent)?).*/\1/p')
   case $name in
     nomad) [ -z "$version" ] || echo "$version" > $dir/nomad-version ;;
-    # AWS's command line has its own installer.
+    # The AWS CLI has its own installer.
     awscli-exe | awscliv2) program install "$2/aws" && return ;;
   esac
   add_unpacked "$name" "$2"
 }
 
-# add_unpacked NAME FOLDER: adds a program to a folder. The archive may contain more programs, so notes the folder.
+# add_unpacked NAME FOLDER: adds a program to a folder. The archive may contain more programs, so the folder is recorded.
 add_unpacked() {
   program "$1" "$2"
   (cd "$2" && pwd) >> $dir/unpacked
@@ -82,7 +82,7 @@ complete_unpacked() {
     [ ! -e "$word" ] && [ "$word" != "$last" ] || continue
     name=${word##*/} folder=${word%"${word##*/}"}
     folder=$(cd "${folder:-.}" 2> /dev/null && pwd) || continue
-    # The content of a file with an extension is unknown. A pattern that matches no file gets one.
+    # The content of a file with an extension is unknown. If a pattern matches no file, create one.
     case $name in
       *'*'*) ! grep -qxF "$folder" $dir/unpacked || echo "stand-in for $name" > "$word" ;;
       *.*) ;;
@@ -91,27 +91,27 @@ complete_unpacked() {
   done
 }
 
-# note_services FOLDER WORDS...: notes the services in a command.
-note_services() {
+# add_services FOLDER WORDS...: records the services of a command as running or enabled.
+add_services() {
   folder=$dir/$1
   shift 2
   for word in "$@"; do case $word in -*) ;; *) : > "$folder/${word%.service}" ;; esac; done
 }
 
-# start_installed WORDS...: notes that Debian and Ubuntu start the services of new packages, except HashiCorp's.
+# start_installed WORDS...: starts and enables the services of new packages, as Debian and Ubuntu do, except HashiCorp's.
 start_installed() {
   for word in "$@"; do
     case $word in
       -* | */* | nomad* | consul* | vault* | boundary*) continue ;;
       docker.io* | docker-ce | docker-ce=*) word=docker ;;
     esac
-    note_services services start "${word%%=*}"
-    note_services enabled enable "${word%%=*}"
+    add_services services start "${word%%=*}"
+    add_services enabled enable "${word%%=*}"
   done
 }
 
-# forget_services FOLDER WORDS...: the opposite of `note_services`.
-forget_services() {
+# remove_services FOLDER WORDS...: the opposite of `add_services`.
+remove_services() {
   folder=$dir/$1
   shift 2
   for word in "$@"; do case $word in -*) ;; *) rm -f "$folder/${word%.service}" ;; esac; done
@@ -139,7 +139,7 @@ unit() {
     "$1" "$1" "$1" > "/lib/systemd/system/$1.service"
 }
 
-# compare_versions ONE RELATION OTHER: whether `dpkg` finds that the relation is right.
+# compare_versions ONE RELATION OTHER: `dpkg --compare-versions`.
 compare_versions() {
   order=lt
   [ "$(printf '%s\n' "$1" "$3" | sort -V | head -n 1)" = "$1" ] || order=gt
@@ -147,7 +147,7 @@ compare_versions() {
   case $order-$2 in lt-l[te] | lt-ne | gt-g[te] | gt-ne | eq-[lg]e | eq-eq) ;; *) return 1 ;; esac
 }
 
-# add_folders NAME: adds the folders of a package to which scripts write.
+# add_folders NAME: adds a package's folders that scripts write to.
 add_folders() {
   case $1 in
     dnsmasq*) mkdir -p /etc/dnsmasq.d ;;
@@ -167,7 +167,7 @@ add_folders() {
 # folders, and Nomad's a configuration for an agent that is both server and client.
 package() {
   case $1 in
-    # The file of a package, or its address: `nomad_1.11.3-1_amd64.deb` is `nomad=1.11.3-1`.
+    # The file of a package, or its URL: `nomad_1.11.3-1_amd64.deb` is `nomad=1.11.3-1`.
     *.deb | *.rpm)
       set -- "$(archive "$1" | sed -E 's/\.(deb|rpm)$//; s/[._-](amd64|arm64|all|x86_64|aarch64|noarch)$//; s/_/=/')"
       ;;
@@ -245,16 +245,16 @@ HCL
 git_clone() {
   for last in "$@"; do :; done
   case $last in
-    *://* | git@*) into=$(last_of "$last") && into=$PWD/${into%.git} ;;
+    *://* | git@*) into=$(url_basename "$last") && into=$PWD/${into%.git} ;;
     /*) into=$last ;;
     *) into=$PWD/$last ;;
   esac
   mkdir -p "$into"
-  # Scripts go into folders of the repository.
+  # Create the folders that scripts change to with `cd`.
   grep -ohE "cd +[^ ;&|]*${into##*/}/[A-Za-z0-9_./-]+" $dir/parts/* 2> /dev/null | while read -r command; do
     mkdir -p "$into/${command#*"${into##*/}/"}"
   done
-  grep -ohE "$into/[A-Za-z0-9_./-]+" $dir/parts/* 2> /dev/null | sort -u | while read -r named; do
-    case $named in */ | *.*) ;; *) program "${named##*/}" "${named%/*}" ;; esac
+  grep -ohE "$into/[A-Za-z0-9_./-]+" $dir/parts/* 2> /dev/null | sort -u | while read -r used_path; do
+    case $used_path in */ | *.*) ;; *) program "${used_path##*/}" "${used_path%/*}" ;; esac
   done
 }

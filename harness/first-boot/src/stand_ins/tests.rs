@@ -88,31 +88,31 @@ fn with_stand_ins(script: &str) -> String {
     std::fs::write(scratch.path().join("source"), shim).unwrap();
     // Let the shell create them: a program that this process has just written may still be busy.
     let names = NAMES.join(" ");
-    let whole = format!(
+    let full_script = format!(
         "set -e\ncd {root}\nmkdir -p rehearse/services rehearse/enabled rehearse/given shims work\n\
          cp source rehearse/shim\nchmod 0755 rehearse/shim\n\
          for name in {names}; do ln -s {root}/rehearse/shim shims/$name; done\n\
          echo 1 > rehearse/run\n: > rehearse/steps\n: > rehearse/given/index\n\
          printf 10.0.0.7 > rehearse/address\necho server-1 10.0.0.7 > rehearse/servers\n\
-         told=rehearse/metadata/meta-data\nmkdir -p $told/placement\necho i-1 > $told/instance-id\n\
-         echo 10.0.0.7 > $told/local-ipv4\necho eu-central-1 > $told/placement/region\n\
-         echo eu-central-1b > $told/placement/availability-zone\n\
+         meta=rehearse/metadata/meta-data\nmkdir -p $meta/placement\necho i-1 > $meta/instance-id\n\
+         echo 10.0.0.7 > $meta/local-ipv4\necho eu-central-1 > $meta/placement/region\n\
+         echo eu-central-1b > $meta/placement/availability-zone\n\
          cd work\nPATH={root}/shims:/usr/bin:/bin\n{script}\n"
     );
     // The stand-ins leave temporary files, which disappear with their container.
     let temporary = tempfile::tempdir().unwrap();
     let output = std::process::Command::new("sh")
-        .args(["-c", &whole])
+        .args(["-c", &full_script])
         .env("TMPDIR", temporary.path())
         .output()
         .unwrap();
-    let told = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{script}: {told}");
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "{script}: {stderr}");
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
 #[test]
-fn the_machine_has_one_address_under_every_name() {
+fn all_network_commands_print_the_same_address() {
     for script in [
         "hostname -I",
         "ip route get 1.1.1.1 | sed 's/.*src \\([^ ]*\\).*/\\1/'",
@@ -129,23 +129,23 @@ fn the_machine_has_one_address_under_every_name() {
     ] {
         assert_eq!(with_stand_ins(script), "10.0.0.7\n", "{script}");
     }
-    let named = with_stand_ins("ip addr show eth0; ip route | cut -d' ' -f5");
+    let output = with_stand_ins("ip addr show eth0; ip route | cut -d' ' -f5");
     assert!(
-        named.starts_with("2: eth0:") && named.ends_with("ens5\n"),
-        "{named}"
+        output.starts_with("2: eth0:") && output.ends_with("ens5\n"),
+        "{output}"
     );
 }
 
 #[test]
-fn nvme_devices_know_the_name_under_which_a_volume_was_attached() {
-    let known = "mkdir ../rehearse/nvme; echo sdf > ../rehearse/nvme/nvme1n1\n";
+fn nvme_devices_report_the_device_name_of_their_volume() {
+    let setup = "mkdir ../rehearse/nvme; echo sdf > ../rehearse/nvme/nvme1n1\n";
     for script in [
         "ebsnvme-id -b /dev/nvme1n1",
         "nvme id-ctrl --raw-binary /dev/nvme1n1 | cut -c3073-3104 | tr -d ' ' | cut -d/ -f3",
         "ebsnvme-id -b /dev/nvme0n1 || echo sdf",
     ] {
         assert_eq!(
-            with_stand_ins(&format!("{known}{script}")),
+            with_stand_ins(&format!("{setup}{script}")),
             "sdf\n",
             "{script}"
         );
@@ -153,7 +153,7 @@ fn nvme_devices_know_the_name_under_which_a_volume_was_attached() {
 }
 
 #[test]
-fn a_link_may_have_the_name_of_a_program_that_the_machine_lacks() {
+fn a_link_may_have_the_same_name_as_a_stand_in() {
     let link = "mkdir bin; cp ../rehearse/shim bin/docker-compose; echo a > docker-compose\n";
     for script in [
         "ln -s $PWD/docker-compose bin/docker-compose",
@@ -161,13 +161,13 @@ fn a_link_may_have_the_name_of_a_program_that_the_machine_lacks() {
         // Nothing is read from a pipe.
         "mkfifo pipe; ln -sf $PWD/docker-compose pipe",
     ] {
-        let said = with_stand_ins(&format!("{link}{script}; echo well"));
-        assert_eq!(said, "well\n", "{script}");
+        let output = with_stand_ins(&format!("{link}{script}; echo ok"));
+        assert_eq!(output, "ok\n", "{script}");
     }
 }
 
 #[test]
-fn certificates_that_cfssl_would_create_are_files() {
+fn cfssl_creates_certificate_files() {
     let script = "cfssl print-defaults csr | cfssl gencert -initca - | cfssljson -bare ca\n\
                   echo '{}' | cfssl gencert -ca=ca.pem - | cfssljson -bare server; ls";
     let expected = "ca-key.pem\nca.csr\nca.pem\nserver-key.pem\nserver.csr\nserver.pem\n";
@@ -175,8 +175,8 @@ fn certificates_that_cfssl_would_create_are_files() {
 }
 
 #[test]
-fn a_machine_has_the_name_that_it_was_given_last() {
-    let given = "mkdir -p ../etc; echo ip-10-0-0-7 > ../etc/hostname\n";
+fn the_host_name_can_be_read_and_changed() {
+    let setup = "mkdir -p ../etc; echo ip-10-0-0-7 > ../etc/hostname\n";
     for (script, expected) in [
         ("hostname -f", "ip-10-0-0-7.eu-central-1.compute.internal\n"),
         ("hostname web; hostname", "web\n"),
@@ -189,7 +189,7 @@ fn a_machine_has_the_name_that_it_was_given_last() {
         ("hostnamectl --static", "ip-10-0-0-7\n"),
     ] {
         assert_eq!(
-            with_stand_ins(&format!("{given}{script}")),
+            with_stand_ins(&format!("{setup}{script}")),
             expected,
             "{script}"
         );
@@ -197,8 +197,8 @@ fn a_machine_has_the_name_that_it_was_given_last() {
 }
 
 #[test]
-fn accounts_are_added_as_their_options_say() {
-    let none = "mkdir ../etc; : > ../etc/passwd; : > ../etc/group\n";
+fn account_commands_follow_their_options() {
+    let setup = "mkdir ../etc; : > ../etc/passwd; : > ../etc/group\n";
     let users = "; cut -d : -f 1,6 ../etc/passwd; ls";
     for (script, expected) in [
         ("useradd web -d /srv/web -s /bin/bash", "web:/srv/web\n"),
@@ -217,13 +217,13 @@ fn accounts_are_added_as_their_options_say() {
         ("groupadd a; useradd a 2> /dev/null || echo $?", "9\n"),
         ("groupadd a; groupadd a 2> /dev/null || echo $?", "9\n"),
     ] {
-        let said = with_stand_ins(&format!("{none}{script}{users}"));
-        assert_eq!(said, expected, "{script}");
+        let output = with_stand_ins(&format!("{setup}{script}{users}"));
+        assert_eq!(output, expected, "{script}");
     }
 }
 
 #[test]
-fn a_service_that_is_enabled_is_not_running() {
+fn enabling_a_service_does_not_start_it() {
     let state = "systemctl is-active nomad || :; systemctl is-enabled nomad || :";
     for (script, expected) in [
         ("true", "inactive\ndisabled\n"),
@@ -231,20 +231,20 @@ fn a_service_that_is_enabled_is_not_running() {
         ("systemctl enable --now nomad.service", "active\nenabled\n"),
         ("systemctl start nomad", "active\ndisabled\n"),
     ] {
-        let said = with_stand_ins(&format!("{script}; {state}"));
-        assert_eq!(said, expected, "{script}");
+        let output = with_stand_ins(&format!("{script}; {state}"));
+        assert_eq!(output, expected, "{script}");
     }
     let list = "systemctl list-units --all apt-daily.service";
-    let said = with_stand_ins(&format!("{list}; systemctl start apt-daily; {list}"));
+    let output = with_stand_ins(&format!("{list}; systemctl start apt-daily; {list}"));
     let expected =
         "apt-daily.service loaded inactive dead\napt-daily.service loaded active running\n";
-    assert_eq!(said, expected);
+    assert_eq!(output, expected);
 }
 
 #[test]
-fn files_that_docker_holds_are_written_and_never_replaced() {
+fn files_that_docker_mounts_are_changed_in_place() {
     // A hard link shows whether it is still the same file.
-    let held = "mkdir ../etc; echo a > ../etc/hosts; /bin/ln ../etc/hosts same; file=$(cd ../etc; pwd)/hosts\n";
+    let setup = "mkdir ../etc; echo a > ../etc/hosts; /bin/ln ../etc/hosts same; file=$(cd ../etc; pwd)/hosts\n";
     for (script, expected) in [
         (
             "echo b > new; mv new $file; ls new 2> /dev/null || :",
@@ -257,8 +257,8 @@ fn files_that_docker_holds_are_written_and_never_replaced() {
         ("ln -sf /run/x $file", "a\n"),
         ("mv $file $file.orig; cat $file.orig", "a\n"),
     ] {
-        let said = with_stand_ins(&format!("{held}{script}; cat same"));
-        assert_eq!(said, expected, "{script}");
+        let output = with_stand_ins(&format!("{setup}{script}; cat same"));
+        assert_eq!(output, expected, "{script}");
     }
     let others =
         with_stand_ins("echo a > b; sed -i s/a/c/ b; mv b d; ln -s d e; cat e; rm -f d e; ls");
@@ -274,15 +274,15 @@ fn no_lock_is_held() {
 }
 
 #[test]
-fn signing_in_to_a_registry_leaves_a_file_in_the_home_folder() {
-    let said = with_stand_ins(
+fn docker_login_creates_a_file_in_the_home_folder() {
+    let output = with_stand_ins(
         "export HOME=$PWD; echo a | docker login --username b --password-stdin; cat .docker/config.json",
     );
-    assert_eq!(said, "{\"auths\":{}}\n");
+    assert_eq!(output, "{\"auths\":{}}\n");
 }
 
 #[test]
-fn programs_that_are_scripts_elsewhere_work() {
+fn zcat_egrep_gunzip_and_start_work() {
     let packed = "printf 'a1\\nb2\\n' | gzip > x.gz; ";
     for (script, expected) in [
         ("zcat x.gz", "a1\nb2\n"),
@@ -295,27 +295,27 @@ fn programs_that_are_scripts_elsewhere_work() {
 }
 
 #[test]
-fn what_is_handed_to_the_log_is_heard_to_its_end() {
-    let said = with_stand_ins(
+fn logger_reads_all_of_its_input() {
+    let output = with_stand_ins(
         "head -c 200000 /dev/zero | tee copy | logger -t user-data -s; wc -c < ../rehearse/journal",
     );
-    assert_eq!(said.trim(), "200000");
+    assert_eq!(output.trim(), "200000");
 }
 
 #[test]
-fn what_a_stand_in_answers_is_known_by_its_word() {
+fn made_up_values_contain_the_stand_in_marker() {
     for answer in ["stand-in-token", "stand-in for %s", "stand-in for $1"] {
         assert!(SHIM.contains(answer) && answer.contains(rehearse_nomad::spec::STAND_IN));
     }
     assert!(
         !SHIM.contains(rehearse_nomad::spec::STAND_IN_INSTANCE),
-        "it is told"
+        "the instance ID must come from the metadata"
     );
 }
 
 #[test]
-fn every_name_is_taken_once() {
-    let mut names: Vec<&str> = TAKEN.iter().chain(SEEN).copied().collect();
+fn no_program_is_listed_twice() {
+    let mut names: Vec<&str> = REPLACED.iter().chain(WRAPPED).copied().collect();
     let count = names.len();
     names.sort_unstable();
     names.dedup();

@@ -1,9 +1,9 @@
-//! Tests the answers of Nomad, Consul and Vault, which do not run.
+//! Tests the stand-ins for Nomad, Consul and Vault.
 
 use super::with_stand_ins;
 
 #[test]
-fn agents_that_do_not_run_answer_in_the_form_that_is_asked_for() {
+fn agent_commands_print_the_requested_format() {
     for (script, expected) in [
         ("consul version | head -n1", "Consul v0.0.0\n"),
         (
@@ -64,7 +64,7 @@ fn tokens_and_secrets_are_found_where_scripts_look_for_them() {
 }
 
 #[test]
-fn certificates_have_the_names_that_the_agents_give_them() {
+fn certificates_have_the_same_file_names_as_real_ones() {
     for (script, expected) in [
         (
             "consul tls ca create; consul tls cert create -server -dc=east; ls",
@@ -89,8 +89,8 @@ fn certificates_have_the_names_that_the_agents_give_them() {
 }
 
 #[test]
-fn an_agent_knows_its_datacenter_and_its_state() {
-    let known = "mkdir -p ../etc/consul.d; echo web-1 > ../etc/hostname\n\
+fn an_agent_reports_its_datacenter_and_its_state() {
+    let setup = "mkdir -p ../etc/consul.d; echo web-1 > ../etc/hostname\n\
                  echo 'datacenter = \"east\"' > ../etc/consul.d/consul.hcl\n";
     for (script, expected) in [
         (
@@ -113,31 +113,31 @@ fn an_agent_knows_its_datacenter_and_its_state() {
             "0.0.0\n",
         ),
     ] {
-        let said = with_stand_ins(&format!("{known}{script}"));
-        assert_eq!(said, expected, "{script}");
+        let output = with_stand_ins(&format!("{setup}{script}"));
+        assert_eq!(output, expected, "{script}");
     }
 }
 
 #[test]
-fn every_server_answers_under_its_own_address() {
-    let known = "echo server-2 10.0.0.8 >> ../rehearse/servers\n";
+fn every_server_responds_at_its_own_address() {
+    let setup = "echo server-2 10.0.0.8 >> ../rehearse/servers\n";
     for script in [
         "curl -sk https://10.0.0.8:4646/v1/status/leader",
         "curl -s http://server-2:4646/v1/status/leader",
     ] {
-        let said = with_stand_ins(&format!("{known}{script}"));
-        assert_eq!(said, "\"10.0.0.7:4647\"", "{script}");
+        let output = with_stand_ins(&format!("{setup}{script}"));
+        assert_eq!(output, "\"10.0.0.7:4647\"", "{script}");
     }
     let identity = "curl -sfX POST https://10.0.0.8:4646/v1/acl/identity/client-introduction-token | jq -er .JWT";
-    let token = with_stand_ins(&format!("{known}{identity}"));
+    let token = with_stand_ins(&format!("{setup}{identity}"));
     assert!(token.starts_with("stand-in for "), "{token}");
     let healthy = "curl -sk https://10.0.0.8:4646/v1/agent/health | grep -c '\"ok\"'";
-    assert_eq!(with_stand_ins(&format!("{known}{healthy}")), "1\n");
+    assert_eq!(with_stand_ins(&format!("{setup}{healthy}")), "1\n");
 }
 
 #[test]
 fn consul_answers_as_if_the_servers_of_this_configuration_had_joined() {
-    let known = "mkdir -p ../etc/consul.d; echo server-2 10.0.0.8 >> ../rehearse/servers\n\
+    let setup = "mkdir -p ../etc/consul.d; echo server-2 10.0.0.8 >> ../rehearse/servers\n\
                  printf 'node_meta {\\n  version = \"1.2\"\\n}\\n' > ../etc/consul.d/consul.hcl\n";
     for (path, found, count) in [
         (
@@ -149,14 +149,15 @@ fn consul_answers_as_if_the_servers_of_this_configuration_had_joined() {
         ("operator/autopilot/health", "\"Leader\":true", 1),
         ("health/service/vault?passing", "\"Port\":8200", 2),
     ] {
-        let asked = format!("curl -s http://127.0.0.1:8500/v1/{path} | grep -o '{found}' | wc -l");
-        let said = with_stand_ins(&format!("{known}{asked}"));
-        assert_eq!(said.trim(), count.to_string(), "{path}: {found}");
+        let request =
+            format!("curl -s http://127.0.0.1:8500/v1/{path} | grep -o '{found}' | wc -l");
+        let output = with_stand_ins(&format!("{setup}{request}"));
+        assert_eq!(output.trim(), count.to_string(), "{path}: {found}");
     }
 }
 
 #[test]
-fn names_of_consul_are_the_servers() {
+fn consul_dns_names_resolve_to_the_servers() {
     for (script, expected) in [
         ("dig +short nomad.service.consul | head -n 1", "10.0.0.7\n"),
         ("dig @127.0.0.1 -p 8600 a.service.consul | grep -c A", "2\n"),
@@ -168,21 +169,21 @@ fn names_of_consul_are_the_servers() {
         ("dig +short myip.example.com @192.0.2.1", "10.0.0.7\n"),
         ("host server.example || echo unknown", "unknown\n"),
     ] {
-        let known = "echo server-2 10.0.0.8 >> ../rehearse/servers\n";
-        let said = with_stand_ins(&format!("{known}{script}"));
-        assert_eq!(said, expected, "{script}");
+        let setup = "echo server-2 10.0.0.8 >> ../rehearse/servers\n";
+        let output = with_stand_ins(&format!("{setup}{script}"));
+        assert_eq!(output, expected, "{script}");
     }
 }
 
 #[test]
-fn files_that_vault_writes_after_its_start_are_there() {
+fn starting_the_vault_agent_creates_its_files() {
     let sink = "printf 'sink \"file\" {\\n  config = {\\n    path = \"%s/token\"\\n  }\\n}\\n' $PWD > a.hcl\n";
     for script in [
         "vault agent -config a.hcl",
         "mkdir -p ../etc/vault.d; cp a.hcl ../etc/vault.d/; systemctl start vault-agent",
     ] {
-        let said = with_stand_ins(&format!("{sink}{script}; grep -c stand-in token"));
-        assert_eq!(said, "1\n", "{script}");
+        let output = with_stand_ins(&format!("{sink}{script}; grep -c stand-in token"));
+        assert_eq!(output, "1\n", "{script}");
     }
     let field = with_stand_ins("vault kv get -field=key secret/a");
     assert_eq!(field, "stand-in for a token\n");

@@ -1,9 +1,9 @@
-//! Tests what the stand-ins know of AWS: metadata, groups of machines and secrets.
+//! Tests the stand-ins for AWS: metadata, groups of machines and secrets.
 
 use super::with_stand_ins;
 
 #[test]
-fn the_metadata_programs_answer_as_the_service_does() {
+fn the_metadata_commands_print_the_values_of_the_metadata_service() {
     for (script, expected) in [
         ("ec2-metadata -i", "instance-id: i-1\n"),
         ("ec2-metadata --local-ipv4 -q", "10.0.0.7\n"),
@@ -18,7 +18,7 @@ fn the_metadata_programs_answer_as_the_service_does() {
 }
 
 #[test]
-fn secrets_that_are_made_up_can_be_decoded() {
+fn made_up_secrets_can_be_decoded() {
     let secret =
         "aws secretsmanager get-secret-value --secret-id a --query SecretString --output text";
     for (script, expected) in [
@@ -36,7 +36,7 @@ fn secrets_that_are_made_up_can_be_decoded() {
 }
 
 #[test]
-fn other_commands_answer_in_their_own_form() {
+fn other_aws_commands_print_their_usual_format() {
     for (script, expected) in [
         ("aws --version | cut -d. -f1", "aws-cli/2\n"),
         ("aws configure set region a; aws s3 ls s3://b", ""),
@@ -63,8 +63,8 @@ fn other_commands_answer_in_their_own_form() {
 }
 
 #[test]
-fn groups_and_machines_are_told_as_the_command_line_lays_them_out() {
-    let known = "cd ../rehearse; mkdir -p groups/0 machines/0/tags machines/0-1 own; echo 0 > own/machine\n\
+fn groups_and_machines_are_printed_in_the_format_of_the_aws_cli() {
+    let setup = "cd ../rehearse; mkdir -p groups/0 machines/0/tags machines/0-1 own; echo 0 > own/machine\n\
                  echo nomad > groups/0/name; printf 'i-a\\ni-b\\n' > groups/0/ids\n\
                  echo '{\"DesiredCapacity\":2,\"Instances\":[{\"InstanceId\":\"i-a\"},{\"InstanceId\":\"i-b\"}]}' > groups/0/json\n\
                  echo i-a > machines/0/id; echo i-b > machines/0-1/id\n\
@@ -104,7 +104,7 @@ fn groups_and_machines_are_told_as_the_command_line_lays_them_out() {
     ] {
         let script = script.replace("GROUPS", groups);
         assert_eq!(
-            with_stand_ins(&format!("{known}{script}")),
+            with_stand_ins(&format!("{setup}{script}")),
             expected,
             "{script}"
         );
@@ -113,10 +113,10 @@ fn groups_and_machines_are_told_as_the_command_line_lays_them_out() {
 
 #[test]
 fn cloud_init_answers_queries() {
-    let said = with_stand_ins(
+    let output = with_stand_ins(
         "cloud-init status --wait; cloud-init query region; cloud-init query -f '{{ ds.meta_data.local_ipv4 }}'; cloud-init query v1.instance_id",
     );
-    assert_eq!(said, "status: done\neu-central-1\n10.0.0.7\ni-1\n");
+    assert_eq!(output, "status: done\neu-central-1\n10.0.0.7\ni-1\n");
 }
 
 #[test]

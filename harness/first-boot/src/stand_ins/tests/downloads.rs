@@ -4,7 +4,7 @@ use super::with_stand_ins;
 use crate::log::{self, Kind};
 
 #[test]
-fn an_archive_holds_what_its_address_names_under_whatever_name_it_lies() {
+fn the_url_determines_the_content_of_an_archive_even_if_it_is_renamed() {
     const URL: &str = "https://releases.hashicorp.com/nomad/1.11.3/nomad_1.11.3_linux_amd64.zip";
     for (script, version) in [
         ("curl -fsSLo n.zip URL; unzip -o n.zip -d bin", "1.11.3"),
@@ -46,25 +46,25 @@ fn an_archive_holds_what_its_address_names_under_whatever_name_it_lies() {
             "mkdir bin; curl -fsSL https://x.invalid/nomad_1.11.3.tar.gz | tar xz -C bin",
             "1.11.3",
         ),
-        // The download's address contains no version, so the file's name is used.
+        // The download's URL contains no version, so the file's name is used.
         (
             "curl -o nomad_1.11.3.zip https://x.invalid/latest; unzip nomad_1.11.3.zip -d bin",
             "1.11.3",
         ),
     ] {
         let script = script.replace("URL", URL);
-        let said = with_stand_ins(&format!("{script}\nbin/nomad version"));
-        assert_eq!(said, format!("Nomad v{version}\n"), "{script}");
+        let output = with_stand_ins(&format!("{script}\nbin/nomad version"));
+        assert_eq!(output, format!("Nomad v{version}\n"), "{script}");
     }
 }
 
 #[test]
-fn an_archive_may_hold_a_folder_of_its_own_name() {
+fn an_archive_may_contain_a_folder_with_its_own_name() {
     let get =
         "curl -O https://x.invalid/v1.8.0/node_exporter-1.8.0.linux-amd64.tar.gz; tar xzf node*.gz";
-    let own = with_stand_ins(&format!("{get}; ls node_exporter-1.8.0.linux-amd64"));
-    assert_eq!(own, "node_exporter\n");
-    // Only wget decodes an address.
+    let nested = with_stand_ins(&format!("{get}; ls node_exporter-1.8.0.linux-amd64"));
+    assert_eq!(nested, "node_exporter\n");
+    // Only wget decodes a URL.
     let decoded = with_stand_ins(
         "wget -q https://x.invalid/a%2Bb.zip; curl -sO https://x.invalid/a%2Bb.zip; ls",
     );
@@ -81,19 +81,19 @@ fn an_archive_may_hold_a_folder_of_its_own_name() {
 }
 
 #[test]
-fn what_a_stand_in_is_not_asked_for_it_leaves_alone() {
+fn real_files_and_programs_are_not_replaced() {
     // Real archives are unpacked normally, also from a pipe.
     let tar = "echo a > a; /usr/bin/tar -cf a.tar a || /bin/tar -cf a.tar a; rm a; ";
-    for with in [
+    for command in [
         "tar -xf a.tar",
         "cat a.tar | tar -x",
         "cat a.tar | tar -xf -",
     ] {
-        assert_eq!(with_stand_ins(&format!("{tar}{with}; cat a")), "a\n");
+        assert_eq!(with_stand_ins(&format!("{tar}{command}; cat a")), "a\n");
     }
     let license = with_stand_ins("mkdir a; cp $PWD/a/nomad.hclic b; cat b");
     assert_eq!(license, "stand-in for a license\n");
-    // A program of the image stays, although another version of it is downloaded.
+    // A program of the image is kept, even if another version of it is downloaded.
     let program = "mkdir bin; printf '#!/bin/sh\\necho real\\n' > bin/jq; chmod +x bin/jq\n\
                    curl -so $PWD/bin/jq https://x.invalid/jq-linux64; bin/jq";
     assert_eq!(with_stand_ins(program), "real\n");
@@ -110,35 +110,35 @@ fn what_a_stand_in_is_not_asked_for_it_leaves_alone() {
 }
 
 #[test]
-fn an_installer_that_is_run_does_nothing_and_is_told() {
-    for how in [
+fn running_a_downloaded_installer_is_only_logged() {
+    for script in [
         "curl -fsSL https://get.docker.com | sh",
         "curl -fsSL https://get.docker.com/ | sudo sh -s -- --version 24",
         "curl -fsSL https://get.docker.com -o get-docker.sh; sudo sh get-docker.sh",
         "wget -qO- https://get.docker.com | sh",
     ] {
-        let said = with_stand_ins(&format!("{how}; cat ../rehearse/log"));
-        let calls = log::read(&said);
+        let output = with_stand_ins(&format!("{script}; cat ../rehearse/log"));
+        let calls = log::read(&output);
         let last = calls.last().unwrap();
         assert_eq!(
             (last.kind, last.line().as_str()),
             (Kind::Install, "get.docker.com docker"),
-            "{how}: {said}"
+            "{script}: {output}"
         );
     }
     let runs = with_stand_ins("curl https://get.docker.com | sh; systemctl is-active docker");
     assert_eq!(runs, "active\n");
-    let said = with_stand_ins("curl https://x.invalid/setup.sh | sh; cat ../rehearse/log");
-    let calls = log::read(&said);
+    let output = with_stand_ins("curl https://x.invalid/setup.sh | sh; cat ../rehearse/log");
+    let calls = log::read(&output);
     assert_eq!(
         calls.last().unwrap().line(),
         "stand-in for setup.sh",
-        "{said}"
+        "{output}"
     );
 }
 
 #[test]
-fn a_script_may_first_ask_whether_an_address_answers() {
+fn a_script_can_check_whether_a_url_exists() {
     for (script, expected) in [
         (
             "wget -S --spider URL 2>&1 | grep -c 'HTTP/1.1 200 OK'; ls",
@@ -160,13 +160,13 @@ fn a_script_may_first_ask_whether_an_address_answers() {
             "https://x.invalid/releases/tag/v0.0.0",
         ),
     ] {
-        let said = with_stand_ins(&script.replace("URL", "https://x.invalid/a.zip"));
-        assert_eq!(said, expected, "{script}");
+        let output = with_stand_ins(&script.replace("URL", "https://x.invalid/a.zip"));
+        assert_eq!(output, expected, "{script}");
     }
 }
 
 #[test]
-fn wget_keeps_the_file_that_is_there() {
+fn wget_does_not_overwrite_an_existing_file() {
     let twice = |options: &str| {
         with_stand_ins(&format!(
             "for i in 1 2; do wget {options} https://x.invalid/a.zip; done; ls"
@@ -179,7 +179,7 @@ fn wget_keeps_the_file_that_is_there() {
 }
 
 #[test]
-fn a_cloned_repository_has_the_folders_into_which_scripts_go() {
+fn a_cloned_repository_has_the_folders_that_scripts_use() {
     let commands = "git clone https://x.invalid/a/infra.git; cd infra/nomad/server";
     let script = format!(
         "mkdir ../rehearse/parts; echo '{commands}' > ../rehearse/parts/0\n{commands}\nbasename $PWD"

@@ -1,10 +1,10 @@
-//! Tests what the stand-ins tell about the system: its name, packages, services and disks.
+//! Tests what the stand-ins report about the system: its name, packages, services and disks.
 
 use super::with_stand_ins;
 
 #[test]
-fn the_system_is_named_in_the_form_that_is_asked_for() {
-    let known = "mkdir ../etc\n\
+fn the_distribution_is_printed_in_the_requested_format() {
+    let setup = "mkdir ../etc\n\
                  printf 'NAME=\"Ubuntu\"\\nVERSION_ID=\"24.04\"\\nVERSION_CODENAME=noble\\n' > ../etc/os-release\n";
     for (script, expected) in [
         ("lsb_release -cs", "noble\n"),
@@ -15,13 +15,13 @@ fn the_system_is_named_in_the_form_that_is_asked_for() {
         ("lsb_release -a | grep -c :", "4\n"),
         ("rpm -E %rhel", "24\n"),
     ] {
-        let said = with_stand_ins(&format!("{known}{script}"));
-        assert_eq!(said, expected, "{script}");
+        let output = with_stand_ins(&format!("{setup}{script}"));
+        assert_eq!(output, expected, "{script}");
     }
 }
 
 #[test]
-fn only_questions_about_packages_fail() {
+fn only_package_queries_fail() {
     for (script, expected) in [
         ("rpm --import https://x.invalid/key", ""),
         (
@@ -40,7 +40,7 @@ fn only_questions_about_packages_fail() {
 
 #[test]
 fn services_are_listed_with_their_files() {
-    let known =
+    let setup =
         "mkdir -p ../etc/systemd/system; echo '[Unit]' > ../etc/systemd/system/web.service\n";
     for (script, expected) in [
         (
@@ -70,8 +70,8 @@ fn services_are_listed_with_their_files() {
             "inactive\n",
         ),
     ] {
-        let said = with_stand_ins(&format!("{known}{script}"));
-        assert_eq!(said, expected, "{script}");
+        let output = with_stand_ins(&format!("{setup}{script}"));
+        assert_eq!(output, expected, "{script}");
     }
 }
 
@@ -99,7 +99,7 @@ fn a_disk_is_empty_until_it_is_formatted() {
 }
 
 #[test]
-fn a_folder_is_mounted_after_its_volume() {
+fn mountpoint_reflects_mount_and_umount() {
     for (script, expected) in [
         ("mountpoint -q /data || echo no", "no\n"),
         (
@@ -121,7 +121,7 @@ fn a_folder_is_mounted_after_its_volume() {
 }
 
 #[test]
-fn programs_that_run_others_do_so() {
+fn wrapper_programs_run_their_command() {
     for script in [
         "nice -n 10 echo a",
         "ionice -c 2 -n 7 echo a",
@@ -136,22 +136,22 @@ fn programs_that_run_others_do_so() {
 }
 
 #[test]
-fn docker_names_the_address_of_its_network() {
-    let said = with_stand_ins(
+fn docker_prints_the_gateway_of_its_network() {
+    let output = with_stand_ins(
         "docker network inspect bridge --format '{{(index .IPAM.Config 0).Gateway}}'",
     );
-    assert_eq!(said, "172.17.0.1\n");
+    assert_eq!(output, "172.17.0.1\n");
 }
 
 #[test]
-fn the_files_of_a_key_exist() {
-    let said = with_stand_ins("ssh-keygen -q -t rsa -N '' -f key; ls; ssh-keygen -y -f key");
-    assert_eq!(said, "key\nkey.pub\nssh-rsa stand-in\n");
+fn ssh_keygen_creates_the_key_files() {
+    let output = with_stand_ins("ssh-keygen -q -t rsa -N '' -f key; ls; ssh-keygen -y -f key");
+    assert_eq!(output, "key\nkey.pub\nssh-rsa stand-in\n");
 }
 
 #[test]
 fn commands_of_other_users_run_in_their_home_folder() {
-    let known = "mkdir ../etc home; echo \"web:x:9:9::$PWD/home:/bin/sh\" > ../etc/passwd\n";
+    let setup = "mkdir ../etc home; echo \"web:x:9:9::$PWD/home:/bin/sh\" > ../etc/passwd\n";
     for (script, expected) in [
         ("sudo -iu web pwd | sed 's/.*work//'", "/home\n"),
         (
@@ -167,7 +167,7 @@ fn commands_of_other_users_run_in_their_home_folder() {
             "a\nb\n",
         ),
     ] {
-        let said = with_stand_ins(&format!("{known}{script}"));
-        assert_eq!(said, expected, "{script}");
+        let output = with_stand_ins(&format!("{setup}{script}"));
+        assert_eq!(output, expected, "{script}");
     }
 }

@@ -465,7 +465,7 @@ async fn boot_agent(
     }
     Ok(BootedAgent {
         files,
-        has_consul: boot::runs_beside(&booted, "consul"),
+        has_consul: boot::starts_agent_of(&booted, "consul"),
         consul_joins: boot::consul_joins(&booted),
         consul_denies: boot::consul_denies(&booted),
         is_only_installed: boot::is_only_installed(&booted),
@@ -475,7 +475,7 @@ async fn boot_agent(
 
 /// Returns a text about programs that were missing, with the option that helps.
 fn missing_programs(booted: &Booted) -> String {
-    image_hint(&boot::lacking(booted))
+    image_hint(&boot::all_missing(booted))
 }
 
 /// Returns a text about what the machine's own image must contain, with the option that helps.

@@ -5,17 +5,17 @@ use rehearse_plan::aws::{Setup, steps};
 
 /// Folders of the kernel, and the copies that `boot.sh` makes of them. The container must not change the kernel, and
 /// has no network interface.
-const KERNEL: &[(&str, &str)] = &[
+const KERNEL_FOLDERS: &[(&str, &str)] = &[
     ("/proc/sys/", "/rehearse/kernel/"),
     ("/sys/kernel/mm/", "/rehearse/memory/"),
     ("/sys/class/net/", "/rehearse/interfaces/"),
 ];
 
-/// Replaces `~` at the start of a destination with the home folder of the user who signs in.
-const AT_HOME: &str = "case $to in '~'*) to=${HOME:-/root}${to#?} ;; esac\n";
+/// Replaces `~` at the start of a destination with the home folder of the login user.
+const EXPAND_HOME: &str = "case $to in '~'*) to=${HOME:-/root}${to#?} ;; esac\n";
 
 /// A script in the container, with the options of its shell and the source of each line.
-pub(super) struct Runnable {
+pub(super) struct Script {
     pub(super) name: String,
     pub(super) flags: String,
     /// The original text.
@@ -24,7 +24,7 @@ pub(super) struct Runnable {
     pub(super) lines: Vec<usize>,
 }
 
-impl Runnable {
+impl Script {
     fn new(number: usize, text: String, lines: Vec<usize>, once: bool) -> Self {
         let first = text.lines().next().unwrap_or_default();
         let mut words = first.trim_start_matches("#!").split_whitespace();
@@ -47,17 +47,17 @@ impl Runnable {
     }
 
     /// Converts a line of the script, from 1, to a line of the user data. Also returns its text.
-    pub(super) fn place(&self, line: usize) -> (usize, String) {
-        let at = line.saturating_sub(1);
-        let text = self.text.lines().nth(at).unwrap_or_default();
-        let place = self.lines.get(at).filter(|line| **line > 0);
-        (place.copied().unwrap_or(line), text.trim().to_owned())
+    pub(super) fn source_line(&self, line: usize) -> (usize, String) {
+        let index = line.saturating_sub(1);
+        let text = self.text.lines().nth(index).unwrap_or_default();
+        let source = self.lines.get(index).filter(|line| **line > 0);
+        (source.copied().unwrap_or(line), text.trim().to_owned())
     }
 
     /// Returns the text that runs in the container.
-    pub(super) fn here(&self) -> String {
-        let text = here(&self.text);
-        // `sh` has no file that it reads first. It ignores the line `#!`, so all other lines keep their numbers.
+    pub(super) fn for_container(&self) -> String {
+        let text = for_container(&self.text);
+        // `sh` has no startup file. Replace the `#!` line, which it ignores, so that all other lines keep their numbers.
         let needs_ulimit = self.name.ends_with(".sh") && text.contains("ulimit ");
         match text.split_once('\n').filter(|_| needs_ulimit) {
             Some((_, rest)) => format!(". /rehearse/ulimit.sh\n{rest}"),
@@ -66,74 +66,80 @@ impl Runnable {
     }
 }
 
-/// Converts a text for a real machine to one for the container.
-pub(super) fn here(text: &str) -> String {
+/// Replaces the kernel's folders in a text with their copies in the container.
+pub(super) fn for_container(text: &str) -> String {
     let replace = |text: String, (real, copy): &(&str, &str)| text.replace(real, copy);
-    KERNEL.iter().fold(text.to_owned(), replace)
+    KERNEL_FOLDERS.iter().fold(text.to_owned(), replace)
 }
 
-/// Converts output of the container to that of a real machine.
-pub(super) fn there(text: &str) -> String {
+/// Replaces the paths of the container in a text with those of a real machine.
+pub(super) fn from_container(text: &str) -> String {
     let replace = |text: String, (real, copy): &(&str, &str)| text.replace(copy, real);
-    KERNEL.iter().fold(text.to_owned(), replace)
+    KERNEL_FOLDERS.iter().fold(text.to_owned(), replace)
 }
 
-/// Files that the script copies. In the container, they are in a folder with this number.
-pub(super) struct Put {
+/// Files that a script copies. In the container, they are in a folder with this number.
+pub(super) struct Upload {
     pub(super) number: usize,
     pub(super) files: Vec<(String, String)>,
 }
 
-/// All scripts of a machine in the right order, and their files.
+/// All scripts of a machine in the order in which they run, and their files.
 #[derive(Default)]
-pub(super) struct Program {
-    pub(super) scripts: Vec<Runnable>,
-    pub(super) files: Vec<Put>,
+pub(super) struct BootScripts {
+    pub(super) parts: Vec<Script>,
+    pub(super) files: Vec<Upload>,
 }
 
-impl Program {
+impl BootScripts {
     /// Combines the steps that create the machine's image, files from provisioners, user data, and
     /// scripts from provisioners.
-    pub(super) fn new(image: &[Setup], user_data: &str, own: &[Setup]) -> Self {
+    pub(super) fn new(image: &[Setup], user_data: &str, provisioners: &[Setup]) -> Self {
         let mut all = Self::default();
-        image.iter().for_each(|one| all.set_up(one));
-        let is_script = |one: &&Setup| matches!(one, Setup::Script(_));
-        own.iter()
-            .filter(|one| !is_script(one))
-            .for_each(|one| all.set_up(one));
+        image.iter().for_each(|setup| all.add_setup(setup));
+        let is_script = |setup: &&Setup| matches!(setup, Setup::Script(_));
+        provisioners
+            .iter()
+            .filter(|setup| !is_script(setup))
+            .for_each(|setup| all.add_setup(setup));
         for step in steps(user_data) {
-            let number = all.scripts.len();
-            all.scripts
-                .push(Runnable::new(number, step.text, step.lines, false));
+            let number = all.parts.len();
+            all.parts
+                .push(Script::new(number, step.text, step.lines, false));
         }
-        own.iter().filter(is_script).for_each(|one| all.set_up(one));
+        provisioners
+            .iter()
+            .filter(is_script)
+            .for_each(|setup| all.add_setup(setup));
         all
     }
 
     /// Returns the script with this file name.
-    pub(super) fn script(&self, name: &str) -> Option<&Runnable> {
-        self.scripts.iter().find(|script| script.name == name)
+    pub(super) fn part(&self, name: &str) -> Option<&Script> {
+        self.parts.iter().find(|script| script.name == name)
     }
 
-    fn set_up(&mut self, setup: &Setup) {
-        let number = self.scripts.len();
-        let place = format!("/rehearse/put/{number}");
+    fn add_setup(&mut self, setup: &Setup) {
+        let number = self.parts.len();
+        let folder = format!("/rehearse/put/{number}");
         let quoted = |text: &str| format!("'{}'", text.replace('\'', "'\\''"));
         let script = match setup {
             Setup::Script(text) => text.clone(),
             Setup::File { name, text, to } => {
                 let files = vec![(name.clone(), text.clone())];
-                self.files.push(Put { number, files });
-                let (to, from) = (quoted(to), quoted(&format!("{place}/{name}")));
+                self.files.push(Upload { number, files });
+                let (to, from) = (quoted(to), quoted(&format!("{folder}/{name}")));
                 format!(
-                    "#!/bin/sh\nto={to}\n{AT_HOME}case $to in */) mkdir -p \"$to\" ;; *) mkdir -p \"$(dirname \"$to\")\" ;; esac\ncp {from} \"$to\"\n"
+                    "#!/bin/sh\nto={to}\n{EXPAND_HOME}case $to in */) mkdir -p \"$to\" ;; *) mkdir -p \"$(dirname \"$to\")\" ;; esac\ncp {from} \"$to\"\n"
                 )
             }
             Setup::Files { files, to } => {
                 let files = files.clone();
-                self.files.push(Put { number, files });
+                self.files.push(Upload { number, files });
                 let to = quoted(to);
-                format!("#!/bin/sh\nto={to}\n{AT_HOME}mkdir -p \"$to\"\ncp -r {place}/. \"$to\"\n")
+                format!(
+                    "#!/bin/sh\nto={to}\n{EXPAND_HOME}mkdir -p \"$to\"\ncp -r {folder}/. \"$to\"\n"
+                )
             }
         };
         // Provisioners do not run again when the user data changes.
@@ -141,37 +147,37 @@ impl Program {
             true => script,
             false => format!("#!/bin/bash\n{script}"),
         };
-        self.scripts
-            .push(Runnable::new(number, script, Vec::new(), true));
+        self.parts
+            .push(Script::new(number, script, Vec::new(), true));
     }
 }
 
 /// Returns the parts of user data that are not run, with the reason.
-pub(super) fn unread(user_data: &str) -> Vec<String> {
-    let mut unread = Vec::new();
+pub(super) fn unsupported(user_data: &str) -> Vec<String> {
+    let mut skipped = Vec::new();
     for (part, _) in parts(user_data) {
         match part {
             Part::CloudConfig(config) => {
                 let keys = config.unread.iter();
-                unread.extend(keys.map(|key| format!("`{key}` of `#cloud-config`")));
+                skipped.extend(keys.map(|key| format!("`{key}` of `#cloud-config`")));
             }
-            Part::Unread(what) | Part::Ignored(what) => unread.push(what),
+            Part::Unread(what) | Part::Ignored(what) => skipped.push(what),
             Part::Script(_) | Part::Hook(_) => {}
         }
     }
-    unread
+    skipped
 }
 
 /// Returns why no part of user data can be run; `None` if at least one can.
 #[must_use]
 pub fn nothing_to_run(user_data: &str) -> Option<String> {
-    let unread = unread(user_data);
-    let why = if unread.is_empty() {
+    let skipped = unsupported(user_data);
+    let reason = if skipped.is_empty() {
         "it is empty".to_owned()
     } else {
-        unread.join(", ")
+        skipped.join(", ")
     };
-    steps(user_data).is_empty().then_some(why)
+    steps(user_data).is_empty().then_some(reason)
 }
 
 /// Returns whether user data seems to install Nomad or to create its user.
@@ -193,9 +199,9 @@ pub fn installs_nomad(user_data: &str) -> bool {
 /// Returns problems that the container cannot show, because it contains things that the real machine
 /// may not have yet.
 pub(super) fn notes(user_data: &str) -> Vec<String> {
-    let of_part = |(part, _)| match part {
+    let part_notes = |(part, _)| match part {
         Part::CloudConfig(config) => config.owners_too_early(),
         _ => Vec::new(),
     };
-    parts(user_data).into_iter().flat_map(of_part).collect()
+    parts(user_data).into_iter().flat_map(part_notes).collect()
 }
