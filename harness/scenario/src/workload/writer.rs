@@ -273,6 +273,22 @@ mod tests {
     }
 
     #[test]
+    fn the_number_of_other_jobs_is_singular_or_plural() {
+        let timeout = || Breach {
+            what: "a".to_owned(),
+            timed: true,
+        };
+        for (jobs, expected) in [
+            (1, "a"),
+            (2, "a; the same for another job"),
+            (3, "a; the same for 2 other jobs"),
+        ] {
+            let failures = std::iter::repeat_with(timeout).take(jobs).collect();
+            assert_eq!(with_one_timeout(failures)[0].what, expected);
+        }
+    }
+
+    #[test]
     fn the_longest_gap_may_be_the_last() {
         let base = Instant::now();
         let at = |ms| base + Duration::from_millis(ms);
