@@ -23,9 +23,9 @@ step() {
   "$@"
 }
 
-# Without `--yes`, this only shows the account, the machines and the levers, and changes nothing.
+# Without `--yes`, this only shows the account, the machines and the possible actions, and changes nothing.
 step "$rehearse" run leader-failover "${live[@]}"
-# Use each lever by itself, and undo it.
+# Run each action by itself, and undo it.
 step "$rehearse" lever stop server-3 "${live[@]}" --yes
 step "$rehearse" lever start server-3 "${live[@]}" --yes
 step "$rehearse" lever reboot client-1 "${live[@]}" --yes

@@ -420,7 +420,7 @@ mod tests {
         );
         let other = failed(
             "expect a leader within 3 s",
-            "not within 3s; last seen: nobody",
+            "not within 3s; last seen: no leader",
         );
         assert_eq!(one, other);
         assert_ne!(one, failed("stop", "2 writes are lost"));

@@ -327,19 +327,19 @@ async fn an_action_that_the_dry_run_refuses_is_also_refused_with_yes() {
     let ssm = StandIn::systems_manager(&moto.ids[1..], None).await;
     let moto = moto.with_ssm(&ssm);
     let absent = "Systems Manager cannot reach `server-1`";
-    for lever in ["isolate", "pause", "kill"] {
-        let (code, out, err) = moto.run(&["lever", lever, "server-1"]).await;
+    for action in ["isolate", "pause", "kill"] {
+        let (code, out, err) = moto.run(&["lever", action, "server-1"]).await;
         assert_eq!(code, 0, "{out}{err}");
         assert!(
             out.contains(&format!("absent   kill, pause, isolate: {absent}")),
             "{out}"
         );
-        let refuses = format!("would    refuse to {lever} `server-1`");
+        let refuses = format!("would    refuse to {action} `server-1`");
         assert!(out.contains(&refuses), "{out}");
-        let (code, out, err) = moto.run(&["lever", lever, "server-1", "--yes"]).await;
+        let (code, out, err) = moto.run(&["lever", action, "server-1", "--yes"]).await;
         assert_eq!(code, 2, "{out}{err}");
         assert!(
-            err.contains(&format!("`{lever}` is not possible: {absent}")),
+            err.contains(&format!("`{action}` is not possible: {absent}")),
             "{err}"
         );
     }

@@ -380,7 +380,7 @@ mod tests {
         find(environment, &Wire::new(environment).unwrap()).await
     }
 
-    const FILES: &str = "# mine\n[default]\naws_access_key_id = A\naws_secret_access_key=S # not T\n\n[half]\naws_access_key_id = A\n[told]\naws_access_key_id=B\naws_secret_access_key=T\naws_session_token = K\n";
+    const FILES: &str = "# mine\n[default]\naws_access_key_id = A\naws_secret_access_key=S # not T\n\n[half]\naws_access_key_id = A\n[named]\naws_access_key_id=B\naws_secret_access_key=T\naws_session_token = K\n";
 
     #[tokio::test]
     async fn the_environment_has_priority_over_the_files() {
@@ -390,7 +390,7 @@ mod tests {
             (keys.access_key_id.as_str(), keys.secret_access_key.as_str()),
             ("A", "S")
         );
-        environment.profile = Some("told".to_owned());
+        environment.profile = Some("named".to_owned());
         assert_eq!(
             find_credentials(&environment)
                 .await

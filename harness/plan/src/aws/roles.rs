@@ -166,7 +166,7 @@ pub(super) fn role_in(text: &str) -> Option<Role> {
     if names_another_program(text) {
         return None;
     }
-    // `serverless` is no server.
+    // `serverless` does not mean a server.
     let text = text.to_lowercase().replace("serverless", "");
     match (text.contains("server"), text.contains("client")) {
         (true, false) => return Some(Role::Server),

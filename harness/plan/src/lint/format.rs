@@ -161,7 +161,7 @@ mod tests {
             site: Site::start_of(Path::new("main.tf")),
             message: message.to_owned(),
             why: "why",
-            mend: "mend",
+            mend: "do this",
         }
     }
 
@@ -173,7 +173,7 @@ mod tests {
             finding("a", "three"),
         ]);
         assert_eq!(
-            text.matches("  why: why\n  fix: mend\n").count(),
+            text.matches("  why: why\n  fix: do this\n").count(),
             2,
             "{text}"
         );

@@ -380,7 +380,7 @@ mod tests {
     }
 
     #[test]
-    fn differences_that_are_always_there_are_no_drift() {
+    fn expected_differences_are_not_drift() {
         let here = agent(
             "server-1",
             &[

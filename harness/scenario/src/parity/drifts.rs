@@ -147,9 +147,9 @@ fn subject(one: &Difference) -> String {
     }
 }
 
-fn format_value(said: &SourcedValue) -> String {
-    let value = said.value.as_deref().unwrap_or("not set");
-    match &said.place {
+fn format_value(sourced: &SourcedValue) -> String {
+    let value = sourced.value.as_deref().unwrap_or("not set");
+    match &sourced.place {
         Some(place) => format!("{value} ({place})"),
         None => value.to_owned(),
     }

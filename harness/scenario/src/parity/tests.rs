@@ -164,7 +164,7 @@ fn errors_in_a_report_name_the_file_and_line() {
     );
     let path = folder.path().join("result.json");
     std::fs::write(&path, "{\n  \"schema\": 1,\n}").expect("it can be written");
-    let error = Side::read(folder.path()).expect_err("it is no report");
+    let error = Side::read(folder.path()).expect_err("the folder does not contain a valid report");
     assert!(
         error
             .to_string()

@@ -55,7 +55,7 @@ macro_rules! probes {
         }
 
         impl fmt::Display for Condition {
-            #[allow(unused_variables, reason = "not all data is said")]
+            #[allow(unused_variables, reason = "not every field is printed")]
             fn fmt(&self, $f: &mut fmt::Formatter<'_>) -> fmt::Result {
                 match self {
                     $(Self::$name $({ $($field,)+ })? => $says,)+

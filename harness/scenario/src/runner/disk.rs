@@ -89,8 +89,8 @@ pub(super) mod tests {
 
     /// Blocks for this time, like a slow disk.
     pub(in crate::runner) fn block_for(time: Duration) {
-        let (_nobody_speaks, words) = std::sync::mpsc::channel::<()>();
-        words.recv_timeout(time).expect_err("it is silent");
+        let (_sender, receiver) = std::sync::mpsc::channel::<()>();
+        receiver.recv_timeout(time).expect_err("nothing is sent");
     }
 
     const OFTEN: Duration = Duration::from_millis(1);

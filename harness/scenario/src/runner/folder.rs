@@ -175,7 +175,7 @@ mod tests {
         assert_eq!(left.count(), 0, "a trial leaves nothing");
         let file = folder.path().join("a-file");
         std::fs::write(&file, "").expect("it can be written");
-        let error = Folder::try_out(&file.join("below")).expect_err("a file is no folder");
+        let error = Folder::try_out(&file.join("below")).expect_err("a file is not a folder");
         assert!(error.to_string().contains("a-file/below"), "{error}");
     }
 

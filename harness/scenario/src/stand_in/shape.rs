@@ -226,7 +226,7 @@ impl Place {
             all if all.iter().any(is_usual) => Some(DEFAULT_DATACENTER.to_owned()),
             [first, ..] => Some(first.replace(['*', '?'], "1")),
         };
-        // A pattern that matches everything is no requirement.
+        // A pattern that matches everything is not a requirement.
         if datacenters.contains(&"*") {
             self.datacenter = None;
         }

@@ -122,7 +122,7 @@ macro_rules! steps {
         }
 
         impl fmt::Display for Step {
-            #[allow(unused_variables, reason = "not all data is said")]
+            #[allow(unused_variables, reason = "not every field is printed")]
             fn fmt(&self, $f: &mut fmt::Formatter<'_>) -> fmt::Result {
                 match self {
                     $(Self::$name $({ $($field,)+ })? $(($whole))? => $says,)+

@@ -19,7 +19,7 @@ use super::output::{self, Format};
 pub struct Args {
     /// What to do.
     #[arg(value_enum)]
-    lever: Lever,
+    lever: Action,
     /// The agent, e.g. `server-2`.
     agent: String,
     /// Where the cluster runs.
@@ -31,7 +31,7 @@ pub struct Args {
 
 /// The actions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Lever {
+enum Action {
     /// Stop the machine (EC2).
     Stop,
     /// Start the machine, or its Nomad service if the machine already runs.
@@ -52,7 +52,7 @@ enum Lever {
     Rejoin,
 }
 
-impl Lever {
+impl Action {
     /// Returns whether the action makes a fault that only Systems Manager can make and undo. It is refused unless
     /// Systems Manager reaches every machine. Actions that undo a fault are always tried.
     fn needs_systems_manager(self) -> bool {
@@ -119,14 +119,14 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
 /// Performs the action. Returns details for the message. Without Systems Manager, `start` can only start the machine,
 /// not its Nomad service.
 async fn act(
-    lever: Lever,
+    action: Action,
     machines: &Machines,
     agent: &AgentName,
     has_ssm: bool,
 ) -> Result<String, LeverError> {
-    match lever {
-        Lever::Stop => machines.stop(agent).await?,
-        Lever::Start => {
+    match action {
+        Action::Stop => machines.stop(agent).await?,
+        Action::Start => {
             let machine = match has_ssm {
                 true => machines.start_all(agent).await?,
                 false => machines.start(agent).await?,
@@ -136,18 +136,18 @@ async fn act(
                 .map_or("none".to_owned(), |ip| ip.to_string());
             return Ok(format!(", public address {ip}"));
         }
-        Lever::Reboot => machines.reboot(agent).await?,
-        Lever::Terminate => machines.terminate(agent).await?,
-        Lever::Kill => machines.kill(agent).await?,
-        Lever::Pause => machines.pause(agent).await?,
-        Lever::Resume => machines.resume(agent).await?,
-        Lever::Isolate => {
+        Action::Reboot => machines.reboot(agent).await?,
+        Action::Terminate => machines.terminate(agent).await?,
+        Action::Kill => machines.kill(agent).await?,
+        Action::Pause => machines.pause(agent).await?,
+        Action::Resume => machines.resume(agent).await?,
+        Action::Isolate => {
             let others = machines.attachment().agents.iter();
             let others = others.filter(|other| other.name != *agent);
             let peers: Vec<_> = others.map(|other| other.private_ip).collect();
             machines.isolate(agent, &peers).await?;
         }
-        Lever::Rejoin => machines.rejoin(agent).await?,
+        Action::Rejoin => machines.rejoin(agent).await?,
     }
     Ok(String::new())
 }

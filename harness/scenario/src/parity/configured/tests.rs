@@ -52,7 +52,7 @@ fn drifts(comparison: &Comparison) -> Vec<String> {
 }
 
 #[test]
-fn the_same_configuration_is_no_drift() {
+fn the_same_configuration_is_not_drift() {
     let one = run_with_server_settings(&[("server.heartbeat_grace", json!("30s"))]);
     // The other side uses Nomad's defaults, and another unit for the same duration.
     let other = run_with_server_settings(&[
@@ -174,7 +174,7 @@ fn a_key_on_one_side_without_a_known_default_is_not_compared() {
 }
 
 #[test]
-fn different_defaults_of_two_versions_are_no_drift() {
+fn different_defaults_of_two_versions_are_not_drift() {
     let denied = |words: &[&str], version: &str| {
         let key = "client.template.function_denylist";
         let mut report = run(configuration(&[], &[(key, json!(words))]));

@@ -47,7 +47,7 @@ const LEGEND: &str = "<p class=\"legend\"><span><i class=\"leader\"></i>leads</s
     <span><i class=\"no-leader\"></i>knows no leader</span>\
     <span><i class=\"silent\"></i>silent or down</span>\
     <span><i class=\"fault\"></i>fault</span>\
-    <span><i class=\"leaderless\"></i>nobody leads</span></p>\n";
+    <span><i class=\"leaderless\"></i>no leader</span></p>\n";
 
 /// Returns what is drawn across all rows: the grid, the faults, and the periods without a leader.
 fn overlay(scale: Scale, faults: &[FaultWindow], timeline: &Timeline) -> String {
