@@ -1,16 +1,17 @@
 //! Runs user data in a container, twice.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::io::Read as _;
 use std::sync::{Mutex, MutexGuard};
 use std::time::Instant;
 
 use futures::TryStreamExt as _;
 
-use super::files::{self, BootFile, Names};
-use super::log::{self, Kind};
+use super::files::{self, BootFile, Files, Names};
+use super::log;
 use super::missing;
 use super::scripts::{self, BootScripts, for_container, from_container};
+use super::second_run::compare_runs;
 use super::stand_ins::{REPLACED, SHIM, WRAPPED};
 use super::trace::{self, Failure, LastLine};
 use super::{Again, BootError, Booted, End, Run, Subject, Terms, WentOn};
@@ -95,8 +96,6 @@ struct Container<'a> {
     /// The archive with the files of the last run. It is empty if the run was killed before writing it.
     results: Mutex<Vec<u8>>,
 }
-
-type Files = BTreeMap<String, BootFile>;
 
 impl Container<'_> {
     async fn run_twice(&self, subject: &Subject) -> Result<Booted, BootError> {
@@ -435,36 +434,6 @@ fn waited_seconds(waits: &str) -> u64 {
     waits.split_whitespace().map(seconds).sum::<f64>() as u64
 }
 
-/// Returns what the second run changed or restarted.
-fn compare_runs(first: &Files, second: &Files, calls: &[log::Call]) -> Again {
-    let same = |file: &BootFile, other: &BootFile| {
-        (&file.mode, &file.owner, &file.sha256) == (&other.mode, &other.owner, &other.sha256)
-    };
-    let paths: BTreeSet<&String> = first.keys().chain(second.keys()).collect();
-    let files: Vec<String> = paths
-        .into_iter()
-        .filter(|path| match (first.get(*path), second.get(*path)) {
-            (Some(one), Some(other)) => !same(one, other),
-            _ => true,
-        })
-        .cloned()
-        .collect();
-    let restarts: Vec<String> = calls
-        .iter()
-        .filter(|call| {
-            let mut words = call.words.iter();
-            let restarts = words.any(|word| word == "restart" || word == "stop");
-            call.run == 2 && (call.kind == Kind::Start || (call.kind == Kind::Service && restarts))
-        })
-        .map(log::Call::line)
-        .collect();
-    if files.is_empty() && restarts.is_empty() {
-        Again::Harmless
-    } else {
-        Again::Changes { files, restarts }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -472,37 +441,5 @@ mod tests {
     #[test]
     fn the_arguments_of_sleep_are_added_up() {
         assert_eq!(waited_seconds("5\n0.5\n1m 2s\n$X\n"), 67);
-    }
-
-    #[test]
-    fn a_second_run_is_harmless_only_if_nothing_changes() {
-        let file = |mode: &str, sum: &str| BootFile {
-            path: "/etc/a".to_owned(),
-            mode: mode.to_owned(),
-            owner: "root:root".to_owned(),
-            bytes: 1,
-            sha256: sum.to_owned(),
-            text: None,
-            program: false,
-        };
-        let map = |file: BootFile| Files::from([(file.path.clone(), file)]);
-        let first = map(file("0600", "a"));
-        assert_eq!(compare_runs(&first, &first, &[]), Again::Harmless);
-        for other in [map(file("0600", "b")), map(file("0644", "a")), Files::new()] {
-            assert!(
-                matches!(compare_runs(&first, &other, &[]), Again::Changes { files, .. } if files == ["/etc/a"])
-            );
-        }
-        let restart = log::read(
-            "1\u{1f}service\u{1f}systemctl\u{1f}restart\u{1f}nomad\u{1e}2\u{1f}service\u{1f}systemctl\u{1f}restart\u{1f}nomad\u{1e}",
-        );
-        assert!(
-            matches!(compare_runs(&first, &first, &restart), Again::Changes { restarts, .. } if restarts.len() == 1)
-        );
-        assert_eq!(compare_runs(&first, &first, &restart[..1]), Again::Harmless);
-        let second_agent = log::read("2\u{1f}start\u{1f}nomad\u{1f}agent\u{1e}");
-        assert!(
-            matches!(compare_runs(&first, &first, &second_agent), Again::Changes { restarts, .. } if restarts == ["nomad agent"])
-        );
     }
 }

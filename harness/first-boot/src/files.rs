@@ -42,6 +42,9 @@ pub struct BootFile {
     pub program: bool,
 }
 
+/// Files by their paths.
+pub(super) type Files = BTreeMap<String, BootFile>;
+
 /// Returns the paths to download: everything that was added or changed, except for paths in `before`. A
 /// new folder is downloaded as a whole.
 pub(super) fn roots(changed: &[String], before: &BTreeSet<String>) -> Vec<String> {

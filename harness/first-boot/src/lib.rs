@@ -14,6 +14,7 @@ mod in_container;
 mod log;
 mod missing;
 mod scripts;
+mod second_run;
 mod stand_ins;
 mod subjects;
 mod template;
