@@ -121,10 +121,8 @@ impl ModuleInstance {
     /// Returns a local value. It is computed once.
     pub(super) fn local(&self, name: &str, site: &Site) -> Result<Rc<Value>, EvalError> {
         let Some(declared) = self.definition.locals.get(name) else {
-            return Err(fault(
-                site.clone(),
-                format!("there is no local value `{name}`"),
-            ));
+            let message = format!("there is no local value `{name}`");
+            return Err(self.shared.missing_name(site, message));
         };
         let name = name.to_owned();
         compute(&mut &*self, Part::Local(name.clone()));
@@ -139,10 +137,8 @@ impl ModuleInstance {
         site: &Site,
     ) -> Result<Rc<Expanded<Resource>>, EvalError> {
         let Some(declared) = self.definition.resources.get(id) else {
-            return Err(fault(
-                site.clone(),
-                format!("there is no `{}`", id.address()),
-            ));
+            let message = format!("there is no `{}`", id.address());
+            return Err(self.shared.missing_name(site, message));
         };
         compute(&mut &*self, Part::Resource(id.clone()));
         self.resources.get(id, &id.address(), &declared.site)
@@ -155,7 +151,8 @@ impl ModuleInstance {
         site: &Site,
     ) -> Result<Rc<Expanded<CalledModule>>, EvalError> {
         let Some(declared) = self.definition.modules.get(name) else {
-            return Err(fault(site.clone(), format!("there is no module `{name}`")));
+            let message = format!("there is no module `{name}`");
+            return Err(self.shared.missing_name(site, message));
         };
         let name = name.to_owned();
         compute(&mut &*self, Part::Module(name.clone()));

@@ -7,10 +7,11 @@ use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 
+use super::Inputs;
 use super::functions::cleaned;
+use super::read::read_nested;
 use super::source::{Source, parse_body};
 use super::value::Value;
-use super::{Inputs, read_nested};
 
 /// How many folders are searched for a configuration with the same backend, and how many levels above and below.
 const FOLDERS_MAX: usize = 300;

@@ -14,7 +14,7 @@ use crate::functions::cleaned;
 use crate::provider::Providers;
 use crate::resource::{Key, eval_or_unknown};
 use crate::value::{Unknown, Why};
-use crate::variables::{self, Variable};
+use crate::variables::{self, Variable, VariableError};
 
 /// The maximum depth of modules. A deeper one probably contains itself.
 const DEPTH_MAX: usize = 16;
@@ -144,7 +144,12 @@ impl ModuleInstance {
                     (value, site)
                 });
                 let variable = variables::resolve(name, declared, given, &self.shared.dir, false)
-                    .map_err(|error| fault(call.site.clone(), error.to_string()))?;
+                    .map_err(|error| match error {
+                    VariableError::Missing { .. } => {
+                        self.shared.missing_name(&call.site, error.to_string())
+                    }
+                    _ => fault(call.site.clone(), error.to_string()),
+                })?;
                 Ok((name.clone(), variable))
             })
             .collect()

@@ -44,10 +44,10 @@ impl Names for ModuleInstance {
         match root {
             "var" => {
                 let name = required_name(first)?;
-                let variable = self
-                    .variables
-                    .get(&name)
-                    .ok_or_else(|| fault(site.clone(), format!("there is no variable `{name}`")))?;
+                let Some(variable) = self.variables.get(&name) else {
+                    let message = format!("there is no variable `{name}`");
+                    return Err(self.shared.missing_name(site, message));
+                };
                 Ok((Found::Kept(&variable.value), 1))
             }
             "local" => {
@@ -231,7 +231,7 @@ impl ModuleInstance {
                 "there is no `{name}` here: if `${{{name}}}` is for a template or a shell, write `$${{{name}}}`"
             ),
         };
-        fault(site.clone(), message)
+        self.shared.missing_name(site, message)
     }
 
     fn resolve_resource(

@@ -9,11 +9,11 @@ use super::ModuleInstance;
 use crate::definition::{Definition, DefinitionError};
 use crate::eval::{EvalError, fault};
 use crate::fetched::DownloadedModules;
-use crate::limits;
 use crate::order::{EarlyValues, Part};
 use crate::remote_state::OtherStates;
 use crate::source::Site;
 use crate::value::Value;
+use crate::{MissingNames, limits};
 
 /// Data that all modules of a configuration share.
 pub(crate) struct SharedState {
@@ -27,6 +27,8 @@ pub(crate) struct SharedState {
     pub invalid_counts: RefCell<Vec<EvalError>>,
     /// Mistakes that Terraform reports, but that are accepted here: address and error.
     pub accepted_mistakes: RefCell<Vec<(String, EvalError)>>,
+    /// Errors about undeclared names, and about missing arguments of modules.
+    pub missing_names: RefCell<MissingNames>,
     /// The selected workspace.
     pub workspace: String,
     /// Whether functions with random results return placeholders.
@@ -81,6 +83,13 @@ impl SharedState {
         if !all.iter().any(|(_, known)| *known == error) {
             all.push((address, error));
         }
+    }
+
+    /// Returns the error for an undeclared name, or for a missing argument of a module, and records it.
+    pub(super) fn missing_name(&self, site: &Site, message: String) -> EvalError {
+        let known = (site.clone(), message.clone());
+        self.missing_names.borrow_mut().insert(known);
+        fault(site.clone(), message)
     }
 
     /// Returns the error for an exceeded limit. The whole configuration is then rejected.

@@ -1,0 +1,203 @@
+//! Reads a configuration from its files: evaluates it in rounds, until its modules have each other's values.
+
+use std::cell::RefCell;
+use std::path::Path;
+use std::rc::Rc;
+
+use crate::collector::Collector;
+use crate::definition::{Definition, DefinitionError};
+use crate::eval::EvalError;
+use crate::fetched::DownloadedModules;
+use crate::instance::{DefinitionCache, ModuleInstance, SharedState};
+use crate::order::{EarlyValues, is_cycle};
+use crate::remote_state::OtherStates;
+use crate::requirements::requirements;
+use crate::variables::{self, Inputs, VariableError};
+use crate::{Basis, Configuration, Remark, assumptions, index, limits, one_per_line, workspace};
+
+/// Why a configuration cannot be read.
+#[derive(Debug, thiserror::Error)]
+pub enum ReadError {
+    /// Its files cannot be read.
+    #[error(transparent)]
+    Definition(#[from] DefinitionError),
+    /// Its variables have errors. Contains all of them.
+    #[error("{}", one_per_line(.0))]
+    Variables(Vec<VariableError>),
+    /// An assumption cannot be parsed.
+    #[error(transparent)]
+    Assumption(#[from] EvalError),
+    /// `count` or `for_each` has an invalid value. Terraform would not create a plan.
+    #[error("{}", one_per_line(.0))]
+    Refused(Vec<EvalError>),
+}
+
+/// Reads the configuration in `dir` with the given values.
+///
+/// # Errors
+///
+/// If it is not a configuration, has syntax errors, or lacks values. The error contains all problems.
+pub fn read(dir: &Path, inputs: &Inputs) -> Result<Configuration, ReadError> {
+    read_nested(dir, inputs, 0)
+}
+
+/// Reads a configuration at the end of a chain of `depth` others, each of which reads the outputs of the next one.
+pub(crate) fn read_nested(
+    dir: &Path,
+    inputs: &Inputs,
+    depth: usize,
+) -> Result<Configuration, ReadError> {
+    let definition = Rc::new(Definition::read(dir)?);
+    let given = variables::gather(&definition, dir, inputs);
+    if !given.errors.is_empty() {
+        return Err(ReadError::Variables(given.errors));
+    }
+    let folders = Folders {
+        definitions: Rc::new(DefinitionCache::default()),
+        other_states: Rc::new(OtherStates::at_depth(depth)),
+    };
+    let mut previous_values = EarlyValues::default();
+    let mut previous_cycles = usize::MAX;
+    let mut round = 1;
+    loop {
+        let (configuration, needed_early) =
+            evaluate_once(dir, inputs, &definition, &given, &folders, previous_values)?;
+        let cycles = configuration
+            .unevaluated
+            .iter()
+            .filter(|part| is_cycle(&part.cause));
+        let cycles = cycles.count();
+        let is_resolved = cycles == 0 && round > 1;
+        let is_stuck = cycles >= previous_cycles;
+        if needed_early.is_empty() || is_resolved || is_stuck || round == ROUNDS_MAX {
+            return Ok(configuration);
+        }
+        (previous_values, previous_cycles) = (needed_early, cycles);
+        round += 1;
+    }
+}
+
+/// The maximum number of rounds for a configuration whose modules use each other's values. Each round resolves
+/// one more step of such a chain.
+const ROUNDS_MAX: usize = 5;
+
+/// Returns remarks about values for variables that are not declared.
+fn undeclared_remarks(given: &variables::Given) -> impl Iterator<Item = Remark> {
+    given.undeclared.iter().map(|(name, site)| Remark {
+        message: format!("a value for variable `{name}` has no effect, because it is not declared"),
+        site: site.clone(),
+    })
+}
+
+/// What was read in other folders. All rounds share it.
+struct Folders {
+    definitions: Rc<DefinitionCache>,
+    other_states: Rc<OtherStates>,
+}
+
+/// Returns what the modules share in one round.
+fn shared_state(
+    dir: &Path,
+    inputs: &Inputs,
+    folders: &Folders,
+    previous_values: EarlyValues,
+) -> Result<SharedState, ReadError> {
+    Ok(SharedState {
+        dir: dir.to_owned(),
+        assumptions: assumptions::parse(&inputs.assumptions)?,
+        read_files: RefCell::default(),
+        invalid_counts: RefCell::default(),
+        accepted_mistakes: RefCell::default(),
+        missing_names: RefCell::default(),
+        workspace: workspace::selected(
+            dir,
+            inputs.data_dir.as_deref(),
+            inputs.workspace.as_deref(),
+        ),
+        random_placeholders: inputs.random_placeholders,
+        downloaded_modules: DownloadedModules::read(&workspace::data_folder(
+            dir,
+            inputs.data_dir.as_deref(),
+        )),
+        instance_count: limits::InstanceCounter::default(),
+        definitions: Rc::clone(&folders.definitions),
+        other_states: Rc::clone(&folders.other_states),
+        previous_values,
+        needed_early: RefCell::default(),
+        instances: RefCell::default(),
+    })
+}
+
+/// Evaluates a configuration once. Also returns the values that were needed before they were computed.
+fn evaluate_once(
+    dir: &Path,
+    inputs: &Inputs,
+    definition: &Rc<Definition>,
+    given: &variables::Given,
+    folders: &Folders,
+    previous_values: EarlyValues,
+) -> Result<(Configuration, EarlyValues), ReadError> {
+    let shared = Rc::new(shared_state(dir, inputs, folders, previous_values)?);
+    let variables = given.variables.clone();
+    let root = ModuleInstance::root(Rc::clone(&shared), Rc::clone(definition), variables);
+    let invalid = variables::check_conditions(definition, &root.scope());
+    // If missing values are allowed, an invalid default value is not an error.
+    let (default_errors, invalid): (Vec<_>, Vec<_>) = invalid
+        .into_iter()
+        .partition(|error| inputs.missing_is_unknown && root.concerns_default_value(error));
+    if !invalid.is_empty() {
+        return Err(ReadError::Variables(invalid));
+    }
+    let mut collector = Collector::default();
+    collector.add_module(&root);
+    for error in default_errors {
+        collector.add_default_error(error);
+    }
+    collector.add_files(&shared.read_files.take());
+    let mut outdated = Vec::new();
+    for (address, error) in shared.accepted_mistakes.take() {
+        let site = error.site.clone();
+        outdated.push(to_remark(&error));
+        collector.add_error(&address, error, &site);
+    }
+    let mut refused = shared.invalid_counts.take();
+    // Each instance of a module has the same error.
+    refused.dedup();
+    if !refused.is_empty() {
+        return Err(ReadError::Refused(refused));
+    }
+    collector.remarks.extend(undeclared_remarks(given));
+    let names = definition.outputs.keys();
+    let outputs = names
+        .filter_map(|name| Some((name.clone(), root.output(name)?)))
+        .collect();
+    collector.unevaluated.sort();
+    collector.unevaluated.dedup();
+    let needed_early = root.values_needed_early();
+    let configuration = Configuration {
+        basis: Basis::Files,
+        outputs,
+        workspace: Some(shared.workspace.clone()),
+        providers: collector.providers,
+        requirements: requirements(definition, &root),
+        variables: root.variables.clone(),
+        resources: collector.resources,
+        unevaluated: collector.unevaluated,
+        remarks: collector.remarks,
+        outdated,
+        sources: collector.sources,
+        missing_names: shared.missing_names.take(),
+        index: index::Index::default(),
+    };
+    Ok((configuration, needed_early))
+}
+
+fn to_remark(error: &EvalError) -> Remark {
+    Remark {
+        message: error.message.clone(),
+        site: error.site.clone(),
+    }
+}
+
+#[cfg(test)]
+mod tests;
