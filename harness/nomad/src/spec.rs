@@ -16,7 +16,8 @@ use serde::{Deserialize, Serialize};
 pub use self::addresses::{SERVER_HOST_FIRST, other_address};
 pub use self::adoption::{
     Adopted, AdoptedSetting, Adoption, Cloud, CloudJoin, CloudMachine, Filter, Ports, STAND_IN,
-    STAND_IN_ADDRESS, STAND_IN_INSTANCE, Substitution, Transport, member_address,
+    STAND_IN_ADDRESS, STAND_IN_INSTANCE, Substitution, Transport, closed_line, is_closed,
+    member_address,
 };
 pub use self::agent::{AgentName, AgentPlan, Role};
 pub use self::arch::{Arch, ArchError};

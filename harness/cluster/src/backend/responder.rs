@@ -164,7 +164,7 @@ impl DockerCluster {
 
     /// Returns the errors that it returned to the agents, without duplicates. They explain why a
     /// cluster does not find itself.
-    pub(super) async fn told_by_ec2(&self) -> Vec<String> {
+    pub(super) async fn ec2_answers(&self) -> Vec<String> {
         if cloud(&self.record).is_none() {
             return Vec::new();
         }

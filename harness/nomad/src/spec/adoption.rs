@@ -203,10 +203,10 @@ impl Adoption {
     #[must_use]
     pub fn agent_at(&self, address: &str, seen_by: &AgentName) -> Option<&Adopted> {
         let wanted: Ipv4Addr = address.parse().ok()?;
-        let (own, others): (Vec<_>, Vec<_>) =
-            self.agents.iter().partition(|one| one.name == *seen_by);
+        let own = self.agents.iter().filter(|one| one.name == *seen_by);
+        let others = self.agents.iter().filter(|one| one.name != *seen_by);
         let mut counted: BTreeMap<&str, usize> = BTreeMap::new();
-        own.into_iter().chain(others).find(|one| {
+        own.chain(others).find(|one| {
             let count = counted.entry(&one.host).or_default();
             let number = std::mem::replace(count, *count + 1);
             let group = one.host.parse();
@@ -248,6 +248,24 @@ impl Ports {
     pub fn has(&self, transport: Transport, port: u16) -> bool {
         self.transport == transport && (self.first..=self.last).contains(&port)
     }
+}
+
+/// Returns a line of [`Adoption::closed_there`], e.g. `clients to servers: 4646/tcp, 4648/udp`.
+#[must_use]
+pub fn closed_line(from: Role, to: Role, ports: &[(Transport, u16)]) -> String {
+    let ports = ports
+        .iter()
+        .map(|(transport, port)| format!("{port}/{}", transport.name()));
+    format!("{from}s to {to}s: {}", ports.collect::<Vec<_>>().join(", "))
+}
+
+/// Returns whether one of the lines from [`closed_line`] closes a TCP port. Cluster folders store only these lines.
+#[must_use]
+pub fn is_closed(lines: &[String], from: Role, to: Role, port: u16) -> bool {
+    let start = closed_line(from, to, &[]);
+    let lists = lines.iter().filter_map(|line| line.strip_prefix(&start));
+    let mut ports = lists.flat_map(|list| list.split(", "));
+    ports.any(|one| one == format!("{port}/{}", Transport::Tcp.name()))
 }
 
 /// The protocol of a port.
@@ -406,5 +424,16 @@ mod tests {
         ] {
             assert!(!note(version, declared).contains("Nomad"), "{version}");
         }
+    }
+
+    #[test]
+    fn a_port_is_closed_only_for_its_roles_and_protocol() {
+        let ports = [(Transport::Tcp, 4646), (Transport::Udp, 4648)];
+        let lines = [closed_line(Role::Client, Role::Server, &ports)];
+        assert_eq!(lines, ["clients to servers: 4646/tcp, 4648/udp"]);
+        assert!(is_closed(&lines, Role::Client, Role::Server, 4646));
+        assert!(!is_closed(&lines, Role::Client, Role::Server, 646));
+        assert!(!is_closed(&lines, Role::Client, Role::Server, 4648));
+        assert!(!is_closed(&lines, Role::Server, Role::Client, 4646));
     }
 }

@@ -6,7 +6,7 @@ use std::net::IpAddr;
 use serde::Serialize;
 
 use super::{AwsCluster, Machine, addresses};
-use crate::spec::{HTTP_PORT, Ports, RPC_PORT, Role, SERF_PORT, Subnet, Transport};
+use crate::spec::{HTTP_PORT, Ports, RPC_PORT, Role, SERF_PORT, Subnet, Transport, closed_line};
 use crate::terraform::resource::Resource;
 use crate::terraform::source::Site;
 use crate::terraform::value::{Value, Why};
@@ -195,7 +195,7 @@ impl AwsCluster {
     }
 
     /// Returns which ports of the agents are closed between which roles, e.g. `servers to clients:
-    /// 4646, 4647`. Pairs with unknown rules are omitted.
+    /// 4646/tcp, 4647/tcp`. Pairs with unknown rules are omitted.
     #[must_use]
     pub fn closed(&self) -> Vec<String> {
         let ports = [
@@ -218,16 +218,10 @@ impl AwsCluster {
             let Some(ranges) = self.closed_ports(sender, receiver) else {
                 continue;
             };
-            let closed_agent_ports: Vec<String> = ports
-                .iter()
-                .filter(|(transport, port)| ranges.iter().any(|one| one.has(*transport, *port)))
-                .map(|(transport, port)| format!("{port}/{}", transport.name()))
-                .collect();
-            if !closed_agent_ports.is_empty() {
-                closed.push(format!(
-                    "{from}s to {to}s: {}",
-                    closed_agent_ports.join(", ")
-                ));
+            let mut ports = ports.to_vec();
+            ports.retain(|(transport, port)| ranges.iter().any(|one| one.has(*transport, *port)));
+            if !ports.is_empty() {
+                closed.push(closed_line(from, to, &ports));
             }
         }
         closed

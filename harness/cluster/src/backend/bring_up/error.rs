@@ -12,7 +12,7 @@ use crate::docker::{DockerError, SubnetTaken};
 use crate::emulation::ProbeError;
 use crate::engine::EngineError;
 use crate::nomad::ApiError;
-use crate::spec::{AgentName, RPC_PORT, SERF_PORT, SpecError};
+use crate::spec::{AgentName, RPC_PORT, Role, SERF_PORT, SpecError, is_closed};
 use crate::tls::TlsError;
 
 /// Why a cluster did not come up.
@@ -259,7 +259,7 @@ fn unready_text(
     } else {
         "was not"
     };
-    let cause = closed_need(closed);
+    let cause = blocking_rule(closed);
     let mut text = format!("cluster `{cluster}` {verb} ready within {secs:.1} s{cause}");
     for missing in &unready.missing {
         text.push_str(&format!("\n  missing: {missing}"));
@@ -271,15 +271,11 @@ fn unready_text(
 }
 
 /// Returns the cause if security groups block ports that every cluster needs.
-fn closed_need(closed: &[String]) -> &'static str {
-    let closes = |between: &str, ports: &[String]| {
-        let mut rules = closed.iter().filter(|rule| rule.starts_with(between));
-        rules.any(|rule| ports.iter().any(|port| rule.contains(port.as_str())))
-    };
-    let [rpc, gossip] = [RPC_PORT, SERF_PORT].map(|port| format!("{port}/tcp"));
-    if closes("servers to servers", &[rpc.clone(), gossip]) {
+fn blocking_rule(closed: &[String]) -> &'static str {
+    let closed_for = |from: Role, port: u16| is_closed(closed, from, Role::Server, port);
+    if closed_for(Role::Server, RPC_PORT) || closed_for(Role::Server, SERF_PORT) {
         ": its security groups close ports that the servers need between each other"
-    } else if closes("clients to servers", &[rpc]) {
+    } else if closed_for(Role::Client, RPC_PORT) {
         ": its security groups close the port with which clients reach the servers"
     } else {
         ""

@@ -61,11 +61,14 @@ impl Attempt<'_> {
         let known = self
             .token
             .lock()
-            .expect("nobody panics while holding it")
+            .expect("no thread panics while it holds the lock")
             .clone();
         let secret = known.or_else(|| conditions::chosen_secret(&cluster.record.version));
         let keep = |token: &Token| {
-            *self.token.lock().expect("nobody panics while holding it") = Some(token.clone());
+            *self
+                .token
+                .lock()
+                .expect("no thread panics while it holds the lock") = Some(token.clone());
             // Write it immediately, because a cluster that does not come up may be kept.
             if let Err(error) = self.folder.write_token(token) {
                 self.progress.tell(Event::Note(error.to_string()));
@@ -122,7 +125,7 @@ impl Attempt<'_> {
         UpError::NotReady {
             cluster: self.spec.name.clone(),
             closed: filtered.flat_map(|one| one.closed_there.clone()).collect(),
-            told: cluster.told_by_ec2().await,
+            told: cluster.ec2_answers().await,
             unready,
             agent: blamed,
             log,
