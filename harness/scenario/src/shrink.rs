@@ -6,25 +6,7 @@ use hcl_edit::structure::{Body, Structure};
 
 use crate::report::{Report, Verdict};
 use crate::scenario::{self, ScriptError};
-use crate::step::FORMS;
-
-/// Steps that change the state of the cluster. Without them, a correct scenario passes.
-const FAULT_STEPS: &[&str] = &[
-    "inject",
-    "drain",
-    "heal",
-    "restart",
-    "upgrade",
-    "transfer_leadership",
-    "rotate_gossip_key",
-    "rotate_certificate",
-    "rotate_root_key",
-    "rotate_authority",
-    "skip_time",
-    "readdress",
-    "replace",
-    "recover_peers",
-];
+use crate::step::{FORMS, disturbs_cluster};
 
 /// The name in `begins` and `ends` for everything that `start` starts and `stop` stops.
 const WORKLOADS: &str = "workloads";
@@ -41,7 +23,7 @@ pub struct Steps {
 struct ScriptStep {
     /// Its position in the text, including the comments before it.
     span: (usize, usize),
-    /// Whether it is one of [`FAULT_STEPS`].
+    /// Whether it disturbs the cluster. Without such steps, a correct scenario passes.
     is_fault: bool,
     /// Whether it only waits.
     is_pause: bool,
@@ -96,7 +78,7 @@ impl Steps {
                 };
                 self.all.push(ScriptStep {
                     span: (before.unwrap_or(span.start), span.end),
-                    is_fault: FAULT_STEPS.contains(&name),
+                    is_fault: disturbs_cluster(name),
                     is_pause: name == "hold",
                     is_workload: matches!(name, "submit" | "start" | "stop"),
                     begins,
@@ -309,9 +291,12 @@ mod tests {
     }
 
     #[test]
-    fn every_fault_step_exists() {
-        for name in FAULT_STEPS {
-            assert!(FORMS.iter().any(|form| form.name == *name), "{name}");
+    fn only_steps_that_disturb_the_cluster_count_as_faults() {
+        for name in ["inject", "heal", "rotate_root_key", "recover_peers"] {
+            assert!(disturbs_cluster(name), "{name}");
+        }
+        for name in ["submit", "hold", "parallel", "unknown"] {
+            assert!(!disturbs_cluster(name), "{name}");
         }
     }
 

@@ -32,6 +32,7 @@ use std::fmt;
 use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
 
+use self::trace::Effect;
 use crate::spec::AgentName;
 use crate::target::{AgentInfo, AgentState, Capability, ControlError, Target};
 
@@ -182,8 +183,7 @@ impl Fault {
     /// agent.
     #[must_use]
     pub fn is_of_network(self) -> bool {
-        use Capability::{Block, Delay, Isolate, Loss, Rate};
-        matches!(self.needs(), Some(Isolate | Block | Delay | Loss | Rate))
+        matches!(self.effect(), Effect::Filter | Effect::Queue)
     }
 
     /// Returns whether the agent's process may not be running while the fault is active.

@@ -8,12 +8,48 @@ use crate::target::{AgentState, Capability, Target};
 /// Prints how many packets the kernel dropped in the agent's network.
 const COUNT_DROPPED_PACKETS: [&str; 3] = ["/usr/local/bin/rehearse-agent", "net", "dropped"];
 
+/// What a fault changes in an agent.
+pub(super) enum Effect {
+    /// Its packet filter.
+    Filter,
+    /// The queue of the packets that it sends.
+    Queue,
+    /// The state of its process.
+    Process,
+    /// Its limits for processor, memory or disk.
+    Limits,
+    /// Something else. The fault may provide its own evidence.
+    Other,
+}
+
 impl Fault {
+    pub(super) fn effect(self) -> Effect {
+        use Capability as C;
+        // There is no `_` here, so that a new capability cannot be forgotten.
+        match self.needs() {
+            Some(C::Isolate | C::Block) => Effect::Filter,
+            Some(C::Delay | C::Loss | C::Rate) => Effect::Queue,
+            Some(C::Kill | C::StopStart | C::Pause | C::Wipe | C::RestartEngine) => Effect::Process,
+            Some(C::Throttle | C::Squeeze | C::Fill) => Effect::Limits,
+            Some(
+                C::Exec
+                | C::Reconfigure
+                | C::Spoil
+                | C::Upgrade
+                | C::Federation
+                | C::Clock
+                | C::Readdress
+                | C::Ec2,
+            )
+            | None => Effect::Other,
+        }
+    }
+
     /// Returns how many packets from or to an agent were dropped so far; `None` if this fault drops none or
     /// the target cannot count them.
     pub async fn dropped_packets(self, target: &dyn Target, agent: &AgentName) -> Option<u64> {
-        match self.needs() {
-            Some(Capability::Isolate | Capability::Block) => dropped_packets(target, agent).await,
+        match self.effect() {
+            Effect::Filter => dropped_packets(target, agent).await,
             _ => None,
         }
     }
@@ -29,24 +65,18 @@ impl Fault {
         if let Some(trace) = self.action().trace(target, agent).await {
             return Some(trace);
         }
-        match self.needs()? {
-            Capability::Isolate | Capability::Block => {
+        match self.effect() {
+            Effect::Filter => {
                 let packets = dropped_packets(target, agent).await?.checked_sub(before?)?;
                 (packets > 0).then(|| format!("at least {packets} packets dropped"))
             }
-            Capability::Kill
-            | Capability::StopStart
-            | Capability::Pause
-            | Capability::Wipe
-            | Capability::RestartEngine => process_state(target, agent).await,
-            Capability::Delay | Capability::Loss | Capability::Rate => {
+            Effect::Process => process_state(target, agent).await,
+            Effect::Queue => {
                 let state = target.network_state(agent).await.ok()?;
                 join_lines(state.lines().filter(|line| line.starts_with("queue ")))
             }
-            Capability::Throttle | Capability::Squeeze | Capability::Fill => {
-                join_lines(target.limits(agent).await.ok()?.lines())
-            }
-            _ => None,
+            Effect::Limits => join_lines(target.limits(agent).await.ok()?.lines()),
+            Effect::Other => None,
         }
     }
 }

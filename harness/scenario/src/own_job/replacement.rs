@@ -169,25 +169,15 @@ fn replacement_measures(
 
 /// Adapts a step, and the steps inside it, to the nodes of these jobs and to the time that they need.
 fn adapt_step(mut step: Step, jobs: &[OwnJob], replacement_time: Duration) -> Step {
+    if let Some(agents) = step.agents_mut() {
+        *agents = adapt_pick(agents, jobs);
+    }
     match &mut step {
-        Step::Drain { on, deadline, .. } => {
-            *on = adapt_pick(on, jobs);
+        Step::Drain { deadline, .. } => {
             *deadline = deadline.map(|deadline| deadline + replacement_time);
         }
-        Step::Inject { on, .. }
-        | Step::Restart { on, .. }
-        | Step::Upgrade { on, .. }
-        | Step::RotateCertificate { on, .. }
-        | Step::Exec { on, .. } => *on = adapt_pick(on, jobs),
-        Step::ForEach {
-            agents,
-            steps: inner,
-        } => {
-            *agents = adapt_pick(agents, jobs);
-            *inner = replace_steps(inner, jobs);
-        }
-        Step::Parallel { steps: inner } | Step::InRegion { steps: inner, .. } => {
-            *inner = replace_steps(inner, jobs);
+        Step::ForEach { steps, .. } | Step::Parallel { steps } | Step::InRegion { steps, .. } => {
+            *steps = replace_steps(steps, jobs);
         }
         _ => {}
     }
@@ -232,7 +222,7 @@ fn replacement_conditions(that: &Condition, jobs: &[OwnJob]) -> Vec<Condition> {
                 services: job.services.clone(),
             })
             .collect(),
-        // The number of instances comes from the job's file.
+        // Other conditions say nothing about the user's jobs. Expect as many instances as their files ask for.
         _ => jobs
             .iter()
             .map(|job| Condition::Allocations {

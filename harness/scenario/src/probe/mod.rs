@@ -29,11 +29,11 @@ use crate::poll::Look;
 use crate::spec::Role;
 
 /// Generates the list of probes from a table with their data, their syntax in scripts, their implementation
-/// and their description in reports.
+/// and their description in reports. If the condition is about a job, `job` is the field with its ID.
 macro_rules! probes {
     (($agents:ident, $f:ident) $(
         $(#[$doc:meta])* $name:ident $({ $($(#[$of:meta])* $field:ident: $kind:ty,)+ })?
-        $(by $module:ident)?, looks: $look:expr, says: $says:expr;
+        $(by $module:ident)?, $(job: $job:ident,)? looks: $look:expr, says: $says:expr;
     )+) => {
         /// The syntax of all probes.
         pub const PROBES: &[Word<Condition>] = &[$($($module::WORD,)?)+];
@@ -52,10 +52,19 @@ macro_rules! probes {
                     $(Self::$name $({ $($field,)+ })? => $look,)+
                 }
             }
+
+            /// Returns the job that the condition is about, if any.
+            #[must_use]
+            pub fn job(&self) -> Option<&str> {
+                match self {
+                    $($(Self::$name { $job, .. } => Some($job),)?)+
+                    _ => None,
+                }
+            }
         }
 
         impl fmt::Display for Condition {
-            #[allow(unused_variables, reason = "not every field is printed")]
+            #[allow(unused_variables, reason = "descriptions leave out some fields")]
             fn fmt(&self, $f: &mut fmt::Formatter<'_>) -> fmt::Result {
                 match self {
                     $(Self::$name $({ $($field,)+ })? => $says,)+
@@ -132,6 +141,7 @@ probes! {
         /// The highest number of allocations on one node.
         per_node: Option<usize>,
     } by allocations,
+    job: job,
     looks: allocations::look(agents, job, *running, *nodes, *per_node).await,
     says: allocations::write_description(f, job, *running, *nodes, *per_node);
 
@@ -144,6 +154,7 @@ probes! {
         /// Whether their tasks may have been restarted.
         restarts: bool,
     } by same_allocations,
+    job: job,
     looks: same_allocations::look(agents, job, *running, *restarts).await,
     says: write!(f, "the same {running} allocations of `{job}` running");
 
@@ -154,6 +165,7 @@ probes! {
         /// How many.
         allocations: usize,
     } by completed,
+    job: job,
     looks: completed::look(agents, job, *allocations).await,
     says: write!(f, "{allocations} allocations of `{job}` complete");
 
@@ -164,6 +176,7 @@ probes! {
         /// The status with which it ended: `successful` or `failed`.
         status: String,
     } by deployment,
+    job: job,
     looks: deployment::look(agents, job, status).await,
     says: write!(f, "the deployment of `{job}` {status}");
 
@@ -174,6 +187,7 @@ probes! {
         /// How many.
         healthy: usize,
     } by canaries,
+    job: job,
     looks: canaries::look(agents, job, *healthy).await,
     says: write!(f, "{healthy} healthy canaries of `{job}` waiting");
 
@@ -184,6 +198,7 @@ probes! {
         /// The version number, starting at 0.
         number: u64,
     } by version,
+    job: job,
     looks: version::look(agents, job, *number).await,
     says: write!(f, "`{job}` in version {number}");
 
@@ -198,6 +213,7 @@ probes! {
         /// The version that each must report in its answer.
         version: Option<String>,
     } by service,
+    job: job,
     looks: service::look(agents, job, port, *instances, version.as_deref()).await,
     says: match version {
         Some(version) => write!(f, "{instances} instances of `{job}` answering as version `{version}`"),
@@ -213,7 +229,9 @@ probes! {
         instances: usize,
         /// Its services.
         services: Vec<OwnService>,
-    }, looks: own_services::look(agents, job, *instances, services).await,
+    },
+    job: job,
+    looks: own_services::look(agents, job, *instances, services).await,
     says: write!(f, "{instances} instances of `{job}` answering");
 }
 
@@ -221,24 +239,6 @@ probes! {
 /// without an active fault.
 fn or_all_agents(wanted: Option<usize>, agents: &Directory, role: Role) -> usize {
     wanted.unwrap_or_else(|| agents.of_role(role).count())
-}
-
-impl Condition {
-    /// Returns the job that the condition is about, if any.
-    #[must_use]
-    pub fn job(&self) -> Option<&str> {
-        match self {
-            Self::Completed { job, .. }
-            | Self::Allocations { job, .. }
-            | Self::SameAllocations { job, .. }
-            | Self::Deployment { job, .. }
-            | Self::Canaries { job, .. }
-            | Self::Version { job, .. }
-            | Self::Service { job, .. }
-            | Self::OwnServices { job, .. } => Some(job),
-            _ => None,
-        }
-    }
 }
 
 /// Displays a number, or `all`.

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use super::*;
 use crate::fault::{FAULTS, Fault};
+use crate::grammar::{Arg, Type};
 use crate::pick::PICKS;
 use crate::probe::PROBES;
 use crate::step::FORMS;
@@ -156,47 +157,43 @@ fn every_word_is_documented_and_every_example_is_valid() {
     }
 }
 
+/// Returns lines that give each argument a valid value.
+fn sample_arguments(args: &[Arg]) -> String {
+    let line = |arg: &Arg| {
+        let value = match arg.of {
+            Type::Count | Type::Rate => "3".to_owned(),
+            Type::Flag => "true".to_owned(),
+            Type::Duration => "\"1s\"".to_owned(),
+            Type::Text => "\"a\"".to_owned(),
+            Type::Job => "\"whoami\"".to_owned(),
+            Type::Port => "\"http\"".to_owned(),
+            Type::Choice(words) => format!("\"{}\"", words[0]),
+            other => panic!("add a sample value for {other:?}"),
+        };
+        format!("{} = {value}\n", arg.name)
+    };
+    args.iter().map(line).collect()
+}
+
 #[test]
 fn every_probe_workload_fault_and_pick_can_be_parsed() {
-    let job = "job = \"whoami\"\n";
-    for (word, args) in [
-        ("leader", ""),
-        ("no_leader", ""),
-        ("members", "alive = 3\n"),
-        ("versions", "different = 2\n"),
-        ("voters", "healthy = 2\n"),
-        ("nodes", "ready = 3\n"),
-        ("drained", "nodes = 1\n"),
-        ("completed", "job = \"whoami\"\nallocations = 3\n"),
-        ("allocations", "job = \"whoami\"\nrunning = 3\nnodes = 2\n"),
-        (
-            "same_allocations",
-            "job = \"whoami\"\nrunning = 3\nrestarts = true\n",
-        ),
-        ("deployment", "job = \"whoami\"\nstatus = \"failed\"\n"),
-        ("canaries", "job = \"whoami\"\nhealthy = 1\n"),
-        ("version", "job = \"whoami\"\nnumber = 1\n"),
-        (
-            "service",
-            "job = \"whoami\"\nport = \"http\"\ninstances = 3\n",
-        ),
-    ] {
-        assert!(PROBES.iter().any(|known| known.name == word));
-        let steps = format!("expect \"{word}\" {{\n{args}within = \"1s\"\n}}");
-        with_steps(&steps).unwrap_or_else(|error| panic!("{word}: {error}"));
+    for word in PROBES {
+        let args = sample_arguments(word.args);
+        let steps = format!("expect \"{}\" {{\n{args}within = \"1s\"\n}}", word.name);
+        let scenario = with_steps(&steps).unwrap_or_else(|error| panic!("{}: {error}", word.name));
+        let Some(Step::Expect { that, .. }) = scenario.steps.last() else {
+            panic!("{}: {:?}", word.name, scenario.steps);
+        };
+        let has_job = word.args.iter().any(|arg| arg.of == Type::Job);
+        assert_eq!(
+            that.job().is_some(),
+            has_job,
+            "`{}`: check `job:` in the table `probes!`",
+            word.name
+        );
     }
-    assert_eq!(PROBES.len(), 14, "a new probe is tried here too");
     for word in WORKLOADS {
-        let mut args = String::new();
-        for arg in word.args {
-            args.push_str(match arg.name {
-                "job" => job,
-                "port" => "port = \"http\"\n",
-                "rate" => "rate = 5\n",
-                "tolerant" => "tolerant = true\n",
-                new => panic!("{}: a new argument is tried here too: {new}", word.name),
-            });
-        }
+        let args = sample_arguments(word.args);
         let steps = format!("start \"{}\" {{\n{args}}}\nstop {{}}", word.name);
         with_steps(&steps).unwrap_or_else(|error| panic!("{}: {error}", word.name));
     }
@@ -524,7 +521,7 @@ fn the_reference_in_the_docs_is_up_to_date() {
     } else {
         assert_eq!(
             shown, wanted,
-            "REHEARSE_UPDATE_DOCS=1 cargo test -p nomad-harness reference"
+            "REHEARSE_UPDATE_DOCS=1 cargo test -p rehearse-scenario reference"
         );
     }
 }

@@ -4,7 +4,8 @@
 
 use std::time::Duration;
 
-use super::{Choice, Form, Label, Scene, Step, StepError, rotate, with_causes};
+use super::{Choice, Form, Label, Scene, Step, StepError, rotate};
+use crate::causes::with_causes;
 use crate::nomad::ApiError;
 use crate::poll::{self, Look};
 use crate::spec::AgentName;

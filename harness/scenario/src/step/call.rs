@@ -9,7 +9,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::write::{Resend, write};
-use super::{Choice, Form, Label, Scene, Statement, Step, StepError, json_path, with_causes};
+use super::{Choice, Form, Label, Scene, Statement, Step, StepError, json_path};
+use crate::causes::with_causes;
 use crate::directory::Entry;
 use crate::grammar::{Arg, Type};
 use crate::nomad::{Api, ApiError, Exchange, Token};

@@ -1,6 +1,7 @@
 //! Heals faults, the newest first.
 
-use super::{Choice, Form, Injection, Label, Scene, Step, StepError, with_causes};
+use super::{Choice, Form, Injection, Label, Scene, Step, StepError};
+use crate::causes::with_causes;
 use crate::fault::Fault;
 use crate::grammar::{Arg, Type};
 use crate::pick;

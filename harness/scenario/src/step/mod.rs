@@ -6,6 +6,7 @@ mod background;
 mod call;
 mod dispatch;
 mod drain;
+mod error;
 mod exec;
 mod expect;
 mod for_each;
@@ -30,11 +31,13 @@ mod revert;
 mod rotate;
 mod scale;
 mod scene;
+mod seconds;
 mod signal;
 mod skip_time;
 mod snapshot;
 mod stop_job;
 mod submit;
+mod table;
 mod time_scale;
 mod transfer;
 mod upgrade;
@@ -46,17 +49,16 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use crate::causes::with_causes;
+use self::table::steps;
 use crate::fault::Fault;
-use crate::journal::JournalError;
-use crate::pick::{Pick, PickError};
-use crate::poll::PollError;
+use crate::pick::Pick;
 use crate::probe::Condition;
 use crate::spec::Role;
-use crate::target::{Capability, ControlError};
+use crate::target::Capability;
 use crate::workload::Workload;
 
 pub use call::{Call, Certificate, TokenSent};
+pub use error::StepError;
 pub use form::{Choice, Form, Label, Object, Statement};
 pub use heal::heal_all;
 pub use json_path::check_path;
@@ -65,73 +67,7 @@ pub use play::Place;
 pub use region::measure_in;
 pub use scene::{Cut, Left, Scene};
 
-/// Generates the list of steps from a table. An entry has the step's data, its syntax in scripts if it has its own
-/// (`as`), and:
-///
-/// - `needs`, optional: the capabilities that the cluster must have.
-/// - `interruptible: false`, optional: a fault that was injected half-way could not be healed, and steps that contain
-///   others stop by themselves.
-/// - `does`: the implementation.
-/// - `says`: the description in logs and reports.
-macro_rules! steps {
-    (($scene:ident, $place:ident, $f:ident) $(
-        $(#[$doc:meta])* $name:ident
-        $({ $($(#[$of:meta])* $field:ident: $kind:ty,)+ })?
-        $(($whole:ident: $type:ty))?
-        $(as $form:path)?,
-        $(needs: $needs:expr,)?
-        $(interruptible: $interruptible:literal,)?
-        does: $does:expr,
-        says: $says:expr;
-    )+) => {
-        /// The syntax of all kinds of steps.
-        pub const FORMS: &[Form] = &[$($($form,)?)+];
-
-        /// A step.
-        #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-        #[serde(rename_all = "kebab-case", tag = "step")]
-        pub enum Step {
-            $($(#[$doc])* $name $({ $($(#[$of])* $field: $kind,)+ })? $(($type))?,)+
-        }
-
-        impl Step {
-            /// Runs the step. Returns what was observed at the end.
-            async fn run(&self, $scene: &Scene<'_>, $place: &Place) -> Result<String, StepError> {
-                match self {
-                    $(Self::$name $({ $($field,)+ })? $(($whole))? => $does,)+
-                }
-            }
-
-            /// Returns the capabilities that the step needs.
-            #[must_use]
-            #[allow(unused_variables, reason = "most needs do not depend on the data")]
-            pub fn needs(&self) -> Vec<Capability> {
-                let mut needs: Vec<_> = self.inner().iter().flat_map(Self::needs).collect();
-                match self {
-                    $(Self::$name $({ $($field,)+ })? $(($whole))? => { $(needs.extend($needs);)? })+
-                }
-                needs
-            }
-
-            fn can_be_interrupted(&self) -> bool {
-                match self {
-                    $($(Self::$name { .. } => $interruptible,)?)+
-                    _ => true,
-                }
-            }
-        }
-
-        impl fmt::Display for Step {
-            #[allow(unused_variables, reason = "not every field is printed")]
-            fn fmt(&self, $f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                match self {
-                    $(Self::$name $({ $($field,)+ })? $(($whole))? => $says,)+
-                }
-            }
-        }
-    };
-}
-
+// `table.rs` explains the parts of an entry.
 steps! {
     (scene, place, f)
 
@@ -217,6 +153,8 @@ steps! {
     } as inject::FORM,
     needs: fault.needs(),
     interruptible: false,
+    disturbs: true,
+    agents: on,
     does: inject::run(scene, *fault, on).await,
     says: write!(f, "{fault} {on}");
 
@@ -228,6 +166,7 @@ steps! {
         of: Option<Role>,
     } as heal::FORM,
     interruptible: false,
+    disturbs: true,
     does: heal::run(scene, *fault, *of).await,
     says: match of {
         None => write!(f, "heal {fault}"),
@@ -241,6 +180,8 @@ steps! {
     } as restart::FORM,
     needs: Fault::Restart.needs(),
     interruptible: false,
+    disturbs: true,
+    agents: on,
     does: restart::run(scene, on).await,
     says: write!(f, "stop and start {on}");
 
@@ -251,6 +192,8 @@ steps! {
     } as upgrade::FORM,
     needs: [Capability::Upgrade],
     interruptible: false,
+    disturbs: true,
+    agents: on,
     does: upgrade::run(scene, on).await,
     says: write!(f, "upgrade {on}");
 
@@ -366,6 +309,8 @@ steps! {
         ignore_system_jobs: bool,
     } as drain::FORM,
     interruptible: false,
+    disturbs: true,
+    agents: on,
     does: drain::run(scene, on, &drain::spec(*deadline, *force, *ignore_system_jobs)).await,
     says: drain::write_description(f, on, *deadline, *force, *ignore_system_jobs);
 
@@ -374,6 +319,8 @@ steps! {
         /// The new leader.
         to: Pick,
     } as transfer::FORM,
+    disturbs: true,
+    agents: to,
     does: transfer::run(scene, to).await,
     says: write!(f, "hand the leadership to {to}");
 
@@ -391,6 +338,7 @@ steps! {
     RotateGossipKey as rotate::GOSSIP_KEY,
     needs: [Capability::Reconfigure],
     interruptible: false,
+    disturbs: true,
     does: rotate::gossip_key(scene).await,
     says: f.write_str("rotate the gossip key");
 
@@ -401,11 +349,14 @@ steps! {
     } as rotate::CERTIFICATE,
     needs: [Capability::Reconfigure],
     interruptible: false,
+    disturbs: true,
+    agents: on,
     does: rotate::certificate(scene, on).await,
     says: write!(f, "rotate the certificate of {on}");
 
     /// Rotates the servers' root key.
     RotateRootKey as rotate::ROOT_KEY,
+    disturbs: true,
     does: rotate::root_key(scene).await,
     says: f.write_str("rotate the root key");
 
@@ -413,6 +364,7 @@ steps! {
     RotateAuthority as authority::FORM,
     needs: [Capability::Reconfigure],
     interruptible: false,
+    disturbs: true,
     does: authority::run(scene).await,
     says: f.write_str("replace the authority");
 
@@ -423,6 +375,7 @@ steps! {
         by: Duration,
     } as skip_time::FORM,
     needs: [Capability::Clock],
+    disturbs: true,
     does: skip_time::run(scene, *by).await,
     says: write!(f, "skip {} h", by.as_secs_f64() / 3600.0);
 
@@ -433,6 +386,8 @@ steps! {
     } as readdress::FORM,
     needs: [Capability::Readdress],
     interruptible: false,
+    disturbs: true,
+    agents: on,
     does: readdress::run(scene, on).await,
     says: write!(f, "give {on} other addresses");
 
@@ -443,6 +398,8 @@ steps! {
     } as replace::FORM,
     needs: [Capability::Readdress, Capability::Wipe],
     interruptible: false,
+    disturbs: true,
+    agents: on,
     does: replace::run(scene, on).await,
     says: write!(f, "replace {on} by new servers");
 
@@ -450,6 +407,7 @@ steps! {
     RecoverPeers as recover_peers::FORM,
     needs: [Capability::Reconfigure],
     interruptible: false,
+    disturbs: true,
     does: recover_peers::run(scene).await,
     says: f.write_str("write `peers.json` and restart the servers");
 
@@ -466,6 +424,7 @@ steps! {
         contains: Option<String>,
     } as exec::FORM,
     needs: [Capability::Exec],
+    agents: on,
     does: exec::run(scene, on, command, *exit_code, contains.as_deref()).await,
     says: write!(f, "run `{}` at {on}", command.join(" "));
 
@@ -491,6 +450,7 @@ steps! {
         steps: Vec<Step>,
     } as for_each::FORM,
     interruptible: false,
+    agents: agents,
     does: for_each::run(scene, agents, steps, place).await,
     says: write_steps(f, &format!("for each of {agents}"), steps);
 
@@ -510,78 +470,6 @@ steps! {
 fn write_steps(f: &mut fmt::Formatter<'_>, head: &str, steps: &[Step]) -> fmt::Result {
     let words: Vec<_> = steps.iter().map(ToString::to_string).collect();
     write!(f, "{head}: {}", words.join("; "))
-}
-
-/// Writes durations as seconds in JSON.
-mod seconds {
-    use std::time::Duration;
-
-    use serde::{Deserialize, Deserializer, Serializer};
-
-    pub(super) fn serialize<S: Serializer>(value: &Duration, s: S) -> Result<S::Ok, S::Error> {
-        s.serialize_f64(value.as_secs_f64())
-    }
-
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(d: D) -> Result<Duration, D::Error> {
-        let seconds = f64::deserialize(d)?;
-        Duration::try_from_secs_f64(seconds).map_err(serde::de::Error::custom)
-    }
-}
-
-/// Why a step did not pass.
-#[derive(Debug, thiserror::Error)]
-pub enum StepError {
-    /// The cluster did not behave as expected.
-    #[error("{why}")]
-    Failed {
-        /// What was expected, and what was observed.
-        why: String,
-        /// Whether a slow machine could be the reason.
-        timed: bool,
-    },
-    /// Something outside of Nomad went wrong, so the result is unknown.
-    #[error("{why}")]
-    Inconclusive {
-        /// What went wrong.
-        why: String,
-    },
-}
-
-impl From<PollError> for StepError {
-    fn from(error: PollError) -> Self {
-        // All of these may be caused by a slow machine, including conditions that can never become true or
-        // that did not hold throughout: if a client has no time to send its heartbeat, the servers consider
-        // it lost and replace its allocations.
-        Self::Failed {
-            timed: true,
-            why: error.to_string(),
-        }
-    }
-}
-
-impl From<PickError> for StepError {
-    fn from(error: PickError) -> Self {
-        Self::Failed {
-            why: error.to_string(),
-            timed: true,
-        }
-    }
-}
-
-impl From<ControlError> for StepError {
-    fn from(error: ControlError) -> Self {
-        Self::Inconclusive {
-            why: with_causes(&error),
-        }
-    }
-}
-
-impl From<JournalError> for StepError {
-    fn from(error: JournalError) -> Self {
-        Self::Inconclusive {
-            why: with_causes(&error),
-        }
-    }
 }
 
 impl Step {

@@ -3,7 +3,8 @@
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 
-use super::{Scene, Step, StepError, with_causes};
+use super::{Scene, Step, StepError};
+use crate::causes::with_causes;
 use crate::timeline::Kind;
 
 /// The position of a step in a scenario.
