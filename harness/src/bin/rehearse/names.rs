@@ -93,14 +93,14 @@ pub fn parse(names: &[String], adopted: &[String]) -> Result<ParsedNames, Failur
         .iter()
         .partition(|name| is_agent(name) || adopted.contains(name));
     let examples = match adopted {
-        [] => "server-1`, `client-2`, ...".to_owned(),
-        _ => format!("{}`", adopted.join("`, `")),
+        [] => "`server-1`, `client-2`, ...".to_owned(),
+        _ => format!("`{}`", adopted.join("`, `")),
     };
     match clusters.as_slice() {
         [] => Ok(None),
         [one] => Ok(Some((*one).clone())),
         [one, other, ..] => Err(Failure::input(format!(
-            "two clusters are named, `{one}` and `{other}`: name only one (agents are called `{examples})"
+            "two clusters are named, `{one}` and `{other}`: name only one (agents are called {examples})"
         ))),
     }
     .map(|cluster| ParsedNames {

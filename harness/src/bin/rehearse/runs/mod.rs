@@ -54,9 +54,8 @@ pub fn interrupt() -> Interrupt {
 /// Checks that reports can be written to the folder, and removes the summary files of an earlier command.
 pub fn prepare_folder(folder: &std::path::Path) -> Result<(), Failure> {
     // Only replace our own files: `results.json` shows that the others are ours, too.
-    let [first, others @ ..] = FILES;
-    if let Some(name) = others.iter().find(|name| folder.join(name).exists())
-        && !folder.join(first).exists()
+    if let Some((name, _)) = FILES.iter().find(|(name, _)| folder.join(name).exists())
+        && *name != FILES[0].0
     {
         let folder = folder.display();
         let problem = format!(

@@ -20,12 +20,20 @@ use super::ScenarioRun;
 use crate::failure::{ENVIRONMENT, Failure};
 use crate::output::{self, Format};
 
+/// Returns the text of a file about all runs.
+type Text = fn(&Reporter, &[Report]) -> String;
+
 /// The files about all runs of a command. The first one shows that the others are ours, so it is removed last.
-pub const FILES: [&str; 4] = ["results.json", "junit.xml", "summary.md", "index.html"];
+pub const FILES: &[(&str, Text)] = &[
+    ("results.json", |_, reports| report::to_json(reports)),
+    ("junit.xml", |_, reports| report::to_junit(reports)),
+    ("summary.md", |_, reports| report::to_markdown(reports)),
+    ("index.html", Reporter::index),
+];
 
 /// Removes the summary files of an earlier command, so that they are not mistaken for results of this one.
 pub fn clear(folder: &Path) -> Result<(), Failure> {
-    for path in FILES.iter().rev().map(|name| folder.join(name)) {
+    for path in FILES.iter().rev().map(|(name, _)| folder.join(name)) {
         match fs::remove_file(&path) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => {
                 let problem = format!("cannot remove `{}`: {error}", path.display());
@@ -206,17 +214,16 @@ impl Reporter {
     }
 
     fn write(&self, reports: &[Report]) -> Result<(), runner::FolderError> {
-        let runs: Vec<_> = reports.iter().map(|one| (one, self.page_of(one))).collect();
-        let texts = [
-            report::to_json(reports),
-            report::to_junit(reports),
-            report::to_markdown(reports),
-            report::to_index(&runs),
-        ];
-        for (name, text) in FILES.iter().zip(texts) {
-            runner::write_whole(&self.folder.join(name), &text)?;
+        for (name, text) in FILES {
+            runner::write_whole(&self.folder.join(name), &text(self, reports))?;
         }
         Ok(())
+    }
+
+    /// Returns the summary page.
+    fn index(&self, reports: &[Report]) -> String {
+        let runs: Vec<_> = reports.iter().map(|one| (one, self.page_of(one))).collect();
+        report::to_index(&runs)
     }
 
     /// Returns the link from the summary page to the page of a run, if that is below the same folder.
