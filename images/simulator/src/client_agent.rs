@@ -16,6 +16,7 @@ use crate::docker;
 use crate::drivers::docker::Docker;
 use crate::http::{self, AgentInfo, ClientContext};
 use crate::rpc::{Callee, Kind, Listener, ListenerError, Pool, ServerClient, Tls};
+use crate::task;
 
 /// How often a cloud is asked again if it has not returned any servers. Nomad's `retry_interval` is 30
 /// s.
@@ -106,10 +107,10 @@ impl ClientAgent {
         };
         let mut tasks = JoinSet::new();
         if ask_again {
-            tasks.spawn(discover_until_found(known, cloud));
+            tasks.spawn(task::boxed(discover_until_found(known, cloud)));
         }
-        tasks.spawn(callee.keep());
-        tasks.spawn(http.serve(http::client_router(context)));
+        tasks.spawn(task::boxed(callee.keep()));
+        tasks.spawn(task::boxed(http.serve(http::client_router(context))));
         Ok(Self { _tasks: tasks })
     }
 }

@@ -23,6 +23,7 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use crate::clock;
 use crate::rpc::{Pool, RpcError, Tls, TlsSettings};
+use crate::task;
 use crate::workload::{asked_to_end, listen, say};
 
 /// How long the agent may block a query for the service's instances.
@@ -259,7 +260,7 @@ async fn serve(api: Api, service: String, port: u16) -> ExitCode {
         "ingress for `{service}` started, listening on port {port}"
     ));
     let instances = Arc::new(Instances::default());
-    let following = tokio::spawn(follow(api, service, Arc::clone(&instances)));
+    let following = task::spawn(follow(api, service, Arc::clone(&instances)));
     let proxy = Proxy {
         instances,
         pool: Pool::new(None),

@@ -41,6 +41,8 @@ mod solo;
 pub mod stand_in;
 mod startup;
 pub mod state;
+mod stream;
+mod task;
 #[cfg(test)]
 mod test_ports;
 pub mod tools;

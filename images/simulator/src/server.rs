@@ -26,6 +26,7 @@ use crate::http::{self, AgentInfo, Context, Forward, ForwardError, Forwarded};
 use crate::leader;
 use crate::raft::{self, RaftSettings, RaftStatus, Replica, ReplicaError};
 use crate::rpc::{Kind, Listener, ListenerError, Pool, Tls};
+use crate::task;
 
 /// The timeout for asking another server whether it belongs to a cluster.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
@@ -112,9 +113,9 @@ impl Server {
             .merge(http::router(context.clone()))
             .layer(Extension(Forwarded));
         let mut tasks = JoinSet::new();
-        tasks.spawn(rpc.serve(routes));
-        tasks.spawn(http.serve(http::router(context.clone())));
-        tasks.spawn(run_to_end(leader::start(context)));
+        tasks.spawn(task::boxed(rpc.serve(routes)));
+        tasks.spawn(task::boxed(http.serve(http::router(context.clone()))));
+        tasks.spawn(task::boxed(run_to_end(leader::start(context))));
         let bootstrap = Bootstrap {
             id,
             expect: options.bootstrap_expect,
@@ -122,7 +123,7 @@ impl Server {
             pool,
             members: gossip.members(),
         };
-        tasks.spawn(bootstrap.run());
+        tasks.spawn(task::boxed(bootstrap.run()));
         Ok(Self {
             replica,
             _gossip: gossip,

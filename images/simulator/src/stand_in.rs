@@ -13,6 +13,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 
 use crate::clock;
+use crate::task;
 use crate::upstreams::{self, Upstream};
 use crate::workload::{Whoami, listen, say, whoami};
 
@@ -139,11 +140,13 @@ async fn serve(options: &Options) -> ExitCode {
             let _gone = ended.wait_for(|ended| *ended).await;
         };
         let server = axum::serve(listener, router(whoami(&options.version)));
-        servers.spawn(async move { server.with_graceful_shutdown(end).await });
-        tokio::spawn(echo(*port));
+        servers.spawn(task::boxed(async move {
+            server.with_graceful_shutdown(end).await
+        }));
+        task::spawn(echo(*port));
     }
     for upstream in &options.upstreams {
-        tokio::spawn(upstreams::serve(upstream.clone()));
+        task::spawn(upstreams::serve(upstream.clone()));
     }
     say(&format!("{name}: started, listening on {ports:?}"));
     while let Some((signal, ends)) = signals.recv().await {
@@ -165,7 +168,7 @@ fn signals(end_on: Option<Signal>) -> std::io::Result<mpsc::UnboundedReceiver<(S
         let ends = END_SIGNALS.contains(&one) || end_on == Some(one);
         let mut stream = signal(SignalKind::from_raw(one as i32))?;
         let sender = sender.clone();
-        tokio::spawn(async move {
+        task::spawn(async move {
             while stream.recv().await.is_some() && sender.send((one, ends)).is_ok() {}
         });
     }

@@ -11,6 +11,7 @@ use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpStream};
 
 use crate::clock;
+use crate::task;
 use crate::workload::say;
 
 /// The pause before the next attempt to open a port that is in use. In a client's own network, there may be two
@@ -54,7 +55,7 @@ pub(crate) async fn serve(upstream: Upstream) {
     let (upstream, turn) = (Arc::new(upstream), Arc::new(AtomicUsize::new(0)));
     while let Ok((mut near, _)) = listener.accept().await {
         let (upstream, turn) = (Arc::clone(&upstream), Arc::clone(&turn));
-        tokio::spawn(async move {
+        task::spawn(async move {
             if let Some(mut far) = connect(&upstream, &turn).await {
                 // Either side can close the connection at any time.
                 drop(copy_bidirectional(&mut near, &mut far).await);

@@ -288,7 +288,7 @@ impl Allocs {
             view: runner.view(),
         };
         runners.insert(id, handle);
-        tokio::spawn(runner.run());
+        crate::task::spawn(runner.run());
     }
 
     fn delete_data(&self, id: &str) {

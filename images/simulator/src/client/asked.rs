@@ -16,6 +16,7 @@ use super::*;
 use crate::http::{ClientContext, Settings, client_router, own_router};
 use crate::rpc::{Callee, Kind, Listener, Pool};
 use crate::solo::{self, Relay, Solo};
+use crate::task;
 use crate::types::{AllocClientStatus, TaskStateKind};
 
 /// A server, and a client that is connected to it.
@@ -74,8 +75,8 @@ impl ConnectedClient {
             router: own_router(Arc::clone(&client)),
         };
         let tasks = vec![
-            tokio::spawn(listener.serve(server.router())),
-            tokio::spawn(callee.keep()),
+            task::spawn(listener.serve(server.router())),
+            task::spawn(callee.keep()),
         ];
         Self {
             server,

@@ -15,7 +15,6 @@ use axum::body::Body;
 use axum::http::{HeaderName, HeaderValue, Method, Request, StatusCode, header};
 use http_body_util::BodyExt as _;
 use hyper::client::conn::http1;
-use hyper_util::rt::TokioIo;
 use serde::Serialize;
 use sha2::{Digest as _, Sha256};
 use tokio::net::TcpStream;
@@ -25,6 +24,8 @@ use tokio::task::JoinHandle;
 use super::runner::View;
 use crate::clock;
 use crate::rpc::in_gos_words;
+use crate::stream;
+use crate::task;
 use crate::types::{Allocation, Nanos, SECOND, Service, ServiceCheck};
 
 /// The maximum size in bytes of a stored HTTP answer. It is only stored if its status is not 200.
@@ -114,7 +115,7 @@ impl Checks {
             let pending = runner.pending.clone();
             self.view
                 .send_modify(|view| drop(view.checks.insert(id.clone(), pending)));
-            let running = tokio::spawn(runner.run_repeatedly(self.view.clone()));
+            let running = task::spawn(runner.run_repeatedly(self.view.clone()));
             self.running.insert(id, running);
         }
     }
@@ -279,7 +280,7 @@ impl CheckRunner {
 
     async fn send_request(&self, tcp: TcpStream, place: &str) -> Result<(u16, String), String> {
         let request = self.request(place)?;
-        let (mut sender, connection) = http1::handshake(TokioIo::new(tcp))
+        let (mut sender, connection) = http1::handshake(stream::boxed(tcp))
             .await
             .map_err(|error| error.to_string())?;
         let response = async {

@@ -286,7 +286,7 @@ async fn a_template_waits_for_its_data_and_is_updated() {
         rig.servers.wait_until("a1", "running", lines(1)).await;
         rig.servers
             .set_template_data(service(), json!([{ "Port": 2 }]));
-        rig.servers.wait_until("a1", "told", lines(2)).await;
+        rig.servers.wait_until("a1", "two lines", lines(2)).await;
         assert_eq!(logged_lines(&rig, "a1"), expected, "{change_mode}");
         rig.servers
             .change_alloc("a1", |a| a.desired_status = AllocDesiredStatus::Stop);

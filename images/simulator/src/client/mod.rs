@@ -241,9 +241,9 @@ impl Client {
             }
         };
         let background_tasks = vec![
-            tokio::spawn(registration.keep_registered()),
-            tokio::spawn(update_loop),
-            tokio::spawn(follow_servers),
+            crate::task::spawn(registration.keep_registered()),
+            crate::task::spawn(update_loop),
+            crate::task::spawn(follow_servers),
         ];
         Ok(Self {
             identity,

@@ -287,7 +287,7 @@ impl Rig {
             .lines()
             .last()
             .and_then(|l| l.parse().ok())
-            .expect("the task told its ID");
+            .expect("the task printed its ID");
         // The old client must not see the end of its tasks.
         drop(self.client.take());
         clock::sleep(Duration::from_millis(50)).await;
@@ -412,7 +412,7 @@ async fn a_task_that_ignores_its_signal_is_killed_after_its_timeout() {
     assert_eq!(end.expect("it ended").details["signal"], "9");
     let killing = events.iter().find(|e| e.event_type == "Killing");
     assert_eq!(
-        killing.expect("it was told").display_message,
+        killing.expect("there is such an event").display_message,
         "Sent interrupt. Waiting 300ms before force killing"
     );
 }

@@ -13,6 +13,7 @@ use tokio::task::JoinHandle;
 
 use super::{Machine, ec2};
 use crate::rpc::{Kind, Listener, ListenerError};
+use crate::task;
 
 /// EC2's response when it is overloaded (API reference, "Error codes").
 const AWAY: &str = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<Response><Errors><Error><Code>Unavailable</Code>\
@@ -62,7 +63,7 @@ impl Endpoint {
         Ok(Self {
             address,
             state,
-            serving: tokio::spawn(listener.serve(router)),
+            serving: task::spawn(listener.serve(router)),
         })
     }
 

@@ -14,17 +14,16 @@ use std::time::Duration;
 use axum::http::{Method, Request, StatusCode};
 use bytes::Bytes;
 use http_body_util::{BodyExt as _, Full};
-use hyper_util::rt::TokioIo;
 use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, RootCertStore};
 use serde::Deserialize;
-use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 use super::sign::{self, Keys};
 use super::{LOG_PREFIX, METADATA};
 use crate::clock;
+use crate::stream::{self, Stream};
 
 /// The timeout of a request. Usually, a response takes some milliseconds.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -241,7 +240,7 @@ impl Discovery {
             let stream = TcpStream::connect(self.metadata)
                 .await
                 .map_err(error_text)?;
-            match send(stream, request).await? {
+            match send(stream::boxed(stream), request).await? {
                 (StatusCode::OK, text) => Ok(text),
                 (status, _) => Err(format!("EC2MetadataError: {path}: status {status}")),
             }
@@ -295,7 +294,7 @@ impl Discovery {
         let request = request.body(Full::from(body)).map_err(error_text)?;
         if !place.is_empty() {
             let stream = TcpStream::connect(host).await.map_err(error_text)?;
-            let (status, text) = send(stream, request).await?;
+            let (status, text) = send(stream::boxed(stream), request).await?;
             return parse_response(status, &text);
         }
         let stream = match self.ec2 {
@@ -305,7 +304,8 @@ impl Discovery {
         let name = ServerName::try_from(host.clone()).map_err(error_text)?;
         let connector = TlsConnector::from(Arc::new(self.tls()?));
         let stream = connector.connect(name, stream.map_err(error_text)?);
-        let (status, text) = send(stream.await.map_err(error_text)?, request).await?;
+        let (status, text) =
+            send(stream::boxed(stream.await.map_err(error_text)?), request).await?;
         parse_response(status, &text)
     }
 
@@ -346,11 +346,11 @@ fn now() -> String {
 }
 
 /// Sends a request, and returns the status and the text of the response.
-async fn send<S>(stream: S, request: Request<Full<Bytes>>) -> Result<(StatusCode, String), String>
-where
-    S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
-{
-    let connected = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await;
+async fn send(
+    stream: Stream,
+    request: Request<Full<Bytes>>,
+) -> Result<(StatusCode, String), String> {
+    let connected = hyper::client::conn::http1::handshake(stream).await;
     let (mut sender, connection) = connected.map_err(error_text)?;
     let answer = async {
         let answer = sender.send_request(request).await.map_err(error_text)?;

@@ -11,6 +11,9 @@ use hyper_util::rt::TokioIo;
 use serde_json::Value;
 use tokio::net::UnixStream;
 
+use crate::stream;
+use crate::task;
+
 /// The maximum size of a response. Descriptions of an engine or a container have some kilobytes.
 const ANSWER_MAX: usize = 16 * 1024 * 1024;
 
@@ -63,11 +66,11 @@ impl Engine {
         let connection_error = |error| EngineError::connection_error(&error);
         let stream = UnixStream::connect(&self.socket).await;
         let stream = stream.map_err(|error| EngineError::connection_error(&error))?;
-        let (mut sender, connection) = http1::handshake(TokioIo::new(stream))
+        let (mut sender, connection) = http1::handshake(stream::boxed(stream))
             .await
             .map_err(connection_error)?;
         // If the connection fails, reading the response returns the error.
-        tokio::spawn(async move { drop(connection.with_upgrades().await) });
+        task::spawn(async move { drop(connection.with_upgrades().await) });
         let host = HeaderValue::from_static("docker");
         request.headers_mut().insert(header::HOST, host);
         sender.send_request(request).await.map_err(connection_error)

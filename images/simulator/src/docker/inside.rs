@@ -20,6 +20,7 @@ use tokio::task::{JoinHandle, JoinSet};
 
 use super::proxy::Port;
 use crate::clock;
+use crate::task;
 
 /// The length of the queue for new connections, the default of `listen`.
 const BACKLOG: u32 = 4096;
@@ -173,10 +174,14 @@ impl Opened {
             let failed = |error: io::Error| format!("cannot listen on {at}: {error}");
             if port.udp {
                 let socket = UdpSocket::bind(at).await.map_err(failed)?;
-                forwards.spawn(udp(Arc::new(socket), port.to, target.subscribe()));
+                forwards.spawn(task::boxed(udp(
+                    Arc::new(socket),
+                    port.to,
+                    target.subscribe(),
+                )));
             } else {
                 let socket = reserve(at).map_err(failed)?;
-                forwards.spawn(tcp(socket, at, port.to, target.subscribe()));
+                forwards.spawn(task::boxed(tcp(socket, at, port.to, target.subscribe())));
             }
         }
         Ok(Self {
@@ -241,7 +246,7 @@ async fn forward(listener: TcpListener, to: SocketAddr) {
             continue;
         };
         let refused = Arc::clone(&refused);
-        tokio::spawn(async move {
+        task::spawn(async move {
             let Some(mut inner) = connected(to, CONNECT_TIMEOUT).await else {
                 // Reset the connection, so that the other end notices it immediately.
                 drop(outer.set_zero_linger());
@@ -272,7 +277,7 @@ async fn udp(socket: Arc<UdpSocket>, to: u16, mut target: watch::Receiver<Option
                 continue;
             };
             let replies = forward_replies(Arc::clone(&inner), Arc::clone(&socket), from);
-            let task = tokio::spawn(replies);
+            let task = task::spawn(replies);
             entry.insert((inner, task));
         }
         // Packets may be lost.

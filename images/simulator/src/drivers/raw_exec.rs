@@ -21,6 +21,7 @@ use super::logs::RotatedFile;
 pub use super::logs::Rotation;
 use crate::client::usage::ProcessStat;
 use crate::clock;
+use crate::task;
 
 /// How long the output of an ended task is still read, if a child process keeps the pipe open.
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(500);
@@ -172,8 +173,8 @@ impl Process {
             .id()
             .expect("a child that was not waited for has an ID");
         let pid = i32::try_from(id).expect("process IDs are positive i32");
-        logs.push(tokio::spawn(out.file.copy(out.stream)));
-        logs.push(tokio::spawn(err.file.copy(err.stream)));
+        logs.push(task::spawn(out.file.copy(out.stream)));
+        logs.push(task::spawn(err.file.copy(err.stream)));
         let handle = ProcessHandle {
             pid,
             // If it is not visible, it has already ended.
@@ -199,7 +200,7 @@ impl Process {
             child: None,
             handle,
             logs: logs
-                .map(|output| tokio::spawn(output.file.copy(output.stream)))
+                .map(|output| task::spawn(output.file.copy(output.stream)))
                 .collect(),
         })
     }

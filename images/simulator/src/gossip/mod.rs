@@ -28,6 +28,7 @@ use uuid::Uuid;
 
 use crate::clock;
 use crate::consensus::Member;
+use crate::task;
 use engine::Engine;
 pub use identity::Identity;
 pub use keyring::{Keyring, KeyringError};
@@ -106,12 +107,12 @@ impl Gossip {
         let (sender, members) = watch::channel(Vec::new());
         let (orders, taken) = mpsc::channel(16);
         let (streams, received) = mpsc::channel(64);
-        let listening = tokio::spawn(streams::receive(listener, streams));
+        let listening = task::spawn(streams::receive(listener, streams));
         let engine = Engine::new(settings, Arc::new(socket), received, sender, taken);
         Self {
             members,
             handle: GossipHandle(orders),
-            tasks: [listening, tokio::spawn(engine.run())],
+            tasks: [listening, task::spawn(engine.run())],
         }
     }
 

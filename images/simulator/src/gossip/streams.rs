@@ -10,6 +10,7 @@ use tokio::sync::mpsc;
 use tokio::time::timeout;
 
 use super::MESSAGE_MAX;
+use crate::task;
 
 /// The timeout of a message.
 const TIMEOUT: Duration = Duration::from_secs(2);
@@ -22,7 +23,7 @@ pub(super) async fn receive(listener: TcpListener, to: mpsc::Sender<Received>) {
     while !to.is_closed() {
         if let Ok((stream, from)) = listener.accept().await {
             let to = to.clone();
-            tokio::spawn(async move {
+            task::spawn(async move {
                 let mut message = Vec::new();
                 let mut limited = stream.take(MESSAGE_MAX);
                 let read = timeout(TIMEOUT, limited.read_to_end(&mut message)).await;
@@ -36,7 +37,7 @@ pub(super) async fn receive(listener: TcpListener, to: mpsc::Sender<Received>) {
 
 /// Sends a message. As with a datagram, only the answer shows whether it arrived.
 pub(super) fn send(to: SocketAddr, message: Vec<u8>) {
-    tokio::spawn(timeout(TIMEOUT, async move {
+    task::spawn(timeout(TIMEOUT, async move {
         let mut stream = TcpStream::connect(to).await?;
         stream.write_all(&message).await?;
         stream.shutdown().await

@@ -24,6 +24,7 @@ use super::reply::{self, ApiError, Reply};
 use super::write;
 use crate::acl::Level;
 use crate::consensus::{KeyRequest, Member};
+use crate::rpc::Message;
 
 /// The timeout for a server's response.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -101,7 +102,7 @@ pub(crate) async fn force_leave(ctx: &Context, name: &str, prune: bool) {
     }
 }
 
-async fn leave_here(State(ctx): State<Context>, Json(order): Json<Leave>) -> Json<()> {
+async fn leave_here(State(ctx): State<Context>, Message(order): Message<Leave>) -> Json<()> {
     ctx.membership.leave_for(&order.name, order.prune).await;
     Json(())
 }
@@ -170,7 +171,7 @@ async fn keyring(call: &Call, verb: String, key: String) -> Reply {
     }))
 }
 
-async fn keys_here(State(ctx): State<Context>, Json(order): Json<KeyRequest>) -> Json<Keys> {
+async fn keys_here(State(ctx): State<Context>, Message(order): Message<KeyRequest>) -> Json<Keys> {
     Json(ctx.membership.keys(order).await)
 }
 

@@ -16,6 +16,7 @@ use super::reply::{self, ApiError, Reply};
 use super::write;
 use crate::clock;
 use crate::state::{ArchiveMeta, Command, pack, unpack, wrap};
+use crate::task;
 
 pub fn routes() -> Router<Context> {
     Router::new().route("/v1/operator/snapshot", get(save).merge(write(restore)))
@@ -31,7 +32,7 @@ async fn save(call: Call) -> Reply {
         .collect();
     let term = call.ctx.consensus.leadership().borrow().term;
     let meta = ArchiveMeta::new(&state, term, clock::now() / 1_000_000, &servers);
-    let packed = tokio::task::spawn_blocking(move || pack(&state, meta)).await;
+    let packed = task::spawn_blocking(move || pack(&state, meta)).await;
     let failed = |problem: String| ApiError::server(format!("failed to snapshot: {problem}"));
     let archive = packed
         .map_err(|e| failed(e.to_string()))?
@@ -49,7 +50,7 @@ async fn save(call: Call) -> Reply {
 /// Replaces the whole state, including tokens. The Raft configuration is not changed.
 async fn restore(call: Call, body: Bytes) -> Reply {
     call.demand_management()?;
-    let checked = tokio::task::spawn_blocking(move || unpack(&body).map(|_| wrap(&body))).await;
+    let checked = task::spawn_blocking(move || unpack(&body).map(|_| wrap(&body))).await;
     let archive = checked
         .map_err(|e| ApiError::server(e.to_string()))?
         .map_err(|e| ApiError::server(e.to_string()))?;

@@ -44,6 +44,7 @@ use crate::clock;
 use crate::consensus::Leadership;
 use crate::http::Context;
 use crate::state::Command;
+use crate::task;
 use crate::types::{Nanos, RootKey};
 use crate::version;
 
@@ -119,7 +120,7 @@ impl LeaderState {
 
 /// Runs the leader's tasks while this server is the leader, until the handle is aborted.
 pub fn start(ctx: Context) -> JoinHandle<()> {
-    tokio::spawn(async move {
+    task::spawn(async move {
         let mut leadership = ctx.consensus.leadership();
         while let Some(term) = acquired(&mut leadership).await {
             tracing::info!(target: "nomad", "cluster leadership acquired");
@@ -159,14 +160,14 @@ async fn lost(leadership: &mut watch::Receiver<Leadership>, term: u64) {
 
 fn begin(ctx: &Context) -> JoinSet<()> {
     let mut duties = JoinSet::new();
-    duties.spawn(broker::run(ctx.clone()));
-    duties.spawn(heartbeats::run(ctx.clone()));
-    duties.spawn(rollouts::run(ctx.clone()));
-    duties.spawn(drainer::run(ctx.clone()));
-    duties.spawn(calendar::run(ctx.clone()));
-    duties.spawn(autopilot::run(ctx.clone()));
-    duties.spawn(membership::run(ctx.clone()));
-    duties.spawn(garbage::run(ctx.clone()));
+    duties.spawn(task::boxed(broker::run(ctx.clone())));
+    duties.spawn(task::boxed(heartbeats::run(ctx.clone())));
+    duties.spawn(task::boxed(rollouts::run(ctx.clone())));
+    duties.spawn(task::boxed(drainer::run(ctx.clone())));
+    duties.spawn(task::boxed(calendar::run(ctx.clone())));
+    duties.spawn(task::boxed(autopilot::run(ctx.clone())));
+    duties.spawn(task::boxed(membership::run(ctx.clone())));
+    duties.spawn(task::boxed(garbage::run(ctx.clone())));
     duties
 }
 

@@ -24,7 +24,7 @@ use crate::client::template::Question;
 use crate::clock;
 use crate::http::{ApiError, Context, gate};
 use crate::plant::{self, Plant};
-use crate::rpc::{REVERSE_PATH, Reverse};
+use crate::rpc::{Message, REVERSE_PATH, Reverse};
 use crate::scheduler;
 use crate::state::{Command, State};
 use crate::types::{
@@ -138,7 +138,7 @@ pub struct MayRequest {
     pub capabilities: Vec<String>,
 }
 
-async fn may(Shared(ctx): Shared<Context>, Json(given): Json<MayRequest>) -> Reply {
+async fn may(Shared(ctx): Shared<Context>, Message(given): Message<MayRequest>) -> Reply {
     if !ctx.settings.acl_enabled {
         return Ok(().into_response());
     }
@@ -157,7 +157,7 @@ async fn may(Shared(ctx): Shared<Context>, Json(given): Json<MayRequest>) -> Rep
 
 type Reply = Result<Response, ApiError>;
 
-async fn register(Shared(ctx): Shared<Context>, Json(given): Json<RegisterRequest>) -> Reply {
+async fn register(Shared(ctx): Shared<Context>, Message(given): Message<RegisterRequest>) -> Reply {
     let node = given.node;
     if node.id.is_empty() || node.secret_id.is_empty() {
         return Err(ApiError::bad("missing node ID or secret ID"));
@@ -192,7 +192,10 @@ fn transition_evals(
     }
 }
 
-async fn heartbeat(Shared(ctx): Shared<Context>, Json(given): Json<HeartbeatRequest>) -> Reply {
+async fn heartbeat(
+    Shared(ctx): Shared<Context>,
+    Message(given): Message<HeartbeatRequest>,
+) -> Reply {
     let state = ctx.consensus.snapshot();
     let node = own_node(&state, &given.node_id, &given.secret_id)?;
     if node.status != given.status {
@@ -245,7 +248,7 @@ fn servers(ctx: &Context) -> Vec<SocketAddr> {
     found
 }
 
-async fn allocs(Shared(ctx): Shared<Context>, Json(given): Json<AllocsRequest>) -> Reply {
+async fn allocs(Shared(ctx): Shared<Context>, Message(given): Message<AllocsRequest>) -> Reply {
     let deadline = Instant::now() + given.wait.min(MAX_WAIT);
     let mut applied = ctx.consensus.applied();
     let restores = ctx.consensus.snapshot().restores;
@@ -270,7 +273,7 @@ async fn allocs(Shared(ctx): Shared<Context>, Json(given): Json<AllocsRequest>) 
 }
 
 /// A job's templates see all variables and services of its namespace.
-async fn template(Shared(ctx): Shared<Context>, Json(given): Json<TemplateRequest>) -> Reply {
+async fn template(Shared(ctx): Shared<Context>, Message(given): Message<TemplateRequest>) -> Reply {
     let state = ctx.consensus.snapshot();
     own_node(&state, &given.node_id, &given.secret_id)?;
     Ok(Json(answer(&state, &given.namespace, &given.question)).into_response())
@@ -321,7 +324,7 @@ fn answer(state: &State, namespace: &str, question: &Question) -> Option<serde_j
     }
 }
 
-async fn update(Shared(ctx): Shared<Context>, Json(given): Json<UpdateRequest>) -> Reply {
+async fn update(Shared(ctx): Shared<Context>, Message(given): Message<UpdateRequest>) -> Reply {
     let state = ctx.consensus.snapshot();
     let node = own_node(&state, &given.node_id, &given.secret_id)?;
     if matches!(node.status, NodeStatus::Down | NodeStatus::Disconnected) {

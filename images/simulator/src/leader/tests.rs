@@ -340,7 +340,7 @@ async fn a_client_must_know_its_nodes_secret() {
 }
 
 #[tokio::test]
-async fn templates_are_told_variables_of_their_jobs_namespace() {
+async fn templates_get_the_variables_of_their_jobs_namespace() {
     let server = Server::leading();
     let node = server.add_node("client-1").await;
     let items = json!({ "Items": { "user": "u" } });

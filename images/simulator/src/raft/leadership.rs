@@ -15,6 +15,7 @@ use tokio::task::JoinHandle;
 use super::{BasicNode, Handle, Uuid};
 use crate::consensus::Leadership;
 use crate::state::Command;
+use crate::task;
 
 /// Starts watching. It ends when Raft stops.
 pub(super) fn watch(
@@ -32,7 +33,7 @@ pub(super) fn watch(
         barrier: None,
         published: sender,
     };
-    tokio::spawn(watcher.run());
+    task::spawn(watcher.run());
     receiver
 }
 
@@ -90,7 +91,7 @@ impl Watcher {
         {
             let raft = self.raft.clone();
             let task =
-                tokio::spawn(async move { raft.client_write(Command::Barrier).await.is_ok() });
+                task::spawn(async move { raft.client_write(Command::Barrier).await.is_ok() });
             if let Some((_, old)) = self.barrier.replace((term, task)) {
                 old.abort();
             }

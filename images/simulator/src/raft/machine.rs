@@ -15,6 +15,7 @@ use tokio::sync::watch;
 use super::{LogId, Membership, SnapshotMeta, StorageError, Store, TypeConfig, encode};
 use crate::events::{self, EventLog};
 use crate::state::{Applied, Command, State, unwrap};
+use crate::task;
 
 /// The state of this server, shared with its readers.
 #[derive(Debug)]
@@ -103,7 +104,7 @@ impl Machine {
 async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, AnyError> {
-    let done = tokio::task::spawn_blocking(work).await;
+    let done = task::spawn_blocking(work).await;
     done.map_err(|e| AnyError::new(&e))
 }
 

@@ -28,6 +28,7 @@ use super::contacts::Contacts;
 use super::recovery::Addresses;
 use super::{TypeConfig, encode};
 use crate::rpc::{Pool, RpcError};
+use crate::task;
 
 /// The pause before an unreachable server is tried again, because it may be restarting.
 const RETRY: Duration = Duration::from_millis(200);
@@ -169,7 +170,7 @@ impl Link {
         };
         let network = self.network.clone();
         let target = self.target;
-        Ok(tokio::spawn(async move {
+        Ok(task::spawn(async move {
             let call = exchange(&network.pool, address, path, body);
             let reply = tokio::time::timeout(limit, call).await;
             let reply = reply.unwrap_or_else(|_elapsed| {

@@ -26,6 +26,7 @@ use crate::events::EventLog;
 use crate::plant::{self, Plant};
 use crate::rpc::Pool;
 use crate::state::{Applied, Command, State};
+use crate::task;
 
 /// The maximum time that a write or a barrier waits for a quorum. This is Nomad's limit for applying an
 /// entry. Nomad's leader steps down long before.
@@ -118,7 +119,7 @@ impl Replica {
             .await
             .map_err(|e| ReplicaError::Raft(e.to_string()))?;
         if !moved.is_empty() {
-            tokio::spawn(recovery::settle(raft.clone(), settings.folder, moved));
+            task::spawn(recovery::settle(raft.clone(), settings.folder, moved));
         }
         if plant::is(Plant::NoFailover) {
             // The first election starts when the cluster is formed, and not after a timeout.

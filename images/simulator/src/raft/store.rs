@@ -21,6 +21,7 @@ use uuid::Uuid;
 
 use super::{LogId, SnapshotMeta, StorageError, TypeConfig, encode};
 use crate::plant::{self, Plant};
+use crate::task;
 
 /// Log entries as JSON, by index.
 const LOG: TableDefinition<u64, &[u8]> = TableDefinition::new("log");
@@ -253,7 +254,7 @@ impl Store {
             write.commit()?;
             Ok(())
         };
-        match tokio::task::spawn_blocking(run).await {
+        match task::spawn_blocking(run).await {
             Ok(result) => result.map_err(|e| write_error(&e)),
             Err(stopped) => Err(AnyError::new(&stopped)),
         }

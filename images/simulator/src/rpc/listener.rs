@@ -9,7 +9,7 @@ use axum::body::Body;
 use axum::extract::ConnectInfo;
 use axum::http::Request;
 use hyper::service::service_fn;
-use hyper_util::rt::{TokioIo, TokioTimer};
+use hyper_util::rt::TokioTimer;
 use hyper_util::service::TowerToHyperService;
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpStream};
@@ -19,6 +19,8 @@ use x509_parser::prelude::{FromDer, GeneralName, X509Certificate};
 
 use super::{Caller, Tls};
 use crate::clock;
+use crate::stream::{self, Stream};
+use crate::task;
 
 /// Nomad's `limits { https_handshake_timeout, rpc_handshake_timeout }`.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -113,7 +115,7 @@ impl Listener {
             match accepted {
                 Ok((stream, address)) => {
                     let (kind, tls, router) = (self.kind, self.tls.clone(), router.clone());
-                    connections.spawn(connection(stream, address, kind, tls, router));
+                    connections.spawn(task::boxed(connection(stream, address, kind, tls, router)));
                 }
                 Err(problem) => {
                     // Usually, there are no more file descriptors. Try again, because other connections
@@ -138,7 +140,7 @@ async fn connection(
         return;
     }
     let Some(tls) = tls else {
-        serve_one(stream, address, Arc::from([]), router).await;
+        serve_one(stream::boxed(stream), address, Arc::from([]), router).await;
         return;
     };
     let mut first = [0_u8; 1];
@@ -160,7 +162,7 @@ async fn connection(
     match tokio::time::timeout(HANDSHAKE_TIMEOUT, handshake).await {
         Ok(Ok(stream)) => {
             let names = peer_names(stream.get_ref().1);
-            serve_one(stream, address, names, router).await;
+            serve_one(stream::boxed(stream), address, names, router).await;
         }
         // A client that only checked whether the port is open.
         Ok(Err(problem)) if problem.kind() == std::io::ErrorKind::UnexpectedEof => {}
@@ -172,10 +174,7 @@ async fn connection(
     }
 }
 
-async fn serve_one<S>(stream: S, address: SocketAddr, names: Arc<[String]>, router: Router)
-where
-    S: tokio::io::AsyncRead + tokio::io::AsyncWrite + Unpin + Send + 'static,
-{
+async fn serve_one(stream: Stream, address: SocketAddr, names: Arc<[String]>, router: Router) {
     let caller = Caller { address, names };
     let inner = TowerToHyperService::new(router);
     let service = service_fn(move |request: Request<hyper::body::Incoming>| {
@@ -187,7 +186,7 @@ where
     let served = hyper::server::conn::http1::Builder::new()
         .timer(TokioTimer::new())
         .max_buf_size(64 * 1024)
-        .serve_connection(TokioIo::new(stream), service)
+        .serve_connection(stream, service)
         .with_upgrades()
         .await;
     if let Err(problem) = served {

@@ -7,6 +7,7 @@
 #[cfg(test)]
 mod cut;
 mod listener;
+mod message;
 mod pool;
 mod reverse;
 mod servers;
@@ -15,6 +16,7 @@ mod tls;
 pub(crate) mod trial;
 
 pub use listener::{Kind, Listener, ListenerError};
+pub(crate) use message::Message;
 pub(crate) use pool::in_gos_words;
 pub use pool::{Pool, RpcError};
 pub use reverse::{Callee, PATH as REVERSE_PATH, Reverse, ReverseError};

@@ -10,13 +10,14 @@ use axum::http::{HeaderValue, Request, Response, header};
 use bytes::Bytes;
 use http_body_util::Full;
 use hyper::client::conn::http1::{self, SendRequest};
-use hyper_util::rt::TokioIo;
 use rustls::pki_types::ServerName;
 use tokio::net::TcpStream;
 use tokio::sync::oneshot;
 use tokio_rustls::TlsConnector;
 
 use super::Tls;
+use crate::stream::{self, Stream};
+use crate::task;
 
 /// The timeout for connecting, including the TLS handshake. Servers are on the same network, and a
 /// paused one must not block requests to others for long.
@@ -140,7 +141,7 @@ impl Pool {
                 let pool = self.clone();
                 // The connection can be used again after the reply's body was read. If the body was
                 // dropped, it cannot.
-                tokio::spawn(async move {
+                task::spawn(async move {
                     if sender.ready().await.is_ok() {
                         pool.keep(to, sender);
                     }
@@ -186,7 +187,7 @@ impl Pool {
     async fn connect(&self, to: SocketAddr) -> Result<Sender, RpcError> {
         let (done, waiting) = oneshot::channel();
         let pool = self.clone();
-        tokio::spawn(async move {
+        task::spawn(async move {
             let dialed = tokio::time::timeout(CONNECT_TIMEOUT, pool.dial(to)).await;
             let dialed = dialed.unwrap_or_else(|_elapsed| Err("i/o timeout".to_owned()));
             if let Err(Ok(unclaimed)) = done.send(dialed) {
@@ -216,31 +217,20 @@ impl Pool {
         let tcp = TcpStream::connect(to).await.map_err(|e| in_gos_words(&e))?;
         tcp.set_nodelay(true).map_err(|e| e.to_string())?;
         let Some(tls) = &self.0.tls else {
-            return Ok(TokioIo::new(Box::new(tcp)));
+            return Ok(stream::boxed(tcp));
         };
         let name = ServerName::try_from(tls.server_name()).map_err(|e| e.to_string())?;
         let stream = TlsConnector::from(tls.client())
             .connect(name, tcp)
             .await
             .map_err(|e| in_gos_words(&e))?;
-        Ok(TokioIo::new(Box::new(stream)))
+        Ok(stream::boxed(stream))
     }
 }
 
-/// A connection with or without TLS.
-pub(super) trait Duplex:
-    tokio::io::AsyncRead + tokio::io::AsyncWrite + Unpin + Send
-{
-}
-
-impl<T: tokio::io::AsyncRead + tokio::io::AsyncWrite + Unpin + Send> Duplex for T {}
-
-/// An open connection.
-pub(super) type Stream = TokioIo<Box<dyn Duplex>>;
-
 async fn start(io: Stream) -> Result<Sender, String> {
     let (sender, connection) = http1::handshake(io).await.map_err(|e| e.to_string())?;
-    tokio::spawn(async move {
+    task::spawn(async move {
         if let Err(problem) = connection.await {
             tracing::trace!(target: "nomad.rpc", %problem, "connection ended");
         }

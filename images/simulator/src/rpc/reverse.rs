@@ -19,12 +19,15 @@ use http_body_util::Full;
 use hyper::client::conn::http1::{self, SendRequest};
 use hyper::service::service_fn;
 use hyper::upgrade::Upgraded;
+use hyper_util::rt::TokioIo;
 use hyper_util::service::TowerToHyperService;
 use tokio::sync::Notify;
 use tokio::task::JoinSet;
 
 use super::Pool;
 use crate::clock;
+use crate::stream;
+use crate::task;
 
 /// The path on a server for such connections.
 pub const PATH: &str = "/client/connect";
@@ -91,9 +94,9 @@ impl Reverse {
     pub fn accept(&self, node_id: String, mut request: Request<Body>) -> Response<Body> {
         let upgrade = hyper::upgrade::on(&mut request);
         let reverse = self.clone();
-        tokio::spawn(async move {
+        task::spawn(async move {
             let Ok(upgraded) = upgrade.await else { return };
-            match http1::handshake(upgraded).await {
+            match http1::handshake(stream::boxed(TokioIo::new(upgraded))).await {
                 Ok((sender, connection)) => {
                     reverse.add(node_id, sender);
                     // If the connection fails, the next request notices it.
@@ -165,7 +168,7 @@ impl Reverse {
         match tokio::time::timeout(RESPONSE_TIMEOUT, sender.send_request(request)).await {
             Ok(Ok(response)) => {
                 // If the sender were dropped, the connection would end before the response's body.
-                tokio::spawn(async move { drop(sender.ready().await) });
+                task::spawn(async move { drop(sender.ready().await) });
                 Ok(response.map(Body::new))
             }
             Ok(Err(_broken)) => Err(ReverseError::Broken),
@@ -200,7 +203,7 @@ impl Callee {
                 open.entry(server).or_insert_with(|| {
                     let mut slots = JoinSet::new();
                     for _ in 0..UNUSED_CONNECTIONS {
-                        slots.spawn(Arc::clone(&callee).serve(server));
+                        slots.spawn(task::boxed(Arc::clone(&callee).serve(server)));
                     }
                     slots
                 });
@@ -223,9 +226,9 @@ impl Callee {
             let mut answering = Box::pin(answering);
             tokio::select! {
                 () = begun.notified() => {
-                    busy.spawn(async move {
+                    busy.spawn(task::boxed(async move {
                         answering.await;
-                    });
+                    }));
                 }
                 served = &mut answering => if !served {
                     // The server has closed it, maybe because it restarts.
@@ -238,7 +241,7 @@ impl Callee {
     async fn connect(&self, server: SocketAddr) -> Option<Upgraded> {
         let stream = self.pool.stream(server).await.ok()?;
         let (mut sender, connection) = http1::handshake(stream).await.ok()?;
-        tokio::spawn(async move {
+        task::spawn(async move {
             // If the connection fails, the user of the upgraded connection notices it.
             drop(connection.with_upgrades().await);
         });

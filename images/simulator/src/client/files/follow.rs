@@ -10,6 +10,7 @@ use tokio::sync::mpsc;
 
 use super::FileError;
 use crate::clock;
+use crate::task;
 
 /// The largest piece in bytes (Nomad's `streamFrameSize`).
 const MAX_PIECE_SIZE: usize = 64 * 1024;
@@ -153,7 +154,7 @@ pub fn follow(
                 Origin::Start => offset,
                 Origin::End => size.saturating_sub(offset),
             };
-            tokio::spawn(async move {
+            task::spawn(async move {
                 // Ends with the receiver, or at the end of the file.
                 let _more = stream.stream_file(&path, &name, at, &|| false).await;
             });
@@ -165,7 +166,7 @@ pub fn follow(
                     kind: logs.kind,
                 });
             };
-            tokio::spawn(async move { stream.stream_logs(&logs, index, at).await });
+            task::spawn(async move { stream.stream_logs(&logs, index, at).await });
         }
     }
     Ok(receiver)

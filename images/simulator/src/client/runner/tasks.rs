@@ -89,7 +89,7 @@ impl AllocRunner {
             answers: BTreeMap::new(),
         };
         self.commands.insert(name.to_owned(), commands);
-        tokio::spawn(runner.run());
+        crate::task::spawn(runner.run());
     }
 
     /// Restarts ended tasks because a user requested it.

@@ -206,7 +206,7 @@ fn placeholders_have_the_form_that_a_template_needs() {
         .remove(0);
     assert_eq!(
         &all[call.span], "services | byTag",
-        "nobody else makes what `byTag` takes"
+        "no other function returns the input of `byTag`"
     );
 }
 

@@ -27,6 +27,7 @@ pub(super) use create::Port;
 pub use create::{allows_capability, allows_security_option};
 
 use super::{CLIENTS_DIR, ENGINE_SOCKET, Engine, SOCKET, USAGE};
+use crate::task;
 use crate::workload::{asked_to_end, say};
 use helper::Helper;
 
@@ -114,9 +115,9 @@ fn start(
         options,
     });
     let mut serving = tokio::task::JoinSet::new();
-    serving.spawn(Arc::clone(&proxy).follow_events());
+    serving.spawn(task::boxed(Arc::clone(&proxy).follow_events()));
     for (name, listener) in listeners {
-        serving.spawn(Arc::clone(&proxy).listen(name, listener));
+        serving.spawn(task::boxed(Arc::clone(&proxy).listen(name, listener)));
     }
     Ok(serving)
 }

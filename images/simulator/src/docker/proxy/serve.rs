@@ -20,6 +20,7 @@ use crate::clock;
 use crate::docker::engine::read_body;
 use crate::docker::inside::Command;
 use crate::docker::{CLIENT, EngineError, PORTS};
+use crate::task;
 use crate::workload::say;
 
 /// How often it is checked whether a container is running; this takes ten seconds.
@@ -62,7 +63,7 @@ impl Proxy {
             tokio::select! {
                 accepted = listener.accept() => match accepted {
                     Ok((stream, _)) => {
-                        drop(connections.spawn(Arc::clone(&self).connection(Arc::clone(&client), stream)));
+                        drop(connections.spawn(task::boxed(Arc::clone(&self).connection(Arc::clone(&client), stream))));
                     }
                     Err(_) => clock::sleep(RETRY).await,
                 },
@@ -183,7 +184,7 @@ impl Proxy {
             return Ok(response.map(Body::new));
         }
         let inner = hyper::upgrade::on(&mut response);
-        tokio::spawn(async move {
+        task::spawn(async move {
             if let (Ok(outer), Ok(inner)) = tokio::join!(outer, inner) {
                 let (mut outer, mut inner) = (TokioIo::new(outer), TokioIo::new(inner));
                 // Each direction ends separately: the input may end long before the output.

@@ -18,6 +18,7 @@ use super::raw_exec::Exit;
 use crate::clock;
 use crate::cloud::sign::escaped;
 use crate::docker::{Engine, EngineError, Frames, Stream};
+use crate::task;
 
 pub(crate) use request::login;
 pub use request::{ContainerContext, config_problem};
@@ -193,13 +194,15 @@ impl Docker {
     /// Follows a container until it ends, and reads its output since a time, in seconds since the epoch.
     fn follow_container(&self, id: String, config: &TaskConfig, since: i64) -> Container {
         let (docker, container, config) = (self.clone(), id.clone(), config.clone());
-        let follower = tokio::spawn(async move {
+        let follower = task::spawn(async move {
             let tty = config.request["Tty"] == true;
             let path =
                 format!("/containers/{container}/logs?follow=1&stdout=1&stderr=1&since={since}");
             let engine = docker.engine.clone();
             let mut logs = JoinSet::new();
-            logs.spawn(async move { copy_logs(&engine, &path, tty, &config).await });
+            logs.spawn(task::boxed(async move {
+                copy_logs(&engine, &path, tty, &config).await
+            }));
             let exit = docker.wait_for_exit(&container).await;
             // Any remaining output is lost.
             drop(tokio::time::timeout(DRAIN_TIMEOUT, logs.join_next()).await);
@@ -342,7 +345,7 @@ impl Container {
     pub fn signal(&self, signal: Signal) {
         let path = format!("/containers/{}/kill?signal={}", self.id, signal.as_str());
         let engine = self.docker.engine.clone();
-        tokio::spawn(async move {
+        task::spawn(async move {
             if let Err(error) = engine.ask(Method::POST, &path, None).await {
                 tracing::debug!(target: "client.driver_mgr.docker", %error, "signal not delivered");
             }
