@@ -1,6 +1,8 @@
 //! Changes machines: starts and stops them with EC2, and runs scripts with Systems Manager. Each change
 //! is recorded in the heal journal before it is made. The entry is removed when the change is undone.
 
+mod error;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -8,11 +10,13 @@ use std::time::Duration;
 
 use super::attachment::Attachment;
 use super::discovery::{Discovery, Refused, refusal};
-use super::journal::{Done, Entry, Journal, JournalError};
+use super::journal::{Done, Entry, Journal};
 use super::scripts;
 use crate::aws::{Aws, AwsError, Instance, InstanceState, Invocation};
-use crate::poll::{self, Look, PollError};
+use crate::poll::{self, Look};
 use crate::spec::AgentName;
+
+pub use self::error::LeverError;
 
 /// How long actions on AWS may take.
 #[derive(Clone, Copy, Debug)]
@@ -34,70 +38,6 @@ impl Default for Waits {
             script: Duration::from_secs(120),
             agent: Duration::from_secs(5 * 60),
             interval: Duration::from_secs(3),
-        }
-    }
-}
-
-/// Why an action on a machine failed.
-#[derive(Debug, thiserror::Error)]
-pub enum LeverError {
-    /// The machine must not be changed.
-    #[error(transparent)]
-    Refused(#[from] Refused),
-    /// The cluster has no agent with this name.
-    #[error("there is no agent `{agent}` (there are {known})")]
-    NoAgent {
-        /// The name.
-        agent: AgentName,
-        /// The names of all agents.
-        known: String,
-    },
-    /// The journal cannot be written.
-    #[error(transparent)]
-    Journal(#[from] JournalError),
-    /// AWS returned an error.
-    #[error(transparent)]
-    Aws(#[from] AwsError),
-    /// Waiting for it has failed.
-    #[error(transparent)]
-    Waited(#[from] PollError),
-    /// The script on the machine failed.
-    #[error("the script on `{instance_id}` ended with status `{status}`, exit code {code}: {said}")]
-    Script {
-        /// The machine.
-        instance_id: String,
-        /// The status in Systems Manager.
-        status: String,
-        /// The exit code.
-        code: i64,
-        /// The last line of its output.
-        said: String,
-    },
-    /// This can only be done with Nomad's API.
-    #[error("the node of `{agent}` can only be made eligible by Nomad")]
-    ByNomad {
-        /// The agent.
-        agent: AgentName,
-    },
-    /// A terminated machine cannot be started again.
-    #[error("`{agent}` was terminated, which cannot be undone here")]
-    Terminated {
-        /// The agent.
-        agent: AgentName,
-    },
-}
-
-impl LeverError {
-    /// Returns a hint for the user.
-    #[must_use]
-    pub fn hint(&self) -> Option<String> {
-        match self {
-            Self::Refused(error) => Some(error.hint()),
-            Self::Aws(error) => error.hint(),
-            Self::Terminated { .. } => {
-                Some("terraform apply    # creates a new machine".to_owned())
-            }
-            _ => None,
         }
     }
 }

@@ -195,7 +195,7 @@ fn find(name: &str) -> Option<&'static Entry> {
 /// Returns whether a function with this name can be computed here.
 #[cfg(test)]
 pub(crate) fn exists(name: &str) -> bool {
-    crate::eval::OF_EXPRESSIONS.contains(&name) || find(name).is_some()
+    crate::eval::call::OF_EXPRESSIONS.contains(&name) || find(name).is_some()
 }
 
 /// Returns whether a function reads files or searches for folders.

@@ -1,6 +1,8 @@
 use super::super::roles::role_in;
 use super::*;
 use crate::aws::AwsCluster;
+use crate::spec::STAND_IN;
+use crate::terraform::value::Why;
 use crate::terraform::{Inputs, read};
 
 fn cluster(text: &str) -> AwsCluster {

@@ -1,0 +1,226 @@
+//! The reasons why there is no program for the agents, each with a command that fixes it.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use semver::Version;
+
+use super::{ElfError, LicenseError, ReleaseError};
+use crate::docker::DockerError;
+use crate::spec::Arch;
+
+/// Why there is no program for the agents.
+#[derive(Debug, thiserror::Error)]
+pub enum EngineError {
+    /// The option changes Nomad's timers or rules.
+    #[error("`{option}` works only with simulated agents, not with real Nomad")]
+    SimulatorOnly {
+        /// The option.
+        option: String,
+    },
+    /// An Enterprise build without a valid licence.
+    #[error(transparent)]
+    License(#[from] LicenseError),
+    /// There is no such defect.
+    #[error(transparent)]
+    UnknownPlant(#[from] agent::plant::UnknownPlant),
+    /// There is no program for the simulator.
+    #[error("the simulator needs a Linux program for {arch}: {reason}")]
+    NoSimulator {
+        /// The architecture.
+        arch: Arch,
+        /// What was not found.
+        reason: String,
+    },
+    /// No binary was given, and none is on `PATH`.
+    #[error("no Nomad binary for {arch}: none was given, and there is no `nomad` on PATH")]
+    NoBinary {
+        /// The architecture.
+        arch: Arch,
+    },
+    /// The file does not exist.
+    #[error("there is no file `{}`", .path.display())]
+    NoSuchFile {
+        /// The file.
+        path: PathBuf,
+    },
+    /// A folder was given instead of the program.
+    #[error("`{}` is a folder, expected the program itself{}", .path.display(), if .holds.is_some() { "" } else { ", and there is no `nomad` in it" })]
+    IsFolder {
+        /// The folder.
+        path: PathBuf,
+        /// The program in that folder, if there is one.
+        holds: Option<PathBuf>,
+        /// The architecture that it was given for.
+        arch: Arch,
+    },
+    /// It is not a file, or not executable.
+    #[error("`{}` is not an executable file", .path.display())]
+    NotExecutable {
+        /// The file.
+        path: PathBuf,
+    },
+    /// The file is not an ELF program, or a library is missing.
+    #[error("`{}` cannot run in a Linux container", .path.display())]
+    Elf {
+        /// The file.
+        path: PathBuf,
+        /// The cause.
+        #[source]
+        source: ElfError,
+    },
+    /// The file is for another architecture.
+    #[error("`{}` is built for {found}, expected {expected}", .path.display())]
+    OtherArch {
+        /// The file.
+        path: PathBuf,
+        /// Its architecture.
+        found: String,
+        /// The architecture that is needed.
+        expected: Arch,
+    },
+    /// The program does not report that it is Nomad.
+    #[error(
+        "`{subject}` is not Nomad: `nomad version` should print `Nomad v1.x.y`, it printed `{said}`"
+    )]
+    NotNomad {
+        /// The file or the image.
+        subject: String,
+        /// Its output.
+        said: String,
+    },
+    /// The version is not the expected one.
+    #[error("`{subject}` is Nomad {found}, expected {expected}")]
+    OtherVersion {
+        /// The file or the image.
+        subject: String,
+        /// Its version.
+        found: Version,
+        /// The expected version.
+        expected: Version,
+    },
+    /// No image was given.
+    #[error("engine `image` needs an image")]
+    NoImage,
+    /// The image could not be pulled.
+    #[error("cannot pull image `{reference}` for {arch}")]
+    Pull {
+        /// The name of the image.
+        reference: String,
+        /// The architecture.
+        arch: Arch,
+        /// The cause.
+        #[source]
+        source: DockerError,
+    },
+    /// The image is for another architecture.
+    #[error("image `{reference}` is built for {found}, expected {expected}")]
+    ImageArch {
+        /// The name of the image.
+        reference: String,
+        /// Its architecture.
+        found: String,
+        /// The architecture that is needed.
+        expected: Arch,
+    },
+    /// The release is not available.
+    #[error("cannot get the release of Nomad {version} for {arch}")]
+    Release {
+        /// The version.
+        version: Version,
+        /// The architecture.
+        arch: Arch,
+        /// The cause.
+        #[source]
+        source: Box<ReleaseError>,
+    },
+    /// The simulator can only be upgraded to a version.
+    #[error("a simulated agent can be upgraded to a version (e.g. `1.8.4`), not to `{asked}`")]
+    SimulatedUpgrade {
+        /// The requested upgrade.
+        asked: String,
+    },
+    /// The programs for the architectures differ in kind or version.
+    #[error("the agents' programs differ: {}", labels_text(.0))]
+    Unlike(BTreeMap<Arch, String>),
+    /// The Docker engine refused a request.
+    #[error(transparent)]
+    Docker(#[from] DockerError),
+    /// There is no image for scripts, and it cannot be made here.
+    #[error("cannot make an image for running scripts: {missing}")]
+    NoWorkbench {
+        /// What is missing.
+        missing: String,
+    },
+    /// The agents run as processes, and the request needs containers.
+    #[error("{what} needs containers, but the agents of this cluster run as processes")]
+    NeedsContainers {
+        /// What needs containers.
+        what: String,
+    },
+    /// A file for the image could not be read.
+    #[error("cannot make the agents' image")]
+    Assembly(#[source] std::io::Error),
+}
+
+impl EngineError {
+    /// Returns the command that fixes it.
+    #[must_use]
+    pub fn hint(&self) -> Option<String> {
+        let hint = match self {
+            Self::NoSimulator { arch, .. } if Arch::host() != Some(*arch) => {
+                return Some(format!(
+                    "ci/build-static.sh {arch}    # in the source tree; then REHEARSE_AGENT=target/static/{arch}/rehearse-agent"
+                ));
+            }
+            Self::NoSimulator { .. } => {
+                "cargo build --bin rehearse    # or set REHEARSE_AGENT=PATH to a Linux `agent`"
+            }
+            Self::SimulatorOnly { option } => {
+                return Some(format!("rehearse up --engine simulator {option}"));
+            }
+            Self::License(_) => {
+                "rehearse up --license FILE    # or NOMAD_LICENSE_PATH; a version without +ent needs none"
+            }
+            Self::NoBinary { .. } => "rehearse up --nomad-binary PATH, or --engine simulator",
+            Self::IsFolder { holds, arch, .. } => {
+                let program = match holds {
+                    Some(program) => program.display().to_string(),
+                    None => "PATH".to_owned(),
+                };
+                let arch = match Some(*arch) == Arch::host() {
+                    true => String::new(),
+                    false => format!("{arch}="),
+                };
+                return Some(format!("rehearse up --nomad-binary {arch}{program}"));
+            }
+            Self::NotExecutable { path } => return Some(format!("chmod +x {}", path.display())),
+            Self::OtherArch { expected, .. } => {
+                return Some(format!("rehearse up --nomad-binary {expected}=PATH"));
+            }
+            Self::Unlike(_) => {
+                "rehearse up --engine simulator    # or --nomad-binary ARCH=PATH for each architecture"
+            }
+            Self::NoWorkbench { .. } => {
+                "rehearse plan DIR --run --base-image REFERENCE    # e.g. amazonlinux:2023 or ubuntu:22.04"
+            }
+            Self::NeedsContainers { .. } => "rehearse up --target docker",
+            Self::NoImage => "rehearse up --engine image --image hashicorp/nomad:1.8.3",
+            Self::Release { source, .. } => return source.hint(),
+            Self::Pull { source, .. } if source.hint().is_none() => {
+                "docker login    # or use a REFERENCE that `docker pull` can get, or --engine simulator"
+            }
+            Self::Docker(error) | Self::Pull { source: error, .. } => return error.hint(),
+            _ => return None,
+        };
+        Some(hint.to_owned())
+    }
+}
+
+fn labels_text(labels: &BTreeMap<Arch, String>) -> String {
+    let texts: Vec<String> = labels
+        .iter()
+        .map(|(arch, label)| format!("{label} for {arch}"))
+        .collect();
+    texts.join(", ")
+}

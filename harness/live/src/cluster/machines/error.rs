@@ -1,0 +1,71 @@
+//! The reasons why a machine could not be changed.
+
+use super::super::discovery::Refused;
+use super::super::journal::JournalError;
+use crate::aws::AwsError;
+use crate::poll::PollError;
+use crate::spec::AgentName;
+
+/// Why an action on a machine failed.
+#[derive(Debug, thiserror::Error)]
+pub enum LeverError {
+    /// The machine must not be changed.
+    #[error(transparent)]
+    Refused(#[from] Refused),
+    /// The cluster has no agent with this name.
+    #[error("there is no agent `{agent}` (there are {known})")]
+    NoAgent {
+        /// The name.
+        agent: AgentName,
+        /// The names of all agents.
+        known: String,
+    },
+    /// The journal cannot be written.
+    #[error(transparent)]
+    Journal(#[from] JournalError),
+    /// AWS returned an error.
+    #[error(transparent)]
+    Aws(#[from] AwsError),
+    /// Waiting for it has failed.
+    #[error(transparent)]
+    Waited(#[from] PollError),
+    /// The script on the machine failed.
+    #[error("the script on `{instance_id}` ended with status `{status}`, exit code {code}: {said}")]
+    Script {
+        /// The machine.
+        instance_id: String,
+        /// The status in Systems Manager.
+        status: String,
+        /// The exit code.
+        code: i64,
+        /// The last line of its output.
+        said: String,
+    },
+    /// This can only be done with Nomad's API.
+    #[error("the node of `{agent}` can only be made eligible by Nomad")]
+    ByNomad {
+        /// The agent.
+        agent: AgentName,
+    },
+    /// A terminated machine cannot be started again.
+    #[error("`{agent}` was terminated, which cannot be undone here")]
+    Terminated {
+        /// The agent.
+        agent: AgentName,
+    },
+}
+
+impl LeverError {
+    /// Returns a hint for the user.
+    #[must_use]
+    pub fn hint(&self) -> Option<String> {
+        match self {
+            Self::Refused(error) => Some(error.hint()),
+            Self::Aws(error) => error.hint(),
+            Self::Terminated { .. } => {
+                Some("terraform apply    # creates a new machine".to_owned())
+            }
+            _ => None,
+        }
+    }
+}

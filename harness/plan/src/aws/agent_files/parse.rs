@@ -1,0 +1,142 @@
+//! Parses a configuration file of an agent, in HCL or JSON, into settings with dotted keys.
+
+use agent::config::hcl;
+use serde_json::Value as Json;
+
+use crate::terraform::functions::from_json;
+use crate::terraform::source::{Site, Source, SyntaxError};
+use crate::terraform::value::{Unknown, Value, Why};
+
+/// The parsed content of a file.
+#[derive(Default)]
+pub(super) struct FileContent {
+    pub settings: Vec<(String, Value, usize)>,
+    pub empty: Vec<(String, usize)>,
+}
+
+/// Parses a file as the agent does. It is HCL 1, which has no expressions and allows quoted keys, or
+/// JSON. The file name does not matter.
+pub(super) fn parse_file(source: &Source) -> Result<FileContent, SyntaxError> {
+    if source.text.trim_start().starts_with('{') {
+        return parse_json_file(source);
+    }
+    let block = hcl::parse(&source.text).map_err(|error| SyntaxError {
+        site: Site {
+            file: source.path.clone(),
+            line: error.at.line,
+            column: error.at.column,
+        },
+        message: error.problem,
+    })?;
+    let mut content = FileContent::default();
+    add_block_settings(&block, source, "", &mut content);
+    Ok(content)
+}
+
+/// Adds all keys of a block. Keys in nested blocks have paths: `plugin.raw_exec.config.enabled`.
+fn add_block_settings(
+    block: &hcl::Block,
+    source: &Source,
+    prefix: &str,
+    content: &mut FileContent,
+) {
+    for item in &block.items {
+        let key = format!("{prefix}{}", item.key);
+        let line = item.at.line;
+        match &item.value {
+            hcl::Value::Block(inner) if inner.items.is_empty() => content.empty.push((key, line)),
+            hcl::Value::Block(inner) => {
+                add_block_settings(inner, source, &format!("{key}."), content)
+            }
+            value => {
+                let site = Site {
+                    file: source.path.clone(),
+                    line,
+                    column: item.at.column,
+                };
+                content
+                    .settings
+                    .push((key, convert_value(value, &site), line));
+            }
+        }
+    }
+}
+
+/// The end of the text about a value that the machine's shell fills in.
+pub(super) const FILLED_IN_LATER: &str = " is filled in when the machine boots";
+
+/// Converts a value. Text that the shell of the boot script replaces is unknown.
+fn convert_value(value: &hcl::Value, site: &Site) -> Value {
+    match value {
+        hcl::Value::Text(text) if text.contains("${") => {
+            let what = format!("`{text}`{FILLED_IN_LATER}");
+            Value::Unknown(Unknown::of(Why::Error, what, site.clone()))
+        }
+        hcl::Value::Text(text) => Value::string(text),
+        hcl::Value::Bool(value) => Value::Bool(*value),
+        hcl::Value::Number(number) => from_json(&Json::from(*number), site),
+        hcl::Value::List(values) => Value::Tuple(
+            values
+                .iter()
+                .map(|value| convert_value(value, site))
+                .collect(),
+        ),
+        hcl::Value::Block(block) => {
+            let items = block.items.iter();
+            let members = items.map(|item| (item.key.clone(), convert_value(&item.value, site)));
+            Value::Object(members.collect())
+        }
+    }
+}
+
+fn parse_json_file(source: &Source) -> Result<FileContent, SyntaxError> {
+    let at = |line: usize, column: usize| Site {
+        file: source.path.clone(),
+        line: line.max(1),
+        column: column.max(1),
+    };
+    let json: serde_json::Map<String, Json> =
+        serde_json::from_str(&source.text).map_err(|error| SyntaxError {
+            site: at(error.line(), error.column()),
+            message: error.to_string(),
+        })?;
+    let mut content = FileContent::default();
+    add_json_settings(&json, source, ("", 1), &mut content);
+    Ok(content)
+}
+
+/// Adds all keys of an object. A list of objects counts as several blocks. The JSON parser returns no
+/// places, so a key's line is the first one that contains it, starting at the line of its parent.
+fn add_json_settings(
+    json: &serde_json::Map<String, Json>,
+    source: &Source,
+    (prefix, from): (&str, usize),
+    content: &mut FileContent,
+) {
+    for (name, value) in json {
+        let quoted = format!("\"{name}\"");
+        let mut lines = source.text.lines().enumerate().skip(from - 1);
+        let line = lines.find(|(_, line)| line.contains(&quoted));
+        let line = line.map_or(from, |(index, _)| index + 1);
+        let key = format!("{prefix}{name}");
+        let blocks: Option<Vec<_>> = match value {
+            Json::Object(inner) => Some(vec![inner]),
+            Json::Array(inner) if !inner.is_empty() => inner.iter().map(Json::as_object).collect(),
+            _ => None,
+        };
+        let Some(blocks) = blocks else {
+            let site = Site {
+                line,
+                ..Site::start_of(&source.path)
+            };
+            content.settings.push((key, from_json(value, &site), line));
+            continue;
+        };
+        for block in blocks {
+            if block.is_empty() {
+                content.empty.push((key.clone(), line));
+            }
+            add_json_settings(block, source, (&format!("{key}."), line), content);
+        }
+    }
+}

@@ -1,0 +1,359 @@
+//! Finds the machines among the resources of a configuration.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use super::{Machine, Metadata, Rollout};
+use crate::aws::adopt::SHELL_EXPANSION;
+use crate::aws::agent_files::AgentFiles;
+use crate::aws::disks::all_disks;
+use crate::aws::fact::Fact;
+use crate::aws::machine_definition::MachineDefinition;
+use crate::aws::places::Places;
+use crate::aws::roles::{self, determine_role};
+use crate::aws::stock_images::is_stock;
+use crate::aws::subnets::Location;
+use crate::aws::tags::Tags;
+use crate::aws::user_data::{USER_DATA, user_data};
+use crate::aws::{Secrets, arch_of};
+use crate::spec::{Arch, STAND_IN};
+use crate::terraform::resource::Resource;
+use crate::terraform::source::Site;
+use crate::terraform::value::{Cause, Value, Why};
+use crate::terraform::{Basis, Configuration, Number, Unevaluated};
+
+/// Resources that create machines, but are not supported here.
+const UNSUPPORTED_RESOURCES: &[&str] = &[
+    "aws_ec2_fleet",
+    "aws_lightsail_instance",
+    "aws_spot_fleet_request",
+];
+
+/// Returns whether a resource creates machines. `address` has no keys.
+pub(crate) fn creates_machines(address: &str) -> bool {
+    let mut parts = address.rsplit('.').skip(1);
+    let kind = parts.next().unwrap_or_default();
+    let kinds = [
+        "aws_instance",
+        "aws_spot_instance_request",
+        "aws_autoscaling_group",
+    ];
+    parts.next() != Some("data") && (kinds.contains(&kind) || UNSUPPORTED_RESOURCES.contains(&kind))
+}
+
+/// Returns the resources that create machines, but are not supported here.
+pub(crate) fn unsupported_resources(configuration: &Configuration) -> Vec<Unevaluated> {
+    let resources = configuration.resources.iter();
+    let unread = resources.filter(|resource| {
+        !resource.id.data && UNSUPPORTED_RESOURCES.contains(&resource.id.kind.as_str())
+    });
+    unread
+        .map(|resource| Unevaluated {
+            address: resource.address.clone(),
+            cause: Cause {
+                why: Why::Kind,
+                what: resource.id.kind.clone(),
+                site: resource.site.clone(),
+            },
+            site: resource.site.clone(),
+        })
+        .collect()
+}
+
+/// Returns all machines of the configuration.
+pub(crate) fn machines(
+    configuration: &Configuration,
+    dir: &Path,
+    places: &Places,
+    secrets: &Secrets,
+) -> Vec<Machine> {
+    let mut machines = Vec::new();
+    let resources = configuration.resources.iter();
+    for resource in resources.filter(|resource| !resource.id.data) {
+        match resource.id.kind.as_str() {
+            "aws_instance" | "aws_spot_instance_request" | "aws_autoscaling_group" => {
+                let context = (configuration, places, secrets);
+                machines.push(machine(context, resource));
+            }
+            _ => {}
+        }
+    }
+    if configuration.basis != Basis::Files {
+        for machine in &mut machines {
+            machine.rollout = Rollout::Untold;
+        }
+    }
+    let is_about_nomad = roles::is_about_nomad(configuration, dir);
+    let is_silent = configuration.basis == Basis::Files && !is_about_nomad;
+    roles::remove_doubtful_roles(&mut machines, is_silent);
+    roles::add_roles_by_context(&mut machines, is_about_nomad);
+    machines
+}
+
+/// Returns the machine, or the group of machines, that a resource creates.
+fn machine(
+    (configuration, places, secrets): (&Configuration, &Places, &Secrets),
+    resource: &Resource,
+) -> Machine {
+    let grouped = resource.id.kind == "aws_autoscaling_group";
+    let definition = MachineDefinition::of(resource, grouped, configuration);
+    let user_data = user_data(&definition, &resource.site);
+    let agent = user_data
+        .text
+        .as_deref()
+        .map(|text| AgentFiles::read(&user_data.files, text, &user_data.site, places))
+        .unwrap_or_default();
+    let tags = Tags::of(configuration, resource, &definition);
+    let tag = if resource.field("tag").is_some() {
+        "tag"
+    } else {
+        "tags"
+    };
+    let tags_site = resource.site_of(if grouped { tag } else { "tags" });
+    let shown_hints = secrets.shown(&tags.role_hints);
+    let script = user_data.run.as_deref();
+    let hints = (&tags.role_hints, &shown_hints);
+    let (role, role_from) = determine_role(&agent, hints, resource, script);
+    let (instance_type, other_types) = instance_types(resource, &definition);
+    let location = Location::of(configuration, resource, &definition);
+    let image = definition.text(&["ami", "image_id"]);
+    let (role, role_from) = match role {
+        None => roles::role_of_image(&image, &resource.id.name).unwrap_or((None, role_from)),
+        role => (role, role_from),
+    };
+    Machine {
+        address: resource.address.clone(),
+        name: name(&tags.role_hints, &agent, &tags_site, secrets),
+        count: count(resource, grouped),
+        role,
+        role_from,
+        region: region(configuration, resource),
+        arch: arch(&instance_type, &other_types),
+        is_stock: is_stock(configuration, &image),
+        image,
+        place: location.place,
+        spots: location.possible_subnets,
+        networks: location.networks,
+        instance_type,
+        other_types,
+        shown_tags: secrets.shown(&tags.own),
+        tags: tags.own,
+        tags_whole: tags.is_complete,
+        tags_site,
+        scaling_group: grouped.then(|| scaling_group(resource)).flatten(),
+        groups: definition.groups(),
+        metadata: metadata(resource, &definition),
+        disks: all_disks(configuration, resource, &definition),
+        disks_site: definition.site_of("root_block_device", &resource.site),
+        // Launch templates use a block where instances use an attribute.
+        profile: definition.text(&[
+            "iam_instance_profile[0].name",
+            "iam_instance_profile[0].arn",
+            "iam_instance_profile",
+        ]),
+        launch_template: { definition.blocks.last() }
+            .filter(|block| block.address != resource.address)
+            .map(|block| block.address.clone()),
+        rollout: rollout(resource, &definition, grouped),
+        user_data,
+        setup: Vec::new(),
+        agent,
+        site: resource.site.clone(),
+    }
+}
+
+/// Returns the name of an autoscaling group, if the configuration decides how it begins.
+pub(super) fn scaling_group(resource: &Resource) -> Option<String> {
+    let text = |name: &str| {
+        resource
+            .field(name)?
+            .to_text()
+            .filter(|text| !text.is_empty())
+    };
+    text("name").or_else(|| Some(text("name_prefix")? + STAND_IN))
+}
+
+/// Returns the region of a resource, which version 6 of the provider supports, or that of its provider.
+pub(super) fn region(configuration: &Configuration, resource: &Resource) -> Fact<String> {
+    let own = Fact::text(resource.field("region"), &resource.site_of("region"));
+    if own != Fact::Absent {
+        return own;
+    }
+    let mut providers = configuration.providers.iter();
+    let Some(provider) = providers.find(|one| one.address == resource.provider) else {
+        return Fact::Absent;
+    };
+    let site = provider.sites.get("region").unwrap_or(&provider.site);
+    Fact::text(provider.attributes.get("region"), site)
+}
+
+/// Returns the instance type, and others that the group may use. Overrides replace the type in the
+/// template.
+fn instance_types(
+    resource: &Resource,
+    definition: &MachineDefinition<'_>,
+) -> (Fact<String>, Vec<String>) {
+    let path = "mixed_instances_policy[0].launch_template[0].override";
+    let overrides = resource.field(path).and_then(Value::elements);
+    let override_type = |index: usize| {
+        let field = |name: &str| {
+            let path = format!("{path}[{index}].{name}");
+            Fact::text(resource.field(&path), &resource.site_of(&path))
+        };
+        // Otherwise AWS chooses a type that meets the requirements.
+        let by_requirements = || field("instance_requirements");
+        Some(field("instance_type"))
+            .filter(|one| *one != Fact::Absent)
+            .unwrap_or_else(by_requirements)
+    };
+    let mut all = (0..overrides.map_or(0, <[Value]>::len))
+        .map(override_type)
+        .filter(|one| *one != Fact::Absent);
+    match all.next() {
+        Some(first) => (first, all.map(|one| one.to_string()).collect()),
+        None => (definition.text(&["instance_type"]), Vec::new()),
+    }
+}
+
+pub(super) fn arch(first: &Fact<String>, others: &[String]) -> Option<Arch> {
+    let arch = arch_of(first.known()?)?;
+    let same = |other: &String| arch_of(other) == Some(arch);
+    others.iter().all(same).then_some(arch)
+}
+
+pub(super) fn metadata(resource: &Resource, definition: &MachineDefinition<'_>) -> Metadata {
+    let site = definition.site_of("metadata_options", &resource.site);
+    if resource.id.kind == "aws_spot_instance_request" {
+        return Metadata {
+            tokens: Fact::Absent,
+            hops: Fact::Absent,
+            endpoint: Fact::Absent,
+            without_effect: resource.field("metadata_options").is_some(),
+            tags: Fact::Absent,
+            site,
+        };
+    }
+    let hops = "metadata_options[0].http_put_response_hop_limit";
+    Metadata {
+        tokens: definition.text(&["metadata_options[0].http_tokens"]),
+        hops: definition.fact(&[hops], to_usize),
+        endpoint: definition.text(&["metadata_options[0].http_endpoint"]),
+        without_effect: false,
+        tags: definition.text(&["metadata_options[0].instance_metadata_tags"]),
+        site,
+    }
+}
+
+fn to_usize(value: &Value) -> Option<usize> {
+    value.as_number().and_then(Number::as_usize)
+}
+
+pub(crate) fn whole_number(resource: &Resource, path: &str) -> Fact<usize> {
+    Fact::read(resource.field(path), &resource.site_of(path), to_usize)
+}
+
+pub(super) fn count(group: &Resource, grouped: bool) -> Fact<usize> {
+    if !grouped {
+        return Fact::Known {
+            value: 1,
+            site: group.site.clone(),
+        };
+    }
+    let desired = whole_number(group, "desired_capacity");
+    if desired == Fact::Absent {
+        whole_number(group, "min_size")
+    } else {
+        desired
+    }
+}
+
+/// Returns the agent's own name, or the tag `Name`. A name that contains a secret is unknown.
+pub(super) fn name(
+    tags: &BTreeMap<String, String>,
+    agent: &AgentFiles,
+    site: &Site,
+    secrets: &Secrets,
+) -> Fact<String> {
+    let configured = agent.get("name").and_then(|setting| {
+        let value = setting.value.to_text()?;
+        Some((value, setting.site))
+    });
+    let has_expansion = |(value, _): &&(String, Site)| SHELL_EXPANSION.is_match(value);
+    let own = configured
+        .as_ref()
+        .filter(|configured| !has_expansion(configured))
+        .map(|(value, site)| Fact::Known {
+            value: value.clone(),
+            site: site.clone(),
+        });
+    // The machine's shell inserts the name.
+    let unresolved = configured
+        .as_ref()
+        .filter(has_expansion)
+        .map(|(value, site)| Fact::Unknown {
+            expression: value.clone(),
+            site: site.clone(),
+        });
+    let by_tag = || {
+        tags.get("Name").map(|name| Fact::Known {
+            value: name.clone(),
+            site: site.clone(),
+        })
+    };
+    match own.or_else(by_tag).or(unresolved).unwrap_or(Fact::Absent) {
+        Fact::Known { value, site } if secrets.are_in(&value) => Fact::Unknown {
+            expression: "sensitive value".to_owned(),
+            site,
+        },
+        name => name,
+    }
+}
+
+pub(super) fn rollout(
+    resource: &Resource,
+    definition: &MachineDefinition<'_>,
+    grouped: bool,
+) -> Rollout {
+    if grouped {
+        return if resource.field("instance_refresh").is_some() {
+            Rollout::Refreshed
+        } else {
+            Rollout::NewOnly
+        };
+    }
+    let ignored = |names: &[&str]| {
+        let mut all = resource.lifecycle.ignore_changes.iter();
+        all.any(|name| name == "all" || names.contains(&name.as_str()))
+    };
+    let has_own_user_data = definition
+        .first_that_sets(USER_DATA)
+        .is_none_or(|(block, _)| std::ptr::eq(block, resource));
+    if !has_own_user_data {
+        // If the version refers to the template, each change of the template replaces the instance.
+        let version = resource.field("launch_template[0].version");
+        let follows_template = matches!(version, Some(Value::Unknown(_)));
+        return match follows_template && !ignored(&["launch_template"]) {
+            true => Rollout::ReplacedAtOnce,
+            false => Rollout::Ignored,
+        };
+    }
+    let replaced = resource
+        .field("user_data_replace_on_change")
+        .and_then(Value::as_bool)
+        == Some(true);
+    match (ignored(USER_DATA), replaced) {
+        (true, _) => Rollout::Ignored,
+        (false, true) => Rollout::ReplacedAtOnce,
+        (false, false) => Rollout::InPlace,
+    }
+}
+
+/// Returns a name made from an address: `server-0` for `module.a.aws_instance.server[0]`.
+pub(super) fn name_from_address(address: &str) -> String {
+    let index = address.strip_suffix(']').and_then(|rest| rest.rfind('['));
+    let resource = &address[..index.unwrap_or(address.len())];
+    let own = resource.rfind('.').map_or(0, |dot| dot + 1);
+    let words = address[own..].split(|c: char| !c.is_ascii_alphanumeric());
+    let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
+    words.join("-").to_ascii_lowercase()
+}
