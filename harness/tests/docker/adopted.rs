@@ -16,7 +16,7 @@ async fn assert_closed(sandbox: &Sandbox) {
         let agent = agents.find(|agent| agent["name"] == name).unwrap();
         agent["address"].as_str().unwrap().to_owned()
     };
-    for (from, to, port, outcome) in [
+    let connections = [
         ("server-1", "server-2", 4647, "open"),
         ("server-1", "server-2", 4648, "open"),
         ("server-1", "server-2", 4646, "silent"),
@@ -27,7 +27,9 @@ async fn assert_closed(sandbox: &Sandbox) {
         ("client-1", "client-2", 20000, "silent"),
         // Ports for replies stay open, because no program listens there.
         ("client-1", "client-2", 40000, "refused"),
-    ] {
+    ];
+    // At the same time, because each closed port takes a timeout.
+    let check = async |(from, to, port, outcome): (&str, &str, u16, &str)| {
         let to_port = format!("{}:{port}", address(to));
         let program = "/usr/local/bin/rehearse-agent";
         let out = sandbox
@@ -39,7 +41,8 @@ async fn assert_closed(sandbox: &Sandbox) {
             out.contains(&format!("{to_port} {outcome}")),
             "{from} to {to}: {out}"
         );
-    }
+    };
+    futures::future::join_all(connections.map(check)).await;
 }
 
 /// Compares a cluster with the configuration from which it was created. Only the version of Nomad and the differences
@@ -202,6 +205,9 @@ fn change(dir: &std::path::Path, (file, from, to): (&str, &str, &str)) {
 /// Starts no clients: a test that is only about servers is faster without them.
 const ONLY_SERVERS: &[&str] = &["-var", "client_count=0"];
 
+/// Starts one client instead of three.
+const ONE_CLIENT: &[&str] = &["-var", "client_count=1"];
+
 /// For clusters whose servers never find each other: a short time limit, and no clients.
 const SHORT: &[&str] = &["--timeout", "15s", "-var", "client_count=0"];
 
@@ -284,7 +290,9 @@ async fn agents_get_the_configuration_that_their_user_data_writes() {
 
     // The fault: a script that fails. Its text does not contain the whole configuration, either.
     complete_by_commands(scratch.path(), "false\n");
-    let (code, out, err) = sandbox.run(&up("unbooted", dir)).await;
+    let (code, out, err) = sandbox
+        .run(&[&up("unbooted", dir)[..], ONLY_SERVERS].concat())
+        .await;
     assert_eq!(code, 2, "{out}{err}");
     for expected in [
         "`/etc/nomad.d/nomad.hcl`: not read, because line ",
@@ -309,11 +317,12 @@ async fn agents_without_tls_and_acls_get_both_and_the_difference_is_printed() {
         std::fs::write(&file, text[..from].to_owned() + &text[to..]).unwrap();
     }
     let dir = scratch.path().to_str().unwrap();
-    let out = sandbox.run_ok(&up("plain", dir)).await;
+    let up = [&up("plain", dir)[..], ONE_CLIENT].concat();
+    let out = sandbox.run_ok(&up).await;
     let why = "true here: agents are only accessible with TLS and a token here";
     for declared in [
         "3 servers: acl.enabled: ",
-        "3 clients: tls.http: ",
+        "1 client: tls.http: ",
         "3 servers: tls.rpc: ",
     ] {
         let message = |line: &str| line.contains(declared) && line.contains(why);

@@ -129,10 +129,10 @@ async fn a_scenario_with_an_error_is_refused_and_not_shrunk() {
     let text =
         "scenario \"a\" {\n  description = \"a\"\n  inject \"kill\" {\n    on = nobody\n  }\n}\n";
     std::fs::write(sandbox.folder.path().join("a.scenario.hcl"), text).expect("a file");
-    let (code, _, said) = sandbox.run(&["soak", "--shrink", "a.scenario.hcl"]).await;
-    assert_eq!(code, 2, "{said}");
+    let (code, _, stderr) = sandbox.run(&["soak", "--shrink", "a.scenario.hcl"]).await;
+    assert_eq!(code, 2, "{stderr}");
     assert!(
-        said.contains("a.scenario.hcl:4:10: unknown pick `nobody`"),
-        "{said}"
+        stderr.contains("a.scenario.hcl:4:10: unknown pick `nobody`"),
+        "{stderr}"
     );
 }

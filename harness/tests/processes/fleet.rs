@@ -57,8 +57,8 @@ async fn runs_whose_reports_were_lost_with_a_node_are_repeated() {
     ];
     let mut killed = on_fleet(&sandbox, &runs).await;
     let mut killed = killed.stderr(std::process::Stdio::piped()).spawn().unwrap();
-    let mut said = BufReader::new(killed.stderr.take().unwrap()).lines();
-    while !said
+    let mut stderr = BufReader::new(killed.stderr.take().unwrap()).lines();
+    while !stderr
         .next_line()
         .await
         .unwrap()
@@ -80,10 +80,10 @@ async fn runs_whose_reports_were_lost_with_a_node_are_repeated() {
     sandbox.run_ok(&["stop", "fleet", "client-2"]).await;
     let command = on_fleet(&sandbox, &runs).await;
     let output = sandbox.output(command).await;
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert_eq!(output.status.code(), Some(0), "{said}");
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(0), "{stderr}");
     for expected in ["which has ended", "because their node is gone: 1", "2 of 2"] {
-        assert!(said.contains(expected), "{expected}: {said}");
+        assert!(stderr.contains(expected), "{expected}: {stderr}");
     }
     sandbox.run_ok(&["down", "fleet"]).await;
     sandbox.assert_nothing_left().await;
@@ -109,11 +109,11 @@ async fn a_soak_that_failed_on_a_fleet_can_be_made_small() {
     ];
     let soak = on_fleet(&sandbox, &soak).await;
     let output = sandbox.output(soak).await;
-    let said = String::from_utf8_lossy(&output.stderr);
+    let stderr = String::from_utf8_lossy(&output.stderr);
     // On a busy machine, the soak may be inconclusive. Then there is no hint.
     match output.status.code() {
-        Some(30) => assert!(said.contains("soak --shrink reports/"), "{said}"),
-        code => assert_eq!(code, Some(31), "{said}"),
+        Some(30) => assert!(stderr.contains("soak --shrink reports/"), "{stderr}"),
+        code => assert_eq!(code, Some(31), "{stderr}"),
     }
     let schedule = format!("reports/soak-{SEED}.scenario.hcl");
     sandbox.run_ok(&["scenario", "check", &schedule]).await;
