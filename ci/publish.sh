@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Creates a draft release on GitHub for a tag, with the archives of ci/release.sh and ci/tool-image.sh. Somebody must
+# Creates a draft release on GitHub for a tag, with the archives of ci/release.sh and ci/tool-image.sh. A maintainer must
 # review the draft and publish it. Needs GitHub's command `gh`, with a token in the environment.
 #
 #   ci/publish.sh TAG DIR [--check]      --check: only checks that all archives exist and match their checksums
