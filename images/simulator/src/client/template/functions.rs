@@ -5,7 +5,6 @@ mod text;
 use std::cmp::Ordering;
 use std::rc::Rc;
 
-use sha2::Digest as _;
 
 use self::text::call_text;
 use super::Question;
