@@ -77,5 +77,5 @@ scenario "blue-green" {
 variable "requests" {
   type        = number
   default     = 50
-  description = "Requests a second to the service."
+  description = "Requests per second to the service."
 }

@@ -66,5 +66,5 @@ scenario "canary-fails-auto-revert" {
 variable "requests" {
   type        = number
   default     = 50
-  description = "Requests a second to the service."
+  description = "Requests per second to the service."
 }

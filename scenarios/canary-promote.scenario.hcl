@@ -80,5 +80,5 @@ scenario "canary-promote" {
 variable "requests" {
   type        = number
   default     = 50
-  description = "Requests a second to the service."
+  description = "Requests per second to the service."
 }

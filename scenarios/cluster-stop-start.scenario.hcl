@@ -2,7 +2,7 @@
 # still there and must run again.
 #
 # The clients start only after the servers have a leader. While a server reads its log, it returns old state. A
-# client before Nomad 1.6.2 believes that, stops its tasks and starts them again. Meanwhile the servers place one
+# client before Nomad 1.6.2 trusts that state, stops its tasks and starts them again. Meanwhile the servers place one
 # more instance, which stays (seen on 1.1.2).
 
 scenario "cluster-stop-start" {

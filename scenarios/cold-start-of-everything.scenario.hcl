@@ -10,7 +10,7 @@ scenario "cold-start-of-everything" {
   }
 
   incident {
-    what = "The platform had to be started from nothing, and its parts waited for each other."
+    what = "The platform had to be started from scratch, and its parts waited for each other."
     link = "https://hazelweakly.me/blog/mother-of-all-outages/"
   }
 

@@ -70,5 +70,5 @@ scenario "engine-restart" {
 variable "writes" {
   type        = number
   default     = 20
-  description = "Writes a second through all servers."
+  description = "Writes per second through all servers."
 }

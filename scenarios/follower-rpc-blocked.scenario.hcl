@@ -5,7 +5,7 @@ scenario "follower-rpc-blocked" {
   description = "port 4647 of a follower is closed for 20 s: the clients do not stop or restart any work, not even when the follower returns"
 
   incident {
-    what = "Clients lost the connection to one server, which did not lead, and all allocations were restarted."
+    what = "Clients lost the connection to one server, which was not the leader, and all allocations were restarted."
     link = "https://github.com/hashicorp/nomad/issues/17974"
   }
 

@@ -1,5 +1,5 @@
 # A server is replaced by one without data. Until it has caught up, it knows no allocations. Clients must not
-# believe it, or they would stop all their work. This happens to a follower first, then to the leader.
+# trust its answers, or they would stop all their work. This happens to a follower first, then to the leader.
 
 scenario "fresh-server-among-clients" {
   description = "a follower and then the leader come back without their data: while they catch up, the clients do not stop or restart any work"

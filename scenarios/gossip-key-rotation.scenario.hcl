@@ -49,5 +49,5 @@ scenario "gossip-key-rotation" {
 variable "writes" {
   type        = number
   default     = 20
-  description = "Writes a second through all servers."
+  description = "Writes per second through all servers."
 }

@@ -11,7 +11,7 @@ scenario "identity-renewal-after-failover" {
   }
 
   incident {
-    what = "An election, and hours later the servers refused the heartbeats of all clients."
+    what = "Hours after an election, the servers refused the heartbeats of all clients."
     link = "https://github.com/hashicorp/nomad/issues/28555"
   }
 

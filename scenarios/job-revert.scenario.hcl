@@ -91,5 +91,5 @@ scenario "job-revert" {
 variable "requests" {
   type        = number
   default     = 50
-  description = "Requests a second to the service."
+  description = "Requests per second to the service."
 }

@@ -74,5 +74,5 @@ scenario "job-rollout" {
 variable "requests" {
   type        = number
   default     = 50
-  description = "Requests a second to the service."
+  description = "Requests per second to the service."
 }

@@ -46,7 +46,7 @@ scenario "leader-isolated" {
     measured_as = "new_leader_ms"
   }
 
-  # The isolated server loses its lease after 500 ms (`LeaderLeaseTimeout`), and then knows no leader. A stale
+  # The isolated server loses its lease after 500 ms (`LeaderLeaseTimeout`), and then has no leader. A stale
   # read is answered by this server alone.
   call {
     at     = last
@@ -86,11 +86,11 @@ scenario "leader-isolated" {
 variable "writes" {
   type        = number
   default     = 20
-  description = "Writes a second through all servers."
+  description = "Writes per second through all servers."
 }
 
 variable "requests" {
   type        = number
   default     = 50
-  description = "Requests a second to the service."
+  description = "Requests per second to the service."
 }

@@ -1,8 +1,8 @@
 # The leader hangs: its connections stay open, but it does not answer, like a machine that runs out of memory
-# and swaps. The others must elect a new leader, and the old one must notice that when it continues.
+# and swaps. The others must elect a new leader, and the old one must notice that when it resumes.
 
 scenario "leader-pause" {
-  description = "the leader hangs: another server takes over, and the old leader becomes a follower when it continues; no acknowledged write is lost"
+  description = "the leader hangs: another server takes over, and the old leader becomes a follower when it resumes; no acknowledged write is lost"
 
   submit {
     job = builtin.whoami
@@ -80,11 +80,11 @@ scenario "leader-pause" {
 variable "writes" {
   type        = number
   default     = 20
-  description = "Writes a second through all servers."
+  description = "Writes per second through all servers."
 }
 
 variable "requests" {
   type        = number
   default     = 50
-  description = "Requests a second to the service."
+  description = "Requests per second to the service."
 }

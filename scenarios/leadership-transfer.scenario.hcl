@@ -78,11 +78,11 @@ scenario "leadership-transfer" {
 variable "writes" {
   type        = number
   default     = 20
-  description = "Writes a second through all servers."
+  description = "Writes per second through all servers."
 }
 
 variable "requests" {
   type        = number
   default     = 50
-  description = "Requests a second to the service."
+  description = "Requests per second to the service."
 }

@@ -78,5 +78,5 @@ scenario "node-drain" {
 variable "requests" {
   type        = number
   default     = 50
-  description = "Requests a second to the service."
+  description = "Requests per second to the service."
 }

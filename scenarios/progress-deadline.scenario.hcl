@@ -88,5 +88,5 @@ scenario "progress-deadline" {
 variable "requests" {
   type        = number
   default     = 50
-  description = "Requests a second to the service."
+  description = "Requests per second to the service."
 }

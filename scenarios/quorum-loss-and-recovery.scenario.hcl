@@ -94,5 +94,5 @@ scenario "quorum-loss-and-recovery" {
 variable "requests" {
   type        = number
   default     = 50
-  description = "Requests a second to the service."
+  description = "Requests per second to the service."
 }

@@ -80,5 +80,5 @@ scenario "scale-up-down" {
 variable "requests" {
   type        = number
   default     = 50
-  description = "Requests a second to the service."
+  description = "Requests per second to the service."
 }

@@ -66,11 +66,11 @@ scenario "slow-follower" {
 variable "writes" {
   type        = number
   default     = 5
-  description = "Writes a second through all servers."
+  description = "Writes per second through all servers."
 }
 
 variable "requests" {
   type        = number
   default     = 50
-  description = "Requests a second to the service."
+  description = "Requests per second to the service."
 }

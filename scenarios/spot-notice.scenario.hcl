@@ -5,7 +5,7 @@ scenario "spot-notice" {
   description = "a node must stop within two minutes: it is drained in time, and users notice nothing when its machine is gone"
 
   incident {
-    what = "A client was stopped, and its allocations were lost although it was to be drained first."
+    what = "A client was stopped, and its allocations were lost although it should have been drained first."
     link = "https://github.com/hashicorp/nomad/issues/20008"
   }
 

@@ -271,11 +271,11 @@ scenario "two-regions" {
 variable "writes" {
   type        = number
   default     = 20
-  description = "Writes a second in each region, through all its servers."
+  description = "Writes per second in each region, through all its servers."
 }
 
 variable "requests" {
   type        = number
   default     = 20
-  description = "Requests a second to the service in the west."
+  description = "Requests per second to the service in the west."
 }

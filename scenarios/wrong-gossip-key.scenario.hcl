@@ -52,5 +52,5 @@ scenario "wrong-gossip-key" {
 variable "writes" {
   type        = number
   default     = 20
-  description = "Writes a second through all servers."
+  description = "Writes per second through all servers."
 }
