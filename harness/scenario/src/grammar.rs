@@ -129,7 +129,7 @@ impl fmt::Display for Type {
             Self::Duration => "a duration, e.g. `\"15s\"`",
             Self::Count => "a whole number from 0",
             Self::Rate => "a whole number from 1",
-            Self::Text => "a text in quotes",
+            Self::Text => "a quoted string",
             Self::Flag => "`true` or `false`",
             Self::Job => "the ID of a submitted job",
             Self::Port => "the label of a port of the job",
@@ -143,8 +143,8 @@ impl fmt::Display for Type {
                 let quoted: Vec<_> = words.iter().map(|word| format!("`\"{word}\"`")).collect();
                 return f.write_str(&quoted.join(" or "));
             }
-            Self::Texts => "texts by name, e.g. `{ key = \"value\" }`",
-            Self::Words => "a list of texts, e.g. `[\"program\", \"argument\"]`",
+            Self::Texts => "a map of strings, e.g. `{ key = \"value\" }`",
+            Self::Words => "a list of strings, e.g. `[\"program\", \"argument\"]`",
             Self::Json => "any value",
             Self::Paths => "values by path, e.g. `{ \"Servers[0].Voter\" = true }`",
             Self::Limit => "a duration if the name ends in `_ms`, otherwise a number",

@@ -177,7 +177,7 @@ impl fmt::Display for Pick {
             }
             Self::NodeRunning { job } => write!(f, "a node running `{job}`"),
             Self::Each => f.write_str("each"),
-            Self::Last => f.write_str("the same"),
+            Self::Last => f.write_str("the same agents"),
         }
     }
 }
@@ -305,7 +305,7 @@ async fn find_leader(agents: &Directory) -> Result<AgentName, PickError> {
     poll::eventually(
         LEADER_WITHIN,
         Duration::from_millis(50),
-        "a leader that all servers name",
+        "all servers report the same leader",
         || leader::look(agents),
     )
     .await

@@ -15,7 +15,7 @@ impl FaultAction for Ec2Away {
         FaultInfo {
             name: "ec2-away",
             about: "replaces a client with a new one that finds the servers through EC2 (`provider=aws`). `rehearse` \
-                    answers instead of EC2, with an error for overload. After healing, it answers with the servers",
+                    answers instead of EC2, with an overload error. After healing, it answers with the servers",
             needs: Some(Capability::Ec2),
             takes_down: true,
         }
@@ -31,7 +31,7 @@ impl FaultAction for Ec2Away {
             return Err(ControlError {
                 action: "answer in EC2's place to",
                 agent: target.called(agent),
-                source: "it is a server, which the others would find".into(),
+                source: "it is a server; this fault only works on clients".into(),
             });
         }
         super::stop_if_running(target, agent).await?;

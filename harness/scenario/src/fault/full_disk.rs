@@ -13,7 +13,7 @@ impl FaultAction for FullDisk {
     fn info(&self) -> FaultInfo {
         FaultInfo {
             name: "full-disk",
-            about: "fills the disk of a running agent's data completely; healing frees it, and \
+            about: "completely fills a running agent's data disk; healing frees it, and \
                     starts the agent if it ended",
             needs: Some(Capability::Fill),
             takes_down: true,

@@ -139,7 +139,7 @@ async fn record_client_drain(
     Err(ControlError {
         action,
         agent: target.called(agent),
-        source: "it has no node: only clients have".into(),
+        source: "it has no node: only clients have one".into(),
     })
 }
 
@@ -168,18 +168,23 @@ where
     let agents = Directory::of(target).of_region(region);
     let (agents, call) = (&agents, &call);
     let within = target.engine().slowness.allowed(UPDATE_WITHIN);
-    let updated = poll::eventually(within, RETRY_INTERVAL, "a server takes it", || async move {
-        let nodes = match agents.ask(|api| async move { api.nodes().await }).await {
-            Ok(nodes) => nodes,
-            Err(error) => return Look::failed(&error),
-        };
-        let Some(node) = nodes.into_iter().find(|node| node.name == agent.as_str()) else {
-            return Look::Never("it has no node: only clients have".to_owned());
-        };
-        match agents.ask(|api| call(api, node.id.clone())).await {
-            Ok(()) => Look::Done(()),
-            Err(error) => Look::failed(&error),
-        }
-    });
+    let updated = poll::eventually(
+        within,
+        RETRY_INTERVAL,
+        "a server accepts the request",
+        || async move {
+            let nodes = match agents.ask(|api| async move { api.nodes().await }).await {
+                Ok(nodes) => nodes,
+                Err(error) => return Look::failed(&error),
+            };
+            let Some(node) = nodes.into_iter().find(|node| node.name == agent.as_str()) else {
+                return Look::Never("it has no node: only clients have one".to_owned());
+            };
+            match agents.ask(|api| call(api, node.id.clone())).await {
+                Ok(()) => Look::Done(()),
+                Err(error) => Look::failed(&error),
+            }
+        },
+    );
     updated.await.map_err(|error| failed(error.into()))
 }

@@ -174,7 +174,7 @@ pub(super) fn compare_settings(
         match counterpart(agent, here, there) {
             Some(counterpart) => compare_agent(agent, counterpart, declared, &mut outcome),
             None => outcome.not_compared.push(format!(
-                "`{}`: there is no such {} there",
+                "`{}`: no such {} exists there",
                 agent.name, agent.role
             )),
         }
@@ -185,7 +185,7 @@ pub(super) fn compare_settings(
             .any(|one| counterpart(one, here, there) == Some(agent))
         {
             outcome.not_compared.push(format!(
-                "`{}` of there: there is no such {} here",
+                "`{}` (there): no such {} exists here",
                 agent.name, agent.role
             ));
         }
@@ -375,7 +375,7 @@ mod tests {
         predicted: a client that stops answering is down after 20 to 30 s on both sides
         predicted: a client that stopped answering together with the leader is down after 300 s on both sides
         drift: server.encrypt of server-1: set (server-1.hcl:1) here, not set there
-        2 keys alike, 1 drift, 0 declared differences
+        2 keys match, 1 drift, 0 declared differences
         ");
     }
 

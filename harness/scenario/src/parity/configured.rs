@@ -231,7 +231,7 @@ impl ReportPair<'_> {
             if !keys.is_empty() {
                 let keys: Vec<&str> = keys.into_iter().collect();
                 let why = format!(
-                    "set, and without effect on the simulator (side {}): {}",
+                    "set, but ignored by the simulator (side {}): {}",
                     side + 1,
                     keys.join(", ")
                 );

@@ -174,7 +174,7 @@ fn format_prediction(window: &Window) -> String {
 fn count_line(outcome: &Configurations) -> String {
     let drifts = outcome.drifts().count();
     format!(
-        "{} keys alike, {drifts} drift{}, {} declared differences",
+        "{} keys match, {drifts} drift{}, {} declared differences",
         outcome.alike,
         if drifts == 1 { "" } else { "s" },
         outcome.differences.len() - drifts

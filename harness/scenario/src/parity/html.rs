@@ -87,7 +87,7 @@ fn columns(comparison: &Comparison) -> String {
     }
     rows.push_str(&timers(comparison));
     format!(
-        "<section class=\"card\">\n<h2>Side by side</h2>\n<div class=\"wide\"><table>\n\
+        "<section class=\"card\">\n<h2>Results</h2>\n<div class=\"wide\"><table>\n\
          <thead><tr><th></th>{head}</tr></thead>\n<tbody>\n{rows}</tbody>\n</table></div>\n\
          </section>\n"
     )
@@ -154,7 +154,7 @@ fn left_out(comparison: &Comparison) -> String {
         .collect();
     let count = comparison.not_compared.len();
     format!(
-        "<details class=\"card\">\n<summary>{count} things not compared</summary>\n<ul>\n{items}\
+        "<details class=\"card\">\n<summary>{count} items not compared</summary>\n<ul>\n{items}\
          </ul>\n</details>\n"
     )
 }

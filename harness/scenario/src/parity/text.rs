@@ -144,16 +144,16 @@ fn padded(cells: &[String]) -> String {
 pub(super) fn result_line(comparison: &Comparison) -> String {
     let (drifts, compared) = (comparison.drifts.len(), comparison.compared);
     let things = match comparison.settings {
-        0 => format!("{compared} things"),
-        settings => format!("{compared} things and {settings} settings"),
+        0 => format!("{compared} items"),
+        settings => format!("{compared} items and {settings} settings"),
     };
     match (drifts, compared, comparison.settings) {
         (_, 0, 0) => "nothing could be compared".to_owned(),
         (0, 0, settings) => format!("no run could be compared; no drift in {settings} settings"),
         (drifts, 0, settings) => {
-            format!("no run could be compared; {drifts} of {settings} settings drift")
+            format!("no run could be compared; drift in {drifts} of {settings} settings")
         }
         (0, ..) => format!("no drift in {things} compared"),
-        (drifts, ..) => format!("{drifts} of {things} compared drift"),
+        (drifts, ..) => format!("drift in {drifts} of {things} compared"),
     }
 }

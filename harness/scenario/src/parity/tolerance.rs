@@ -160,7 +160,7 @@ impl Tolerance {
                 if are_numbers && (high - low <= slack || high <= low * times) {
                     return None;
                 }
-                Some(format!("{}, tolerated is {times}", ratio(one, other)))
+                Some(format!("{}, the tolerance is {times}", ratio(one, other)))
             }
         }
     }
@@ -172,7 +172,7 @@ pub(super) fn ratio(one: f64, other: f64) -> String {
         return if other == 0.0 {
             "1.00 times".into()
         } else {
-            "from nothing".into()
+            "up from 0".into()
         };
     }
     format!("{:.2} times", other / one)

@@ -121,7 +121,7 @@ const WINDOWS: &[Rule] = &[
         span: client_down_with_leader,
     },
     Rule {
-        what: "a task that does not stop is killed at the latest after",
+        what: "a task that does not stop is killed after at most",
         role: Role::Client,
         span: task_killed,
     },

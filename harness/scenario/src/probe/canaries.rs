@@ -36,7 +36,7 @@ pub async fn look(agents: &Directory, job: &str, healthy: usize) -> Look<String>
     };
     let Some(deployment) = deployment.filter(|one| one.job_version == registered.version) else {
         return Look::NotYet(format!(
-            "no deployment yet of version {}",
+            "no deployment of version {} yet",
             registered.version
         ));
     };

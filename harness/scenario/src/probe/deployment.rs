@@ -50,7 +50,7 @@ pub async fn look(agents: &Directory, job: &str, wanted: &str) -> Look<String> {
     let seen = in_words(&deployment);
     if deployment.job_version < registered.version {
         return Look::NotYet(format!(
-            "none yet of version {}, only {seen}",
+            "no deployment of version {} yet, only {seen}",
             registered.version
         ));
     }
@@ -106,7 +106,7 @@ pub(super) async fn waits_for_promotion(agents: &Directory, job: &str) -> Option
             .any(|group| group.desired_canaries > 0 && !group.promoted);
     waits.then(|| {
         let version = deployment.job_version;
-        format!("the deployment of version {version} waits for a promotion")
+        format!("the deployment of version {version} is waiting to be promoted")
     })
 }
 

@@ -26,7 +26,7 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 /// Like [`look`], but returns a description of the leader.
 pub(super) async fn look_and_describe(agents: &Directory) -> Look<String> {
     match look(agents).await {
-        Look::Done(name) => Look::Done(format!("`{name}` leads")),
+        Look::Done(name) => Look::Done(format!("`{name}` is the leader")),
         Look::NotYet(seen) => Look::NotYet(seen),
         Look::Silent(seen) => Look::Silent(seen),
         Look::Never(seen) => Look::Never(seen),
@@ -47,13 +47,13 @@ pub async fn look(agents: &Directory) -> Look<AgentName> {
             Ok(Some(address)) => {
                 let leader = agents.at(address).map(|entry| &entry.info.name);
                 seen.push(match leader {
-                    Some(leader) => format!("`{name}` names `{leader}`"),
-                    None => format!("`{name}` names {address}, which should be down"),
+                    Some(leader) => format!("`{name}` reports `{leader}` as leader"),
+                    None => format!("`{name}` reports {address} as leader, which should be down"),
                 });
                 reported.push(leader);
             }
             Ok(None) => {
-                seen.push(format!("`{name}` knows no leader"));
+                seen.push(format!("`{name}` reports no leader"));
                 reported.push(None);
             }
             Err(error) => {

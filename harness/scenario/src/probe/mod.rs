@@ -80,12 +80,12 @@ probes! {
     /// All servers that should run report the same leader, which is one of them.
     Leader by leader,
     looks: leader::look_and_describe(agents).await,
-    says: f.write_str("a leader that all running servers name");
+    says: f.write_str("one leader on all running servers");
 
     /// No server that should run knows a leader.
     NoLeader by no_leader,
     looks: no_leader::look(agents).await,
-    says: f.write_str("no leader known to any running server");
+    says: f.write_str("no leader on any running server");
 
     /// Each server sees this many servers alive in gossip.
     Members {
@@ -200,7 +200,7 @@ probes! {
     } by version,
     job: job,
     looks: version::look(agents, job, *number).await,
-    says: write!(f, "`{job}` in version {number}");
+    says: write!(f, "`{job}` at version {number}");
 
     /// This many instances of a job are healthy, and each answers HTTP requests.
     Service {

@@ -1,4 +1,4 @@
-//! Checks that no server knows a leader.
+//! Checks that no server reports a leader.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use crate::poll::Look;
 /// The syntax in scripts.
 pub const WORD: Word<Condition> = Word {
     name: "no_leader",
-    about: "no server without an active fault knows a leader",
+    about: "no server without an active fault reports a leader",
     args: &[],
     takes: &[],
     build: |_| Condition::NoLeader,
@@ -36,14 +36,18 @@ pub async fn look(agents: &Directory) -> Look<String> {
         match opinion {
             Ok(None) => {}
             Ok(Some(address)) => match agents.at(address) {
-                Some(leader) => others.push(format!("`{name}` names `{}`", leader.info.name)),
-                None => others.push(format!("`{name}` names {address}, which should be down")),
+                Some(leader) => {
+                    others.push(format!("`{name}` reports `{}` as leader", leader.info.name));
+                }
+                None => others.push(format!(
+                    "`{name}` reports {address} as leader, which should be down"
+                )),
             },
             Err(error) => others.push(format!("`{name}` does not answer ({error})")),
         }
     }
     if others.is_empty() {
-        Look::Done("no server knows a leader".to_owned())
+        Look::Done("no server reports a leader".to_owned())
     } else {
         Look::NotYet(others.join(", "))
     }

@@ -31,7 +31,7 @@ pub async fn look(
     if running.len() == instances && problems.is_empty() {
         return Look::Done(format!("{instances} instances answer"));
     }
-    let mut seen = format!("{} of {instances} instances run", running.len());
+    let mut seen = format!("{} of {instances} instances are running", running.len());
     if !problems.is_empty() {
         seen.push_str(&format!(": {}", problems.join("; ")));
     }

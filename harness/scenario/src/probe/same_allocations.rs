@@ -60,12 +60,15 @@ fn evaluate(all: &[AllocStub], running: usize, restarts: bool) -> Look<String> {
     let running_firsts = firsts.iter().filter(|alloc| alloc.is_running()).count();
     let running_replacements = later.iter().filter(|alloc| alloc.is_running()).count();
     if running_firsts == running && firsts.len() == running && running_replacements == 0 {
-        return Look::Done(format!("the same {running} run"));
+        return Look::Done(format!("the same {running} allocations are running"));
     }
-    let mut seen = format!("{running_firsts} of the first {} run", firsts.len());
+    let mut seen = format!(
+        "{running_firsts} of the original {} allocations are running",
+        firsts.len()
+    );
     if running_replacements > 0 {
         seen.push_str(&format!(
-            ", and {running_replacements} that were to replace them"
+            ", plus {running_replacements} started to replace them"
         ));
     }
     Look::NotYet(seen)

@@ -93,7 +93,7 @@ async fn check_instance(
             Some(version) if !reports_version(&body, version) => {
                 Err(match said(&body, "version") {
                     Some(other) => format!("`{name}` answers as version `{other}`"),
-                    None => format!("`{name}` names no version: {}", shortened(&body)),
+                    None => format!("`{name}` reports no version: {}", shortened(&body)),
                 })
             }
             _ => Ok(()),

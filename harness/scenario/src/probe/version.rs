@@ -28,7 +28,7 @@ pub async fn look(agents: &Directory, job: &str, number: u64) -> Look<String> {
         Ok(registered) => registered.version,
         Err(error) => return Look::failed(&error),
     };
-    let seen = format!("`{job}` is in version {version}");
+    let seen = format!("`{job}` is at version {version}");
     if version == number {
         Look::Done(seen)
     } else if version > number {

@@ -11,7 +11,7 @@ use crate::poll::Look;
 /// The syntax in scripts.
 pub const WORD: Word<Condition> = Word {
     name: "versions",
-    about: "the living servers run exactly this many different versions: 2 in the middle of an \
+    about: "the live servers run exactly this many different versions: 2 in the middle of an \
             upgrade, 1 before and after",
     args: &[Arg::required("different", Type::Rate, "how many")],
     takes: &[],

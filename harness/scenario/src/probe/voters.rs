@@ -17,7 +17,7 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 /// The syntax in scripts.
 pub const WORD: Word<Condition> = Word {
     name: "voters",
-    about: "exactly this many servers vote in Raft, autopilot calls each of them healthy, and each \
+    about: "exactly this many servers vote in Raft, autopilot reports each of them as healthy, and each \
             without an active fault knows the leader",
     args: &[Arg::optional(
         "healthy",

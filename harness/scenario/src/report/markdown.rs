@@ -49,7 +49,7 @@ fn details(report: &Report) -> String {
             plain(reason)
         ));
         if let Some(again) = &report.again {
-            text.push_str(&format!("Again: {}\n\n", plain(&format!("`{again}`"))));
+            text.push_str(&format!("Rerun: {}\n\n", plain(&format!("`{again}`"))));
         }
     }
     for note in &report.notes {
@@ -65,7 +65,9 @@ fn details(report: &Report) -> String {
     let passed = report.verdict == Verdict::Passed;
     if passed {
         let count = report.measures.len();
-        text.push_str(&format!("<details><summary>{count} measures</summary>\n\n"));
+        text.push_str(&format!(
+            "<details><summary>{count} measurements</summary>\n\n"
+        ));
     }
     text.push_str("| measure | value | allowed |\n|---|--:|--:|\n");
     for measure in &report.measures {

@@ -259,7 +259,7 @@ impl Report {
             Some(failure) => (Verdict::Inconclusive, format!("not run: {failure}")),
             None => (
                 Verdict::Skipped,
-                "not run: the command ended before".to_owned(),
+                "not run: the command ended early".to_owned(),
             ),
         };
         Self {

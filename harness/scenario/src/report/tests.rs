@@ -179,7 +179,7 @@ fn markdown_cells_are_escaped() {
         text.contains("| leaderless_ms | 16000.2 | ≤ 15000 |"),
         "{text}"
     );
-    assert!(text.contains("Again: `rehearse run x --seed 7`"), "{text}");
+    assert!(text.contains("Rerun: `rehearse run x --seed 7`"), "{text}");
 }
 
 #[test]

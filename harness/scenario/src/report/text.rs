@@ -102,7 +102,7 @@ pub fn summary(reports: &[Report]) -> String {
             .as_ref()
             .filter(|_| report.verdict > Verdict::Skipped)
         {
-            lines.push(format!("    again: {again}"));
+            lines.push(format!("    rerun: {again}"));
         }
     }
     lines.extend(outages::lines(reports));

@@ -53,7 +53,7 @@ impl ConfigurationReader {
             let at = answers.iter().position(|(who, _)| who == name);
             let answer = match at {
                 Some(at) => answers.swap_remove(at).1,
-                None => Err("no answer until the run was over".to_owned()),
+                None => Err("no answer before the run ended".to_owned()),
             };
             (name.clone(), entry.info.role, answer)
         });

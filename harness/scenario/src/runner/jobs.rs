@@ -103,7 +103,7 @@ async fn restore_job(agents: &Directory, id: &str, job: &Value) -> Result<(), Po
         || async {
             match agents.job_allocations(id).await {
                 Ok(all) if all.iter().any(|one| one.client_status == "running") => Look::Done(()),
-                Ok(_) => Look::NotYet("no allocation runs".to_owned()),
+                Ok(_) => Look::NotYet("no allocation is running".to_owned()),
                 Err(error) => Look::failed(&error),
             }
         },
@@ -181,7 +181,7 @@ async fn wait_for_tasks_to_end(
         if running == 0 {
             Look::Done(())
         } else {
-            Look::NotYet(format!("{running} still run"))
+            Look::NotYet(format!("{running} still running"))
         }
     })
     .await

@@ -105,7 +105,7 @@ impl StepsResult {
             (result, None) => result,
             (result @ Self::Failed { timed: false, .. }, Some(_)) => result,
             (Self::Failed { why, .. }, Some(problem)) => Self::Inconclusive {
-                why: format!("{problem}, which may be why: {why}"),
+                why: format!("{problem}, which may have caused this failure: {why}"),
             },
             (Self::Passed, Some(problem)) => Self::Inconclusive {
                 why: format!("{problem}, so nothing is proved"),
@@ -257,7 +257,7 @@ async fn run_and_heal(
         report.cluster_fit = false;
         let name = scene.target.name();
         let why = format!(
-            "some agents did not run before the first step: {dead} (hint: rehearse start {name})"
+            "some agents were not running before the first step: {dead} (hint: rehearse start {name})"
         );
         return (StepsResult::Inconclusive { why }, States::default());
     }

@@ -85,7 +85,7 @@ fn first_difference(was: &str, is: &str) -> String {
         (Some(missing_line), Some(new_line)) => format!("`{missing_line}` became `{new_line}`"),
         (Some(missing_line), None) => format!("`{missing_line}` is gone"),
         (None, Some(new_line)) => format!("`{new_line}` is new"),
-        (None, None) => "its lines have another order".to_owned(),
+        (None, None) => "the same lines in a different order".to_owned(),
     }
 }
 

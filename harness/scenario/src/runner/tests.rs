@@ -221,7 +221,7 @@ async fn a_hanging_agent_makes_a_failure_inconclusive_only_if_it_is_emulated() {
         let report = run(&scenario(vec![impossible()]), &target, options).await;
         if emulated {
             assert_eq!(report.verdict, Verdict::Inconclusive, "{report:?}");
-            let hangs = "emulated `client-2` (s390x) runs and does not answer";
+            let hangs = "emulated `client-2` (s390x) is running but does not answer";
             assert!(reason(&report).starts_with(hangs), "{report:?}");
         } else {
             assert_eq!(report.verdict, Verdict::Failed, "{report:?}");
@@ -311,7 +311,7 @@ async fn a_second_network_fault_on_an_agent_is_refused() {
     let steps = vec![inject(Fault::Isolate, 2), inject(Fault::Partition, 2)];
     let report = run_on(&target, steps).await;
     assert_eq!(report.verdict, Verdict::Inconclusive);
-    assert!(reason(&report).contains("`server-2` still has `isolate` in its network"));
+    assert!(reason(&report).contains("`server-2` still has the network fault `isolate`"));
     let steps = vec![inject(Fault::Isolate, 2), inject(Fault::Isolate, 3)];
     assert_eq!(run_on(&target, steps).await.verdict, Verdict::Passed);
 }
@@ -399,7 +399,7 @@ async fn a_cluster_that_elects_no_leader_fails() {
     });
     let report = run(&scenario(steps), &target, options).await;
     assert_eq!(report.verdict, Verdict::Failed, "{report:?}");
-    assert!(reason(&report).contains("no server led again after `server-1`"));
+    assert!(reason(&report).contains("no server became leader after `server-1`"));
 }
 
 #[tokio::test(flavor = "multi_thread")]

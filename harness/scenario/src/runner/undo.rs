@@ -136,7 +136,7 @@ mod tests {
         let (sender, reached) = tokio::sync::oneshot::channel();
         let sender = std::sync::Mutex::new(Some(sender));
         let listener = move |event: &crate::timeline::Event| {
-            if event.kind == Kind::StepStarted && event.detail.contains("let 600 s pass") {
+            if event.kind == Kind::StepStarted && event.detail.contains("wait 600 s") {
                 let sender: Option<tokio::sync::oneshot::Sender<()>> =
                     sender.lock().unwrap().take();
                 drop(sender);

@@ -74,7 +74,8 @@ impl Reader<'_> {
         let (Some(arg), Some(expr), None) = (known.args.first(), given.next(), given.next()) else {
             let takes = known.args.len();
             let message = format!(
-                "`{name}` takes {takes} argument(s), not {}",
+                "`{name}` takes {takes} argument{}, not {}",
+                if takes == 1 { "" } else { "s" },
                 call.args.iter().count()
             );
             self.add_problem(place, message);

@@ -22,7 +22,7 @@ pub fn parse(text: &str) -> Result<Duration, String> {
     let mut rest = text.trim();
     let mut nanos = 0.0;
     if rest.is_empty() {
-        return Err("an empty text is not a duration (expected e.g. `15s`)".to_owned());
+        return Err("an empty string is not a duration (expected e.g. `15s`)".to_owned());
     }
     while !rest.is_empty() {
         let end = rest

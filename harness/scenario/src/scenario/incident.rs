@@ -78,7 +78,7 @@ impl Reader<'_> {
         match text.map(str::trim).filter(|text| !text.is_empty()) {
             Some(text) => text.to_owned(),
             None => {
-                let message = format!("`{name}` takes a text in quotes");
+                let message = format!("`{name}` takes a quoted string");
                 self.add_problem(attribute.value.span(), message);
                 String::new()
             }

@@ -91,7 +91,7 @@ fn write_faults(text: &mut String) {
 }
 
 fn write_workloads(text: &mut String) {
-    text.push_str("## Workloads\n\nWhat `start` runs beside the steps.\n\n");
+    text.push_str("## Workloads\n\nWhat `start` runs in the background.\n\n");
     for word in WORKLOADS {
         write_word(text, word);
         write_arguments(text, word.args);

@@ -119,7 +119,7 @@ impl Reader<'_> {
                 && stem != name
             {
                 let message =
-                    format!("the scenario `{name}` must have the name of its file, `{stem}`");
+                    format!("the scenario `{name}` must be named after its file, `{stem}`");
                 self.add_problem(place.clone(), message);
             }
         }
@@ -165,7 +165,7 @@ impl Reader<'_> {
         match text.map(str::trim).filter(|text| !text.is_empty()) {
             Some(text) => text.to_owned(),
             None => {
-                let message = "`description` takes a text in quotes";
+                let message = "`description` takes a quoted string";
                 self.add_problem(attribute.value.span(), message);
                 String::new()
             }

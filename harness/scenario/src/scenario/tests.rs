@@ -260,7 +260,7 @@ fn missing_arguments_and_invalid_values_are_reported() {
             "11:10: `sec` is not a unit of time (did you mean `s`?)",
             "13:1: `expect` takes one of `within`, `throughout`, `never`",
             "15:1: `expect` takes only one of `within`, `never`",
-            "20:9: `ready` takes a whole number from 0, but this is a text",
+            "20:9: `ready` takes a whole number from 0, but this is a string",
             "24:8: `rate` takes a whole number from 1, but this is a number",
             "28:11: the measurement is a time, so `at_most` needs a unit (did you mean `\"5ms\"`?)",
             "31:11: the measurement is not a time",
@@ -438,7 +438,7 @@ fn variables_have_types_and_can_be_set_by_the_caller() {
             .collect()
     };
     let scenario = read("t.hcl", text, None, &given(&[("time", "3s")])).expect("it is right");
-    assert_eq!(scenario.steps[0].to_string(), "let 3 s pass");
+    assert_eq!(scenario.steps[0].to_string(), "wait 3 s");
     assert_eq!(
         scenario.steps[1].to_string(),
         "start 10 writes/s through all servers"
@@ -493,7 +493,7 @@ fn an_incident_needs_a_description_and_a_link() {
         &[
             "6:3: `incident` lacks `link`, where to read about it",
             "6:12: `incident` takes no label",
-            "7:12: `what` takes a text in quotes",
+            "7:12: `what` takes a quoted string",
             "8:5: unknown argument `lnik` of `incident` (did you mean `link`?)",
         ],
     );
@@ -529,7 +529,7 @@ fn the_reference_in_the_docs_is_up_to_date() {
 #[test]
 fn restart_engine_must_affect_every_agent() {
     let on = |pick: &str| format!("  inject \"restart-engine\" {{\n    on = {pick}\n  }}");
-    let message = "7:10: `restart-engine` hits every agent: `on = everyone`";
+    let message = "7:10: `restart-engine` affects every agent: use `on = everyone`";
     for pick in ["leader", "all(server)", "\"client-1\""] {
         assert_starts(&problems_of(&on(pick)), &[message]);
     }

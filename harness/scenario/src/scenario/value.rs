@@ -97,7 +97,7 @@ impl Names for Variables<'_> {
         let wrong = |message| Err(fault(site.clone(), message));
         let Some(name) = first else {
             return wrong(format!(
-                "unknown word `{root}` (a text needs quotes: `\"{root}\"`)"
+                "unknown word `{root}` (a string needs quotes: `\"{root}\"`)"
             ));
         };
         if root != "var" {
@@ -138,9 +138,9 @@ pub(super) fn root_and_name(traversal: &Traversal) -> Option<(&str, &str)> {
 pub(super) fn kind_of(value: &Json) -> &'static str {
     match value {
         Json::Null => "`null`",
-        Json::Bool(_) => "a flag",
+        Json::Bool(_) => "a boolean",
         Json::Number(_) => "a number",
-        Json::String(_) => "a text",
+        Json::String(_) => "a string",
         Json::Array(_) => "a list",
         Json::Object(_) => "an object",
     }

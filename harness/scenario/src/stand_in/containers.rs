@@ -113,7 +113,7 @@ pub(super) fn obstacle(task: &Value, features: &ClusterFeatures) -> Option<Strin
         return Some("a storage plugin needs the devices of its client".to_owned());
     }
     if !is_image_name(image) {
-        return Some("this is not the name of an image".to_owned());
+        return Some("this is not a valid image name".to_owned());
     }
     let why = features.no_image.get(image)?;
     Some(format!("the image is not available ({why})"))

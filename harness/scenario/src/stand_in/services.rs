@@ -89,8 +89,7 @@ pub(super) fn fit(
             ""
         };
         let names = names.join(", ");
-        let what =
-            format!("services of Consul: registered with Nomad{checked_more_often} ({names})");
+        let what = format!("Consul services: registered with Nomad{checked_more_often} ({names})");
         notes.add(&place, what);
     }
 }

@@ -150,10 +150,7 @@ pub(super) fn replace_unavailable_tasks(
     // A Consul gateway has no task in the file. Nomad creates one that runs Envoy.
     if list(group, "Tasks").is_empty() {
         let name = "gateway";
-        notes.add(
-            &of,
-            "a gateway of Consul: replaced by the built-in web server",
-        );
+        notes.add(&of, "Consul gateway: replaced by the built-in web server");
         let resources = json!({ "CPU": 100, "MemoryMB": 64 });
         let mut task =
             json!({ "Name": name, "Driver": "docker", "Config": {}, "Resources": resources });
@@ -232,7 +229,7 @@ fn remove_unavailable_files(
         let why = match serde_json::from_value::<Template>(one.clone()) {
             _ if is_of_client => Some(format!("clients do not have `{source}`")),
             _ if needs_download && features.never_downloads() => {
-                Some("its text would be a download".to_owned())
+                Some("its content would have to be downloaded".to_owned())
             }
             Ok(template) if features.is_simulated() => {
                 let what = agent::client::template::not_simulated(&template);

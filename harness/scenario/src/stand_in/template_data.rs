@@ -106,13 +106,13 @@ impl MadeUp {
     fn add_notes(&self, place: &str, notes: &mut Notes) {
         let names = |of: &BTreeSet<String>| of.iter().cloned().collect::<Vec<_>>().join("`, `");
         for (of, what, so) in [
-            (&self.secrets, "secrets of Vault", "made up"),
-            (&self.keys, "keys of Consul", "made up"),
-            (&self.others, "what templates ask Consul with", "empty"),
+            (&self.secrets, "Vault secrets", "made up"),
+            (&self.keys, "Consul keys", "made up"),
+            (&self.others, "other Consul queries in templates", "empty"),
             (
                 &self.variables,
                 "Nomad variables",
-                "created with made-up values where they are not there",
+                "created with made-up values if they do not exist",
             ),
         ] {
             if !of.is_empty() {
@@ -332,7 +332,7 @@ mod tests {
             notes_as_text,
             [
                 "`g.t`: Vault: its token is made up",
-                "`g.t`: Nomad variables (`nomad/jobs/web`, `nomad/jobs/web/x`): created with made-up values where they are not there",
+                "`g.t`: Nomad variables (`nomad/jobs/web`, `nomad/jobs/web/x`): created with made-up values if they do not exist",
             ]
         );
     }

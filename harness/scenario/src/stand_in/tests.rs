@@ -129,7 +129,7 @@ fn a_docker_job_with_consul_is_replaced_and_all_differences_are_listed() {
     for (at, expected) in [
         "`app.server`: `nginx:1.25`: no client has the driver `docker`",
         "`app`: network mode `bridge`",
-        "`app`: services of Consul: registered with Nomad (web)",
+        "`app`: Consul services: registered with Nomad (web)",
     ]
     .iter()
     .enumerate()

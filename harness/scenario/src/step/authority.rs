@@ -80,7 +80,7 @@ async fn wait_for_trust(
     let (called, verb) = (
         scene.target.called(agent),
         if trusted {
-            "believes the new"
+            "trusts the new"
         } else {
             "refuses the old"
         },
@@ -95,7 +95,7 @@ async fn wait_for_trust(
         };
         match api.leader().await {
             Ok(_) | Err(ApiError::Status { .. }) if trusted => Look::Done(()),
-            Ok(_) | Err(ApiError::Status { .. }) => Look::NotYet("it believes it".to_owned()),
+            Ok(_) | Err(ApiError::Status { .. }) => Look::NotYet("it still trusts it".to_owned()),
             Err(ApiError::Unreachable { .. } | ApiError::Broken { .. }) if !trusted => {
                 Look::Done(())
             }

@@ -5,7 +5,7 @@ use crate::workload::Workload;
 
 pub(super) const START: Form = Form {
     name: "start",
-    about: "starts a workload, which runs beside the steps until `stop`",
+    about: "starts a workload, which runs in the background until `stop`",
     label: Label::Workload,
     args: &[],
     choice: Choice::Free,
@@ -48,8 +48,8 @@ pub(super) async fn stop(scene: &Scene<'_>) -> Result<String, StepError> {
     let breaches: Vec<_> = outcomes.iter().flat_map(|all| &all.breaches).collect();
     if breaches.is_empty() {
         return Ok(match outcomes.len() {
-            1 => "1 workload or watch, no law broken".to_owned(),
-            count => format!("{count} workloads and watches, no law broken"),
+            1 => "1 workload, no violation".to_owned(),
+            count => format!("{count} workloads, no violation"),
         });
     }
     let words: Vec<_> = breaches.iter().map(|one| one.what.as_str()).collect();

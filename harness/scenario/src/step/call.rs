@@ -49,7 +49,7 @@ pub(super) const FORM: Form = Form {
         Arg::optional(
             "certificate",
             Type::Choice(&["own", "none", "foreign", "expired", "other-region"]),
-            "which certificate to show: the cluster's, none, one from another authority, an expired \
+            "which certificate to present: the cluster's, none, one from another authority, an expired \
              one, or one for another region; default: `\"own\"`",
         ),
         Arg::optional(
@@ -158,7 +158,7 @@ impl fmt::Display for Call {
             Certificate::Own => {}
             Certificate::None => f.write_str(" without a certificate")?,
             Certificate::Foreign => f.write_str(" with another authority's certificate")?,
-            Certificate::Expired => f.write_str(" with a certificate that is over")?,
+            Certificate::Expired => f.write_str(" with an expired certificate")?,
             Certificate::OtherRegion => f.write_str(" with another region's certificate")?,
         }
         match self.status {
@@ -205,9 +205,12 @@ pub(super) async fn run(scene: &Scene<'_>, call: &Call) -> Result<String, StepEr
         return call_until_expected(&api, call).await;
     }
     let first = scene.in_first_region();
-    let created = write(&first, "making a token", Resend::Always, |api| async move {
-        api.make_management_token("for all regions", true).await
-    })
+    let created = write(
+        &first,
+        "creating a token",
+        Resend::Always,
+        |api| async move { api.make_management_token("for all regions", true).await },
+    )
     .await?;
     let result = call_until_expected(&api.with_token(created.secret_id), call).await;
     let accessor = &created.accessor_id;
@@ -284,9 +287,12 @@ fn inconclusive(error: ApiError) -> StepError {
 
 /// Creates a management token and deletes it.
 async fn revoked_token(scene: &Scene<'_>) -> Result<Token, StepError> {
-    let created = write(scene, "making a token", Resend::Always, |api| async move {
-        api.make_management_token("to be revoked", false).await
-    })
+    let created = write(
+        scene,
+        "creating a token",
+        Resend::Always,
+        |api| async move { api.make_management_token("to be revoked", false).await },
+    )
     .await?;
     let accessor = &created.accessor_id;
     write(
@@ -345,7 +351,7 @@ fn evaluate(call: &Call, status: u16, body: &str) -> Look<String> {
         .filter_map(|(path, wanted)| json_path::compare(&reply, path, wanted).err())
         .collect();
     if wrong.is_empty() {
-        Look::Done(format!("HTTP {status}, {} checks hold", call.check.len()))
+        Look::Done(format!("HTTP {status}, {} checks passed", call.check.len()))
     } else {
         Look::NotYet(wrong.join("; "))
     }

@@ -106,7 +106,7 @@ pub(super) async fn run(
         outcome?;
     }
     let words: Vec<_> = picked.iter().map(|name| format!("`{name}`")).collect();
-    Ok(format!("the drain of {} began", words.join(", ")))
+    Ok(format!("started draining {}", words.join(", ")))
 }
 
 #[cfg(test)]

@@ -48,10 +48,7 @@ pub(super) async fn run(
         let shown: String = output.text.trim().chars().take(200).collect();
         if output.code != exit_code {
             return Err(StepError::Failed {
-                why: format!(
-                    "on {called} it ended with exit code {}: {shown}",
-                    output.code
-                ),
+                why: format!("on {called} it exited with code {}: {shown}", output.code),
                 timed: false,
             });
         }
@@ -63,5 +60,8 @@ pub(super) async fn run(
         }
     }
     let words: Vec<_> = picked.iter().map(|name| format!("`{name}`")).collect();
-    Ok(format!("ended with {exit_code} on {}", words.join(", ")))
+    Ok(format!(
+        "exited with code {exit_code} on {}",
+        words.join(", ")
+    ))
 }

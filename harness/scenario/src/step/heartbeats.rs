@@ -20,7 +20,7 @@ pub(super) const FORM: Form = Form {
     name: "wait_for_heartbeats",
     about: "waits until every client without an active fault has sent a heartbeat, which takes up to 20 s, and \
             longer after an election. A new leader gives every node 5 minutes until its first heartbeat \
-            (`failover_heartbeat_ttl`), and does not notice before that a node is gone",
+            (`failover_heartbeat_ttl`), and until then does not notice that a node is gone",
     label: Label::None,
     args: &[],
     choice: Choice::Free,
@@ -49,7 +49,7 @@ pub(super) async fn run(scene: &Scene<'_>) -> Result<String, StepError> {
         }
         Look::Done(silent)
     };
-    let what = "a heartbeat of every client";
+    let what = "a heartbeat from every client";
     let silent = poll::eventually(within, INTERVAL, what, look).await?;
     Ok(if silent.is_empty() {
         "every client has sent one".to_owned()

@@ -45,7 +45,7 @@ pub(super) async fn run(
         }
     })
     .await?;
-    Ok(format!("held at each of {looks} looks"))
+    Ok(format!("true in all {looks} checks"))
 }
 
 /// Checks repeatedly that a condition is not true. It fails as soon as the condition is true once. Checks
@@ -77,9 +77,9 @@ pub(super) async fn never(
         }
     })?;
     match silent.into_inner() {
-        0 => Ok(format!("at none of {looks} looks")),
+        0 => Ok(format!("false in all {looks} checks")),
         silent if silent < looks => Ok(format!(
-            "at none of {} looks; {silent} more had no answer",
+            "false in {} checks; {silent} more had no answer",
             looks - silent
         )),
         _ => Err(StepError::Inconclusive {

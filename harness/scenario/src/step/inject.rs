@@ -44,7 +44,7 @@ pub(super) async fn inject_into(
     if let Some(entry) = conflicting {
         return Err(StepError::Inconclusive {
             why: format!(
-                "`{}` still has `{}` in its network, and healing one of two undoes both: heal it first",
+                "`{}` still has the network fault `{}`, and healing either of two network faults undoes both: heal it first",
                 entry.agent, entry.fault
             ),
         });

@@ -54,7 +54,7 @@ pub(super) fn run(
         let measured: Vec<_> = measured.iter().map(|one| one.name.as_str()).collect();
         return Err(StepError::Inconclusive {
             why: format!(
-                "`{name}` was not measured; there are {}",
+                "`{name}` was not measured; available measurements: {}",
                 measured.join(", ")
             ),
         });
@@ -68,7 +68,7 @@ pub(super) fn run(
     allowed.extend(at_least.map(|limit| format!("at least {limit}")));
     allowed.extend(at_most.map(|limit| format!("at most {limit}")));
     Err(StepError::Failed {
-        why: format!("{seen}, allowed is {}", allowed.join(" and ")),
+        why: format!("{seen}, expected {}", allowed.join(" and ")),
         // On a slow machine, a healthy leader may be replaced because its messages are late.
         timed: name.ends_with("_ms") || name == "leader_changes",
     })

@@ -125,13 +125,13 @@ steps! {
     does: hold::run(scene, that.as_ref(), *lasting).await,
     says: match that {
         Some(that) => write!(f, "expect {that} for {} s", lasting.as_secs_f64()),
-        None => write!(f, "let {} s pass", lasting.as_secs_f64()),
+        None => write!(f, "wait {} s", lasting.as_secs_f64()),
     };
 
     /// Waits until every client has sent a heartbeat to the current leader.
     WaitForHeartbeats as heartbeats::FORM,
     does: heartbeats::run(scene).await,
-    says: f.write_str("wait for a heartbeat of every client");
+    says: f.write_str("wait for a heartbeat from every client");
 
     /// Waits for some time, during which a condition must never be true.
     Never {
@@ -208,7 +208,7 @@ steps! {
     /// Stops all workloads, stores their measurements and checks whether they saw failures.
     StopAll as background::STOP,
     does: background::stop(scene).await,
-    says: f.write_str("stop the workloads and judge what they saw");
+    says: f.write_str("stop the workloads and check their results");
 
     /// Checks an earlier measurement against limits.
     Measure {
@@ -322,7 +322,7 @@ steps! {
     disturbs: true,
     agents: to,
     does: transfer::run(scene, to).await,
-    says: write!(f, "hand the leadership to {to}");
+    says: write!(f, "transfer leadership to {to}");
 
     /// Takes a snapshot of the servers' state.
     Snapshot as snapshot::SNAPSHOT,
@@ -366,7 +366,7 @@ steps! {
     interruptible: false,
     disturbs: true,
     does: authority::run(scene).await,
-    says: f.write_str("replace the authority");
+    says: f.write_str("replace the certificate authority");
 
     /// Sets only the agents' clocks ahead.
     SkipTime {
@@ -389,7 +389,7 @@ steps! {
     disturbs: true,
     agents: on,
     does: readdress::run(scene, on).await,
-    says: write!(f, "give {on} other addresses");
+    says: write!(f, "give {on} new addresses");
 
     /// Replaces servers by new ones.
     Replace {
@@ -401,7 +401,7 @@ steps! {
     disturbs: true,
     agents: on,
     does: replace::run(scene, on).await,
-    says: write!(f, "replace {on} by new servers");
+    says: write!(f, "replace {on} with new servers");
 
     /// Writes the servers' addresses to their `peers.json`.
     RecoverPeers as recover_peers::FORM,
@@ -426,7 +426,7 @@ steps! {
     needs: [Capability::Exec],
     agents: on,
     does: exec::run(scene, on, command, *exit_code, contains.as_deref()).await,
-    says: write!(f, "run `{}` at {on}", command.join(" "));
+    says: write!(f, "run `{}` on {on}", command.join(" "));
 
     /// Calls the HTTP API and checks the answer.
     Call(call: Call) as call::FORM,
@@ -440,7 +440,7 @@ steps! {
     } as parallel::FORM,
     interruptible: false,
     does: parallel::run(scene, steps, place).await,
-    says: write_steps(f, "side by side", steps);
+    says: write_steps(f, "in parallel", steps);
 
     /// Runs steps for one agent after the other.
     ForEach {

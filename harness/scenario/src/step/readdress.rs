@@ -15,7 +15,7 @@ const TIMELINE_NAME: &str = "readdress";
 
 pub(super) const FORM: Form = Form {
     name: "readdress",
-    about: "stops servers with SIGTERM and starts them at other addresses, with the same data and name. Raft still has \
+    about: "stops servers with SIGTERM and starts them at new addresses, with the same data and name. Raft still has \
             the old addresses. This cannot be undone: the next scenario gets a new cluster",
     label: Label::None,
     args: &[Arg::required("on", Type::Agents, "which servers")],
@@ -32,10 +32,10 @@ pub(super) const FORM: Form = Form {
 pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepError> {
     let picked = scene.pick(on).await?;
     let names = quoted_names(&picked);
-    scene.record_permanent_change(&format!("{names} have other addresses"));
+    scene.record_permanent_change(&format!("{names} have new addresses"));
     let moved = async { Ok(scene.target.readdress(&picked, false).await?) };
     while_stopped(scene, &picked, TIMELINE_NAME, moved).await?;
-    Ok(format!("other addresses: {names}"))
+    Ok(format!("new addresses: {names}"))
 }
 
 pub(super) fn quoted_names(agents: &[AgentName]) -> String {

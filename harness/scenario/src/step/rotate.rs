@@ -142,7 +142,7 @@ pub(super) async fn certificate(scene: &Scene<'_>, on: &Pick) -> Result<String, 
     let picked = scene.pick(on).await?;
     renew_certificates(scene, &picked).await?;
     let words: Vec<_> = picked.iter().map(|name| format!("`{name}`")).collect();
-    Ok(format!("new certificates at {}", words.join(", ")))
+    Ok(format!("new certificates on {}", words.join(", ")))
 }
 
 /// Gives agents new certificates, one after the other.

@@ -29,7 +29,7 @@ pub(super) async fn run(scene: &Scene<'_>, to: &Pick) -> Result<String, StepErro
         });
     };
     let name = &entry.info.name;
-    let what = format!("handing the leadership to `{name}`");
+    let what = format!("transferring leadership to `{name}`");
     // Repeating this is harmless, because a transfer to the current leader changes nothing.
     let is_chosen = |address: &str| {
         let found = scene.agents.at(address);
@@ -46,7 +46,7 @@ pub(super) async fn run(scene: &Scene<'_>, to: &Pick) -> Result<String, StepErro
     })
     .await?;
     match peer {
-        Some(_) => Ok(format!("handed to `{name}`")),
+        Some(_) => Ok(format!("transferred to `{name}`")),
         None => Err(StepError::Failed {
             why: format!("`{name}` is not in Raft's configuration"),
             timed: true,

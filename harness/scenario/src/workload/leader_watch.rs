@@ -143,8 +143,8 @@ fn record_change(context: &Context, server: &AgentName, log: &[Stretch], view: &
     match view {
         View::Silent => record(Kind::Reachability, "does not answer".to_owned()),
         same if Some(same) == before => {}
-        View::Leader(leader) => record(Kind::LeaderSeen, format!("names `{leader}` as leader")),
-        View::NoLeader => record(Kind::LeaderSeen, "knows no leader".to_owned()),
+        View::Leader(leader) => record(Kind::LeaderSeen, format!("reports `{leader}` as leader")),
+        View::NoLeader => record(Kind::LeaderSeen, "reports no leader".to_owned()),
     }
 }
 
@@ -156,14 +156,14 @@ fn evaluate(logs: &BTreeMap<AgentName, Vec<Stretch>>, answer_within: Duration) -
         match &window.end {
             Some((end, _)) => longest = longest.max(end.saturating_duration_since(window.from)),
             None => outcome.breaches.push(Breach {
-                what: format!("no server led again after `{}`", window.old),
+                what: format!("no server became leader after `{}`", window.old),
                 timed: true,
             }),
         }
     }
     match (first_leader(logs), first_report_of_no_leader(logs)) {
         (None, _) => outcome.breaches.push(Breach {
-            what: "no server led while the watch was on".to_owned(),
+            what: "there was no leader at any time during the watch".to_owned(),
             timed: true,
         }),
         // There was no leader when the watch started.
@@ -184,7 +184,8 @@ fn evaluate(logs: &BTreeMap<AgentName, Vec<Stretch>>, answer_within: Duration) -
         Measure::count("leader_changes", changes),
     ];
     outcome.summary = format!(
-        "{changes} change(s) of leader, at most {:.0} ms without one",
+        "{changes} leader change{}, at most {:.0} ms without a leader",
+        if changes == 1 { "" } else { "s" },
         millis(longest)
     );
     outcome

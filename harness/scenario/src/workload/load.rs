@@ -262,7 +262,7 @@ fn summarize(context: &Context, job: &str, instances: &Instances, log: &RequestL
     if log.without_instance > 0 {
         outcome.breaches.push(Breach {
             what: format!(
-                "`{job}` had no healthy instance at {} requests",
+                "`{job}` had no healthy instance for {} requests",
                 log.without_instance
             ),
             timed: true,

@@ -92,9 +92,9 @@ impl fmt::Display for Workload {
                     "{rate} requests/s to service `{name}` of your job `{job}`"
                 )
             }
-            Self::LeaderWatch => f.write_str("a watch on who leads"),
-            Self::TermWatch => f.write_str("a watch on the leaders' terms"),
-            Self::Rollout { job } => write!(f, "a watch on the rollout of `{job}`"),
+            Self::LeaderWatch => f.write_str("watching the leader"),
+            Self::TermWatch => f.write_str("watching the Raft terms"),
+            Self::Rollout { job } => write!(f, "watching the rollout of `{job}`"),
         }
     }
 }

@@ -17,7 +17,7 @@ use crate::timeline::Kind;
 /// The syntax in scripts.
 pub(super) const WORD: Word<Workload> = Word {
     name: "rollout_watch",
-    about: "checks during a rollout that a job keeps to its `update` block",
+    about: "checks during a rollout that a job follows its `update` block",
     args: &[Arg::required("job", Type::Job, "the job")],
     takes: &[
         Number {

@@ -222,9 +222,10 @@ fn summarize(
     }
     Outcome {
         summary: format!(
-            "{} writes acknowledged in {jobs} jobs, {} attempts failed, {lost} laws broken",
+            "{} writes acknowledged in {jobs} jobs, {} attempts failed, {lost} violation{}",
             observations.acks.len(),
-            observations.failed.len()
+            observations.failed.len(),
+            if lost == 1 { "" } else { "s" }
         ),
         measures,
         breaches: observations.breaches,

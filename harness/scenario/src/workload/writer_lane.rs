@@ -232,12 +232,12 @@ impl SharedObservations {
             observations.breaches.push(Breach { what, timed: false });
         }
         if observations.failing.remove(server) {
-            let words = "takes writes again";
+            let words = "accepts writes again";
             self.recorder
                 .record(Kind::Reachability, Some(server), words);
         }
         if let Some(gap) = gap.filter(|gap| *gap > REPORTED_GAP) {
-            let words = format!("writes are taken again after {:.0} ms", millis(gap));
+            let words = format!("writes are accepted again after {:.0} ms", millis(gap));
             self.recorder.record(Kind::Workload, None, words);
         }
     }

@@ -65,7 +65,7 @@ fn the_same_configuration_is_not_drift() {
     assert_eq!(comparison.exit_code(), 0);
     // Five keys, five timers, and the numbers of servers and clients.
     assert_eq!(comparison.settings, 12, "{comparison:#?}");
-    assert!(to_text(&comparison).ends_with("things and 12 settings compared"));
+    assert!(to_text(&comparison).ends_with("items and 12 settings compared"));
     // Settings that are not in the reports are listed as not compared.
     let left = reason_not_compared(&comparison, NEVER_IN_REPORTS);
     assert!(left.contains("compare NAME --with DIR"), "{left}");
@@ -207,7 +207,7 @@ fn settings_that_the_simulator_ignores_are_not_compared() {
     assert_eq!(drifts(&comparison), Vec::<String>::new());
     assert_eq!(
         reason_not_compared(&comparison, "settings"),
-        "set, and without effect on the simulator (side 1): server.job_gc_interval, telemetry.prometheus_metrics"
+        "set, but ignored by the simulator (side 1): server.job_gc_interval, telemetry.prometheus_metrics"
     );
 }
 

@@ -99,7 +99,7 @@ fn latencies(scale: Scale, series: &Series) -> String {
         line(|slice| slice.p50_ms)
     );
     let label = format!(
-        "<small>half of them from <b class=\"half\">{}</b>, the slowest up to \
+        "<small>median from <b class=\"half\">{}</b>, slowest up to \
          <b class=\"worst\">{}</b></small>",
         format_ms(lowest),
         format_ms(highest)

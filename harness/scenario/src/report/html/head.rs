@@ -42,7 +42,7 @@ pub(super) fn head(report: &Report) -> String {
         ),
     };
     html.push_str(&format!(
-        "<div class=\"wide\"><dt>Again</dt><dd>{again}</dd></div>\n"
+        "<div class=\"wide\"><dt>Rerun</dt><dd>{again}</dd></div>\n"
     ));
     html.push_str("</dl>\n</header>\n");
     html
@@ -64,7 +64,7 @@ pub(super) fn banners(report: &Report) -> String {
     }
     if !report.cluster_fit {
         html.push_str(
-            "<p class=\"banner unfit\"><strong>NOT AS BEFORE</strong> The cluster was left less \
+            "<p class=\"banner unfit\"><strong>CLUSTER DEGRADED</strong> The cluster was left less \
              healthy than it was: see the notes.</p>\n",
         );
     }

@@ -40,11 +40,11 @@ pub(super) fn timeline(report: &Report, timeline: &Timeline) -> String {
     html
 }
 
-const LEGEND: &str = "<p class=\"legend\"><span><i class=\"leader\"></i>leads</span>\
-    <span><i class=\"follower\"></i>follows</span>\
+const LEGEND: &str = "<p class=\"legend\"><span><i class=\"leader\"></i>leader</span>\
+    <span><i class=\"follower\"></i>follower</span>\
     <span><i class=\"ready\"></i>ready</span>\
-    <span><i class=\"ineligible\"></i>takes no work</span>\
-    <span><i class=\"no-leader\"></i>knows no leader</span>\
+    <span><i class=\"ineligible\"></i>ineligible</span>\
+    <span><i class=\"no-leader\"></i>reports no leader</span>\
     <span><i class=\"silent\"></i>silent or down</span>\
     <span><i class=\"fault\"></i>fault</span>\
     <span><i class=\"leaderless\"></i>no leader</span></p>\n";
@@ -172,10 +172,10 @@ fn standing_bar(scale: Scale, stretch: &Stretch) -> String {
     let (class, words) = match stretch.standing {
         Standing::Leader => ("leader", "leads"),
         Standing::Follower => ("follower", "follows"),
-        Standing::NoLeader => ("no-leader", "knows no leader"),
+        Standing::NoLeader => ("no-leader", "reports no leader"),
         Standing::Silent => ("silent", "does not answer"),
         Standing::Ready => ("ready", "ready"),
-        Standing::Ineligible => ("ineligible", "takes no work"),
+        Standing::Ineligible => ("ineligible", "ineligible"),
         Standing::Down => ("silent", "down"),
     };
     let wide = scale.position(stretch.to_ms) - scale.position(stretch.from_ms) > 9.0;

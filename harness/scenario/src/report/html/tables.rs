@@ -65,7 +65,10 @@ pub(super) fn elections(timeline: &Timeline) -> String {
         .collect();
     section(
         "Elections",
-        &table(&["at", "had led", "then led", "without a leader"], &rows),
+        &table(
+            &["at", "old leader", "new leader", "without a leader"],
+            &rows,
+        ),
     )
 }
 
@@ -125,7 +128,7 @@ pub(super) fn configuration(report: &Report) -> String {
                 .map_or_else(|| value.to_string(), str::to_owned);
             let effect = match group.has_effect(key) {
                 true => "",
-                false => "without effect on the simulator",
+                false => "ignored by the simulator",
             };
             let (key, value) = (escaped(key), escaped(&value));
             format!("<tr><td><code>{key}</code></td><td>{value}</td><td>{effect}</td></tr>\n")

@@ -46,7 +46,7 @@ fn the_page_shows_the_configuration_of_the_agents() {
         "Configuration of the agents",
         "<th>server-1..2</th>",
         "<td><code>server.heartbeat_grace</code></td><td>42s</td><td></td>",
-        "<td>true</td><td>without effect on the simulator</td>",
+        "<td>true</td><td>ignored by the simulator</td>",
         "<code>server-3</code> was not read: no reply within <code>10s</code>",
     ] {
         assert!(html.contains(part), "{part}");

@@ -50,7 +50,10 @@ async fn a_server_that_knows_no_leader_is_not_a_healthy_voter() {
     assert_eq!(report.verdict, Verdict::Failed, "{report:?}");
     let message = reason(&report);
     assert!(message.contains("but"), "{message}");
-    assert!(message.contains("`server-3` knows no leader"), "{message}");
+    assert!(
+        message.contains("`server-3` reports no leader"),
+        "{message}"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -159,7 +162,10 @@ async fn never_fails_as_soon_as_the_condition_is_true() {
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
     let report = run_on(&target, vec![never(Condition::Leader)]).await;
     assert_eq!(report.verdict, Verdict::Failed, "{report:?}");
-    assert!(reason(&report).contains("`server-1` leads"), "{report:?}");
+    assert!(
+        reason(&report).contains("`server-1` is the leader"),
+        "{report:?}"
+    );
 
     // There is no agent left that could answer.
     let mut steps: Vec<Step> = (1..=3).map(|server| inject(Fault::Kill, server)).collect();
@@ -210,10 +216,7 @@ async fn a_lower_limit_is_checked() {
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
     let report = run_on(&target, script(1e9)).await;
     assert_eq!(report.verdict, Verdict::Failed, "{report:?}");
-    assert!(
-        reason(&report).contains("allowed is at least"),
-        "{report:?}"
-    );
+    assert!(reason(&report).contains("expected at least"), "{report:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -425,7 +428,7 @@ async fn the_report_contains_the_configuration_of_agents_that_answered() {
     let configuration = report.configuration.expect("the others were read");
     let unread = &configuration.not_read[0];
     assert_eq!(unread.agent.as_str(), "client-2");
-    assert_eq!(unread.why, "no answer until the run was over");
+    assert_eq!(unread.why, "no answer before the run ended");
     assert!(began.elapsed() < Duration::from_secs(10));
     assert_eq!(configuration.agents[1].names.len(), 2);
     // An agent that answers shortly after the last step of a short run is still included.

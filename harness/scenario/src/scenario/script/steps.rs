@@ -305,7 +305,7 @@ impl Reader<'_> {
             _ => false,
         };
         if fault == Fault::RestartEngine && pick != Pick::Everyone {
-            let message = format!("`{fault}` hits every agent: `on = everyone`");
+            let message = format!("`{fault}` affects every agent: use `on = everyone`");
             self.add_problem(on.value.span(), message);
         }
         if client && fault == Fault::WrongGossipKey {
@@ -329,7 +329,7 @@ impl Reader<'_> {
             .opt_text("path")
             .is_some_and(|path| !path.starts_with("/v1/"))
         {
-            let message = "`path` begins with `/v1/`";
+            let message = "`path` must begin with `/v1/`";
             self.add_problem(span("path"), message);
         }
         if args.opt_flag("refused") == Some(true) {
@@ -346,7 +346,7 @@ impl Reader<'_> {
             .opt_count("status")
             .is_some_and(|s| !(100..=599).contains(&s))
         {
-            let message = "an HTTP status is from 100 to 599";
+            let message = "an HTTP status must be between 100 and 599";
             self.add_problem(span("status"), message);
         }
     }
