@@ -527,6 +527,33 @@ mod tests {
     }
 
     #[test]
+    fn the_instances_of_a_resource_without_nomad_are_reported_in_one_line() {
+        for (instances, expected) in [
+            (
+                "count = 3",
+                "3 instances of `aws_instance.bastion` do not run Nomad, so they are left out",
+            ),
+            (
+                "for_each = toset([\"a\", \"b\"])",
+                "2 instances of `aws_instance.bastion` do not run Nomad, so they are left out",
+            ),
+            (
+                "count = 1",
+                "`aws_instance.bastion[0]` does not run Nomad, so it is left out",
+            ),
+        ] {
+            let bastion = format!(
+                "resource \"aws_instance\" \"bastion\" {{\n  {instances}\n  ami = \"ami-1\"\n  instance_type = \"t3.micro\"\n}}\n"
+            );
+            let adopted = agents(|name, text| match name {
+                "machines.tf" => format!("{text}\n{bastion}"),
+                _ => text,
+            });
+            assert_eq!(adopted.unwrap().adoption.reading, [expected]);
+        }
+    }
+
+    #[test]
     fn machines_without_nomad_are_left_out_and_reported() {
         let with = |more: &str| {
             agents(|name, text| match name {

@@ -163,20 +163,39 @@ impl AwsCluster {
         }
     }
 
-    /// Removes the machines that do not run Nomad, e.g. a bastion. Returns a message for each.
+    /// Removes the machines that do not run Nomad, e.g. a bastion. Returns one message for each
+    /// resource, or for each removed instance if other instances of its resource stay.
     pub fn take_out_others(&mut self) -> Vec<String> {
         let (others, ours) = std::mem::take(&mut self.machines)
             .into_iter()
             .partition(Machine::runs_another_program);
         self.machines = ours;
         let others: Vec<Machine> = others;
-        let messages = others.iter().map(|machine| {
-            format!(
-                "`{}` does not run Nomad, so it is left out",
-                machine.address
-            )
-        });
-        messages.collect()
+        let mut groups: Vec<(&str, Vec<&str>)> = Vec::new();
+        for machine in &others {
+            let address = machine.address.as_str();
+            let resource = without_key(address);
+            let is_sibling = |kept: &Machine| without_key(&kept.address) == resource;
+            let name = if self.machines.iter().any(is_sibling) {
+                address
+            } else {
+                resource
+            };
+            match groups.iter_mut().find(|group| group.0 == name) {
+                Some((_, addresses)) => addresses.push(address),
+                None => groups.push((name, vec![address])),
+            }
+        }
+        groups
+            .iter()
+            .map(|(name, addresses)| match addresses.as_slice() {
+                [address] => format!("`{address}` does not run Nomad, so it is left out"),
+                several => format!(
+                    "{} instances of `{name}` do not run Nomad, so they are left out",
+                    several.len()
+                ),
+            })
+            .collect()
     }
 
     /// Replaces each group with its machines. Each gets a unique name that is valid for a container.
@@ -237,6 +256,15 @@ impl AwsCluster {
     #[must_use]
     pub fn to_text(&self, all: bool) -> String {
         text::render(self, all)
+    }
+}
+
+/// Returns the address of an instance's resource: `aws_instance.a` for `aws_instance.a[0]`.
+fn without_key(address: &str) -> &str {
+    let opening = if address.ends_with("\"]") { "[\"" } else { "[" };
+    match address.rsplit_once(opening) {
+        Some((resource, _)) if address.ends_with(']') => resource,
+        _ => address,
     }
 }
 
