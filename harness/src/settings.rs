@@ -183,8 +183,8 @@ impl Reader<'_> {
             known.dedup();
             let hint = suggest(&name, known.iter().map(String::as_str));
             let command = match path {
-                [] => "no command has it".to_owned(),
-                _ => format!("`{}` does not have it", path.join(" ")),
+                [] => "no command accepts it".to_owned(),
+                _ => format!("`{}` does not accept it", path.join(" ")),
             };
             let message = format!("unknown option `{name}`: {command}{hint}");
             self.problem(attribute.key.span(), message);

@@ -143,7 +143,7 @@ impl fmt::Display for Fault {
                 "the probe ran as `{seen}`: a program for another architecture runs instead"
             ),
             Self::Crash { signal } => write!(f, "their emulator crashes (signal {signal})"),
-            Self::Hang { after } => write!(f, "their emulator hangs (no end within {after:?})"),
+            Self::Hang { after } => write!(f, "their emulator hangs (the probe did not finish within {after:?})"),
             Self::Unproved { code } => write!(
                 f,
                 "the probe ended (exit code {code}) without reporting success"

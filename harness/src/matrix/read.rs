@@ -185,7 +185,7 @@ impl Reader<'_> {
             let found = Occasion::ALL.iter().find(|(name, _)| *name == word);
             found
                 .map(|(_, occasion)| *occasion)
-                .ok_or_else(|| format!("unknown occasion `{word}` (expected `change`, `nightly`)"))
+                .ok_or_else(|| format!("unknown trigger `{word}` (expected `change` or `nightly`)"))
         });
         let read_arch = |word: &str, _: &[String]| word.parse::<Arch>().map_err(|e| e.to_string());
         let archs = self.words(block, "archs", true, read_arch);

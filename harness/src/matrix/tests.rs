@@ -69,7 +69,7 @@ fn all_problems_are_reported_at_once_with_their_positions() {
         \x20 scenarios = [\"leader-failover\", \"nap\"]\n  colour = 1\n}\n";
     let found = problems(text);
     let starts = [
-        "m.hcl:3:11: unknown occasion `weekly`",
+        "m.hcl:3:11: unknown trigger `weekly`",
         "m.hcl:5:15: Nomad `1.12.0` does not exist",
         "m.hcl:5:25: invalid version `one`",
         "m.hcl:5:32: unknown Nomad release line `9.9.9`; the nearest known version is `2.0.5`",

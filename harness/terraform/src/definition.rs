@@ -350,7 +350,7 @@ fn insert_or_override<K: Ord>(
 
 fn reject_duplicate(earlier: Option<Site>) -> Result<(), String> {
     match earlier {
-        Some(earlier) => Err(format!("declared twice, before at {earlier}")),
+        Some(earlier) => Err(format!("declared twice, first at {earlier}")),
         None => Ok(()),
     }
 }

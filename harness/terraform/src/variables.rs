@@ -250,7 +250,7 @@ fn expression_expected(name: &str, kind: &Type, site: &Site) -> VariableError {
     VariableError::Type {
         name: name.to_owned(),
         message: format!(
-            "its value must be an expression for {kind}, with texts in quotes, e.g. `{example}`"
+            "its value must be an expression for {kind}, with strings in quotes, e.g. `{example}`"
         ),
         site: site.clone(),
     }

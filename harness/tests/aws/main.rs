@@ -37,7 +37,7 @@ async fn without_yes_the_actions_are_shown_and_nothing_is_changed() {
         "may be touched",
         "absent   kill, pause, isolate: cannot find out which machines Systems Manager can reach",
         "would    run `leader-failover` (",
-        "skipped, not all of this is possible on the cluster)",
+        "skipped, the cluster does not support all of these faults)",
         "dry run: nothing was changed",
     ] {
         assert!(out.contains(shown), "{shown}\n{out}");

@@ -163,7 +163,7 @@ async fn servers_whose_security_group_closes_gossip_do_not_come_up_and_the_error
     let reason = "its security groups close ports that the servers need between each other";
     assert!(first.is_some_and(|line| line.ends_with(reason)), "{err}");
     assert!(
-        err.contains("closed by the security groups, there and here: servers to servers: 4646/tcp, 4648/tcp, 4648/udp"),
+        err.contains("closed by the security groups, both on AWS and here: servers to servers: 4646/tcp, 4648/tcp, 4648/udp"),
         "{err}"
     );
     sandbox.assert_nothing_left("mute").await;

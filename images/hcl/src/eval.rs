@@ -401,7 +401,7 @@ fn object(items: &hcl_edit::expr::Object, origin: &Origin, scope: &Scope<'_>) ->
                     fault(
                         origin.site(expr.span()),
                         format!(
-                            "an object's key must be text, this is a {}",
+                            "an object's key must be text, but this is a {}",
                             value.type_name()
                         ),
                     )
@@ -430,7 +430,7 @@ fn conditional_value(
         return Err(fault(
             site(),
             format!(
-                "a condition must be true or false, this is a {}",
+                "a condition must be true or false, but this is a {}",
                 condition.type_name()
             ),
         ));

@@ -32,7 +32,10 @@ pub(super) fn pairs(
         other => {
             return Err(fault(
                 site.clone(),
-                format!("`for` needs a collection, this is a {}", other.type_name()),
+                format!(
+                    "`for` needs a collection, but this is a {}",
+                    other.type_name()
+                ),
             ));
         }
     }))
@@ -83,7 +86,7 @@ pub(super) fn for_value(
                 value => {
                     return Err(fault(
                         origin.site(condition.expr.span()),
-                        format!("`if` takes true or false, this is a {}", value.type_name()),
+                        format!("`if` takes true or false, not a {}", value.type_name()),
                     ));
                 }
             }
@@ -98,7 +101,7 @@ pub(super) fn for_value(
             key => key.to_text().ok_or_else(|| {
                 fault(
                     origin.site(key_expr.span()),
-                    format!("a key must be text, this is a {}", key.type_name()),
+                    format!("a key must be text, but this is a {}", key.type_name()),
                 )
             })?,
         };

@@ -18,11 +18,16 @@ pub fn unary(operator: UnaryOperator, value: Value, written: &str) -> Result<Val
         UnaryOperator::Not => value
             .as_bool()
             .map(|value| Value::Bool(!value))
-            .ok_or_else(|| format!("`!` takes true or false, this is a {}", value.type_name())),
+            .ok_or_else(|| {
+                format!(
+                    "`!` takes true or false, but this is a {}",
+                    value.type_name()
+                )
+            }),
         UnaryOperator::Neg => value
             .as_number()
             .map(|number| Value::Number(number.negated()))
-            .ok_or_else(|| format!("`-` takes a number, this is a {}", value.type_name())),
+            .ok_or_else(|| format!("`-` takes a number, but this is a {}", value.type_name())),
     }
 }
 
@@ -62,7 +67,7 @@ pub fn binary(
                 left || right
             })),
             _ => Err(format!(
-                "`{}` takes true or false, this is a {} and a {}",
+                "`{}` takes true or false, but this is a {} and a {}",
                 operator.as_str(),
                 left.type_name(),
                 right.type_name()
@@ -71,7 +76,7 @@ pub fn binary(
         _ => {
             let (Some(one), Some(other)) = (left.as_number(), right.as_number()) else {
                 return Err(format!(
-                    "`{}` takes numbers, this is a {} and a {}",
+                    "`{}` takes numbers, but this is a {} and a {}",
                     operator.as_str(),
                     left.type_name(),
                     right.type_name()

@@ -97,7 +97,7 @@ impl Rendering {
                     None => {
                         return Err(fault(
                             condition.origin.site(condition.expr.span()),
-                            format!("`if` takes true or false, this is a {}", value.type_name()),
+                            format!("`if` takes true or false, not a {}", value.type_name()),
                         ));
                     }
                 },

@@ -93,7 +93,7 @@ pub(super) fn set_twice(place: &Place<'_>) -> Option<String> {
     let (at, _) = earlier(place.text, place.offset, begin)?;
     let line = place.text[..at].matches('\n').count() + 1;
     let name = name_at(place.next());
-    Some(format!("`{name}` is set twice, before in line {line}"))
+    Some(format!("`{name}` is set twice, first on line {line}"))
 }
 
 /// Finds an earlier argument with the same name as the one at an offset. Both are in the block whose bracket is at
@@ -178,7 +178,7 @@ mod tests {
                 "a {\n  b = [\n    1,\n  ]\n  c {\n    b = 2\n  }\n  b = 3\n}\n",
                 8,
                 3,
-                "`b` is set twice, before in line 2",
+                "`b` is set twice, first on line 2",
             ),
             ("a = <<E\nx ${P:-8}\nE\n", 2, 6, "write `$${...}`"),
             ("a = \"${P:-8}\"\n", 1, 9, "write `$${...}`"),

@@ -85,7 +85,7 @@ pub fn parse(origin: &Origin, length: usize, style: Style) -> Result<Vec<Node>, 
         None => Ok(nodes),
         Some((_, offset)) => Err(SyntaxError {
             site: origin.site(Some(offset..offset)),
-            message: "an end without a beginning".to_owned(),
+            message: "`else`, `endif` or `endfor` without a matching `if` or `for`".to_owned(),
         }),
     }
 }

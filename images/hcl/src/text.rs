@@ -90,7 +90,7 @@ fn parsed<T>(
     let scan = Scan::of(text).scanned();
     if let Some(offset) = scan.too_deep {
         let message = format!(
-            "brackets behind two operators are nested too deeply (expected at most {DEPTH_MAX}: give a part of \
+            "brackets after two operators are nested too deeply (expected at most {DEPTH_MAX}: give a part of \
              it a separate name)"
         );
         return Err(at(text, offset, message));

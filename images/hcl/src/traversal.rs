@@ -283,14 +283,18 @@ fn get_index<'v>(
             let element = index.and_then(|index| elements.get(index));
             element.map(Cow::Borrowed).ok_or_else(|| {
                 let (there, key) = (elements.len(), key.to_json());
-                let message = format!("`{written}` has {there} elements, not one at {key}");
+                let message =
+                    format!("index {key} is out of range: `{written}` has {there} elements");
                 fault(site.clone(), message)
             })
         }
         Value::Object(_) | Value::Map(_) | Value::Resource(_) => {
-            let name = key
-                .to_text()
-                .ok_or_else(|| fault(site.clone(), format!("`{written}` takes text as key")))?;
+            let name = key.to_text().ok_or_else(|| {
+                fault(
+                    site.clone(),
+                    format!("the key of `{written}` must be a string"),
+                )
+            })?;
             get_attribute(value, &name, written, site)
         }
         other => Err(fault(

@@ -211,7 +211,7 @@ impl Type {
 }
 
 fn expected(what: &str, value: &Value) -> String {
-    format!("{what} is expected, this is a {}", value.type_name())
+    format!("expected {what}, but this is a {}", value.type_name())
 }
 
 fn convert_object(fields: &BTreeMap<String, Field>, value: &Value) -> Result<Value, String> {

@@ -157,13 +157,13 @@ impl fmt::Display for Why {
             Self::AfterApply => "known after apply",
             Self::DataSource => "a data source, which is read during the plan",
             Self::Function => "a function that is not evaluated here",
-            Self::Kind => "a kind of machines that is not read here",
+            Self::Kind => "a type of machine resource that is not supported",
             Self::RemoteModule => "a module that is not downloaded",
             Self::NoValue => "a variable without a value",
-            Self::Elsewhere => "known elsewhere only",
-            Self::Number => "a number of more digits than are kept here",
-            Self::Unread => "not followed here",
-            Self::Error => "in error",
+            Self::Elsewhere => "depends on a file or value that is not available here",
+            Self::Number => "a number with more digits than are supported",
+            Self::Unread => "not evaluated here",
+            Self::Error => "has an error",
         })
     }
 }
@@ -204,7 +204,7 @@ impl Cause {
     #[must_use]
     pub fn hint(&self) -> String {
         self.option()
-            .map_or_else(String::new, |option| format!("; give it by `{option}`"))
+            .map_or_else(String::new, |option| format!("; set it with `{option}`"))
     }
 }
 
@@ -447,12 +447,12 @@ mod tests {
             let site = site.clone();
             Cause { why, what, site }.hint()
         };
-        let assumed = "; give it by `--assume ADDRESS=VALUE`";
+        let assumed = "; set it with `--assume ADDRESS=VALUE`";
         assert_eq!(hint(Why::DataSource, "data.aws_ami.a.id"), assumed);
         assert_eq!(hint(Why::AfterApply, "aws_instance.a[\"x\"].id"), assumed);
         assert_eq!(
             hint(Why::NoValue, "var.a"),
-            "; give it by `--var NAME=VALUE`"
+            "; set it with `--var NAME=VALUE`"
         );
         for (why, what) in [
             (Why::Error, "`var.a` is null and has no `b`"),

@@ -209,13 +209,13 @@ async fn one_leader(tracker: &Tracker<'_>, agents: &Agents<'_>) -> Result<(), Po
                 Ok(Some(seen)) => {
                     let other = leader.unwrap_or_default();
                     let seen = format!(
-                        "{} names {seen} as leader, others name {other}",
+                        "{} reports {seen} as the leader, but other servers report {other}",
                         agent.called()
                     );
                     return Err(Unmet::not_yet(Some(agent), seen));
                 }
                 Ok(None) => {
-                    let seen = format!("{} knows no leader", agent.called());
+                    let seen = format!("{} reports no leader", agent.called());
                     return Err(Unmet::not_yet(Some(agent), seen));
                 }
                 Err(error) => return Err(Unmet::from_error(agent, &error)),
@@ -365,7 +365,7 @@ async fn autopilot(tracker: &Tracker<'_>, servers: &[(&AgentInfo, Api)]) -> Resu
             None => Unmet::not_yet(
                 None,
                 format!(
-                    "autopilot knows {} of {} servers",
+                    "autopilot lists {} of {} servers",
                     health.servers.len(),
                     servers.len()
                 ),

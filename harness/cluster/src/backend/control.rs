@@ -286,7 +286,7 @@ impl Target for DockerCluster {
                 None => Ok(()),
             },
             Capability::Readdress if self.keeps_journal => Err(
-                "its servers would keep other addresses: `rehearse run` without `--on` and `--keep-failed` makes a cluster for it"
+                "its servers would be left with different addresses: run `rehearse run` without `--on` and `--keep-failed` to use a temporary cluster"
                     .to_owned(),
             ),
             _ => Ok(()),

@@ -101,7 +101,7 @@ pub enum LifecycleError {
     },
     /// An agent ended after its start.
     #[error(
-        "{called} of cluster `{cluster}` ended with exit code {code}{} after its start{}{}",
+        "{called} of cluster `{cluster}` ended with exit code {code}{} after it was started{}{}",
         signal(*.code),
         .emulation.as_ref().map(|why| format!(": {why}")).unwrap_or_default(),
         match .emulation {
@@ -136,7 +136,7 @@ pub enum LifecycleError {
     #[error("cannot start the replacement for EC2 and the metadata service")]
     Responder(#[source] ToolError),
     /// The cluster did not become ready again.
-    #[error("cluster `{name}` is not ready {:.1} s after its start{}", .unready.after.as_secs_f64(), missing(.unready))]
+    #[error("cluster `{name}` is not ready {:.1} s after it was started{}", .unready.after.as_secs_f64(), missing(.unready))]
     NotReady {
         /// The cluster.
         name: String,

@@ -72,7 +72,7 @@ pub enum OpenError {
     #[error(transparent)]
     Folder(#[from] FolderError),
     /// It never became ready, or its removal was interrupted.
-    #[error("cluster `{name}` was not created, or not removed, completely")]
+    #[error("cluster `{name}` was only partly created or partly removed")]
     HalfMade {
         /// Its name.
         name: String,

@@ -265,7 +265,7 @@ async fn an_unready_cluster_is_removed_and_its_unmet_conditions_are_reported() {
     assert!(text.ends_with("`server-1` logged nothing"), "{text}");
     assert_eq!(
         error.hint().unwrap(),
-        "rehearse up demo --keep    # leaves it there, for rehearse logs demo AGENT"
+        "rehearse up demo --keep    # keeps the containers, for: rehearse logs demo AGENT"
     );
     engine.assert_nothing_left("timeout");
 }
@@ -530,7 +530,7 @@ async fn an_emulated_agent_that_ends_is_reported_with_the_broken_emulation() {
     let error = cluster.start_agents(&names[1..2]).await.unwrap_err();
     assert_eq!(
         error.to_string(),
-        "`server-2` on s390x (emulated) of cluster `demo` ended with exit code 255 after its start: \
+        "`server-2` on s390x (emulated) of cluster `demo` ended with exit code 255 after it was started: \
          s390x programs do not work in containers here: no emulator is registered; last seen: \
          `exec /probe: exec format error`\n  last lines of `server-2`:\n    \
          exec /usr/local/bin/nomad failed: No such file or directory"
@@ -541,7 +541,7 @@ async fn an_emulated_agent_that_ends_is_reported_with_the_broken_emulation() {
     );
     // Emulation is not the cause for an agent of this machine's own architecture.
     let error = cluster.start_agents(&names[..1]).await.unwrap_err();
-    let start = "`server-1` of cluster `demo` ended with exit code 255 after its start: \
+    let start = "`server-1` of cluster `demo` ended with exit code 255 after it was started: \
                 exec /usr/local/bin/nomad failed: No such file or directory\n";
     assert!(error.to_string().starts_with(start), "{error}");
     assert_eq!(error.hint().unwrap(), "rehearse logs demo server-1");

@@ -343,7 +343,7 @@ async fn choose(
                 return from_release(context, request, "no `nomad` on PATH").await;
             }
             Ok(Err(_)) => "no `nomad` on PATH, and no release can be downloaded".to_owned(),
-            Err(_) => "no `nomad` on PATH, and the releases do not answer".to_owned(),
+            Err(_) => "no `nomad` on PATH, and the release server does not answer".to_owned(),
         }
     } else {
         format!("no `nomad` on PATH, and no releases for {}", context.arch)

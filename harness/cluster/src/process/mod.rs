@@ -156,7 +156,7 @@ impl Processes {
         }
         let remedy = match self.lacks_namespaces().await {
             Some(why) => {
-                format!("they cannot have their own here: {why}; use `--target docker`")
+                format!("separate ones are not possible here: {why}; use `--target docker`")
             }
             None => {
                 "use `rehearse run` without `--cluster`, which gives each agent its own".to_owned()

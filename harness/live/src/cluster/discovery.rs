@@ -135,7 +135,7 @@ pub(super) fn refusal(instance: &Instance, attachment: &Attachment) -> Option<St
         .iter()
         .find(|agent| agent.instance_id == *id)
     else {
-        return Some(format!("`{id}` is not a machine of the outputs"));
+        return Some(format!("`{id}` is not a machine in the Terraform outputs"));
     };
     if matches!(
         instance.state,
@@ -382,7 +382,10 @@ mod tests {
         let mine = ("rehearse-cluster", "demo");
         assert_eq!(refusal(&machine("i-01", &[mine]), &attachment), None);
         for (machine, expected) in [
-            (machine("i-0f", &[mine]), "is not a machine of the outputs"),
+            (
+                machine("i-0f", &[mine]),
+                "is not a machine in the Terraform outputs",
+            ),
             (machine("i-01", &[]), "does not have the tag"),
             (
                 machine("i-01", &[("rehearse-cluster", "other")]),

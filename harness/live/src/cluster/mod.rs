@@ -231,7 +231,7 @@ impl LiveCluster {
     /// Waits until an agent answers on its API. This takes longer than the start of its machine.
     async fn wait_for_api(&self, agent: &AgentName) -> Result<(), ControlError> {
         let waits = self.machines.waits();
-        let what = format!("`{agent}` answers at its API");
+        let what = format!("the API of `{agent}` answers");
         let api = &self.apis[agent];
         poll::eventually(waits.agent, waits.interval, &what, || async {
             match api.agent_self().await {

@@ -127,7 +127,7 @@ fn of_version(path: &str, parts: &[&str], version: &Version) -> Option<KeyFault>
     Some(KeyFault {
         kind: KeyFaultKind::OtherVersion,
         fatal: !is_lenient(&block, Some(version)),
-        message: format!("`{path}` {when}, this is {version}"),
+        message: format!("`{path}` {when}, but this is {version}"),
     })
 }
 
@@ -252,7 +252,7 @@ mod tests {
         assert!(fatal);
         assert_eq!(
             message,
-            "`client.node_pool` was added in Nomad 1.6.0, this is 1.5.17"
+            "`client.node_pool` was added in Nomad 1.6.0, but this is 1.5.17"
         );
         let (fatal, message) = fault_of("vault.allow_unauthenticated", "1.10.0").unwrap();
         assert!(!fatal, "{message}");

@@ -132,7 +132,7 @@ impl Changes<'_> {
             return;
         }
         let joined = spec.adoption.as_ref().and_then(|one| one.joined.clone());
-        let by_consul = "the agents find the servers through Consul there: replaced with the servers' addresses";
+        let by_consul = "the agents find the servers through Consul on AWS: replaced with the servers' addresses";
         let by_consul = (self.adopted.by_consul || names_consul).then(|| by_consul.to_owned());
         let Some(why) = joined.or(by_consul) else {
             return;

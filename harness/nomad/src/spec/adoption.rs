@@ -160,10 +160,10 @@ impl Adoption {
             .map(|cloud| format!("; {}", cloud.text()));
         let version = self.version.as_ref().and_then(|version| {
             let (theirs, ours) = version.theirs.as_ref().zip(version.ours.as_ref())?;
-            Some(format!("; Nomad {theirs} there, {ours} here"))
+            Some(format!("; Nomad {theirs} on AWS, {ours} here"))
         });
         format!(
-            "agents as in {}, but for {} keys that are declared (cluster.json){}{}",
+            "the agents are configured as in {}, except for {} keys (listed in cluster.json){}{}",
             self.source,
             keys.len(),
             version.unwrap_or_default(),
@@ -374,7 +374,8 @@ mod tests {
             joined: None,
             version: None,
         };
-        let plain = "agents as in terraform, but for 2 keys that are declared (cluster.json)";
+        let plain =
+            "the agents are configured as in terraform, except for 2 keys (listed in cluster.json)";
         assert_eq!(adoption.note(), plain);
         adoption.cloud = Some(CloudJoin::Answered(Cloud {
             region: "us-east-2".to_owned(),

@@ -117,10 +117,7 @@ pub fn adopt(
 /// evaluated.
 fn no_server_message(configuration: &Configuration, cluster: &AwsCluster, source: &Path) -> String {
     if let Some(why) = super::text::not_downloaded(cluster) {
-        return format!(
-            "`{}` has no server that is known here: {why}",
-            source.display()
-        );
+        return format!("found no server in `{}`: {why}", source.display());
     }
     let mut text = format!("`{}` has no server", source.display());
     if cluster.of_role(Role::Client).next().is_some() {
@@ -135,7 +132,7 @@ fn no_server_message(configuration: &Configuration, cluster: &AwsCluster, source
     let uncounted = super::text::uncounted(cluster);
     if !uncounted.is_empty() {
         text += &format!(
-            " that is known here; not known is what {uncounted} makes (`terraform init` fetches modules)"
+            "; cannot determine which machines are created by {uncounted} (`terraform init` downloads modules)"
         );
     }
     let may_create_machines = |address: &str| {

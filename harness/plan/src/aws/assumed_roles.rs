@@ -7,7 +7,7 @@ use crate::spec::Role;
 /// How many servers a cluster of equal machines usually has.
 const SERVERS: usize = 3;
 /// The reason of an assumed role.
-const ASSUMED: &str = "nothing shows its role, so a usual one is assumed";
+const ASSUMED: &str = "its role could not be determined, so a typical one is assumed";
 
 impl AwsCluster {
     /// Divides the machines without a role that `is_agent` accepts into servers and clients. If there is a server, only
@@ -56,7 +56,7 @@ impl AwsCluster {
             ),
         };
         Some(format!(
-            "nothing shows which machines are servers or clients: assumed {assumed}"
+            "cannot determine which machines are servers or clients: assumed {assumed}"
         ))
     }
 }

@@ -85,7 +85,7 @@ fn simulate_cloud(
     searched_regions.insert(region.clone());
     if let Some(unsupported) = searched_regions.iter().find(|region| !is_region(region)) {
         return Err(format!(
-            "the EC2 API of the region `{unsupported}` is not below amazonaws.com"
+            "the EC2 API of the region `{unsupported}` is not under amazonaws.com"
         ));
     }
     let mut unsure = BTreeSet::new();

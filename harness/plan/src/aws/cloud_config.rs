@@ -256,10 +256,10 @@ fn commands(value: &Node) -> Result<(Vec<String>, Vec<usize>), String> {
                 let word = entry.scalar_text().map(|word| word.to_lowercase());
                 return Err(word.map_or_else(
                     || {
-                        "a map is not a command (YAML reads a text with `: ` as a map: quote it)"
+                        "a map is not a command (YAML reads a string with `: ` as a map: quote it)"
                             .to_owned()
                     },
-                    |word| format!("`{word}` is not a text: quote it, e.g. `- \"{word}\"`"),
+                    |word| format!("`{word}` is not a string: quote it, e.g. `- \"{word}\"`"),
                 ));
             }
         };
@@ -484,15 +484,15 @@ mod tests {
         for (list, reason) in [
             (
                 "\n  - ls\n  - false",
-                "`runcmd`: `false` is not a text: quote it, e.g. `- \"false\"`",
+                "`runcmd`: `false` is not a string: quote it, e.g. `- \"false\"`",
             ),
             (
                 "\n  - 3",
-                "`runcmd`: `3` is not a text: quote it, e.g. `- \"3\"`",
+                "`runcmd`: `3` is not a string: quote it, e.g. `- \"3\"`",
             ),
             (
                 "\n  - echo a: b",
-                "`runcmd`: a map is not a command (YAML reads a text with `: ` as a map: quote it)",
+                "`runcmd`: a map is not a command (YAML reads a string with `: ` as a map: quote it)",
             ),
             (" ls", "`runcmd`: expected a list of commands"),
         ] {

@@ -89,7 +89,7 @@ impl AwsCluster {
         self.hosts.extend(pairs);
         (!texts.is_empty()).then(|| {
             format!(
-                "the servers' addresses are only known after `terraform apply`: assumed those that the agents look for: {}",
+                "the servers' addresses are only known after `terraform apply`: assuming the addresses that the agents try to join: {}",
                 texts.join(", ")
             )
         })

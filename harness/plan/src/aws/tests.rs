@@ -189,7 +189,7 @@ fn values_that_are_unknown_on_one_side_are_neither_equal_nor_different() {
         .zip(["user data", "the tag `role`"])
     {
         assert!(
-            message.contains(part) && message.contains("unknown there"),
+            message.contains(part) && message.contains("unknown in Terraform's output"),
             "{message}"
         );
     }
@@ -207,7 +207,7 @@ fn values_that_are_unknown_on_one_side_are_neither_equal_nor_different() {
     assert!(
         differences
             .iter()
-            .all(|message| message.contains("none there")),
+            .all(|message| message.contains("none in Terraform's output")),
         "{differences:#?}"
     );
 }

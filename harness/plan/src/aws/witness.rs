@@ -51,9 +51,10 @@ impl AwsCluster {
                 .iter()
                 .any(|own| own.address == machine.address)
             {
-                witness
-                    .differences
-                    .push(format!("`{}` exists only there", machine.address));
+                witness.differences.push(format!(
+                    "`{}` exists only in Terraform's output",
+                    machine.address
+                ));
             }
         }
         for text in witness
@@ -115,14 +116,16 @@ impl Witness {
         }
         if !machine.tags_whole && !twin.tags_whole {
             let unknown = || Side::Unknown("some of them are unknown".to_owned());
-            self.compare_values(machine, "further tags", [unknown(), unknown()]);
+            self.compare_values(machine, "additional tags", [unknown(), unknown()]);
         }
     }
 
     fn compare_values(&mut self, machine: &Machine, what: &str, sides: [Side; 2]) {
         let (address, site) = (&machine.address, &machine.site);
         let difference_text = |here: &str, there: &str| {
-            format!("`{address}` has {what} {here} here ({site}) and {there} there")
+            format!(
+                "`{address}` has {what} {here} here ({site}), but {there} in Terraform's output"
+            )
         };
         match sides {
             [Side::Value(here), Side::Value(there)] if here == there => {}

@@ -54,7 +54,7 @@ pub(super) fn check_against_clients(
                 let mut allowed = allowed_peers(aws, client, 20_000);
                 let last = allowed_peers(aws, client, 32_000);
                 allowed.retain(|one| last.contains(one));
-                report_port(block, port, "a port of 20000 to 32000", &allowed, log);
+                report_port(block, port, "a port between 20000 and 32000", &allowed, log);
             }
         }
     }

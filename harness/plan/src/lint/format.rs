@@ -42,7 +42,7 @@ pub fn text(findings: &[Finding]) -> String {
         let name = severity_name(severity);
         match shown.iter().filter(same).count() {
             0 if has_missing_module && severity == Severity::Error => {
-                "no errors in what is here".to_owned()
+                "no errors in the parts that could be checked".to_owned()
             }
             1 => format!("1 {name}"),
             number => format!("{number} {name}s"),

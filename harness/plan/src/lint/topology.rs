@@ -15,7 +15,7 @@ pub(super) const RULES: &[Rule] = &[
         id: "even-servers",
         severity: Severity::Error,
         effect: Effect::Later,
-        why: "an even number of servers tolerates no more failures than one server less, and if the network splits it in halves, neither half works",
+        why: "an even number of servers tolerates no more failures than one server fewer, and if the network splits it in halves, neither half works",
         mend: "use 3 or 5 servers",
         check: |subject| {
             let is_even = |number: usize| number > 0 && number.is_multiple_of(2);

@@ -86,7 +86,7 @@ pub(super) const RULES: &[Rule] = &[
                     machine,
                     machine.user_data.site.clone(),
                     format!(
-                        "installs the newest version, whichever that is: `{}`",
+                        "installs the latest version instead of a fixed one: `{}`",
                         line.trim()
                     ),
                 ))

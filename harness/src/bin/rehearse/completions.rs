@@ -20,7 +20,7 @@ use super::{names, output};
 pub struct Args {
     /// The shell.
     shell: Shell,
-    /// What is typed so far: prints the names that may come next.
+    /// The words typed so far; prints the names that may come next.
     #[arg(last = true, hide = true, allow_hyphen_values = true)]
     typed: Vec<String>,
 }

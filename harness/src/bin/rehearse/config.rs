@@ -26,7 +26,7 @@ pub struct Args {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Print every option that is set, and where.
+    /// Print every option that is set, and where it is set.
     Show {
         /// Also print the built-in defaults.
         #[arg(long)]

@@ -29,7 +29,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     drop(view);
     match context.format {
         Format::Json => output::json(&swept),
-        Format::Text => output::line(&format!("cluster `{name}` is removed")),
+        Format::Text => output::line(&format!("removed cluster `{name}`")),
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -190,7 +190,7 @@ pub async fn run(
     machines.permit(&attached.discovery)?;
     if !machines.unhealed().is_empty() {
         return Err(Failure::input(
-            "faults of an earlier run are not undone: they are still in the heal journal",
+            "faults from an earlier run have not been undone: they are still in the heal journal",
         )
         .hint("rehearse heal --target aws --attach FILE --yes"));
     }
@@ -230,8 +230,9 @@ pub async fn run(
         }
     }
     if !cluster.machines().unhealed().is_empty() {
-        reporter
-            .message("some faults are not undone: rehearse heal --target aws --attach FILE --yes");
+        reporter.message(
+            "some faults have not been undone: rehearse heal --target aws --attach FILE --yes",
+        );
     }
     reporter.finish(Ok(left))
 }
@@ -259,7 +260,7 @@ fn description(scenario: &Scenario, available: &BTreeSet<Capability>) -> String 
     };
     let skipped = match needs.is_subset(available) {
         true => "",
-        false => ": skipped, not all of this is possible on the cluster",
+        false => ": skipped, the cluster does not support all of these faults",
     };
     format!("run `{}` ({all}{skipped})", scenario.name)
 }

@@ -92,7 +92,10 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let reporter = Reporter::open(&args.report, context.format, false, &runs);
     for run in &runs {
         let again = repeat::command(&run.argument, run.seed, &context.repeat_options);
-        reporter.message(&format!("schedule: {} (again: {again})", run.argument));
+        reporter.message(&format!(
+            "schedule: {} (to repeat it: {again})",
+            run.argument
+        ));
     }
     let fleet = args.fleet.clone();
     let outcome = run_here(args, runs, &reporter, context).await;
@@ -183,7 +186,7 @@ fn schedule(args: &Args, seed: u64) -> Result<Script, Failure> {
         .filter(|name| !known.contains(name.as_str()))
         .map(|name| {
             let hint = grammar::suggest(name, known.iter().copied());
-            format!("a soak has no fault `{name}`{hint}")
+            format!("unknown fault `{name}`{hint}")
         })
         .collect();
     if !unknown.is_empty() {
@@ -194,8 +197,9 @@ fn schedule(args: &Args, seed: u64) -> Result<Script, Failure> {
         lasting: args.lasting.unwrap_or_default(),
         without: args.without.iter().cloned().collect::<BTreeSet<_>>(),
     };
-    let text = soak::script(&plan)
-        .ok_or_else(|| Failure::input("no fault is left: remove a `--without`"))?;
+    let text = soak::script(&plan).ok_or_else(|| {
+        Failure::input("all faults are excluded: remove one of the `--without` options")
+    })?;
     let name = soak::name(seed);
     Ok(Script {
         file: format!("{name}{ENDING}"),

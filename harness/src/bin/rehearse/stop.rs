@@ -30,7 +30,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     if let Err(FolderError::Busy { pid, .. }) = &lock {
         let process = pid.map_or_else(String::new, |pid| format!(" (process {pid})"));
         output::message(&format!(
-            "warning: cluster `{}` is in use{process}: without these agents, a run on it gives no clear result",
+            "warning: cluster `{}` is in use{process}: without these agents, a run on it will be inconclusive",
             selected.cluster
         ));
     }

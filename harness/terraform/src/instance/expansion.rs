@@ -108,7 +108,7 @@ impl ModuleInstance {
                 }
                 value => {
                     let written = text_of(&for_each.value, origin);
-                    let expected = "`for_each` must be a map or a set of texts";
+                    let expected = "`for_each` must be a map or a set of strings";
                     return Err(self.count_error(site, expected, &written, &value));
                 }
             };

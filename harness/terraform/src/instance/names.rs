@@ -64,11 +64,11 @@ impl Names for ModuleInstance {
             "terraform" | "tofu" => match first {
                 Some("workspace") => shared_value(Value::string(&self.shared.workspace)),
                 Some("env") if self.is_outdated() => {
-                    self.note_outdated(site, "`terraform.env` is now `terraform.workspace`");
+                    self.note_outdated(site, "use `terraform.workspace` instead of `.env`");
                     shared_value(Value::string(&self.shared.workspace))
                 }
                 // In OpenTofu, both names are valid.
-                _ => Err(fault(site.clone(), "`terraform` has only `workspace`")),
+                _ => Err(fault(site.clone(), "expected `terraform.workspace`")),
             },
             "module" => {
                 let outputs = self.module_outputs(required_name(first)?, site)?;
@@ -90,7 +90,7 @@ impl Names for ModuleInstance {
             }
             // Until Terraform 0.11, `count.index` was 0 in resources without `count`.
             "count" if self.is_outdated() && first == Some("index") => {
-                self.note_outdated(site, "`count.index` needs `count` beside it");
+                self.note_outdated(site, "`count.index` needs a block with `count`");
                 Ok((Found::Shared(Rc::new(Value::whole(0))), 1))
             }
             "each" | "count" | "self" => {
@@ -219,7 +219,10 @@ impl ModuleInstance {
                     .map_err(|error| fault(site.clone(), error.to_string()))?;
                 Ok(Value::string(cleaned(&absolute).to_string_lossy()))
             }
-            _ => Err(fault(site.clone(), "`path` has `module`, `root` and `cwd`")),
+            _ => Err(fault(
+                site.clone(),
+                "`path` has only the attributes `module`, `root` and `cwd`",
+            )),
         }
     }
 

@@ -21,7 +21,7 @@ fn read_errors(files: &[(&str, &str)], inputs: &Inputs) -> Vec<String> {
 #[test]
 fn errors_in_values_name_the_line_or_the_option() {
     let none = Inputs::default();
-    let expected = "variable `size`: a number is expected";
+    let expected = "variable `size`: expected a number";
     for (name, text, place) in [
         (
             "a.auto.tfvars",
@@ -177,7 +177,7 @@ fn an_invalid_count_or_for_each_is_reported_with_its_variable() {
     let each = "variable \"names\" {\n  type = list(string)\n}\nresource \"aws_instance\" \"a\" {\n  for_each = var.names\n}\n";
     let error = errors_with_vars(each, &[("names", "[\"a\"]")]);
     assert!(
-        error.contains("`for_each` must be a map or a set of texts, but `var.names` is a list"),
+        error.contains("`for_each` must be a map or a set of strings, but `var.names` is a list"),
         "{error}"
     );
 }
@@ -188,13 +188,13 @@ fn errors_show_how_to_write_a_list_set_or_object() {
         (
             "list(string)",
             "abc",
-            "an expression for a list, with texts in quotes, e.g. `[\"abc\"]`",
+            "an expression for a list, with strings in quotes, e.g. `[\"abc\"]`",
         ),
         ("set(number)", "[1", "an expression for a set"),
         (
             "object({ a = string })",
             "abc",
-            "an expression for an object, with texts in quotes, e.g. `{ key = \"abc\" }`",
+            "an expression for an object, with strings in quotes, e.g. `{ key = \"abc\" }`",
         ),
         ("map(string)", "a-b", "an expression for a map"),
     ] {

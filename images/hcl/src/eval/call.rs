@@ -56,7 +56,7 @@ pub(super) fn function(
                         .ok_or_else(|| {
                             fault(
                                 origin.site(arg.span()),
-                                format!("`...` spreads a list, this is a {}", value.type_name()),
+                                format!("`...` needs a list, but this is a {}", value.type_name()),
                             )
                         })?
                         .to_vec(),

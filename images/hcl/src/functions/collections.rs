@@ -44,7 +44,7 @@ pub(super) const TABLE: &[Entry] = &[
             .iter()
             .any(|value| matches!(value, Value::String(_)));
         let value = wanted
-            .ok_or("`coalesce` has no argument that is neither null nor empty")?
+            .ok_or("all arguments of `coalesce` are null or empty")?
             .clone();
         Ok(if any_text {
             value.to_text().map_or(value, Value::String)
@@ -57,7 +57,7 @@ pub(super) const TABLE: &[Entry] = &[
             .iter()
             .find(|value| value.elements().is_some_and(|list| !list.is_empty()))
             .cloned()
-            .ok_or_else(|| "`coalescelist` has no list that is not empty".to_owned())
+            .ok_or_else(|| "all arguments of `coalescelist` are empty".to_owned())
     }),
     ("compact", Needs::Everything, |args| {
         let kept = args
@@ -102,7 +102,7 @@ pub(super) const TABLE: &[Entry] = &[
     ("first_not_null", Needs::Shape, |args| {
         let found = args.values.iter().find(|value| **value != Value::Null);
         let found = found.cloned();
-        found.ok_or_else(|| format!("`{}` has no argument that is not null", args.name))
+        found.ok_or_else(|| format!("all arguments of `{}` are null", args.name))
     }),
     ("flatten", Needs::Shape, |args| {
         let mut flat = Vec::new();
@@ -117,7 +117,7 @@ pub(super) const TABLE: &[Entry] = &[
             .iter()
             .position(|element| element == wanted)
             .map(Value::whole)
-            .ok_or_else(|| "`index` does not find the value".to_owned())
+            .ok_or_else(|| "`index` did not find the value in the list".to_owned())
     }),
     ("keys", Needs::Shape, |args| {
         let value = args.get(0)?;
@@ -155,8 +155,8 @@ pub(super) const TABLE: &[Entry] = &[
             return Ok(found.clone());
         }
         let default = args.values.get(2).cloned();
-        let default =
-            default.ok_or_else(|| format!("the map has no `{key}`, and `lookup` no default"))?;
+        let default = default
+            .ok_or_else(|| format!("the map has no `{key}`, and `lookup` was given no default"))?;
         // All elements of a map have the same type, so the default is converted.
         let like = attributes.values().next();
         let like = like.filter(|_| matches!(map, Value::Map(_)));
@@ -187,7 +187,7 @@ pub(super) const TABLE: &[Entry] = &[
         [] => Ok(Value::Null),
         [single] => Ok(single.clone()),
         several => Err(format!(
-            "`one` takes a list with at most one element, this has {}",
+            "`one` takes a list with at most one element, but this one has {}",
             several.len()
         )),
     }),
@@ -232,7 +232,7 @@ pub(super) const TABLE: &[Entry] = &[
         };
         let part = elements.get(start..end).ok_or_else(|| {
             format!(
-                "a list of {} has no part from {start} to {end}",
+                "cannot slice a list of length {} from {start} to {end}",
                 elements.len()
             )
         })?;
@@ -253,7 +253,7 @@ pub(super) const TABLE: &[Entry] = &[
             .into_iter()
             .try_fold(Number::from(0_i64), Number::plus)
             .map(Value::Number)
-            .ok_or_else(|| "a number beyond 128 bits".to_owned())
+            .ok_or_else(|| "a number with more than 128 bits".to_owned())
     }),
     ("transpose", Needs::Everything, transpose),
     ("values", Needs::Shape, |args| {
@@ -393,7 +393,7 @@ fn range(args: &Args<'_>) -> Result<Value, String> {
             return Ok(numbers(list));
         }
         list.push(at);
-        at = at.plus(step).ok_or("a number beyond 128 bits")?;
+        at = at.plus(step).ok_or("a number with more than 128 bits")?;
     }
     Err("`range` gives at most 1024 numbers".to_owned())
 }
@@ -445,7 +445,11 @@ fn transpose(args: &Args<'_>) -> Result<Value, String> {
     {
         for element in list.elements().ok_or("`transpose` takes a map of lists")? {
             turned
-                .entry(element.to_text().ok_or("`transpose` takes texts")?)
+                .entry(
+                    element
+                        .to_text()
+                        .ok_or("`transpose` takes lists of strings")?,
+                )
                 .or_default()
                 .push(name.clone());
         }

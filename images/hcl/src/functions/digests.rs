@@ -55,7 +55,7 @@ pub(super) const TABLE: &[Entry] = &[
 fn of_text<D: sha2::Digest>(args: &Args<'_>, form: fn(&[u8]) -> String) -> Result<Value, String> {
     let text = args.text(0)?;
     if is_zipped(&text) {
-        return Ok(args.unsupported("of a gzip archive, which has other bytes in Terraform"));
+        return Ok(args.unsupported("of a gzip archive, whose bytes differ in Terraform"));
     }
     Ok(Value::String(form(&D::digest(text))))
 }

@@ -40,7 +40,7 @@ pub(super) const TABLE: &[Entry] = &[
         match unpacked.read_to_string(&mut text) {
             Ok(length) if length > most => Err(format!("a text of more than {} MB", most >> 20)),
             Ok(_) => Ok(Value::String(text)),
-            Err(error) => Err(format!("this is not a text packed by gzip: {error}")),
+            Err(error) => Err(format!("this is not gzip-compressed text: {error}")),
         }
     }),
     // The text is the same as Terraform's, but the bytes of the archive are not. `digests` checks this.

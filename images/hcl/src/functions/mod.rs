@@ -77,7 +77,7 @@ impl Args<'_> {
     fn get(&self, index: usize) -> Result<&Value, String> {
         self.values.get(index).ok_or_else(|| {
             format!(
-                "`{}` needs {} arguments, it has {}",
+                "`{}` needs {} arguments, but got {}",
                 self.name,
                 index + 1,
                 self.values.len()
@@ -123,14 +123,14 @@ impl Args<'_> {
             .map(|element| {
                 element
                     .to_text()
-                    .ok_or_else(|| self.wrong(index, "a list of texts", element))
+                    .ok_or_else(|| self.wrong(index, "a list of strings", element))
             })
             .collect()
     }
 
     fn wrong(&self, index: usize, expected: &str, value: &Value) -> String {
         format!(
-            "argument {} of `{}` must be {expected}, this is a {}",
+            "argument {} of `{}` must be {expected}, but this is a {}",
             index + 1,
             self.name,
             value.type_name()
@@ -249,7 +249,7 @@ pub(super) fn call(
         if !with_home(&mut values, scope) {
             let path = values.first().and_then(Value::to_text).unwrap_or_default();
             let placeholder_value = scope.names.and_then(|names| names.file_placeholder(&path));
-            let what = "a home folder, which is another one elsewhere";
+            let what = "a home folder, which differs between machines";
             return Ok(placeholder_value.unwrap_or_else(|| unknown(format!("{name}: {what}"))));
         }
     }

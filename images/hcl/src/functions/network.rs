@@ -156,14 +156,14 @@ impl Network {
 
     fn subnet(self, bits: i64, number: i64) -> Result<Self, String> {
         let prefix = self.longer(bits)?;
-        let number =
-            u128::try_from(number).map_err(|_| "a negative number of a subnet".to_owned())?;
+        let number = u128::try_from(number)
+            .map_err(|_| "the subnet number must not be negative".to_owned())?;
         let count = 1_u128
             .checked_shl(prefix - self.prefix)
             .unwrap_or(u128::MAX);
         if number >= count {
             return Err(format!(
-                "`{self}` has {count} subnets of {bits} more bits, not one of number {number}"
+                "`{self}` has {count} subnets with {bits} more bits, so there is no subnet number {number}"
             ));
         }
         let shifted = number.checked_shl(self.bits - prefix).unwrap_or(0);

@@ -35,12 +35,12 @@ pub(super) const TABLE: &[Entry] = &[
             .ok_or("the base must be from 2 to 36")?;
         match i128::from_str_radix(&text, base) {
             Ok(number) => Number::parse(&number.to_string()).map_or_else(
-                || Ok(args.unsupported("a number beyond 128 bits")),
+                || Ok(args.unsupported("a number with more than 128 bits")),
                 |number| Ok(Value::Number(number)),
             ),
             Err(error) => match error.kind() {
                 IntErrorKind::PosOverflow | IntErrorKind::NegOverflow => {
-                    Ok(args.unsupported("a number beyond 128 bits"))
+                    Ok(args.unsupported("a number with more than 128 bits"))
                 }
                 _ => Err(format!("`{text}` is not a number with base {base}")),
             },
@@ -54,7 +54,7 @@ pub(super) const TABLE: &[Entry] = &[
         let power = (0..exponent).try_fold(Number::from(1_i64), |power, _| power.times(base));
         // Terraform uses 64-bit binary fractions, and rounds numbers that do not fit.
         match power {
-            None => Ok(args.unsupported("a number beyond 128 bits")),
+            None => Ok(args.unsupported("a number with more than 128 bits")),
             Some(power) if base.is_double() && power.is_double() => Ok(Value::Number(power)),
             Some(_) => Ok(args.unsupported("a number that Terraform rounds to 53 bits")),
         }

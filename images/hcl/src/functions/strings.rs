@@ -261,9 +261,12 @@ fn read_verb(chars: &mut std::iter::Peekable<std::str::Chars<'_>>) -> Verb {
 
 fn formatted(verb: &Verb, kind: char, value: &Value) -> Result<Option<String>, String> {
     let number = || {
-        value
-            .as_number()
-            .ok_or_else(|| format!("`%{kind}` takes a number, this is a {}", value.type_name()))
+        value.as_number().ok_or_else(|| {
+            format!(
+                "`%{kind}` takes a number, but this is a {}",
+                value.type_name()
+            )
+        })
     };
     let sign = |text: String| match (text.starts_with('-'), verb.plus, verb.space) {
         (false, true, _) => format!("+{text}"),
@@ -290,7 +293,7 @@ fn formatted(verb: &Verb, kind: char, value: &Value) -> Result<Option<String>, S
         'd' => {
             let number = number()?;
             if number.floor() != number {
-                return Err(format!("`%d` takes a whole number, this is {number}"));
+                return Err(format!("`%d` takes a whole number, but this is {number}"));
             }
             Some(sign(number.to_string()))
         }

@@ -113,7 +113,7 @@ fn part(text: &mut String, verb: &str, time: &DateTime<FixedOffset>) -> Result<(
         "Z" => offset(":"),
         other => {
             return Err(format!(
-                "`{other}` in the format is not a part of a time: put text in single quotes"
+                "`{other}` in the format is not a date or time field: put literal text in single quotes"
             ));
         }
     };

@@ -67,7 +67,7 @@ impl<'a> Reader<'a> {
             Event::SequenceEnd | Event::MappingEnd => match self.open.pop() {
                 Some((Open::List(elements), anchor)) => self.add(Value::Tuple(elements), anchor),
                 Some((Open::Map(members, _), anchor)) => self.add(Value::Object(members), anchor),
-                None => Err("an end without a beginning".to_owned()),
+                None => Err("unexpected end of a list or map".to_owned()),
             },
             Event::Scalar(text, style, anchor, tag) => {
                 let value = self.scalar(text, style, tag.as_ref())?;
@@ -75,7 +75,8 @@ impl<'a> Reader<'a> {
             }
             Event::Alias(anchor) => {
                 let value = self.anchors.get(&anchor).cloned();
-                let value = value.ok_or("an alias of something that is not complete")?;
+                let value = value
+                    .ok_or("an alias refers to an anchor that is not completely defined yet")?;
                 self.repeated += limits::elements(&value);
                 if self.repeated > limits::ELEMENTS {
                     return Err(format!(
@@ -114,7 +115,10 @@ impl<'a> Reader<'a> {
                 }
                 (Some(key), Value::Object(merged)) if key == "<<" => members.extend(merged),
                 (Some(key), other) if key == "<<" => {
-                    return Err(format!("`<<` takes a map, this is a {}", other.type_name()));
+                    return Err(format!(
+                        "`<<` takes a map, but this is a {}",
+                        other.type_name()
+                    ));
                 }
                 (Some(key), value) => drop(members.insert(key, value)),
             },
@@ -148,7 +152,7 @@ impl<'a> Reader<'a> {
                     .trim_start_matches(['-', '+'])
                     .eq_ignore_ascii_case(".inf") =>
             {
-                Ok(self.args.unsupported("a number without end"))
+                Ok(self.args.unsupported("an infinite number"))
             }
             (None, None) if text.eq_ignore_ascii_case(".nan") => {
                 Err("`.nan` is refused".to_owned())

@@ -190,7 +190,7 @@ impl UpError {
                 Some(cause_of_end::hint(cluster, &cause))
             }
             Self::NotReady { cluster, .. } => Some(format!(
-                "rehearse up {cluster} --keep    # leaves it there, for rehearse logs {cluster} AGENT"
+                "rehearse up {cluster} --keep    # keeps the containers, for: rehearse logs {cluster} AGENT"
             )),
             _ => None,
         }
@@ -276,7 +276,7 @@ fn blocking_rule(closed: &[String]) -> &'static str {
     if closed_for(Role::Server, RPC_PORT) || closed_for(Role::Server, SERF_PORT) {
         ": its security groups close ports that the servers need between each other"
     } else if closed_for(Role::Client, RPC_PORT) {
-        ": its security groups close the port with which clients reach the servers"
+        ": its security groups close the port that clients use to reach the servers"
     } else {
         ""
     }
@@ -287,7 +287,7 @@ fn closed_text(closed: &[String]) -> String {
         return String::new();
     }
     format!(
-        "\n  closed by the security groups, there and here: {}",
+        "\n  closed by the security groups, both on AWS and here: {}",
         closed.join("; ")
     )
 }

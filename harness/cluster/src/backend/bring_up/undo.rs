@@ -60,7 +60,7 @@ impl Attempt<'_> {
         });
         if let Err(error) = lifecycle::remove_run(docker, &self.common.run).await {
             let error = with_causes(&error);
-            let text = format!("not all of it could be removed: {error}; rehearse sweep");
+            let text = format!("could not remove everything: {error}; run `rehearse sweep`");
             self.progress.tell(Event::Note(text));
         }
         let ours = self

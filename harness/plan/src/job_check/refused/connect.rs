@@ -220,7 +220,7 @@ fn validate_transparent_proxy(
     let Some(block) = proxy.and_then(|proxy| proxy.block("transparent_proxy")) else {
         return;
     };
-    let message = "a group with `transparent_proxy` can have one `connect` block only";
+    let message = "a group with `transparent_proxy` can have only one `connect` block";
     verdict.refuse_if(connected > 1, block.at, message);
     let networks = group.networks();
     let has_dns = networks.iter().any(|one| one.block("dns").is_some());
@@ -348,7 +348,8 @@ fn validate_listener(listener: &JobFileBlock, verdict: &mut Verdict) {
         verdict.refuse_if(name.is_empty(), service.at, message);
         let message = "a listener for tcp needs the name of one service, not `*`";
         verdict.refuse_if(any && protocol == "tcp", service.place("name"), message);
-        let message = "`hosts` is not for listeners of protocol tcp, nor for all services (`*`)";
+        let message =
+            "`hosts` cannot be used with a tcp listener or with the wildcard service (`*`)";
         // Earlier versions require `hosts`.
         let optional = verdict.since(&[(1, 3, 10), (1, 4, 5)]);
         let wrong = !hosts.is_empty() && (protocol == "tcp" || (any && optional));
@@ -375,7 +376,7 @@ fn validate_linked_service(linked: &JobFileBlock, verdict: &mut Verdict) {
     let message = "`cert_file`, `key_file` and `sni` need a `ca_file`";
     let wrong = (certificate || key || sni) && !authority;
     verdict.refuse_if(wrong, linked.at, message);
-    let message = "`cert_file` and `key_file` need each other";
+    let message = "`cert_file` and `key_file` must be set together";
     verdict.refuse_if(certificate != key, linked.at, message);
 }
 

@@ -240,7 +240,7 @@ fn validate_identities(task: &JobFileBlock, verdict: &mut Verdict) {
         };
         let is_default = matches!(name.as_str(), "" | "default");
         defaults += i32::from(is_default);
-        let message = "a task can have one identity without a name only";
+        let message = "a task can have only one identity without a name";
         verdict.refuse_if(is_default && defaults > 1, identity.at, message);
         let message = format!(
             "invalid name `{name}` of an identity: use letters, digits, dashes and underscores, up to {NAME_MAX}"
@@ -310,7 +310,7 @@ fn validate_secrets(group: &Group<'_>, task: &JobFileBlock, verdict: &mut Verdic
     let of_group: Vec<_> = group.block.blocks("secret").collect();
     // Nomad then adds the task's secrets twice, and rejects the duplicates.
     if let Some(first) = own.first().filter(|_| !of_group.is_empty()) {
-        let message = "a task cannot have a `secret` where its group has one, too";
+        let message = "a task cannot have a `secret` if its group also has one";
         verdict.refuse(first.at, message);
     }
     let outer = [group.block, group.job];

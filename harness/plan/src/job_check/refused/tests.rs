@@ -425,7 +425,7 @@ const BY_RELEASE: &[(&str, &str, &str, Releases)] = &[
     (
         "group",
         "network {\n mode = \"bridge\"\n}\nservice {\n name = \"s\"\n port = \"1\"\n connect {\n gateway {\n ingress {\n listener {\n port = 1\n protocol = \"http\"\n service {\n name = \"*\"\n hosts = [\"a\"]\n }\n }\n }\n }\n }\n}",
-        "`hosts` is not for",
+        "`hosts` cannot be used with",
         &[
             ("1.3.9", false),
             ("1.3.10", true),
@@ -506,7 +506,7 @@ const BY_RELEASE: &[(&str, &str, &str, Releases)] = &[
     (
         "task",
         "identity {\n}\nidentity {\n}",
-        "one identity without a name only",
+        "only one identity without a name",
         &[("1.6.5", false), ("1.7.0", true)],
     ),
     (

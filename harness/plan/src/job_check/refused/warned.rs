@@ -22,7 +22,7 @@ pub(super) fn check_job(job: &Job, block: &JobFileBlock, verdict: &mut Verdict) 
             verdict.warn(at, message);
         }
         if verdict.since(&[(2, 0, 1)]) && lacks_shutdown_delay(group) {
-            let message = "Nomad warns of services whose tasks have no `shutdown_delay`: requests may still reach them when they end";
+            let message = "Nomad warns about services whose tasks have no `shutdown_delay`: requests may still reach them when they end";
             verdict
                 .warned
                 .push((at, Severity::Note, message.to_owned()));

@@ -46,11 +46,11 @@ mod tests {
                     plant = \"x\"\n}\nupp {\n}\njob {\n  run {\n    within = 5\n  }\n  run {\n    within = 6\n  }\n}\nformat = \"xml\"\nyes = true\n";
         let found = problems(text);
         let heads = [
-            "rehearse.hcl:1:1: unknown option `engin`: no command has it (did you mean `engine`?)",
+            "rehearse.hcl:1:1: unknown option `engin`: no command accepts it (did you mean `engine`?)",
             "rehearse.hcl:2:11: `servers` takes one value, not a list",
             "rehearse.hcl:5:10: `keep` takes `true` or `false`",
             "rehearse.hcl:6:13: `timeout` of `up` cannot be `soon`: ",
-            "rehearse.hcl:7:3: unknown option `plant`: `up` does not have it",
+            "rehearse.hcl:7:3: unknown option `plant`: `up` does not accept it",
             "rehearse.hcl:9:1: unknown command `upp` (did you mean `up`?)",
             "rehearse.hcl:16:5: `within` is set twice",
             "rehearse.hcl:19:10: `format` cannot be `xml`: expected text, json",

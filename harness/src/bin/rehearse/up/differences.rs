@@ -17,7 +17,7 @@ pub fn text(adoption: &Adoption) -> String {
         }
     }
     let mut text = format!(
-        "agents as in {}, except for the differences listed here",
+        "the agents are configured as in {}, except for the differences listed here",
         adoption.source
     );
     let here = if adoption.filters.is_empty() && adoption.closed_there.is_empty() {

@@ -5,7 +5,6 @@ mod text;
 use std::cmp::Ordering;
 use std::rc::Rc;
 
-
 use self::text::call_text;
 use super::Question;
 use super::run::Renderer;
