@@ -274,7 +274,7 @@ impl Args {
         flag, opt_flag, Flag, bool, "a flag";
         job_text, opt_job_text, Job, JobText, "a job's text";
         texts, opt_texts, Texts, BTreeMap<String, String>, "an object of texts";
-        words, opt_words, Words, Vec<String>, "a list of texts";
+        words, opt_words, Words, Vec<String>, "a list of strings";
         json, opt_json, Json, Json, "any value";
         paths, opt_paths, Paths, BTreeMap<String, Json>, "paths with their values";
     }

@@ -387,7 +387,7 @@ impl Changes<'_> {
         self.set(
             "client.network_interface",
             quote("eth0"),
-            "the container's only one",
+            "the container has only one",
         );
         for (key, number) in [
             ("cpu_total_compute", CLIENT_COMPUTE_MHZ),

@@ -102,7 +102,7 @@ fn why_always_different(key: &str) -> Option<&'static str> {
             "limits.http_max_conns_per_client",
             "here, all requests come from one address",
         ),
-        ("client.network_interface", "the container's only one"),
+        ("client.network_interface", "the container has only one"),
         (
             "client.cpu_total_compute",
             "here, all clients have the same value",

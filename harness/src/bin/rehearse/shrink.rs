@@ -139,7 +139,7 @@ fn save_small(
                 "{left} of {all} steps remain after {runs} runs: {}",
                 small.display()
             ));
-            output::line(&format!("again: {command}"));
+            output::line(&format!("rerun: {command}"));
         }
     }
     Ok(ExitCode::SUCCESS)

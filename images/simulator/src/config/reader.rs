@@ -146,7 +146,7 @@ impl<'a> Reader<'a> {
             })
             .collect();
         if texts.is_none() {
-            self.wrong(key, "a list of texts");
+            self.wrong(key, "a list of strings");
         }
         texts
     }
