@@ -417,7 +417,10 @@ mod tests {
             adoption.note()
         };
         let text = note("1.11.3", Some(&declared));
-        assert!(text.ends_with("; Nomad 1.8.3 there, 1.11.3 here"), "{text}");
+        assert!(
+            text.ends_with("; Nomad 1.8.3 on AWS, 1.11.3 here"),
+            "{text}"
+        );
         for (version, declared) in [
             ("1.8.3", Some(&declared)),
             ("1.8.3+ent", Some(&declared)),

@@ -148,7 +148,7 @@ impl Witness {
                     Side::NotSet => Some(format!("not set {place}")),
                     Side::Value(_) | Side::Nothing => None,
                 };
-                let reasons: Vec<String> = [why(here, "here"), why(there, "there")]
+                let reasons: Vec<String> = [why(here, "here"), why(there, "in Terraform's output")]
                     .into_iter()
                     .flatten()
                     .collect();

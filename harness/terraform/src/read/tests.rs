@@ -60,7 +60,7 @@ output check.text { value = "${data.template_file.check.rendered}" }
         "write `aws_instance.node[0]`",
         "a name cannot contain a dot",
         "write `tags = {`",
-        "now `terraform.workspace`",
+        "use `terraform.workspace`",
     ] {
         assert!(
             messages.iter().any(|one| one.contains(part)),
