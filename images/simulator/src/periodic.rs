@@ -1,10 +1,11 @@
 //! The times of periodic jobs, and the jobs that they start.
 
-use chrono::{DateTime, TimeZone, Utc};
-use chrono_tz::Tz;
+mod local_time;
+
 use croner::Cron;
 use croner::parser::CronParser;
 
+use self::local_time::LocalTime;
 use crate::types::{Job, Nanos, Periodic, SECOND};
 
 /// Returns what is wrong with a schedule, with Nomad's messages.
@@ -58,10 +59,10 @@ fn parse(spec: &str) -> Result<Cron, String> {
         .map_err(|error| error.to_string())
 }
 
-fn zone(periodic: &Periodic) -> Option<Tz> {
+fn zone(periodic: &Periodic) -> Option<tz::TimeZone> {
     match periodic.time_zone.as_str() {
-        "" => Some(Tz::UTC),
-        name => name.parse().ok(),
+        "" => Some(tz::TimeZone::utc()),
+        name => local_time::zone(name),
     }
 }
 
@@ -69,10 +70,10 @@ fn zone(periodic: &Periodic) -> Option<Tz> {
 #[must_use]
 pub fn next(periodic: &Periodic, after: Nanos) -> Option<Nanos> {
     let zone = zone(periodic)?;
-    let after: DateTime<Tz> = Utc.timestamp_nanos(after).with_timezone(&zone);
+    let after = LocalTime::at(after.div_euclid(SECOND), &zone)?;
     let times = specs(periodic).into_iter().filter_map(|spec| {
         let found = parse(spec).ok()?.find_next_occurrence(&after, false).ok()?;
-        Some(found.timestamp() * SECOND)
+        found.seconds().checked_mul(SECOND)
     });
     times.min()
 }
@@ -114,7 +115,7 @@ mod tests {
     }
 
     fn at(text: &str) -> Nanos {
-        let parsed = DateTime::parse_from_rfc3339(text).expect("a time");
+        let parsed = chrono::DateTime::parse_from_rfc3339(text).expect("a time");
         parsed.timestamp() * SECOND
     }
 
@@ -135,6 +136,8 @@ mod tests {
             assert_eq!(found, Some(at(expected)), "{spec} {zone}");
         }
         assert_eq!(next(&cron("30 4 1 1 * 2020", "UTC"), from), None);
+        // Nanoseconds since 1970 end in the year 2262.
+        assert_eq!(next(&cron("30 4 1 1 * 2300", "UTC"), from), None);
     }
 
     #[test]
@@ -152,10 +155,15 @@ mod tests {
             &cron("30 2 * * *", "Europe/Berlin"),
             at("2026-03-29T00:00:00Z"),
         );
-        assert!(
-            found.is_some_and(|found| found < at("2026-03-30T01:00:00Z")),
-            "{found:?}"
-        );
+        assert_eq!(found, Some(at("2026-03-29T01:00:00Z")));
+    }
+
+    #[test]
+    fn a_time_that_daylight_saving_repeats_is_used_once() {
+        let schedule = cron("30 2 * * *", "Europe/Berlin");
+        let first = at("2026-10-25T00:30:00Z");
+        assert_eq!(next(&schedule, first - 1), Some(first));
+        assert_eq!(next(&schedule, first), Some(at("2026-10-26T01:30:00Z")));
     }
 
     #[test]
@@ -163,6 +171,7 @@ mod tests {
         for (spec, zone, text) in [
             ("99 * * * *", "UTC", "Invalid cron spec \"99 * * * *\""),
             ("", "UTC", "Must specify a spec"),
+            ("@daily", "europe/berlin", "Invalid time zone"),
             ("@daily", "Mars/Base", "Invalid time zone \"Mars/Base\""),
         ] {
             let found = problems(&cron(spec, zone));

@@ -1,15 +1,10 @@
 //! Draws the state of a cluster on a terminal. At 80 columns everything is shown; narrower terminals show the most
 //! important columns.
 
-use ratatui::Frame;
-use ratatui::Terminal;
-use ratatui::backend::TestBackend;
-use ratatui::layout::{Constraint, Layout, Rect};
-use ratatui::style::{Modifier, Style, Stylize as _};
-use ratatui::text::{Line, Span};
-use ratatui::widgets::{Block, Borders, Paragraph, Row, Table};
+use crossterm::style::{ContentStyle, Stylize as _};
 
 use super::columns::{Column, fit, shorten};
+use super::line::Line;
 use super::state::ClusterState;
 use crate::output::wrap;
 
@@ -56,36 +51,44 @@ const fn column(min_width: usize, left_out: Option<u8>) -> Column {
 }
 
 /// Returns the height of a section with this number of rows.
-fn section_height(count: usize) -> u16 {
-    u16::try_from(count + TITLE).unwrap_or(u16::MAX)
+fn section_height(count: usize) -> usize {
+    count + TITLE
 }
 
-/// Draws everything except the line with the keys.
-pub fn all(frame: &mut Frame<'_>, state: &ClusterState) {
-    let head_lines = head_of(state, frame.area().width);
-    let head = u16::try_from(head_lines.len()).unwrap_or(u16::MAX);
-    let available = frame.area().height.saturating_sub(head);
-    let heights = [head].into_iter().chain(section_heights(state, available));
-    let parts = Layout::vertical(heights.map(Constraint::Length)).split(frame.area());
-    frame.render_widget(Paragraph::new(head_lines), parts[0]);
-    let right = Line::from(state.time.clone()).right_aligned();
-    frame.render_widget(Paragraph::new(right), parts[0]);
-    agents(frame, parts[1], state);
-    allocations(frame, parts[2], state);
-    deployments_of(frame, parts[3], state);
-    events(frame, parts[4], state);
+/// The room for a section, in columns and lines.
+#[derive(Clone, Copy)]
+struct Area {
+    width: usize,
+    height: usize,
 }
 
-/// Shows the available keys in the last line.
-pub fn keys(frame: &mut Frame<'_>) {
-    let last = frame.area().rows().next_back();
-    let keys = Line::from(" q: quit ").dim().right_aligned();
-    frame.render_widget(keys, last.unwrap_or_default());
+/// Returns the lines that fill a terminal. The last one also shows the available keys.
+pub fn screen(state: &ClusterState, width: usize, height: usize) -> Vec<Line> {
+    let mut lines = all(state, width, height);
+    if let Some(last) = lines.pop() {
+        lines.push(last.with_right(Line::new(" q: quit ", plain().dim()), width));
+    }
+    lines
+}
+
+/// Returns `height` lines of `width` columns.
+fn all(state: &ClusterState, width: usize, height: usize) -> Vec<Line> {
+    let mut lines = head_of(state, width);
+    let heights = section_heights(state, height.saturating_sub(lines.len()));
+    let sections = [agents, allocations, deployments_of, events];
+    for (section, height) in sections.into_iter().zip(heights) {
+        let end = lines.len() + height;
+        lines.extend(section(Area { width, height }, state));
+        lines.resize(end, Line::default());
+    }
+    lines.resize(height, Line::default());
+    let fitted = lines.into_iter().map(|line| line.fitted(width, " "));
+    fitted.collect()
 }
 
 /// Returns the heights of the sections for agents, allocations, deployments and events. If there is little room,
 /// agents come first, then some of the running allocations and deployments, and finished ones last.
-fn section_heights(state: &ClusterState, available: u16) -> [u16; 4] {
+fn section_heights(state: &ClusterState, available: usize) -> [usize; 4] {
     let running = state
         .deployments
         .iter()
@@ -94,7 +97,7 @@ fn section_heights(state: &ClusterState, available: u16) -> [u16; 4] {
         section_height(state.agents.len()),
         section_height(allocations_shown(state)),
         section_height(state.deployments.len().clamp(1, DEPLOYMENTS)),
-        u16::MAX,
+        usize::MAX,
     ];
     let minimum = [
         wanted[0],
@@ -124,7 +127,7 @@ fn section_heights(state: &ClusterState, available: u16) -> [u16; 4] {
 }
 
 /// Returns what [`all`] draws as text, high enough for everything except old events.
-pub fn text(state: &ClusterState, width: u16) -> String {
+pub fn text(state: &ClusterState, width: usize) -> String {
     let rows = [
         state.agents.len(),
         allocations_shown(state),
@@ -132,35 +135,26 @@ pub fn text(state: &ClusterState, width: u16) -> String {
         state.events.len().clamp(1, EVENTS),
     ];
     let head = head_of(state, width).len();
-    let head = u16::try_from(head).unwrap_or(u16::MAX);
-    let height = head + rows.iter().map(|count| section_height(*count)).sum::<u16>();
-    let backend = TestBackend::new(width, height.max(13));
-    let Ok(mut terminal) = Terminal::new(backend);
-    let Ok(_) = terminal.draw(|frame| all(frame, state));
-    let buffer = terminal.backend().buffer();
-    let rows = buffer.content().chunks(usize::from(width));
-    let line = |cells: &[ratatui::buffer::Cell]| {
-        let text: String = cells.iter().map(ratatui::buffer::Cell::symbol).collect();
-        text.trim_end().to_owned()
-    };
-    rows.map(line)
-        .collect::<Vec<_>>()
-        .join("\n")
-        .trim_end()
-        .to_owned()
+    let height = head + rows.map(section_height).iter().sum::<usize>();
+    let lines = all(state, width, height.max(13));
+    let lines: Vec<String> = lines
+        .iter()
+        .map(|line| line.text().trim_end().to_owned())
+        .collect();
+    lines.join("\n").trim_end().to_owned()
 }
 
 /// The lines above the sections.
-fn head_of(state: &ClusterState, width: u16) -> Vec<Line<'static>> {
-    let leader = match &state.leader {
-        Some(name) => Span::from(format!("leader {name}")),
-        None => "no leader".red(),
+fn head_of(state: &ClusterState, width: usize) -> Vec<Line> {
+    let name = Line::new(&state.cluster, plain().bold()).with("  ", plain());
+    let left = match &state.leader {
+        Some(leader) => name.with(&format!("leader {leader}"), plain()),
+        None => name.with("no leader", style(true)),
     };
-    let left = Line::from(vec![state.cluster.clone().bold(), "  ".into(), leader]);
+    let mut lines = vec![left.with_right(Line::new(&state.time, plain()), width)];
     // On separate lines, so that the word SIMULATED is never cut off.
-    let engine = wrap(&state.engine, usize::from(width.max(1)));
-    let mut lines = vec![left];
-    lines.extend(engine.into_iter().map(Line::from));
+    let engine = wrap(&state.engine, width.max(1));
+    lines.extend(engine.iter().map(|text| Line::new(text, plain())));
     lines
 }
 
@@ -171,58 +165,57 @@ fn allocations_shown(state: &ClusterState) -> usize {
     (live.len() + finished.len().min(FINISHED + 1)).max(1)
 }
 
-fn titled(title: String) -> Block<'static> {
-    Block::new()
-        .borders(Borders::TOP)
-        .title(title)
-        .title_style(Style::new().add_modifier(Modifier::BOLD))
+fn title_line(title: &str, area: Area) -> Line {
+    Line::new(title, plain().bold()).fitted(area.width, "─")
 }
 
-fn style(has_problem: bool) -> Style {
+fn plain() -> ContentStyle {
+    ContentStyle::new()
+}
+
+fn style(has_problem: bool) -> ContentStyle {
     if has_problem {
-        Style::new().red()
+        plain().dark_red()
     } else {
-        Style::new()
+        plain()
     }
 }
 
 /// Draws a section with a table. Each row has its cells, and whether it is shown in red. If there is not enough room,
 /// columns and the last rows are left out, and the rows are counted.
 fn section(
-    frame: &mut Frame<'_>,
-    area: Rect,
-    title: String,
+    area: Area,
+    title: &str,
     columns: &[Column],
     rows: Vec<(Vec<String>, bool)>,
-) {
+) -> Vec<Line> {
     let (cells, has_problem): (Vec<Vec<String>>, Vec<bool>) = rows.into_iter().unzip();
-    let shown = fit(columns, &cells, usize::from(area.width));
+    let shown = fit(columns, &cells, area.width);
     let row = |(cells, has_problem): (&Vec<String>, bool)| {
-        let cells = shown.iter().map(|(at, width)| match at {
-            0 => shorten(&cells[*at], *width),
-            _ => cells[*at].clone(),
-        });
-        Row::new(cells.collect::<Vec<_>>()).style(style(has_problem))
+        let mut line = Line::default();
+        for (index, &(at, width)) in shown.iter().enumerate() {
+            let cell = match at {
+                0 => Line::new(&shorten(&cells[at], width), style(has_problem)),
+                _ => Line::new(&cells[at], style(has_problem)),
+            };
+            // The last column gets the remaining width.
+            line = match index + 1 == shown.len() {
+                true => line.followed_by(cell),
+                false => line.followed_by(cell.fitted(width, " ")).with(" ", plain()),
+            };
+        }
+        line
     };
-    let mut rows: Vec<Row<'static>> = cells.iter().zip(has_problem).map(row).collect();
-    let height = usize::from(area.height).saturating_sub(TITLE);
-    let more = rows.len().saturating_sub(height);
-    let mut widths: Vec<Constraint> = shown
-        .iter()
-        .map(|(_, width)| Constraint::Length(u16::try_from(*width).unwrap_or(u16::MAX)))
-        .collect();
-    // The last column gets the remaining width.
-    if let Some(last) = widths.last_mut() {
-        *last = Constraint::Fill(1);
+    let height = area.height.saturating_sub(TITLE);
+    let mut lines = vec![title_line(title, area)];
+    lines.extend(cells.iter().zip(has_problem).take(height).map(row));
+    if cells.len() > height && height > 0 {
+        lines[height] = Line::new(&format!("… {} more", cells.len() - height + 1), plain());
     }
-    if more > 0 && height > 0 {
-        rows.truncate(height - 1);
-        rows.push(Row::new([format!("… {} more", more + 1)]));
-    }
-    frame.render_widget(Table::new(rows, widths).block(titled(title)), area);
+    lines
 }
 
-fn agents(frame: &mut Frame<'_>, area: Rect, state: &ClusterState) {
+fn agents(area: Area, state: &ClusterState) -> Vec<Line> {
     let title = match &state.error {
         None => "Agents ".to_owned(),
         Some(error) => format!("Agents (some information is missing: {error}) "),
@@ -238,10 +231,10 @@ fn agents(frame: &mut Frame<'_>, area: Rect, state: &ClusterState) {
         ];
         (cells.map(Clone::clone).to_vec(), one.has_problem)
     });
-    section(frame, area, title, &AGENTS, rows.collect());
+    section(area, &title, &AGENTS, rows.collect())
 }
 
-fn allocations(frame: &mut Frame<'_>, area: Rect, state: &ClusterState) {
+fn allocations(area: Area, state: &ClusterState) -> Vec<Line> {
     let running = state
         .allocations
         .iter()
@@ -262,10 +255,10 @@ fn allocations(frame: &mut Frame<'_>, area: Rect, state: &ClusterState) {
         ];
         (cells.to_vec(), one.has_problem)
     });
-    section(frame, area, title, &ALLOCATIONS, rows.collect());
+    section(area, &title, &ALLOCATIONS, rows.collect())
 }
 
-fn deployments_of(frame: &mut Frame<'_>, area: Rect, state: &ClusterState) {
+fn deployments_of(area: Area, state: &ClusterState) -> Vec<Line> {
     let rows = state.deployments.iter().map(|one| {
         let cells = [
             one.job.clone(),
@@ -275,20 +268,22 @@ fn deployments_of(frame: &mut Frame<'_>, area: Rect, state: &ClusterState) {
         ];
         (cells.to_vec(), one.has_problem)
     });
-    let title = "Deployments ".to_owned();
-    section(frame, area, title, &DEPLOYMENT, rows.collect());
+    section(area, "Deployments ", &DEPLOYMENT, rows.collect())
 }
 
 /// Draws the last events that fit, the newest last.
-fn events(frame: &mut Frame<'_>, area: Rect, state: &ClusterState) {
-    let height = usize::from(area.height).saturating_sub(TITLE);
-    let old = state.events.len().saturating_sub(height);
-    let lines = state.events[old..]
-        .iter()
-        .map(|line| Line::from(line.clone()));
-    let title = titled("Events ".to_owned());
-    let lines: Vec<_> = lines.collect();
-    frame.render_widget(Paragraph::new(lines).block(title), area);
+fn events(area: Area, state: &ClusterState) -> Vec<Line> {
+    let old = state
+        .events
+        .len()
+        .saturating_sub(area.height.saturating_sub(TITLE));
+    let mut lines = vec![title_line("Events ", area)];
+    lines.extend(
+        state.events[old..]
+            .iter()
+            .map(|text| Line::new(text, plain())),
+    );
+    lines
 }
 
 #[cfg(test)]
@@ -405,17 +400,10 @@ mod tests {
 
     #[test]
     fn on_15_rows_running_allocations_are_shown_and_finished_deployments_are_not() {
-        let mut terminal = Terminal::new(TestBackend::new(80, 15)).unwrap();
         let mut state = state();
         state.agents = [state.agents.clone(), state.agents].concat();
         state.deployments[0].status = "successful".to_owned();
-        let draw = |frame: &mut Frame<'_>| {
-            all(frame, &state);
-            keys(frame);
-        };
-        terminal.draw(draw).unwrap();
-        let cells = terminal.backend().buffer().content().iter();
-        let shown: String = cells.map(ratatui::buffer::Cell::symbol).collect();
+        let shown: String = screen(&state, 80, 15).iter().map(Line::text).collect();
         for part in ["Allocations: 2 of 3", "stopping", "Events", "q: quit"] {
             assert!(shown.contains(part), "{part}: {shown}");
         }
@@ -424,15 +412,30 @@ mod tests {
 
     #[test]
     fn hidden_rows_are_counted_and_problems_are_red() {
-        let backend = TestBackend::new(80, 14);
-        let mut terminal = Terminal::new(backend).unwrap();
         let mut state = state();
         state.allocations = vec![state.allocations[2].clone(); 30];
         state.leader = None;
-        terminal.draw(|frame| all(frame, &state)).unwrap();
-        insta::assert_snapshot!(terminal.backend());
-        let buffer = terminal.backend().buffer();
-        assert_eq!(buffer[(0, 3)].fg, ratatui::style::Color::Red);
-        assert_eq!(buffer[(0, 4)].fg, ratatui::style::Color::Reset);
+        let lines = all(&state, 80, 14);
+        let quoted = lines.iter().map(|line| format!("\"{}\"\n", line.text()));
+        insta::assert_snapshot!(quoted.collect::<String>());
+        let is_red = |line: &Line, name: &str| {
+            line.to_string()
+                .starts_with(&format!("{}", name.dark_red()))
+        };
+        crossterm::style::force_color_output(true);
+        assert!(is_red(&lines[3], "server-1"), "{}", lines[3]);
+        assert_eq!(lines[4].to_string(), lines[4].text());
+    }
+
+    #[test]
+    fn terminals_of_all_sizes_are_filled_exactly() {
+        for (width, height) in [(0, 0), (1, 1), (1, 40), (12, 3), (33, 9), (200, 60)] {
+            let lines = screen(&state(), width, height);
+            let widths: Vec<usize> = lines
+                .iter()
+                .map(|line| line.text().chars().count())
+                .collect();
+            assert_eq!(widths, vec![width; height]);
+        }
     }
 }

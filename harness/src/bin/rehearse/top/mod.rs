@@ -6,7 +6,9 @@
 mod columns;
 mod draw;
 mod events;
+mod line;
 mod query;
+mod screen;
 mod state;
 
 use std::io::IsTerminal as _;
@@ -14,21 +16,22 @@ use std::process::ExitCode;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use crossterm::event::{self, Event, KeyCode, KeyEventKind, KeyModifiers};
 use nomad_harness::target::docker::DockerCluster;
-use ratatui::crossterm::event::{self, Event, KeyCode, KeyEventKind, KeyModifiers};
 
 use super::Context;
 use super::failure::Failure;
 use super::names;
 use super::{output, signals};
 use events::RecentEvents;
+use screen::Screen;
 
 /// How often the state is updated.
 const INTERVAL: Duration = Duration::from_secs(1);
 /// How long `--once` waits for recent events.
 const EVENTS_WAIT: Duration = Duration::from_millis(400);
 /// Width of the output if it is not a terminal.
-const WIDTH: u16 = 80;
+const WIDTH: usize = 80;
 
 /// Watch a cluster live: agents, nodes, allocations, deployments, events. Press `q` to quit.
 #[derive(clap::Args)]
@@ -53,8 +56,8 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         // `follow` never returns, so this always ends with the timeout.
         drop(tokio::time::timeout(EVENTS_WAIT, events::follow(&cluster, &events)).await);
         let state = query::cluster_state(&cluster, &events).await;
-        let columns = output::terminal_columns().and_then(|columns| u16::try_from(columns).ok());
-        output::text(&draw::text(&state, columns.unwrap_or(WIDTH)));
+        let width = output::terminal_columns().unwrap_or(WIDTH);
+        output::text(&draw::text(&state, width));
         return Ok(ExitCode::SUCCESS);
     }
     if !std::io::stdout().is_terminal() {
@@ -64,9 +67,8 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         let (cluster, events) = (cluster.clone(), events.clone());
         async move { events::follow(&cluster, &events).await }
     });
-    let mut terminal = ratatui::try_init().map_err(Failure::environment)?;
-    let outcome = show(&cluster, &events, &mut terminal).await;
-    ratatui::restore();
+    let screen = Screen::open().map_err(Failure::environment)?;
+    let outcome = show(&cluster, &events, screen).await;
     listener.abort();
     outcome.map(|()| ExitCode::SUCCESS)
 }
@@ -74,7 +76,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
 async fn show(
     cluster: &DockerCluster,
     events: &Mutex<RecentEvents>,
-    terminal: &mut ratatui::DefaultTerminal,
+    mut screen: Screen,
 ) -> Result<(), Failure> {
     let mut keys = keys();
     let mut interrupted = Box::pin(signals::interrupted());
@@ -91,10 +93,7 @@ async fn show(
             },
         }
         if let Some(state) = &state {
-            let drawn = terminal.draw(|frame| {
-                draw::all(frame, state);
-                draw::keys(frame);
-            });
+            let drawn = screen.draw(|width, height| draw::screen(state, width, height));
             drawn.map_err(Failure::environment)?;
         }
     }
