@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -10,7 +9,9 @@ use rehearse_hcl::render;
 use rehearse_hcl::template::Style;
 
 use super::eval::Scope;
-use super::source::{Origin, Site, Source};
+use super::functions::cleaned;
+use super::provenance::Provenance;
+use super::source::{Origin, Site};
 use super::value::{Unknown, Value, Why};
 
 /// Returns whether a resource only computes a text, like the data source of the same type.
@@ -24,17 +25,22 @@ pub(super) fn add_computed_result(
     attributes: &mut BTreeMap<String, Value>,
     dir: &Path,
     site: &Site,
+    provenance: &Provenance,
 ) {
     let computed = match kind {
-        "template_file" => Some(("rendered", template_file(attributes, dir, site))),
+        "template_file" => Some(("rendered", template_file(attributes, dir, site, provenance))),
         "cloudinit_config" | "template_cloudinit_config" => {
-            Some(("rendered", cloudinit_config(attributes, site)))
+            Some(("rendered", cloudinit_config(attributes, site, provenance)))
         }
         "local_file" => attributes
             .get("filename")
             .and_then(Value::to_text)
-            .and_then(|path| std::fs::read_to_string(dir.join(path)).ok())
-            .map(|text| ("content", Value::String(text))),
+            .and_then(|path| {
+                let path = dir.join(path);
+                let text = std::fs::read_to_string(&path).ok()?;
+                provenance.add_file(&text, &cleaned(&path));
+                Some(("content", Value::String(text)))
+            }),
         "null_data_source" => attributes
             .get("inputs")
             .cloned()
@@ -48,7 +54,11 @@ pub(super) fn add_computed_result(
 
 /// Evaluates `data "cloudinit_config"`, which combines its parts into a MIME message. By default, the message
 /// is compressed and in base64. The text is the same as with the real provider, but not the compressed bytes.
-fn cloudinit_config(attributes: &BTreeMap<String, Value>, site: &Site) -> Value {
+fn cloudinit_config(
+    attributes: &BTreeMap<String, Value>,
+    site: &Site,
+    provenance: &Provenance,
+) -> Value {
     let unknown_setting = |name: &str| match attributes.get(name) {
         Some(Value::Unknown(unknown)) => Some(unknown.clone()),
         _ => None,
@@ -64,6 +74,7 @@ fn cloudinit_config(attributes: &BTreeMap<String, Value>, site: &Site) -> Value 
         "Content-Type: multipart/mixed; boundary=\"{boundary}\"\nMIME-Version: 1.0\r\n\r\n"
     );
     let mut unknowns = Vec::new();
+    let mut contents = Vec::new();
     let parts = attributes.get("part").and_then(Value::elements);
     for (index, part) in parts.unwrap_or_default().iter().enumerate() {
         let mut part_text = |name: &str| match part.attribute(name) {
@@ -90,9 +101,13 @@ fn cloudinit_config(attributes: &BTreeMap<String, Value>, site: &Site) -> Value 
             text.push_str(&format!("X-Merge-Type: {merge}\r\n"));
         }
         text.push_str("\r\n");
-        text.push_str(&part_text("content").unwrap_or_default());
+        let content = part_text("content").unwrap_or_default();
+        text.push_str(&content);
+        contents.push(content);
     }
     text.push_str(&format!("\r\n--{boundary}--\r\n"));
+    let contents: Vec<&str> = contents.iter().map(String::as_str).collect();
+    provenance.add_combined(&text, &contents);
     let rendered = encode(text, flag("gzip"), flag("base64_encode"), site);
     if unknowns.is_empty() {
         return rendered;
@@ -119,12 +134,18 @@ fn encode(text: String, gzip: bool, base64: bool, site: &Site) -> Value {
 
 /// Changes a template for Terraform 0.11 so that current versions give the same result. In that version, `%{` had no
 /// special meaning, and `$$` was always one `$`, as in `$$NAME`.
-pub(super) fn update_template(kind: &str, attributes: &mut BTreeMap<String, Value>) {
+pub(super) fn update_template(
+    kind: &str,
+    attributes: &mut BTreeMap<String, Value>,
+    provenance: &Provenance,
+) {
     if let Some(Value::String(text)) = attributes
         .get_mut("template")
         .filter(|_| kind == "template_file")
     {
-        *text = with_single_dollars(text).replace("%{", "%%{");
+        let updated = with_single_dollars(text).replace("%{", "%%{");
+        provenance.add_edited(&updated, text);
+        *text = updated;
     }
 }
 
@@ -146,7 +167,12 @@ fn with_single_dollars(template: &str) -> String {
 }
 
 /// Evaluates `data "template_file"`, which older configurations use instead of the function `templatefile`.
-fn template_file(attributes: &BTreeMap<String, Value>, dir: &Path, site: &Site) -> Value {
+fn template_file(
+    attributes: &BTreeMap<String, Value>,
+    dir: &Path,
+    site: &Site,
+    provenance: &Provenance,
+) -> Value {
     let text = match attributes.get("template") {
         Some(Value::String(text)) => text.clone(),
         Some(Value::Unknown(unknown)) => return Value::Unknown(unknown.clone()),
@@ -164,13 +190,10 @@ fn template_file(attributes: &BTreeMap<String, Value>, dir: &Path, site: &Site) 
         .cloned()
         .unwrap_or_default();
     let length = text.len();
-    let source = Arc::new(Source::new(site.file.clone(), text));
-    match render(
-        &Origin::whole(source),
-        length,
-        Style::Plain,
-        &Scope::new(None, dir).with(&vars),
-    ) {
+    let written = provenance.of(&text);
+    let origin = Origin::of_value(text, &site.file, written);
+    let scope = Scope::new(None, dir).recording(provenance);
+    match render(&origin, length, Style::Plain, &scope.with(&vars)) {
         Ok(value) => value,
         Err(error) => Value::Unknown(Unknown::of(Why::Error, error.message, site.clone())),
     }
@@ -193,7 +216,8 @@ mod tests {
         let mut attributes: BTreeMap<String, Value> = settings.iter().map(owned).collect();
         attributes.insert("part".to_owned(), parts);
         let site = Site::start_of(Path::new("main.tf"));
-        add_computed_result("cloudinit_config", &mut attributes, Path::new("."), &site);
+        let (dir, provenance) = (Path::new("."), Provenance::default());
+        add_computed_result("cloudinit_config", &mut attributes, dir, &site, &provenance);
         attributes.remove("rendered").unwrap()
     }
 
@@ -241,8 +265,9 @@ mod tests {
                 ("template".to_owned(), Value::string(template)),
                 ("vars".to_owned(), Value::Object(vars)),
             ]);
-            update_template("template_file", &mut attributes);
-            template_file(&attributes, Path::new("."), &site).to_text()
+            let provenance = Provenance::default();
+            update_template("template_file", &mut attributes, &provenance);
+            template_file(&attributes, Path::new("."), &site, &provenance).to_text()
         };
         for (template, expected) in [
             ("echo $$NAME ${a}", "echo $NAME 1"),

@@ -14,7 +14,7 @@ use hcl_edit::structure::Block;
 use rehearse_hcl::order::compute;
 
 use super::definition::{Declared, Definition, ResourceId};
-use super::eval::{EvalError, Scope, fault};
+use super::eval::{EvalError, Scope, eval, fault};
 use super::order::{Cache, Part};
 use super::provider::{self, Providers};
 use super::resource::{Resource, eval_or_unknown};
@@ -89,6 +89,15 @@ impl ModuleInstance {
             let address = format!("{}{}", location.prefix, site.file.display());
             shared.add_accepted_mistake(address, fault(site.clone(), message));
         }
+        // Default values were evaluated before there was a record of places, so they are evaluated again.
+        let scope = Scope::new(None, &shared.dir).recording(&shared.provenance);
+        for (name, declared) in &definition.variables {
+            if variables.get(name).is_some_and(|variable| variable.default)
+                && let Some((default, origin)) = declared.argument("default")
+            {
+                drop(eval(&default.value, origin, &scope));
+            }
+        }
         Self {
             shared,
             providers: passed.with_configured_in(&definition, &location.prefix),
@@ -105,7 +114,7 @@ impl ModuleInstance {
     }
 
     pub(super) fn scope(&self) -> Scope<'_> {
-        Scope::new(Some(self), &self.shared.dir)
+        Scope::new(Some(self), &self.shared.dir).recording(&self.shared.provenance)
     }
 
     /// Returns whether an error is about a variable that has its default value.

@@ -32,12 +32,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
+use self::provenance::Provenance;
 use self::source::{Site, Source};
 use self::value::{Cause, Value, Why};
 
-#[doc(hidden)]
-pub use rehearse_hcl::functions;
 pub use rehearse_hcl::{Field, Number, Type, eval, source, value};
+#[doc(hidden)]
+pub use rehearse_hcl::{functions, provenance};
 
 pub use self::eval::EvalError;
 #[expect(deprecated, reason = "the old name stays available")]
@@ -91,6 +92,7 @@ pub struct Configuration {
     pub outdated: Vec<Remark>,
     /// The files that were read.
     pub sources: Vec<std::sync::Arc<Source>>,
+    provenance: std::sync::Arc<Provenance>,
     missing_names: MissingNames,
     index: index::Index,
 }
@@ -99,6 +101,13 @@ pub struct Configuration {
 type MissingNames = BTreeSet<(Site, String)>;
 
 impl Configuration {
+    /// Returns where the lines of its texts come from. It is empty for the output of Terraform.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn provenance(&self) -> &std::sync::Arc<Provenance> {
+        &self.provenance
+    }
+
     /// Returns the errors that would prevent Terraform from creating anything, without duplicates. For a
     /// configuration in the syntax of Terraform 0.11, returns only those about undeclared names and missing arguments
     /// of modules, because that version refuses these, too.

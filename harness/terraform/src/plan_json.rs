@@ -112,6 +112,7 @@ pub fn read_text(source: &Arc<Source>) -> Result<Configuration, PlanJsonError> {
         resources: reader.resources,
         unevaluated: reader.unevaluated,
         sources: vec![Arc::clone(source)],
+        provenance: Arc::default(),
         missing_names: crate::MissingNames::new(),
         index: crate::index::Index::default(),
     })

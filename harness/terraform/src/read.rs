@@ -3,6 +3,7 @@
 use std::cell::RefCell;
 use std::path::Path;
 use std::rc::Rc;
+use std::sync::Arc;
 
 use crate::collector::Collector;
 use crate::definition::{Definition, DefinitionError};
@@ -10,6 +11,7 @@ use crate::eval::EvalError;
 use crate::fetched::DownloadedModules;
 use crate::instance::{DefinitionCache, ModuleInstance, SharedState};
 use crate::order::{EarlyValues, is_cycle};
+use crate::provenance::Provenance;
 use crate::remote_state::OtherStates;
 use crate::requirements::requirements;
 use crate::variables::{self, Inputs, VariableError};
@@ -55,6 +57,7 @@ pub(crate) fn read_nested(
     let folders = Folders {
         definitions: Rc::new(DefinitionCache::default()),
         other_states: Rc::new(OtherStates::at_depth(depth)),
+        provenance: Arc::default(),
     };
     let mut previous_values = EarlyValues::default();
     let mut previous_cycles = usize::MAX;
@@ -89,10 +92,11 @@ fn undeclared_remarks(given: &variables::Given) -> impl Iterator<Item = Remark> 
     })
 }
 
-/// What was read in other folders. All rounds share it.
+/// What was read in the folders. All rounds share it.
 struct Folders {
     definitions: Rc<DefinitionCache>,
     other_states: Rc<OtherStates>,
+    provenance: Arc<Provenance>,
 }
 
 /// Returns what the modules share in one round.
@@ -122,6 +126,7 @@ fn shared_state(
         instance_count: limits::InstanceCounter::default(),
         definitions: Rc::clone(&folders.definitions),
         other_states: Rc::clone(&folders.other_states),
+        provenance: Arc::clone(&folders.provenance),
         previous_values,
         needed_early: RefCell::default(),
         instances: RefCell::default(),
@@ -186,6 +191,7 @@ fn evaluate_once(
         remarks: collector.remarks,
         outdated,
         sources: collector.sources,
+        provenance: Arc::clone(&shared.provenance),
         missing_names: shared.missing_names.take(),
         index: index::Index::default(),
     };

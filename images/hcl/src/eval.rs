@@ -18,6 +18,7 @@ use super::loops::for_value;
 use super::number::Number;
 use super::operators;
 use super::outdated;
+use super::provenance::Provenance;
 use super::render::{heredoc, render, render_parsed};
 use super::source::{Code, Origin, Site, SyntaxError};
 use super::template::Style;
@@ -186,6 +187,8 @@ pub struct Scope<'a> {
     pub dir: &'a Path,
     /// The language of the expression.
     pub language: &'static Language,
+    /// Where the places of texts are recorded, if they are needed.
+    pub(crate) provenance: Option<&'a Provenance>,
     bindings: Option<&'a BTreeMap<String, Value>>,
     parent: Option<&'a Scope<'a>>,
 }
@@ -204,8 +207,18 @@ impl<'a> Scope<'a> {
             names,
             dir,
             language,
+            provenance: None,
             bindings: None,
             parent: None,
+        }
+    }
+
+    /// Returns a scope that records where the lines of texts come from.
+    #[must_use]
+    pub fn recording(self, provenance: &'a Provenance) -> Self {
+        Self {
+            provenance: Some(provenance),
+            ..self
         }
     }
 
@@ -213,11 +226,9 @@ impl<'a> Scope<'a> {
     #[must_use]
     pub fn with(&'a self, bindings: &'a BTreeMap<String, Value>) -> Scope<'a> {
         Scope {
-            names: self.names,
-            dir: self.dir,
-            language: self.language,
             bindings: Some(bindings),
             parent: Some(self),
+            ..*self
         }
     }
 
@@ -248,7 +259,7 @@ pub fn eval(expr: &Expression, origin: &Origin, scope: &Scope<'_>) -> Evaluated 
         Expression::Null(_) => Ok(Value::Null),
         Expression::Bool(value) => Ok(Value::Bool(*value.value())),
         Expression::Number(number) => read_number(number, expr, origin),
-        Expression::String(text) => Ok(Value::String(text.value().clone())),
+        Expression::String(text) => Ok(string(text.value(), expr, origin, scope)),
         Expression::StringTemplate(template) if scope.language.parsed_templates => {
             render_parsed(template.iter(), 0, origin, scope)
         }
@@ -310,6 +321,15 @@ pub fn eval(expr: &Expression, origin: &Origin, scope: &Scope<'_>) -> Evaluated 
         }
         Expression::ForExpr(for_expr) => for_value(for_expr, origin, scope, &site()),
     }
+}
+
+/// Returns a string without interpolations. All its lines were written in one line.
+fn string(text: &str, expr: &Expression, origin: &Origin, scope: &Scope<'_>) -> Value {
+    if let (Some(provenance), Some(span)) = (scope.provenance, expr.span()) {
+        let sites = std::iter::repeat_with(|| origin.written_at(span.start));
+        provenance.add(text, sites);
+    }
+    Value::string(text)
 }
 
 /// Parses a number from its text, because the parser's own number is a binary fraction.

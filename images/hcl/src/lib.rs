@@ -16,6 +16,7 @@ mod number;
 mod operators;
 pub mod order;
 pub mod outdated;
+pub mod provenance;
 mod render;
 mod sensitive;
 mod slips;

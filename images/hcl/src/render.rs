@@ -3,7 +3,8 @@
 use super::eval::{EvalError, Evaluated, Scope, eval_code, fault, unsupported_error};
 use super::limits;
 use super::loops::{bind, pairs};
-use super::source::{Code, Origin, Source};
+use super::provenance::{Provenance, TEXT_BYTES_MAX};
+use super::source::{Code, Origin, Site};
 use super::template::{self, Node, Style};
 use super::tree;
 use super::value::{Unknown, Value, Why};
@@ -36,9 +37,16 @@ fn render_all(nodes: &[Node], origin: &Origin, scope: &Scope<'_>) -> Evaluated {
     if let [Node::Value(code)] = nodes {
         return eval_code(code, scope);
     }
-    let mut rendering = Rendering::default();
+    let mut rendering = Rendering {
+        origin,
+        provenance: scope.provenance,
+        text: String::new(),
+        unknowns: Vec::new(),
+        sites: Vec::new(),
+        has_site: false,
+    };
     rendering.add_all(nodes, scope)?;
-    Ok(rendering.finish(&origin.source))
+    Ok(rendering.finish())
 }
 
 /// Renders a heredoc, from `<<` to its closing marker.
@@ -62,20 +70,28 @@ pub(super) fn heredoc(origin: &Origin, length: usize, scope: &Scope<'_>) -> Eval
 }
 
 /// A text that is being rendered. Unknown parts are replaced with a mark.
-#[derive(Default)]
-struct Rendering {
+struct Rendering<'a> {
+    origin: &'a Origin,
+    provenance: Option<&'a Provenance>,
     text: String,
     unknowns: Vec<Unknown>,
+    /// For each line, the place of its first character that is not white space.
+    sites: Vec<Option<Site>>,
+    /// Whether `sites` contains the current line.
+    has_site: bool,
 }
 
-impl Rendering {
+impl Rendering<'_> {
     fn add_all(&mut self, nodes: &[Node], scope: &Scope<'_>) -> Result<(), EvalError> {
         nodes.iter().try_for_each(|node| self.add(node, scope))
     }
 
     fn add(&mut self, node: &Node, scope: &Scope<'_>) -> Result<(), EvalError> {
         match node {
-            Node::Literal(text) => self.text.push_str(text),
+            Node::Literal(text, offset) => {
+                let origin = self.origin;
+                self.push(text, |_| origin.written_at(*offset));
+            }
             Node::Value(code) => {
                 let value = eval_code(code, scope)?;
                 self.add_value(value, code)?;
@@ -90,7 +106,7 @@ impl Rendering {
                 then,
                 otherwise,
             } => match eval_code(condition, scope)? {
-                Value::Unknown(unknown) => self.add_unknown(unknown),
+                Value::Unknown(unknown) => self.add_unknown(unknown, condition),
                 value => match value.as_bool() {
                     Some(true) => self.add_all(then, scope)?,
                     Some(false) => self.add_all(otherwise, scope)?,
@@ -110,7 +126,7 @@ impl Rendering {
             } => {
                 let site = collection.origin.site(collection.expr.span());
                 match pairs(eval_code(collection, scope)?, &site)? {
-                    Err(unknown) => self.add_unknown(unknown),
+                    Err(unknown) => self.add_unknown(unknown, collection),
                     Ok(pairs) => {
                         for (each_key, each_value) in pairs {
                             let bindings = bind(key.as_deref(), value, each_key, each_value);
@@ -126,17 +142,17 @@ impl Rendering {
     fn add_value(&mut self, value: Value, code: &Code) -> Result<(), EvalError> {
         let site = || code.origin.site(code.expr.span());
         if let Some(unknown) = value.unknown("a part of it") {
-            self.add_unknown(unknown);
+            self.add_unknown(unknown, code);
             return Ok(());
         }
         match (value.to_text(), value) {
-            (Some(text), _) => self.text.push_str(&text),
+            (Some(text), _) => self.insert(&text, code),
             (None, Value::Null) => return Err(fault(site(), "null cannot be part of a text")),
-            (None, Value::Number(_)) => self.add_unknown(Unknown::of(
-                Why::Function,
-                "a number with infinitely many decimals, which Terraform rounds to 512 bits",
-                site(),
-            )),
+            (None, Value::Number(_)) => {
+                let what =
+                    "a number with infinitely many decimals, which Terraform rounds to 512 bits";
+                self.add_unknown(Unknown::of(Why::Function, what, site()), code);
+            }
             (None, other) => {
                 return Err(fault(
                     site(),
@@ -150,17 +166,45 @@ impl Rendering {
         Ok(())
     }
 
-    fn add_unknown(&mut self, unknown: Unknown) {
-        self.text.push_str(&unknown.in_part());
+    fn add_unknown(&mut self, unknown: Unknown, code: &Code) {
+        self.insert(&unknown.in_part(), code);
         self.unknowns.push(unknown);
     }
 
-    fn finish(self, source: &Source) -> Value {
+    /// Adds the result of an expression. Lines without a place of their own get that of the expression.
+    fn insert(&mut self, text: &str, code: &Code) {
+        let own = self.provenance.and_then(|provenance| provenance.of(text));
+        self.push(text, |index| {
+            let own = own.as_ref().and_then(|sites| sites[index].clone());
+            own.or_else(|| code.origin.written_at(0))
+        });
+    }
+
+    /// Adds text. `site_of` returns the place of one of its lines, counted from 0.
+    fn push(&mut self, text: &str, site_of: impl Fn(usize) -> Option<Site>) {
+        self.text.push_str(text);
+        if self.provenance.is_none() || self.text.len() > TEXT_BYTES_MAX {
+            return;
+        }
+        for (index, line) in text.split_inclusive('\n').enumerate() {
+            let ends = line.ends_with('\n');
+            if !self.has_site && (ends || !line.trim().is_empty()) {
+                self.sites.push(site_of(index));
+                self.has_site = true;
+            }
+            self.has_site &= !ends;
+        }
+    }
+
+    fn finish(self) -> Value {
+        if let Some(provenance) = self.provenance {
+            provenance.add(&self.text, self.sites);
+        }
         if self.unknowns.is_empty() {
             return Value::String(self.text);
         }
         let mut unknown = Unknown::joined(
-            format!("a text in {}", source.path.display()),
+            format!("a text in {}", self.origin.source.path.display()),
             &self.unknowns,
         );
         unknown.partial = Some(self.text);

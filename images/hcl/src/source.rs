@@ -11,6 +11,7 @@ use hcl_edit::structure::Body;
 use regex::Regex;
 use serde::{Deserialize, Serialize};
 
+use super::provenance::LineSites;
 use super::{duplicates, text};
 
 /// A position in a file, or an option of the command line, which has no lines.
@@ -28,9 +29,14 @@ impl Site {
     /// Returns the beginning of a file.
     #[must_use]
     pub fn start_of(file: &Path) -> Self {
+        Self::line_of(file, 1)
+    }
+
+    /// Returns the beginning of a line.
+    pub(crate) fn line_of(file: &Path, line: usize) -> Self {
         Self {
             file: file.to_owned(),
-            line: 1,
+            line,
             column: 1,
         }
     }
@@ -132,10 +138,15 @@ impl Lines {
         Self(std::iter::once(0).chain(ends).collect())
     }
 
+    /// Returns the line of a byte in the text, from 1.
+    fn line(&self, offset: usize) -> usize {
+        self.0.partition_point(|begin| *begin <= offset)
+    }
+
     /// Returns the position of a byte in the text.
     pub(crate) fn site(&self, source: &Source, offset: usize) -> Site {
         let before = source.text.get(..offset).unwrap_or(&source.text);
-        let line = self.0.partition_point(|begin| *begin <= before.len());
+        let line = self.line(before.len());
         let start = self.0.get(line - 1).copied().unwrap_or(0);
         Site {
             file: source.path.clone(),
@@ -155,6 +166,8 @@ pub struct Origin {
     pub base: usize,
     /// Only computed once for all parts, because each value has a position.
     lines: Arc<OnceLock<Lines>>,
+    /// If the text is a value and not a file: where its lines were written.
+    written: Option<LineSites>,
 }
 
 impl Origin {
@@ -165,6 +178,27 @@ impl Origin {
             source,
             base: 0,
             lines: Arc::default(),
+            written: None,
+        }
+    }
+
+    /// Returns the origin of a template that is a value. Its errors are reported in `file`. `written` has the places
+    /// of its lines, if they are known.
+    #[must_use]
+    pub fn of_value(text: String, file: &Path, written: Option<LineSites>) -> Self {
+        Self {
+            written: Some(written.unwrap_or_default()),
+            ..Self::whole(Arc::new(Source::new(file, text)))
+        }
+    }
+
+    /// Returns the line in which a byte of the part was written.
+    pub(crate) fn written_at(&self, offset: usize) -> Option<Site> {
+        let lines = self.lines.get_or_init(|| Lines::of(&self.source.text));
+        let line = lines.line(self.base + offset);
+        match &self.written {
+            Some(sites) => sites.get(line - 1)?.clone(),
+            None => Some(Site::line_of(&self.source.path, line)),
         }
     }
 
@@ -188,9 +222,8 @@ impl Origin {
     #[must_use]
     pub fn inner(&self, offset: usize) -> Self {
         Self {
-            source: Arc::clone(&self.source),
             base: self.base + offset,
-            lines: Arc::clone(&self.lines),
+            ..self.clone()
         }
     }
 }
@@ -294,9 +327,8 @@ pub fn parse_expression(origin: &Origin, length: usize) -> Result<Code, SyntaxEr
         Ok(expr) => Ok(Code {
             expr,
             origin: Origin {
-                source: Arc::clone(&origin.source),
                 base: origin.base.saturating_sub(1),
-                lines: Arc::clone(&origin.lines),
+                ..origin.clone()
             },
         }),
         Err(error) => Err(SyntaxError {

@@ -23,8 +23,8 @@ pub enum Style {
 /// A part of a template.
 #[derive(Clone, Debug)]
 pub enum Node {
-    /// Text.
-    Literal(String),
+    /// Text from one line of the template, and its offset there.
+    Literal(String, usize),
     /// `${ expression }`
     Value(Box<Code>),
     /// `%{ if condition }`
@@ -352,9 +352,9 @@ pub(super) fn tree(parts: &mut Parts) -> Result<Vec<Node>, SyntaxError> {
         if matches!(part, Part::Else | Part::EndIf | Part::EndFor) {
             break;
         }
-        let (part, _) = parts.next().expect("just peeked at");
+        let (part, offset) = parts.next().expect("just peeked at");
         nodes.push(match part {
-            Part::Literal(text) => Node::Literal(text),
+            Part::Literal(text) => Node::Literal(text, offset),
             Part::Value(code) => Node::Value(Box::new(code)),
             Part::If(condition) => if_node(condition, parts)?,
             Part::For {

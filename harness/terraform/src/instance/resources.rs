@@ -107,10 +107,11 @@ impl ModuleInstance {
         }
         // In the first versions, templates were resources.
         if id.data || data::is_template(&id.kind) {
+            let (dir, provenance) = (&self.shared.dir, &self.shared.provenance);
             if self.definition.is_outdated {
-                data::update_template(&id.kind, attributes);
+                data::update_template(&id.kind, attributes, provenance);
             }
-            data::add_computed_result(&id.kind, attributes, &self.shared.dir, &declared.site);
+            data::add_computed_result(&id.kind, attributes, dir, &declared.site, provenance);
         }
     }
 

@@ -4,12 +4,14 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 use std::rc::{Rc, Weak};
+use std::sync::Arc;
 
 use super::ModuleInstance;
 use crate::definition::{Definition, DefinitionError};
 use crate::eval::{EvalError, fault};
 use crate::fetched::DownloadedModules;
 use crate::order::{EarlyValues, Part};
+use crate::provenance::Provenance;
 use crate::remote_state::OtherStates;
 use crate::source::Site;
 use crate::value::Value;
@@ -41,6 +43,8 @@ pub(crate) struct SharedState {
     pub definitions: Rc<DefinitionCache>,
     /// The outputs of other configurations.
     pub other_states: Rc<OtherStates>,
+    /// Where the lines of texts come from.
+    pub provenance: Arc<Provenance>,
     /// Results of the previous round for values that were needed before they were computed. Terraform
     /// computes each argument and output of a module separately, so two modules can use values of each
     /// other. Here, a module is computed as a whole.

@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
-use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -47,12 +46,14 @@ pub(super) const TABLE: &[Entry] = &[
     }),
     ("file", Needs::Everything, |args| {
         let path = args.text(0)?;
-        String::from_utf8(read(args, &path)?)
+        String::from_utf8(content(args, &path)?)
             .map(Value::String)
             .map_err(|_| format!("`{path}` is not UTF-8"))
     }),
     ("filebase64", Needs::Everything, |args| {
-        Ok(Value::String(STANDARD.encode(read(args, &args.text(0)?)?)))
+        Ok(Value::String(
+            STANDARD.encode(content(args, &args.text(0)?)?),
+        ))
     }),
     ("fileexists", Needs::Everything, |args| {
         Ok(Value::Bool(resolve(args, &args.text(0)?).is_file()))
@@ -87,8 +88,9 @@ pub(super) const TABLE: &[Entry] = &[
 
 /// Evaluates `templatestring`: a template from a reference.
 fn templatestring(args: &Args<'_>) -> Result<Value, String> {
-    let source = Arc::new(Source::new(args.site.file.clone(), args.text(0)?));
-    rendered(args, source)
+    let text = args.text(0)?;
+    let written = args.scope.provenance.and_then(|known| known.of(&text));
+    rendered(args, &Origin::of_value(text, &args.site.file, written))
 }
 
 fn resolve(args: &Args<'_>, path: &str) -> PathBuf {
@@ -99,6 +101,15 @@ pub(super) fn read(args: &Args<'_>, path: &str) -> Result<Vec<u8>, String> {
     let resolved = cleaned(&resolve(args, path));
     note(args, &resolved);
     std::fs::read(&resolved).map_err(|error| args.unreadable(&resolved, &error))
+}
+
+/// Reads a file whose content becomes a value.
+fn content(args: &Args<'_>, path: &str) -> Result<Vec<u8>, String> {
+    let bytes = read(args, path)?;
+    if let (Some(provenance), Ok(text)) = (args.scope.provenance, std::str::from_utf8(&bytes)) {
+        provenance.add_file(text, &cleaned(&resolve(args, path)));
+    }
+    Ok(bytes)
 }
 
 fn note(args: &Args<'_>, path: &Path) {
@@ -112,24 +123,19 @@ fn templatefile(args: &Args<'_>) -> Result<Value, String> {
     let resolved = cleaned(&resolve(args, &path));
     note(args, &resolved);
     let source = Source::read(&resolved).map_err(|error| args.unreadable(&resolved, &error))?;
-    rendered(args, source)
+    rendered(args, &Origin::whole(source))
 }
 
-fn rendered(args: &Args<'_>, source: Arc<Source>) -> Result<Value, String> {
+fn rendered(args: &Args<'_>, origin: &Origin) -> Result<Value, String> {
     let variables = args.get(1)?;
     let bindings: BTreeMap<String, Value> = variables
         .attributes()
         .cloned()
         .ok_or_else(|| args.wrong(1, "an object of variables", variables))?;
-    let length = source.text.len();
-    let scope = Scope::new(None, args.scope.dir);
-    render(
-        &Origin::whole(source),
-        length,
-        Style::Plain,
-        &scope.with(&bindings),
-    )
-    .map_err(|error| error.to_string())
+    let length = origin.source.text.len();
+    let mut scope = Scope::new(None, args.scope.dir);
+    scope.provenance = args.scope.provenance;
+    render(origin, length, Style::Plain, &scope.with(&bindings)).map_err(|error| error.to_string())
 }
 
 /// Removes `.` and `x/..` from a path without checking files, like Go's `path.Clean`.

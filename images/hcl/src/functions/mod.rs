@@ -269,13 +269,14 @@ fn apply(
     let path = values.first().and_then(Value::to_text).unwrap_or_default();
     let lacks_file = Cell::new(false);
     let computed = |values| {
-        implementation(&Args {
+        let args = Args {
             name,
             values,
             scope,
             site,
             lacks_file: &lacks_file,
-        })
+        };
+        implementation(&args).inspect(|result| pass_on_places(&args, result))
     };
     let unknowns = unknowns(needs, &values);
     if !unknowns.is_empty() {
@@ -299,6 +300,39 @@ fn apply(
         },
         ..fault(site.clone(), message)
     })
+}
+
+/// Records the places of a result that consists of the lines of the arguments.
+fn pass_on_places(args: &Args<'_>, result: &Value) {
+    let (Some(provenance), Value::String(text)) = (args.scope.provenance, result) else {
+        return;
+    };
+    match (args.name, args.values.as_slice()) {
+        ("indent", [_, Value::String(before)])
+        | (
+            "chomp" | "replace" | "trim" | "trimprefix" | "trimspace" | "trimsuffix",
+            [Value::String(before), ..],
+        ) => provenance.add_edited(text, before),
+        ("join", [_, values @ ..]) | ("yamlencode", values) => {
+            let parts: Vec<&str> = values.iter().flat_map(texts_in).collect();
+            provenance.add_combined(text, &parts);
+        }
+        _ => {}
+    }
+}
+
+/// Returns all texts in a value, in their order.
+fn texts_in(value: &Value) -> Vec<&str> {
+    match value {
+        Value::String(text) => vec![text],
+        Value::Object(members) | Value::Map(members) => {
+            members.values().flat_map(texts_in).collect()
+        }
+        value => {
+            let elements = value.elements().unwrap_or_default();
+            elements.iter().flat_map(texts_in).collect()
+        }
+    }
 }
 
 /// Replaces `~` with the user's home folder; returns false if it is unknown.
