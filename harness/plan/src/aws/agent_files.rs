@@ -122,7 +122,7 @@ impl AgentFiles {
 
     fn read_all(written: &[&WrittenFile], text: &str, user_data: &Site, places: &Places) -> Self {
         let mut result = Self::default();
-        let places = places.locate(text);
+        let places = places.locate_or(text, user_data);
         let place_of_line = |line: usize| places.get(line.checked_sub(1)?).cloned().flatten();
         let lines: Vec<&str> = text.lines().map(str::trim).collect();
         for file in written {

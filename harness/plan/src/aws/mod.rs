@@ -126,7 +126,7 @@ pub struct AwsCluster {
 
 impl AwsCluster {
     /// Returns the cluster of a configuration. `dir` is its folder. The files there are used to find
-    /// the source of user data, and files that machines download.
+    /// files that machines download.
     #[must_use]
     pub fn of(configuration: &Configuration, dir: &Path) -> Self {
         let places = Places::of(configuration, dir);
