@@ -7,6 +7,7 @@
 //!
 //! Not supported: `moved` and `import` (they do not change the result).
 
+mod address;
 mod assumptions;
 mod collector;
 mod data;
@@ -40,6 +41,8 @@ pub use rehearse_hcl::{Field, Number, Type, eval, source, value};
 #[doc(hidden)]
 pub use rehearse_hcl::{functions, provenance};
 
+#[doc(hidden)]
+pub use self::address::without_keys;
 pub use self::eval::EvalError;
 #[expect(deprecated, reason = "the old name stays available")]
 pub use self::plan_json::read_told;

@@ -127,17 +127,3 @@ struct PlanReader {
     resources: Vec<Resource>,
     unevaluated: Vec<Unevaluated>,
 }
-
-pub(super) fn without_keys(address: &str) -> String {
-    let mut text = String::new();
-    let mut depth = 0;
-    for c in address.chars() {
-        match c {
-            '[' => depth += 1,
-            ']' => depth -= 1,
-            c if depth == 0 => text.push(c),
-            _ => {}
-        }
-    }
-    text
-}

@@ -13,15 +13,16 @@ use std::sync::LazyLock;
 use regex::Regex;
 
 use super::cloud::cloud_join;
+use super::machines::is_module_or_machine;
 use super::parts;
 use super::{AwsCluster, Machine, Setting};
 use crate::spec::{
     Adopted, AdoptedSetting, Adoption, AgentName, Filter, HTTP_PORT, RPC_PORT, Role, SERF_PORT,
     Subnet,
 };
-use crate::terraform::Configuration;
 use crate::terraform::source::Site;
 use crate::terraform::value::{Cause, Value, Why};
+use crate::terraform::{Configuration, without_keys};
 
 /// Why agents cannot run elsewhere. Contains all problems.
 #[derive(Debug, thiserror::Error)]
@@ -135,14 +136,10 @@ fn no_server_message(configuration: &Configuration, cluster: &AwsCluster, source
             "; cannot determine which machines are created by {uncounted} (`terraform init` downloads modules)"
         );
     }
-    let may_create_machines = |address: &str| {
-        let is_module = address.rsplit('.').nth(1) == Some("module");
-        is_module || super::machines::creates_machines(address.split('[').next().unwrap_or(address))
-    };
     let errors = cluster
         .unevaluated
         .iter()
-        .filter(|part| part.cause.why == Why::Error && may_create_machines(&part.address));
+        .filter(|part| part.cause.why == Why::Error && is_module_or_machine(&part.address));
     for part in errors.take(LISTED_ERRORS_MAX) {
         let cause = &part.cause;
         text += &format!(
@@ -226,10 +223,10 @@ fn merge_problems(problems: Vec<AgentProblem>) -> Vec<String> {
             2 => " and another machine".to_owned(),
             more => format!(" and {} other machines", more - 1),
         };
-        let help = match (first.may_run_no_agent, first.machine.split_once('[')) {
-            (false, _) => String::new(),
-            (true, Some((block, _))) if machines.len() > 1 => leave_out_hint(block),
-            (true, _) => leave_out_hint(&first.machine),
+        let help = match first.may_run_no_agent {
+            false => String::new(),
+            true if machines.len() > 1 => leave_out_hint(&without_keys(&first.machine)),
+            true => leave_out_hint(&first.machine),
         };
         format!(
             "{}: `{}`{others}: {}{help}",

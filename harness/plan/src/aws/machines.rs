@@ -17,7 +17,9 @@ use crate::spec::{Arch, Role, STAND_IN_INSTANCE, Subnet};
 use crate::terraform::source::Site;
 use crate::terraform::value::Cause;
 
-pub(crate) use self::resources::{creates_machines, machines, unsupported_resources, whole_number};
+pub(crate) use self::resources::{
+    creates_machines, is_module_or_machine, machines, unsupported_resources, whole_number,
+};
 
 /// A machine that runs an agent, or a group of such machines.
 #[derive(Clone, Debug, Serialize)]

@@ -55,7 +55,7 @@ use serde::Serialize;
 use crate::spec::{Arch, Role};
 use crate::terraform::source::Site;
 use crate::terraform::value::{Value, Why};
-use crate::terraform::{Basis, Configuration, Remark, Unevaluated};
+use crate::terraform::{Basis, Configuration, Remark, Unevaluated, without_keys};
 
 pub use self::adopt::{AdoptError, Agents, adopt};
 pub use self::agent_files::{AgentFiles, Setting, Unreadable};
@@ -171,13 +171,13 @@ impl AwsCluster {
             .partition(Machine::runs_another_program);
         self.machines = ours;
         let others: Vec<Machine> = others;
-        let mut groups: Vec<(&str, Vec<&str>)> = Vec::new();
+        let mut groups: Vec<(String, Vec<&str>)> = Vec::new();
         for machine in &others {
             let address = machine.address.as_str();
-            let resource = without_key(address);
-            let is_sibling = |kept: &Machine| without_key(&kept.address) == resource;
+            let resource = without_keys(address);
+            let is_sibling = |kept: &Machine| without_keys(&kept.address) == resource;
             let name = if self.machines.iter().any(is_sibling) {
-                address
+                address.to_owned()
             } else {
                 resource
             };
@@ -219,9 +219,13 @@ impl AwsCluster {
     /// If there is no such machine.
     pub fn take_out(&mut self, wanted: &str) -> Result<String, String> {
         let is_wanted = |machine: &Machine| {
+            // In a module with several instances, this is the module.
             let block = machine.address.split('[').next();
             let name = machine.name.known().map(String::as_str);
-            machine.address == wanted || block == Some(wanted) || name == Some(wanted)
+            machine.address == wanted
+                || without_keys(&machine.address) == wanted
+                || block == Some(wanted)
+                || name == Some(wanted)
         };
         let before = self.machines.len();
         let names = self
@@ -259,28 +263,17 @@ impl AwsCluster {
     }
 }
 
-/// Returns the address of an instance's resource: `aws_instance.a` for `aws_instance.a[0]`.
-fn without_key(address: &str) -> &str {
-    let opening = if address.ends_with("\"]") { "[\"" } else { "[" };
-    match address.rsplit_once(opening) {
-        Some((resource, _)) if address.ends_with(']') => resource,
-        _ => address,
-    }
-}
-
 /// Returns modules and machines with errors, of which nothing was read.
 fn rejected_blocks(configuration: &Configuration) -> Vec<Unevaluated> {
-    let is_module_or_machine = |address: &str| {
-        let is_module = address.rsplit('.').nth(1) == Some("module");
-        is_module || machines::creates_machines(address)
-    };
     let is_accepted = |part: &Unevaluated| {
         let mut read = configuration.outdated.iter();
         read.any(|one| one.message == part.cause.what && one.site == part.cause.site)
     };
     let all = configuration.unevaluated.iter();
     all.filter(|part| {
-        part.cause.why == Why::Error && is_module_or_machine(&part.address) && !is_accepted(part)
+        part.cause.why == Why::Error
+            && machines::is_module_or_machine(&part.address)
+            && !is_accepted(part)
     })
     .cloned()
     .collect()

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use super::machines::creates_machines;
+use super::machines::is_module_or_machine;
 use super::{AwsCluster, Machine, hosts, setup};
 use crate::spec::{Role, STAND_IN};
 use crate::terraform::value::{Cause, Why};
@@ -103,14 +103,10 @@ impl AwsCluster {
 
     /// Returns the lists from AWS that determine the number of machines, or of modules with machines.
     fn lists_that_determine_counts(&self, configuration: &Configuration) -> Vec<(String, String)> {
-        let may_create_machines = |address: &str| {
-            let is_module = address.rsplit('.').nth(1) == Some("module");
-            is_module || creates_machines(address)
-        };
         let several = |part: &&Unevaluated| {
             part.address
                 .strip_suffix("[*]")
-                .is_some_and(may_create_machines)
+                .is_some_and(is_module_or_machine)
         };
         let causes = configuration
             .unevaluated

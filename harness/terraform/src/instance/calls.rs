@@ -21,7 +21,7 @@ const DEPTH_MAX: usize = 16;
 
 /// Returns the names of the calls that lead to a module, without keys: `a.b` for `module.a["x"].` and `b`.
 fn call_path(prefix: &str, name: &str) -> String {
-    let outer = crate::plan_json::without_keys(prefix);
+    let outer = crate::address::without_keys(prefix);
     let outer = outer.split('.').filter(|part| !part.is_empty());
     // Every second part is the word `module`.
     let names = outer.skip(1).step_by(2).chain([name]);

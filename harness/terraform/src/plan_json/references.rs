@@ -7,7 +7,7 @@ use std::ops::Range;
 
 use serde_json::Value as Json;
 
-use super::without_keys;
+use crate::address::without_keys;
 use crate::resource::Key;
 
 /// The maximum number of modules through which a reference is followed.

@@ -20,7 +20,7 @@ use crate::spec::{Arch, STAND_IN};
 use crate::terraform::resource::Resource;
 use crate::terraform::source::Site;
 use crate::terraform::value::{Cause, Value, Why};
-use crate::terraform::{Basis, Configuration, Number, Unevaluated};
+use crate::terraform::{Basis, Configuration, Number, Unevaluated, without_keys};
 
 /// Resources that create machines, but are not supported here.
 const UNSUPPORTED_RESOURCES: &[&str] = &[
@@ -31,6 +31,7 @@ const UNSUPPORTED_RESOURCES: &[&str] = &[
 
 /// Returns whether a resource creates machines. `address` has no keys.
 pub(crate) fn creates_machines(address: &str) -> bool {
+    let address = without_keys(address);
     let mut parts = address.rsplit('.').skip(1);
     let kind = parts.next().unwrap_or_default();
     let kinds = [
@@ -39,6 +40,11 @@ pub(crate) fn creates_machines(address: &str) -> bool {
         "aws_autoscaling_group",
     ];
     parts.next() != Some("data") && (kinds.contains(&kind) || UNSUPPORTED_RESOURCES.contains(&kind))
+}
+
+/// Returns whether an address is that of a module, or of a resource that creates machines.
+pub(crate) fn is_module_or_machine(address: &str) -> bool {
+    without_keys(address).rsplit('.').nth(1) == Some("module") || creates_machines(address)
 }
 
 /// Returns the resources that create machines, but are not supported here.

@@ -831,3 +831,24 @@ fn a_machine_knows_the_name_of_its_scaling_group() {
     assert_eq!(completed, Some(format!("servers-{STAND_IN}")));
     assert_eq!(group("name = aws_eip.a.id"), None);
 }
+
+#[test]
+fn a_resource_is_left_out_in_all_instances_of_its_module() {
+    let dir = tempfile::tempdir().unwrap();
+    let main = "module \"m\" {\n  source = \"./m\"\n  for_each = toset([\"a.b\", \"]\"])\n}\n";
+    let module =
+        "resource \"aws_instance\" \"bastion\" {}\nresource \"aws_instance\" \"nomad_server\" {}\n";
+    std::fs::create_dir(dir.path().join("m")).unwrap();
+    std::fs::write(dir.path().join("main.tf"), main).unwrap();
+    std::fs::write(dir.path().join("m/main.tf"), module).unwrap();
+    let configuration = read(dir.path(), &Inputs::default()).unwrap();
+    let mut cluster = AwsCluster::of(&configuration, dir.path());
+    let message =
+        "2 instances of `module.m.aws_instance.bastion` do not run Nomad, so they are left out";
+    assert_eq!(cluster.take_out_others(), [message]);
+    for (wanted, left) in [("module.m.aws_instance.bastion", 2), ("module.m", 0)] {
+        let mut cluster = AwsCluster::of(&configuration, dir.path());
+        cluster.take_out(wanted).unwrap();
+        assert_eq!(cluster.machines.len(), left, "{wanted}");
+    }
+}
