@@ -46,7 +46,7 @@ mod user_data;
 mod witness;
 mod yaml;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::io::Read as _;
 use std::path::Path;
 
@@ -171,20 +171,22 @@ impl AwsCluster {
             .partition(Machine::runs_another_program);
         self.machines = ours;
         let others: Vec<Machine> = others;
+        let kept = self.machines.iter().map(|one| without_keys(&one.address));
+        let kept: HashSet<String> = kept.collect();
+        // The messages have the order of the machines.
         let mut groups: Vec<(String, Vec<&str>)> = Vec::new();
+        let mut positions: HashMap<String, usize> = HashMap::new();
         for machine in &others {
-            let address = machine.address.as_str();
-            let resource = without_keys(address);
-            let is_sibling = |kept: &Machine| without_keys(&kept.address) == resource;
-            let name = if self.machines.iter().any(is_sibling) {
-                address.to_owned()
-            } else {
-                resource
+            let resource = without_keys(&machine.address);
+            let name = match kept.contains(&resource) {
+                true => machine.address.clone(),
+                false => resource,
             };
-            match groups.iter_mut().find(|group| group.0 == name) {
-                Some((_, addresses)) => addresses.push(address),
-                None => groups.push((name, vec![address])),
-            }
+            let position = *positions.entry(name).or_insert_with_key(|name| {
+                groups.push((name.clone(), Vec::new()));
+                groups.len() - 1
+            });
+            groups[position].1.push(&machine.address);
         }
         groups
             .iter()
