@@ -162,10 +162,14 @@ impl Adoption {
             let (theirs, ours) = version.theirs.as_ref().zip(version.ours.as_ref())?;
             Some(format!("; Nomad {theirs} on AWS, {ours} here"))
         });
+        let except = match keys.len() {
+            0 => String::new(),
+            1 => ", except for 1 key (listed in cluster.json)".to_owned(),
+            several => format!(", except for {several} keys (listed in cluster.json)"),
+        };
         format!(
-            "the agents are configured as in {}, except for {} keys (listed in cluster.json){}{}",
+            "the agents are configured as in {}{except}{}{}",
             self.source,
-            keys.len(),
             version.unwrap_or_default(),
             cloud.unwrap_or_default()
         )
@@ -389,6 +393,12 @@ mod tests {
         adoption.cloud = Some(CloudJoin::Replaced("this Nomad lacks it".to_owned()));
         let replaced = "; the servers' addresses replace `provider=aws`: this Nomad lacks it";
         assert_eq!(adoption.note(), format!("{plain}{replaced}"));
+        adoption.cloud = None;
+        adoption.agents.truncate(1);
+        adoption.agents[0].substitutions.truncate(1);
+        assert_eq!(adoption.note(), plain.replace("2 keys", "1 key"));
+        adoption.agents.clear();
+        assert_eq!(adoption.note(), "the agents are configured as in terraform");
     }
 
     #[test]
