@@ -2,7 +2,6 @@
 //!
 //! This crate re-exports the crates below `harness/`. `docs/architecture.md` describes each of them.
 
-pub mod conformance;
 pub mod matrix;
 pub mod settings;
 
@@ -27,6 +26,7 @@ pub use rehearse_cluster::{
     Agent, Cluster, ClusterBuilder, cluster, docker, doctor, emulation, engine, owner, pki,
     process, progress,
 };
+pub use rehearse_conformance as conformance;
 pub use rehearse_first_boot as boot;
 pub use rehearse_live::aws;
 pub use rehearse_nomad::client as nomad;

@@ -52,6 +52,9 @@ mod tls;
 mod variables;
 mod versions;
 
+use rehearse_nomad::client as nomad;
+use rehearse_nomad::{directory, escape, poll, spec, target, time_scale};
+
 pub use case::{Broken, Case, Law};
 pub use run::{Options, run};
 pub use score::{Counts, Kept, Outcome, Score};

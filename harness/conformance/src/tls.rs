@@ -7,7 +7,7 @@ use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use crate::nomad::{Api, ApiConfig, ApiError, Exchange};
 use crate::spec::Role;
-use crate::tls::Authority;
+use rehearse_nomad::tls::Authority;
 
 const SECTION: &str = "TLS";
 

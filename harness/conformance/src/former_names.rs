@@ -817,7 +817,7 @@ mod tests {
 
     #[test]
     fn every_former_name_belongs_to_a_law() {
-        let cases = crate::conformance::cases();
+        let cases = crate::cases();
         for (former, current) in FORMER {
             assert!(cases.iter().any(|case| case.name == *current), "{current}");
             assert!(!cases.iter().any(|case| case.name == *former), "{former}");

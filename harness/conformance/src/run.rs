@@ -11,9 +11,9 @@ use super::case::{Broken, Case};
 use super::fixture::Fixture;
 use super::score::{Kept, Outcome, Score};
 use crate::directory::Directory;
-use crate::runner::Interrupt;
 use crate::target::{Capability, Target};
 use crate::time_scale::TimeScale;
+use rehearse_nomad::interrupt::Interrupt;
 
 /// Time limit for one case.
 const CASE_MAX: Duration = Duration::from_secs(90);

@@ -143,7 +143,7 @@ impl fmt::Debug for Case {
 /// Creates a [`Case`] from a function. The law has the name of the function.
 macro_rules! law {
     ($name:ident) => {
-        $crate::conformance::case::Case::new(SECTION, stringify!($name), |fixture| {
+        $crate::case::Case::new(SECTION, stringify!($name), |fixture| {
             Box::pin($name(fixture))
         })
     };
@@ -155,7 +155,7 @@ macro_rules! ensure {
     ($condition:expr, $($seen:tt)+) => {
         let condition: bool = $condition;
         if !condition {
-            return Err($crate::conformance::case::Broken::new(format!($($seen)+)));
+            return Err($crate::case::Broken::new(format!($($seen)+)));
         }
     };
 }
