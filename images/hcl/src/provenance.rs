@@ -88,7 +88,8 @@ impl Provenance {
         self.add(text, sites);
     }
 
-    /// Records a text. Equal texts cannot be told apart, so a line for which they have different places has none.
+    /// Records a text. Equal texts cannot be told apart, so each line keeps its first place. If it had none, a
+    /// comment that suppresses a finding in both copies of a text would have no effect.
     pub(crate) fn add(&self, text: &str, sites: impl IntoIterator<Item = Option<Site>>) {
         if !is_worth_recording(text) {
             return;
@@ -96,9 +97,11 @@ impl Provenance {
         let known = self.of(text);
         let sites = sites.into_iter().chain(std::iter::repeat(None));
         let sites = sites.take(text.lines().count()).enumerate();
-        let sites = sites.map(|(index, site)| match &known {
-            Some(known) if known[index] != site => None,
-            _ => site,
+        let sites = sites.map(|(index, site)| {
+            known
+                .as_ref()
+                .and_then(|known| known[index].clone())
+                .or(site)
         });
         let sites = sites.collect();
         self.texts().insert(text.into(), sites);

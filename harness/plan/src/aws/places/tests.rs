@@ -150,7 +150,7 @@ fn after_other_functions_only_a_line_with_one_source_has_a_place() {
 }
 
 #[test]
-fn equal_texts_from_two_places_have_the_place_of_their_user_data() {
+fn equal_texts_from_two_places_have_the_first_place() {
     let machine = |name: &str| {
         format!(
             "resource \"aws_instance\" \"{name}\" {{\n  user_data = <<-X\n    #!/bin/sh\n    \
@@ -158,11 +158,11 @@ fn equal_texts_from_two_places_have_the_place_of_their_user_data() {
         )
     };
     let folder = Folder::of(&[("a.tf", &machine("a")), ("b.tf", &machine("b"))]);
-    assert_eq!(folder.places(), "- - - -");
+    assert_eq!(folder.places(), "a.tf:3 a.tf:4 a.tf:5 a.tf:6");
     let machines = folder.cluster().machines;
     let sites = machines.iter().map(|one| one.agent.site().unwrap());
     let sites: Vec<String> = sites.map(|site| folder.name_of(&site)).collect();
-    assert_eq!(sites, ["a.tf:2", "b.tf:2"]);
+    assert_eq!(sites, ["a.tf:5", "a.tf:5"]);
 }
 
 #[test]
