@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Builds the program that runs inside containers, statically linked, for one architecture.
 #
-#   ci/build-static.sh ARCH      ARCH: amd64, arm64, s390x
+#   ci/build-static.sh ARCH           ARCH: amd64, arm64, s390x
+#   ci/build-static.sh ARCH --debug   without optimisation: builds much faster, but is too slow for measurements
 #
 # Writes target/static/ARCH/rehearse-agent, unless that file is up to date. Uses this machine's compiler if it has a
 # linker and the standard library for ARCH (`rustup target add`). Otherwise, builds in the image of
@@ -10,7 +11,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 . ci/debian.sh
 
-limit_bytes=$((25 * 1024 * 1024))
+limit_bytes=$((25 * 1024 * 1024)) # for the optimised program
 
 choose_target() {
   case $1 in
@@ -31,19 +32,21 @@ choose_target() {
     "CARGO_PROFILE_RELEASE_OPT_LEVEL=s"
     "CARGO_PROFILE_RELEASE_LTO=off"
     "CARGO_PROFILE_RELEASE_CODEGEN_UNITS=16"
+    "CARGO_PROFILE_DEV_STRIP=true"
     "RUSTFLAGS=-C target-feature=+crt-static"
     "CARGO_TARGET_$(tr a-z A-Z <<<"$lower")_LINKER=$gnu-gcc"
     "CC_$lower=$gnu-gcc"
     "AR_$lower=$gnu-ar"
   )
-  build_arguments=(build --release --locked --package agent --bin agent --target "$triple")
+  build_arguments=(build --profile "$profile" --locked --package agent --bin agent --target "$triple")
 }
 
 # Prints a hash of everything that the program is built from, except the build image: a newer image gives the same
 # program.
 sources_hash() {
   { find images/hcl images/simulator -type f | LC_ALL=C sort | tr '\n' '\0' | xargs -0 sha256sum
-    sha256sum Cargo.toml Cargo.lock ci/build-static.sh; } | sha256sum | cut -d' ' -f1
+    sha256sum Cargo.toml Cargo.lock ci/build-static.sh
+    echo "$profile"; } | sha256sum | cut -d' ' -f1
 }
 
 can_build_natively() {
@@ -117,16 +120,20 @@ check_program() {
     return 1
   }
   bytes=$(wc -c <"$program")
-  [ "$bytes" -le "$limit_bytes" ] || {
+  [ "$profile" = dev ] || [ "$bytes" -le "$limit_bytes" ] || {
     echo "error: $program has $bytes bytes, more than $limit_bytes" >&2
     return 1
   }
 }
 
-[ $# = 1 ] || {
-  echo "error: missing architecture; usage: ci/build-static.sh ARCH (amd64, arm64, s390x)" >&2
-  exit 2
-}
+case $#:${2:-} in
+  1:) profile=release folder=release ;;
+  2:--debug) profile=dev folder=debug ;;
+  *)
+    echo "error: wrong arguments; usage: ci/build-static.sh ARCH [--debug] (ARCH: amd64, arm64, s390x)" >&2
+    exit 2
+    ;;
+esac
 arch=$1
 choose_target "$arch"
 result=target/static/$arch/rehearse-agent
@@ -139,7 +146,7 @@ fi
 mkdir -p "target/static/$arch" "$work"
 begin=$SECONDS
 if can_build_natively; then build_natively; else build_in_image; fi
-program=$work/$triple/release/agent
+program=$work/$triple/$folder/agent
 check_program "$program"
 # Replace the old program by renaming, because it may be in use.
 install -m 0755 "$program" "$result.new"
