@@ -2,13 +2,14 @@
 # Measures how long a new user waits for builds and tests in a fresh clone, with all sources already downloaded.
 # Nothing else should run at the same time. Commit first, because the clone contains only what is committed.
 #
-#   ci/build-times.sh             measures all of the following, in this order
+#   ci/build-times.sh             measures all of the following except `released`, in this order
 #   ci/build-times.sh first ...   measures only the named ones:
 #     first    the README's first command, until it prints its result
 #     tests    the README's test command, after `first`
 #     rule     the tests after a change to a lint rule, when the tests of its crate were already built
 #     install  `cargo install --path harness`, with nothing built before
 #     gate     `.ci/run`, with nothing built before
+#     released `first` for the commit d1cb1e8. Compare the two to judge a change on a faster or slower machine
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -16,8 +17,8 @@ parts=("$@")
 [ $# -gt 0 ] || parts=(first tests rule install gate)
 for part in "${parts[@]}"; do
   case $part in
-    first | tests | rule | install | gate) ;;
-    *) echo "error: unknown part \`$part\`: use first, tests, rule, install or gate" >&2; exit 2 ;;
+    first | tests | rule | install | gate | released) ;;
+    *) echo "error: unknown part \`$part\`: use first, tests, rule, install, gate or released" >&2; exit 2 ;;
   esac
 done
 
@@ -58,6 +59,13 @@ for part in "${parts[@]}"; do
       git clone -q --local . "$scratch/gate"
       cd "$scratch/gate"
       timed gate .ci/run
+      ;;
+    released)
+      git clone -q --local . "$scratch/released"
+      cd "$scratch/released"
+      git checkout -q d1cb1e8
+      cargo fetch --locked -q
+      timed released cargo run -- run leader-failover job-rollout
       ;;
   esac
 done
