@@ -6,6 +6,7 @@
 #                           nextest, and installs it if necessary
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. ci/idle.sh
 part=${1:-1/1}
 
 # Only the optional feature `testcontainers` needs that crate, which changes the features of many others. So its test
@@ -24,16 +25,14 @@ fi
 
 # The other tests often wait, so build it in the meantime, but only on idle processors. Errors are reported below.
 if [ "${part%%/*}" = 1 ]; then
-  set -m # so that it can be ended with everything that it has started
-  chrt --idle 0 "${dev_agent[@]}" --no-run </dev/null >/dev/null 2>&1 &
+  start_when_idle "${dev_agent[@]}" --no-run >/dev/null 2>&1
   build=$!
-  set +m
   trap 'kill -- "-$build" 2>/dev/null || true' EXIT
 fi
 
 cargo nextest run --workspace --locked --partition "hash:$part"
+cargo nextest run --workspace --locked --partition "hash:$part" --profile documents --no-tests pass
 if [ "${part%%/*}" = 1 ]; then
   cargo test --workspace --locked --doc # nextest does not run the examples in the documentation
   "${dev_agent[@]}"
 fi
-cargo nextest run --workspace --locked --partition "hash:$part" --profile documents --no-tests pass
