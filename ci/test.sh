@@ -31,7 +31,9 @@ if [ "${part%%/*}" = 1 ]; then
 fi
 
 cargo nextest run --workspace --locked --partition "hash:$part"
-cargo nextest run --workspace --locked --partition "hash:$part" --profile documents --no-tests pass
+for profile in slow documents; do
+  cargo nextest run --workspace --locked --partition "hash:$part" --profile "$profile" --no-tests pass
+done
 if [ "${part%%/*}" = 1 ]; then
   cargo test --workspace --locked --doc # nextest does not run the examples in the documentation
   "${dev_agent[@]}"
