@@ -3,15 +3,16 @@
 # cargo-llvm-cov, and the compiler's tools that it needs, if they are missing.
 #
 #   ci/coverage.sh             runs the tests that need no Docker; prints a line for each folder, and the totals
-#   ci/coverage.sh --docker    runs all tests, like ci/test.sh; code that runs in containers is not counted
+#   ci/coverage.sh --docker    also runs the tests with Docker; code that runs in containers is not counted
 #   ci/coverage.sh --html      also writes a page that shows every line: target/llvm-cov/html/index.html
 set -euo pipefail
 cd "$(dirname "$0")/.."
 tests=(-E 'not (binary(docker) or binary(scenarios))')
+profiles=(default)
 html=
 for option in "$@"; do
   case $option in
-    --docker) tests=() ;;
+    --docker) tests=() profiles+=(slow) ;;
     --html) html=yes ;;
     *)
       echo "usage: ci/coverage.sh [--docker] [--html]" >&2
@@ -23,7 +24,9 @@ cargo llvm-cov --version >/dev/null 2>&1 || cargo install --locked --version 0.8
 rustup component add llvm-tools >/dev/null 2>&1 || true # the distribution's compiler may include them
 # nextest runs each test in a separate process, so that signals work as expected.
 cargo nextest --version >/dev/null 2>&1 || cargo install --locked cargo-nextest
-cargo llvm-cov nextest --workspace --locked --no-report "${tests[@]}"
+for profile in "${profiles[@]}"; do
+  NEXTEST_PROFILE=$profile cargo llvm-cov nextest --workspace --locked --no-report "${tests[@]}"
+done
 cargo llvm-cov report --json --summary-only >target/coverage.json
 python3 - "$PWD" <<'PYTHON'
 import collections, json, os, sys
