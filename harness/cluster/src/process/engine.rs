@@ -382,7 +382,7 @@ impl DockerEngine for Processes {
 
     async fn pause_container(&self, id: &str) -> Result<(), DockerError> {
         let (folder, _) = self.agent("pause", id)?;
-        let frozen = AgentProcess::new(folder).freeze(true);
+        let frozen = run::freeze(&AgentProcess::new(folder)).await;
         frozen.map_err(io_error("pause", id))
     }
 
