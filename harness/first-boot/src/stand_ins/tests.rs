@@ -86,12 +86,15 @@ fn with_stand_ins(script: &str) -> String {
         .replace("dir=/rehearse", &format!("dir={root}/rehearse"))
         .replace("etc=/etc", &format!("etc={root}/etc"));
     std::fs::write(scratch.path().join("source"), shim).unwrap();
-    // Let the shell create them: a program that this process has just written may still be busy.
-    let names = NAMES.join(" ");
+    let links = scratch.path().join("shims");
+    std::fs::create_dir(&links).unwrap();
+    for name in NAMES {
+        std::os::unix::fs::symlink(format!("{root}/rehearse/shim"), links.join(name)).unwrap();
+    }
+    // Let the shell create the program: if this process had just written it, it might still be busy.
     let full_script = format!(
-        "set -e\ncd {root}\nmkdir -p rehearse/services rehearse/enabled rehearse/given shims work\n\
+        "set -e\ncd {root}\nmkdir -p rehearse/services rehearse/enabled rehearse/given work\n\
          cp source rehearse/shim\nchmod 0755 rehearse/shim\n\
-         for name in {names}; do ln -s {root}/rehearse/shim shims/$name; done\n\
          echo 1 > rehearse/run\n: > rehearse/steps\n: > rehearse/given/index\n\
          printf 10.0.0.7 > rehearse/address\necho server-1 10.0.0.7 > rehearse/servers\n\
          meta=rehearse/metadata/meta-data\nmkdir -p $meta/placement\necho i-1 > $meta/instance-id\n\
