@@ -15,9 +15,8 @@ use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
-use x509_parser::prelude::{FromDer, GeneralName, X509Certificate};
 
-use super::{Caller, Tls};
+use super::{Caller, Tls, certificate};
 use crate::clock;
 use crate::stream::{self, Stream};
 use crate::task;
@@ -194,30 +193,8 @@ async fn serve_one(stream: Stream, address: SocketAddr, names: Arc<[String]>, ro
     }
 }
 
-/// Returns the DNS names and the common name of the client's certificate. Nomad checks both.
+/// Returns the names in the client's certificate, if it has sent one.
 fn peer_names(session: &rustls::ServerConnection) -> Arc<[String]> {
-    let Some(leaf) = session.peer_certificates().and_then(<[_]>::first) else {
-        return Arc::from([]);
-    };
-    let Ok((_, certificate)) = X509Certificate::from_der(leaf) else {
-        return Arc::from([]);
-    };
-    let mut names: Vec<String> = certificate
-        .subject()
-        .iter_common_name()
-        .filter_map(|name| name.as_str().ok().map(str::to_owned))
-        .collect();
-    if let Ok(Some(alternatives)) = certificate.subject_alternative_name() {
-        names.extend(
-            alternatives
-                .value
-                .general_names
-                .iter()
-                .filter_map(|name| match name {
-                    GeneralName::DNSName(name) => Some((*name).to_owned()),
-                    _ => None,
-                }),
-        );
-    }
-    names.into()
+    let leaf = session.peer_certificates().and_then(<[_]>::first);
+    leaf.map(certificate::names).unwrap_or_default().into()
 }

@@ -4,6 +4,7 @@
 //! RPC is HTTP/1.1 with JSON over mutual TLS, not Nomad's yamux and msgpack. Only agents use it. The
 //! names and permissions (who may call what) are those of Nomad.
 
+mod certificate;
 #[cfg(test)]
 mod cut;
 mod listener;
