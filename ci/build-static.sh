@@ -2,7 +2,8 @@
 # Builds the program that runs inside containers, statically linked, for one architecture.
 #
 #   ci/build-static.sh ARCH           ARCH: amd64, arm64, s390x
-#   ci/build-static.sh ARCH --debug   without optimisation: builds much faster, but is too slow for measurements
+#   ci/build-static.sh ARCH --debug   for tests: builds much faster, but is too slow for measurements, and ends at
+#                                     any panic, e.g. when it reads a damaged Raft log
 #
 # Writes target/static/ARCH/rehearse-agent, unless that file is up to date. Uses this machine's compiler if it has a
 # linker and the standard library for ARCH (`rustup target add`). Otherwise, builds in the image of
@@ -33,6 +34,7 @@ choose_target() {
     "CARGO_PROFILE_RELEASE_LTO=off"
     "CARGO_PROFILE_RELEASE_CODEGEN_UNITS=16"
     "CARGO_PROFILE_DEV_STRIP=true"
+    "CARGO_PROFILE_DEV_PANIC=abort"
     "RUSTFLAGS=-C target-feature=+crt-static"
     "CARGO_TARGET_$(tr a-z A-Z <<<"$lower")_LINKER=$gnu-gcc"
     "CC_$lower=$gnu-gcc"

@@ -17,6 +17,9 @@ cd "$(dirname "$0")/.."
 # Folders of /usr/share that a build does not need.
 unneeded=(doc man locale info lintian gdb bash-completion)
 
+# The Rust project's compiler includes this allocator, and is faster with it. Debian's does not.
+allocator='ENV LD_PRELOAD=libjemalloc.so.2'
+
 docker_arch() {
   docker version --format '{{.Server.Arch}}'
 }
@@ -35,7 +38,7 @@ choose_packages() {
   esac
   cross=()
   [ "$1" = "$2" ] || cross=("gcc-$gnu" "libc6-dev-$1-cross")
-  tools=(rustc cargo gcc libc6-dev bash dash coreutils findutils sed grep)
+  tools=(rustc cargo gcc libc6-dev libjemalloc2 bash dash coreutils findutils sed grep)
 }
 
 # Unpacks all packages into the folder $1/root: a compiler that runs on architecture $3, and the standard library for
@@ -70,7 +73,7 @@ make_by_unpacking() {
   work=$(mktemp -d "$(rehearse_cache)/cross-image.XXXXXX")
   trap 'rm -rf "$work"' EXIT
   unpack "$work" "$arch" "$host"
-  tar -C "$work/root" -c . | docker import --change "LABEL rehearse.build=$arch" - "$tag" >&2
+  tar -C "$work/root" -c . | docker import --change "LABEL rehearse.build=$arch" --change "$allocator" - "$tag" >&2
 }
 
 make_by_dockerfile() {
@@ -81,6 +84,7 @@ RUN dpkg --add-architecture $arch && apt-get update -q \\
  && apt-get install -y -q --no-install-recommends ${tools[*]} ${cross[*]-} \\
  && cd /tmp && apt-get download libstd-rust-dev:$arch && dpkg -x libstd-rust-dev_*.deb / \\
  && rm -rf /tmp/*.deb /var/lib/apt/lists/*
+$allocator
 END
 }
 
