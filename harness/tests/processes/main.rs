@@ -157,7 +157,8 @@ impl Drop for Sandbox {
             return;
         }
         let clusters = std::fs::read_dir(self.folder.path().join("rehearse"));
-        for cluster in clusters.into_iter().flatten().flatten() {
+        let clusters = clusters.into_iter().flatten().flatten();
+        for cluster in clusters.filter(|entry| entry.file_name() != ".locks") {
             let mut down = std::process::Command::new(env!("CARGO_BIN_EXE_rehearse"));
             down.env("XDG_STATE_HOME", self.folder.path());
             drop(down.arg("down").arg(cluster.file_name()).status());
