@@ -4,6 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 if cargo fmt --version >/dev/null 2>&1; then
   cargo fmt --all --check
+  rustfmt --check --edition 2024 fuzz/fuzz_targets/*.rs # not part of the workspace
 else
   echo "WARNING: rustfmt is not installed: formatting was not checked" >&2
 fi
