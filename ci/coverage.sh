@@ -7,12 +7,12 @@
 #   ci/coverage.sh --html      also writes a page that shows every line: target/llvm-cov/html/index.html
 set -euo pipefail
 cd "$(dirname "$0")/.."
-tests=(-E 'not (binary(docker) or binary(scenarios))')
-profiles=(default)
+profile=default
+tests='not (binary(docker) or binary(scenarios))'
 html=
 for option in "$@"; do
   case $option in
-    --docker) tests=() profiles+=(slow) ;;
+    --docker) profile=ci tests='not test(/^documents::.*_(is|are)_right/)' ;;
     --html) html=yes ;;
     *)
       echo "usage: ci/coverage.sh [--docker] [--html]" >&2
@@ -24,9 +24,7 @@ cargo llvm-cov --version >/dev/null 2>&1 || cargo install --locked --version 0.8
 rustup component add llvm-tools >/dev/null 2>&1 || true # the distribution's compiler may include them
 # nextest runs each test in a separate process, so that signals work as expected.
 cargo nextest --version >/dev/null 2>&1 || cargo install --locked cargo-nextest
-for profile in "${profiles[@]}"; do
-  NEXTEST_PROFILE=$profile cargo llvm-cov nextest --workspace --locked --no-report "${tests[@]}"
-done
+NEXTEST_PROFILE=$profile cargo llvm-cov nextest --workspace --locked --no-report -E "$tests"
 cargo llvm-cov report --json --summary-only >target/coverage.json
 python3 - "$PWD" <<'PYTHON'
 import collections, json, os, sys

@@ -10,18 +10,20 @@ cd "$(dirname "$0")/.."
 part=${1:-1/1}
 
 # Only the optional feature `testcontainers` needs that crate, which changes the features of many others. So its test
-# has a build of its own, and all other tests use the same build as users.
+# has a build of its own, and all other tests use the same build as users. It reuses the crates that do not change.
 target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
-dev_agent=(env "REHEARSE_AGENT=$target/debug/rehearse" cargo test --locked --target-dir "$target/testcontainers"
+dev_agent=(env "REHEARSE_AGENT=$target/debug/rehearse" cargo test --locked
   -p rehearse-cluster --no-default-features --features testcontainers --test dev_agent)
 
-if ! cargo nextest --version >/dev/null 2>&1; then
+if ! has_nextest; then
   if [ "$part" = 1/1 ]; then
     cargo test --workspace --locked
     exec "${dev_agent[@]}"
   fi
   cargo install --locked cargo-nextest
 fi
+
+build_tests
 
 # The other tests often wait, so build it in the meantime, but only on idle processors. Errors are reported below.
 if [ "${part%%/*}" = 1 ]; then
@@ -30,11 +32,8 @@ if [ "${part%%/*}" = 1 ]; then
   trap 'kill -- "-$build" 2>/dev/null || true' EXIT
 fi
 
-cargo nextest run --workspace --locked --partition "hash:$part"
-for profile in slow documents; do
-  cargo nextest run --workspace --locked --partition "hash:$part" --profile "$profile" --no-tests pass
-done
+run_built_tests --profile ci --partition "hash:$part"
 if [ "${part%%/*}" = 1 ]; then
-  cargo test --workspace --locked --doc # nextest does not run the examples in the documentation
   "${dev_agent[@]}"
+  cargo test --workspace --locked --doc # nextest does not run the examples in the documentation
 fi
