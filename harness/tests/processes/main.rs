@@ -126,15 +126,19 @@ impl Sandbox {
                 let command = String::from_utf8_lossy(&command).replace('\0', " ");
                 format!("{} {command}", pid.display())
             });
-        let root = self.folder.path().join("rehearse");
-        let files = std::fs::read_dir(root).into_iter().flatten().flatten();
-        let files = files.filter(|entry| entry.file_name() != ".locks");
         let mut kernel = in_kernel();
         kernel.retain(|path| !self.others.contains(path));
-        let paths = files.map(|entry| entry.path()).chain(kernel);
+        let paths = self.clusters().map(|entry| entry.path()).chain(kernel);
         processes
             .chain(paths.map(|path| path.display().to_string()))
             .collect()
+    }
+
+    /// Returns everything in the state folder, except the locks.
+    fn clusters(&self) -> impl Iterator<Item = std::fs::DirEntry> {
+        let root = self.folder.path().join("rehearse");
+        let entries = std::fs::read_dir(root).into_iter().flatten().flatten();
+        entries.filter(|entry| entry.file_name() != ".locks")
     }
 
     /// Checks that everything disappears by itself.
@@ -156,9 +160,7 @@ impl Drop for Sandbox {
         if !std::thread::panicking() {
             return;
         }
-        let clusters = std::fs::read_dir(self.folder.path().join("rehearse"));
-        let clusters = clusters.into_iter().flatten().flatten();
-        for cluster in clusters.filter(|entry| entry.file_name() != ".locks") {
+        for cluster in self.clusters() {
             let mut down = std::process::Command::new(env!("CARGO_BIN_EXE_rehearse"));
             down.env("XDG_STATE_HOME", self.folder.path());
             drop(down.arg("down").arg(cluster.file_name()).status());
