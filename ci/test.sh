@@ -10,7 +10,7 @@ cd "$(dirname "$0")/.."
 part=${1:-1/1}
 
 # Only the optional feature `testcontainers` needs that crate, which changes the features of many others. So its test
-# has a build of its own, and all other tests use the same build as users. It reuses the crates that do not change.
+# compiles those again, and all other tests use the same build as users.
 target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 dev_agent=(env "REHEARSE_AGENT=$target/debug/rehearse" cargo test --locked
   -p rehearse-cluster --no-default-features --features testcontainers --test dev_agent)
