@@ -130,6 +130,34 @@ impl Trio {
         replica.propose(command).await.unwrap().index
     }
 
+    /// Returns the state of the first leader that a quorum confirms, as the HTTP API does. After a
+    /// restart, that need not be the first server that leads.
+    async fn read(&self) -> Arc<State> {
+        let confirmed = async {
+            loop {
+                let replica = self.servers[self.leader(None).await].replica();
+                match replica.read_barrier().await {
+                    Ok(()) => return replica.snapshot(),
+                    Err(ConsensusError::NotLeader(_) | ConsensusError::NoQuorum(_)) => {}
+                    Err(other) => panic!("{other}"),
+                }
+                clock::sleep(Duration::from_millis(20)).await;
+            }
+        };
+        tokio::time::timeout(TIMEOUT, confirmed)
+            .await
+            .expect("a confirmed leader")
+    }
+
+    /// Waits until a server has seen a term after `term`.
+    async fn wait_for_term_after(&self, server: usize, term: u64) {
+        let mut leadership = self.servers[server].replica().leadership();
+        tokio::time::timeout(TIMEOUT, leadership.wait_for(|seen| seen.term > term))
+            .await
+            .expect("a later term")
+            .unwrap();
+    }
+
     async fn wait_for_value(&self, server: usize, index: u64, value: u64) {
         let replica = self.servers[server].replica();
         let mut applied = replica.applied();
@@ -255,10 +283,28 @@ async fn a_restart_of_all_servers_loses_nothing() {
     for server in &mut trio.servers {
         server.start().await;
     }
+    assert_eq!(trio.read().await.autopilot, Some(serde_json::json!(42)));
+}
+
+/// A server that is left alone starts elections, and stores a higher term. After the restart, the old
+/// leader leads again, but only until it reaches that server.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_restart_of_all_servers_loses_nothing_if_one_has_a_higher_term() {
+    let mut trio = Trio::start().await;
     let leader = trio.leader(None).await;
-    trio.servers[leader].replica().read_barrier().await.unwrap();
-    let state = trio.servers[leader].replica().snapshot();
-    assert_eq!(state.autopilot, Some(serde_json::json!(42)));
+    trio.write(leader, 42).await;
+    let (follower, alone) = ((leader + 1) % 3, (leader + 2) % 3);
+    let term = trio.servers[leader].replica().leadership().borrow().term;
+    trio.servers[follower].kill().await;
+    trio.servers[leader].kill().await;
+    trio.wait_for_term_after(alone, term).await;
+    trio.servers[alone].kill().await;
+    for n in [leader, follower, alone] {
+        trio.servers[n].start().await;
+    }
+    assert_eq!(trio.read().await.autopilot, Some(serde_json::json!(42)));
+    trio.wait_for_term_after(leader, term).await;
+    assert_eq!(trio.read().await.autopilot, Some(serde_json::json!(42)));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
