@@ -7,6 +7,7 @@
 #   ci/coverage.sh --html      also writes a page that shows every line: target/llvm-cov/html/index.html
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. ci/nextest.sh
 profile=default
 tests='not (binary(docker) or binary(scenarios))'
 html=
@@ -23,7 +24,7 @@ done
 cargo llvm-cov --version >/dev/null 2>&1 || cargo install --locked --version 0.8.7 cargo-llvm-cov
 rustup component add llvm-tools >/dev/null 2>&1 || true # the distribution's compiler may include them
 # nextest runs each test in a separate process, so that signals work as expected.
-cargo nextest --version >/dev/null 2>&1 || cargo install --locked cargo-nextest
+install_nextest_if_missing
 NEXTEST_PROFILE=$profile cargo llvm-cov nextest --workspace --locked --no-report -E "$tests"
 cargo llvm-cov report --json --summary-only >target/coverage.json
 python3 - "$PWD" <<'PYTHON'

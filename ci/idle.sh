@@ -1,24 +1,6 @@
 #!/usr/bin/env bash
 # Sourced by CI scripts. Lets a build use the time in which tests wait.
 
-has_nextest() {
-  cargo nextest --version >/dev/null 2>&1
-}
-
-# Builds the tests, unless the calling script has done so, and lists their programs in the file `$BUILT_TESTS`.
-build_tests() {
-  [ -z "${BUILT_TESTS:-}" ] || return 0
-  local folder=${CARGO_TARGET_DIR:-target}/nextest
-  mkdir -p "$folder"
-  export BUILT_TESTS=$folder/binaries.json
-  cargo nextest list --workspace --locked --list-type binaries-only --message-format json >"$BUILT_TESTS"
-}
-
-# Runs the tests of `build_tests`. A plain `cargo nextest run` would first wait for other builds in the same folder.
-run_built_tests() {
-  cargo nextest run --binaries-metadata "$BUILT_TESTS" "$@"
-}
-
 # Starts a command in the background, so that it only uses processors that have nothing else to do. `$!` is then its
 # process ID and its process group.
 start_when_idle() {

@@ -4,6 +4,7 @@
 # minutes.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. ci/nextest.sh
 # .config/nextest.toml defines which tests must run alone, and the time limits.
-cargo nextest --version >/dev/null 2>&1 || cargo install --locked cargo-nextest
+install_nextest_if_missing
 exec cargo nextest run --workspace --locked --cargo-profile nightly --profile nightly --run-ignored all "$@"

@@ -7,6 +7,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . ci/idle.sh
+. ci/nextest.sh
 part=${1:-1/1}
 
 # Only the optional feature `testcontainers` needs that crate, which changes the features of many others. So its test
@@ -15,14 +16,12 @@ target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 dev_agent=(env "REHEARSE_AGENT=$target/debug/rehearse" cargo test --locked
   -p rehearse-cluster --no-default-features --features testcontainers --test dev_agent)
 
-if ! has_nextest; then
-  if [ "$part" = 1/1 ]; then
-    cargo test --workspace --locked
-    exec "${dev_agent[@]}"
-  fi
-  cargo install --locked cargo-nextest
+if ! has_nextest && [ "$part" = 1/1 ]; then
+  cargo test --workspace --locked
+  exec "${dev_agent[@]}"
 fi
 
+install_nextest_if_missing
 build_tests
 
 # The other tests often wait, so build it in the meantime, but only on idle processors. Errors are reported below.
