@@ -15,6 +15,7 @@ use futures::stream::BoxStream;
 use nix::sys::signal::Signal;
 use tokio::sync::broadcast;
 
+use super::freeze::freeze;
 use super::limits::Groups;
 use super::place::Place;
 use super::store::{self, NETWORK, Network, Plan};
@@ -382,7 +383,7 @@ impl DockerEngine for Processes {
 
     async fn pause_container(&self, id: &str) -> Result<(), DockerError> {
         let (folder, _) = self.agent("pause", id)?;
-        let frozen = run::freeze(&AgentProcess::new(folder)).await;
+        let frozen = freeze(&AgentProcess::new(folder)).await;
         frozen.map_err(io_error("pause", id))
     }
 

@@ -8,6 +8,7 @@
 //! them and the system allows it.
 
 mod engine;
+mod freeze;
 mod limits;
 mod namespaces;
 mod place;

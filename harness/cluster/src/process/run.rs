@@ -20,15 +20,12 @@ use super::store::Plan;
 use super::{Processes, failed, io_error};
 use crate::docker::{ContainerState, Death, DockerError, Output, Running, Trouble};
 use crate::engine::{BUILT_IN, NOMAD};
-use crate::poll::{self, Look};
+use crate::poll;
 
 /// Folders with programs, after the agent's own folder.
 const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 /// How often a log is read while it is followed.
 const FOLLOW_INTERVAL: Duration = Duration::from_millis(100);
-/// How long a process may take to stop after SIGSTOP, and how often this is checked.
-const FREEZE_WITHIN: Duration = Duration::from_secs(10);
-const FREEZE_INTERVAL: Duration = Duration::from_millis(2);
 
 /// Pipes to the guards of runs. The operating system closes them when this process ends, and then the
 /// guards stop their runs.
@@ -62,22 +59,6 @@ pub(super) async fn ended(held: AgentProcess) -> i64 {
         Ok(State::Ended(code)) => code.into(),
         _ => 0,
     }
-}
-
-/// Freezes it, and waits until it has stopped: a process handles the signal only when it gets a processor.
-pub(super) async fn freeze(held: &AgentProcess) -> io::Result<()> {
-    held.freeze(true)?;
-    let has_stopped = || async {
-        match held.state() {
-            State::Running => Look::NotYet("it is still running".to_owned()),
-            _ => Look::Done(()),
-        }
-    };
-    let what = "the process stops";
-    let stopped = poll::eventually(FREEZE_WITHIN, FREEZE_INTERVAL, what, has_stopped).await;
-    // If it has stopped, this freezes the processes that it started in the meantime. If not, all of them continue.
-    held.freeze(stopped.is_ok())?;
-    stopped.map_err(io::Error::other)
 }
 
 /// Sends SIGTERM, and SIGKILL if it does not end in time.

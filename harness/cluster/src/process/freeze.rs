@@ -1,0 +1,100 @@
+//! Pauses an agent's processes.
+
+use std::io;
+use std::time::Duration;
+
+use agent::processes::{AgentProcess, State};
+use nix::sys::signal::Signal;
+
+use crate::poll::{self, Look};
+
+/// How long a process may take to stop after SIGSTOP, and how often this is checked.
+const WITHIN: Duration = Duration::from_secs(10);
+const INTERVAL: Duration = Duration::from_millis(2);
+
+/// Freezes the agent, waits until it has stopped, and then freezes the processes that it has started.
+///
+/// A process that is starting a program cannot stop before that program runs (see vfork(2)). If its
+/// child were frozen first, it would never stop.
+pub(super) async fn freeze(held: &AgentProcess) -> io::Result<()> {
+    held.signal(Signal::SIGSTOP)?;
+    let has_stopped = || async {
+        match held.state() {
+            State::Running => Look::NotYet("it is still running".to_owned()),
+            _ => Look::Done(()),
+        }
+    };
+    let stopped = poll::eventually(WITHIN, INTERVAL, "the process stops", has_stopped).await;
+    // If it has not stopped, this takes the signal back.
+    held.freeze(stopped.is_ok())?;
+    stopped.map_err(io::Error::other)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs::{self, File};
+    use std::path::Path;
+    use std::pin::pin;
+
+    use nix::fcntl::{Flock, FlockArg};
+    use nix::sys::stat::Mode;
+    use tokio::process::Command;
+
+    use super::*;
+
+    /// Starts a program. The child creates the file `waiting`, and then waits until the pipe `go` is
+    /// opened. A shell cannot do this, because it opens files before it calls `vfork`.
+    const SLOW_START: &str = "
+import os, signal
+os.posix_spawnp('true', ['true'], os.environ, file_actions=[
+    (os.POSIX_SPAWN_OPEN, 3, 'waiting', os.O_CREAT, 0o600),
+    (os.POSIX_SPAWN_OPEN, 4, 'go', os.O_RDONLY, 0),
+])
+signal.pause()
+";
+
+    /// Makes a process the agent of a folder, as its supervisor would, until the lock is dropped.
+    fn adopt(folder: &Path, pid: u32) -> Flock<File> {
+        let stat = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap();
+        let started = stat.split(' ').nth(21).unwrap();
+        fs::write(folder.join("agent"), format!("{pid} {started}")).unwrap();
+        let lock = File::create(folder.join("lock")).unwrap();
+        Flock::lock(lock, FlockArg::LockExclusive).unwrap()
+    }
+
+    #[tokio::test]
+    async fn an_agent_that_is_starting_a_program_is_frozen_afterwards() {
+        let folder = tempfile::tempdir().unwrap();
+        let folder = folder.path();
+        nix::unistd::mkfifo(&folder.join("go"), Mode::S_IRWXU).unwrap();
+        let mut python = Command::new("python3");
+        python.args(["-c", SLOW_START]).current_dir(folder);
+        let Ok(agent) = python.kill_on_drop(true).spawn() else {
+            eprintln!("\n*** SKIPPED, nothing was tested: python3 is not installed ***\n");
+            return;
+        };
+        let _lock = adopt(folder, agent.id().unwrap());
+        let is_waiting = || async {
+            match folder.join("waiting").exists() {
+                true => Look::Done(()),
+                false => Look::NotYet("there is no file `waiting`".to_owned()),
+            }
+        };
+        poll::eventually(WITHIN, INTERVAL, "the child waits", is_waiting)
+            .await
+            .unwrap();
+
+        let held = AgentProcess::new(folder);
+        let mut freezing = pin!(freeze(&held));
+        let at_once = futures::poll!(&mut freezing);
+        // Opening a pipe for both reading and writing never waits.
+        let _go = File::options()
+            .read(true)
+            .write(true)
+            .open(folder.join("go"))
+            .unwrap();
+        assert!(at_once.is_pending(), "it did not wait for the agent");
+        freezing.await.unwrap();
+        assert_eq!(held.state(), State::Frozen);
+    }
+}
