@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -48,8 +49,10 @@ struct Running {
 
 impl TestCluster {
     /// Starts all servers, and waits for a leader.
-    pub(super) async fn start(seed: u64, plant: Option<Plant>) -> Self {
-        let place = u64::from(std::process::id()) * 31 + seed;
+    pub(super) async fn start(plant: Option<Plant>) -> Self {
+        // Counted, because `cargo test` runs several tests with the same seeds in one process.
+        static STARTED: AtomicU64 = AtomicU64::new(0);
+        let place = u64::from(std::process::id()) * 31 + STARTED.fetch_add(1, Ordering::Relaxed);
         let byte = |number: u64| u8::try_from(number % 250 + 2).expect("it is below 252");
         let mut cluster = Self {
             folder: tempfile::tempdir().expect("there is a place for temporary files"),

@@ -45,7 +45,7 @@ struct Figures {
 
 /// Runs one history, and checks it.
 async fn check(seed: u64, plant: Option<Plant>) -> Result<Figures, String> {
-    let mut cluster = TestCluster::start(seed, plant).await;
+    let mut cluster = TestCluster::start(plant).await;
     let clients = clients::start(&cluster, seed);
     Schedule::new(seed).run(&mut cluster).await;
     let calls = clients.end(&cluster).await;
