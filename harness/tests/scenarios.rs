@@ -1,10 +1,9 @@
 //! Runs each built-in scenario as a separate test, called `NAME::ENGINE`, on a new cluster: always on simulated
 //! agents, and also on real Nomad if `REHEARSE_NOMAD_BINARY` is set.
 //!
-//! `cargo nextest run` runs the fastest scenarios, `cargo nextest run -P nightly` all of them (see
-//! `.config/nextest.toml`). Without a Docker engine, the agents are plain processes. Skipped and inconclusive
-//! scenarios are reported with a message, or fail if `REHEARSE_REQUIRE_DOCKER=1` is set. The reports are in
-//! `target/rehearsals/tests`.
+//! All but two are marked as ignored; `ci/nightly.sh` runs them. Without a Docker engine, the agents are plain
+//! processes. Skipped and inconclusive scenarios are reported with a message, or fail if `REHEARSE_REQUIRE_DOCKER=1` is
+//! set. The reports are in `target/rehearsals/tests`.
 
 use std::path::{Path, PathBuf};
 
@@ -22,6 +21,9 @@ use nomad_harness::spec::Arch;
 /// The seed of every run, so that a failure can be repeated.
 const SEED: u64 = 1;
 
+/// The scenarios that every test run includes.
+const QUICK: [&str; 2] = ["leader-failover", "mutual-tls-refusals"];
+
 fn main() {
     let mut args = Arguments::from_args();
     // One cluster at a time, because they share the machine. For nextest, a test group does this.
@@ -31,7 +33,9 @@ fn main() {
         for (word, engine) in engines() {
             let scenario = scenario.clone();
             let name = format!("{}::{word}", scenario.name);
-            trials.push(Trial::test(name, move || run(&scenario, engine)));
+            let nightly = !QUICK.contains(&scenario.name.as_str());
+            let trial = Trial::test(name, move || run(&scenario, engine));
+            trials.push(trial.with_ignored_flag(nightly));
         }
     }
     libtest_mimic::run(&args, trials).exit();

@@ -315,6 +315,7 @@ async fn laws_find_their_defects() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "nightly: waits for Nomad's timers"]
 async fn a_patient_law_finds_its_defect() {
     let laws = TABLE.iter().filter_map(|(plant, finder)| match finder {
         PatientLaw(name) => Some((*plant, *name)),
@@ -371,6 +372,7 @@ async fn verdict(
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "nightly: runs many scenarios"]
 async fn a_scenario_finds_its_defect() {
     let Some(sandbox) = Sandbox::without_docker().await else {
         return;
@@ -388,6 +390,7 @@ async fn a_scenario_finds_its_defect() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "nightly: runs long scenarios"]
 async fn a_scenario_of_an_outage_finds_a_defect() {
     let Some(sandbox) = Sandbox::without_docker().await else {
         return;

@@ -33,6 +33,7 @@ fn small(id: &str) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "nightly: measures speed"]
 async fn a_registered_job_runs_within_300_ms() {
     let Some(sandbox) = Sandbox::new().await else {
         return;
@@ -112,10 +113,7 @@ async fn memory(sandbox: &Sandbox, cluster: &str) -> u64 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[cfg_attr(
-    debug_assertions,
-    ignore = "103 agents need `--release`, or more than two cores"
-)]
+#[ignore = "nightly: 103 agents need an optimised build, or more than two cores"]
 async fn a_hundred_clients_keep_their_heartbeats() {
     let Some(sandbox) = Sandbox::new().await else {
         return;

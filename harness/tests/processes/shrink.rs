@@ -24,6 +24,7 @@ async fn run(sandbox: &Sandbox, words: &str) -> (Option<i32>, String) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "nightly: repeats a soak many times"]
 async fn a_failure_that_takes_two_faults_shrinks_to_five_steps() {
     let sandbox = Sandbox::new();
     let (code, text) = run(&sandbox, &format!("{SOAK} {CLUSTER}")).await;
