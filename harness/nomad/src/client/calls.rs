@@ -310,8 +310,8 @@ impl Api {
             .await
     }
 
-    /// Stops a job. With `purge`, it is also deleted. Stopping a job that does not exist is not an
-    /// error.
+    /// Stops a job. With `purge`, it is also deleted, which can crash the leader of some versions:
+    /// use [`Api::purge_job`]. Stopping a job that does not exist is not an error.
     ///
     /// # Errors
     /// [`ApiError`].

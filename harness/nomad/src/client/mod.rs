@@ -4,7 +4,7 @@
 //! would be wrong on both sides, and no test would find it. To support all versions since 1.1, every
 //! field has a default, and unknown fields are ignored.
 //!
-//! Not supported: the event stream, variables (they exist only from 1.4 on), namespaces.
+//! Not supported: the event stream, variables (they exist only from 1.4 on).
 
 mod api;
 mod calls;
@@ -13,6 +13,7 @@ mod checks;
 mod exchange;
 mod operator;
 mod outputs;
+mod purge;
 mod query;
 mod trust;
 pub mod types;

@@ -211,6 +211,47 @@ async fn an_error_contains_the_agents_message() {
     assert!(text.ends_with("HTTP 404: job not found"), "{text}");
 }
 
+/// Returns a server on which the evaluation of a stop is pending for this many reads, and the requests that it gets.
+async fn slow_scheduler(pending_reads: usize) -> (Api, Arc<std::sync::Mutex<Vec<String>>>) {
+    let requests = Arc::new(std::sync::Mutex::new(Vec::new()));
+    let seen = requests.clone();
+    let answer = move |method: Method, uri: axum::http::Uri| async move {
+        let mut seen = seen.lock().unwrap();
+        seen.push(format!("{method} {uri}"));
+        match method {
+            Method::DELETE => r#"{"EvalID":"stop"}"#,
+            _ if seen.len() <= pending_reads.saturating_add(1) => r#"{"Status":"pending"}"#,
+            _ => r#"{"Status":"complete"}"#,
+        }
+    };
+    (serve(Router::new().fallback(answer)).await, requests)
+}
+
+#[tokio::test]
+async fn a_job_is_purged_only_after_its_stop_was_evaluated() {
+    let (api, requests) = slow_scheduler(1).await;
+    let stale = api.stale();
+    let purged = stale.purge_job("web", Duration::from_secs(60)).await;
+    purged.expect("the evaluation ends");
+    let expected = [
+        "DELETE /v1/job/web?purge=false&stale=true",
+        "GET /v1/evaluation/stop",
+        "GET /v1/evaluation/stop",
+        "DELETE /v1/job/web?purge=true&stale=true",
+    ];
+    assert_eq!(*requests.lock().unwrap(), expected);
+}
+
+#[tokio::test]
+async fn a_job_whose_stop_is_never_evaluated_is_not_purged() {
+    let (api, requests) = slow_scheduler(usize::MAX).await;
+    let purged = api.purge_job("web", Duration::from_millis(100)).await;
+    let error = purged.expect_err("the evaluation stays pending");
+    assert!(!error.is_retryable(), "{error}");
+    let requests = requests.lock().unwrap();
+    assert!(!requests.iter().any(|one| one.contains("purge=true")));
+}
+
 #[cfg(target_os = "linux")]
 #[tokio::test]
 async fn an_agent_with_a_new_address_is_reached_with_its_old_name() {
