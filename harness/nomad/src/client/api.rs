@@ -218,11 +218,11 @@ impl Api {
         api
     }
 
-    /// Returns a client for this namespace.
+    /// Returns a client for this namespace. [`Api::exchange`] still sends its path without changes.
     #[must_use]
     pub fn in_namespace(&self, namespace: &str) -> Self {
         let mut api = self.clone();
-        api.defaults = api.defaults.param("namespace", namespace);
+        api.defaults.params = vec![("namespace".to_owned(), namespace.to_owned())];
         api
     }
 
@@ -413,6 +413,8 @@ impl Api {
         let mut query_sent = query.clone();
         query_sent.stale |= self.defaults.stale;
         query_sent.region = query_sent.region.or_else(|| self.defaults.region.clone());
+        // Nomad uses the first value of a parameter, so those of the query win.
+        query_sent.params.extend_from_slice(&self.defaults.params);
         let timeout = query.timeout.or(self.defaults.timeout).unwrap_or_else(|| {
             // A blocking query may take up to a sixteenth longer than its wait.
             let wait = query.blocking.map_or(Duration::ZERO, |(_, wait)| wait);

@@ -252,6 +252,15 @@ async fn a_job_whose_stop_is_never_evaluated_is_not_purged() {
     assert!(!requests.iter().any(|one| one.contains("purge=true")));
 }
 
+#[tokio::test]
+async fn a_client_for_a_namespace_names_it_in_its_calls() {
+    let (api, requests) = slow_scheduler(0).await;
+    let api = api.in_namespace("old").in_namespace("shop");
+    api.stop_job("web", false).await.expect("a reply");
+    let expected = ["DELETE /v1/job/web?purge=false&namespace=shop"];
+    assert_eq!(*requests.lock().unwrap(), expected);
+}
+
 #[cfg(target_os = "linux")]
 #[tokio::test]
 async fn an_agent_with_a_new_address_is_reached_with_its_old_name() {
