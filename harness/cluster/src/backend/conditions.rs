@@ -9,7 +9,7 @@ use std::time::Duration;
 use futures::future::{BoxFuture, join_all, try_join_all};
 use semver::Version;
 
-use self::tracker::{ALL, Condition, Tracker, Unmet};
+use self::tracker::{Condition, Tracker, Unmet, all_for};
 use super::DockerCluster;
 use crate::nomad::{Api, Query, Token};
 use crate::poll::PollError;
@@ -91,7 +91,7 @@ pub(super) async fn first_time(
     progress: &Progress,
     on_token: &(dyn Fn(&Token) + Sync),
 ) -> Result<Token, Unready> {
-    let tracker = Tracker::new(None, deadline, progress, &ALL);
+    let tracker = Tracker::new(None, deadline, progress, &all_for(&cluster.record.version));
     let agents = Agents::of(cluster, None);
     let after_token = async {
         let token = bootstrap(&tracker, &agents, secret).await?;
@@ -113,7 +113,12 @@ pub(super) async fn first_time_further(
     deadline: Duration,
     progress: &Progress,
 ) -> Result<(), Unready> {
-    let tracker = Tracker::new(Some(region), deadline, progress, &ALL);
+    let tracker = Tracker::new(
+        Some(region),
+        deadline,
+        progress,
+        &all_for(&cluster.record.version),
+    );
     let agents = Agents::of(cluster, Some(region));
     let after_token = async {
         access_control(&tracker, agents.with_token(token)).await?;
@@ -142,7 +147,12 @@ async fn again_in(
     deadline: Duration,
     progress: &Progress,
 ) -> Result<(), Unready> {
-    let tracker = Tracker::new(region, deadline, progress, &ALL);
+    let tracker = Tracker::new(
+        region,
+        deadline,
+        progress,
+        &all_for(&cluster.record.version),
+    );
     let agents = Agents::of(cluster, region);
     let known = access_control(&tracker, agents.with_token(token));
     // The servers still have the old state of the nodes, so each client must register again first.
@@ -186,11 +196,14 @@ async fn wait_with_token(
     token: &Token,
 ) -> Result<(), PollError> {
     let servers = agents.with_token(token);
-    let all: Vec<BoxFuture<'_, Result<(), PollError>>> = vec![
+    let mut all: Vec<BoxFuture<'_, Result<(), PollError>>> = vec![
         Box::pin(voters(tracker, &servers)),
         Box::pin(autopilot(tracker, &servers)),
         Box::pin(nodes(tracker, &servers, &agents.clients)),
     ];
+    if tracker.lock().contains_key(&Condition::RootKey) {
+        all.push(Box::pin(root_key(tracker, &servers)));
+    }
     try_join_all(all).await.map(drop)
 }
 
@@ -373,6 +386,25 @@ async fn autopilot(tracker: &Tracker<'_>, servers: &[(&AgentInfo, Api)]) -> Resu
         })
     };
     tracker.wait_for(Condition::Autopilot, look).await
+}
+
+/// Waits for the first root key. The leader creates it in the background after its election, and refuses to store
+/// variables until then.
+async fn root_key(tracker: &Tracker<'_>, servers: &[(&AgentInfo, Api)]) -> Result<(), PollError> {
+    let (agent, api) = &servers[0];
+    let look = || async {
+        let query = Query::default();
+        let keys = api.get_value("operator/keyring/keys", &query).await;
+        let keys = keys
+            .map_err(|error| Unmet::from_error(agent, &error))?
+            .value;
+        let mut keys = keys.as_array().into_iter().flatten();
+        match keys.any(|key| key["State"] == "active") {
+            true => Ok(()),
+            false => Err(Unmet::not_yet(None, "the leader has not created one yet")),
+        }
+    };
+    tracker.wait_for(Condition::RootKey, look).await
 }
 
 async fn nodes(

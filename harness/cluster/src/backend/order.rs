@@ -5,8 +5,11 @@ use std::time::Duration;
 
 use futures::future::try_join_all;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use semver::Version;
+use serde_json::Value;
 
 use super::{AgentRecord, DockerCluster, UpError};
+use crate::nomad::Exchange;
 use crate::poll::{Look, eventually};
 use crate::spec::{HTTP_PORT, Role};
 use crate::target::Target as _;
@@ -14,14 +17,18 @@ use crate::target::Target as _;
 /// How many clients start at the same time. More would take processor time from the servers, so that
 /// they lose their leader repeatedly.
 const CLIENTS_AT_ONCE: usize = 8;
-/// How long to wait for a leader or a client before continuing. If it takes longer, the check for
+/// How long to wait for the servers or a client before continuing. If it takes longer, the check for
 /// readiness reports it.
 const WITHIN: Duration = Duration::from_secs(60);
 /// How often this is checked.
 const LOOK_AGAIN: Duration = Duration::from_millis(10);
 
-/// Starts agents, and returns the results of `start` in the order of the agents, servers first. If
-/// there are many clients, they wait until a server leads, and start a few at a time.
+/// From this version on, the leader signs an identity for each node that registers. Without a root key it refuses the
+/// node, whose client then waits 15 to 30 s.
+const SIGNS_NODES_SINCE: Version = Version::new(1, 11, 0);
+
+/// Starts agents, and returns the results of `start` in the order of the agents, servers first. Clients wait until the
+/// servers can accept them. If there are many, they start a few at a time.
 pub(super) async fn start_all<'a, F>(
     cluster: &DockerCluster,
     agents: impl Iterator<Item = &'a AgentRecord>,
@@ -32,16 +39,23 @@ where
 {
     let is_server = |agent: &&AgentRecord| agent.plan.role == Role::Server;
     let (servers, clients): (Vec<_>, Vec<_>) = agents.partition(is_server);
-    if clients.len() <= CLIENTS_AT_ONCE {
+    let are_many = clients.len() > CLIENTS_AT_ONCE;
+    let record = &cluster.record;
+    let need_key = !record.engine.simulated && record.version >= SIGNS_NODES_SINCE;
+    if clients.is_empty() || !(are_many || need_key) {
         return try_join_all(servers.into_iter().chain(clients).map(start)).await;
     }
     let mut ports = try_join_all(servers.iter().copied().map(&start)).await?;
-    if let Some(server) = servers.first() {
-        wait_for_leader(cluster, server).await;
+    match servers.first() {
+        Some(server) if need_key => wait_for_root_key(cluster, server).await,
+        Some(server) => wait_for_leader(cluster, server).await,
+        None => {}
     }
     let starts = clients.into_iter().map(|client| async {
         let port = start(client).await?;
-        wait_for_port(client, port).await;
+        if are_many {
+            wait_for_port(client, port).await;
+        }
         Ok::<_, UpError>(port)
     });
     let starts = stream::iter(starts).buffered(CLIENTS_AT_ONCE);
@@ -59,6 +73,24 @@ async fn wait_for_leader(cluster: &DockerCluster, server: &AgentRecord) {
         }
     };
     drop(eventually(WITHIN, LOOK_AGAIN, "a leader", look).await);
+}
+
+/// Waits until a server lists the public part of a root key, which needs no token.
+async fn wait_for_root_key(cluster: &DockerCluster, server: &AgentRecord) {
+    let api = cluster.api(&server.plan.name);
+    let request = Exchange::at_root("GET", "/.well-known/jwks.json?stale");
+    let look = || async {
+        let body = match api.exchange(&request).await {
+            Ok(answer) => answer.body,
+            Err(error) => return Look::NotYet(error.to_string()),
+        };
+        let listed: Value = serde_json::from_slice(&body).unwrap_or_default();
+        match listed["keys"].get(0) {
+            Some(_) => Look::Done(()),
+            None => Look::NotYet("no key".to_owned()),
+        }
+    };
+    drop(eventually(WITHIN, LOOK_AGAIN, "a root key", look).await);
 }
 
 async fn wait_for_port(client: &AgentRecord, port: u16) {

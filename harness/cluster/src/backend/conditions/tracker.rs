@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
+use semver::Version;
+
 use crate::nomad::ApiError;
 use crate::poll::{Look, PollError, eventually};
 use crate::progress::{Event, Progress};
@@ -20,6 +22,7 @@ pub(super) enum Condition {
     Acl,
     Voters,
     Autopilot,
+    RootKey,
     Nodes,
 }
 
@@ -32,19 +35,22 @@ impl Condition {
             }
             Self::Voters => "every server votes",
             Self::Autopilot => "autopilot is healthy",
+            Self::RootKey => "the servers have a root key",
             Self::Nodes => "every node is ready and eligible, with healthy drivers",
         }
     }
 }
 
-/// All conditions.
-pub(super) const ALL: [Condition; 5] = [
-    Condition::Leader,
-    Condition::Acl,
-    Condition::Voters,
-    Condition::Autopilot,
-    Condition::Nodes,
-];
+/// The first version with root keys, which encrypt variables and sign identities.
+const ROOT_KEY_SINCE: Version = Version::new(1, 4, 0);
+
+/// Returns all conditions for a version of Nomad.
+pub(super) fn all_for(version: &Version) -> Vec<Condition> {
+    use Condition::{Acl, Autopilot, Leader, Nodes, RootKey, Voters};
+    let mut all = vec![Leader, Acl, Voters, Autopilot, Nodes];
+    all.extend((*version >= ROOT_KEY_SINCE).then_some(RootKey));
+    all
+}
 
 /// The current state, and the agent that it concerns.
 type Seen = (Option<AgentName>, String);
