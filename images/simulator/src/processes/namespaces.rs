@@ -115,12 +115,38 @@ fn make() -> io::Result<()> {
     Bridge::make().map_err(io::Error::other)
 }
 
+/// Adds [`USER`] to the lists of users and groups, in these namespaces only. From Nomad 1.9.2 on, `raw_exec` starts no
+/// task if it cannot look up the agent's user.
+fn add_user(folder: &Path) -> io::Result<()> {
+    let lists = [
+        ("passwd", format!("{USER}:{USER}::/:/sbin/nologin")),
+        ("group", format!("{USER}:")),
+    ];
+    for (name, fields) in lists {
+        let (list, copy) = (Path::new("/etc").join(name), folder.join(name));
+        let added = fs::read(&list).and_then(|others| {
+            fs::write(
+                &copy,
+                [format!("rehearse:x:{fields}\n").into_bytes(), others].concat(),
+            )?;
+            let none = None::<&str>;
+            Ok(mount(Some(&copy), &list, none, MsFlags::MS_BIND, none)?)
+        });
+        added.map_err(|error| {
+            let text = format!("cannot add the agents' user to a copy of `/etc/{name}`: {error}");
+            io::Error::new(error.kind(), text)
+        })?;
+    }
+    Ok(())
+}
+
 /// Keeps a run's namespaces alive until it is killed.
 fn hold(folder: &Path) -> io::Result<()> {
     // Signals from the terminal are for the user's command.
     setsid()?;
     let _lock = lock(folder)?;
     make()?;
+    add_user(folder)?;
     let pid = i32::try_from(std::process::id()).expect("process IDs are positive i32");
     let noted = note(folder, pid);
     // See `supervise`, which does the same for agents.
