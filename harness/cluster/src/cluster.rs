@@ -401,7 +401,7 @@ impl Agent<'_> {
     /// Ends its process with SIGTERM.
     ///
     /// # Errors
-    /// [`ControlError`].
+    /// [`ControlError`], also if it did not end within 90 s and was killed.
     pub async fn stop(&self) -> Result<(), ControlError> {
         self.cluster.stop(self.name()).await
     }

@@ -14,8 +14,8 @@ pub mod pki;
 pub mod process;
 pub mod progress;
 
-use rehearse_nomad::advisories;
 pub use rehearse_nomad::client as nomad;
+use rehearse_nomad::{advisories, cause_of_end};
 pub use rehearse_nomad::{
     agent_config, causes, environment, escape, files, owner, poll, slowness, spec, target,
     time_scale, tls,

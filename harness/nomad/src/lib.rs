@@ -6,6 +6,8 @@
 
 pub mod advisories;
 pub mod agent_config;
+#[doc(hidden)]
+pub mod cause_of_end;
 pub mod causes;
 pub mod client;
 pub mod directory;

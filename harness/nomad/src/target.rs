@@ -8,6 +8,7 @@ mod network;
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
 
 use async_trait::async_trait;
 use semver::Version;
@@ -91,6 +92,14 @@ pub struct Signer {
 #[error("this cluster does not support it")]
 pub struct Unsupported;
 
+/// How long an agent may take to end after SIGTERM, unless a scenario sets another limit. This is systemd's default.
+pub const STOP_WITHIN: Duration = Duration::from_secs(90);
+
+/// An agent was stopped, but only by SIGKILL, because it had not ended this long after SIGTERM.
+#[derive(Debug, thiserror::Error)]
+#[error("it had not ended {} s after SIGTERM, and was killed", .0.as_secs_f64())]
+pub struct Killed(pub Duration);
+
 /// The result of a command in an agent's container.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExecOutput {
@@ -133,6 +142,12 @@ pub struct ControlError {
 }
 
 impl ControlError {
+    /// Returns whether the cause is [`Killed`]. The agent has ended then.
+    #[must_use]
+    pub fn was_killed(&self) -> bool {
+        self.source.is::<Killed>()
+    }
+
     /// The target does not support the action.
     fn unsupported(action: &'static str, agent: &AgentName) -> Self {
         Self {
@@ -191,8 +206,18 @@ pub trait Target: Send + Sync {
     async fn state(&self, agent: &AgentName) -> Result<AgentState, ControlError>;
     /// Ends the agent's process with SIGKILL and waits until it is gone.
     async fn kill(&self, agent: &AgentName) -> Result<(), ControlError>;
-    /// Ends the agent's process with SIGTERM, waiting at most 10 s before SIGKILL.
+    /// Ends the agent's process with SIGTERM, and waits for it. If it had to be killed after [`STOP_WITHIN`], the
+    /// error's cause is [`Killed`].
     async fn stop(&self, agent: &AgentName) -> Result<(), ControlError>;
+    /// Like [`Target::stop`], with another time limit. Targets that cannot choose the limit use their own.
+    async fn stop_within(&self, agent: &AgentName, _: Duration) -> Result<(), ControlError> {
+        self.stop(agent).await
+    }
+    /// Returns the last time at which all tasks of a client had ended together with it: now, if it does not run.
+    /// Returns `None` if that has not happened, or is not known.
+    async fn tasks_ended_at(&self, _: &AgentName) -> Option<SystemTime> {
+        None
+    }
     /// Starts a stopped agent again, with the same address and data.
     async fn start(&self, agent: &AgentName) -> Result<(), ControlError>;
     /// Freezes the agent's process. Its connections stay open.

@@ -7,6 +7,7 @@ use std::net::Ipv4Addr;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use agent::cloud::Endpoint;
+use semver::Version;
 use serde_json::{Value, json};
 
 use super::DockerCluster;
@@ -112,6 +113,19 @@ impl DockerCluster {
             self.write_files(server, &[(file, &text)]).await?;
         }
         Ok(addresses)
+    }
+
+    /// Returns why the clients cannot be sent to a simulated EC2 API. These versions contain go-discover 1.1.0, which
+    /// always asks for dual-stack endpoints, and AWS's library refuses that together with `endpoint=`.
+    pub(super) fn check_ec2(&self) -> Result<(), String> {
+        let version = &self.record.version;
+        let affected = Version::new(1, 10, 3)..Version::new(2, 0, 1);
+        if self.record.engine.simulated || !affected.contains(version) {
+            return Ok(());
+        }
+        Err(format!(
+            "Nomad {version} cannot ask another EC2 endpoint than that of AWS (1.10.3 to 2.0.0)"
+        ))
     }
 
     /// Makes a stopped client find the servers through a simulated EC2 API, which returns errors.

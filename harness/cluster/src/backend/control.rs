@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use async_trait::async_trait;
 use semver::Version;
@@ -16,12 +16,12 @@ use crate::nomad::Api;
 use crate::poll::rest;
 use crate::spec::{Adoption, AgentName, HTTP_PORT, RPC_PORT, SERF_PORT};
 use crate::target::{
-    AgentInfo, AgentState, Capability, CertificateKind, ControlError, EngineInfo, ExecOutput, Line,
-    Signer, Target, Traffic, Way, all_agents,
+    AgentInfo, AgentState, Capability, CertificateKind, ControlError, EngineInfo, ExecOutput,
+    Killed, Line, STOP_WITHIN, Signer, Target, Traffic, Way, all_agents,
 };
 
-/// How long an agent may take to end after SIGTERM, before it is killed.
-pub(super) const STOP_GRACE_SECS: u32 = 10;
+/// The exit code of a program that SIGKILL ended.
+const SIGKILL_CODE: i64 = 137;
 
 /// How long freezing an agent is repeated: a process that waits for its disk cannot be frozen.
 pub(super) const FREEZE_WITHIN: Duration = Duration::from_secs(10);
@@ -98,6 +98,29 @@ impl DockerCluster {
         }
     }
 
+    /// Sends SIGTERM to the agent, and SIGKILL if it has not ended in time. Returns whether that was necessary.
+    pub(super) async fn stop_container(
+        &self,
+        agent: &AgentName,
+        limit: Duration,
+    ) -> Result<Option<Killed>, DockerError> {
+        // Docker takes whole seconds.
+        let secs = u32::try_from(limit.as_millis().div_ceil(1000)).unwrap_or(u32::MAX);
+        let started = Instant::now();
+        let container = self.container(agent);
+        self.docker.stop_container(container, secs).await?;
+        let is_late = started.elapsed() >= limit;
+        let state = self.agent_state(agent).await?;
+        let was_killed = matches!(
+            state,
+            AgentState::Exited {
+                code: SIGKILL_CODE,
+                ..
+            }
+        );
+        Ok((is_late && was_killed).then(|| Killed(Duration::from_secs(secs.into()))))
+    }
+
     /// Checks whether this machine's kernel supports this change of the network.
     async fn try_shape(&self, agent: &AgentName, line: Line) -> Result<(), String> {
         let arguments = shape_arguments("try-shape", line);
@@ -169,10 +192,24 @@ impl Target for DockerCluster {
     }
 
     async fn stop(&self, agent: &AgentName) -> Result<(), ControlError> {
+        self.stop_within(agent, self.record.engine.slowness.allowed(STOP_WITHIN))
+            .await
+    }
+
+    async fn stop_within(&self, agent: &AgentName, limit: Duration) -> Result<(), ControlError> {
         self.expect("stop", agent, AgentState::Running).await?;
-        let container = self.container(agent);
-        let outcome = self.docker.stop_container(container, STOP_GRACE_SECS).await;
-        outcome.map_err(self.failed("stop", agent))
+        let stopped = self.stop_container(agent, limit).await;
+        match stopped.map_err(self.failed("stop", agent))? {
+            Some(killed) => Err(self.failed("cleanly stop", agent)(killed)),
+            None => Ok(()),
+        }
+    }
+
+    async fn tasks_ended_at(&self, agent: &AgentName) -> Option<SystemTime> {
+        match self.agent_state(agent).await {
+            Ok(AgentState::Exited { .. } | AgentState::Gone) => Some(SystemTime::now()),
+            _ => self.restarts().get(agent).copied(),
+        }
     }
 
     async fn start(&self, agent: &AgentName) -> Result<(), ControlError> {
@@ -278,6 +315,7 @@ impl Target for DockerCluster {
                 let available = self.check_data().await;
                 available.map_err(|error| error.to_string())
             }
+            Capability::Ec2 => self.check_ec2(),
             Capability::RestartEngine => self.check_engine_restart(),
             Capability::Upgrade => match self.upgraded() {
                 Some(agent) => Err(format!(

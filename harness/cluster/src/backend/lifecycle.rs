@@ -7,12 +7,11 @@ use futures::future::{join_all, try_join_all};
 
 use super::DockerCluster;
 use super::bring_up::{end_text, last_text, signal};
-use super::cause_of_end::{LINES_READ, since_last_start};
 use super::conditions::{self, Unready};
-use super::control::STOP_GRACE_SECS;
 use super::folder::{FolderError, StateRoot};
 use super::sweep::{self, Health, SweepError, Swept};
 use super::tool::{ToolError, last_lines};
+use crate::cause_of_end::{LINES_READ, since_last_start};
 use crate::causes::with_causes;
 use crate::docker::{ContainerState, DockerEngine, DockerError, Trouble, labels};
 use crate::emulation::{self, NotWorking, ProbeError};
@@ -20,7 +19,7 @@ use crate::nomad::ApiError;
 use crate::poll::{Look, eventually};
 use crate::progress::{Event, Progress};
 use crate::spec::{AgentName, Arch, Role};
-use crate::target::Target as _;
+use crate::target::{Killed, STOP_WITHIN, Target as _};
 
 /// How long an agent without emulation may take from its start to its first answer. Real Nomad takes
 /// one or two seconds.
@@ -328,19 +327,35 @@ impl DockerCluster {
         names.iter().map(find).collect()
     }
 
-    /// Stops agents at the same time, with SIGTERM and after 10 s with SIGKILL. An agent that is
+    /// Stops agents at the same time, with SIGTERM and after [`STOP_WITHIN`] with SIGKILL. An agent that is
     /// already stopped stays stopped.
     ///
     /// # Errors
     /// [`LifecycleError::Agent`] for the first agent that failed.
     pub async fn stop_agents(&self, agents: &[AgentName]) -> Result<(), LifecycleError> {
-        let stop = |agent: &AgentName| {
-            let container = self.container(agent).to_owned();
-            let docker = self.docker.clone();
-            async move { docker.stop_container(&container, STOP_GRACE_SECS).await }
-        };
-        let outcomes = join_all(agents.iter().map(stop)).await;
-        self.first_error(agents, outcomes, "stop")
+        self.stop_or_kill_agents(agents).await.map(drop)
+    }
+
+    /// Like [`DockerCluster::stop_agents`], and returns the agents that had to be killed.
+    ///
+    /// # Errors
+    /// [`LifecycleError::Agent`] for the first agent that failed.
+    pub async fn stop_or_kill_agents(
+        &self,
+        agents: &[AgentName],
+    ) -> Result<Vec<(AgentName, Killed)>, LifecycleError> {
+        let stops = agents
+            .iter()
+            .map(|agent| self.stop_container(agent, STOP_WITHIN));
+        let mut killed = Vec::new();
+        let outcomes = agents
+            .iter()
+            .zip(join_all(stops).await)
+            .map(|(agent, outcome)| {
+                outcome.map(|kill| killed.extend(kill.map(|kill| (agent.clone(), kill))))
+            });
+        self.first_error(agents, outcomes.collect(), "stop")?;
+        Ok(killed)
     }
 
     /// Starts agents with the same addresses and data: first all servers, then all clients. If an agent

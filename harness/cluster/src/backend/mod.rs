@@ -4,7 +4,6 @@
 mod addresses;
 mod authority;
 mod bring_up;
-mod cause_of_end;
 mod certificates;
 mod conditions;
 mod configuration;
@@ -24,7 +23,8 @@ mod tool;
 mod upgrade;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::SystemTime;
 
 use crate::docker::{DockerEngine, DockerError};
 use crate::nomad::{Api, ApiConfig, ApiError, Token};
@@ -55,6 +55,8 @@ pub struct DockerCluster {
     /// Whether runs record their changes in a journal.
     keeps_journal: bool,
     moved: Moved,
+    /// When this process last started each agent again.
+    restarts: Mutex<BTreeMap<AgentName, SystemTime>>,
 }
 
 impl std::fmt::Debug for DockerCluster {
@@ -229,7 +231,12 @@ impl DockerCluster {
             restart_engine_with: None,
             keeps_journal: false,
             moved: Moved::default(),
+            restarts: Mutex::default(),
         })
+    }
+
+    fn restarts(&self) -> MutexGuard<'_, BTreeMap<AgentName, SystemTime>> {
+        self.restarts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Uses the management token for all agents.

@@ -131,6 +131,9 @@ impl DockerCluster {
         {
             self.start_proxy().await?;
         }
+        if let Some(ended) = self.tasks_ended_at(agent).await {
+            self.restarts().insert(agent.clone(), ended);
+        }
         self.docker.start_container(self.container(agent)).await?;
         self.close_ports(agent).await
     }

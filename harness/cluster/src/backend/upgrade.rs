@@ -5,7 +5,6 @@ use std::sync::{Mutex, PoisonError};
 
 use super::DockerCluster;
 use super::certificates::PaperError;
-use super::control::STOP_GRACE_SECS;
 use super::folder::{AgentRecord, FolderError};
 use super::plan::{self, Common, FilesError};
 use super::tool::ToolError;
@@ -14,7 +13,7 @@ use crate::docker::{DockerError, EngineSaid, Trouble, labels};
 use crate::engine::Next;
 use crate::nomad::Token;
 use crate::spec::AgentName;
-use crate::target::CertificateKind;
+use crate::target::{CertificateKind, STOP_WITHIN};
 
 /// Several agents may be upgraded at the same time, and all are recorded in one file.
 static RECORD: Mutex<()> = Mutex::new(());
@@ -83,9 +82,7 @@ impl DockerCluster {
                 image: program.image.clone(),
             });
         }
-        docker
-            .stop_container(&own.container, STOP_GRACE_SECS)
-            .await?;
+        self.stop_container(agent, STOP_WITHIN).await?;
         // Its volume has a name, so it is kept.
         docker.remove_container(&own.container).await?;
         let id = docker.create_container(&container).await?;

@@ -496,7 +496,9 @@ impl DockerEngine for Docker {
         let options = query::StopContainerOptionsBuilder::new()
             .t(i32::try_from(grace_secs).unwrap_or(i32::MAX))
             .build();
-        self.client
+        // The engine answers when the container has ended.
+        let within = self.client.timeout() + Duration::from_secs(grace_secs.into());
+        (self.client.clone().with_timeout(within))
             .stop_container(id, Some(options))
             .await
             .map_err(|error| wrap("stop container", id, error))

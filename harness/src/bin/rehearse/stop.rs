@@ -34,7 +34,11 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
             selected.cluster
         ));
     }
-    cluster.stop_agents(&agents).await?;
+    for (agent, killed) in cluster.stop_or_kill_agents(&agents).await? {
+        output::message(&format!(
+            "warning: `{agent}` did not stop cleanly: {killed}"
+        ));
+    }
     match context.format {
         Format::Json => output::json(&serde_json::json!({ "stopped": agents })),
         Format::Text => output::line(&format!(

@@ -1,13 +1,14 @@
 //! The reasons why a cluster did not come up, each with a message and a command that fixes it.
 
+use super::hint::hint;
 use crate::agent_config::ConfigError;
-use crate::backend::cause_of_end;
 use crate::backend::conditions::Unready;
 use crate::backend::folder::FolderError;
 use crate::backend::lifecycle;
 use crate::backend::plan::FilesError;
 use crate::backend::sweep::SweepError;
 use crate::backend::tool::{LOG_LINES, ToolError};
+use crate::cause_of_end;
 use crate::docker::{DockerError, SubnetTaken};
 use crate::emulation::ProbeError;
 use crate::engine::EngineError;
@@ -187,7 +188,7 @@ impl UpError {
                 cluster, code, log, ..
             } => {
                 let cause = own_cause(*code, log).unwrap_or_default();
-                Some(cause_of_end::hint(cluster, &cause))
+                Some(hint(cluster, &cause))
             }
             Self::NotReady { cluster, .. } => Some(format!(
                 "rehearse up {cluster} --keep    # keeps the containers, for: rehearse logs {cluster} AGENT"

@@ -2,6 +2,7 @@
 //! panic, [`undo`] removes everything that was created. After a SIGKILL, a sweep finds the rest by its labels.
 
 mod error;
+mod hint;
 mod layout;
 mod prepare;
 mod start;

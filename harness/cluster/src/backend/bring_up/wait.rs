@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use super::{Attempt, UpError};
 use crate::backend::DockerCluster;
-use crate::backend::cause_of_end::LINES_READ;
 use crate::backend::conditions::{self, Unready};
 use crate::backend::folder::Record;
 use crate::backend::tool::{last_lines, log_end};
+use crate::cause_of_end::LINES_READ;
 use crate::docker::{Death, labels};
 use crate::nomad::Token;
 use crate::progress::Event;

@@ -1,10 +1,14 @@
-//! Finds out from an agent's log why it ended, and suggests a command.
+//! Finds out from an agent's log why it ended.
 
 use serde_json::Value;
 
+use crate::escape;
+use crate::spec::AgentName;
+use crate::target::{AgentState, Target};
+
 /// How many lines of the log are searched for the cause. Nomad may print all earlier log lines after
 /// the cause.
-pub(super) const LINES_READ: usize = 400;
+pub const LINES_READ: usize = 400;
 
 /// What Nomad prints at each start, after `==> `.
 const START_MESSAGES: &[&str] = &[
@@ -21,14 +25,47 @@ const START_MESSAGES: &[&str] = &[
     "WARNING",
 ];
 
+/// Exit codes above this one mean that a signal ended the program. Its log then contains no cause.
+const SIGNALS: i64 = 128;
+
+/// Returns how an agent ended, with the cause from its log, e.g. `` `server-1` exited with code 2: panic: ... ``.
+/// Returns `None` if it has not ended in this state.
+pub async fn describe(
+    target: &dyn Target,
+    agent: &AgentName,
+    state: &AgentState,
+) -> Option<String> {
+    let called = target.called(agent);
+    let code = match *state {
+        AgentState::Running | AgentState::Paused => return None,
+        AgentState::Gone => return Some(format!("{called} is gone")),
+        AgentState::Exited {
+            oom_killed: true, ..
+        } => {
+            return Some(format!("{called} was killed by the kernel (out of memory)"));
+        }
+        AgentState::Exited { code, .. } => code,
+    };
+    let mut text = format!("{called} exited with code {code}");
+    if (1..SIGNALS).contains(&code)
+        && let Ok(log) = target.logs(agent, LINES_READ).await
+        && let Some(cause) = cause(since_last_start(&log))
+    {
+        text.push_str(&format!(": {}", escape::words(&cause)));
+    }
+    Some(text)
+}
+
 /// Returns the log since the last start. Earlier errors do not matter.
-pub(super) fn since_last_start(log: &str) -> &str {
+#[must_use]
+pub fn since_last_start(log: &str) -> &str {
     let start = log.rfind("==> Loaded configuration from");
     &log[start.unwrap_or(0)..]
 }
 
 /// Returns the cause in one line; `None` if the log does not contain one.
-pub(super) fn cause(log: &str) -> Option<String> {
+#[must_use]
+pub fn cause(log: &str) -> Option<String> {
     let lines: Vec<&str> = log.lines().map(str::trim_end).collect();
     let found = crash(&lines)
         .or_else(|| printed_error(&lines))
@@ -94,27 +131,6 @@ fn logged_error(lines: &[&str]) -> Option<String> {
     })
 }
 
-/// Returns a command that fixes the cause, for this cluster.
-pub(super) fn hint(cluster: &str, cause: &str) -> String {
-    let up = format!("rehearse up {cluster}");
-    let has = |words: &[&str]| words.iter().any(|word| cause.contains(word));
-    if has(&["alloc mounts dir", "alloc_mounts_dir"]) {
-        return format!("{up} --set client.alloc_mounts_dir=/opt/nomad/data/alloc_mounts");
-    }
-    if has(&["number of schedulers", "num_schedulers"]) {
-        return format!("{up} --set server.num_schedulers=1");
-    }
-    if has(&["GLIBC", "shared librar", "no such file or directory"]) && has(&["nomad"]) {
-        return format!(
-            "{up} --base-image debian:12    # an image with the libraries that Nomad needs"
-        );
-    }
-    if has(&["license"]) {
-        return format!("{up} --license FILE");
-    }
-    format!("{up} --keep    # keeps the containers, for: rehearse logs {cluster} AGENT")
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -134,10 +150,6 @@ mod tests {
         assert!(
             found.ends_with("alloc_mounts: permission denied"),
             "{found}"
-        );
-        assert_eq!(
-            hint("demo", &found),
-            "rehearse up demo --set client.alloc_mounts_dir=/opt/nomad/data/alloc_mounts"
         );
     }
 
