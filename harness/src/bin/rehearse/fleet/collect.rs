@@ -17,6 +17,7 @@ use super::job::{self, FleetJob, REPORTS};
 use super::share::Rest;
 use super::{Spread, label};
 use crate::failure::Failure;
+use crate::job::PURGE_WITHIN;
 use crate::runs::{self, Reporter, ScenarioRun};
 
 /// How often to look for new reports.
@@ -52,7 +53,7 @@ pub async fn submit_and_collect(
         if end == End::Interrupted {
             return Ok(collector.left());
         }
-        api.stop_job(&job.id, true)
+        api.purge_job(&job.id, PURGE_WITHIN)
             .await
             .map_err(Failure::environment)?;
         // If a new job has brought no report at all, another one would not either.
@@ -115,7 +116,10 @@ async fn submit(
             return Ok(Submitted { job, before: true });
         }
         // Purges the old job, so that its reports are not mistaken for those of the new one.
-        Ok(_) => drop(api.stop_job(id, true).await.map_err(Failure::environment)?),
+        Ok(_) => api
+            .purge_job(id, PURGE_WITHIN)
+            .await
+            .map_err(Failure::environment)?,
         Err(error) if error.status() == Some(404) => {}
         Err(error) => return Err(Failure::environment(error)),
     }
@@ -204,7 +208,7 @@ impl Collector<'_> {
             };
             if let Some((worker, code)) = permanent_failure(&allocations) {
                 let stderr = stderr_tail(api, worker).await;
-                api.stop_job(&job.id, true)
+                api.purge_job(&job.id, PURGE_WITHIN)
                     .await
                     .map_err(Failure::environment)?;
                 let problem = format!(

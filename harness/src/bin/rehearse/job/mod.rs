@@ -19,6 +19,7 @@ use clap::Subcommand;
 use super::Context;
 use super::failure::Failure;
 
+pub use status::PURGE_WITHIN;
 pub use up_jobs::{JobArgs, Outcome, exit_code, print};
 pub use watched::{WatchArgs, Watched};
 

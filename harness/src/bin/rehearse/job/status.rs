@@ -85,12 +85,18 @@ async fn list(api: &Api, format: Format) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
+/// How long the scheduler may take to see that a job was stopped, before it is purged.
+pub const PURGE_WITHIN: std::time::Duration = std::time::Duration::from_secs(60);
+
 /// Runs `rehearse job stop`.
 pub async fn stop(args: StopArgs, context: &Context) -> Result<ExitCode, Failure> {
     let (_cluster, api) = api(&args.cluster, context).await?;
     let job = api.job_whole(&args.job).await;
     let job = job.map_err(|error| failed(&args.job, error))?;
-    let stopped = api.stop_job(&args.job, args.purge).await;
+    let stopped = match args.purge {
+        true => api.purge_job(&args.job, PURGE_WITHIN).await,
+        false => api.stop_job(&args.job, false).await.map(drop),
+    };
     stopped.map_err(Failure::environment)?;
     if args.purge {
         let taken = nomad_harness::stand_in::remove_variables(&api, &job).await;
