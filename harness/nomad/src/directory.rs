@@ -1,12 +1,13 @@
 //! Lists the agents of a cluster with their API clients. Background tasks can own a clone of it, which
 //! is cheap, while the target itself is only borrowed.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
+use std::time::{SystemTime, UNIX_EPOCH};
 
-use crate::client::types::AllocStub;
+use crate::client::types::{AllocStub, TaskState};
 use crate::client::{Api, ApiError};
 use crate::spec::{AgentName, Role, other_address};
 use crate::target::{AgentInfo, Target};
@@ -24,7 +25,14 @@ pub struct Entry {
 #[derive(Clone, Debug)]
 pub struct Directory {
     entries: Arc<Vec<Entry>>,
+    /// The agents that [`Directory::without`] has removed.
+    left_out: Arc<Vec<Entry>>,
+    /// When all tasks of a client had ended together with it.
+    tasks_ended: Arc<BTreeMap<AgentName, SystemTime>>,
 }
+
+/// The client status that [`Directory::job_allocations`] gives to an allocation which the servers still list as running.
+const ENDED_WITH_CLIENT: &str = "ended with its client";
 
 impl Directory {
     /// Lists all agents of a target.
@@ -34,17 +42,43 @@ impl Directory {
             info: info.clone(),
             api: target.api(&info.name),
         };
+        Self::new(target.agents().iter().map(entry).collect())
+    }
+
+    fn new(entries: Vec<Entry>) -> Self {
         Self {
-            entries: Arc::new(target.agents().iter().map(entry).collect()),
+            entries: Arc::new(entries),
+            left_out: Arc::default(),
+            tasks_ended: Arc::default(),
         }
     }
 
     /// Returns the list without some agents, e.g. those that are down on purpose.
     #[must_use]
     pub fn without(&self, names: &BTreeSet<AgentName>) -> Self {
-        let is_kept = |entry: &&Entry| !names.contains(&entry.info.name);
+        let entries = self.entries.iter().cloned();
+        let (mut left_out, kept): (Vec<_>, _) =
+            entries.partition(|entry| names.contains(&entry.info.name));
+        left_out.extend(self.left_out.iter().cloned());
         Self {
-            entries: Arc::new(self.entries.iter().filter(is_kept).cloned().collect()),
+            entries: Arc::new(kept),
+            left_out: Arc::new(left_out),
+            ..self.clone()
+        }
+    }
+
+    /// Returns the agents that [`Directory::without`] has removed.
+    #[must_use]
+    pub fn left_out(&self) -> Self {
+        Self::new(self.left_out.to_vec())
+    }
+
+    /// Returns a list that knows when the tasks of these clients had ended, see [`Target::tasks_ended_at`].
+    #[must_use]
+    pub fn with_ended_tasks(&self, ended: BTreeMap<AgentName, SystemTime>) -> Self {
+        Self {
+            tasks_ended: Arc::new(ended),
+            ..self.clone()
         }
     }
 
@@ -52,8 +86,11 @@ impl Directory {
     #[must_use]
     pub fn of_region(&self, region: Option<&str>) -> Self {
         let belongs = |entry: &&Entry| entry.info.region.as_deref() == region;
+        let select = |all: &[Entry]| Arc::new(all.iter().filter(belongs).cloned().collect());
         Self {
-            entries: Arc::new(self.entries.iter().filter(belongs).cloned().collect()),
+            entries: select(&self.entries),
+            left_out: select(&self.left_out),
+            ..self.clone()
         }
     }
 
@@ -162,14 +199,36 @@ impl Directory {
         Err(last)
     }
 
-    /// Returns the allocations of a job, from the first server that answers.
+    /// Returns the allocations of a job, from the first server that answers. The servers list an allocation as running
+    /// until its client reports something else, or its node is down. If its tasks are known to have ended with their
+    /// client, it gets another status here.
     ///
     /// # Errors
     /// The same as for [`Directory::ask`].
     pub async fn job_allocations(&self, job: &str) -> Result<Vec<AllocStub>, ApiError> {
-        self.ask(|api| async move { api.job_allocations(job).await })
-            .await
+        let listed = self.ask(|api| async move { api.job_allocations(job).await });
+        let mut listed = listed.await?;
+        for alloc in &mut listed {
+            let ended = self.tasks_ended.get(&AgentName(alloc.node_name.clone()));
+            if ended.is_some_and(|ended| is_running_since_before(alloc, *ended)) {
+                ENDED_WITH_CLIENT.clone_into(&mut alloc.client_status);
+            }
+        }
+        Ok(listed)
     }
+}
+
+/// Returns whether an allocation is listed as running, with a task that was last started before this time.
+fn is_running_since_before(alloc: &AllocStub, time: SystemTime) -> bool {
+    let since_1970 = time.duration_since(UNIX_EPOCH).unwrap_or_default();
+    let nanos = i64::try_from(since_1970.as_nanos()).unwrap_or(i64::MAX);
+    let is_older = |task: &TaskState| {
+        let start = task.events.iter().rfind(|one| one.event_type == "Started");
+        // Nomad keeps only the last ten events.
+        let start = start.or(task.events.first());
+        task.state == "running" && start.is_some_and(|start| start.time < nanos)
+    };
+    alloc.client_status == "running" && alloc.task_states.values().any(is_older)
 }
 
 #[cfg(test)]
@@ -200,13 +259,11 @@ mod tests {
             api: Api::new(config("http://127.0.0.1")).unwrap(),
         };
         // The last one is in a cloud, where the second address of the first one is in use.
-        let agents = Directory {
-            entries: Arc::new(vec![
-                entry(1, [127, 1, 2, 11]),
-                entry(2, [127, 1, 2, 12]),
-                entry(3, [127, 1, 2, 247]),
-            ]),
-        };
+        let agents = Directory::new(vec![
+            entry(1, [127, 1, 2, 11]),
+            entry(2, [127, 1, 2, 12]),
+            entry(3, [127, 1, 2, 247]),
+        ]);
         let name = |address: &str| agents.at(address).map(|entry| entry.info.name.to_string());
         for (address, server) in [
             ("127.1.2.11:4647", Some("server-1")),
@@ -238,9 +295,7 @@ mod tests {
             api_addr: String::new(),
         };
         let api = Api::at(config, place.clone()).unwrap();
-        let agents = Directory {
-            entries: Arc::new(vec![Entry { info, api }]),
-        };
+        let agents = Directory::new(vec![Entry { info, api }]);
         let task = ([10, 0, 1, 7].into(), 20_001);
         assert_eq!(agents.way_to(task), ([203, 0, 113, 5].into(), 20_001));
         place.move_to(([203, 0, 113, 6], 4646).into());

@@ -87,6 +87,9 @@ async fn agent_api(
     }
     let parts: Vec<_> = path.split('/').collect();
     let body: Value = serde_json::from_slice(&body).unwrap_or_default();
+    if let Some(status) = requested_status(&path, &body) {
+        return (status, "as requested").into_response();
+    }
     let reply = match (method, parts.as_slice()) {
         (Method::GET, ["agent", "self"]) => Some(agent_self(&cluster, &agent)),
         (Method::GET, ["nodes"]) => Some(nodes(&cluster)),
@@ -127,11 +130,17 @@ async fn agent_api(
     }
 }
 
+/// Returns the status of a request whose path, or whose job's name, is e.g. `answer-400`.
+fn requested_status(path: &str, body: &Value) -> Option<StatusCode> {
+    let name = body["Job"]["ID"].as_str().unwrap_or(path);
+    name.strip_prefix("answer-")?.parse().ok()
+}
+
 /// Returns the configuration of an agent with few settings.
 fn agent_self(cluster: &Cluster, agent: &AgentName) -> Value {
     let is_server = agent.as_str().starts_with("server");
     let age = format!("{}s", cluster.last_heartbeat.elapsed().as_secs_f64());
-    json!({ "stats": { "client": { "last_heartbeat": age } }, "config": {
+    json!({ "member": { "Name": agent }, "stats": { "client": { "last_heartbeat": age } }, "config": {
         "Datacenter": "dc1",
         "Server": { "Enabled": is_server, "HeartbeatGrace": 0, "EncryptKey": "hush" },
         "Client": { "Enabled": !is_server, "MaxKillTimeout": "30s", "Meta": { "token": "hush" } },
@@ -211,6 +220,9 @@ fn job(cluster: &Cluster, id: &str, what: &[&str]) -> Option<Value> {
         [] => json!(newest),
         ["versions"] => json!({ "Versions": stored.versions }),
         ["deployment"] => json!({ "Status": "successful", "JobVersion": newest.version }),
+        ["allocations"] if id == "cannot-start" => json!([{ "TaskStates": { "t": { "Events": [
+            { "Type": "Driver Failure", "DisplayMessage": "unknown user" },
+        ] } } }]),
         ["allocations"] if stored.has_allocations => allocations(cluster, id),
         ["allocations"] => json!([]),
         _ => return None,

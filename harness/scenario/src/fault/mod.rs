@@ -186,6 +186,11 @@ impl Fault {
         matches!(self.effect(), Effect::Filter | Effect::Queue)
     }
 
+    /// Returns whether it can keep clients and servers from talking to each other.
+    pub(crate) fn can_end_contact(self) -> bool {
+        !matches!(self, Self::Ineligible | Self::Drain)
+    }
+
     /// Returns whether the agent's process may not be running while the fault is active.
     #[must_use]
     pub fn takes_down(self) -> bool {
@@ -238,7 +243,11 @@ async fn start_if_ended(target: &dyn Target, agent: &AgentName) -> Result<(), Co
 /// Stops an agent if its process runs.
 async fn stop_if_running(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
     match target.state(agent).await? {
-        AgentState::Running => target.stop(agent).await,
+        // These faults are not about how the agent ends.
+        AgentState::Running => match target.stop(agent).await {
+            Err(error) if error.was_killed() => Ok(()),
+            stopped => stopped,
+        },
         AgentState::Paused => target.kill(agent).await,
         AgentState::Exited { .. } | AgentState::Gone => Ok(()),
     }

@@ -13,7 +13,7 @@ impl FaultAction for Stop {
     fn info(&self) -> FaultInfo {
         FaultInfo {
             name: "stop",
-            about: "stops an agent with SIGTERM, as an operator would",
+            about: "stops an agent with SIGTERM, as an operator would, and waits until it has ended",
             needs: Some(Capability::StopStart),
             takes_down: true,
         }

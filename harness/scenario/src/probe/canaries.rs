@@ -27,12 +27,13 @@ pub async fn look(agents: &Directory, job: &str, healthy: usize) -> Look<String>
         .ask(|api| async move {
             let registered = api.job(job).await?;
             let deployment = api.latest_deployment(job).await?;
-            Ok((registered, deployment, api.job_allocations(job).await?))
+            Ok((registered, deployment))
         })
         .await;
-    let (registered, deployment, allocations) = match answers {
-        Ok(answers) => answers,
-        Err(error) => return Look::failed(&error),
+    let ((registered, deployment), allocations) = match (answers, agents.job_allocations(job).await)
+    {
+        (Ok(answers), Ok(allocations)) => (answers, allocations),
+        (Err(error), _) | (_, Err(error)) => return Look::failed(&error),
     };
     let Some(deployment) = deployment.filter(|one| one.job_version == registered.version) else {
         return Look::NotYet(format!(
@@ -54,6 +55,9 @@ pub async fn look(agents: &Directory, job: &str, healthy: usize) -> Look<String>
         deployment::in_words(&deployment)
     );
     match deployment.status.as_str() {
+        "running" if !deployment::needs_promotion(&deployment) => {
+            Look::Never(format!("{seen}; it needs no promotion"))
+        }
         "running" if count == healthy => Look::Done(seen),
         "failed" | "cancelled" | "successful" => Look::Never(seen),
         _ => Look::NotYet(seen),

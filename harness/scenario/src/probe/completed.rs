@@ -1,17 +1,20 @@
 //! Checks how many allocations of a batch job completed, including those of the jobs that a periodic or
 //! parameterized job created.
 
+use std::collections::BTreeSet;
+
 use super::{Condition, allocations};
 use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
-use crate::nomad::types::AllocStub;
+use crate::nomad::types::{AllocStub, TaskState};
 use crate::poll::Look;
 
 /// The syntax in scripts.
 pub const WORD: Word<Condition> = Word {
     name: "completed",
     about: "exactly this many allocations of a job, and of the jobs it dispatched or launched, ended \
-            successfully; none failed, and no other is left",
+            successfully; none failed, and no other is left. One whose task was killed, e.g. by a drain, does not \
+            count, and must have run again",
     args: &[
         Arg::required(
             "job",
@@ -27,7 +30,7 @@ pub const WORD: Word<Condition> = Word {
     },
 };
 
-/// Checks that exactly `wanted` allocations are complete, and that there are no others.
+/// Checks that exactly `wanted` allocations have succeeded, and that no work is left.
 pub async fn look(agents: &Directory, job: &str, wanted: usize) -> Look<String> {
     let (all, known) = tokio::join!(
         agents.ask(|api| async move { api.all_allocations().await }),
@@ -40,7 +43,23 @@ pub async fn look(agents: &Directory, job: &str, wanted: usize) -> Look<String> 
         }
         (Err(error), _) | (_, Err(error)) => return Look::failed(&error),
     };
-    evaluate(&allocations_of_job(all, job, known.create_index), wanted)
+    let all = allocations_of_job(all, job, known.create_index);
+    let seen = match evaluate(&all, wanted) {
+        Look::Done(seen) => seen,
+        other => return other,
+    };
+    let prefix = &format!("{job}/");
+    let children = agents.ask(|api| async move { api.jobs_with_prefix(prefix).await });
+    let children = match children.await {
+        Ok(children) => children,
+        Err(error) => return Look::failed(&error),
+    };
+    let placed: BTreeSet<&str> = all.iter().map(|alloc| alloc.job_id.as_str()).collect();
+    let mut waiting = children.iter().filter(|id| !placed.contains(id.as_str()));
+    match waiting.next() {
+        Some(id) => Look::NotYet(format!("{seen}, and `{id}` has no allocation yet")),
+        None => Look::Done(seen),
+    }
 }
 
 /// Returns the allocations of a job and the jobs that it created. After a job is purged, its allocations stay
@@ -56,31 +75,133 @@ fn allocations_of_job(mut all: Vec<AllocStub>, job: &str, created_after: u64) ->
 }
 
 fn evaluate(all: &[AllocStub], wanted: usize) -> Look<String> {
-    let count = |status: &str| {
-        let matching = all.iter().filter(|alloc| alloc.client_status == status);
-        matching.count()
-    };
-    let seen = allocations::in_words(all);
-    let (complete, failed) = (count("complete"), count("failed"));
-    if failed > 0 || complete > wanted {
+    let complete = all.iter().filter(|alloc| alloc.client_status == "complete");
+    let (succeeded, killed): (Vec<_>, Vec<_>) = complete.partition(|alloc| has_succeeded(alloc));
+    let names: BTreeSet<&str> = succeeded.iter().map(|alloc| alloc.name.as_str()).collect();
+    let unfinished = killed
+        .iter()
+        .find(|alloc| !names.contains(alloc.name.as_str()));
+    let mut seen = allocations::in_words(all);
+    match unfinished {
+        Some(alloc) => seen.push_str(&format!(
+            "; `{}` was killed before it had finished",
+            alloc.name
+        )),
+        None if killed.is_empty() => {}
+        None => seen.push_str(&format!("; {} of them killed and run again", killed.len())),
+    }
+    let has_failed = all.iter().any(|alloc| alloc.client_status == "failed");
+    if has_failed || succeeded.len() > wanted {
         Look::Never(seen)
-    } else if complete == wanted && all.len() == wanted {
+    } else if succeeded.len() == wanted
+        && all.len() == wanted + killed.len()
+        && unfinished.is_none()
+    {
         Look::Done(seen)
     } else {
         Look::NotYet(seen)
     }
 }
 
+/// Returns whether a complete allocation has done its work. Nomad also calls it complete if it has killed the tasks.
+fn has_succeeded(alloc: &AllocStub) -> bool {
+    !alloc.task_states.is_empty() && alloc.task_states.values().all(has_finished)
+}
+
+/// Returns whether a task has exited by itself with code 0, or was only there for other tasks, which have ended.
+fn has_finished(task: &TaskState) -> bool {
+    let last_start = task
+        .events
+        .iter()
+        .rposition(|one| one.event_type == "Started");
+    let mut since_start = task.events[last_start.unwrap_or(0)..].iter();
+    // Some versions also record `Killing` for a task that has already ended, so the first of these events decides.
+    let finished = since_start.find_map(|event| match event.event_type.as_str() {
+        "Terminated" => Some(
+            event
+                .details
+                .get("exit_code")
+                .is_some_and(|code| code == "0"),
+        ),
+        "Main Tasks Dead" | "Leader Task Dead" => Some(true),
+        "Killing" | "Killed" => Some(false),
+        _ => None,
+    });
+    finished == Some(true)
+}
+
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
-    fn allocations_with_states(states: &[&str]) -> Vec<AllocStub> {
-        let one = |state: &&str| AllocStub {
-            client_status: (*state).to_owned(),
-            ..AllocStub::default()
+    /// Returns an allocation with a task for each list of events. `Terminated` is followed by the exit code.
+    fn with_events(status: &str, tasks: &[&[&str]]) -> AllocStub {
+        let event = |text: &&str| match text.strip_prefix("Terminated ") {
+            Some(code) => json!({ "Type": "Terminated", "Details": { "exit_code": code } }),
+            None => json!({ "Type": text }),
         };
+        let task = |(number, events): (usize, &&[&str])| {
+            let events: Vec<_> = events.iter().map(event).collect();
+            (number.to_string(), json!({ "Events": events }))
+        };
+        let tasks: serde_json::Map<_, _> = tasks.iter().enumerate().map(task).collect();
+        let alloc = json!({ "Name": "a.g[0]", "ClientStatus": status, "TaskStates": tasks });
+        serde_json::from_value(alloc).unwrap()
+    }
+
+    const FINISHED: &[&str] = &["Started", "Terminated 0"];
+    const KILLED: &[&str] = &["Started", "Killing", "Terminated 0", "Killed"];
+
+    fn allocations_with_states(states: &[&str]) -> Vec<AllocStub> {
+        let one = |state: &&str| with_events(state, &[FINISHED]);
         states.iter().map(one).collect()
+    }
+
+    #[test]
+    fn only_tasks_that_end_by_themselves_are_a_success() {
+        let sidecar: &[&str] = &["Started", "Main Tasks Dead", "Killing", "Terminated 130"];
+        let cases: [(&[&[&str]], bool); 9] = [
+            (&[FINISHED], true),
+            (&[&["Started", "Terminated 0", "Killing"]], true),
+            (
+                &[&["Started", "Terminated 1", "Started", "Terminated 0"]],
+                true,
+            ),
+            (&[FINISHED, sidecar], true),
+            (&[KILLED], false),
+            (&[FINISHED, KILLED, sidecar], false),
+            (
+                &[&["Started", "Terminated 1", "Restarting", "Killing"]],
+                false,
+            ),
+            (&[&["Received", "Killing"]], false),
+            (&[], false),
+        ];
+        for (tasks, succeeded) in cases {
+            let look = evaluate(&[with_events("complete", tasks)], 1);
+            assert_eq!(
+                matches!(look, Look::Done(_)),
+                succeeded,
+                "{tasks:?}: {look:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn killed_work_must_run_again() {
+        let killed = with_events("complete", &[KILLED]);
+        let again = with_events("complete", &[FINISHED]);
+        let other = AllocStub {
+            name: "a.g[1]".to_owned(),
+            ..again.clone()
+        };
+        assert!(matches!(
+            evaluate(&[killed.clone(), again], 1),
+            Look::Done(_)
+        ));
+        assert!(matches!(evaluate(&[killed, other], 1), Look::NotYet(_)));
     }
 
     #[test]

@@ -101,13 +101,17 @@ pub(super) async fn waits_for_promotion(agents: &Directory, job: &str) -> Option
         .ask(|api| async move { api.latest_deployment(job).await })
         .await;
     let deployment = deployment.ok()??;
-    let waits = deployment.status == "running"
-        && (deployment.task_groups.values())
-            .any(|group| group.desired_canaries > 0 && !group.promoted);
+    let waits = deployment.status == "running" && needs_promotion(&deployment);
     waits.then(|| {
         let version = deployment.job_version;
         format!("the deployment of version {version} is waiting to be promoted")
     })
+}
+
+/// Returns whether a deployment has canaries that are not promoted.
+pub(super) fn needs_promotion(deployment: &Deployment) -> bool {
+    let mut groups = deployment.task_groups.values();
+    groups.any(|group| group.desired_canaries > 0 && !group.promoted)
 }
 
 /// Returns the states of the allocations if one has failed, because a deployment alone does not show the

@@ -1,14 +1,18 @@
 //! Checks how many nodes are completely drained.
 
+use serde::Deserialize;
+
 use super::Condition;
 use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
+use crate::nomad::Query;
 use crate::poll::Look;
 
 /// The syntax in scripts.
 pub const WORD: Word<Condition> = Word {
     name: "drained",
-    about: "exactly this many nodes are drained and get no new work",
+    about: "exactly this many nodes are drained: they get no new work, and their tasks have ended, except those of \
+            system jobs that may stay",
     args: &[Arg::required("nodes", Type::Count, "how many")],
     takes: &[],
     build: |args| Condition::Drained {
@@ -16,27 +20,56 @@ pub const WORD: Word<Condition> = Word {
     },
 };
 
-/// Checks that exactly `wanted` nodes are ineligible and no longer draining.
+/// An allocation in a list, with the type of its job.
+#[derive(Default, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+struct Placed {
+    #[serde(rename = "NodeID")]
+    node_id: String,
+    job_type: String,
+    desired_status: String,
+    client_status: String,
+}
+
+impl Placed {
+    /// Returns whether a drain has yet to end it.
+    fn is_left(&self) -> bool {
+        let may_stay = self.job_type == "system" && self.desired_status == "run";
+        !may_stay && matches!(self.client_status.as_str(), "pending" | "running")
+    }
+}
+
+/// Checks that exactly `wanted` nodes are ineligible, no longer draining, and empty. Nomad ends a drain when it has
+/// asked the last task to stop, and an ineligible node may never have been drained.
 pub async fn look(agents: &Directory, wanted: usize) -> Look<String> {
-    let nodes = match agents.ask(|api| async move { api.nodes().await }).await {
-        Ok(nodes) => nodes,
+    let answers = agents.ask(|api| async move {
+        let nodes = api.nodes().await?;
+        let query = Query::default().param("namespace", "*");
+        let placed = api
+            .get::<Option<Vec<Placed>>>("allocations", &query)
+            .await?;
+        Ok((nodes, placed.value.unwrap_or_default()))
+    });
+    let (nodes, placed) = match answers.await {
+        Ok(answers) => answers,
         Err(error) => return Look::failed(&error),
     };
-    let drained = nodes
-        .iter()
-        .filter(|node| !node.drain && node.scheduling_eligibility == "ineligible")
-        .count();
-    let words: Vec<_> = nodes
-        .iter()
-        .map(|node| {
-            let state = if node.drain {
-                "draining"
-            } else {
-                "not draining"
-            };
-            format!("`{}` {state} {}", node.name, node.scheduling_eligibility)
-        })
-        .collect();
+    let (mut drained, mut words) = (0, Vec::new());
+    for node in &nodes {
+        let on_node = placed.iter().filter(|alloc| alloc.node_id == node.id);
+        let left = on_node.filter(|alloc| alloc.is_left()).count();
+        let state = if node.drain {
+            "draining".to_owned()
+        } else if node.scheduling_eligibility != "ineligible" {
+            node.scheduling_eligibility.clone()
+        } else if left > 0 {
+            format!("ineligible, but still runs {left} allocations")
+        } else {
+            drained += 1;
+            "drained".to_owned()
+        };
+        words.push(format!("`{}` {state}", node.name));
+    }
     if drained == wanted {
         Look::Done(words.join(", "))
     } else {

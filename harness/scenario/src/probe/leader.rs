@@ -6,15 +6,17 @@ use std::time::Duration;
 use futures::future::join_all;
 
 use super::Condition;
-use crate::directory::Directory;
+use crate::directory::{Directory, Entry};
 use crate::grammar::Word;
+use crate::nomad::{ApiError, Query};
 use crate::poll::Look;
 use crate::spec::AgentName;
 
 /// The syntax in scripts.
 pub const WORD: Word<Condition> = Word {
     name: "leader",
-    about: "all servers without an active fault agree on a leader, which is one of them",
+    about: "all servers without an active fault agree on a leader, which is one of them. If they are not a \
+            majority, it must also commit a write that changes nothing",
     args: &[],
     takes: &[],
     build: |_| Condition::Leader,
@@ -26,11 +28,30 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 /// Like [`look`], but returns a description of the leader.
 pub(super) async fn look_and_describe(agents: &Directory) -> Look<String> {
     match look(agents).await {
-        Look::Done(name) => Look::Done(format!("`{name}` is the leader")),
+        Look::Done(name) => match prove_majority(agents, &name).await {
+            Ok(()) => Look::Done(format!("`{name}` is the leader")),
+            Err(error) => Look::NotYet(format!(
+                "`{name}` reports itself as leader, but cannot write: {error}"
+            )),
+        },
         Look::NotYet(seen) => Look::NotYet(seen),
         Look::Silent(seen) => Look::Silent(seen),
         Look::Never(seen) => Look::Never(seen),
     }
+}
+
+/// A leader that has lost its majority still reports itself for up to a second. So if most servers have a fault, it has
+/// to commit something: a change of autopilot's configuration, on a condition that is never met.
+async fn prove_majority(agents: &Directory, leader: &AgentName) -> Result<(), ApiError> {
+    const PATH: &str = "operator/autopilot/configuration";
+    let is_majority = agents.servers().count() > agents.left_out().servers().count();
+    let Some(Entry { api, .. }) = agents.get(leader).filter(|_| !is_majority) else {
+        return Ok(());
+    };
+    let current = api.get_value(PATH, &Query::default()).await?.value;
+    // Index 1 is Raft's own first entry.
+    let never = Query::default().param("cas", "1");
+    api.put::<bool>(PATH, &never, &current).await.map(drop)
 }
 
 /// Checks that all servers report the same leader, and that it is one of them.
@@ -58,18 +79,16 @@ pub async fn look(agents: &Directory) -> Look<AgentName> {
             }
             Err(error) => {
                 seen.push(format!("`{name}` does not report a leader ({error})"));
-                reported.push(None);
             }
         }
     }
-    match reported.first() {
-        Some(Some(leader)) if reported.iter().all(|other| *other == Some(*leader)) => {
-            Look::Done((*leader).clone())
-        }
-        Some(_) if opinions.iter().all(|(_, opinion)| opinion.is_err()) => {
-            Look::Silent(seen.join(", "))
-        }
-        Some(_) => Look::NotYet(seen.join(", ")),
-        None => Look::Never("there is no server to ask".to_owned()),
+    let agreed = reported.first().copied().flatten();
+    let agreed = agreed.filter(|leader| reported.iter().all(|other| *other == Some(*leader)));
+    match agreed {
+        _ if opinions.is_empty() => Look::Never("there is no server to ask".to_owned()),
+        Some(leader) if reported.len() == opinions.len() => Look::Done(leader.clone()),
+        None if !reported.is_empty() => Look::NotYet(seen.join(", ")),
+        // Only missing answers speak against it.
+        _ => Look::Silent(seen.join(", ")),
     }
 }

@@ -50,17 +50,18 @@ pub(super) async fn check_each_view(
         (&entry.info.name, members)
     }))
     .await;
-    let (mut unexpected, mut expected) = (Vec::new(), String::new());
+    let (mut unexpected, mut errors, mut expected) = (Vec::new(), Vec::new(), None);
     for (name, members) in views {
         match members.map(|view| check(&view)) {
-            Ok(Ok(seen)) => expected = seen,
+            Ok(Ok(seen)) => expected = Some(seen),
             Ok(Err(seen)) => unexpected.push(format!("`{name}` sees {seen}")),
-            Err(error) => unexpected.push(error.to_string()),
+            Err(error) => errors.push(error.to_string()),
         }
     }
-    if unexpected.is_empty() {
-        Look::Done(expected)
-    } else {
-        Look::NotYet(unexpected.join("; "))
+    match expected {
+        _ if !unexpected.is_empty() => Look::NotYet([unexpected, errors].concat().join("; ")),
+        _ if !errors.is_empty() => Look::Silent(errors.join("; ")),
+        Some(seen) => Look::Done(seen),
+        None => Look::Never("there is no server to ask".to_owned()),
     }
 }

@@ -119,7 +119,10 @@ probes! {
         /// How many; default: all clients without an active fault.
         ready: Option<usize>,
     } by nodes,
-    looks: nodes::look(agents, or_all_agents(*ready, agents, Role::Client)).await,
+    looks: match ready {
+        Some(ready) => nodes::look(agents, *ready).await,
+        None => nodes::look_at_all(agents).await,
+    },
     says: write!(f, "{} nodes ready and eligible", CountOrAll(*ready));
 
     /// This many nodes are completely drained.

@@ -48,7 +48,12 @@ pub async fn look(agents: &Directory) -> Look<String> {
     }
     if others.is_empty() {
         Look::Done("no server reports a leader".to_owned())
-    } else {
+    } else if opinions
+        .iter()
+        .any(|(_, opinion)| matches!(opinion, Ok(Some(_))))
+    {
         Look::NotYet(others.join(", "))
+    } else {
+        Look::Silent(others.join(", "))
     }
 }

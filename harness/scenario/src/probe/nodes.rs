@@ -1,14 +1,19 @@
 //! Checks how many nodes can get new allocations.
 
 use super::Condition;
-use crate::directory::Directory;
+use crate::directory::{Directory, Entry};
 use crate::grammar::{Arg, Type, Word};
+use crate::nomad::ApiError;
+use crate::nomad::types::NodeStub;
 use crate::poll::Look;
+use crate::spec::Role;
 
 /// The syntax in scripts.
 pub const WORD: Word<Condition> = Word {
     name: "nodes",
-    about: "exactly this many nodes are ready and eligible for work",
+    about: "exactly this many nodes are ready and eligible for work. After a fault, a restart or a restore, each of their \
+            clients without an active fault must also send a heartbeat. It may come up to 50 s later than `within` or \
+            `throughout`, because a client sends one only every 10 to 20 s",
     args: &[Arg::optional(
         "ready",
         Type::Count,
@@ -20,17 +25,56 @@ pub const WORD: Word<Condition> = Word {
     },
 };
 
-/// Checks that exactly `ready` nodes are ready and eligible.
+/// Checks that exactly `ready` nodes are ready and eligible, as the servers report it.
 pub async fn look(agents: &Directory, ready: usize) -> Look<String> {
+    check(agents, |nodes| {
+        nodes.iter().filter(|node| is_ready(node)).count() == ready
+    })
+    .await
+}
+
+/// Checks that the nodes of exactly these clients are ready and eligible. Their number alone could be right because one
+/// of them is down, while the servers have not noticed yet that another client is.
+pub(super) async fn look_at_all(agents: &Directory) -> Look<String> {
+    let clients = || agents.of_role(Role::Client);
+    let is_fine = |nodes: &[NodeStub], client: &Entry| {
+        let mut own = nodes
+            .iter()
+            .filter(|node| is_node_of(node, client))
+            .peekable();
+        own.peek().is_none() || own.any(is_ready)
+    };
+    check(agents, |nodes| {
+        nodes.iter().filter(|node| is_ready(node)).count() == clients().count()
+            && clients().all(|client| is_fine(nodes, client))
+    })
+    .await
+}
+
+/// Returns the clients whose nodes the servers list as ready and eligible.
+pub(crate) async fn ready_clients(agents: &Directory) -> Result<Vec<&Entry>, ApiError> {
+    let mut nodes = agents.ask(|api| async move { api.nodes().await }).await?;
+    nodes.retain(is_ready);
+    let has_node = |client: &&Entry| nodes.iter().any(|node| is_node_of(node, client));
+    Ok(agents.of_role(Role::Client).filter(has_node).collect())
+}
+
+fn is_ready(node: &NodeStub) -> bool {
+    node.status == "ready" && node.scheduling_eligibility == "eligible"
+}
+
+/// On AWS, a node is named after its machine, so only the address is the same.
+fn is_node_of(node: &NodeStub, client: &Entry) -> bool {
+    node.name == client.info.name.as_str() || node.address == client.info.address.to_string()
+}
+
+async fn check(agents: &Directory, is_expected: impl Fn(&[NodeStub]) -> bool) -> Look<String> {
     let nodes = match agents.ask(|api| async move { api.nodes().await }).await {
         Ok(nodes) => nodes,
         Err(error) => return Look::failed(&error),
     };
-    let ready_count = nodes
-        .iter()
-        .filter(|node| node.status == "ready" && node.scheduling_eligibility == "eligible")
-        .count();
-    if ready_count == ready {
+    if is_expected(&nodes) {
+        let ready = nodes.iter().filter(|node| is_ready(node)).count();
         return Look::Done(format!("{ready} nodes ready"));
     }
     let words: Vec<_> = nodes

@@ -34,15 +34,21 @@ pub const WORD: Word<Condition> = Word {
 
 /// Checks that exactly `running` allocations run, and that each is the first with its name.
 pub async fn look(agents: &Directory, job: &str, running: usize, restarts: bool) -> Look<String> {
+    let version = match agents.ask(|api| async move { api.job(job).await }).await {
+        Ok(registered) => registered.version,
+        Err(error) => return Look::failed(&error),
+    };
     match agents.job_allocations(job).await {
-        Ok(allocations) => evaluate(&allocations, running, restarts),
+        Ok(allocations) => evaluate(&allocations, version, running, restarts),
         Err(error) => Look::failed(&error),
     }
 }
 
-fn evaluate(all: &[AllocStub], running: usize, restarts: bool) -> Look<String> {
-    let newest = all.iter().map(|alloc| alloc.job_version).max();
-    let of_newest_version = || all.iter().filter(|alloc| Some(alloc.job_version) == newest);
+fn evaluate(all: &[AllocStub], version: u64, running: usize, restarts: bool) -> Look<String> {
+    let of_newest_version = || all.iter().filter(|alloc| alloc.job_version == version);
+    if running > 0 && of_newest_version().next().is_none() {
+        return Look::NotYet(format!("version {version} has no allocation"));
+    }
     let mut first_index: BTreeMap<&str, u64> = BTreeMap::new();
     for alloc in of_newest_version() {
         let first = first_index.entry(&alloc.name).or_insert(alloc.create_index);
@@ -97,6 +103,10 @@ fn describe_change(alloc: &AllocStub, restarts: bool) -> Option<String> {
 mod tests {
     use super::*;
     use crate::nomad::types::{TaskEvent, TaskState};
+
+    fn evaluate(all: &[AllocStub], running: usize, restarts: bool) -> Look<String> {
+        super::evaluate(all, 0, running, restarts)
+    }
 
     fn alloc(number: usize, created: u64) -> AllocStub {
         AllocStub {
@@ -195,6 +205,18 @@ mod tests {
             desired_status: "stop".to_owned(),
             ..alloc(0, 5)
         };
-        assert!(matches!(evaluate(&[older, newer], 1, false), Look::Done(_)));
+        assert!(matches!(
+            super::evaluate(&[older, newer], 1, 1, false),
+            Look::Done(_)
+        ));
+    }
+
+    #[test]
+    fn a_version_without_allocations_is_not_replaced_by_an_older_one() {
+        let seen = "version 1 has no allocation".to_owned();
+        assert_eq!(
+            super::evaluate(&[alloc(0, 5)], 1, 1, false),
+            Look::NotYet(seen)
+        );
     }
 }

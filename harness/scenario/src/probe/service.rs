@@ -89,6 +89,10 @@ async fn check_instance(
     };
     Some(match http::get(agents.way_to(at), ANSWER_WITHIN).await {
         Err(error) => Err(format!("`{name}` at {}:{}: {error}", at.0, at.1)),
+        // A port that has become free may already belong to another allocation.
+        Ok(body) if said(&body, "alloc").is_some_and(|other| other != alloc.id) => Err(format!(
+            "another allocation answers at the port of `{name}`"
+        )),
         Ok(body) => match version {
             Some(version) if !reports_version(&body, version) => {
                 Err(match said(&body, "version") {

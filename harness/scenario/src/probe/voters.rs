@@ -6,9 +6,10 @@ use std::time::Duration;
 use futures::future::join_all;
 
 use super::{Condition, leader};
-use crate::directory::Directory;
+use crate::directory::{Directory, Entry};
 use crate::grammar::{Arg, Type, Word};
-use crate::nomad::types::RaftServer;
+use crate::nomad::ApiError;
+use crate::nomad::types::{Member, RaftServer};
 use crate::poll::Look;
 
 /// How long one server may take to answer.
@@ -18,7 +19,7 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 pub const WORD: Word<Condition> = Word {
     name: "voters",
     about: "exactly this many servers vote in Raft, autopilot reports each of them as healthy, and each \
-            without an active fault knows the leader",
+            knows the leader",
     args: &[Arg::optional(
         "healthy",
         Type::Count,
@@ -65,13 +66,13 @@ pub async fn look(agents: &Directory, healthy: usize) -> Look<String> {
         // Autopilot checks the servers every 2 s, so it does not notice if a server was restarted in between.
         // A server that reports a leader has joined the cluster again.
         return match leader::look(agents).await {
-            Look::Done(_) => match server_without_vote(agents, &voters).await {
-                Some(name) => Look::NotYet(format!("{healthy} voters, but `{name}` does not vote")),
-                None => Look::Done(format!("{healthy} voters, all healthy")),
+            Look::Done(_) => match contradiction(agents, &voters).await {
+                Ok(None) => Look::Done(format!("{healthy} voters, all healthy")),
+                Ok(Some(seen)) => Look::NotYet(format!("{healthy} voters, but {seen}")),
+                Err(error) => Look::Silent(format!("{healthy} voters, but {error}")),
             },
-            Look::NotYet(seen) | Look::Silent(seen) => {
-                Look::NotYet(format!("{healthy} voters, but {seen}"))
-            }
+            Look::NotYet(seen) => Look::NotYet(format!("{healthy} voters, but {seen}")),
+            Look::Silent(seen) => Look::Silent(format!("{healthy} voters, but {seen}")),
             Look::Never(why) => Look::Never(why),
         };
     }
@@ -89,14 +90,42 @@ pub async fn look(agents: &Directory, healthy: usize) -> Look<String> {
     Look::NotYet(seen)
 }
 
-/// Returns the first of these servers that does not vote. Right after a server was replaced, autopilot still considers
-/// the old one healthy, and the new one has no vote yet.
-async fn server_without_vote(agents: &Directory, voters: &[&RaftServer]) -> Option<String> {
-    let names = join_all(agents.servers().map(|entry| async move {
-        let api = entry.api.stale().timeout(ANSWER_WITHIN);
-        let own = api.agent_self().await;
-        own.map(|own| own.member.name).unwrap_or_default()
-    }));
-    let votes = |name: &String| name.is_empty() || voters.iter().any(|peer| peer.node == *name);
-    names.await.into_iter().find(|name| !votes(name))
+/// Asks the servers themselves, and returns the first answer that contradicts autopilot. It still considers a server
+/// healthy that has just been killed, or replaced by one without a vote.
+async fn contradiction(
+    agents: &Directory,
+    voters: &[&RaftServer],
+) -> Result<Option<String>, ApiError> {
+    let quick = |entry: &Entry| entry.api.stale().timeout(ANSWER_WITHIN);
+    let answers = join_all(
+        agents
+            .servers()
+            .map(|entry| async move { quick(entry).agent_self().await }),
+    );
+    for own in answers.await {
+        let member = own?.member;
+        if !voters.iter().any(|peer| is_same_server(peer, &member)) {
+            return Ok(Some(format!("`{}` does not vote", member.name)));
+        }
+    }
+    let faulty = agents.left_out();
+    for entry in voters.iter().filter_map(|peer| faulty.at(&peer.address)) {
+        let name = &entry.info.name;
+        match quick(entry).leader().await {
+            Ok(Some(_)) => {}
+            Ok(None) => return Ok(Some(format!("`{name}` reports no leader"))),
+            // Whether the other servers accept this certificate is for autopilot to say.
+            Err(error) if error.certificate_problem().is_some() => {}
+            Err(error) => return Ok(Some(format!("`{name}` does not answer ({error})"))),
+        }
+    }
+    Ok(None)
+}
+
+/// A server that has lost its data keeps its name, but gets a new ID. With Raft protocol 2, the ID is the address.
+fn is_same_server(peer: &RaftServer, member: &Member) -> bool {
+    match member.tags.get("id") {
+        Some(id) if peer.id != peer.address => peer.id == *id,
+        _ => peer.node == member.name,
+    }
 }

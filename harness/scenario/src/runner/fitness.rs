@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 
+use crate::cause_of_end;
 use crate::directory::Directory;
 use crate::poll::{self, PollError};
 use crate::probe::Condition;
@@ -20,13 +21,10 @@ const INTERVAL: Duration = Duration::from_millis(100);
 pub(super) async fn not_running(target: &dyn Target) -> Option<String> {
     let looks = target.agents().iter().map(|agent| async {
         // A target that does not answer proves nothing. The health check afterwards will show the problem.
-        let how = match target.state(&agent.name).await.ok()? {
-            AgentState::Running => return None,
-            AgentState::Paused => "is paused".to_owned(),
-            AgentState::Exited { code, .. } => format!("has ended (exit code {code})"),
-            AgentState::Gone => "is gone".to_owned(),
-        };
-        Some(format!("`{}` {how}", agent.name))
+        match target.state(&agent.name).await.ok()? {
+            AgentState::Paused => Some(format!("`{}` is paused", agent.name)),
+            state => cause_of_end::describe(target, &agent.name, &state).await,
+        }
     });
     let found: Vec<String> = join_all(looks).await.into_iter().flatten().collect();
     (!found.is_empty()).then(|| found.join(", "))

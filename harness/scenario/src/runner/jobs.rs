@@ -73,7 +73,7 @@ async fn purge_all(agents: &Directory, prefix: &str) -> Vec<String> {
     let purge = |job: String| async move {
         let purged = agents.ask(|api| {
             let job = job.clone();
-            async move { api.stop_job(&job, true).await }
+            async move { api.purge_job(&job, STOPPED_WITHIN).await }
         });
         let error = purged.await.err()?;
         Some(format!("`{job}` was not removed: {error}"))
@@ -190,11 +190,14 @@ async fn wait_for_tasks_to_end(
 async fn stop_job(agents: &Directory, job: &str, purge: bool) -> Result<(), PollError> {
     let verb = if purge { "purging" } else { "stopping" };
     let what = format!("{verb} `{job}`");
-    poll::eventually(STOPPED_WITHIN, INTERVAL, &what, || async {
-        let stopped = agents
-            .ask(|api| async move { api.stop_job(job, purge).await })
-            .await;
-        match stopped {
+    poll::eventually(2 * STOPPED_WITHIN, INTERVAL, &what, || async {
+        let stopped = agents.ask(|api| async move {
+            match purge {
+                true => api.purge_job(job, STOPPED_WITHIN).await,
+                false => api.stop_job(job, false).await.map(drop),
+            }
+        });
+        match stopped.await {
             Err(error) if !is_absent(&error) => Look::failed(&error),
             _ => Look::Done(()),
         }

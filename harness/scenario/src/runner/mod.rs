@@ -87,6 +87,7 @@ enum StepsResult {
     Passed,
     Failed { why: String, timed: bool },
     Inconclusive { why: String },
+    Skipped { why: String },
 }
 
 impl StepsResult {
@@ -95,6 +96,7 @@ impl StepsResult {
             Self::Passed => Verdict::Passed,
             Self::Failed { .. } => Verdict::Failed,
             Self::Inconclusive { .. } => Verdict::Inconclusive,
+            Self::Skipped { .. } => Verdict::Skipped,
         }
     }
 
@@ -110,7 +112,23 @@ impl StepsResult {
             (Self::Passed, Some(problem)) => Self::Inconclusive {
                 why: format!("{problem}, so nothing is proved"),
             },
-            (result @ Self::Inconclusive { .. }, Some(_)) => result,
+            (result @ (Self::Inconclusive { .. } | Self::Skipped { .. }), Some(_)) => result,
+        }
+    }
+
+    /// Takes into account that an agent has ended unexpectedly. The reason then begins with that.
+    fn after_death(self, death: String) -> Self {
+        match self {
+            Self::Passed | Self::Skipped { .. } => Self::Inconclusive { why: death },
+            // It has already ended the step.
+            Self::Inconclusive { why } if why == death => Self::Inconclusive { why },
+            Self::Failed { why, timed: false } => Self::Failed {
+                why: format!("{death}; apart from that: {why}"),
+                timed: false,
+            },
+            Self::Failed { why, .. } | Self::Inconclusive { why } => Self::Inconclusive {
+                why: format!("{death}, which may have caused this: {why}"),
+            },
         }
     }
 }
@@ -133,19 +151,22 @@ impl Machine {
     }
 
     /// Stops measuring, and takes the measurements into account.
-    async fn adjust_result(self, result: StepsResult) -> StepsResult {
+    async fn adjust_result(self, result: StepsResult, notes: &mut Vec<String>) -> StepsResult {
         let result = result.explained_by(self.heartbeat.stop());
         let strained = self.strain.stop().await;
         let slow = match self.disk {
             Some(disk) => disk.stop().await,
             None => None,
         };
-        // A busy machine can explain a step that took too long. It does not change the result of a run that
-        // passed.
-        match result {
-            StepsResult::Passed => StepsResult::Passed,
-            result => result.explained_by(strained).explained_by(slow),
+        // A busy machine can explain a step that took too long. Other results stay, but their times are too long.
+        if let StepsResult::Failed { timed: true, .. } = result
+            && (strained.is_some() || slow.is_some())
+        {
+            return result.explained_by(strained.or(slow));
         }
+        let note = |problem| format!("{problem}, so the times of this run may be too long");
+        notes.extend(strained.into_iter().chain(slow).map(note));
+        result
     }
 }
 
@@ -200,10 +221,13 @@ async fn play(scenario: &Scenario, target: &dyn Target, options: Options) -> Rep
     let observer = Observer::start(&everywhere, &recorder);
     let configuration_reader = ConfigurationReader::start(&everywhere);
     let (result, before) = run_and_heal(scenario, &scene, &interrupt, until, &mut report).await;
-    let result = machine.adjust_result(result).await;
+    let result = machine.adjust_result(result, &mut report.notes).await;
     report.measures = scene.measures();
     report.verdict = result.verdict();
-    if let StepsResult::Failed { why, .. } | StepsResult::Inconclusive { why } = result {
+    if let StepsResult::Failed { why, .. }
+    | StepsResult::Inconclusive { why }
+    | StepsResult::Skipped { why } = result
+    {
         report.reason = Some(why);
     }
     let keeps_jobs = keep_failed && report.verdict != Verdict::Passed;
@@ -360,8 +384,8 @@ async fn run_steps<'t>(
         time_is_over |= until.is_some_and(|until| scene.recorder.elapsed() >= until)
             && had_fault
             && scene.ledger.entries().is_empty()
-            && matches!(step, Step::Inject { .. });
-        had_fault |= matches!(step, Step::Inject { .. });
+            && matches!(step.plain(), Step::Inject { .. });
+        had_fault |= matches!(step.plain(), Step::Inject { .. });
         if time_is_over && index < last_stop {
             report.steps_left_out += 1;
             continue;
@@ -374,6 +398,9 @@ async fn run_steps<'t>(
                 let seen = with_causes(&error);
                 let result = match error {
                     StepError::Failed { why, timed } => StepsResult::Failed { why, timed },
+                    StepError::Inconclusive { why } if scene.is_not_simulated() => {
+                        StepsResult::Skipped { why }
+                    }
                     StepError::Inconclusive { why } => StepsResult::Inconclusive { why },
                 };
                 (result.verdict(), seen, Some(result))
@@ -396,7 +423,16 @@ async fn run_steps<'t>(
 
 /// Records why a run ends early, and returns a description.
 fn record_early_end(recorder: &Recorder, early_end: &EarlyEnd) -> String {
-    if let EarlyEnd::Died { agent, .. } = early_end {
+    let is_recorded = || {
+        recorder
+            .timeline()
+            .events
+            .iter()
+            .any(|event| event.kind == Kind::AgentDied)
+    };
+    if let EarlyEnd::Died { agent, .. } = early_end
+        && !is_recorded()
+    {
         recorder.record(Kind::AgentDied, Some(agent), early_end.to_string());
     }
     early_end.to_string()
@@ -419,7 +455,7 @@ async fn stop_and_heal(scene: &Scene<'_>, result: StepsResult, report: &mut Repo
         let is_more_important = match &result {
             StepsResult::Passed => true,
             StepsResult::Failed { timed, .. } => *timed && !breach.timed,
-            StepsResult::Inconclusive { .. } => false,
+            StepsResult::Inconclusive { .. } | StepsResult::Skipped { .. } => false,
         };
         if !is_more_important {
             report.notes.push(breach.what);
@@ -440,17 +476,19 @@ async fn stop_and_heal(scene: &Scene<'_>, result: StepsResult, report: &mut Repo
         Some(undone) => undone,
         None => heal(scene, report).await,
     };
-    if let StepsResult::Inconclusive { .. } = result {
+    if let Some(died) = died {
         report.notes.extend(unhealed);
-        return result;
+        return result.after_death(record_early_end(&scene.recorder, &died));
     }
-    let problem = match died {
-        Some(died) => Some(record_early_end(&scene.recorder, &died)),
-        None if unhealed.is_empty() => match result {
-            StepsResult::Failed { .. } => hung::find_hanging_agents(scene).await,
-            _ => None,
-        },
-        None => Some(format!("healing failed: {}", unhealed.join("; "))),
+    let problem = match result {
+        StepsResult::Failed { .. } if unhealed.is_empty() => hung::find_hanging_agents(scene).await,
+        StepsResult::Passed | StepsResult::Failed { timed: true, .. } if !unhealed.is_empty() => {
+            Some(format!("healing failed: {}", unhealed.join("; ")))
+        }
+        _ => {
+            report.notes.extend(unhealed);
+            None
+        }
     };
     result.explained_by(problem)
 }

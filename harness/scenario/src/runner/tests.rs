@@ -12,6 +12,7 @@ use crate::step::Step;
 use crate::target::{AgentState, Capability};
 use crate::workload::Workload;
 
+mod blame;
 mod steps;
 
 const HCL: &str = "job \"whoami\" {}";
@@ -191,8 +192,12 @@ async fn a_slow_disk_only_explains_failures_caused_by_time() {
             disk: Some(Disk::start_with(Duration::from_millis(1), recorder, slow)),
         };
         begins.recv().await.expect("it writes");
-        let result = machine.adjust_result(result).await;
+        let mut notes = Vec::new();
+        let result = machine.adjust_result(result, &mut notes).await;
         assert_eq!(result.verdict(), verdict);
+        // A result that stays has the problem in its notes.
+        let is_noted = notes.iter().any(|note| note.contains("disk was slow"));
+        assert_eq!(is_noted, verdict != Verdict::Inconclusive, "{notes:?}");
         if let StepsResult::Inconclusive { why } = result {
             assert!(
                 why.contains("disk was slow") && why.ends_with("why not"),
@@ -247,9 +252,9 @@ async fn a_missing_emulator_is_reported_for_a_dead_emulated_agent() {
         let expected = match emulated {
             true => {
                 "`client-2` on s390x (emulated) exited with code 255 (its emulator did \
-                 not start it: rehearse doctor), so nothing is proved about Nomad"
+                 not start it: rehearse doctor)"
             }
-            false => "`client-2` exited with code 255, so nothing is proved about Nomad",
+            false => "`client-2` exited with code 255,",
         };
         assert!(reason(&report).starts_with(expected), "{report:?}");
     }

@@ -7,6 +7,7 @@ use std::time::Duration;
 use futures::future::join_all;
 
 use super::Interrupt;
+use crate::cause_of_end;
 use crate::poll;
 use crate::spec::AgentName;
 use crate::step::Ledger;
@@ -30,10 +31,8 @@ pub(super) enum EarlyEnd {
     Died {
         /// The agent.
         agent: AgentName,
-        /// Its name for messages, with its architecture if it is emulated.
-        called: String,
-        /// The state of its process.
-        state: AgentState,
+        /// How it ended, with the cause from its log.
+        how: String,
         /// Whether its log contains the error that its emulator could not start it.
         emulator_failed: bool,
     },
@@ -44,25 +43,11 @@ impl fmt::Display for EarlyEnd {
         match self {
             Self::Interrupted => f.write_str("interrupted"),
             Self::Died {
-                called,
-                state,
-                emulator_failed,
+                how,
+                emulator_failed: true,
                 ..
-            } => {
-                match state {
-                    AgentState::Exited {
-                        oom_killed: true, ..
-                    } => write!(f, "{called} was killed by the kernel (out of memory)"),
-                    AgentState::Exited { code, .. } => {
-                        write!(f, "{called} exited with code {code}")
-                    }
-                    _ => write!(f, "{called} is gone"),
-                }?;
-                if *emulator_failed {
-                    f.write_str(" (its emulator did not start it: rehearse doctor)")?;
-                }
-                f.write_str(", so nothing is proved about Nomad")
-            }
+            } => write!(f, "{how} (its emulator did not start it: rehearse doctor)"),
+            Self::Died { how, .. } => f.write_str(how),
         }
     }
 }
@@ -104,10 +89,9 @@ impl Watch<'_> {
             .into_iter()
             .find(|(agent, _)| first.iter().any(|(other, _)| other == agent))?;
         Some(EarlyEnd::Died {
-            called: self.target.called(&agent),
+            how: cause_of_end::describe(self.target, &agent, &state).await?,
             emulator_failed: self.emulator_failed(&agent).await,
             agent,
-            state,
         })
     }
 

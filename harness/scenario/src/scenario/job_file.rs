@@ -1,12 +1,12 @@
 //! Finds the job files that a script uses, and sets their variables. They are only parsed as far as the
 //! script needs it. The cluster checks the job when it is submitted.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::Path;
 
 use agent::hcl_text;
-use agent::jobspec::{self, Values, ValuesFile};
+use agent::jobspec::{self, JobspecError, Values, ValuesFile};
 use hcl_edit::Span as _;
 use hcl_edit::expr::{Expression, Traversal};
 use hcl_edit::structure::{Block, Body};
@@ -17,6 +17,7 @@ use super::problem::Problem;
 use super::reader::{Place, Reader};
 use super::value::{kind_of, root_and_name};
 use crate::grammar::{JobText, suggest};
+use crate::step::Step;
 
 /// What a script must know about a job.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -197,6 +198,24 @@ impl JobFile {
     pub(super) fn id(&self) -> &str {
         &self.id
     }
+}
+
+/// Returns the first job of these steps that Nomad accepts and simulated agents do not, and the reason.
+pub(super) fn first_not_simulated(steps: &[Step]) -> Option<(&str, String)> {
+    steps.iter().find_map(|step| {
+        let Step::Submit { name, hcl, .. } = step else {
+            return first_not_simulated(step.inner());
+        };
+        let errors = jobspec::parse(hcl, &BTreeMap::new()).err()?;
+        let is_missing = |error: &JobspecError| {
+            matches!(
+                error.kind,
+                jobspec::Problem::NotSimulated | jobspec::Problem::Unevaluated
+            )
+        };
+        let first = errors.first().filter(|_| errors.iter().all(is_missing))?;
+        Some((name.as_str(), first.message.clone()))
+    })
 }
 
 fn root_is(traversal: &Traversal, word: &str) -> bool {

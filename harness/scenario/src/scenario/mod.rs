@@ -40,6 +40,9 @@ pub use variables::Variable;
 /// The ending of a script's file name.
 pub const ENDING: &str = ".scenario.hcl";
 
+/// The hint for a scenario that simulated agents cannot run.
+pub(crate) const USE_NOMAD: &str = "hint: run it on real Nomad, with --nomad-binary PATH";
+
 /// A scenario.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Scenario {
@@ -119,6 +122,16 @@ impl Scenario {
             .then_some(DataSize::USUAL)
     }
 
+    /// Returns why simulated agents cannot run the scenario, if one of its jobs needs something that they lack.
+    #[must_use]
+    pub fn not_simulated(&self) -> Option<String> {
+        let (job, what) = job_file::first_not_simulated(&self.steps)?;
+        Some(format!(
+            "scenario `{}` submits `{job}`, in which {what} ({USE_NOMAD})",
+            self.name
+        ))
+    }
+
     /// Returns why the scenario cannot run on a target; `None` if it can.
     #[must_use]
     pub fn missing_on(&self, target: &dyn Target) -> Option<String> {
@@ -137,6 +150,11 @@ impl Scenario {
                 target.name(),
                 how_to_enable.map_or(String::new(), |how| format!(" (to get it: {how})"))
             ));
+        }
+        if target.engine().simulated
+            && let Some(why) = self.not_simulated()
+        {
+            return Some(why);
         }
         let scale = target.engine().time_scale;
         if let Some(most) = self.max_time_scale

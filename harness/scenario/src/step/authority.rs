@@ -50,6 +50,7 @@ pub(super) async fn run(scene: &Scene<'_>) -> Result<String, StepError> {
         set_trusted_authorities(scene, agent, &new).await?;
         wait_for_trust(scene, agent, &old, false).await?;
     }
+    scene.disturb_servers();
     Ok(format!(
         "{} agents have certificates of a new authority, and refuse those of the old one",
         agents.len()
@@ -96,9 +97,8 @@ async fn wait_for_trust(
         match api.leader().await {
             Ok(_) | Err(ApiError::Status { .. }) if trusted => Look::Done(()),
             Ok(_) | Err(ApiError::Status { .. }) => Look::NotYet("it still trusts it".to_owned()),
-            Err(ApiError::Unreachable { .. } | ApiError::Broken { .. }) if !trusted => {
-                Look::Done(())
-            }
+            // An agent that has ended does not answer either.
+            Err(error) if !trusted && error.is_tls_refusal() => Look::Done(()),
             Err(error) => Look::failed(&error),
         }
     })

@@ -3,11 +3,13 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::error::NOT_IMPLEMENTED;
 use super::write::{Resend, write};
 use super::{Choice, Form, Label, Scene, Statement, Step, StepError, json_path};
 use crate::causes::with_causes;
@@ -202,7 +204,7 @@ pub(super) async fn run(scene: &Scene<'_>, call: &Call) -> Result<String, StepEr
     let entry = agent_to_call(scene, call).await?;
     let api = client_for_call(scene, &entry.api, call).await?;
     if call.token != TokenSent::Global {
-        return call_until_expected(&api, call).await;
+        return call_until_expected(scene, &api, call).await;
     }
     let first = scene.in_first_region();
     let created = write(
@@ -212,7 +214,7 @@ pub(super) async fn run(scene: &Scene<'_>, call: &Call) -> Result<String, StepEr
         |api| async move { api.make_management_token("for all regions", true).await },
     )
     .await?;
-    let result = call_until_expected(&api.with_token(created.secret_id), call).await;
+    let result = call_until_expected(scene, &api.with_token(created.secret_id), call).await;
     let accessor = &created.accessor_id;
     write(
         &first,
@@ -225,19 +227,45 @@ pub(super) async fn run(scene: &Scene<'_>, call: &Call) -> Result<String, StepEr
 }
 
 /// Repeats the call until the answer is as expected, if there is a time limit; otherwise calls once.
-async fn call_until_expected(api: &Api, call: &Call) -> Result<String, StepError> {
+async fn call_until_expected(
+    scene: &Scene<'_>,
+    api: &Api,
+    call: &Call,
+) -> Result<String, StepError> {
     let what = call.to_string();
-    let refused = call.status.is_none().then_some(REFUSED_WITHIN);
-    let Some(within) = call.within.or(refused) else {
-        return match call_once(api, call).await {
-            Look::Done(seen) => Ok(seen),
-            Look::NotYet(seen) | Look::Silent(seen) | Look::Never(seen) => Err(StepError::Failed {
-                why: format!("{what}: {seen}"),
-                timed: true,
-            }),
-        };
+    // The status of the last answer.
+    let last = Mutex::new(None);
+    let look = || async {
+        let (status, look) = call_once(api, call).await;
+        *last.lock().unwrap_or_else(PoisonError::into_inner) = status;
+        look
     };
-    Ok(poll::eventually(within, INTERVAL, &what, || call_once(api, call)).await?)
+    let refused = call.status.is_none().then_some(REFUSED_WITHIN);
+    let outcome = match call.within.or(refused) {
+        Some(within) => {
+            let polled = poll::eventually(within, INTERVAL, &what, look).await;
+            polled.map_err(|error| error.to_string())
+        }
+        None => match look().await {
+            Look::Done(seen) => Ok(seen),
+            Look::NotYet(seen) | Look::Silent(seen) | Look::Never(seen) => {
+                Err(format!("{what}: {seen}"))
+            }
+        },
+    };
+    let status = last.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let timed = status.is_none_or(|status| can_be_late(call, status));
+    outcome.map_err(|why| StepError::answered(scene, why, status, timed))
+}
+
+/// Returns whether a slow machine can explain that an answer with this status is not the expected one. It does not make
+/// a request invalid, or let a caller in who must be refused.
+fn can_be_late(call: &Call, status: u16) -> bool {
+    let is_invalid = matches!(status, 400 | 405 | NOT_IMPLEMENTED);
+    let is_stranger = matches!(call.token, TokenSent::None | TokenSent::Unknown);
+    let is_let_in =
+        call.status.is_none() || (is_stranger && call.status == Some(403) && status < 300);
+    !is_invalid && !is_let_in
 }
 
 async fn agent_to_call(scene: &Scene<'_>, call: &Call) -> Result<Entry, StepError> {
@@ -305,7 +333,8 @@ async fn revoked_token(scene: &Scene<'_>) -> Result<Token, StepError> {
     Ok(created.secret_id)
 }
 
-async fn call_once(api: &Api, call: &Call) -> Look<String> {
+/// Returns the status of the answer, if there is one, and the result.
+async fn call_once(api: &Api, call: &Call) -> (Option<u16>, Look<String>) {
     let path = call.path.trim_start_matches("/v1/");
     let method = match call.method.as_str() {
         "PUT" => "PUT",
@@ -319,11 +348,14 @@ async fn call_once(api: &Api, call: &Call) -> Look<String> {
         None => request,
     };
     match api.exchange(&request).await {
-        Ok(answer) => evaluate(call, answer.status, &String::from_utf8_lossy(&answer.body)),
-        Err(error) if call.status.is_none() && error.is_tls_refusal() => {
-            Look::Done(error.to_string())
+        Ok(answer) => {
+            let body = String::from_utf8_lossy(&answer.body);
+            (Some(answer.status), evaluate(call, answer.status, &body))
         }
-        Err(error) => Look::failed(&error),
+        Err(error) if call.status.is_none() && error.is_tls_refusal() => {
+            (None, Look::Done(error.to_string()))
+        }
+        Err(error) => (None, Look::failed(&error)),
     }
 }
 
@@ -333,7 +365,11 @@ fn evaluate(call: &Call, status: u16, body: &str) -> Look<String> {
         return Look::Never(format!("it was answered: HTTP {status}: {shown}"));
     };
     if status != wanted {
-        return Look::NotYet(format!("answered {status}, expected {wanted}: {shown}"));
+        let seen = format!("answered {status}, expected {wanted}: {shown}");
+        return match status {
+            NOT_IMPLEMENTED => Look::Never(seen),
+            _ => Look::NotYet(seen),
+        };
     }
     if let Some(text) = call.contains.as_ref().filter(|text| !body.contains(*text)) {
         return Look::NotYet(format!("`{text}` is not in the answer: {shown}"));

@@ -2,20 +2,31 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use semver::Version;
 use uuid::Uuid;
 
+use super::options::with_options;
 use super::write::{Resend, write};
 use super::{Choice, Form, Label, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
+use crate::nomad::{Query, segment};
+use crate::poll::{self, Look};
 
 /// The first version that recognizes a repeated dispatch by its token.
 const DEDUPLICATES_SINCE: Version = Version::new(1, 1, 3);
 
 /// How many dispatches run at the same time. Each is a Raft entry that waits for a disk.
 const MAX_CONCURRENT: usize = 8;
+
+/// How many children of a paced dispatch may be unfinished for each processor. Nomad starts two more processes for each
+/// task, so that hundreds of tasks at once leave the agents no time for their heartbeats.
+const PER_PROCESSOR: usize = 4;
+/// How long a paced dispatch waits for one of its children to finish.
+const ROOM_WITHIN: Duration = Duration::from_secs(120);
+const INTERVAL: Duration = Duration::from_millis(50);
 
 pub(super) const FORM: Form = Form {
     name: "dispatch",
@@ -30,6 +41,12 @@ pub(super) const FORM: Form = Form {
             Type::Rate,
             "how many to start at the same time; default: 1",
         ),
+        Arg::optional(
+            "paced",
+            Type::Flag,
+            "`true`: at most four for each processor of this machine are unfinished at a time, and the step waits \
+             for them; default: `false`",
+        ),
     ],
     choice: Choice::Free,
     steps: false,
@@ -37,11 +54,14 @@ pub(super) const FORM: Form = Form {
   job  = "whoami"
   meta = { who = "me" }
 }"#,
-    build: |statement| Step::Dispatch {
-        job: statement.args.text("job"),
-        meta: statement.args.opt_texts("meta").unwrap_or_default(),
-        payload: statement.args.opt_text("payload"),
-        times: statement.args.opt_size("times").unwrap_or(1),
+    build: |statement| {
+        let step = Step::Dispatch {
+            job: statement.args.text("job"),
+            meta: statement.args.opt_texts("meta").unwrap_or_default(),
+            payload: statement.args.opt_text("payload"),
+            times: statement.args.opt_size("times").unwrap_or(1),
+        };
+        with_options(step, &statement.args)
     },
 };
 
@@ -76,13 +96,44 @@ pub(super) async fn run(
         })
         .await
     };
-    let children: Vec<String> = stream::iter(0..times)
-        .map(dispatch_once)
-        .buffered(MAX_CONCURRENT)
-        .try_collect()
-        .await?;
+    let mut children: Vec<String> = Vec::new();
+    while children.len() < times {
+        let mut now = times - children.len();
+        if scene.options.paced {
+            now = now.min(wait_for_room(scene, job).await?);
+        }
+        let dispatches = stream::iter(0..now).map(dispatch_once);
+        children.extend(
+            dispatches
+                .buffered(MAX_CONCURRENT)
+                .try_collect::<Vec<_>>()
+                .await?,
+        );
+    }
     match children.as_slice() {
         [child] => Ok(format!("`{child}` started")),
         children => Ok(format!("{} children started", children.len())),
     }
+}
+
+/// Waits until this machine has room for more children of a job, and returns for how many.
+async fn wait_for_room(scene: &Scene<'_>, job: &str) -> Result<usize, StepError> {
+    let most = PER_PROCESSOR * std::thread::available_parallelism().map_or(1, usize::from);
+    let what = format!("fewer than {most} unfinished children of `{job}`");
+    let agents = scene.agents_to_ask(&what)?;
+    let path = &format!("job/{}/summary", segment(job));
+    let look = || async {
+        let summary = agents.ask(|api| async move { api.get_value(path, &Query::default()).await });
+        let children = match summary.await {
+            Ok(mut summary) => summary.value["Children"].take(),
+            Err(error) => return Look::failed(&error),
+        };
+        let count = |state: &str| children[state].as_u64().unwrap_or(0);
+        let unfinished = usize::try_from(count("Pending") + count("Running")).unwrap_or(most);
+        match most.saturating_sub(unfinished) {
+            0 => Look::NotYet(format!("{unfinished} are unfinished")),
+            room => Look::Done(room),
+        }
+    };
+    Ok(poll::eventually(scene.allowed(ROOM_WITHIN), INTERVAL, &what, look).await?)
 }

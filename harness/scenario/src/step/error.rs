@@ -1,10 +1,15 @@
 //! Why a step did not pass: it failed, or its result is unknown.
 
+use super::Scene;
 use crate::causes::with_causes;
 use crate::journal::JournalError;
 use crate::pick::PickError;
 use crate::poll::PollError;
+use crate::scenario::USE_NOMAD;
 use crate::target::ControlError;
+
+/// The HTTP status with which simulated agents answer what they do not simulate.
+pub(super) const NOT_IMPLEMENTED: u16 = 501;
 
 /// Why a step did not pass.
 #[derive(Debug, thiserror::Error)]
@@ -23,6 +28,24 @@ pub enum StepError {
         /// What went wrong.
         why: String,
     },
+}
+
+impl StepError {
+    /// Returns the error for a request that an agent has answered with this HTTP status. `timed` says whether a slow
+    /// machine could be the reason.
+    pub(super) fn answered(
+        scene: &Scene<'_>,
+        why: String,
+        status: Option<u16>,
+        timed: bool,
+    ) -> Self {
+        if status == Some(NOT_IMPLEMENTED) && scene.target.engine().simulated {
+            scene.record_not_simulated();
+            let why = format!("{why} ({USE_NOMAD})");
+            return Self::Inconclusive { why };
+        }
+        Self::Failed { why, timed }
+    }
 }
 
 impl From<PollError> for StepError {
@@ -48,8 +71,10 @@ impl From<PickError> for StepError {
 
 impl From<ControlError> for StepError {
     fn from(error: ControlError) -> Self {
-        Self::Inconclusive {
-            why: with_causes(&error),
+        let why = with_causes(&error);
+        match error.was_killed() {
+            true => Self::Failed { why, timed: true },
+            false => Self::Inconclusive { why },
         }
     }
 }

@@ -3,16 +3,25 @@
 
 use std::time::{Duration, Instant};
 
-use super::{Choice, Form, Label, Scene, Statement, Step, StepError};
+use super::{Choice, Form, Label, Scene, Statement, Step, StepError, fresh};
 use crate::directory::Directory;
 use crate::grammar::{Arg, Type};
 use crate::measure::Measure;
+use crate::nomad::types::AllocStub;
 use crate::poll;
 use crate::probe::Condition;
 use crate::timeline::millis;
 
 /// How often to check. Most conditions take a second or more, and each check needs some API calls.
 const INTERVAL: Duration = Duration::from_millis(100);
+
+/// The types of events with which a client reports that it cannot start a task.
+const START_ERRORS: [&str; 4] = [
+    "Driver Failure",
+    "Failed Artifact Download",
+    "Failed Validation",
+    "Setup Failure",
+];
 
 pub(super) const FORM: Form = Form {
     name: "expect",
@@ -33,7 +42,7 @@ pub(super) const FORM: Form = Form {
         Arg::optional(
             "never",
             Type::Duration,
-            "passes if it is never true during this time",
+            "passes if it is never true during this time; inconclusive if there was no answer for most of it",
         ),
         Arg::optional(
             "measured_as",
@@ -76,10 +85,12 @@ pub(super) async fn run(
     let what = that.to_string();
     let agents = scene.agents_to_ask(&what)?;
     let start = Instant::now();
-    let seen = match poll::eventually(within, INTERVAL, &what, || that.look(&agents)).await {
+    let look = || fresh::look_when_settled(scene, that, &agents);
+    let seen = match poll::eventually(within, interval(that), &what, look).await {
         Ok(seen) => seen,
-        Err(error) => return Err(with_failing_checks(error.into(), that, &agents).await),
+        Err(error) => return Err(with_causes_in_job(error.into(), that, &agents).await),
     };
+    fresh::confirm(scene, that, &agents, start + within).await?;
     if let Some(name) = measured_as {
         let measure = Measure::new(name, millis(start.elapsed()));
         scene.store_measure(measure);
@@ -87,18 +98,55 @@ pub(super) async fn run(
     Ok(seen)
 }
 
-/// Adds the health checks that keep the condition's job unhealthy, if any.
-async fn with_failing_checks(error: StepError, that: &Condition, agents: &Directory) -> StepError {
+/// Returns the pause between two checks. Listing a thousand allocations ten times a second would keep a core busy.
+fn interval(that: &Condition) -> Duration {
+    match that {
+        Condition::Completed { allocations, .. } => {
+            INTERVAL * u32::try_from(allocations / 100).unwrap_or(1).clamp(1, 20)
+        }
+        _ => INTERVAL,
+    }
+}
+
+/// Adds to a failure what is wrong with the condition's job: tasks that cannot start, and failing health checks. A slow
+/// machine does not explain such a task, or a job that cannot be read.
+pub(super) async fn with_causes_in_job(
+    error: StepError,
+    that: &Condition,
+    agents: &Directory,
+) -> StepError {
     let (StepError::Failed { why, timed }, Some(job)) = (&error, that.job()) else {
         return error;
     };
-    let checks = agents
-        .ask(|api| async move { api.failing_checks(job).await })
-        .await
-        .unwrap_or_default();
-    let checks: String = checks.iter().map(|line| format!("; {line}")).collect();
-    StepError::Failed {
-        why: format!("{why}{checks}"),
-        timed: *timed,
+    let (mut why, mut timed) = (why.clone(), *timed);
+    match agents.ask(|api| async move { api.job(job).await }).await {
+        Ok(registered) => {
+            let all = agents.job_allocations(job).await.unwrap_or_default();
+            let mut current = all
+                .iter()
+                .filter(|one| one.job_version == registered.version);
+            if let Some((task, message)) = current.find_map(start_error) {
+                timed = false;
+                if !why.contains(message) {
+                    why.push_str(&format!("; task `{task}` cannot start: {message}"));
+                }
+            }
+        }
+        Err(error) => timed &= error.is_of_this_server(),
     }
+    let checks = agents.ask(|api| async move { api.failing_checks(job).await });
+    for line in checks.await.unwrap_or_default() {
+        why.push_str(&format!("; {line}"));
+    }
+    StepError::Failed { why, timed }
+}
+
+/// Returns a task that has not started since its driver, or its preparation, reported an error, and that error.
+fn start_error(alloc: &AllocStub) -> Option<(&str, &str)> {
+    alloc.task_states.iter().find_map(|(name, task)| {
+        let newest_first = task.events.iter().rev();
+        let mut since_start = newest_first.take_while(|event| event.event_type != "Started");
+        let event = since_start.find(|event| START_ERRORS.contains(&event.event_type.as_str()))?;
+        Some((name.as_str(), event.display_message.trim()))
+    })
 }

@@ -40,6 +40,14 @@ pub(super) async fn run(
     for injection in scene.ledger.entries().into_iter().rev() {
         if injection.fault == fault && has_role(&injection.agent) {
             let trace = heal(scene, &injection).await?;
+            if fault == Fault::Ec2Away && trace.is_none() {
+                let agent = &injection.agent;
+                return Err(StepError::Inconclusive {
+                    why: format!(
+                        "`{agent}` never asked the simulated EC2 API, so `{fault}` had no effect"
+                    ),
+                });
+            }
             let trace = trace.map_or_else(String::new, |trace| format!(" (until then: {trace})"));
             healed.push(format!("`{}`{trace}", injection.agent));
         }
@@ -70,6 +78,9 @@ async fn heal(scene: &Scene<'_>, injection: &Injection) -> Result<Option<String>
     let recorder = &scene.recorder;
     let before = scene.ledger.dropped_packets(agent);
     let trace = fault.trace(scene.target, agent, before).await;
+    if fault.can_end_contact() {
+        scene.ledger.disturb(agent);
+    }
     recorder.record(Kind::Healing, Some(agent), fault.name());
     fault.heal(scene.target, agent).await?;
     scene.mark_healed(injection);

@@ -11,7 +11,7 @@ use crate::poll::{self, Look};
 use crate::spec::Role;
 
 /// A client sends a heartbeat every 10 to 20 s, and repeats a failed one after 1 to 30 s.
-const LONGEST: Duration = Duration::from_secs(50);
+pub(super) const LONGEST: Duration = Duration::from_secs(50);
 /// How long to wait at most. Heartbeats fail as long as there is no leader.
 const WITHIN: Duration = Duration::from_secs(120);
 const INTERVAL: Duration = Duration::from_millis(100);
@@ -39,7 +39,7 @@ pub(super) async fn run(scene: &Scene<'_>) -> Result<String, StepError> {
         let mut silent = Vec::new();
         for (name, age) in ages {
             match age {
-                Ok(age) if age < start.elapsed() => {}
+                Ok(Some(age)) if age < start.elapsed() => {}
                 Ok(_) => return Look::NotYet(format!("`{name}` has not sent one yet")),
                 Err(why) if start.elapsed() < scene.allowed(time_scale.exact(LONGEST)) => {
                     return Look::NotYet(format!("`{name}` cannot be asked: {why}"));
@@ -61,14 +61,20 @@ pub(super) async fn run(scene: &Scene<'_>) -> Result<String, StepError> {
     })
 }
 
-/// Returns a client's name and how long ago its last successful heartbeat was, by its own clock.
-async fn last_heartbeat(client: &Entry) -> (&str, Result<Duration, String>) {
+/// Returns a client's name and how long ago its last successful heartbeat was, by its own clock; `None` if it has not
+/// registered since its start.
+pub(super) async fn last_heartbeat(client: &Entry) -> (&str, Result<Option<Duration>, String>) {
     let age = async {
         let own = client.api.agent_self().await;
         let own = own.map_err(|error| error.to_string())?;
+        if own.stat("client", "heartbeat_ttl") == Some("0s") {
+            return Ok(None);
+        }
         let age = own.stat("client", "last_heartbeat").unwrap_or_default();
         let nanos = rehearse_hcl::duration::parse(age)?;
-        Ok(Duration::from_nanos(nanos.try_into().unwrap_or_default()))
+        Ok(Some(Duration::from_nanos(
+            nanos.try_into().unwrap_or_default(),
+        )))
     };
     (client.info.name.as_str(), age.await)
 }

@@ -1,9 +1,10 @@
 //! Waits for some time. A condition can be checked during that time.
 
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
 
-use super::{Choice, Form, Label, Scene, Step, StepError};
+use super::expect::with_causes_in_job;
+use super::{Choice, Form, Label, Scene, Step, StepError, fresh};
 use crate::grammar::{Arg, Type};
 use crate::poll::{self, Look, PollError};
 use crate::probe::Condition;
@@ -38,13 +39,17 @@ pub(super) async fn run(
     };
     let what = that.to_string();
     let agents = scene.agents_to_ask(&what)?;
-    let looks = poll::throughout(lasting, INTERVAL, &what, || async {
-        match that.look(&agents).await {
+    let looked = poll::throughout(lasting, INTERVAL, &what, || async {
+        match fresh::look(scene, that, &agents).await {
             Look::Done(_) => Ok(()),
             Look::NotYet(seen) | Look::Silent(seen) | Look::Never(seen) => Err(seen),
         }
-    })
-    .await?;
+    });
+    let looks = match looked.await {
+        Ok(looks) => looks,
+        Err(error) => return Err(with_causes_in_job(error.into(), that, &agents).await),
+    };
+    fresh::confirm(scene, that, &agents, Instant::now()).await?;
     Ok(format!("true in all {looks} checks"))
 }
 
@@ -57,16 +62,24 @@ pub(super) async fn never(
 ) -> Result<String, StepError> {
     let what = format!("never {that}");
     let agents = scene.agents_to_ask(&what)?;
-    let silent = AtomicU64::new(0);
+    // The checks without an answer: how long each took, and why.
+    let silent = Mutex::new(Vec::new());
+    let start = Instant::now();
     let looked = poll::throughout(lasting, INTERVAL, &what, || async {
-        match that.look(&agents).await {
-            Look::Done(seen) => Err(seen),
-            Look::NotYet(_) | Look::Never(_) => Ok(()),
-            Look::Silent(_) => {
-                silent.fetch_add(1, Ordering::Relaxed);
-                Ok(())
-            }
-        }
+        let began = Instant::now();
+        let why = match fresh::look(scene, that, &agents).await {
+            Look::Done(seen) => return Err(seen),
+            Look::NotYet(_) => return Ok(()),
+            // This is also the result if the servers refuse to answer.
+            Look::Never(_) => match agents.ask(|api| async move { api.nodes().await }).await {
+                Ok(_) => return Ok(()),
+                Err(error) => error.to_string(),
+            },
+            Look::Silent(why) => why,
+        };
+        let mut silent = silent.lock().unwrap_or_else(PoisonError::into_inner);
+        silent.push((began.elapsed() + INTERVAL, why));
+        Ok(())
     });
     let looks = looked.await.map_err(|error| {
         let why = error.to_string();
@@ -76,15 +89,17 @@ pub(super) async fn never(
             _ => StepError::Failed { why, timed: false },
         }
     })?;
-    match silent.into_inner() {
-        0 => Ok(format!("false in all {looks} checks")),
-        silent if silent < looks => Ok(format!(
-            "false in {} checks; {silent} more had no answer",
-            looks - silent
+    let silent = silent.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let unknown: Duration = silent.iter().map(|(took, _)| *took).sum();
+    let (count, answered) = (silent.len(), looks - silent.len() as u64);
+    match silent.last() {
+        None => Ok(format!("false in all {looks} checks")),
+        Some(_) if answered > 0 && unknown * 2 < start.elapsed() => Ok(format!(
+            "false in {answered} checks; {count} more had no answer"
         )),
-        _ => Err(StepError::Inconclusive {
+        Some((_, why)) => Err(StepError::Inconclusive {
             why: format!(
-                "{what}: there was no answer in any of {looks} checks, so nothing is proved"
+                "{what}: there was no answer in {count} of {looks} checks, so nothing is proved; last seen: {why}"
             ),
         }),
     }

@@ -2,6 +2,7 @@
 
 use futures::future::join_all;
 
+use super::options::{self, with_options};
 use super::{Choice, Form, Label, Scene, Step, StepError};
 use crate::fault::Fault;
 use crate::grammar::{Arg, Type};
@@ -14,15 +15,23 @@ pub(super) const FORM: Form = Form {
     about: "breaks the chosen agents, all at once; faults that are still active at the end of the \
             run are undone; an agent can have one network fault at a time",
     label: Label::Fault,
-    args: &[Arg::required("on", Type::Agents, "which agents")],
+    args: &[
+        Arg::required("on", Type::Agents, "which agents"),
+        Arg::optional(
+            "within",
+            Type::Duration,
+            "for `stop` and `restart`: how long an agent may take to end after SIGTERM. Then it is killed, and the \
+             step fails. Default: 90 s",
+        ),
+    ],
     choice: Choice::Free,
     steps: false,
     example: r#"inject "kill" {
   on = leader
 }"#,
-    build: |statement| Step::Inject {
-        fault: statement.fault(),
-        on: Pick::of(statement.args.word("on")),
+    build: |statement| {
+        let (fault, on) = (statement.fault(), Pick::of(statement.args.word("on")));
+        with_options(Step::Inject { fault, on }, &statement.args)
     },
 };
 
@@ -57,7 +66,14 @@ pub(super) async fn inject_into(
         if let Some(packets) = fault.dropped_packets(target, agent).await {
             scene.ledger.set_dropped_packets(agent, packets);
         }
-        fault.inject(target, agent, picked).await?;
+        match fault {
+            Fault::Stop => options::stop(scene, agent).await?,
+            Fault::Restart => {
+                options::stop(scene, agent).await?;
+                target.start(agent).await?;
+            }
+            _ => fault.inject(target, agent, picked).await?,
+        }
         recorder.record(Kind::Injected, Some(agent), fault.name());
         Ok::<(), StepError>(())
     }))

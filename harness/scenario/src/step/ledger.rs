@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Instant;
 
 use crate::fault::Fault;
 use crate::spec::AgentName;
@@ -25,6 +26,8 @@ pub struct Ledger {
     ever_affected: Arc<Mutex<BTreeSet<AgentName>>>,
     /// For each agent, how many packets were dropped in its network before its last fault.
     dropped_packets: Arc<Mutex<BTreeMap<AgentName, u64>>>,
+    /// For each agent, the last time when something may have ended its contact with the others.
+    disturbed: Arc<Mutex<BTreeMap<AgentName, Instant>>>,
 }
 
 impl Ledger {
@@ -36,6 +39,16 @@ impl Ledger {
         };
         lock(&self.entries).push(injection);
         lock(&self.ever_affected).insert(agent.clone());
+    }
+
+    /// Records that an agent may have lost its contact with the others until now.
+    pub(super) fn disturb(&self, agent: &AgentName) {
+        lock(&self.disturbed).insert(agent.clone(), Instant::now());
+    }
+
+    /// Returns the last time of [`Ledger::disturb`] for an agent.
+    pub(super) fn disturbed_at(&self, agent: &AgentName) -> Option<Instant> {
+        lock(&self.disturbed).get(agent).copied()
     }
 
     /// Records how many packets were dropped in an agent's network before a fault.

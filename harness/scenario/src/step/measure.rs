@@ -4,6 +4,7 @@ use std::fmt;
 
 use super::{Choice, Form, Label, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
+use crate::measure::Measure;
 
 pub(super) const FORM: Form = Form {
     name: "measure",
@@ -69,7 +70,26 @@ pub(super) fn run(
     allowed.extend(at_most.map(|limit| format!("at most {limit}")));
     Err(StepError::Failed {
         why: format!("{seen}, expected {}", allowed.join(" and ")),
-        // On a slow machine, a healthy leader may be replaced because its messages are late.
-        timed: name.ends_with("_ms") || name == "leader_changes",
+        timed: limited
+            .iter()
+            .all(|one| one.is_within() || is_like_on_slow_machine(one)),
     })
+}
+
+/// Returns whether a slow machine moves a number in the direction in which it has left its limits. The name may begin
+/// with that of a region or a service.
+fn is_like_on_slow_machine(measure: &Measure) -> bool {
+    // A healthy leader may be replaced because its messages are late.
+    const HIGHER: [&str; 6] = [
+        "_ms",
+        "_ms_p50",
+        "_ms_p99",
+        "leader_changes",
+        "terms_led",
+        "writes_failed",
+    ];
+    const LOWER: [&str; 2] = ["writes_acknowledged", "requests_answered"];
+    let is_too_high = measure.at_most.is_some_and(|limit| measure.value > limit);
+    let endings = if is_too_high { &HIGHER[..] } else { &LOWER };
+    endings.iter().any(|end| measure.name.ends_with(end))
 }

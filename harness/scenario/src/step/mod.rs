@@ -11,6 +11,7 @@ mod exec;
 mod expect;
 mod for_each;
 mod form;
+mod fresh;
 mod heal;
 mod heartbeats;
 mod hold;
@@ -19,6 +20,7 @@ pub mod journal;
 mod json_path;
 mod ledger;
 mod measure;
+mod options;
 mod parallel;
 mod play;
 mod promote;
@@ -63,6 +65,7 @@ pub use form::{Choice, Form, Label, Object, Statement};
 pub use heal::heal_all;
 pub use json_path::check_path;
 pub use ledger::{Injection, Ledger};
+pub use options::StepOptions;
 pub use play::Place;
 pub use region::measure_in;
 pub use scene::{Cut, Left, Scene};
@@ -464,6 +467,20 @@ steps! {
     interruptible: false,
     does: region::run(scene, region, steps, place).await,
     says: write_steps(f, &format!("in region `{region}`"), steps);
+
+    /// Runs a step with further arguments.
+    With {
+        /// The arguments.
+        options: StepOptions,
+        /// The step.
+        inner: Box<Step>,
+    },
+    needs: inner.needs(),
+    does: Box::pin(inner.run(&scene.with_options(*options), place)).await,
+    says: match options.stop_within {
+        Some(limit) => write!(f, "{inner} within {} s", limit.as_secs_f64()),
+        None => write!(f, "{inner}, as fast as they finish"),
+    };
 }
 
 /// Writes a description of the steps inside a step.
@@ -473,6 +490,14 @@ fn write_steps(f: &mut fmt::Formatter<'_>, head: &str, steps: &[Step]) -> fmt::R
 }
 
 impl Step {
+    /// Returns the step without the arguments of [`Step::With`].
+    pub(crate) fn plain(&self) -> &Self {
+        match self {
+            Self::With { inner, .. } => inner,
+            step => step,
+        }
+    }
+
     /// Returns the steps inside.
     #[must_use]
     pub fn inner(&self) -> &[Step] {

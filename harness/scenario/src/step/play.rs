@@ -55,7 +55,7 @@ impl Step {
         async move {
             let recorder = &scene.recorder;
             recorder.record(Kind::StepStarted, None, format!("{place}: {self}"));
-            let outcome = if self.can_be_interrupted() {
+            let outcome = if self.plain().can_be_interrupted() {
                 tokio::select! {
                     biased;
                     error = scene.wait_until_cut() => Err(error),

@@ -1,5 +1,6 @@
 //! Stops agents cleanly and starts them again, e.g. as in an upgrade.
 
+use super::options::{STOP_WITHIN, with_options};
 use super::{Choice, Form, Injection, Label, Scene, Step, StepError, inject};
 use crate::fault::Fault;
 use crate::grammar::{Arg, Type};
@@ -10,14 +11,18 @@ pub(super) const FORM: Form = Form {
     about: "stops agents with SIGTERM and starts them again at once; there is nothing to heal, and \
             later steps treat them like any other agent",
     label: Label::None,
-    args: &[Arg::required("on", Type::Agents, "which agents")],
+    args: &[
+        Arg::required("on", Type::Agents, "which agents"),
+        STOP_WITHIN,
+    ],
     choice: Choice::Free,
     steps: false,
     example: r#"restart {
   on = leader
 }"#,
-    build: |statement| Step::Restart {
-        on: Pick::of(statement.args.word("on")),
+    build: |statement| {
+        let on = Pick::of(statement.args.word("on"));
+        with_options(Step::Restart { on }, &statement.args)
     },
 };
 

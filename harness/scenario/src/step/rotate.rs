@@ -180,6 +180,7 @@ pub(super) async fn renew_certificates(
             }
         })
         .await?;
+        scene.ledger.disturb(agent);
     }
     Ok(())
 }

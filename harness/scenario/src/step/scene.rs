@@ -13,7 +13,7 @@ use semver::Version;
 use serde_json::Value;
 
 use super::journal::Journal;
-use super::{Injection, Ledger, StepError, measure_in};
+use super::{Injection, Ledger, StepError, StepOptions, measure_in};
 use crate::directory::Directory;
 use crate::fault::Fault;
 use crate::journal::JournalError;
@@ -44,6 +44,8 @@ pub struct Scene<'t> {
     region: Option<String>,
     /// The current agent of a `for_each`.
     each: Option<AgentName>,
+    /// The options of the current step.
+    pub(super) options: StepOptions,
     cut: Cut<'t>,
     /// Must complete before the first fault is injected.
     before_first_fault: Shared<BoxFuture<'t, ()>>,
@@ -64,6 +66,8 @@ struct SharedState {
     skipped: Duration,
     /// Changes that cannot be undone.
     permanent_changes: Vec<String>,
+    /// Whether a step needed something that is not simulated.
+    not_simulated: bool,
 }
 
 /// A job that must be removed at the end of the run.
@@ -91,6 +95,7 @@ impl<'t> Scene<'t> {
             upgraded: None,
             skipped: Duration::ZERO,
             permanent_changes: Vec::new(),
+            not_simulated: false,
         };
         Self {
             target,
@@ -100,6 +105,7 @@ impl<'t> Scene<'t> {
             journal: None,
             region: None,
             each: None,
+            options: StepOptions::default(),
             cut: futures::future::pending().boxed().shared(),
             before_first_fault: futures::future::ready(()).boxed().shared(),
             shared: Arc::new(Mutex::new(state)),
@@ -144,13 +150,27 @@ impl<'t> Scene<'t> {
             journal.record_injection(&Injection { fault, agent })?;
         }
         self.ledger.enter(fault, agent);
+        if fault.can_end_contact() {
+            self.ledger.disturb(agent);
+        }
         self.recorder.record(Kind::Injecting, Some(agent), word);
         Ok(())
+    }
+
+    /// Records that the servers may have lost their contact with the clients, although there was no fault.
+    pub(super) fn disturb_servers(&self) {
+        for server in self.agents.servers() {
+            self.ledger.disturb(&server.info.name);
+        }
     }
 
     /// Marks a fault as healed.
     pub(super) fn mark_healed(&self, healed: &Injection) {
         self.ledger.strike(healed);
+        // A server may have answered heartbeats while it was being stopped.
+        if (self.target.agent(&healed.agent)).is_some_and(|agent| agent.role == Role::Server) {
+            self.ledger.disturb(&healed.agent);
+        }
         if let Some(journal) = &self.journal {
             journal.mark_healed(healed);
         }
@@ -161,6 +181,15 @@ impl<'t> Scene<'t> {
     pub(super) fn with_current_agent(&self, agent: &AgentName) -> Self {
         Self {
             each: Some(agent.clone()),
+            ..self.clone()
+        }
+    }
+
+    /// Returns a copy for a step with these options.
+    #[must_use]
+    pub(super) fn with_options(&self, options: StepOptions) -> Self {
+        Self {
+            options,
             ..self.clone()
         }
     }
@@ -388,6 +417,16 @@ impl<'t> Scene<'t> {
     #[must_use]
     pub fn permanent_changes(&self) -> Vec<String> {
         self.lock().permanent_changes.clone()
+    }
+
+    /// Records that a step needed something that is not simulated, so the scenario is skipped.
+    pub(super) fn record_not_simulated(&self) {
+        self.lock().not_simulated = true;
+    }
+
+    /// Returns whether a step needed something that is not simulated.
+    pub(crate) fn is_not_simulated(&self) -> bool {
+        self.lock().not_simulated
     }
 
     pub(super) fn add_workload(&self, running: Running) {

@@ -33,6 +33,7 @@ pub(super) async fn run(scene: &Scene<'_>, by: Duration) -> Result<String, StepE
     for outcome in join_all(set).await {
         outcome?;
     }
+    scene.disturb_servers();
     let hours = ahead.as_secs_f64() / 3600.0;
     let seen = format!("the agents' clocks are {hours:.1} h ahead");
     scene.record_permanent_change(&seen);

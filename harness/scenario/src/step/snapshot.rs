@@ -81,6 +81,7 @@ pub(super) async fn restore(scene: &Scene<'_>) -> Result<String, StepError> {
         Look::NotYet(last)
     })
     .await?;
+    scene.disturb_servers();
     Ok(seen)
 }
 

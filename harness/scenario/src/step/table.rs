@@ -64,6 +64,7 @@ macro_rules! steps {
             pub(crate) fn agents_mut(&mut self) -> Option<&mut Pick> {
                 match self {
                     $($(Self::$name { $agents, .. } => Some($agents),)?)+
+                    Self::With { inner, .. } => inner.agents_mut(),
                     _ => None,
                 }
             }

@@ -45,6 +45,7 @@ pub(super) async fn run(scene: &Scene<'_>, to: &Pick) -> Result<String, StepErro
         Ok(Some(peer.id))
     })
     .await?;
+    scene.disturb_servers();
     match peer {
         Some(_) => Ok(format!("transferred to `{name}`")),
         None => Err(StepError::Failed {

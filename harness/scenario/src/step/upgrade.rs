@@ -2,10 +2,12 @@
 
 use futures::future::join_all;
 
+use super::options::{self, STOP_WITHIN, with_options};
 use super::{Choice, Form, Injection, Label, Scene, Step, StepError};
 use crate::fault::Fault;
 use crate::grammar::{Arg, Type};
 use crate::pick::Pick;
+use crate::target::AgentState;
 use crate::timeline::Kind;
 
 /// Its name in the timeline.
@@ -17,14 +19,18 @@ pub(super) const FORM: Form = Form {
             with the same data, address and name; simulated agents only report the next version \
             number. This cannot be undone: the next scenario gets a new cluster",
     label: Label::None,
-    args: &[Arg::required("on", Type::Agents, "which agents")],
+    args: &[
+        Arg::required("on", Type::Agents, "which agents"),
+        STOP_WITHIN,
+    ],
     choice: Choice::Free,
     steps: false,
     example: r#"upgrade {
   on = follower
 }"#,
-    build: |statement| Step::Upgrade {
-        on: Pick::of(statement.args.word("on")),
+    build: |statement| {
+        let on = Pick::of(statement.args.word("on"));
+        with_options(Step::Upgrade { on }, &statement.args)
     },
 };
 
@@ -44,6 +50,10 @@ pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepErro
             .await?;
     }
     let upgraded = join_all(picked.iter().map(|agent| async move {
+        // A target would not report that it had to kill the agent.
+        if target.state(agent).await? == AgentState::Running {
+            options::stop(scene, agent).await?;
+        }
         target.upgrade(agent).await?;
         recorder.record(Kind::Injected, Some(agent), TIMELINE_NAME);
         recorder.record(Kind::Healed, Some(agent), TIMELINE_NAME);

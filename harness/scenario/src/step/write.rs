@@ -65,12 +65,17 @@ where
                 tracing::debug!("{what}: {error}");
                 Look::NotYet("no server accepted it".to_owned())
             }
-            Err(error) if !error.is_retryable() => Look::Never(error.to_string()),
             written => Look::Done(written),
         }
     })
     .await?;
-    written.map_err(|error| StepError::Inconclusive {
-        why: format!("{what}: unknown whether it was applied: {error}"),
+    written.map_err(|error| match error.is_retryable() {
+        true => StepError::Inconclusive {
+            why: format!("{what}: unknown whether it was applied: {error}"),
+        },
+        false => {
+            let why = format!("{what}: {error}");
+            StepError::answered(scene, why, error.status(), error.is_of_this_server())
+        }
     })
 }

@@ -7,9 +7,11 @@
 //! length of the period to 20 ms, if the servers answer within the interval.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
+use tokio::sync::oneshot;
 use tokio::time::MissedTickBehavior;
 
 use super::{Breach, Context, Outcome, Workload};
@@ -27,7 +29,7 @@ pub(super) const WORD: Word<Workload> = Word {
     takes: &[
         Number {
             name: "leaderless_ms",
-            about: "longest time without a leader",
+            about: "longest time without a leader, or without an answer from any server",
         },
         Number {
             name: "leader_changes",
@@ -41,6 +43,9 @@ pub(super) const WORD: Word<Workload> = Word {
 const INTERVAL: Duration = Duration::from_millis(20);
 /// After this time, a server counts as not answering.
 const ANSWER_WITHIN: Duration = Duration::from_millis(200);
+
+/// If no server answers for longer than this, there is no leader. Followers give theirs up after the same time.
+const SILENT_MAX: Duration = Duration::from_secs(1);
 
 /// The answer of a server.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -70,14 +75,25 @@ struct Window {
     end: Option<(Instant, AgentName)>,
 }
 
-pub(super) async fn run(context: Context) -> Outcome {
-    let servers: Vec<_> = context.agents.servers().cloned().collect();
-    let logs = join_all(servers.into_iter().map(|server| sample(&context, server))).await;
+pub(super) async fn run(context: Context, not_ready: oneshot::Sender<()>) -> Outcome {
+    let servers = context.agents.servers().cloned();
+    // It is dropped when each server has been asked once.
+    let not_ready = Arc::new(not_ready);
+    let samples: Vec<_> = servers
+        .map(|server| sample(&context, server, not_ready.clone()))
+        .collect();
+    drop(not_ready);
+    let logs = join_all(samples).await;
     let logs: BTreeMap<_, _> = logs.into_iter().collect();
     evaluate(&logs, context.allowed(ANSWER_WITHIN))
 }
 
-async fn sample(context: &Context, server: Entry) -> (AgentName, Vec<Stretch>) {
+async fn sample(
+    context: &Context,
+    server: Entry,
+    not_ready: Arc<oneshot::Sender<()>>,
+) -> (AgentName, Vec<Stretch>) {
+    let mut not_ready = Some(not_ready);
     let name = server.info.name.clone();
     let api = server.api.stale().timeout(context.allowed(ANSWER_WITHIN));
     let mut log: Vec<Stretch> = Vec::new();
@@ -105,6 +121,7 @@ async fn sample(context: &Context, server: Entry) -> (AgentName, Vec<Stretch>) {
                 });
             }
         }
+        drop(not_ready.take());
         if last {
             return (name, log);
         }
@@ -298,7 +315,8 @@ fn first_report_of_another_leader(
 /// leadership.
 ///
 /// This is certain if the old leader itself reported that there is no leader. If only other servers reported it, they
-/// may have been cut off. In that case, at least one server has named the old leader all the time.
+/// may have been cut off. In that case, at least one server has named the old leader all the time. If no server
+/// answers, there is no leader that anybody could use.
 fn was_missing(
     logs: &BTreeMap<AgentName, Vec<Stretch>>,
     leader: &AgentName,
@@ -320,7 +338,9 @@ fn was_missing(
     let no_leader = |stretch: &&Stretch| stretch.view == View::NoLeader;
     let reports = answers.values().flatten().filter(no_leader);
     let Some(last_report) = reports.map(|stretch| stretch.last).max() else {
-        return false;
+        let end = logs.values().flatten().map(|stretch| stretch.last).max();
+        let answered = answers.values().flatten();
+        return longest_silence(answered, from, until.or(end)) > SILENT_MAX + answer_within;
     };
     let last_report = until.map_or(last_report, |until| until.min(last_report));
     let named_all_the_time = |log: &Vec<Stretch>| {
@@ -334,6 +354,23 @@ fn was_missing(
         || !answers
             .iter()
             .any(|(name, log)| *name != leader && named_all_the_time(log))
+}
+
+/// Returns the longest time between `from` and `until` outside of these periods.
+fn longest_silence<'a>(
+    answered: impl Iterator<Item = &'a Stretch>,
+    from: Instant,
+    until: Option<Instant>,
+) -> Duration {
+    let mut periods: Vec<_> = answered.map(|one| (one.first, one.last)).collect();
+    periods.extend(until.map(|until| (until, until)));
+    periods.sort();
+    let (mut longest, mut since) = (Duration::ZERO, from);
+    for (first, last) in periods {
+        longest = longest.max(first.saturating_duration_since(since));
+        since = since.max(last);
+    }
+    longest
 }
 
 #[cfg(test)]

@@ -135,7 +135,8 @@ pub(super) async fn run(
     // Some failed requests may have gone to instances that were being stopped, which was not known yet.
     instances.refresh(&context, &job, &port).await;
     let mut outcome = summarize(&context, &name, &instances, &log);
-    if tolerant {
+    // Without any request, `requests_lost` would be 0.
+    if tolerant && log.done.len() + log.without_instance > 0 {
         outcome.breaches.clear();
     }
     outcome

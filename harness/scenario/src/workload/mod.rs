@@ -182,7 +182,7 @@ impl Workload {
             stop: stopped,
         };
         let task = match self.clone() {
-            Self::Writer { rate } => tokio::spawn(writer::run(context, rate)),
+            Self::Writer { rate } => tokio::spawn(writer::run(context, rate, not_ready)),
             Self::Load {
                 job,
                 port,
@@ -219,9 +219,9 @@ impl Workload {
                 }
                 outcome
             }),
-            Self::LeaderWatch => tokio::spawn(leader_watch::run(context)),
+            Self::LeaderWatch => tokio::spawn(leader_watch::run(context, not_ready)),
             Self::TermWatch => tokio::spawn(term_watch::run(context)),
-            Self::Rollout { job } => tokio::spawn(rollout::run(context, job)),
+            Self::Rollout { job } => tokio::spawn(rollout::run(context, job, not_ready)),
         };
         Running {
             what: self.to_string(),
@@ -234,8 +234,7 @@ impl Workload {
 }
 
 impl Running {
-    /// Waits until it works. A load must first find out which instances there are, which a fault right after its
-    /// start could prevent.
+    /// Waits until it works. It must first see the cluster as it is, or it would miss a fault right after its start.
     pub(crate) async fn ready(&mut self) {
         // Nothing is ever sent: an error means that the other end was dropped.
         let _closed = (&mut self.ready).await.is_err();

@@ -5,6 +5,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use tokio::sync::oneshot;
+
 use super::{Breach, Context, Outcome, Workload};
 use crate::grammar::{Arg, Number, Type, Word};
 use crate::measure::Measure;
@@ -22,7 +24,7 @@ pub(super) const WORD: Word<Workload> = Word {
     takes: &[
         Number {
             name: "healthy_least",
-            about: "fewest healthy instances at any time",
+            about: "fewest instances that Nomad reported as healthy at any time",
         },
         Number {
             name: "replacing_most",
@@ -59,34 +61,51 @@ struct Watch {
     breaches: Vec<Breach>,
 }
 
-pub(super) async fn run(context: Context, job: String) -> Outcome {
+pub(super) async fn run(context: Context, job: String, not_ready: oneshot::Sender<()>) -> Outcome {
     let mut watch = Watch::default();
+    let first = watch.read_state(&context, &job, 0).await;
+    drop(not_ready);
     let stopped = context.stopped();
     tokio::select! {
         () = stopped => {}
-        () = watch.watch_states(&context, &job) => {}
+        () = watch.watch_states(&context, &job, first.unwrap_or(0)) => {}
+    }
+    // The last query may have been cut off, or have failed for a long time.
+    if let Err(error) = watch.read_state(&context, &job, 0).await {
+        watch.breaches.push(Breach {
+            what: format!("the last state of `{job}` was not seen: {error}"),
+            timed: true,
+        });
     }
     watch.summarize(&job)
 }
 
 impl Watch {
-    async fn watch_states(&mut self, context: &Context, job: &str) {
-        let mut index = 0;
+    async fn watch_states(&mut self, context: &Context, job: &str, mut index: u64) {
         loop {
-            match allocations(context, job, index).await {
-                Ok(reply) => {
-                    // If the index decreases, an older state was restored, so start again.
-                    let next = reply.index.unwrap_or(0);
-                    index = if next < index { 0 } else { next };
-                    self.check_state(context, job, &reply.value).await;
-                }
+            index = match self.read_state(context, job, index).await {
+                // If the index decreases, an older state was restored, so start again.
+                Ok(next) if next < index => 0,
+                Ok(next) => next,
                 Err(error) => {
-                    index = 0;
                     tracing::debug!("rollout watch: {error}");
+                    0
                 }
-            }
+            };
             poll::rest(REST).await;
         }
+    }
+
+    /// Waits for a state after this index, checks it, and returns its index.
+    async fn read_state(
+        &mut self,
+        context: &Context,
+        job: &str,
+        index: u64,
+    ) -> Result<u64, ApiError> {
+        let reply = allocations(context, job, index).await?;
+        self.check_state(context, job, &reply.value).await;
+        Ok(reply.index.unwrap_or(0))
     }
 
     async fn check_state(&mut self, context: &Context, job: &str, allocations: &[AllocStub]) {

@@ -72,7 +72,9 @@ async fn watch(context: &Context, server: Entry) -> (AgentName, LedTerms) {
     let polling = async {
         loop {
             // No answer changes nothing.
-            if let Ok(agent) = api.agent_self().await {
+            if let Ok(agent) = api.agent_self().await
+                && agent.stat("raft", "term").is_some()
+            {
                 led_terms.record_answer(led_term(&agent));
             }
             poll::rest(INTERVAL).await;

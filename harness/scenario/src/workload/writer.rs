@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use futures::{FutureExt as _, StreamExt as _, stream};
+use tokio::sync::oneshot;
 
 use super::writer_book::JobWrites;
 use super::writer_lane::{Lane, Observations, SharedObservations};
@@ -59,7 +60,7 @@ const READ_WITHIN: Duration = Duration::from_secs(15);
 /// How many jobs are read at the same time. On a slow machine there may be hundreds.
 const READS_AT_ONCE: usize = 8;
 
-pub(super) async fn run(context: Context, rate: u32) -> Outcome {
+pub(super) async fn run(context: Context, rate: u32, not_ready: oneshot::Sender<()>) -> Outcome {
     let servers: Vec<_> = context.agents.servers().cloned().collect();
     let lanes = u32::try_from(servers.len()).unwrap_or(1).max(1);
     let interval = super::interval_for(rate) * lanes;
@@ -75,6 +76,7 @@ pub(super) async fn run(context: Context, rate: u32) -> Outcome {
     };
     let run = uuid::Uuid::new_v4().simple().to_string()[..6].to_owned();
     let began = Instant::now();
+    drop(not_ready);
     let lanes = join_all((0..servers.len()).map(|number| {
         let lane = Lane {
             name: format!("{JOB_PREFIX}{run}-{}", number + 1),

@@ -167,6 +167,9 @@ pub fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     match args.command {
         Command::Check { which } => {
             let scenarios = which.read()?;
+            for why in scenarios.iter().filter_map(Scenario::not_simulated) {
+                output::message(&format!("note: {why}"));
+            }
             match context.format {
                 Format::Json => output::json(&scenarios),
                 Format::Text if scenarios.len() == 1 => output::text("1 scenario is valid"),

@@ -360,7 +360,13 @@ async fn an_upgraded_cluster_is_not_used_again() {
     target.capabilities.insert(Capability::Upgrade);
     let report = run(&script, &target, Options::with_seed(1)).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
-    assert_eq!(target.calls(), ["upgrade server-2", "upgrade server-3"]);
+    let calls = [
+        "stop server-2",
+        "upgrade server-2",
+        "stop server-3",
+        "upgrade server-3",
+    ];
+    assert_eq!(target.calls(), calls);
     assert!(!report.cluster_fit, "{report:?}");
 }
 

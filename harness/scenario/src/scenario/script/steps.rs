@@ -120,6 +120,9 @@ impl Reader<'_> {
                     self.add_problem(place, format!("unknown fault `{text}`{hint}"));
                     return None;
                 };
+                if !matches!(fault, Fault::Stop | Fault::Restart) {
+                    known.retain(|arg| arg.name != "within");
+                }
                 let args = self.parse_arguments(block, known, Some(text));
                 Some((Some(Object::Fault(fault)), args))
             }

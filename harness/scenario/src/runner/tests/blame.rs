@@ -1,0 +1,140 @@
+//! Tests which failures a slow machine can explain, and what is skipped instead of failed.
+
+use std::collections::BTreeMap;
+
+use super::*;
+use crate::step::{Call, Certificate, TokenSent};
+
+fn submit_text(hcl: &str) -> Step {
+    Step::Submit {
+        name: "mine".into(),
+        hcl: hcl.into(),
+        to: None,
+    }
+}
+
+fn call(path: &str, token: TokenSent, status: u16) -> Step {
+    Step::Call(Call {
+        method: "GET".into(),
+        path: format!("/v1/{path}"),
+        body: None,
+        at: None,
+        token,
+        certificate: Certificate::Own,
+        status: Some(status),
+        contains: None,
+        check: BTreeMap::new(),
+        within: None,
+    })
+}
+
+fn running(job: &str) -> Step {
+    let that = Condition::Allocations {
+        job: job.into(),
+        running: 9,
+        nodes: None,
+        per_node: None,
+    };
+    expect(that, 200)
+}
+
+/// Runs steps of which the last one fails, and returns whether a slow machine could be the reason.
+async fn load_explains(steps: &[Step]) -> bool {
+    let target = fake(Defects::default()).await;
+    let scene = Scene::new(&target, Recorder::new(None), Ledger::default(), 1);
+    let (last, before) = steps.split_last().expect("there is a step");
+    for step in before {
+        step.play(&scene, Place::new(1, 2))
+            .await
+            .expect("it passes");
+    }
+    match last.play(&scene, Place::new(2, 2)).await {
+        Err(StepError::Failed { timed, .. }) => timed,
+        other => panic!("`{last}` did not fail: {other:?}"),
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn load_explains_a_time_that_is_too_long_but_not_one_that_is_too_short() {
+    let measured = Step::Expect {
+        that: Condition::Leader,
+        within: Duration::from_secs(10),
+        measured_as: Some("leader_ms".into()),
+    };
+    let limit = |at_most, at_least| Step::Measure {
+        name: "leader_ms".into(),
+        at_most,
+        at_least,
+    };
+    assert!(load_explains(&[measured.clone(), limit(Some(0.0), None)]).await);
+    assert!(!load_explains(&[measured, limit(Some(30e3), Some(25e3))]).await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn load_explains_a_task_that_is_late_but_not_one_that_cannot_start() {
+    assert!(load_explains(&[submit(), running("whoami")]).await);
+    let broken = submit_text("job \"cannot-start\" {}");
+    assert!(!load_explains(&[broken, running("cannot-start")]).await);
+    assert!(!load_explains(&[running("never-submitted")]).await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn load_does_not_explain_an_invalid_request_or_a_stranger_who_is_let_in() {
+    assert!(load_explains(&[call("answer-429", TokenSent::Management, 200)]).await);
+    assert!(!load_explains(&[call("answer-400", TokenSent::Management, 200)]).await);
+    assert!(!load_explains(&[call("nodes", TokenSent::None, 403)]).await);
+    assert!(!load_explains(&[submit_text("job \"answer-400\" {}")]).await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_request_that_is_not_simulated_skips_the_scenario() {
+    let call = call("answer-501", TokenSent::Management, 200);
+    for step in [call, submit_text("job \"answer-501\" {}")] {
+        let report = run_on(&fake(Defects::default()).await, vec![step, impossible()]).await;
+        assert_eq!(report.verdict, Verdict::Skipped, "{report:?}");
+        assert!(
+            reason(&report).contains("run it on real Nomad"),
+            "{report:?}"
+        );
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_job_that_is_not_simulated_skips_the_scenario_before_its_first_fault() {
+    let hcl = r#"job "a" {
+      group "g" {
+        ephemeral_disk { sticky = true }
+        task "t" {
+          driver = "raw_exec"
+          config { command = "/bin/true" }
+        }
+      }
+    }"#;
+    let target = fake(Defects::default()).await;
+    let report = run_on(&target, vec![inject(Fault::Kill, 1), submit_text(hcl)]).await;
+    assert_eq!(report.verdict, Verdict::Skipped, "{report:?}");
+    assert!(reason(&report).contains("`ephemeral_disk`"), "{report:?}");
+    assert_eq!(target.calls(), [""; 0]);
+}
+
+#[test]
+fn a_reason_begins_with_the_agent_that_died() {
+    let inconclusive = StepsResult::Inconclusive {
+        why: "why not".into(),
+    };
+    for (result, verdict) in [
+        (failed(true), Verdict::Inconclusive),
+        (failed(false), Verdict::Failed),
+        (inconclusive, Verdict::Inconclusive),
+    ] {
+        let result = result.after_death("it died".into());
+        assert_eq!(result.verdict(), verdict);
+        let (StepsResult::Failed { why, .. } | StepsResult::Inconclusive { why }) = result else {
+            panic!("it has a reason");
+        };
+        assert!(
+            why.starts_with("it died") && why.ends_with("why not"),
+            "{why}"
+        );
+    }
+}

@@ -1,0 +1,144 @@
+//! Keeps a check from passing on old state.
+//!
+//! The servers answer with what they heard last. A node is listed as ready for up to 30 s after its client has gone, and
+//! for 5 minutes after an election or a restore. Its allocations are listed as running for just as long. And a job that
+//! was changed looks as before until the scheduler has seen it.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use futures::future::join_all;
+
+use super::heartbeats::{self, LONGEST};
+use super::{Scene, StepError};
+use crate::directory::{Directory, Entry};
+use crate::poll::{self, Look};
+use crate::probe::{Condition, nodes};
+use crate::spec::Role;
+
+const INTERVAL: Duration = Duration::from_millis(100);
+
+/// What Nomad names as the cause of an evaluation after a job was changed.
+const CHANGES_OF_JOBS: [&str; 3] = ["job-register", "job-scaling", "job-deregister"];
+
+/// Checks a condition once. Allocations whose tasks have ended with their client do not count as running.
+pub(super) async fn look(scene: &Scene<'_>, that: &Condition, agents: &Directory) -> Look<String> {
+    if that.job().is_none() {
+        return that.look(agents).await;
+    }
+    let touched = scene.ledger.ever_touched();
+    let clients = scene.agents.of_role(Role::Client).map(|one| &one.info.name);
+    let ends = clients
+        .filter(|name| touched.contains(name))
+        .map(|name| async { Some((name.clone(), scene.target.tasks_ended_at(name).await?)) });
+    let ends: BTreeMap<_, _> = join_all(ends).await.into_iter().flatten().collect();
+    that.look(&agents.with_ended_tasks(ends)).await
+}
+
+/// Like [`look`], but the condition is not true before the cluster has taken in what earlier steps did.
+pub(super) async fn look_when_settled(
+    scene: &Scene<'_>,
+    that: &Condition,
+    agents: &Directory,
+) -> Look<String> {
+    // This comes first, so that the check sees its consequences.
+    let unsettled = match that {
+        Condition::Allocations { job, .. } | Condition::Completed { job, .. } => {
+            unseen_change(agents, job).await
+        }
+        _ => None,
+    };
+    let seen = match look(scene, that, agents).await {
+        Look::Done(seen) => seen,
+        other => return other,
+    };
+    let unsettled = match that {
+        Condition::Nodes { .. } => unregistered_client(scene, agents).await,
+        _ => unsettled,
+    };
+    match unsettled {
+        Some(why) => Look::NotYet(format!("{seen}, but {why}")),
+        None => Look::Done(seen),
+    }
+}
+
+async fn unseen_change(agents: &Directory, job: &str) -> Option<String> {
+    let evaluations = agents.ask(|api| async move { api.job_evaluations(job).await });
+    let is_unseen = match evaluations.await {
+        Ok(all) => all.iter().any(|one| {
+            one.status == "pending" && CHANGES_OF_JOBS.contains(&one.triggered_by.as_str())
+        }),
+        Err(error) => error.is_retryable(),
+    };
+    is_unseen.then(|| format!("the scheduler has not seen the last change of `{job}` yet"))
+}
+
+/// Describes a client that had a fault, and whose node is listed as ready although it has not registered since.
+async fn unregistered_client(scene: &Scene<'_>, agents: &Directory) -> Option<String> {
+    let had_fault = |client: &&Entry| scene.ledger.disturbed_at(&client.info.name).is_some();
+    agents.of_role(Role::Client).find(had_fault)?;
+    let clients = match nodes::ready_clients(agents).await {
+        Ok(clients) => clients,
+        Err(error) => return Some(error.to_string()),
+    };
+    let ages = join_all(
+        clients
+            .into_iter()
+            .filter(had_fault)
+            .map(heartbeats::last_heartbeat),
+    );
+    ages.await.into_iter().find_map(|(name, age)| match age {
+        Ok(Some(_)) => None,
+        Ok(None) => Some(format!("`{name}` has not registered since its start")),
+        Err(why) => Some(format!("`{name}` does not answer: {why}")),
+    })
+}
+
+/// If the condition is about nodes, waits until each client that counts has sent a heartbeat since it or a server was
+/// last disturbed. Until `deadline`, the condition may also become false and true again.
+pub(super) async fn confirm(
+    scene: &Scene<'_>,
+    that: &Condition,
+    agents: &Directory,
+    deadline: Instant,
+) -> Result<(), StepError> {
+    let disturbed_at = |agent: &Entry| scene.ledger.disturbed_at(&agent.info.name);
+    let of_servers = scene.agents.servers().filter_map(disturbed_at).max();
+    let since = |client: &Entry| disturbed_at(client).max(of_servers);
+    let is_needed = agents
+        .of_role(Role::Client)
+        .any(|client| since(client).is_some());
+    if !matches!(that, Condition::Nodes { .. }) || !is_needed {
+        return Ok(());
+    }
+    let look = || async {
+        match that.look(agents).await {
+            Look::Done(_) => {}
+            Look::NotYet(seen) if Instant::now() > deadline => return Look::Never(seen),
+            other => return other,
+        }
+        let clients = match nodes::ready_clients(agents).await {
+            Ok(clients) => clients,
+            Err(error) => return Look::failed(&error),
+        };
+        let silent = clients.into_iter().map(|client| async move {
+            let waited = since(client)?.elapsed();
+            match heartbeats::last_heartbeat(client).await {
+                (_, Ok(Some(age))) if age < waited => None,
+                (name, Ok(_)) => Some(format!("`{name}` has not sent one")),
+                (name, Err(why)) => Some(format!("`{name}` does not answer: {why}")),
+            }
+        });
+        let silent: Vec<_> = join_all(silent).await.into_iter().flatten().collect();
+        match silent.is_empty() {
+            true => Look::Done(String::new()),
+            false => Look::NotYet(silent.join(", ")),
+        }
+    };
+    let longest = scene.allowed(scene.target.engine().time_scale.allowed(LONGEST));
+    let within = longest.max(deadline.saturating_duration_since(Instant::now()));
+    let within = Duration::from_secs(within.as_secs());
+    let what = format!("{that}, with a new heartbeat from each");
+    poll::eventually(within, INTERVAL, &what, look).await?;
+    Ok(())
+}
