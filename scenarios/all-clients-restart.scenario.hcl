@@ -34,8 +34,7 @@ scenario "all-clients-restart" {
     on = all(client)
   }
 
-  # Long enough for Nomad to notice a missing node: a heartbeat every 10 to 20 s, and 10 s of grace. Until a
-  # client has registered again, the servers report the state from before its restart.
+  # Long enough for Nomad to notice a missing node: a heartbeat every 10 to 20 s, and 10 s of grace.
   hold {
     lasting = "30s"
   }

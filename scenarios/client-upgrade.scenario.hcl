@@ -45,8 +45,7 @@ scenario "client-upgrade" {
     }
   }
 
-  # Long enough for Nomad to notice a missing node: a heartbeat every 10 to 20 s, and 10 s of grace. Until a
-  # client has registered again, the servers report the state from before its restart.
+  # Long enough for Nomad to notice a missing node: a heartbeat every 10 to 20 s, and 10 s of grace.
   hold {
     lasting = "30s"
   }

@@ -48,11 +48,13 @@ scenario "disconnect-and-reconcile" {
   expect "nodes" {
     within = "60s"
   }
+
+  # Nomad replaces a disconnected allocation like a failed one: after the `reschedule` delay, 30 s for a service.
   expect "allocations" {
     job     = "whoami"
     running = 3
     nodes   = 2
-    within  = "30s"
+    within  = "75s"
   }
   heal "detach" {}
 

@@ -1,5 +1,5 @@
-# Many small jobs at once put load on the queue of evaluations, on planning, and on the clients' reports. None
-# may be lost, and none may run twice. Takes some minutes.
+# Many small jobs put load on the scheduler, on the clients' reports and on their garbage collection. None may be
+# lost, and none may run twice. Takes some minutes.
 
 scenario "thousand-dispatches" {
   description = "a thousand jobs are dispatched: each succeeds, exactly once"
@@ -13,19 +13,22 @@ scenario "thousand-dispatches" {
   submit {
     job = builtin.parameterized
   }
-  dispatch {
-    job   = "parameterized"
-    meta  = { who = "one of many" }
-    times = var.children
-  }
+  parallel {
+    # All agents share this machine's processors. With a thousand tasks at once, they would miss their heartbeats.
+    dispatch {
+      job   = "parameterized"
+      meta  = { who = "one of many" }
+      times = var.children
+      paced = true
+    }
 
-  # This does not depend on Nomad's timers: each child is a process that starts and ends, which takes 10 to 50
-  # ms of processor time.
-  expect "completed" {
-    job         = "parameterized"
-    allocations = var.children
-    within      = "15m"
-    measured_as = "all_done_ms"
+    # This does not depend on Nomad's timers, but on how fast this machine starts processes.
+    expect "completed" {
+      job         = "parameterized"
+      allocations = var.children
+      within      = "15m"
+      measured_as = "all_done_ms"
+    }
   }
 }
 
