@@ -82,7 +82,8 @@ async fn agent_api(
     if cluster.leader.is_none() && !stale {
         return no_leader();
     }
-    if path == "jobs/parse" && cluster.just_started.as_ref() == Some(&agent) {
+    let checks_token_itself = path == "jobs/parse" || path == "agent/self";
+    if checks_token_itself && cluster.just_started.as_ref() == Some(&agent) {
         return (StatusCode::FORBIDDEN, "Permission denied").into_response();
     }
     let parts: Vec<_> = path.split('/').collect();

@@ -1,6 +1,7 @@
 //! Reads the agents' own configuration in parallel with the steps, which do not wait for it. If an agent has
 //! not answered shortly after the last step, the report says that its configuration was not read.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -11,30 +12,33 @@ use crate::agent_config;
 use crate::causes::with_causes;
 use crate::directory::{Directory, Entry};
 use crate::nomad::ApiError;
+use crate::poll::{self, Look};
 use crate::report::{Answer, Configuration};
 use crate::spec::AgentName;
 
 /// How long to wait for answers after the run. A short run may end before a busy machine has answered.
 const GRACE: Duration = Duration::from_secs(2);
+/// How long to ask an agent again that refuses the token. A server checks it against its own state. After a
+/// restart, e.g. in the run before, it answers 403 until it has applied its log again: 1.5 s on Nomad 1.11.3.
+const WITHIN: Duration = Duration::from_secs(30);
+const INTERVAL: Duration = Duration::from_millis(200);
 
-/// A task that asks every agent once.
+/// The last answer of each agent.
+type Answers = Mutex<BTreeMap<AgentName, Answer>>;
+
+/// A task that asks every agent.
 pub(super) struct ConfigurationReader {
     agents: Directory,
-    answers: Arc<Mutex<Vec<(AgentName, Answer)>>>,
+    answers: Arc<Answers>,
     task: JoinHandle<()>,
 }
 
 impl ConfigurationReader {
     pub(super) fn start(agents: &Directory) -> Self {
-        let answers = Arc::<Mutex<Vec<(AgentName, Answer)>>>::default();
+        let answers = Arc::<Answers>::default();
         let (all, collected) = (agents.clone(), Arc::clone(&answers));
         let task = tokio::spawn(async move {
-            join_all(all.all().iter().map(|entry| async {
-                let answer = read_configuration(entry).await;
-                let mut collected = collected.lock().unwrap_or_else(PoisonError::into_inner);
-                collected.push((entry.info.name.clone(), answer));
-            }))
-            .await;
+            join_all(all.all().iter().map(|entry| ask(entry, &collected))).await;
         });
         Self {
             agents: agents.clone(),
@@ -50,11 +54,8 @@ impl ConfigurationReader {
         let mut answers = self.answers.lock().unwrap_or_else(PoisonError::into_inner);
         let answers = self.agents.all().iter().map(|entry| {
             let name = &entry.info.name;
-            let at = answers.iter().position(|(who, _)| who == name);
-            let answer = match at {
-                Some(at) => answers.swap_remove(at).1,
-                None => Err("no answer before the run ended".to_owned()),
-            };
+            let answer = answers.remove(name);
+            let answer = answer.unwrap_or_else(|| Err("no answer before the run ended".to_owned()));
             (name.clone(), entry.info.role, answer)
         });
         Configuration::of(answers.collect())
@@ -67,8 +68,24 @@ impl Drop for ConfigurationReader {
     }
 }
 
-async fn read_configuration(entry: &Entry) -> Answer {
-    match entry.api.agent_self_whole().await {
+/// Asks an agent until it accepts the token. Each answer is stored at once, because the run may end.
+async fn ask(entry: &Entry, answers: &Answers) {
+    let look = || async {
+        let reply = entry.api.agent_self_whole().await;
+        let is_refused = matches!(reply, Err(ApiError::Status { status: 403, .. }));
+        (answers.lock().unwrap_or_else(PoisonError::into_inner))
+            .insert(entry.info.name.clone(), to_answer(reply));
+        match is_refused {
+            true => Look::NotYet("it refuses the token".to_owned()),
+            false => Look::Done(()),
+        }
+    };
+    // If the time is over, the last answer is the reason in the report.
+    drop(poll::eventually(WITHIN, INTERVAL, "an agent's configuration", look).await);
+}
+
+fn to_answer(reply: Result<serde_json::Value, ApiError>) -> Answer {
+    match reply {
         Ok(answer) => {
             let parsed = agent_config::parse_agent_self(&answer);
             let parsed =
@@ -78,5 +95,36 @@ async fn read_configuration(entry: &Entry) -> Answer {
         // The answer is not reported if it cannot be parsed, because it may contain secrets.
         Err(ApiError::Decode { reason, .. }) => Err(format!("its answer is not JSON: {reason}")),
         Err(error) => Err(with_causes(&error)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fake::{Defects, FakeTarget, lock};
+    use crate::spec::Role;
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_server_that_does_not_know_the_token_yet_is_asked_again() {
+        let target = FakeTarget::start(Duration::ZERO, Defects::default()).await;
+        let agents = Directory::of(&target);
+        let server = AgentName::new(Role::Server, 2);
+        lock(&target.cluster).just_started = Some(server.clone());
+        // If it never accepts the token, the report says so.
+        let refused = ConfigurationReader::start(&agents).finish().await.not_read;
+        assert_eq!((refused.len(), &refused[0].agent), (1, &server));
+        assert!(refused[0].why.contains("HTTP 403"), "{refused:?}");
+
+        let reader = ConfigurationReader::start(&agents);
+        let has_answered = || async {
+            match reader.answers.lock().unwrap().contains_key(&server) {
+                true => Look::Done(()),
+                false => Look::NotYet("no answer".to_owned()),
+            }
+        };
+        let first_answer = poll::eventually(WITHIN, INTERVAL, "an answer", has_answered);
+        first_answer.await.unwrap();
+        lock(&target.cluster).just_started = None;
+        assert_eq!(reader.finish().await.not_read, []);
     }
 }
