@@ -273,8 +273,9 @@ async fn reports_are_written_to_the_given_folder_and_can_be_compared() {
         assert!(page.contains("SIMULATED"));
     }
     let sides: Vec<_> = folders.iter().map(|path| path.to_str().unwrap()).collect();
-    let text = sandbox.run_ok(&["compare", sides[0], sides[1]]).await;
-    assert!(text.contains("no drift in"), "{text}");
+    let compare = ["compare", sides[0], sides[1], "--details"];
+    let text = sandbox.run_ok(&compare).await;
+    assert!(text.starts_with("the verdicts agree; no diff"), "{text}");
     assert!(text.contains("SIMULATED"), "{text}");
 
     let silent = "a client that stops answering is down after";

@@ -14,7 +14,7 @@ use super::defaults::{is_off_if_absent, may_be_defaults};
 use super::runs::Comparison;
 use super::side::{Run, Side};
 use super::windows::{self, Span};
-use super::{Drift, NotCompared};
+use super::{Drift, NotCompared, processes};
 use crate::report::{Configuration, Report, Verdict, ranges};
 use crate::spec::Role;
 
@@ -74,8 +74,8 @@ impl Findings {
 /// The two runs of a scenario that are compared.
 struct ReportPair<'a> {
     scenario: &'a str,
-    /// The numbers of the sides, starting at 0.
-    sides: [usize; 2],
+    /// The names of the sides.
+    sides: [&'a str; 2],
     reports: [&'a Report; 2],
 }
 
@@ -87,6 +87,7 @@ impl Comparison {
         let mut compared = BTreeSet::new();
         for other in 1..sides.len() {
             let mut found = Findings::default();
+            let labels = [self.label(0), self.label(other)];
             let common = common_scenarios(&sides[0], &sides[other]);
             for (scenario, here, there) in &common {
                 let Some((here, there)) = (here.first()).zip(there.first()) else {
@@ -94,7 +95,7 @@ impl Comparison {
                 };
                 let pair = ReportPair {
                     scenario,
-                    sides: [0, other],
+                    sides: [&labels[0], &labels[1]],
                     reports: [&here.report, &there.report],
                 };
                 pair.compare(&mut found);
@@ -170,7 +171,7 @@ impl ReportPair<'_> {
         for (side, configuration) in self.sides.into_iter().zip([one, other]) {
             for unread in &configuration.not_read {
                 let of = format!("configuration of `{}`", unread.agent);
-                let why = format!("side {} did not read it: {}", side + 1, unread.why);
+                let why = format!("it was not read in {side}: {}", unread.why);
                 found.add_not_compared(self.scenario, of, why);
             }
         }
@@ -179,12 +180,14 @@ impl ReportPair<'_> {
         let is_inert = |key: &str| groups().any(|group| !group.has_effect(key));
         let [one, other] = [one, other].map(|one| to_agents(one, &is_inert));
         let outcome = config::compare_settings(&one, &other, &|_, _| None);
-        for agent in one.iter().chain(&other) {
+        let has_role = |side: &[Agent], role| side.iter().any(|agent| agent.role == role);
+        let on_both = |agent: &&Agent| has_role(&one, agent.role) && has_role(&other, agent.role);
+        for agent in one.iter().chain(&other).filter(on_both) {
             let keys = agent.settings.iter().map(|setting| setting.key.clone());
             found.compared.extend(keys);
         }
         for difference in &outcome.differences {
-            self.add_difference(difference, found);
+            self.add_difference(difference, [&one, &other], found);
         }
         self.compare_timers([&one, &other], found);
     }
@@ -211,10 +214,9 @@ impl ReportPair<'_> {
                 continue;
             }
             let why = match report.verdict {
-                Verdict::Skipped => format!("it was skipped on side {}", side + 1),
+                Verdict::Skipped => format!("it was skipped in {side}"),
                 _ => format!(
-                    "the report of side {} does not contain them: an earlier version of rehearse wrote it",
-                    side + 1
+                    "the report of {side} does not contain them: an earlier version of rehearse wrote it"
                 ),
             };
             found.add_not_compared(self.scenario, "configuration and timers", why);
@@ -231,8 +233,7 @@ impl ReportPair<'_> {
             if !keys.is_empty() {
                 let keys: Vec<&str> = keys.into_iter().collect();
                 let why = format!(
-                    "set, but ignored by the simulator (side {}): {}",
-                    side + 1,
+                    "set, but ignored by the simulator in {side}: {}",
                     keys.join(", ")
                 );
                 found.add_not_compared(self.scenario, "settings", why);
@@ -240,15 +241,15 @@ impl ReportPair<'_> {
         }
     }
 
-    fn add_difference(&self, one: &Difference, found: &mut Findings) {
+    fn add_difference(&self, one: &Difference, agents: [&[Agent]; 2], found: &mut Findings) {
         let names = ranges(one.agents.iter().map(String::as_str));
         let of = format!("{} of {names}", one.key);
         let raw_values = [&one.here, &one.there].map(|side| side.value.as_deref());
         let values = raw_values.map(display_value);
         let describe = |why: &str| {
             let [here, there] = &values;
-            let [first, second] = self.sides.map(|side| side + 1);
-            format!("{here} on side {first}, {there} on side {second}: {why}")
+            let [first, second] = self.sides;
+            format!("{here} in {first}, {there} in {second}: {why}")
         };
         let leave_out = |found: &mut Findings, why: &str| {
             found.compared.remove(&one.key);
@@ -268,11 +269,26 @@ impl ReportPair<'_> {
                 let why = "on a local cluster, all requests come from one address";
                 leave_out(found, why);
             }
+            _ if self.depends_on_target(one, agents) => {
+                let why = "rehearse sets this differently for agents that are plain processes";
+                leave_out(found, why);
+            }
             [None, _] | [_, None] if !is_off_if_absent(&one.key) => {
                 leave_out(found, "Nomad's default is unknown");
             }
             _ => found.add_drift(self.scenario, "configuration", of, values),
         }
+    }
+
+    /// Returns whether all agents with a difference have the values that `rehearse` chooses for their target.
+    fn depends_on_target(&self, one: &Difference, agents: [&[Agent]; 2]) -> bool {
+        let mut sides = self.reports.into_iter().zip(agents);
+        sides.all(|(report, agents)| {
+            one.agents.iter().all(|name| {
+                let agent = agents.iter().find(|agent| agent.name == *name);
+                agent.is_some_and(|agent| processes::has_own_value(report, agent, &one.key))
+            })
+        })
     }
 
     fn compare_timers(&self, agents: [&[Agent]; 2], found: &mut Findings) {

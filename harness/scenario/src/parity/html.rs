@@ -1,23 +1,28 @@
 //! Formats a comparison of runs as an HTML page, with a column for each side.
 
-use super::runs::{Comparison, MeasureRow, format_number};
-use super::text::{describe_drift, format_spans, result_line};
+use super::answer::counted;
+use super::runs::Comparison;
+use super::table::{Cell, Mark, Row};
 use crate::report::html::{escaped, escaped_with_code, page};
 
 /// Returns the page.
 #[must_use]
 pub fn to_html(comparison: &Comparison) -> String {
-    let verdict = match comparison.exit_code() {
-        0 => ("passed", "no drift"),
+    let (class, word) = match comparison.exit_code() {
+        0 if comparison.has_all_verdicts() => ("passed", "no drift"),
+        0 => ("inconclusive", "partly compared"),
         31 => ("inconclusive", "nothing compared"),
         _ => ("failed", "drift"),
     };
+    let mut answer = comparison.answer();
+    if let Some(first) = answer.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
     let mut body = format!(
-        "<header class=\"hero {}\">\n<p class=\"verdict\">{}</p>\n<h1>Comparison</h1>\n\
-         <p class=\"lead\">{}</p>\n",
-        verdict.0,
-        verdict.1,
-        escaped(&result_line(comparison)),
+        "<header class=\"hero {class}\">\n<p class=\"verdict\">{word}</p>\n<h1>{}</h1>\n\
+         <p class=\"lead\">Compared: {}.</p>\n",
+        escaped(&answer),
+        escaped(&comparison.extent()),
     );
     for warning in &comparison.warnings {
         let (word, rest) = warning.split_once(": ").unwrap_or(("", warning));
@@ -27,9 +32,16 @@ pub fn to_html(comparison: &Comparison) -> String {
             escaped_with_code(rest)
         ));
     }
-    body.push_str("</header>\n");
+    body.push_str("<dl class=\"facts\">\n");
+    for side in &comparison.sides {
+        let (name, ground) = (escaped(&side.name), escaped(&side.ground));
+        body.push_str(&format!("<div><dt>{name}</dt><dd>{ground}</dd></div>\n"));
+    }
+    body.push_str("</dl>\n</header>\n");
     body.push_str(&drifts(comparison));
-    body.push_str(&columns(comparison));
+    body.push_str(&table(comparison, "Results", &comparison.rows()));
+    let timers = comparison.timer_rows();
+    body.push_str(&table(comparison, "What the timers predict", &timers));
     body.push_str(&left_out(comparison));
     page("Comparison of runs", &body)
 }
@@ -41,100 +53,48 @@ fn drifts(comparison: &Comparison) -> String {
     let items: String = comparison
         .drifts
         .iter()
-        .map(|drift| {
-            format!(
-                "<li>{}</li>\n",
-                escaped_with_code(&describe_drift(comparison, drift))
-            )
-        })
+        .map(|drift| escaped_with_code(&comparison.describe(drift)))
+        .map(|drift| format!("<li>{drift}</li>\n"))
         .collect();
     format!("<section class=\"card failed\">\n<h2>Drift</h2>\n<ul>\n{items}</ul>\n</section>\n")
 }
 
-fn columns(comparison: &Comparison) -> String {
-    let head: String = comparison
-        .sides
-        .iter()
-        .enumerate()
-        .map(|(place, side)| {
-            format!(
-                "<th><b>{}. {}</b><br>{}</th>",
-                place + 1,
-                escaped(&side.name),
-                escaped(&side.ground)
-            )
-        })
-        .collect();
-    let mut rows = String::new();
-    for row in &comparison.scenarios {
-        let cells: String = row
-            .verdicts
-            .iter()
-            .map(|verdict| match verdict {
-                Some(verdict) => {
-                    format!("<td><span class=\"pill {verdict}\">{verdict}</span></td>")
-                }
-                None => "<td>-</td>".to_owned(),
-            })
-            .collect();
-        let name = escaped(&row.scenario);
-        rows.push_str(&format!(
-            "<tr class=\"scenario\"><td>{name}</td>{cells}</tr>\n"
-        ));
-        for measure in &row.measures {
-            rows.push_str(&measure_row(comparison, &row.scenario, measure));
-        }
+fn table(comparison: &Comparison, title: &str, rows: &[Row]) -> String {
+    if rows.is_empty() {
+        return String::new();
     }
-    rows.push_str(&timers(comparison));
+    let head: String = (comparison.labels().iter())
+        .map(|label| format!("<th><b>{}</b></th>", escaped(label)))
+        .collect();
+    let row = |row: &Row| {
+        let class = match row.is_heading {
+            true => " class=\"scenario\"",
+            false => "",
+        };
+        let cells: String = row.cells.iter().map(cell).collect();
+        format!("<tr{class}><td>{}</td>{cells}</tr>\n", escaped(&row.name))
+    };
+    let rows: String = rows.iter().map(row).collect();
     format!(
-        "<section class=\"card\">\n<h2>Results</h2>\n<div class=\"wide\"><table>\n\
+        "<section class=\"card\">\n<h2>{title}</h2>\n<div class=\"wide\"><table class=\"sides\">\n\
          <thead><tr><th></th>{head}</tr></thead>\n<tbody>\n{rows}</tbody>\n</table></div>\n\
          </section>\n"
     )
 }
 
-/// Returns the rows with the times that follow from the timers.
-fn timers(comparison: &Comparison) -> String {
-    if comparison.timers.is_empty() {
-        return String::new();
+fn cell(cell: &Cell) -> String {
+    let mut html = match cell.verdict {
+        Some(verdict) => format!("<span class=\"pill {verdict}\">{verdict}</span>"),
+        None => escaped(&cell.value),
+    };
+    if let Some(ratio) = &cell.ratio {
+        html.push_str(&format!(" <small>{ratio}</small>"));
     }
-    let empty = "<td></td>".repeat(comparison.sides.len());
-    let mut rows = format!("<tr class=\"scenario\"><td>what the timers predict</td>{empty}</tr>\n");
-    for row in &comparison.timers {
-        let spans = format_spans(row);
-        let cells: String = spans
-            .iter()
-            .map(|span| match *span == spans[0] {
-                true => format!("<td>{}</td>", escaped(span)),
-                false => format!("<td class=\"beyond\">{}</td>", escaped(span)),
-            })
-            .collect();
-        rows.push_str(&format!(
-            "<tr><td>{}</td>{cells}</tr>\n",
-            escaped(&row.what)
-        ));
+    match cell.mark {
+        None => format!("<td>{html}</td>"),
+        Some(mark @ Mark::NotCompared) => format!("<td>{html} <small>{}</small></td>", mark.word()),
+        Some(mark) => format!("<td class=\"{0}\">{html} <b>{0}</b></td>", mark.word()),
     }
-    rows
-}
-
-fn measure_row(comparison: &Comparison, scenario: &str, row: &MeasureRow) -> String {
-    let of = format!("{scenario}: {}", row.name);
-    let cells: String = (0..comparison.sides.len())
-        .map(|side| {
-            let drifts = |drift: &super::Drift| drift.of == of && drift.sides.1 == side;
-            let class = match comparison.drifts.iter().any(drifts) {
-                true => " class=\"beyond\"",
-                false => "",
-            };
-            let value = row.values[side].map_or("-".to_owned(), format_number);
-            let ratio = match (side, row.ratios[side]) {
-                (1.., Some(ratio)) => format!(" <small>× {ratio:.2}</small>"),
-                _ => String::new(),
-            };
-            format!("<td{class}>{value}{ratio}</td>")
-        })
-        .collect();
-    format!("<tr><td>{}</td>{cells}</tr>\n", escaped(&row.name))
 }
 
 fn left_out(comparison: &Comparison) -> String {
@@ -152,9 +112,9 @@ fn left_out(comparison: &Comparison) -> String {
             )
         })
         .collect();
-    let count = comparison.not_compared.len();
+    let count = counted(comparison.not_compared.len(), "item");
     format!(
-        "<details class=\"card\">\n<summary>{count} items not compared</summary>\n<ul>\n{items}\
+        "<details class=\"card\">\n<summary>{count} not compared</summary>\n<ul>\n{items}\
          </ul>\n</details>\n"
     )
 }

@@ -9,14 +9,18 @@
 //! A side can be simulated or run Nomad, and have any architecture and version. Everything that cannot be
 //! compared is listed.
 
+mod answer;
 pub mod config;
 mod configured;
 mod defaults;
 pub mod drifts;
 mod html;
+mod known;
 mod order;
+mod processes;
 pub mod runs;
 mod side;
+mod table;
 mod text;
 mod tolerance;
 mod windows;
@@ -29,7 +33,7 @@ pub use configured::TimerRow;
 pub use html::to_html;
 pub use runs::{Comparison, compare};
 pub use side::{Side, SideError};
-pub use text::{to_markdown, to_text};
+pub use text::{to_detailed_text, to_markdown, to_text};
 pub use tolerance::{Tolerance, ToleranceError, Tolerances};
 
 /// A difference between two sides.

@@ -3,9 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::configured::TimerRow;
-use super::side::{Run, Side, combined_verdict, median_measures};
-use super::tolerance::{Tolerance, Tolerances, ratio};
-use super::{Drift, NotCompared, order};
+use super::side::{Run, Side, combined_verdict, median_measures, was_busy};
+use super::tolerance::{Tolerance, Tolerances};
+use super::{Drift, NotCompared, known, order};
 use crate::measure::Measure;
 use crate::report::Verdict;
 
@@ -112,7 +112,6 @@ pub fn compare(sides: &[Side], tolerances: &Tolerances) -> Comparison {
         settings: 0,
         timers: Vec::new(),
     };
-    comparison.add_warnings();
     for name in names {
         let runs: Vec<&[Run]> = sides
             .iter()
@@ -121,6 +120,7 @@ pub fn compare(sides: &[Side], tolerances: &Tolerances) -> Comparison {
         comparison.compare_scenario(name, &runs, tolerances);
     }
     comparison.configurations(sides);
+    comparison.add_warnings(sides);
     comparison.not_compared.sort();
     comparison.not_compared.dedup();
     comparison
@@ -141,23 +141,31 @@ fn value_of(measures: &[Measure], name: &str) -> Option<f64> {
 }
 
 impl Comparison {
-    fn add_warnings(&mut self) {
-        let any_side = |is: fn(&SideReport) -> bool| self.sides.iter().any(is);
-        let (simulated, real) = (
-            any_side(|side| side.simulated),
-            any_side(|side| !side.simulated),
-        );
-        let (emulated, native) = (
-            any_side(|side| side.emulated),
-            any_side(|side| !side.emulated),
-        );
-        if simulated {
-            let of = if real { "One side" } else { "No side" };
-            let ran = if real { "did not run" } else { "ran" };
+    fn add_warnings(&mut self, sides: &[Side]) {
+        let simulated = (0..sides.len()).filter(|side| self.sides[*side].simulated);
+        let simulated: Vec<String> = simulated.map(|side| self.label(side)).collect();
+        if !simulated.is_empty() {
             self.warnings.push(format!(
-                "SIMULATED: {of} {ran} on Nomad, but on the built-in simulator: its times are not Nomad's."
+                "SIMULATED: {} ran on the built-in simulator, whose times are not Nomad's.",
+                simulated.join(", ")
             ));
         }
+        if self.known_differences() > 0 {
+            self.warnings.push(known::warning());
+        }
+        for (number, side) in sides.iter().enumerate() {
+            let busy = side.runs.iter().filter(|(_, runs)| was_busy(runs));
+            let busy: Vec<&str> = busy.map(|(name, _)| name.as_str()).collect();
+            if !busy.is_empty() {
+                self.warnings.push(format!(
+                    "BUSY: {} ran on a busy machine, so its times may be too long: {}.",
+                    self.label(number),
+                    busy.join(", ")
+                ));
+            }
+        }
+        let emulated = self.sides.iter().any(|side| side.emulated);
+        let native = self.sides.iter().any(|side| !side.emulated);
         if emulated && native {
             self.warnings.push(
                 "EMULATED: values that depend on the speed of the machine are not compared between emulated and native runs."
@@ -191,7 +199,7 @@ impl Comparison {
     fn compare_verdicts(&mut self, name: &str, runs: &[&[Run]], other: usize) -> bool {
         for side in [0, other] {
             if runs[side].is_empty() {
-                let why = format!("it did not run on side {}", side + 1);
+                let why = format!("it did not run in {}", self.label(side));
                 self.add_not_compared(name, &why);
                 return false;
             }
@@ -199,7 +207,10 @@ impl Comparison {
         let (here, there) = (combined_verdict(runs[0]), combined_verdict(runs[other]));
         for (side, verdict) in [(0, here), (other, there)] {
             if matches!(verdict, Verdict::Skipped | Verdict::Inconclusive) {
-                let why = format!("it is {verdict} on side {}, which proves nothing", side + 1);
+                let why = format!(
+                    "it is {verdict} in {}, which proves nothing",
+                    self.label(side)
+                );
                 self.add_not_compared(name, &why);
                 return false;
             }
@@ -238,7 +249,7 @@ impl Comparison {
         for (what, here) in &one {
             let of = format!("{name}: order of {what}");
             let Some(there) = two.get(what) else {
-                self.add_not_compared(&of, &format!("side {} has no timeline", other + 1));
+                self.add_not_compared(&of, &format!("{} has no timeline", self.label(other)));
                 continue;
             };
             self.compared += 1;
@@ -248,7 +259,7 @@ impl Comparison {
         }
         for what in two.keys().filter(|what| !one.contains_key(*what)) {
             let of = format!("{name}: order of {what}");
-            self.add_not_compared(&of, "side 1 has no timeline");
+            self.add_not_compared(&of, &format!("{} has no timeline", self.label(0)));
         }
     }
 
@@ -265,36 +276,33 @@ impl Comparison {
             (Some(here), Some(there)) => (here, there),
             (None, None) => return,
             (here, _) => {
-                let absent = if here.is_none() { 1 } else { other + 1 };
-                self.add_not_compared(
-                    &of,
-                    &format!("side {absent} does not have this measurement"),
-                );
+                let absent = self.label(if here.is_none() { 0 } else { other });
+                self.add_not_compared(&of, &format!("{absent} does not have this measurement"));
                 return;
             }
         };
-        let tolerance = tolerances.of(&row.name);
-        if tolerance == Tolerance::Free {
-            self.add_not_compared(
-                &of,
-                "it depends on the duration of the run, or `--tolerance` excludes it",
-            );
-            return;
-        }
-        let emulated = |side: usize| runs[side].iter().any(|run| run.report.is_emulated());
-        let is_speed = matches!(tolerance, Tolerance::Ratio { .. });
-        if is_speed && emulated(0) != emulated(other) {
-            self.add_not_compared(&of, "one side is emulated, the other native");
-            return;
-        }
-        let scale = |side: usize| runs[side].first().map(|run| run.report.engine.time_scale);
-        if is_speed && scale(0) != scale(other) {
-            self.add_not_compared(&of, "the sides' timers ran at different time scales");
+        let mut tolerance = tolerances.of(&row.name);
+        if let Some(why) = why_not_comparable(tolerance, [runs[0], runs[other]]) {
+            self.add_not_compared(&of, why);
             return;
         }
         self.compared += 1;
         row.ratios[other] = (here != 0.0).then(|| there / here);
-        if let Some(beyond) = tolerance.broken_by(here, there) {
+        // A side can contain runs of both engines. Then its real runs get no allowance.
+        let has_one_engine = |side: usize| {
+            let mut engines = runs[side].iter().map(|run| &run.report.engine);
+            engines.all(|engine| engine.simulated == self.sides[side].simulated)
+        };
+        if !tolerances.was_added_for(&row.name) && has_one_engine(0) && has_one_engine(other) {
+            let simulated = [0, other].map(|side| self.sides[side].simulated);
+            tolerance = known::widened(tolerance, &row.name, [here, there], simulated);
+        }
+        if let Some(mut beyond) = tolerance.broken_by(here, there) {
+            // Load only makes things slower.
+            let slower = if here > there { 0 } else { other };
+            if row.name.contains("_ms") && was_busy(runs[slower]) {
+                beyond = format!("{beyond}; {} ran on a busy machine", self.label(slower));
+            }
             self.drifts.push(Drift {
                 area: "measure".to_owned(),
                 of,
@@ -333,6 +341,24 @@ impl Comparison {
     }
 }
 
+/// Returns why a measurement of two sides cannot be compared; `None` if it can.
+fn why_not_comparable(tolerance: Tolerance, sides: [&[Run]; 2]) -> Option<&'static str> {
+    let emulated = sides.map(|runs| runs.iter().any(|run| run.report.is_emulated()));
+    let scales = sides.map(|runs| runs.first().map(|run| run.report.engine.time_scale));
+    match tolerance {
+        Tolerance::Free => {
+            Some("it depends on the duration of the run, or `--tolerance` excludes it")
+        }
+        Tolerance::Ratio { .. } if emulated[0] != emulated[1] => {
+            Some("one side is emulated, the other native")
+        }
+        Tolerance::Ratio { .. } if scales[0] != scales[1] => {
+            Some("the sides' timers ran at different time scales")
+        }
+        Tolerance::Ratio { .. } | Tolerance::Exact => None,
+    }
+}
+
 fn measure_rows(medians: &[Vec<Measure>]) -> Vec<MeasureRow> {
     let mut rows: Vec<MeasureRow> = Vec::new();
     for measure in medians.iter().flatten() {
@@ -354,17 +380,4 @@ fn measure_rows(medians: &[Vec<Measure>]) -> Vec<MeasureRow> {
 pub(super) fn format_number(value: f64) -> String {
     let digits = usize::from(value.fract() != 0.0);
     format!("{value:.digits$}")
-}
-
-/// Formats a value with its ratio to the first side's value.
-pub(super) fn format_cell(row: &MeasureRow, side: usize) -> String {
-    let Some(value) = row.values[side] else {
-        return "-".to_owned();
-    };
-    match (row.values[0], row.ratios[side]) {
-        (Some(first), Some(_)) if side > 0 => {
-            format!("{} ({})", format_number(value), ratio(first, value))
-        }
-        _ => format_number(value),
-    }
 }

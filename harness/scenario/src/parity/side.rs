@@ -7,7 +7,7 @@ use serde::de::DeserializeOwned;
 
 use crate::measure::{Measure, quantile};
 use crate::report::{Report, SCHEMA, Verdict};
-use crate::timeline::Timeline;
+use crate::timeline::{Kind, Timeline};
 
 /// The runs of one side.
 #[derive(Clone, Debug)]
@@ -183,6 +183,12 @@ fn parse_json<T: DeserializeOwned>(path: &Path, text: &str) -> Result<T, SideErr
         path: path.to_owned(),
         source,
     })
+}
+
+/// Returns whether the machine was too busy during any of the runs. Only a timeline shows that.
+pub(super) fn was_busy(runs: &[Run]) -> bool {
+    let mut timelines = runs.iter().filter_map(|run| run.timeline.as_ref());
+    timelines.any(|timeline| timeline.of(Kind::Stalled).next().is_some())
 }
 
 /// Returns the worst verdict of several runs.

@@ -3,7 +3,9 @@
 use serde_json::json;
 
 use super::*;
+use crate::measure::Measure;
 use crate::report::{Report, Verdict};
+use crate::timeline::{Kind, Recorder};
 
 /// Returns a run's report, as it is read from a file.
 pub(super) fn report(scenario: &str, leaderless_ms: f64) -> Report {
@@ -32,7 +34,37 @@ pub(super) fn side(reports: &[Report]) -> Side {
 }
 
 pub(super) fn compared(one: &[Report], other: &[Report]) -> Comparison {
-    compare(&[side(one), side(other)], &Tolerances::default())
+    compare(&named([one, other]), &Tolerances::default())
+}
+
+/// Returns sides that are called `one`, `two` and `three`.
+fn named<const N: usize>(sides: [&[Report]; N]) -> Vec<Side> {
+    let named = |(reports, name): (&[Report], &str)| Side {
+        name: name.to_owned(),
+        ..side(reports)
+    };
+    (sides.into_iter().zip(["one", "two", "three"]))
+        .map(named)
+        .collect()
+}
+
+fn with_verdict(scenario: &str, verdict: Verdict) -> Report {
+    Report {
+        verdict,
+        ..report(scenario, 2000.0)
+    }
+}
+
+/// Returns a run whose only measurement is this one.
+fn measuring(name: &str, value: f64, simulated: bool) -> Report {
+    let mut report = report("a", 0.0);
+    report.measures = vec![Measure::new(name, value)];
+    report.engine.simulated = simulated;
+    report
+}
+
+fn first_line(comparison: &Comparison) -> String {
+    to_text(comparison).lines().next().unwrap().to_owned()
 }
 
 pub(super) fn reason_not_compared(comparison: &Comparison, of: &str) -> String {
@@ -58,7 +90,7 @@ fn a_measure_beyond_its_tolerance_is_drift() {
     assert_eq!(comparison.exit_code(), 40);
     let text = to_text(&comparison);
     assert!(
-        text.contains("drift: a: leaderless_ms: 2000 on one side, 9000 on the other: 4.50 times"),
+        text.contains("drift: a: leaderless_ms: 2000 in `one`, 9000 in `two`: a factor of 4.5"),
         "{text}"
     );
 }
@@ -74,7 +106,7 @@ fn a_different_verdict_is_drift_unless_it_is_inconclusive() {
     failed.verdict = Verdict::Inconclusive;
     let comparison = compared(&[report("a", 2000.0)], &[failed]);
     assert_eq!((comparison.drifts.len(), comparison.exit_code()), (0, 31));
-    assert!(reason_not_compared(&comparison, "a").contains("inconclusive on side 2"));
+    assert!(reason_not_compared(&comparison, "a").contains("inconclusive in `two`"));
 }
 
 #[test]
@@ -84,6 +116,7 @@ fn a_different_order_of_steps_is_drift() {
     let comparison = compared(&[report("a", 2000.0)], &[other]);
     assert_eq!(comparison.drifts[0].area, "order");
     assert_eq!(comparison.drifts[0].there, "step 2 passed");
+    assert!(to_markdown(&comparison).contains("| order of events |  | differs **drift** |"));
 }
 
 #[test]
@@ -112,7 +145,7 @@ fn a_simulated_side_causes_a_warning() {
     let mut simulated = report("a", 2000.0);
     simulated.engine.simulated = true;
     let comparison = compared(&[report("a", 2000.0)], &[simulated]);
-    assert!(comparison.warnings[0].starts_with("SIMULATED: One side"));
+    assert!(comparison.warnings[0].starts_with("SIMULATED: `two` ran"));
     assert!(to_html(&comparison).contains("<strong>SIMULATED</strong>"));
     assert_eq!(
         compared(&[report("a", 1.0)], &[report("a", 1.0)]).warnings,
@@ -126,11 +159,12 @@ fn what_was_not_compared_is_listed() {
         &[report("a", 2000.0), report("only-here", 1.0)],
         &[report("a", 2000.0)],
     );
-    assert!(reason_not_compared(&comparison, "only-here").contains("did not run on side 2"));
+    assert!(reason_not_compared(&comparison, "only-here").contains("did not run in `two`"));
     assert!(
         reason_not_compared(&comparison, "a: writes_acknowledged").contains("duration of the run")
     );
-    assert!(to_text(&comparison).contains("not compared: only-here"));
+    assert!(to_detailed_text(&comparison).contains("not compared: only-here"));
+    assert!(!to_text(&comparison).contains("not compared: only-here"));
 }
 
 #[test]
@@ -145,13 +179,15 @@ fn several_runs_count_by_their_median_and_their_worst_verdict() {
 
 #[test]
 fn every_side_gets_a_column() {
-    let sides = [1000.0, 1100.0, 9000.0].map(|ms| side(&[report("a", ms)]));
+    let [one, two, three] = [1000.0, 1100.0, 9000.0].map(|ms| [report("a", ms)]);
+    let sides = named([&one, &two, &three]);
     let comparison = compare(&sides, &Tolerances::default());
     assert_eq!(comparison.drifts.len(), 1);
     assert_eq!(comparison.drifts[0].sides, (0, 2));
     let html = to_html(&comparison);
-    assert!(html.contains("<b>3. "), "a column each");
-    assert!(html.contains("× 9.00"));
+    assert!(html.contains("<th><b>three</b>"), "a column each");
+    assert!(html.contains("<td>1100 <small>1.10 times</small></td><td class=\"drift\">9000"));
+    assert!(to_text(&comparison).contains("1000 in `one`, 9000 in `three`"));
 }
 
 #[test]
@@ -186,4 +222,181 @@ fn a_comparison_matches_its_schema() {
         crate::report::schema::schema_errors(&json, "comparison"),
         Vec::<String>::new()
     );
+}
+
+#[test]
+fn the_answer_comes_first_and_the_table_marks_the_differences() {
+    let run = |scenario, simulated, [leaderless, writes, deploy, back]: [f64; 4]| {
+        let mut run = report(scenario, leaderless);
+        run.engine.simulated = simulated;
+        run.measures[2].value = writes;
+        run.measures.push(Measure::new("deploy_ms", deploy));
+        run.measures.push(Measure::new("back_ms", back));
+        run
+    };
+    let one = [
+        run("a", true, [2000.0, 17.0, 1500.0, 400.0]),
+        run("b", true, [2000.0, 17.0, 1500.0, 400.0]),
+    ];
+    let other = [
+        run("a", false, [9000.0, 60.0, 4200.0, 1.0]),
+        run("b", false, [2100.0, 17.0, 1600.0, 0.0]),
+    ];
+    insta::assert_snapshot!(to_text(&compared(&one, &other)), @r"
+    both verdicts agree; 1 difference, plus 1 known one
+    side 1: one (Nomad 1.8.3 (binary), amd64)
+    side 2: two (Nomad 1.8.3 (binary), amd64)
+    note: SIMULATED: `one` ran on the built-in simulator, whose times are not Nomad's.
+    note: KNOWN: The simulator's deployments are 2 to 3 times faster than Nomad's. Up to 4 times is not drift.
+    drift: a: leaderless_ms: 2000 in `one`, 9000 in `two`: a factor of 4.5 (tolerated: 2)
+
+                            one      two
+    a                       passed   passed
+      leaderless_ms         2000     9000 (4.50 times) <- drift
+      requests_lost         0        0
+      writes_acknowledged   17       60 (not compared)
+      deploy_ms             1500     4200 (2.80 times) <- known
+      back_ms               400      1 (1/400)
+    b                       passed   passed
+      leaderless_ms         2000     2100 (1.05 times)
+      requests_lost         0        0
+      writes_acknowledged   17       17
+      deploy_ms             1500     1600 (1.07 times)
+      back_ms               400      0
+
+    compared: 12 results of runs (verdicts, order of events, measurements), 0 settings
+    not compared: 4 items; `--details` lists them
+    ");
+}
+
+#[test]
+fn only_verdicts_that_prove_something_agree() {
+    use Verdict::{Failed, Inconclusive, Passed, Skipped};
+    let runs = |verdicts: &[Verdict]| -> Vec<Report> {
+        let named = ["a", "b", "c"].into_iter().zip(verdicts);
+        named.map(|(name, one)| with_verdict(name, *one)).collect()
+    };
+    let partly = "1 verdict agrees, 1 could not be compared; no differences";
+    let cases: [(&[Verdict], &[Verdict], &str); 8] = [
+        (
+            &[Passed; 3],
+            &[Passed; 3],
+            "all 3 verdicts agree; no differences",
+        ),
+        (&[Passed, Skipped], &[Passed, Skipped], partly),
+        (&[Passed, Inconclusive], &[Passed, Inconclusive], partly),
+        (&[Passed, Passed], &[Passed], partly),
+        (&[Passed], &[Passed, Failed], partly),
+        (&[Skipped], &[Skipped], "no verdict could be compared"),
+        (
+            &[Failed],
+            &[Failed],
+            "the verdicts agree (1 failed on both sides); no differences",
+        ),
+        (
+            &[Passed; 3],
+            &[Passed, Passed, Failed],
+            "2 verdicts agree, 1 differs; no other differences",
+        ),
+    ];
+    for (one, other, expected) in cases {
+        let comparison = compared(&runs(one), &runs(other));
+        assert_eq!(first_line(&comparison), expected);
+        assert!(to_markdown(&comparison).starts_with(&format!("### {expected}\n")));
+        let page = to_html(&comparison);
+        assert!(page.contains(&format!("{}</h1>", &expected[1..])), "{page}");
+        assert_eq!(page.contains(">partly compared<"), expected == partly);
+    }
+    let sides = named([&runs(&[Passed]), &runs(&[Passed]), &runs(&[Skipped])]);
+    assert_eq!(
+        first_line(&compare(&sides, &Tolerances::default())),
+        "1 verdict could not be compared on all sides; no differences"
+    );
+}
+
+#[test]
+fn a_faster_deployment_of_the_simulator_is_known_up_to_a_limit() {
+    // The numbers of drifts and of known differences, which must not depend on the order of the sides.
+    let outcome = |name, one: (f64, bool), other: (f64, bool)| {
+        let [one, other] = [one, other].map(|(ms, simulated)| [measuring(name, ms, simulated)]);
+        let [there, back] = [compared(&one, &other), compared(&other, &one)]
+            .map(|comparison| (comparison.drifts.len(), comparison.known_differences()));
+        assert_eq!(there, back);
+        there
+    };
+    let (same, known, drift) = ((0, 0), (0, 1), (1, 0));
+    assert_eq!(outcome("deploy_ms", (1500.0, true), (2900.0, false)), same);
+    assert_eq!(outcome("deploy_ms", (1500.0, true), (4500.0, false)), known);
+    assert_eq!(outcome("deploy_ms", (1500.0, true), (6100.0, false)), drift);
+    assert_eq!(outcome("deploy_ms", (4500.0, true), (1500.0, false)), drift);
+    assert_eq!(
+        outcome("deploy_ms", (1500.0, false), (4500.0, false)),
+        drift
+    );
+    assert_eq!(outcome("deploy_ms", (1500.0, true), (4500.0, true)), drift);
+    assert_eq!(outcome("drain_ms", (1500.0, true), (4500.0, false)), drift);
+}
+
+#[test]
+fn the_known_difference_does_not_weaken_a_tolerance_of_the_user() {
+    let simulated = [measuring("deploy_ms", 1500.0, true)];
+    let sides = named([&simulated, &[measuring("deploy_ms", 4500.0, false)]]);
+    let mut tolerances = Tolerances::default();
+    tolerances.add("leaderless_ms=3").unwrap();
+    tolerances.set_slack(1000.0);
+    assert_eq!(compare(&sides, &tolerances).exit_code(), 0);
+    tolerances.add("deploy_ms=2").unwrap();
+    assert_eq!(compare(&sides, &tolerances).exit_code(), 40);
+}
+
+#[test]
+fn real_runs_among_simulated_ones_get_no_allowance() {
+    let simulated = Report {
+        scenario: "b".to_owned(),
+        ..measuring("deploy_ms", 1500.0, true)
+    };
+    let mixed = [measuring("deploy_ms", 1500.0, false), simulated];
+    let comparison = compared(&mixed, &[measuring("deploy_ms", 4500.0, false)]);
+    assert_eq!(comparison.exit_code(), 40);
+}
+
+#[test]
+fn a_busy_machine_is_named_where_it_can_explain_a_difference() {
+    let with_busy_side = |name: &str, busy: usize| {
+        let [one, two] = [2000.0, 9000.0].map(|value| [measuring(name, value, false)]);
+        let mut sides = named([&one, &two]);
+        let recorder = Recorder::new(None);
+        recorder.record(Kind::Stalled, None, "any words");
+        sides[busy].runs.get_mut("a").unwrap()[0].timeline = Some(recorder.timeline());
+        compare(&sides, &Tolerances::default())
+    };
+    let slower = with_busy_side("rollout_ms", 1);
+    assert_eq!(slower.exit_code(), 40);
+    let text = to_text(&slower);
+    assert!(
+        text.contains("(tolerated: 2); `two` ran on a busy machine\n"),
+        "{text}"
+    );
+    for (name, busy) in [("rollout_ms", 0), ("requests_lost", 1)] {
+        let comparison = with_busy_side(name, busy);
+        assert!(!comparison.describe(&comparison.drifts[0]).contains("busy"));
+        let warning = format!("BUSY: {} ran", comparison.label(busy));
+        assert!(comparison.warnings[0].starts_with(&warning));
+    }
+}
+
+#[test]
+fn sides_are_named_by_the_parts_of_their_paths_that_differ() {
+    for (paths, expected) in [
+        (["t/a/results.json", "t/b/results.json"], ["a", "b"]),
+        (["/t/amd64/", "/t/s390x/new/"], ["amd64", "s390x/new"]),
+        (["t", "t/run"], ["t", "t/run"]),
+        (["t/a", "t/a/"], ["side 1", "side 2"]),
+    ] {
+        let sides = paths.map(|path| Side {
+            name: path.to_owned(),
+            ..side(&[report("a", 1.0)])
+        });
+        assert_eq!(compare(&sides, &Tolerances::default()).labels(), expected);
+    }
 }

@@ -1,159 +1,135 @@
 //! Formats a comparison of runs for a terminal, or for the summary of a build.
 
-use super::Drift;
-use super::configured::TimerRow;
-use super::runs::{Comparison, format_cell};
-use crate::escape;
+use super::answer::counted;
+use super::runs::Comparison;
+use super::table::{Cell, Mark, Row};
+use crate::escape::{self, markdown};
 
-/// Returns the sides, their measurements next to each other, the drift, and what was not compared.
+/// Returns the answer, the sides, the differences, and the measurements next to each other. What was not
+/// compared is only counted.
 #[must_use]
 pub fn to_text(comparison: &Comparison) -> String {
-    let mut lines = Vec::new();
-    for (number, side) in comparison.sides.iter().enumerate() {
-        lines.push(format!(
-            "side {}: {} ({})",
-            number + 1,
-            side.name,
-            side.ground
-        ));
+    let mut lines = common_lines(comparison);
+    if let count @ 1.. = comparison.not_compared.len() {
+        let items = counted(count, "item");
+        lines.push(format!("not compared: {items}; `--details` lists them"));
     }
-    for warning in &comparison.warnings {
-        lines.push(format!("note: {warning}"));
-    }
-    for row in &comparison.scenarios {
-        let verdicts: Vec<String> = row
-            .verdicts
-            .iter()
-            .map(|one| one.map_or("-".to_owned(), |verdict| verdict.to_string()))
-            .collect();
-        lines.push(format!("{:<26} {}", row.scenario, padded(&verdicts)));
-        for measure in &row.measures {
-            let cells: Vec<String> = (0..comparison.sides.len())
-                .map(|side| format_cell(measure, side))
-                .collect();
-            lines.push(format!("  {:<24} {}", measure.name, padded(&cells)));
-        }
-    }
-    for row in &comparison.timers {
-        let spans = format_spans(row);
+    escape::joined(&lines)
+}
+
+/// Like [`to_text`], but also lists the times that follow from the timers, and what was not compared.
+#[must_use]
+pub fn to_detailed_text(comparison: &Comparison) -> String {
+    let mut lines = common_lines(comparison);
+    for row in comparison.timer_rows() {
+        let spans: Vec<&str> = row.cells.iter().map(|cell| cell.value.as_str()).collect();
+        let named = |(side, span)| format!("{span} in {}", comparison.label(side));
         let times = match spans.iter().all(|span| *span == spans[0]) {
-            true => format!("{} on all sides", spans[0]),
-            false => spans.join(", "),
+            true => vec![format!("{} on all sides", spans[0])],
+            false => spans.iter().enumerate().map(named).collect(),
         };
-        lines.push(format!("predicted: {} {times}", row.what));
+        lines.push(format!("predicted: {} {}", row.name, times.join(", ")));
     }
     for left_out in &comparison.not_compared {
         lines.push(format!("not compared: {}: {}", left_out.of, left_out.why));
     }
-    for drift in &comparison.drifts {
-        lines.push(format!("drift: {}", describe_drift(comparison, drift)));
-    }
-    lines.push(result_line(comparison));
     escape::joined(&lines)
+}
+
+fn common_lines(comparison: &Comparison) -> Vec<String> {
+    let mut lines = vec![comparison.answer()];
+    for (number, side) in (1..).zip(&comparison.sides) {
+        lines.push(format!("side {number}: {} ({})", side.name, side.ground));
+    }
+    for warning in &comparison.warnings {
+        lines.push(format!("note: {warning}"));
+    }
+    for drift in &comparison.drifts {
+        lines.push(format!("drift: {}", comparison.describe(drift)));
+    }
+    lines.push(String::new());
+    lines.extend(table(comparison));
+    lines.push(String::new());
+    lines.push(format!("compared: {}", comparison.extent()));
+    lines
+}
+
+fn table(comparison: &Comparison) -> Vec<String> {
+    let mut rows = vec![[vec![String::new()], comparison.labels()].concat()];
+    for row in comparison.rows() {
+        let indent = if row.is_heading { "" } else { "  " };
+        let mut texts = vec![format!("{indent}{}", row.name)];
+        texts.extend(row.cells.iter().map(cell_text));
+        rows.push(texts);
+    }
+    let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max();
+    let widths: Vec<usize> = (0..rows[0].len()).filter_map(width).collect();
+    let line = |row: &Vec<String>| {
+        let cells = row.iter().zip(&widths);
+        let padded = cells
+            .map(|(text, width)| format!("{text}{}", " ".repeat(width + 3 - text.chars().count())));
+        padded.collect::<String>().trim_end().to_owned()
+    };
+    rows.iter().map(line).collect()
+}
+
+fn value_with_ratio(cell: &Cell) -> String {
+    match &cell.ratio {
+        Some(ratio) => format!("{} ({ratio})", cell.value),
+        None => cell.value.clone(),
+    }
+}
+
+fn cell_text(cell: &Cell) -> String {
+    let value = value_with_ratio(cell);
+    match cell.mark {
+        None => value,
+        Some(mark @ Mark::NotCompared) => format!("{value} ({})", mark.word()),
+        Some(mark) => format!("{value} <- {}", mark.word()),
+    }
 }
 
 /// Returns the comparison in Markdown for the summary of a build.
 #[must_use]
 pub fn to_markdown(comparison: &Comparison) -> String {
-    let mut text = format!("### {}\n\n", result_line(comparison));
+    let mut text = format!("### {}\n\n", comparison.answer());
     for warning in &comparison.warnings {
-        text.push_str(&format!("> {}\n\n", escape::markdown(warning)));
-    }
-    let heads: Vec<String> = comparison
-        .sides
-        .iter()
-        .map(|side| {
-            format!(
-                "{} ({})",
-                escape::markdown(&side.name),
-                escape::markdown(&side.ground)
-            )
-        })
-        .collect();
-    let rule = "|---".repeat(heads.len() + 1);
-    text.push_str(&format!("| | {} |\n{rule}|\n", heads.join(" | ")));
-    for row in &comparison.scenarios {
-        let verdicts = row.verdicts.iter();
-        let verdicts: Vec<String> = verdicts
-            .map(|one| one.map_or("-".to_owned(), |verdict| format!("**{verdict}**")))
-            .collect();
-        text.push_str(&format!(
-            "| **{}** | {} |\n",
-            escape::markdown(&row.scenario),
-            verdicts.join(" | ")
-        ));
-        for measure in &row.measures {
-            let cells: Vec<String> = (0..heads.len())
-                .map(|side| format_cell(measure, side))
-                .collect();
-            text.push_str(&format!(
-                "| {} | {} |\n",
-                escape::markdown(&measure.name),
-                cells.join(" | ")
-            ));
-        }
-    }
-    for row in &comparison.timers {
-        let cells = format_spans(row).join(" | ");
-        text.push_str(&format!("| {} | {cells} |\n", escape::markdown(&row.what)));
+        text.push_str(&format!("> {}\n\n", markdown(warning)));
     }
     for drift in &comparison.drifts {
+        let drift = markdown(&comparison.describe(drift));
+        text.push_str(&format!("- **drift**: {drift}\n"));
+    }
+    let heads: Vec<String> = (comparison.sides.iter())
+        .map(|side| format!("{} ({})", markdown(&side.name), markdown(&side.ground)))
+        .collect();
+    let rule = "|---".repeat(heads.len() + 1);
+    text.push_str(&format!("\n| | {} |\n{rule}|\n", heads.join(" | ")));
+    let rows = comparison.rows().into_iter().chain(comparison.timer_rows());
+    text.extend(rows.map(|row| markdown_row(&row)));
+    text.push_str(&format!("\nCompared: {}.\n", comparison.extent()));
+    if let count @ 1.. = comparison.not_compared.len() {
+        let items = counted(count, "item");
         text.push_str(&format!(
-            "\n- **drift**: {}",
-            escape::markdown(&describe_drift(comparison, drift))
+            "\n<details><summary>{items} not compared</summary>\n\n"
         ));
-    }
-    for left_out in &comparison.not_compared {
-        let (of, why) = (
-            escape::markdown(&left_out.of),
-            escape::markdown(&left_out.why),
-        );
-        text.push_str(&format!("\n- not compared: {of}: {why}"));
-    }
-    text + "\n"
-}
-
-/// Returns the times that follow from each side's timers.
-pub(super) fn format_spans(row: &TimerRow) -> Vec<String> {
-    let spans = row.spans.iter();
-    spans
-        .map(|span| span.map_or_else(|| "not known".to_owned(), |span| span.to_string()))
-        .collect()
-}
-
-/// Returns a description of a drift. It contains the numbers of the sides if there are more than two, or
-/// their names if it is about the configuration.
-pub(super) fn describe_drift(comparison: &Comparison, drift: &Drift) -> String {
-    let (here, there) = drift.sides;
-    if matches!(drift.area.as_str(), "configuration" | "timers") {
-        let name = |side: usize| &comparison.sides[side].name;
-        let beginning = format!("{}: {} in {}", drift.of, drift.here, name(here));
-        return format!("{beginning}, {} in {}", drift.there, name(there));
-    }
-    if comparison.sides.len() == 2 {
-        return drift.to_string();
-    }
-    format!("{drift} (sides {} and {})", here + 1, there + 1)
-}
-
-fn padded(cells: &[String]) -> String {
-    let padded: Vec<String> = cells.iter().map(|cell| format!("{cell:<24}")).collect();
-    padded.concat().trim_end().to_owned()
-}
-
-pub(super) fn result_line(comparison: &Comparison) -> String {
-    let (drifts, compared) = (comparison.drifts.len(), comparison.compared);
-    let things = match comparison.settings {
-        0 => format!("{compared} items"),
-        settings => format!("{compared} items and {settings} settings"),
-    };
-    match (drifts, compared, comparison.settings) {
-        (_, 0, 0) => "nothing could be compared".to_owned(),
-        (0, 0, settings) => format!("no run could be compared; no drift in {settings} settings"),
-        (drifts, 0, settings) => {
-            format!("no run could be compared; drift in {drifts} of {settings} settings")
+        for left_out in &comparison.not_compared {
+            let (of, why) = (markdown(&left_out.of), markdown(&left_out.why));
+            text.push_str(&format!("- {of}: {why}\n"));
         }
-        (0, ..) => format!("no drift in {things} compared"),
-        (drifts, ..) => format!("drift in {drifts} of {things} compared"),
+        text.push_str("\n</details>\n");
     }
+    text
+}
+
+fn markdown_row(row: &Row) -> String {
+    let cell = |cell: &Cell| match cell.mark {
+        None => value_with_ratio(cell),
+        Some(mark @ Mark::Drift) => format!("{} **{}**", value_with_ratio(cell), mark.word()),
+        Some(mark) => format!("{} *{}*", value_with_ratio(cell), mark.word()),
+    };
+    let cells: Vec<String> = row.cells.iter().map(cell).collect();
+    let bold = if row.is_heading { "**" } else { "" };
+    let name = markdown(&row.name);
+    format!("| {bold}{name}{bold} | {} |\n", cells.join(" | "))
 }

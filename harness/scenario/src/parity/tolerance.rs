@@ -111,6 +111,12 @@ impl Tolerances {
         }
     }
 
+    /// Returns whether a tolerance was added for a measurement.
+    pub(super) fn was_added_for(&self, measure: &str) -> bool {
+        let mut added = self.0.iter().skip(DEFAULTS.len());
+        added.any(|(pattern, _)| matches_pattern(pattern, measure))
+    }
+
     /// Returns the tolerance of a measurement.
     #[must_use]
     pub fn of(&self, measure: &str) -> Tolerance {
@@ -160,22 +166,25 @@ impl Tolerance {
                 if are_numbers && (high - low <= slack || high <= low * times) {
                     return None;
                 }
-                Some(format!("{}, the tolerance is {times}", ratio(one, other)))
+                // Next to 0, or if no factor is tolerated, only the distance counts.
+                Some(match low > 0.0 && times > 1.0 {
+                    true => format!(
+                        "a factor of {} (tolerated: {times})",
+                        above(high / low, times)
+                    ),
+                    false => format!("{} apart (tolerated: {slack})", above(high - low, slack)),
+                })
             }
         }
     }
 }
 
-/// Returns the ratio of the second value to the first.
-pub(super) fn ratio(one: f64, other: f64) -> String {
-    if one == 0.0 {
-        return if other == 0.0 {
-            "1.00 times".into()
-        } else {
-            "up from 0".into()
-        };
-    }
-    format!("{:.2} times", other / one)
+/// Formats a number with as many decimals as it takes to see that it is above a limit.
+fn above(value: f64, limit: f64) -> String {
+    let rounded = (1..=6).map(|digits| format!("{value:.digits$}"));
+    let mut shown = rounded.filter_map(|text| text.parse::<f64>().ok());
+    let shown = shown.find(|shown| *shown > limit);
+    shown.unwrap_or(value).to_string()
 }
 
 #[cfg(test)]
@@ -211,6 +220,20 @@ mod tests {
         for wrong in ["leaderless_ms", "a=b", "a=0.5", "=2", "a=NaN", "a=inf"] {
             let error = all.add(wrong).expect_err(wrong);
             assert!(error.to_string().contains(wrong), "{error}");
+        }
+    }
+
+    #[test]
+    fn the_message_shows_a_number_that_is_above_the_tolerance() {
+        let message = |name, one, other| Tolerances::default().of(name).broken_by(one, other);
+        for (name, one, other, expected) in [
+            ("a_ms", 1000.0, 4500.0, "a factor of 4.5 (tolerated: 2)"),
+            ("a_ms", 1525.8, 3053.4, "a factor of 2.001 (tolerated: 2)"),
+            ("a_ms", 3560.0, 10.0, "a factor of 356 (tolerated: 2)"),
+            ("a_ms", 2015.0, 0.0, "2015 apart (tolerated: 500)"),
+            ("leader_changes", 1.0, 3.0, "2 apart (tolerated: 1)"),
+        ] {
+            assert_eq!(message(name, one, other).as_deref(), Some(expected));
         }
     }
 

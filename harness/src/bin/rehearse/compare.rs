@@ -36,6 +36,9 @@ pub struct Args {
     /// Ignore differences between times up to this, e.g. `1s`.
     #[arg(long, value_name = "TIME", value_parser = nomad_harness::scenario::duration)]
     slack: Option<std::time::Duration>,
+    /// Also list what was not compared, and the times that follow from the agents' timers.
+    #[arg(long)]
+    details: bool,
     /// Also write the comparison as an HTML page.
     #[arg(long, value_name = "FILE")]
     html: Option<PathBuf>,
@@ -80,6 +83,7 @@ pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
     let comparison = parity::compare(&sides, &tolerances);
     match context.format {
         Format::Json => output::json(&comparison),
+        Format::Text if args.details => output::text(&parity::to_detailed_text(&comparison)),
         Format::Text => output::text(&parity::to_text(&comparison)),
     }
     if let Some(path) = &args.html {

@@ -3,10 +3,11 @@
 use serde_json::{Value, json};
 
 use super::super::tests::{compared, reason_not_compared, report, side};
-use super::super::{Tolerances, compare, to_html, to_markdown, to_text};
+use super::super::{Tolerances, compare, to_detailed_text, to_html, to_markdown, to_text};
 use super::*;
-use crate::report::{Configured, NotRead};
-use crate::spec::AgentName;
+use crate::agent_config::{self, Secrets};
+use crate::report::{AgentReport, Configured, NotRead};
+use crate::spec::{AgentName, Arch, ClusterSpec};
 
 /// Returns the configuration of three servers and a client, with these settings in addition to the usual
 /// ones.
@@ -65,7 +66,7 @@ fn the_same_configuration_is_not_drift() {
     assert_eq!(comparison.exit_code(), 0);
     // Five keys, five timers, and the numbers of servers and clients.
     assert_eq!(comparison.settings, 12, "{comparison:#?}");
-    assert!(to_text(&comparison).ends_with("items and 12 settings compared"));
+    assert!(to_text(&comparison).contains("measurements), 12 settings\n"));
     // Settings that are not in the reports are listed as not compared.
     let left = reason_not_compared(&comparison, NEVER_IN_REPORTS);
     assert!(left.contains("compare NAME --with DIR"), "{left}");
@@ -84,20 +85,18 @@ fn a_different_setting_and_its_timers_are_drift() {
         ]
     );
     assert_eq!(comparison.exit_code(), 40);
-    let names = comparison.sides.iter().map(|side| side.name.clone());
-    let names: Vec<String> = names.collect();
-    let expected = format!(
-        "server.heartbeat_grace of server-1..3: 10s in {}, 30s in {}",
-        names[0], names[1]
-    );
+    let expected = "server.heartbeat_grace of server-1..3: 10s in `one`, 30s in `two`";
     for form in [
         to_text(&comparison),
-        to_html(&comparison),
+        to_html(&comparison)
+            .replace("<code>", "`")
+            .replace("</code>", "`"),
         to_markdown(&comparison),
     ] {
-        assert!(form.contains(&expected), "{form}");
+        assert!(form.contains(expected), "{form}");
         assert!(form.contains("40 to 50 s"), "{form}");
     }
+    assert!(to_html(&comparison).contains("<td class=\"drift\">40 to 50 s"));
     let json = crate::report::to_json(&comparison);
     assert_eq!(
         crate::report::schema::schema_errors(&json, "comparison"),
@@ -142,7 +141,7 @@ fn a_report_without_a_configuration_is_listed_as_not_compared() {
     let comparison = compared(&[run_with_server_settings(&[])], &[report("a", 9000.0)]);
     assert_eq!(comparison.settings, 0);
     assert!(
-        reason_not_compared(&comparison, "configuration and timers").contains("report of side 2")
+        reason_not_compared(&comparison, "configuration and timers").contains("report of `two`")
     );
     assert_eq!(comparison.drifts.len(), 1, "the measure");
     let skipped = Report {
@@ -151,7 +150,7 @@ fn a_report_without_a_configuration_is_listed_as_not_compared() {
     };
     let comparison = compared(&[run_with_server_settings(&[])], &[skipped]);
     assert!(
-        reason_not_compared(&comparison, "configuration and timers").contains("skipped on side 2")
+        reason_not_compared(&comparison, "configuration and timers").contains("skipped in `two`")
     );
 }
 
@@ -169,7 +168,7 @@ fn a_key_on_one_side_without_a_known_default_is_not_compared() {
     let why = reason_not_compared(&comparison, "server.num_schedulers of server-1..3");
     assert_eq!(
         why,
-        "2 on side 1, not set on side 2: Nomad's default is unknown"
+        "2 in `one`, not set in `two`: Nomad's default is unknown"
     );
 }
 
@@ -207,7 +206,7 @@ fn settings_that_the_simulator_ignores_are_not_compared() {
     assert_eq!(drifts(&comparison), Vec::<String>::new());
     assert_eq!(
         reason_not_compared(&comparison, "settings"),
-        "set, but ignored by the simulator (side 1): server.job_gc_interval, telemetry.prometheus_metrics"
+        "set, but ignored by the simulator in `one`: server.job_gc_interval, telemetry.prometheus_metrics"
     );
 }
 
@@ -219,15 +218,16 @@ fn timers_of_different_time_scales_are_shown_but_not_compared() {
     let comparison = compared(&[one], &[other.clone()]);
     assert_eq!(drifts(&comparison), Vec::<String>::new());
     assert!(reason_not_compared(&comparison, "timers").contains("(1 and 10)"));
-    let text = to_text(&comparison);
+    assert!(!to_html(&comparison).contains("class=\"drift\""));
+    let text = to_detailed_text(&comparison);
     assert!(
         text.contains(
-            "predicted: a leader that stops answering is replaced after 2 to 4 s, 0.2 to 0.4 s"
+            "predicted: a leader that stops answering is replaced after 2 to 4 s in `one`, 0.2 to 0.4 s in `two`"
         ),
         "{text}"
     );
     let comparison = compared(&[other.clone()], &[other]);
-    assert!(to_text(&comparison).contains("is replaced after 0.2 to 0.4 s on all sides"));
+    assert!(to_detailed_text(&comparison).contains("is replaced after 0.2 to 0.4 s on all sides"));
 }
 
 #[test]
@@ -242,7 +242,7 @@ fn an_agent_that_was_not_read_does_not_change_the_agent_count() {
     assert_eq!(drifts(&comparison), Vec::<String>::new());
     assert_eq!(
         reason_not_compared(&comparison, "configuration of `server-1`"),
-        "side 2 did not read it: no reply within 10s"
+        "it was not read in `two`: no reply within 10s"
     );
 }
 
@@ -298,7 +298,82 @@ fn a_different_configuration_is_drift_even_if_no_run_was_conclusive() {
     };
     let same = compared(&[of(&[])], &[of(&[])]);
     assert_eq!(same.exit_code(), 31);
-    assert!(to_text(&same).contains("no run could be compared; no drift in"));
+    assert!(
+        to_text(&same)
+            .starts_with("no verdict could be compared; no differences in the configuration\n")
+    );
     let slow = [("server.raft_multiplier", json!(5))];
     assert_eq!(compared(&[of(&[])], &[of(&slow)]).exit_code(), 40);
+}
+
+#[test]
+fn settings_that_only_one_side_reported_do_not_count_as_compared() {
+    let comparison = compared(
+        &[run_with_server_settings(&[])],
+        &[run(Configuration::default())],
+    );
+    // Only the numbers of servers and clients.
+    assert_eq!(comparison.settings, 2);
+}
+
+/// Returns a run whose clients report the ports and drivers of the files that `rehearse` writes for a network.
+/// On a loopback network, the agents are plain processes.
+fn run_in(network: &str, set: &[(&str, &str)]) -> Report {
+    let mut spec = ClusterSpec::new("demo", Arch::Amd64);
+    let owned = |(key, value): &(&str, &str)| ((*key).to_owned(), (*value).to_owned());
+    spec.set.extend(set.iter().map(owned));
+    let plan = spec.plan(network.parse().unwrap());
+    let secrets = Secrets {
+        gossip_key: "",
+        replication_token: None,
+    };
+    let (mut agents, mut answers) = (Vec::new(), Vec::new());
+    for client in plan.iter().filter(|agent| agent.role == Role::Client) {
+        let version = "1.11.3".parse().unwrap();
+        let file = agent_config::render(&spec, &plan, client, &version, secrets).unwrap();
+        let setting = |line: &str| {
+            let (key, value) = line.trim().split_once(" = ")?;
+            let key = match key {
+                "min_dynamic_port" | "max_dynamic_port" => format!("client.{key}"),
+                "\"driver.allowlist\"" => "client.options.driver.allowlist".to_owned(),
+                _ => return None,
+            };
+            Some((key, serde_json::from_str(value).unwrap()))
+        };
+        let settings = file.lines().filter_map(setting).collect();
+        answers.push((client.name.clone(), client.role, Ok((settings, Vec::new()))));
+        agents.push(AgentReport {
+            name: client.name.clone(),
+            role: client.role,
+            arch: Arch::Amd64,
+            emulated: false,
+        });
+    }
+    Report {
+        agents,
+        ..run(Configuration::of(answers))
+    }
+}
+
+#[test]
+fn what_rehearse_sets_differently_for_processes_is_not_drift() {
+    let (docker, processes) = ("10.84.3.0/24", "127.84.3.0/24");
+    let comparison = compared(&[run_in(docker, &[])], &[run_in(processes, &[])]);
+    assert_eq!(drifts(&comparison), Vec::<String>::new());
+    let why = reason_not_compared(&comparison, "client.min_dynamic_port of client-2");
+    assert!(
+        why.starts_with("20000 in `one`, 24000 in `two`: rehearse sets"),
+        "{why}"
+    );
+    // Values of the user are still compared, on either side.
+    for (key, value) in [
+        ("client.max_dynamic_port", "30000"),
+        ("client.options.driver.allowlist", "exec"),
+    ] {
+        for (changed, other) in [(docker, processes), (processes, docker)] {
+            let comparison = compared(&[run_in(other, &[])], &[run_in(changed, &[(key, value)])]);
+            let is_found = |drift: &Drift| drift.of.starts_with(key) && drift.there == value;
+            assert!(comparison.drifts.iter().any(is_found), "{comparison:#?}");
+        }
+    }
 }

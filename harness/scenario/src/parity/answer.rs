@@ -1,0 +1,158 @@
+//! The sentences about a comparison of runs that all formats share: the answer, the names of the sides, and
+//! the differences.
+
+use std::collections::BTreeSet;
+use std::path::{Component, Path, PathBuf};
+
+use super::Drift;
+use super::runs::{Comparison, ScenarioRow};
+use super::table::is_conclusive;
+use crate::report::Verdict;
+
+/// How the verdicts of a scenario compare.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Agreement {
+    Passed,
+    Failed,
+    Differs,
+    /// A side has no verdict that proves anything.
+    Unproved,
+}
+
+fn agreement(row: &ScenarioRow) -> Agreement {
+    let [first, others @ ..] = row.verdicts.as_slice() else {
+        return Agreement::Unproved;
+    };
+    let differs = |other: &Option<Verdict>| is_conclusive(*other) && other != first;
+    match first {
+        _ if !is_conclusive(*first) || others.is_empty() => Agreement::Unproved,
+        _ if others.iter().any(differs) => Agreement::Differs,
+        _ if others.iter().any(|other| other != first) => Agreement::Unproved,
+        Some(Verdict::Passed) => Agreement::Passed,
+        _ => Agreement::Failed,
+    }
+}
+
+/// Returns a number with its noun, e.g. `3 differences`.
+pub(super) fn counted(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
+impl Comparison {
+    /// Returns the answer in one line, e.g. `all 15 verdicts agree; 3 differences`.
+    pub(super) fn answer(&self) -> String {
+        let verdicts = self.about_verdicts();
+        let others = self.drifts.iter().filter(|one| one.area != "verdict");
+        let noun = match self.count(Agreement::Differs) {
+            0 => "difference",
+            _ => "other difference",
+        };
+        let (differences, and) = match others.count() {
+            0 => (format!("no {noun}s"), "apart from"),
+            count => (counted(count, noun), "plus"),
+        };
+        match (self.compared, self.settings, self.known_differences()) {
+            (0, 0, _) => verdicts,
+            (0, ..) => format!("{verdicts}; {differences} in the configuration"),
+            (.., 0) => format!("{verdicts}; {differences}"),
+            (.., known) => format!(
+                "{verdicts}; {differences}, {and} {}",
+                counted(known, "known one")
+            ),
+        }
+    }
+
+    /// Returns whether the verdicts of every scenario were compared on all sides.
+    pub(super) fn has_all_verdicts(&self) -> bool {
+        self.count(Agreement::Unproved) == 0
+    }
+
+    fn count(&self, wanted: Agreement) -> usize {
+        let rows = self.scenarios.iter();
+        rows.filter(|row| agreement(row) == wanted).count()
+    }
+
+    fn about_verdicts(&self) -> String {
+        if self.compared == 0 {
+            return "no verdict could be compared".to_owned();
+        }
+        let (sides, left_out) = match self.sides.len() {
+            2 => ("both", "could not be compared"),
+            _ => ("all", "could not be compared on all sides"),
+        };
+        let failed = self.count(Agreement::Failed);
+        let agree = self.count(Agreement::Passed) + failed;
+        let failures = match failed {
+            0 => String::new(),
+            _ => format!(" ({failed} failed on {sides} sides)"),
+        };
+        if agree == self.scenarios.len() {
+            return match agree {
+                1 => format!("the verdicts agree{failures}"),
+                2 => format!("both verdicts agree{failures}"),
+                _ => format!("all {agree} verdicts agree{failures}"),
+            };
+        }
+        let verb = |count, verb: &str| format!("{verb}{}", if count == 1 { "s" } else { "" });
+        let differ = self.count(Agreement::Differs);
+        let parts = [
+            (agree, verb(agree, "agree") + &failures),
+            (differ, verb(differ, "differ")),
+            (self.count(Agreement::Unproved), left_out.to_owned()),
+        ];
+        let parts = parts.into_iter().filter(|(count, _)| *count > 0);
+        let parts = parts.enumerate().map(|(at, (count, words))| match at {
+            0 => format!("{} {words}", counted(count, "verdict")),
+            _ => format!("{count} {words}"),
+        });
+        parts.collect::<Vec<_>>().join(", ")
+    }
+
+    /// Returns how much was compared.
+    pub(super) fn extent(&self) -> String {
+        format!(
+            "{} of runs (verdicts, order of events, measurements), {}",
+            counted(self.compared, "result"),
+            counted(self.settings, "setting")
+        )
+    }
+
+    /// Returns a short name for each side: its path without the parts that all paths begin or end with.
+    pub(super) fn labels(&self) -> Vec<String> {
+        let paths = self.sides.iter().map(|side| Path::new(&side.name));
+        let mut paths: Vec<Vec<Component<'_>>> =
+            paths.map(|path| path.components().collect()).collect();
+        // First from the end, and then from the beginning.
+        for _ in 0..2 {
+            while let Some(last) = paths.first().and_then(|path| path.last().copied())
+                && paths
+                    .iter()
+                    .all(|one| one.len() > 1 && one.ends_with(&[last]))
+            {
+                paths.iter_mut().for_each(|one| one.truncate(one.len() - 1));
+            }
+            paths.iter_mut().for_each(|one| one.reverse());
+        }
+        if paths.iter().collect::<BTreeSet<_>>().len() < paths.len() {
+            return (1..=paths.len()).map(|at| format!("side {at}")).collect();
+        }
+        let paths = paths.iter().map(|path| path.iter().collect::<PathBuf>());
+        paths.map(|path| path.display().to_string()).collect()
+    }
+
+    /// Returns the short name of a side, as it is written in a sentence.
+    pub(super) fn label(&self, side: usize) -> String {
+        format!("`{}`", self.labels()[side])
+    }
+
+    /// Returns a description of a drift, with the names of its sides.
+    pub(super) fn describe(&self, drift: &Drift) -> String {
+        let (one, other) = (self.label(drift.sides.0), self.label(drift.sides.1));
+        let (of, here, there) = (&drift.of, &drift.here, &drift.there);
+        let values = format!("{of}: {here} in {one}, {there} in {other}");
+        match &drift.beyond {
+            Some(beyond) => format!("{values}: {beyond}"),
+            None => values,
+        }
+    }
+}

@@ -1,0 +1,107 @@
+//! The known difference between the simulator and Nomad: the simulator's deployments are faster.
+
+use super::runs::{Comparison, MeasureRow};
+use super::tolerance::{Tolerance, Tolerances};
+
+/// The times in the built-in scenarios that a deployment determines. A report does not say what a measurement
+/// waited for, so they are recognised by their names.
+const DEPLOYMENT_TIMES: &[&str] = &[
+    "canary_ms",
+    "deploy_again_ms",
+    "deploy_ms",
+    "green_ready_ms",
+    "promote_ms",
+    "promotion_ms",
+    "repaired_ms",
+    "revert_ms",
+    "reverted_ms",
+    "rollout_ms",
+    "scale_down_ms",
+    "scale_up_ms",
+];
+
+/// How many times as long Nomad may take. On 1.11.3, up to 3.3 was measured.
+const FACTOR: f64 = 4.0;
+
+/// Returns the warning that explains the known differences.
+pub(super) fn warning() -> String {
+    format!(
+        "KNOWN: The simulator's deployments are 2 to 3 times faster than Nomad's. Up to {FACTOR} times is not drift."
+    )
+}
+
+/// Widens the tolerance of a deployment's time, if one side is simulated and faster than the other, real one.
+pub(super) fn widened(
+    tolerance: Tolerance,
+    name: &str,
+    values: [f64; 2],
+    simulated: [bool; 2],
+) -> Tolerance {
+    let simulator_is_faster = match simulated {
+        [true, false] => values[0] < values[1],
+        [false, true] => values[1] < values[0],
+        _ => false,
+    };
+    match tolerance {
+        Tolerance::Ratio { slack, .. }
+            if simulator_is_faster && DEPLOYMENT_TIMES.contains(&name) =>
+        {
+            let times = FACTOR;
+            Tolerance::Ratio { times, slack }
+        }
+        tolerance => tolerance,
+    }
+}
+
+/// Returns whether a value was compared, and is only within the default tolerance because of the known
+/// difference. With a stricter tolerance of the user, it can still be drift.
+pub(super) fn explains(comparison: &Comparison, row: &MeasureRow, side: usize) -> bool {
+    let (Some(here), Some(there), Some(_)) = (row.values[0], row.values[side], row.ratios[side])
+    else {
+        return false;
+    };
+    let usual = Tolerances::default().of(&row.name);
+    let simulated = [0, side].map(|side| comparison.sides[side].simulated);
+    let wide = widened(usual, &row.name, [here, there], simulated);
+    usual.broken_by(here, there).is_some() && wide.broken_by(here, there).is_none()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::probe::Condition;
+    use crate::step::Step;
+
+    /// Returns the names of the measurements, each with whether it waits for a deployment to go well.
+    fn measured(steps: &[Step]) -> Vec<(String, bool)> {
+        let of = |step: &Step| match step {
+            Step::Expect {
+                that,
+                measured_as: Some(name),
+                ..
+            } => {
+                let deploys = match that {
+                    Condition::Deployment { status, .. } => status == "successful",
+                    other => matches!(other, Condition::Canaries { .. }),
+                };
+                vec![(name.clone(), deploys)]
+            }
+            other => measured(other.inner()),
+        };
+        steps.iter().flat_map(of).collect()
+    }
+
+    #[test]
+    fn the_list_matches_the_built_in_scenarios() {
+        let scenarios = crate::scenario::built_in();
+        let all = scenarios.iter().flat_map(|one| measured(&one.steps));
+        let all: Vec<_> = all.collect();
+        for (name, _) in all.iter().filter(|(_, deploys)| *deploys) {
+            assert!(DEPLOYMENT_TIMES.contains(&name.as_str()), "add `{name}`");
+        }
+        for listed in DEPLOYMENT_TIMES {
+            let is_used = all.iter().any(|(name, _)| name == listed);
+            assert!(is_used, "remove `{listed}`");
+        }
+    }
+}

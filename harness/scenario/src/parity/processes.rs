@@ -1,0 +1,47 @@
+//! The settings that `rehearse` itself chooses differently for clients that are plain processes: they share the
+//! ports of one machine, and must not use its Docker engine. A report does not name its target, so these
+//! settings are recognised by their values. Any other value was set by the user, and is compared.
+
+use serde_json::{Value, json};
+
+use super::config::Agent;
+use super::defaults::default_of;
+use crate::report::Report;
+use crate::spec::Role;
+
+const DRIVERS: &str = "client.options.driver.allowlist";
+const DRIVERS_OF_PROCESSES: &str = "raw_exec,mock_driver";
+const DRIVERS_OF_CONTAINERS: &str = "raw_exec,docker,mock_driver";
+const FIRST_PORT: &str = "client.min_dynamic_port";
+const LAST_PORT: &str = "client.max_dynamic_port";
+
+/// Returns whether a client of a run has the value that `rehearse` chooses for a key that depends on the target.
+pub(super) fn has_own_value(report: &Report, client: &Agent, key: &str) -> bool {
+    let value = |key: &str| {
+        let set = client.settings.iter().find(|one| one.key == key);
+        set.map(|one| one.value.clone()).or_else(|| default_of(key))
+    };
+    let is_process = value(DRIVERS) == Some(json!(DRIVERS_OF_PROCESSES));
+    let own = match (key, is_process) {
+        (DRIVERS, true) => Some(json!(DRIVERS_OF_PROCESSES)),
+        (DRIVERS, false) => Some(json!(DRIVERS_OF_CONTAINERS)),
+        (FIRST_PORT, true) => ports_of(report, client).map(|(first, _)| first),
+        (LAST_PORT, true) => ports_of(report, client).map(|(_, last)| last),
+        (FIRST_PORT | LAST_PORT, false) => default_of(key),
+        _ => None,
+    };
+    own.is_some() && own == value(key)
+}
+
+/// Returns the first and the last port of a client's share of Nomad's default range.
+fn ports_of(report: &Report, client: &Agent) -> Option<(Value, Value)> {
+    let clients = || report.agents.iter().filter(|one| one.role == Role::Client);
+    let (index, _) = (0..)
+        .zip(clients())
+        .find(|(_, one)| one.name.as_str() == client.name)?;
+    let start = default_of(FIRST_PORT)?.as_u64()?;
+    let each =
+        (default_of(LAST_PORT)?.as_u64()? - start) / u64::try_from(clients().count()).ok()?;
+    let first: u64 = start + index * each;
+    Some((json!(first), json!(first + each - 1)))
+}

@@ -1,0 +1,173 @@
+//! The table of a comparison of runs, with its differences marked. All formats show the same one.
+
+use super::configured::TimerRow;
+use super::runs::{Comparison, MeasureRow, ScenarioRow, format_number};
+use super::{Drift, known};
+use crate::report::Verdict;
+
+/// What a cell shows, compared with the first side.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Mark {
+    Drift,
+    Known,
+    NotCompared,
+}
+
+impl Mark {
+    pub(super) fn word(self) -> &'static str {
+        match self {
+            Self::Drift => "drift",
+            Self::Known => "known",
+            Self::NotCompared => "not compared",
+        }
+    }
+}
+
+/// The value of one side.
+pub(super) struct Cell {
+    pub(super) value: String,
+    /// The verdict, if the value is one.
+    pub(super) verdict: Option<Verdict>,
+    /// Its ratio to the first side's value, e.g. `2.10 times`.
+    pub(super) ratio: Option<String>,
+    pub(super) mark: Option<Mark>,
+}
+
+impl Cell {
+    fn new(value: impl Into<String>, mark: Option<Mark>) -> Self {
+        Self {
+            value: value.into(),
+            verdict: None,
+            ratio: None,
+            mark,
+        }
+    }
+}
+
+/// A row, with a cell for each side.
+pub(super) struct Row {
+    pub(super) name: String,
+    /// Whether it is the first row of a scenario, with the verdicts.
+    pub(super) is_heading: bool,
+    pub(super) cells: Vec<Cell>,
+}
+
+/// Returns whether a scenario has a verdict that proves something.
+pub(super) fn is_conclusive(verdict: Option<Verdict>) -> bool {
+    matches!(verdict, Some(Verdict::Passed | Verdict::Failed))
+}
+
+impl Comparison {
+    /// Returns the rows of all scenarios.
+    pub(super) fn rows(&self) -> Vec<Row> {
+        let mut rows = Vec::new();
+        for scenario in &self.scenarios {
+            rows.push(self.verdict_row(scenario));
+            rows.extend(self.order_row(scenario));
+            for measure in &scenario.measures {
+                let cell = |side| self.measure_cell(scenario, measure, side);
+                rows.push(self.row(&measure.name, cell));
+            }
+        }
+        rows
+    }
+
+    /// Returns the rows with the times that follow from the timers.
+    pub(super) fn timer_rows(&self) -> Vec<Row> {
+        let row = |timer: &TimerRow| {
+            self.row(&timer.what, |side| {
+                let span = timer.spans[side];
+                let value = span.map_or_else(|| "not known".to_owned(), |span| span.to_string());
+                let is_drift =
+                    (self.drifts_of("timers", side)).any(|drift| drift.of.starts_with(&timer.what));
+                let mark = match is_drift {
+                    true => Mark::Drift,
+                    false => Mark::NotCompared,
+                };
+                Cell::new(value, (span != timer.spans[0]).then_some(mark))
+            })
+        };
+        self.timers.iter().map(row).collect()
+    }
+
+    /// Returns the number of known differences.
+    pub(super) fn known_differences(&self) -> usize {
+        let cells = self.rows().into_iter().flat_map(|row| row.cells);
+        cells.filter(|cell| cell.mark == Some(Mark::Known)).count()
+    }
+
+    fn row(&self, name: &str, cell: impl Fn(usize) -> Cell) -> Row {
+        Row {
+            name: name.to_owned(),
+            is_heading: false,
+            cells: (0..self.sides.len()).map(cell).collect(),
+        }
+    }
+
+    fn drifts_of(&self, area: &str, side: usize) -> impl Iterator<Item = &Drift> {
+        let drifts = self.drifts.iter();
+        drifts.filter(move |drift| drift.area == area && drift.sides.1 == side)
+    }
+
+    fn verdict_row(&self, scenario: &ScenarioRow) -> Row {
+        let cell = |side: usize| {
+            let (first, verdict) = (scenario.verdicts[0], scenario.verdicts[side]);
+            let mark = match is_conclusive(first) && is_conclusive(verdict) {
+                true => (first != verdict).then_some(Mark::Drift),
+                false => (side > 0).then_some(Mark::NotCompared),
+            };
+            Cell {
+                verdict,
+                ..Cell::new(verdict.map_or("not run", Verdict::word), mark)
+            }
+        };
+        Row {
+            is_heading: true,
+            ..self.row(&scenario.scenario, cell)
+        }
+    }
+
+    /// Returns a row if the order of events differs.
+    fn order_row(&self, scenario: &ScenarioRow) -> Option<Row> {
+        let beginning = format!("{}: order of ", scenario.scenario);
+        let row = self.row("order of events", |side| {
+            match (self.drifts_of("order", side)).any(|drift| drift.of.starts_with(&beginning)) {
+                true => Cell::new("differs", Some(Mark::Drift)),
+                false => Cell::new("", None),
+            }
+        });
+        let differs = row.cells.iter().any(|cell| cell.mark.is_some());
+        differs.then_some(row)
+    }
+
+    fn measure_cell(&self, scenario: &ScenarioRow, row: &MeasureRow, side: usize) -> Cell {
+        let Some(value) = row.values[side] else {
+            return Cell::new("-", None);
+        };
+        let of = format!("{}: {}", scenario.scenario, row.name);
+        let is_left_out = || self.not_compared.iter().any(|one| one.of == of);
+        let mark = if self.drifts_of("measure", side).any(|drift| drift.of == of) {
+            Some(Mark::Drift)
+        } else if known::explains(self, row, side) {
+            Some(Mark::Known)
+        } else if row.ratios[side].is_none() && row.values[0] != Some(value) && is_left_out() {
+            // Otherwise it would look like a difference that was missed.
+            Some(Mark::NotCompared)
+        } else {
+            None
+        };
+        Cell {
+            ratio: row.ratios[side].and_then(format_ratio),
+            ..Cell::new(format_number(value), mark)
+        }
+    }
+}
+
+/// Formats a ratio; `None` if it says nothing that the two values do not.
+fn format_ratio(ratio: f64) -> Option<String> {
+    match ratio {
+        ..=0.0 | 0.995..1.005 => None,
+        ..0.1 => Some(format!("1/{:.0}", 1.0 / ratio)),
+        _ => Some(format!("{ratio:.2} times")),
+    }
+}
