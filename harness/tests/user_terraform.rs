@@ -395,3 +395,30 @@ resource "aws_instance" "machine" {
         assert!(lint.contains(right), "{right}: {lint}");
     }
 }
+
+#[test]
+fn a_configuration_that_is_too_large_is_an_error_before_it_is_built() {
+    let product = "length(setproduct(range(1000), range(1000), range(1000)))";
+    let dynamic = |inner: &str| {
+        format!("dynamic \"a\" {{\nfor_each = range(1000)\ncontent {{\n{inner}\n}}\n}}")
+    };
+    for (body, expected) in [
+        (format!("count = {product}"), "`setproduct` would create"),
+        (
+            format!("count = try({product}, 1)"),
+            "`setproduct` would create",
+        ),
+        (
+            "user_data = templatefile(\"a.tpl\", {})".to_owned(),
+            "`setproduct` would create",
+        ),
+        (dynamic(&dynamic(&dynamic(""))), "`dynamic` would create"),
+        (dynamic("b = indent(90000000, \"\\n\")"), "128 MB of text"),
+    ] {
+        let main = format!("resource \"aws_instance\" \"server\" {{\n{body}\n}}\n");
+        let dir = folder(&[("main.tf", &main), ("a.tpl", &format!("a${{{product}}}"))]);
+        let (code, text) = rehearse(dir.path(), &["lint", "."], &[]);
+        assert_eq!(code, Some(2), "{body}: {text}");
+        assert!(text.contains(expected), "{body}: {text}");
+    }
+}

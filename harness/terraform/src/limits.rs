@@ -30,3 +30,20 @@ impl InstanceCounter {
         Ok(())
     }
 }
+
+/// The maximum number of blocks and arguments in one resource. Nested `dynamic` blocks multiply them.
+const FIELDS_MAX: usize = 500_000;
+
+/// Checks the number of blocks and arguments of a resource.
+///
+/// # Errors
+///
+/// If there are too many.
+pub(super) fn check_fields(fields: usize) -> Result<(), String> {
+    match fields > FIELDS_MAX {
+        true => Err(format!(
+            "`dynamic` would create more than {FIELDS_MAX} blocks and arguments"
+        )),
+        false => Ok(()),
+    }
+}

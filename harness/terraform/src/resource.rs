@@ -362,31 +362,14 @@ fn add_dynamic_blocks(
         .map_or(Value::Null, |attribute| {
             eval_or_unknown(&attribute.value, origin, scope)
         });
-    let pairs: Vec<(Value, Value)> = match collection {
-        Value::Unknown(unknown) => {
-            sites.insert(format!("{prefix}{name}"), site);
-            attributes.insert(
-                name.to_owned(),
-                Value::Unknown(unknown.within(format!("dynamic \"{name}\""))),
-            );
-            return;
-        }
-        Value::Tuple(elements) | Value::List(elements) => elements
-            .into_iter()
-            .enumerate()
-            .map(|(index, element)| (Value::whole(index), element))
-            .collect(),
-        Value::Set(elements) => elements
-            .into_iter()
-            .map(|element| (element.clone(), element))
-            .collect(),
-        Value::Object(members) | Value::Map(members) => members
-            .into_iter()
-            .map(|(name, value)| (Value::String(name), value))
-            .collect(),
-        _ => Vec::new(),
-    };
-    for (key, value) in pairs {
+    if let Value::Unknown(unknown) = collection {
+        sites.insert(format!("{prefix}{name}"), site);
+        let unknown = unknown.within(format!("dynamic \"{name}\""));
+        attributes.insert(name.to_owned(), Value::Unknown(unknown));
+        return;
+    }
+    let mut size = rehearse_hcl::limits::Size::default();
+    for (key, value) in keys_and_values(collection) {
         let element = Value::Object(BTreeMap::from([
             ("key".to_owned(), key),
             ("value".to_owned(), value),
@@ -402,6 +385,32 @@ fn add_dynamic_blocks(
             attributes,
             sites,
         );
+        let added = attributes.get(name).and_then(|all| all.elements()?.last());
+        let fits = added.map_or(Ok(()), |block| size.add(block));
+        if let Err(message) = fits.and_then(|()| crate::limits::check_fields(sites.len())) {
+            scope.too_large(site, message);
+            return;
+        }
+    }
+}
+
+/// Returns what the iterator of a `dynamic` block contains for each element.
+fn keys_and_values(collection: Value) -> Vec<(Value, Value)> {
+    match collection {
+        Value::Tuple(elements) | Value::List(elements) => elements
+            .into_iter()
+            .enumerate()
+            .map(|(index, element)| (Value::whole(index), element))
+            .collect(),
+        Value::Set(elements) => elements
+            .into_iter()
+            .map(|element| (element.clone(), element))
+            .collect(),
+        Value::Object(members) | Value::Map(members) => members
+            .into_iter()
+            .map(|(name, value)| (Value::String(name), value))
+            .collect(),
+        _ => Vec::new(),
     }
 }
 

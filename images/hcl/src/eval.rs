@@ -14,6 +14,7 @@ use hcl_edit::{Formatted, Span};
 use self::call::function;
 use super::duplicates;
 use super::language::{Language, TERRAFORM};
+use super::limits::Size;
 use super::loops::for_value;
 use super::number::Number;
 use super::operators;
@@ -99,6 +100,10 @@ pub trait Names {
     /// Called for syntax that is evaluated here, but that later versions of Terraform refuse.
     fn note_outdated(&self, _site: &Site, _message: &str) {}
 
+    /// Called for a value that exceeds the [limits](crate::limits). `try` and `can` hide the error, but their result is
+    /// then wrong, because the expression is valid.
+    fn note_too_large(&self, _error: &EvalError) {}
+
     /// Returns whether the variable is sensitive, if this is known.
     fn is_sensitive(&self, _variable: &str) -> Option<bool> {
         None
@@ -139,6 +144,15 @@ pub trait Names {
 }
 
 impl Scope<'_> {
+    /// Reports a value that exceeds the [limits](crate::limits), and returns the error.
+    pub fn too_large(&self, site: Site, message: String) -> EvalError {
+        let error = unsupported_error(site, message);
+        if let Some(module) = self.module {
+            module.note_too_large(&error);
+        }
+        error
+    }
+
     /// Returns whether a value is a placeholder for a value of any type.
     pub(super) fn is_placeholder(&self, value: &Value) -> bool {
         match (self.names, value) {
@@ -183,6 +197,8 @@ impl Found<'_> {
 pub struct Scope<'a> {
     /// The module's names; `None` in a template file.
     pub names: Option<&'a dyn Names>,
+    /// The module, also in a template file that it renders.
+    pub(crate) module: Option<&'a dyn Names>,
     /// The folder for relative file names, in which `terraform` would run.
     pub dir: &'a Path,
     /// The language of the expression.
@@ -205,6 +221,7 @@ impl<'a> Scope<'a> {
     pub fn of(language: &'static Language, names: Option<&'a dyn Names>, dir: &'a Path) -> Self {
         Self {
             names,
+            module: names,
             dir,
             language,
             provenance: None,
@@ -282,12 +299,12 @@ pub fn eval(expr: &Expression, origin: &Origin, scope: &Scope<'_>) -> Evaluated 
                 .ok_or_else(|| fault(site(), "a template without a place"))?;
             heredoc(&origin.inner(span.start), span.len(), scope)
         }
-        Expression::Array(items) => Ok(Value::Tuple(
-            items
-                .iter()
-                .map(|item| eval(item, origin, scope))
-                .collect::<Result<_, _>>()?,
-        )),
+        Expression::Array(items) => {
+            let mut size = Size::default();
+            let items = items.iter();
+            let values = items.map(|item| eval_part(item, origin, scope, &mut size));
+            values.collect::<Result<_, _>>().map(Value::Tuple)
+        }
         Expression::Object(items) => object(items, origin, scope),
         Expression::Parenthesis(inner) => eval(inner.inner(), origin, scope),
         Expression::Variable(name) if scope.is_left(name.as_str()) => Ok(left(expr.span(), origin)),
@@ -320,6 +337,20 @@ pub fn eval(expr: &Expression, origin: &Origin, scope: &Scope<'_>) -> Evaluated 
                 .map_err(|message| fault(site(), message))
         }
         Expression::ForExpr(for_expr) => for_value(for_expr, origin, scope, &site()),
+    }
+}
+
+/// Evaluates a part of a value, and adds it to the size of that value.
+pub(super) fn eval_part(
+    expr: &Expression,
+    origin: &Origin,
+    scope: &Scope<'_>,
+    size: &mut Size,
+) -> Evaluated {
+    let value = eval(expr, origin, scope)?;
+    match size.add(&value) {
+        Ok(()) => Ok(value),
+        Err(message) => Err(scope.too_large(origin.site(expr.span()), message)),
     }
 }
 
@@ -410,11 +441,13 @@ pub(super) fn left(span: Option<Range<usize>>, origin: &Origin) -> Value {
 
 fn object(items: &hcl_edit::expr::Object, origin: &Origin, scope: &Scope<'_>) -> Evaluated {
     let mut attributes = BTreeMap::new();
+    let mut size = Size::default();
     for (key, value) in items {
         let name = match (duplicates::plain(key, origin), key) {
             (Some(name), _) => name,
             (None, ObjectKey::Ident(ident)) => ident.value().to_string(),
-            (None, ObjectKey::Expression(expr)) => match eval(expr, origin, scope)? {
+            (None, ObjectKey::Expression(expr)) => match eval_part(expr, origin, scope, &mut size)?
+            {
                 // With an unknown key, all attributes of the object are uncertain.
                 Value::Unknown(unknown) => return Ok(Value::Unknown(unknown)),
                 value => value.to_text().ok_or_else(|| {
@@ -428,7 +461,7 @@ fn object(items: &hcl_edit::expr::Object, origin: &Origin, scope: &Scope<'_>) ->
                 })?,
             },
         };
-        attributes.insert(name, eval(value.expr(), origin, scope)?);
+        attributes.insert(name, eval_part(value.expr(), origin, scope, &mut size)?);
     }
     Ok(Value::Object(attributes))
 }

@@ -16,23 +16,54 @@ pub const ELEMENTS: usize = 10_000_000;
 ///
 /// If it is nested too deeply, or too large.
 pub fn check(value: &Value) -> Result<(), String> {
-    let (mut text, mut elements) = (0, 0);
-    for (value, depth) in Walk::of(value) {
-        elements += 1;
-        if let Value::String(one) = value {
-            text += one.len();
+    Size::default().add(value)
+}
+
+/// The size of a value that is being built. Parts are counted before they are created, or one by one, so that the
+/// limits apply before the memory is used.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Size {
+    pub(crate) elements: usize,
+    /// In bytes, including the keys of objects.
+    pub(crate) text: usize,
+}
+
+impl Size {
+    /// Counts a part.
+    ///
+    /// # Errors
+    ///
+    /// If it is nested too deeply, or all parts together are too large.
+    pub fn add(&mut self, value: &Value) -> Result<(), String> {
+        for (value, depth) in Walk::of(value) {
+            if depth > LEVELS {
+                return Err(format!("a value of more than {LEVELS} nested levels"));
+            }
+            let text = match value {
+                Value::String(text) => text.len(),
+                Value::Unknown(unknown) => unknown.partial.as_ref().map_or(0, String::len),
+                Value::Object(members) | Value::Map(members) => {
+                    members.keys().map(String::len).sum()
+                }
+                _ => 0,
+            };
+            self.grow(1, text)?;
         }
-        if depth > LEVELS {
-            return Err(format!("a value of more than {LEVELS} nested levels"));
-        }
-        if text > TEXT {
+        Ok(())
+    }
+
+    /// Counts elements and bytes of text that do not exist yet.
+    pub(crate) fn grow(&mut self, elements: usize, text: usize) -> Result<(), String> {
+        self.elements = self.elements.saturating_add(elements);
+        self.text = self.text.saturating_add(text);
+        if self.text > TEXT {
             return Err(format!("a value of more than {} MB of text", TEXT >> 20));
         }
-        if elements > ELEMENTS {
+        if self.elements > ELEMENTS {
             return Err(format!("a value of more than {ELEMENTS} elements"));
         }
+        Ok(())
     }
-    Ok(())
 }
 
 /// Returns the number of values in a value, including itself.

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use hcl_edit::Span;
 use hcl_edit::expr::ForExpr;
 
-use super::eval::{EvalError, Evaluated, Scope, eval, fault};
+use super::eval::{EvalError, Evaluated, Scope, eval, eval_part, fault};
+use super::limits::Size;
 use super::source::{Origin, Site};
 use super::value::{Unknown, Value};
 
@@ -75,6 +76,7 @@ pub(super) fn for_value(
     let key_name = intro.key_var.as_ref().map(|name| name.value().as_str());
     let mut tuple = Vec::new();
     let mut object: BTreeMap<String, Value> = BTreeMap::new();
+    let mut size = Size::default();
     for (key, value) in pairs {
         let bindings = bind(key_name, intro.value_var.value().as_str(), key, value);
         let scope = scope.with(&bindings);
@@ -91,12 +93,12 @@ pub(super) fn for_value(
                 }
             }
         }
-        let value = eval(&for_expr.value_expr, origin, &scope)?;
+        let value = eval_part(&for_expr.value_expr, origin, &scope, &mut size)?;
         let Some(key_expr) = &for_expr.key_expr else {
             tuple.push(value);
             continue;
         };
-        let key = match eval(key_expr, origin, &scope)? {
+        let key = match eval_part(key_expr, origin, &scope, &mut size)? {
             Value::Unknown(unknown) => return Ok(Value::Unknown(unknown)),
             key => key.to_text().ok_or_else(|| {
                 fault(

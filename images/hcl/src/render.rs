@@ -1,7 +1,7 @@
 //! Renders templates. If parts of a text are unknown, the others are kept.
 
-use super::eval::{EvalError, Evaluated, Scope, eval_code, fault, unsupported_error};
-use super::limits;
+use super::eval::{EvalError, Evaluated, Scope, eval_code, fault};
+use super::limits::Size;
 use super::loops::{bind, pairs};
 use super::provenance::{Provenance, TEXT_BYTES_MAX};
 use super::source::{Code, Origin, Site};
@@ -95,11 +95,7 @@ impl Rendering<'_> {
             Node::Value(code) => {
                 let value = eval_code(code, scope)?;
                 self.add_value(value, code)?;
-                if self.text.len() > limits::TEXT {
-                    let site = code.origin.site(code.expr.span());
-                    let message = format!("a text of more than {} MB", limits::TEXT >> 20);
-                    return Err(unsupported_error(site, message));
-                }
+                self.check_size(code, scope)?;
             }
             Node::If {
                 condition,
@@ -131,12 +127,18 @@ impl Rendering<'_> {
                         for (each_key, each_value) in pairs {
                             let bindings = bind(key.as_deref(), value, each_key, each_value);
                             self.add_all(body, &scope.with(&bindings))?;
+                            self.check_size(collection, scope)?;
                         }
                     }
                 }
             }
         }
         Ok(())
+    }
+
+    fn check_size(&self, code: &Code, scope: &Scope<'_>) -> Result<(), EvalError> {
+        let size = Size::default().grow(self.unknowns.len(), self.text.len());
+        size.map_err(|message| scope.too_large(code.origin.site(code.expr.span()), message))
     }
 
     fn add_value(&mut self, value: Value, code: &Code) -> Result<(), EvalError> {

@@ -576,3 +576,29 @@ fn latin_1_is_accepted_and_reported_with_its_line() {
     let wanted = "warning: a.nomad.hcl:4:8: this is not UTF-8 (perhaps Latin-1)";
     assert!(messages[0].starts_with(wanted), "{messages:?}");
 }
+
+#[test]
+fn a_job_that_is_too_large_gets_one_error_before_it_is_built() {
+    let dynamic = |name: &str, inner: &str| {
+        format!("dynamic \"{name}\" {{\nfor_each = range(1000)\ncontent {{\n{inner}\n}}\n}}")
+    };
+    let checks = dynamic("check", &dynamic("header", ""));
+    let long = "constraint {\nattribute = \"a\"\nvalue = indent(9000000, \"\\n\")\n}\n";
+    for part in [
+        dynamic("service", &checks),
+        long.repeat(5000),
+        "count = length(setproduct(range(1000), range(1000), range(1000)))".to_owned(),
+        "count = try(length(setproduct(range(1000), range(1000), range(1000))), 1)".to_owned(),
+    ] {
+        let messages = messages_of(&with(&part), &Ground::default());
+        let errors: Vec<_> = messages
+            .iter()
+            .filter(|one| one.starts_with("error"))
+            .collect();
+        assert_eq!(errors.len(), 1, "{errors:?}");
+        assert!(
+            errors[0].contains("the job is too large to be read"),
+            "{errors:?}"
+        );
+    }
+}

@@ -129,6 +129,11 @@ impl Names for ModuleInstance {
             .add_accepted_mistake(address, fault(site.clone(), message));
     }
 
+    fn note_too_large(&self, error: &EvalError) {
+        self.shared
+            .limit_error(error.site.clone(), error.message.clone());
+    }
+
     fn random_placeholder(&self, function: &str) -> Option<Value> {
         let text = match function {
             "uuid" => "00000000-0000-4000-8000-000000000000",

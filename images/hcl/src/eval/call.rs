@@ -5,11 +5,12 @@ use hcl_edit::expr::{Expression, FuncCall};
 
 use super::super::functions;
 use super::super::language::{Named, TERRAFORM};
+use super::super::limits::Size;
 use super::super::sensitive::is_sensitive;
 use super::super::source::{Origin, Site};
 use super::super::unify::Type;
 use super::super::value::{Unknown, Value, Why};
-use super::{EvalError, Evaluated, Scope, eval, fault};
+use super::{EvalError, Evaluated, Scope, eval, eval_part, fault};
 
 pub(super) fn function(
     call: &FuncCall,
@@ -43,8 +44,9 @@ pub(super) fn function(
         return value;
     }
     let mut values = Vec::with_capacity(args.len());
+    let mut size = Size::default();
     for (index, arg) in args.iter().enumerate() {
-        let value = eval(arg, origin, scope)?;
+        let value = eval_part(arg, origin, scope, &mut size)?;
         if call.args.expand_final() && index + 1 == args.len() {
             match value {
                 Value::Unknown(unknown) => {
@@ -92,8 +94,11 @@ fn until_0_11(
         site,
         &format!("there is no function `{name}`: write {today}"),
     );
-    let values: Result<Vec<Value>, EvalError> =
-        args.iter().map(|arg| eval(arg, origin, scope)).collect();
+    let mut size = Size::default();
+    let values = args
+        .iter()
+        .map(|arg| eval_part(arg, origin, scope, &mut size));
+    let values: Result<Vec<Value>, EvalError> = values.collect();
     Some(values.map(|values| match name {
         "list" => Value::Tuple(values),
         _ => {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, HashSet};
 use unicode_segmentation::UnicodeSegmentation as _;
 
 use super::{Args, Entry, Needs, numbers, texts};
+use crate::limits::Size;
 use crate::number::Number;
 use crate::unify::{Type, alike};
 use crate::value::Value;
@@ -409,22 +410,36 @@ fn set_operation(
     Ok(Value::set_of(result))
 }
 
-fn setproduct(args: &Args<'_>) -> Result<Value, String> {
-    let mut products: Vec<Vec<Value>> = vec![Vec::new()];
-    for index in 0..args.values.len() {
-        let elements = args.elements(index)?;
-        products = products
-            .into_iter()
-            .flat_map(|product| {
-                elements.iter().map(move |element| {
-                    let mut longer = product.clone();
-                    longer.push(element.clone());
-                    longer
-                })
-            })
-            .collect();
+/// Checks the size of a product from the sizes of its lists. Returns its number of tuples.
+fn count_product(args: &Args<'_>, lists: &[&[Value]]) -> Result<usize, String> {
+    let lengths = lists.iter().map(|list| list.len());
+    let count = lengths.fold(1, usize::saturating_mul);
+    let mut size = Size::default();
+    args.within_limits(size.grow(count, 0))?;
+    for list in lists {
+        let repeats = count.checked_div(list.len()).unwrap_or(0);
+        let mut once = Size::default();
+        list.iter().try_for_each(|element| once.add(element))?;
+        let [elements, text] = [once.elements, once.text].map(|one| one.saturating_mul(repeats));
+        args.within_limits(size.grow(elements, text))?;
     }
-    let tuples = products.into_iter().map(Value::Tuple).collect();
+    Ok(count)
+}
+
+fn setproduct(args: &Args<'_>) -> Result<Value, String> {
+    let lists = (0..args.values.len()).map(|index| args.elements(index));
+    let lists = lists.collect::<Result<Vec<_>, _>>()?;
+    // The number of a tuple has one digit for each list, and the last one changes fastest.
+    let tuple = |mut number: usize| {
+        let mut tuple = Vec::with_capacity(lists.len());
+        for list in lists.iter().rev() {
+            tuple.push(list[number % list.len()].clone());
+            number /= list.len();
+        }
+        tuple.reverse();
+        Value::Tuple(tuple)
+    };
+    let tuples = (0..count_product(args, &lists)?).map(tuple).collect();
     let all_sets = args
         .values
         .iter()
@@ -439,11 +454,13 @@ fn setproduct(args: &Args<'_>) -> Result<Value, String> {
 fn transpose(args: &Args<'_>) -> Result<Value, String> {
     let value = args.get(0)?;
     let mut turned: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    let mut size = Size::default();
     for (name, list) in value
         .attributes()
         .ok_or_else(|| args.wrong(0, "a map of lists", value))?
     {
         for element in list.elements().ok_or("`transpose` takes a map of lists")? {
+            args.within_limits(size.grow(1, name.len()))?;
             turned
                 .entry(
                     element

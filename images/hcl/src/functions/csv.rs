@@ -7,10 +7,14 @@ use super::{Entry, Needs};
 use crate::value::Value;
 
 pub(super) const TABLE: &[Entry] = &[("csvdecode", Needs::Everything, |args| {
-    let mut records = records(&args.text(0)?)?.into_iter();
+    let text = args.text(0)?;
+    args.fits(text.matches([',', '\n']).count(), 0)?;
+    let mut records = records(&text)?.into_iter();
     let (_, names) = records
         .next()
         .ok_or("the line with the column names is missing")?;
+    // Each row gets a copy of the names.
+    args.fits(0, names.concat().len().saturating_mul(records.len()))?;
     let mut sorted = names.clone();
     sorted.sort();
     if let Some(pair) = sorted.windows(2).find(|pair| pair[0] == pair[1]) {

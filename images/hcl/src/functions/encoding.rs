@@ -38,8 +38,7 @@ pub(super) const TABLE: &[Entry] = &[
         let most = crate::limits::TEXT;
         let mut unpacked = GzDecoder::new(bytes.as_slice()).take(most as u64 + 1);
         match unpacked.read_to_string(&mut text) {
-            Ok(length) if length > most => Err(format!("a text of more than {} MB", most >> 20)),
-            Ok(_) => Ok(Value::String(text)),
+            Ok(length) => args.fits(1, length).map(|()| Value::String(text)),
             Err(error) => Err(format!("this is not gzip-compressed text: {error}")),
         }
     }),
@@ -50,6 +49,7 @@ pub(super) const TABLE: &[Entry] = &[
     }),
     ("jsondecode", Needs::Everything, |args| {
         let text = args.text(0)?;
+        args.fits(text.matches(',').count(), 0)?;
         let parsed: serde_json::Value =
             serde_json::from_str(&text).map_err(|error| format!("this is not JSON: {error}"))?;
         Ok(from_json(&parsed, args.site))

@@ -2,6 +2,8 @@
 //! runs.
 
 use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::Read as _;
 use std::path::{Component, Path, PathBuf};
 
 use base64::Engine as _;
@@ -98,14 +100,22 @@ fn resolve(args: &Args<'_>, path: &str) -> PathBuf {
 }
 
 pub(super) fn read(args: &Args<'_>, path: &str) -> Result<Vec<u8>, String> {
+    read_up_to(args, path, u64::MAX)
+}
+
+fn read_up_to(args: &Args<'_>, path: &str, most: u64) -> Result<Vec<u8>, String> {
     let resolved = cleaned(&resolve(args, path));
     note(args, &resolved);
-    std::fs::read(&resolved).map_err(|error| args.unreadable(&resolved, &error))
+    let mut bytes = Vec::new();
+    let read = File::open(&resolved).and_then(|file| file.take(most).read_to_end(&mut bytes));
+    read.map_err(|error| args.unreadable(&resolved, &error))?;
+    Ok(bytes)
 }
 
 /// Reads a file whose content becomes a value.
 fn content(args: &Args<'_>, path: &str) -> Result<Vec<u8>, String> {
-    let bytes = read(args, path)?;
+    let bytes = read_up_to(args, path, crate::limits::TEXT as u64 + 1)?;
+    args.fits(1, bytes.len())?;
     if let (Some(provenance), Ok(text)) = (args.scope.provenance, std::str::from_utf8(&bytes)) {
         provenance.add_file(text, &cleaned(&resolve(args, path)));
     }
@@ -135,6 +145,7 @@ fn rendered(args: &Args<'_>, origin: &Origin) -> Result<Value, String> {
     let length = origin.source.text.len();
     let mut scope = Scope::new(None, args.scope.dir);
     scope.provenance = args.scope.provenance;
+    scope.module = args.scope.module;
     render(origin, length, Style::Plain, &scope.with(&bindings)).map_err(|error| error.to_string())
 }
 

@@ -23,6 +23,7 @@ use std::path::Path;
 
 use super::eval::{EvalError, Scope, fault};
 use super::language::Named;
+use super::limits::{self, Size};
 use super::number::Number;
 use super::source::Site;
 use super::value::{Unknown, Value, Why};
@@ -72,6 +73,19 @@ impl Args<'_> {
             }
             _ => format!("cannot read `{}`: {error}", path.display()),
         }
+    }
+
+    /// Checks the size of a result before it is built: its number of elements, and its bytes of text.
+    fn fits(&self, elements: usize, text: usize) -> Result<(), String> {
+        self.within_limits(Size::default().grow(elements, text))
+    }
+
+    /// Reports the error of a limit, if there is one.
+    fn within_limits(&self, checked: Result<(), String>) -> Result<(), String> {
+        checked.map_err(|what| {
+            let message = format!("`{}` would create {what}", self.name);
+            self.scope.too_large(self.site.clone(), message).message
+        })
     }
 
     fn get(&self, index: usize) -> Result<&Value, String> {
@@ -276,7 +290,10 @@ fn apply(
             site,
             lacks_file: &lacks_file,
         };
-        implementation(&args).inspect(|result| pass_on_places(&args, result))
+        let result = implementation(&args)?;
+        args.within_limits(limits::check(&result))?;
+        pass_on_places(&args, &result);
+        Ok(result)
     };
     let unknowns = unknowns(needs, &values);
     if !unknowns.is_empty() {

@@ -4,6 +4,7 @@ use regex::Regex;
 use unicode_segmentation::UnicodeSegmentation as _;
 
 use super::{Args, Entry, Needs, texts};
+use crate::limits::Size;
 use crate::number::Number;
 use crate::value::Value;
 
@@ -19,18 +20,23 @@ pub(super) const TABLE: &[Entry] = &[
     }),
     ("formatlist", Needs::Everything, formatlist),
     ("indent", Needs::Everything, |args| {
-        let spaces = " ".repeat(
-            usize::try_from(args.whole(0)?).map_err(|_| "a negative indentation".to_owned())?,
-        );
-        Ok(Value::String(
-            args.text(1)?.replace('\n', &format!("\n{spaces}")),
-        ))
+        let width = usize::try_from(args.whole(0)?).map_err(|_| "a negative indentation")?;
+        args.fits(1, width)?;
+        replace_text(
+            args,
+            &args.text(1)?,
+            "\n",
+            &format!("\n{}", " ".repeat(width)),
+        )
     }),
     ("join", Needs::Everything, |args| {
         let lists = (1..args.values.len())
             .map(|index| args.texts(index))
             .collect::<Result<Vec<_>, _>>()?;
-        Ok(Value::String(lists.concat().join(&args.text(0)?)))
+        let (parts, separator) = (lists.concat(), args.text(0)?);
+        let separators = parts.len().saturating_sub(1);
+        args.fits(1, separators.saturating_mul(separator.len()))?;
+        Ok(Value::String(parts.join(&separator)))
     }),
     ("lower", Needs::Everything, |args| {
         Ok(Value::String(args.text(0)?.to_lowercase()))
@@ -44,26 +50,24 @@ pub(super) const TABLE: &[Entry] = &[
     }),
     ("regexall", Needs::Everything, |args| {
         let (regex, text) = (compile(&args.text(0)?)?, args.text(1)?);
-        Ok(Value::List(
-            regex
-                .captures_iter(&text)
-                .map(|captures| captured(&regex, &captures))
-                .collect(),
-        ))
+        let mut size = Size::default();
+        let matches = regex.captures_iter(&text).map(|captures| {
+            let found = captured(&regex, &captures);
+            args.within_limits(size.add(&found)).map(|()| found)
+        });
+        matches.collect::<Result<_, _>>().map(Value::List)
     }),
     ("regex_replace", Needs::Everything, |args| {
-        let (text, replacement) = (args.text(0)?, args.text(2)?);
-        let replaced = compile(&args.text(1)?)?;
-        let replaced = replaced.replace_all(&text, replacement.as_str());
-        Ok(Value::string(replaced))
+        replace_matches(args, &args.text(0)?, &args.text(1)?, &args.text(2)?)
     }),
     ("replace", Needs::Everything, replace),
     ("replace_text", Needs::Everything, |args| {
-        let (text, wanted, replacement) = (args.text(0)?, args.text(1)?, args.text(2)?);
-        Ok(Value::String(text.replace(&wanted, &replacement)))
+        replace_text(args, &args.text(0)?, &args.text(1)?, &args.text(2)?)
     }),
     ("split", Needs::Everything, |args| {
-        Ok(texts(split(&args.text(1)?, &args.text(0)?)))
+        let (separator, text) = (args.text(0)?, args.text(1)?);
+        args.fits(text.matches(&separator).count(), 0)?;
+        Ok(texts(split(&text, &separator)))
     }),
     ("startswith", Needs::Everything, |args| {
         Ok(Value::Bool(args.text(0)?.starts_with(&args.text(1)?)))
@@ -131,12 +135,29 @@ fn replace(args: &Args<'_>) -> Result<Value, String> {
     let regex = pattern
         .strip_prefix('/')
         .and_then(|rest| rest.strip_suffix('/'));
-    Ok(Value::String(match regex {
-        Some(regex) => compile(regex)?
-            .replace_all(&text, replacement.as_str())
-            .into_owned(),
-        None => text.replace(&pattern, &replacement),
-    }))
+    match regex {
+        Some(regex) => replace_matches(args, &text, regex, &replacement),
+        None => replace_text(args, &text, &pattern, &replacement),
+    }
+}
+
+fn replace_text(args: &Args<'_>, text: &str, old: &str, new: &str) -> Result<Value, String> {
+    args.fits(1, text.matches(old).count().saturating_mul(new.len()))?;
+    Ok(Value::String(text.replace(old, new)))
+}
+
+fn replace_matches(args: &Args<'_>, text: &str, regex: &str, new: &str) -> Result<Value, String> {
+    let (mut replaced, mut end) = (String::new(), 0);
+    // Each `$` may insert a group, which is at most as long as the match.
+    let groups = new.matches('$').count();
+    for captures in compile(regex)?.captures_iter(text) {
+        let found = captures.get(0).expect("the first group is the match");
+        args.fits(1, replaced.len().max(groups.saturating_mul(found.len())))?;
+        replaced.push_str(&text[end..found.start()]);
+        captures.expand(new, &mut replaced);
+        end = found.end();
+    }
+    Ok(Value::String(replaced + &text[end..]))
 }
 
 fn split(text: &str, separator: &str) -> Vec<String> {
@@ -220,6 +241,7 @@ fn format(args: &Args<'_>, values: &[Value]) -> Result<Value, String> {
             Some(piece) => text.push_str(&padded(&verb, &piece, kind)),
             None => return Ok(args.unsupported(&format!("`%{kind}`"))),
         }
+        args.fits(1, text.len())?;
     }
     Ok(Value::String(text))
 }
@@ -385,7 +407,7 @@ fn formatlist(args: &Args<'_>) -> Result<Value, String> {
         return Err("the lists of `formatlist` have different lengths".to_owned());
     }
     let row = |index: usize| -> Vec<Value> {
-        args.values[1..]
+        args.values[1.min(args.values.len())..]
             .iter()
             .map(|value| {
                 value
@@ -394,8 +416,12 @@ fn formatlist(args: &Args<'_>) -> Result<Value, String> {
             })
             .collect()
     };
+    let mut size = Size::default();
     (0..length)
-        .map(|index| format(args, &row(index)))
+        .map(|index| {
+            let text = format(args, &row(index))?;
+            args.within_limits(size.add(&text)).map(|()| text)
+        })
         .collect::<Result<_, _>>()
         .map(Value::List)
 }

@@ -93,3 +93,60 @@ fn a_wrong_argument_is_an_error_that_names_the_function() {
         assert!(error.contains(name), "{error}");
     }
 }
+
+/// Each of these would need far more memory than a machine has.
+#[test]
+fn a_value_that_is_too_large_is_refused_before_it_is_built() {
+    let wide = r#"indent(1000000, "\n")"#;
+    let many = "flatten([for a in range(100) : range(1000)])";
+    let template =
+        "%{ for a in range(1000) }".repeat(3) + &"x".repeat(9000) + &"%{ endfor }".repeat(3);
+    for expression in [
+        "setproduct(range(1000), range(1000), range(1000))",
+        "setproduct(MANY, MANY, MANY, MANY, MANY)",
+        "setproduct([WIDE], MANY)",
+        r#"indent(9000000000000000000, "a")"#,
+        r#"indent(1000000, replace(WIDE, " ", "\n"))"#,
+        r#"replace(WIDE, " ", WIDE)"#,
+        r#"replace(WIDE, "/ /", WIDE)"#,
+        r#"replace(WIDE, "/ +/", replace(WIDE, " ", "$0"))"#,
+        "join(WIDE, MANY)",
+        r#"format(replace(WIDE, " ", "%[1]s"), WIDE)"#,
+        r#"formatlist("%s%d", WIDE, MANY)"#,
+        r#"split("", indent(100000000, "\n"))"#,
+        "transpose({ (WIDE) = MANY })",
+        r#"csvdecode(join("\n", concat([replace(WIDE, "\n", "a")], MANY)))"#,
+        r#"yamldecode("a: &a '${replace(WIDE, "\n", "x")}'\nb: [${join(",", [for a in MANY : "*a"])}]")"#,
+        r#"file("/dev/zero")"#,
+        "[for a in MANY : WIDE]",
+        r#"{ for a, b in MANY : "${a}${WIDE}" => 1 }"#,
+        &format!("[for a in [WIDE] : [{}]]", "a,".repeat(100_000)),
+        &format!("[for a in [WIDE] : coalesce({})]", "a,".repeat(100_000)),
+        &format!("\"{template}\""),
+    ] {
+        let text = expression.replace("WIDE", wide).replace("MANY", many);
+        let error = evaluated(&TERRAFORM, &text)
+            .map(drop)
+            .expect_err(expression);
+        assert!(
+            error.contains("a value of more than"),
+            "{expression}: {error}"
+        );
+    }
+}
+
+#[test]
+fn a_product_is_in_the_order_of_its_lists() {
+    for (expression, json) in [
+        (
+            r#"setproduct([1, 2], ["a", "b"])"#,
+            r#"[[1,"a"],[1,"b"],[2,"a"],[2,"b"]]"#,
+        ),
+        (
+            "setproduct(range(1000), range(1000), range(1000), [])",
+            "[]",
+        ),
+    ] {
+        assert_eq!(evaluated(&TERRAFORM, expression).as_deref(), Ok(json));
+    }
+}

@@ -39,8 +39,8 @@ struct Reader<'a> {
     open: Vec<(Open, usize)>,
     anchors: BTreeMap<usize, Value>,
     whole: Option<Value>,
-    /// The number of elements that aliases have repeated.
-    repeated: usize,
+    /// The size of all scalars, and of what aliases have repeated.
+    size: limits::Size,
 }
 
 impl<'a> Reader<'a> {
@@ -50,7 +50,7 @@ impl<'a> Reader<'a> {
             open: Vec::new(),
             anchors: BTreeMap::new(),
             whole: None,
-            repeated: 0,
+            size: limits::Size::default(),
         }
     }
 
@@ -71,19 +71,14 @@ impl<'a> Reader<'a> {
             },
             Event::Scalar(text, style, anchor, tag) => {
                 let value = self.scalar(text, style, tag.as_ref())?;
+                self.args.within_limits(self.size.add(&value))?;
                 self.add(value, anchor)
             }
             Event::Alias(anchor) => {
                 let value = self.anchors.get(&anchor).cloned();
                 let value = value
                     .ok_or("an alias refers to an anchor that is not completely defined yet")?;
-                self.repeated += limits::elements(&value);
-                if self.repeated > limits::ELEMENTS {
-                    return Err(format!(
-                        "aliases repeat more than {} elements",
-                        limits::ELEMENTS
-                    ));
-                }
+                self.args.within_limits(self.size.add(&value))?;
                 self.add(value, 0)
             }
             _ => Ok(()),

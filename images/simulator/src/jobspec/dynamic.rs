@@ -14,6 +14,11 @@ use super::eval::EvalFailure;
 use super::reader::{Reader, start_of};
 use super::values::text_of;
 
+/// The most text that all `dynamic` blocks together may create, in bytes. It is the size of the largest job file.
+const EXPANDED_MAX: usize = 10 << 20;
+/// A smaller block counts as this many bytes, because it needs no less memory.
+const BLOCK_MIN: usize = 100;
+
 /// Returns the file without `dynamic` blocks.
 pub(super) fn expand(reader: &mut Reader<'_>, body: &Body) -> Body {
     let mut expanded = body.clone();
@@ -53,6 +58,17 @@ fn expanded_blocks(reader: &mut Reader<'_>, block: &Block) -> Vec<Block> {
     let Some(elements) = elements(reader, dynamic.for_each) else {
         return Vec::new();
     };
+    let each = dynamic.content.to_string().len().max(BLOCK_MIN);
+    let all = each.saturating_mul(elements.len());
+    reader.expanded = reader.expanded.saturating_add(all);
+    if reader.expanded > EXPANDED_MAX {
+        let message = format!(
+            "`dynamic` would create more than {} MiB",
+            EXPANDED_MAX >> 20
+        );
+        reader.evaluator.exceed(start_of(&block.ident), &message);
+        return Vec::new();
+    }
     let mut expanded = Vec::new();
     for (key, value) in elements {
         let element_name = reader.evaluator.declare_element(key, value);

@@ -5,6 +5,7 @@
 //! `${env["HOME"]}`). As in Nomad, they are not changed, so that the scheduler and the client can
 //! replace them. A `node.class` without braces becomes `${node.class}`.
 
+use std::cell::{OnceCell, RefCell};
 use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -13,10 +14,12 @@ use hcl_edit::expr::Expression;
 use hcl_edit::visit::{Visit, visit_expr};
 use rehearse_hcl::eval::{EvalError, Found, Names, Scope, eval, fault, unsupported_error};
 use rehearse_hcl::language::JOB_FILES;
+use rehearse_hcl::limits::Size;
 use rehearse_hcl::source::{Origin, Site, Source};
 use rehearse_hcl::value::{Value, Why};
 
 use super::Problem;
+use super::reader::start_of;
 use super::values::{from_hcl, to_hcl};
 
 /// Why an expression has no value.
@@ -65,6 +68,10 @@ pub(super) struct Evaluator {
     origin: Origin,
     /// Variables for the elements of `dynamic` blocks.
     elements: HashSet<String>,
+    /// The size of all results so far, because a job keeps them all.
+    results: RefCell<Size>,
+    /// The position and the message of the first limit that was exceeded. Nothing is evaluated after it.
+    pub(super) exceeded: OnceCell<(usize, String)>,
 }
 
 /// The known values when a file is parsed.
@@ -77,6 +84,8 @@ struct KnownValues {
     not_simulated: HashSet<String>,
     /// Variables and locals without a value. This is reported where they are declared.
     unset: HashSet<String>,
+    /// Set if the last expression needed a value that is too large.
+    too_large: RefCell<Option<String>>,
 }
 
 impl Evaluator {
@@ -86,6 +95,8 @@ impl Evaluator {
             known: KnownValues::default(),
             origin: Origin::whole(Arc::new(Source::new("", text))),
             elements: HashSet::new(),
+            results: RefCell::default(),
+            exceeded: OnceCell::new(),
         };
         evaluator.declare("var", hcl::Map::new());
         evaluator.declare("local", hcl::Map::new());
@@ -144,7 +155,7 @@ impl Evaluator {
     /// Returns the value of an expression, which must come from this evaluator's text.
     pub(super) fn eval(&self, expression: &Expression) -> Result<hcl::Value, EvalFailure> {
         let scope = Scope::of(&JOB_FILES, Some(&self.known), Path::new("."));
-        let value = eval(expression, &self.origin, &scope)?;
+        let value = self.within_limits(expression, &scope)?;
         if let Some(unknown) = value.unknown("") {
             let cause = unknown.causes.first();
             let what = cause.map_or("it", |cause| cause.what.as_str());
@@ -157,6 +168,32 @@ impl Evaluator {
             ));
         }
         Ok(to_hcl(value))
+    }
+
+    fn within_limits(
+        &self,
+        expression: &Expression,
+        scope: &Scope<'_>,
+    ) -> Result<Value, EvalFailure> {
+        if self.exceeded.get().is_none() {
+            let value = eval(expression, &self.origin, scope);
+            let count = || self.results.borrow_mut().add(value.as_ref().ok()?).err();
+            let Some(message) = self.known.too_large.take().or_else(count) else {
+                return Ok(value?);
+            };
+            self.exceed(start_of(expression), &message);
+        }
+        // Like a missing value, this is reported only once.
+        Err(EvalFailure {
+            message: "the job is too large".to_owned(),
+            kind: Problem::NoValue,
+        })
+    }
+
+    /// Records that the job exceeds a limit.
+    pub(super) fn exceed(&self, at: usize, message: &str) {
+        self.exceeded
+            .get_or_init(|| (at, format!("the job is too large to be read: {message}")));
     }
 }
 
@@ -212,6 +249,10 @@ impl Names for KnownValues {
     }
 
     fn note_file(&self, _: &Path) {}
+
+    fn note_too_large(&self, error: &EvalError) {
+        self.too_large.replace(Some(error.message.clone()));
+    }
 
     fn reads_files(&self) -> Result<(), String> {
         match self.reads_files {

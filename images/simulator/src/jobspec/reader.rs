@@ -22,6 +22,8 @@ use crate::types::Nanos;
 pub(super) struct Reader<'a> {
     pub(super) source: Source<'a>,
     pub(super) evaluator: Evaluator,
+    /// The size of the text that `dynamic` blocks have created, in bytes.
+    pub(super) expanded: usize,
     /// Position, message and kind of each error.
     problems: RefCell<Vec<(usize, String, Problem)>>,
 }
@@ -32,6 +34,7 @@ impl<'a> Reader<'a> {
         Self {
             source: Source::new(text),
             evaluator: Evaluator::new(text),
+            expanded: 0,
             problems: RefCell::default(),
         }
     }
@@ -74,6 +77,10 @@ impl<'a> Reader<'a> {
     /// Returns all errors, in the order of the file.
     pub(super) fn into_errors(self) -> Vec<JobspecError> {
         let mut problems = self.problems.into_inner();
+        // Other errors may only be consequences of the limit.
+        if let Some((at, message)) = self.evaluator.exceeded.into_inner() {
+            problems = vec![(at, message, Problem::Other)];
+        }
         problems.sort();
         problems.dedup();
         problems
