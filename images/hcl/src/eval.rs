@@ -8,7 +8,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
-use hcl_edit::expr::{Expression, ObjectKey};
+use hcl_edit::expr::{Expression, ObjectKey, TraversalOperator};
 use hcl_edit::{Formatted, Span};
 
 use self::call::function;
@@ -446,6 +446,13 @@ fn object(items: &hcl_edit::expr::Object, origin: &Origin, scope: &Scope<'_>) ->
         let name = match (duplicates::plain(key, origin), key) {
             (Some(name), _) => name,
             (None, ObjectKey::Ident(ident)) => ident.value().to_string(),
+            (None, ObjectKey::Expression(expr)) if is_ambiguous_key(expr) => {
+                let key = text_of(expr, origin);
+                let message = format!(
+                    "the key `{key}` is ambiguous: write `{key:?}` for this text, or `({key})` for its value"
+                );
+                return Err(fault(origin.site(expr.span()), message));
+            }
             (None, ObjectKey::Expression(expr)) => match eval_part(expr, origin, scope, &mut size)?
             {
                 // With an unknown key, all attributes of the object are uncertain.
@@ -464,6 +471,21 @@ fn object(items: &hcl_edit::expr::Object, origin: &Origin, scope: &Scope<'_>) ->
         attributes.insert(name, eval_part(value.expr(), origin, scope, &mut size)?);
     }
     Ok(Value::Object(attributes))
+}
+
+/// Returns whether a key is a name with only constant steps, e.g. `a.b`, `port.80` or `a[0]`. HCL refuses it, even if
+/// the name exists.
+fn is_ambiguous_key(key: &Expression) -> bool {
+    let Expression::Traversal(traversal) = key else {
+        return false;
+    };
+    let mut steps = traversal.operators.iter();
+    traversal.expr.is_variable()
+        && steps.all(|step| match step.value() {
+            TraversalOperator::GetAttr(_) | TraversalOperator::LegacyIndex(_) => true,
+            TraversalOperator::Index(index) => index.is_number() || index.is_str(),
+            _ => false,
+        })
 }
 
 fn conditional_value(

@@ -602,3 +602,34 @@ fn a_job_that_is_too_large_gets_one_error_before_it_is_built() {
         );
     }
 }
+
+/// Nomad 1.6.3 and 1.11.3 accept and refuse the same keys.
+#[test]
+fn a_key_with_a_dot_needs_quotes_or_parentheses() {
+    let messages = |key: &str| {
+        let labels = format!("labels = {{ {key} = \"web\" }}\nimage");
+        let job = PLAIN
+            .replace("raw_exec", "docker")
+            .replace("command", &labels);
+        let text = format!("{job}locals {{\n a = \"x\"\n l = [\"x\"]\n}}\n");
+        messages_of(&text, &Ground::default())
+    };
+    assert_eq!(
+        messages("port.80"),
+        [
+            "error: a.nomad.hcl:9:18: the key `port.80` is ambiguous: write `\"port.80\"` for this text, or `(port.80)` for its value"
+        ]
+    );
+    for key in ["port.a", "local.a", "local.l[0]", "local[\"a\"]"] {
+        assert!(messages(key).concat().contains("is ambiguous"), "{key}");
+    }
+    for key in [
+        "\"port.80\"",
+        "(local.a)",
+        "local.l[0 + 0]",
+        "upper(local.a)",
+        "[\"a\"][0]",
+    ] {
+        assert_eq!(messages(key), [""; 0], "{key}");
+    }
+}
