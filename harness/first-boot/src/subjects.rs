@@ -181,13 +181,7 @@ impl<'a> Answers<'a> {
         let known_or = |value: Option<&String>, default: &str| {
             value.map_or(default, String::as_str).to_owned()
         };
-        let tags = machine
-            .tags
-            .iter()
-            .filter(|(_, value)| !value.contains('<'));
-        let mut tags: BTreeMap<_, _> = tags
-            .map(|(key, value)| (key.clone(), value.clone()))
-            .collect();
+        let mut tags = machine.known_tags();
         if machine.address.contains("aws_autoscaling_group.") {
             let group = machine.scaling_group.clone();
             tags.insert(GROUP_TAG.to_owned(), group.unwrap_or_else(|| name(machine)));

@@ -2,6 +2,7 @@
 
 mod parse;
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::LazyLock;
 
@@ -19,6 +20,9 @@ use crate::terraform::value::Value;
 #[derive(Clone, Debug, Default)]
 pub struct AgentFiles {
     files: Vec<ParsedFile>,
+    /// The machine's tags whose values are unknown, for [`Machine::known_tag`](super::Machine::known_tag). They are
+    /// stored here because users can construct a `Machine`, so it cannot get a private field.
+    pub(super) unknown_tags: BTreeSet<String>,
     /// Files that look like the agent's but do not parse.
     pub unreadable: Vec<Unreadable>,
     /// Files of the agent that a later command changes, so their content is unknown: path, line of the

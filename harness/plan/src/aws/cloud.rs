@@ -62,6 +62,10 @@ fn simulate_cloud(
     let mut searched_regions = BTreeSet::new();
     let mut keys = BTreeSet::new();
     for text in texts {
+        let mut machines = cluster.machines.iter();
+        if text.contains(['$', '`']) || machines.any(|one| one.user_data.may_be_unknown(text)) {
+            return Err("their search text is unknown before the machine starts".to_owned());
+        }
         let arguments = parse_join_text(text)?;
         searched_regions.extend(arguments.get("region").cloned());
         keys.extend(arguments.get("tag_key").cloned());
@@ -92,7 +96,7 @@ fn simulate_cloud(
     let mut machines = Vec::new();
     for machine in &cluster.machines {
         let unknown = |key: &&String| match machine.tags.get(*key) {
-            Some(tag) => tag.contains('<'),
+            Some(_) => machine.known_tag(key).is_none(),
             None => !machine.tags_whole,
         };
         if let Some(key) = keys.iter().find(unknown) {
@@ -124,9 +128,6 @@ fn is_region(text: &str) -> bool {
 
 /// Parses a join text. The error says why it is not supported here.
 fn parse_join_text(text: &str) -> Result<BTreeMap<String, String>, String> {
-    if text.contains(['<', '$', '`']) {
-        return Err("their search text is unknown before the machine starts".to_owned());
-    }
     if !text.contains('=') {
         return Err("they also contain addresses".to_owned());
     }
@@ -175,10 +176,7 @@ fn describe_machine(
         instance_type: known(&machine.instance_type, "t3.small"),
         image: known(&machine.image, "ami-00000000000000000"),
         zone: machine.zone(region),
-        tags: { machine.tags.iter() }
-            .filter(|(_, value)| !value.contains('<'))
-            .map(|(key, value)| (key.clone(), value.clone()))
-            .collect(),
+        tags: machine.known_tags(),
         metadata: machine
             .metadata
             .endpoint

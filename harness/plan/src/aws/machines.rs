@@ -56,7 +56,8 @@ pub struct Machine {
     /// Networks of its possible subnets; empty if any of them is unknown.
     #[serde(skip)]
     pub networks: Vec<Subnet>,
-    /// Tags, including the provider's default tags. Unknown values are written as `<expression>`.
+    /// Tags, including the provider's default tags. Unknown values are written as `<expression>`. Known ones
+    /// may look the same: [`Machine::known_tag`] distinguishes them.
     #[serde(skip)]
     pub tags: BTreeMap<String, String>,
     /// The same tags for output, without the values of sensitive variables.
@@ -168,6 +169,20 @@ pub struct UserData {
 }
 
 impl Machine {
+    /// Returns the value of a tag; `None` if the machine does not have it, or if any part of it is unknown.
+    #[must_use]
+    pub fn known_tag(&self, name: &str) -> Option<&String> {
+        let value = self.tags.get(name)?;
+        (!self.agent.unknown_tags.contains(name)).then_some(value)
+    }
+
+    /// Returns the tags whose values are known.
+    #[must_use]
+    pub fn known_tags(&self) -> BTreeMap<String, String> {
+        let known = |name: &String| Some((name.clone(), self.known_tag(name)?.clone()));
+        self.tags.keys().filter_map(known).collect()
+    }
+
     /// Returns each machine of a group separately, with a number in its name. Without a known name, a
     /// machine is named after its resource.
     #[must_use]
@@ -238,7 +253,9 @@ impl Machine {
     /// Replaces the agent's configuration, which was parsed from the user data, with the files that
     /// executing the user data created, given as path and text.
     pub fn booted(&mut self, files: &[(String, String)]) {
+        let unknown_tags = std::mem::take(&mut self.agent.unknown_tags);
         self.agent = AgentFiles::left(files, &self.agent);
+        self.agent.unknown_tags = unknown_tags;
         let text = self.user_data.text.as_deref().unwrap_or_default();
         let downloads = self
             .agent
@@ -269,6 +286,12 @@ fn complete_address(text: &str, end: &str) -> Option<String> {
 }
 
 impl UserData {
+    /// Returns whether a part of the text may contain an unknown value. If the whole text is known, `<` is just a
+    /// character.
+    pub(crate) fn may_be_unknown(&self, part: &str) -> bool {
+        !self.unknown.is_empty() && part.contains('<')
+    }
+
     /// Returns what is unknown, and how to set it.
     #[must_use]
     pub fn describe_unknown(&self) -> String {

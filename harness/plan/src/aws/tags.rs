@@ -1,6 +1,6 @@
 //! Determines which tags AWS gives to a machine.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::machine_definition::MachineDefinition;
 use crate::terraform::Configuration;
@@ -11,6 +11,8 @@ use crate::terraform::value::Value;
 pub(super) struct Tags {
     /// Tags that the machine itself gets. Unknown values are written as `<expression>`.
     pub own: BTreeMap<String, String>,
+    /// The names of those in `own` whose values are unknown.
+    pub unknown: BTreeSet<String>,
     /// Whether all tags are known.
     pub is_complete: bool,
     /// Tags that help to determine the machine's role: its own, and those of its spot request.
@@ -35,7 +37,7 @@ impl Tags {
                 if kind.and_then(Value::as_str) == Some("instance") {
                     let given = specification.attribute("tags");
                     is_complete &= !is_unknown(given);
-                    all.extend(tag_texts(given));
+                    all.extend(tag_values(given));
                 }
             }
         }
@@ -43,28 +45,33 @@ impl Tags {
             "aws_autoscaling_group" => {
                 is_complete &=
                     !is_unknown(resource.field("tag")) && !is_unknown(resource.field("tags"));
-                all.extend(tags_of_group(resource));
+                let (tags, are_keys_known) = tags_of_group(resource);
+                is_complete &= are_keys_known;
+                all.extend(tags);
             }
             kind => {
                 let defaults = default_tags(configuration, &resource.provider);
                 is_complete &=
                     !is_unknown(resource.field("tags")) && !is_unknown(resource.field("tags_all"));
                 is_complete &= !is_unknown(defaults);
-                all.extend(tag_texts(defaults));
-                all.extend(tag_texts(resource.field("tags")));
+                all.extend(tag_values(defaults));
+                all.extend(tag_values(resource.field("tags")));
                 if kind == "aws_spot_instance_request" {
                     return Self {
                         own: BTreeMap::new(),
+                        unknown: BTreeSet::new(),
                         is_complete: true,
-                        role_hints: all,
+                        role_hints: texts(&all),
                     };
                 }
             }
         }
+        let unknown = all.iter().filter(|(_, value)| value.unknown("").is_some());
         Self {
-            own: all.clone(),
+            own: texts(&all),
+            unknown: unknown.map(|(name, _)| name.clone()).collect(),
             is_complete,
-            role_hints: all,
+            role_hints: texts(&all),
         }
     }
 }
@@ -79,8 +86,13 @@ fn default_tags<'c>(configuration: &'c Configuration, provider: &str) -> Option<
     }
 }
 
-fn tag_texts(value: Option<&Value>) -> BTreeMap<String, String> {
-    let tags = value.and_then(Value::attributes).into_iter().flatten();
+fn tag_values(value: Option<&Value>) -> BTreeMap<String, Value> {
+    let tags = value.and_then(Value::attributes);
+    tags.cloned().unwrap_or_default()
+}
+
+fn texts(tags: &BTreeMap<String, Value>) -> BTreeMap<String, String> {
+    let tags = tags.iter();
     tags.map(|(name, value)| (name.clone(), text_or_expression(value)))
         .collect()
 }
@@ -92,8 +104,9 @@ fn text_or_expression(value: &Value) -> String {
 }
 
 /// Returns the tags that a group gives its machines: `tag` blocks with `propagate_at_launch`. Up to
-/// version 4 of the provider, `tags` is a list of such elements, and the flag may be a text.
-fn tags_of_group(group: &Resource) -> BTreeMap<String, String> {
+/// version 4 of the provider, `tags` is a list of such elements, and the flag may be a text. Also returns
+/// whether the key and the flag of each tag are known.
+fn tags_of_group(group: &Resource) -> (BTreeMap<String, Value>, bool) {
     let mut listed = Vec::new();
     for name in ["tag", "tags"] {
         flatten(group.field(name), &mut listed);
@@ -101,10 +114,21 @@ fn tags_of_group(group: &Resource) -> BTreeMap<String, String> {
     let tag = |tag: &&Value| {
         let propagates = tag.attribute("propagate_at_launch")?.to_text()?;
         let key = tag.attribute("key")?.to_text()?;
-        let value = text_or_expression(tag.attribute("value")?);
+        let value = tag.attribute("value")?.clone();
         (propagates == "true" || propagates == "1").then_some((key, value))
     };
-    listed.iter().filter_map(tag).collect()
+    let is_unknown = |tag: &&Value| {
+        let parts = [
+            Some(*tag),
+            tag.attribute("key"),
+            tag.attribute("propagate_at_launch"),
+        ];
+        parts
+            .iter()
+            .any(|part| matches!(part, Some(Value::Unknown(_))))
+    };
+    let tags = listed.iter().filter_map(tag).collect();
+    (tags, !listed.iter().any(is_unknown))
 }
 
 /// Returns the elements of a list, including those of nested lists. Terraform 0.11 used

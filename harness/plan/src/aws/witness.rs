@@ -114,10 +114,11 @@ impl Witness {
             let sides = [machine, twin].map(|one| tag(one, name));
             self.compare_values(machine, &format!("the tag `{name}`"), sides);
         }
-        if !machine.tags_whole && !twin.tags_whole {
-            let unknown = || Side::Unknown("some of them are unknown".to_owned());
-            self.compare_values(machine, "additional tags", [unknown(), unknown()]);
-        }
+        let additional = sides_of(|one| match one.tags_whole {
+            true => Side::Nothing,
+            false => Side::Unknown("some of them are unknown".to_owned()),
+        });
+        self.compare_values(machine, "additional tags", additional);
     }
 
     fn compare_values(&mut self, machine: &Machine, what: &str, sides: [Side; 2]) {
@@ -173,8 +174,7 @@ fn digest(data: &UserData) -> Side {
 
 fn tag(machine: &Machine, name: &str) -> Side {
     match machine.tags.get(name) {
-        // Unknown values contain their expression in brackets.
-        Some(value) if value.contains('<') => Side::Unknown(value.clone()),
+        Some(value) if machine.known_tag(name).is_none() => Side::Unknown(value.clone()),
         Some(value) => Side::Value(value.clone()),
         None if machine.tags_whole => Side::Nothing,
         None => Side::Unknown("some tags are unknown".to_owned()),
@@ -204,6 +204,10 @@ resource "aws_instance" "server" {{
 }}
 "#
         );
+        parsed(&text)
+    }
+
+    fn parsed(text: &str) -> AwsCluster {
         let scratch = tempfile::tempdir().unwrap();
         std::fs::write(scratch.path().join("main.tf"), text).unwrap();
         let configuration = read(scratch.path(), &Inputs::default()).unwrap();
@@ -228,5 +232,43 @@ resource "aws_instance" "server" {{
             !differences.contains("s3cr3t") && !differences.contains("0th3r0ne"),
             "{differences}"
         );
+    }
+
+    #[test]
+    fn a_tag_is_unknown_because_of_its_value_not_its_text() {
+        let owner = |text: &str| cluster("\"ami-1\"", text);
+        let witness = owner("A <a@example.com>").against(&owner("B <b@example.com>"));
+        assert_eq!(
+            (witness.differences.len(), witness.not_compared.len()),
+            (2, 0)
+        );
+        assert_eq!(owner("<a>").against(&owner("<a>")).alike, 2);
+    }
+
+    #[test]
+    fn a_machine_with_unknown_tags_is_not_completely_equal() {
+        let group = |key: &str, value: &str| {
+            let tag =
+                format!("tag {{\nkey = {key}\nvalue = {value}\npropagate_at_launch = true\n}}");
+            parsed(&format!(
+                "data \"aws_ami\" \"any\" {{}}\nresource \"aws_autoscaling_group\" \"server\" {{\nmin_size = 1\n{tag}\n}}"
+            ))
+        };
+        let counts = |one: &AwsCluster, other: &AwsCluster| {
+            let witness = one.against(other);
+            (
+                witness.alike,
+                witness.alike_in_part,
+                witness.differences.len(),
+            )
+        };
+        let known = group("\"a\"", "\"b\"");
+        assert_eq!(counts(&known, &known), (1, 0, 0));
+        let mut unknown_value = group("\"a\"", "data.aws_ami.any.id");
+        unknown_value.machines[0].booted(&[]);
+        assert_eq!(counts(&unknown_value, &known), (0, 1, 0));
+        let unknown_key = group("data.aws_ami.any.id", "\"b\"");
+        assert_eq!(counts(&unknown_key, &known), (0, 1, 0));
+        assert_eq!(counts(&unknown_key, &group("null", "\"b\"")), (0, 1, 0));
     }
 }

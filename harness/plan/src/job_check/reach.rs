@@ -96,7 +96,7 @@ fn datacenter(machine: &Machine) -> Option<String> {
         Some(setting) => setting
             .value
             .to_text()
-            .filter(|name| !name.contains(['$', '<', '`'])),
+            .filter(|name| !name.contains(['$', '`']) && !machine.user_data.may_be_unknown(name)),
     }
 }
 

@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use super::subject::{Subject, agent_site, per_place};
+use super::subject::{Subject, agent_site, is_filled_in, per_place};
 use super::{Effect, Hit, Rule, Severity, commands};
 use crate::spec::Role;
 use crate::terraform::aws::Machine;
@@ -113,5 +113,5 @@ fn user(machine: &Machine) -> Option<String> {
     let mut units = units.filter(|file| file.path.contains("/systemd/") && file.edited.is_none());
     let unit = units.find(|file| STARTS.is_match(&file.content))?;
     let user = USER.captures(&unit.content)?["user"].to_owned();
-    (!user.contains(['$', '<'])).then_some(user)
+    (!is_filled_in(machine, &user)).then_some(user)
 }

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use super::subject::{Subject, agent_site, per_place};
+use super::subject::{Subject, agent_site, is_filled_in, per_place};
 use super::{Effect, Hit, Rule, Severity};
 use crate::spec::Role;
 use crate::terraform::aws::{Fact, Machine, may_not_describe};
@@ -211,7 +211,7 @@ fn check_region(subject: &Subject<'_>) -> Vec<Hit> {
     let joins = cloud_joins(subject).into_iter();
     per_place(joins.filter_map(|(machine, arguments, site)| {
         let searched_region = arguments.get("region")?;
-        let known = !searched_region.contains(['<', '$']);
+        let known = !is_filled_in(machine, searched_region);
         (known && !regions.contains(searched_region)).then(|| {
             let message =
                 format!("searches for servers in `{searched_region}`, but the machines are in {machine_regions}");
@@ -290,25 +290,26 @@ fn check_tags(
     what: &str,
 ) -> Vec<Hit> {
     let joins = cloud_joins(subject);
-    let tags: Vec<(&String, &String)> = joins
-        .iter()
-        .filter_map(|(_, arguments, _)| {
-            Some((arguments.get("tag_key")?, arguments.get("tag_value")?))
-        })
-        .collect();
-    let Some((key, value)) = tags.first() else {
+    let searched = joins.iter().find_map(|(machine, arguments, _)| {
+        Some((
+            machine,
+            arguments.get("tag_key")?,
+            arguments.get("tag_value")?,
+        ))
+    });
+    let Some((searcher, key, value)) = searched else {
         return Vec::new();
     };
-    if value.contains('<') || value.contains('$') {
+    if is_filled_in(searcher, key) || is_filled_in(searcher, value) {
         return Vec::new();
     }
     per_place(subject.machines().iter().filter_map(|machine| {
-        let tag = machine.tags.get(*key);
+        let tag = machine.tags.get(key);
         if tag.is_none() && !machine.tags_whole {
             return None;
         }
         // An unknown value may be the right one.
-        let has = tag.is_some_and(|tag| tag == *value || tag.contains('<'));
+        let has = tag.is_some_and(|tag| tag == value || machine.known_tag(key).is_none());
         let explanation = match machine.address.contains("aws_spot_instance_request.") {
             true => ": the tags of a spot request stay on it, and its instance has none",
             false => "",

@@ -241,6 +241,11 @@ pub(super) fn list_names(names: &[String]) -> String {
     }
 }
 
+/// Returns whether a text from a machine's user data may contain a variable of the shell, or an unknown value.
+pub(super) fn is_filled_in(machine: &Machine, text: &str) -> bool {
+    text.contains('$') || machine.user_data.may_be_unknown(text)
+}
+
 /// Returns whether a machine's user data certainly does not write a file that the agent reads. Parts that
 /// only the shell knows may write it: a variable in a path, a whole folder, or a program from the image.
 pub(super) fn is_never_written(machine: &Machine, path: &str) -> bool {
@@ -250,7 +255,8 @@ pub(super) fn is_never_written(machine: &Machine, path: &str) -> bool {
     };
     let harmless = ["`users`", "`groups`", "`ssh_"];
     let is_harmless = |what: &String| harmless.iter().any(|known| what.starts_with(known));
-    if !path.starts_with('/') || path.contains(['$', '<']) || !data.unread.iter().all(is_harmless) {
+    if !path.starts_with('/') || is_filled_in(machine, path) || !data.unread.iter().all(is_harmless)
+    {
         return false;
     }
     // The agent's own configuration contains the path, but does not write the file.

@@ -4,7 +4,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use semver::Version;
 
-use super::subject::{Subject, agent_site, is_never_written, per_place};
+use super::subject::{Subject, agent_site, is_filled_in, is_never_written, per_place};
 use super::{Effect, Hit, Rule, Severity};
 use crate::spec::Role;
 use crate::terraform::aws::{Machine, Setting, Unreadable};
@@ -312,8 +312,7 @@ fn gossip_key(subject: &Subject<'_>) -> Vec<Hit> {
         .filter_map(|machine| {
             let setting = machine.agent.get("server.encrypt")?;
             let text = setting.value.to_text()?;
-            // The shell sets it, or it contains an unknown value.
-            if text.contains('$') || text.contains('<') {
+            if is_filled_in(machine, &text) {
                 return None;
             }
             let problem = match STANDARD.decode(&text) {

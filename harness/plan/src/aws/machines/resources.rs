@@ -104,18 +104,15 @@ fn machine(
     let grouped = resource.id.kind == "aws_autoscaling_group";
     let definition = MachineDefinition::of(resource, grouped, configuration);
     let user_data = user_data(&definition, &resource.site);
-    let agent = user_data
+    let mut agent = user_data
         .text
         .as_deref()
         .map(|text| AgentFiles::read(&user_data.files, text, &user_data.site, places))
         .unwrap_or_default();
     let tags = Tags::of(configuration, resource, &definition);
-    let tag = if resource.field("tag").is_some() {
-        "tag"
-    } else {
-        "tags"
-    };
-    let tags_site = resource.site_of(if grouped { tag } else { "tags" });
+    agent.unknown_tags = tags.unknown;
+    let has_blocks = grouped && resource.field("tag").is_some();
+    let tags_site = resource.site_of(if has_blocks { "tag" } else { "tags" });
     let shown_hints = secrets.shown(&tags.role_hints);
     let script = user_data.run.as_deref();
     let hints = (&tags.role_hints, &shown_hints);
