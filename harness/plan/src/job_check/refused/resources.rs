@@ -20,7 +20,7 @@ pub(super) fn validate(resources: &JobFileBlock, verdict: &mut Verdict) {
     verdict.refuse_if(cores < 0 && verdict.since(&[(2, 0, 5)]), at, message);
     if let Some(memory) = resources.int("memory", MEMORY_MB) {
         let most = resources.int("memory_max", 0).unwrap_or(0);
-        let is_unlimited = most == NO_LIMIT && verdict.since(&[(2, 0, 4)]);
+        let is_unlimited = most == NO_LIMIT && verdict.since(&[(1, 7, 3)]);
         let message =
             format!("MemoryMaxMB value ({most}) should be larger than MemoryMB value ({memory})");
         let wrong = most != 0 && !is_unlimited && most < memory;

@@ -449,7 +449,18 @@ const BY_RELEASE: &[(&str, &str, &str, Releases)] = &[
         "task",
         "resources {\n memory = 100\n memory_max = -1\n}",
         "MemoryMaxMB",
-        &[("2.0.3", true), ("2.0.4", false)],
+        &[
+            ("1.6.10", true),
+            ("1.7.2", true),
+            ("1.7.3", false),
+            ("1.11.3", false),
+        ],
+    ),
+    (
+        "group",
+        "count = 50001",
+        "`job_max_count`",
+        &[("1.10.5", false), ("1.11.0", true)],
     ),
     (
         "group",
@@ -719,4 +730,19 @@ fn extreme_numbers_in_job_files_are_handled() {
     }
     assert!(checked_files > 500, "{checked_files}");
     assert_eq!(errors(text, None), [""; 0]);
+}
+
+#[test]
+fn the_limit_of_the_count_applies_to_all_groups_together() {
+    let warnings = |other: u32| {
+        let group =
+            format!("group \"h\" {{\ncount = {other}\ntask \"t\" {{\ndriver = \"exec\"\n}}\n}}");
+        let found = checked(&with("job", &group), None);
+        assert!(!found.is_refused(), "{:#?}", found.findings);
+        let findings = found.findings.into_iter();
+        findings
+            .filter(|one| one.message.contains("`job_max_count`"))
+            .count()
+    };
+    assert_eq!((warnings(49_999), warnings(50_000)), (0, 1));
 }

@@ -6,8 +6,31 @@ use agent::types::{Job, Task, TaskGroup};
 use super::group::Group;
 use super::{Severity, Verdict, places};
 
+/// The default of the servers' `job_max_count`.
+const JOB_MAX_COUNT: i64 = 50_000;
+
+/// Warns of more allocations than servers accept by default. It is no error, because they can raise the limit.
+fn check_total_count(job: &Job, block: &JobFileBlock, verdict: &mut Verdict) {
+    let counts = job.task_groups.iter().map(|group| group.count);
+    let total = counts.clone().fold(0, i64::saturating_add);
+    if total > JOB_MAX_COUNT && verdict.since(&[(1, 11, 0)]) {
+        let largest = counts
+            .zip(places::groups(block))
+            .max_by_key(|(count, _)| *count);
+        let message = format!(
+            "the counts of all groups add up to {total}: from Nomad 1.11.0 on, servers refuse more than \
+             {JOB_MAX_COUNT}, unless their `job_max_count` is higher"
+        );
+        verdict.warn(
+            largest.map_or(block.at, |(_, group)| group.place("count")),
+            message,
+        );
+    }
+}
+
 /// Reports warnings that depend on the whole job, with Nomad's default values.
 pub(super) fn check_job(job: &Job, block: &JobFileBlock, verdict: &mut Verdict) {
+    check_total_count(job, block, verdict);
     let groups = places::groups(block).map(|group| group.at);
     for (group, at) in job.task_groups.iter().zip(groups) {
         let parallel = group
