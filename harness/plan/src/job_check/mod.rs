@@ -6,6 +6,7 @@
 
 mod file;
 mod meaning;
+mod port_labels;
 mod reach;
 mod refused;
 mod versions;
@@ -264,6 +265,9 @@ pub fn check_with(file: &str, text: &str, ground: &Ground<'_>, values: &Values) 
             let understood = job.as_ref().filter(|_| !misread && !unevaluated);
             let written = jobspec::read_blocks(text, &body, &values);
             refused::validate(&written, understood, &mut log);
+            if understood.is_some() {
+                port_labels::check(&written, &mut log);
+            }
             if let Some(job) = &job {
                 meaning::check_values(&body, job, ground, &mut log);
                 if let Some(aws) = ground.aws {

@@ -633,3 +633,48 @@ fn a_key_with_a_dot_needs_quotes_or_parentheses() {
         assert_eq!(messages(key), [""; 0], "{key}");
     }
 }
+
+#[test]
+fn a_label_that_no_port_has_is_a_warning() {
+    let warnings = |mode: &str, config: &str| {
+        let network =
+            format!("network {{\nmode = \"{mode}\"\nport \"http\" {{}}\nport \"a-b\" {{}}\n}}");
+        let text = with(&network).replace("raw_exec", "docker");
+        let text = text.replace("command =", &format!("{config}\nimage ="));
+        let mut messages = messages_of(&text, &Ground::default());
+        messages.retain(|one| !one.starts_with("note"));
+        messages
+    };
+    assert_eq!(
+        warnings("host", r#"ports = ["http", "htp"]"#),
+        [
+            "warning: a.nomad.hcl:14:17: no network of the group has a port `htp` (did you mean `http`?): Nomad accepts the job, but the task fails"
+        ]
+    );
+    for (mode, config, end) in [
+        (
+            "bridge",
+            r#"ports = ["htp"]"#,
+            "nothing is published for it",
+        ),
+        (
+            "host",
+            r#"args = ["-p", "${NOMAD_PORT_htp}"]"#,
+            "does not set `NOMAD_PORT_htp`",
+        ),
+        (
+            "host",
+            "image = \"a\"\n}\nenv {\nA = \"${NOMAD_HOST_ADDR_db}\"",
+            "does not set `NOMAD_HOST_ADDR_db`",
+        ),
+    ] {
+        let found = warnings(mode, config);
+        assert!(found.len() == 1 && found[0].ends_with(end), "{found:?}");
+    }
+    for config in [
+        r#"ports = ["http", "a-b", "${NOMAD_META_port}"]"#,
+        r#"args = ["${NOMAD_PORT_a_b}", "${NOMAD_ADDR_a-b}", "${NOMAD_UPSTREAM_PORT_db}"]"#,
+    ] {
+        assert_eq!(warnings("host", config), [""; 0], "{config}");
+    }
+}

@@ -61,8 +61,8 @@ pub(super) const RULES: &[Rule] = &[
         id: "job-port-unreachable",
         severity: Severity::Warning,
         effect: Effect::Jobs,
-        why: "the task runs, but cannot be reached from other machines",
-        mend: "in the clients' security group, allow the port from where it is used",
+        why: "the task cannot be reached on this port from other machines",
+        mend: "declare the port in the group's `network`, and in the clients' security group, allow it from where it is used",
         check: |subject| hits_about(subject, job_check::Severity::Warning, &[About::Port]),
     },
     Rule {

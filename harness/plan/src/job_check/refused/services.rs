@@ -282,11 +282,15 @@ fn warn_of_unknown_port(service: &JobFileBlock, group: &Group<'_>, verdict: &mut
     let is_filled_in = port.contains("${") || port.starts_with("connect-");
     let networks = group.networks();
     let of_tasks = group.tasks.iter().flat_map(networks_of_task);
-    let mut all = networks.into_iter().chain(of_tasks);
-    let is_known = all.any(|network| network.blocks("port").any(|one| one.label() == port));
-    if !is_filled_in && !is_known && port.parse::<i64>().is_err() {
+    let all = networks.into_iter().chain(of_tasks);
+    let labels: Vec<&str> = all
+        .flat_map(|network| network.blocks("port"))
+        .map(JobFileBlock::label)
+        .collect();
+    if !is_filled_in && !labels.contains(&port.as_str()) && port.parse::<i64>().is_err() {
+        let hint = crate::spelling::suggest(&port, labels);
         let message = format!(
-            "no network of the group has a port `{port}`: Nomad accepts the job, but does not register the service"
+            "no network of the group has a port `{port}`{hint}: Nomad accepts the job, but does not register the service"
         );
         verdict.warn(service.place("port"), message);
     }

@@ -1,0 +1,134 @@
+//! Checks that the labels of ports that a task uses exist. Servers do not check this, so a mistake appears only on the
+//! client.
+
+use std::collections::BTreeSet;
+use std::sync::LazyLock;
+
+use agent::jobspec::JobFileBlock;
+use regex::Regex;
+
+use super::{About, FindingLog, Severity};
+use crate::spelling::suggest;
+
+/// A variable that the client sets for each port.
+static PORT_VARIABLE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"\$\{(?<name>NOMAD_(?:HOST_|ALLOC_)?(?:PORT|ADDR|IP)_(?<label>[\w-]+))\}")
+        .expect("a valid pattern")
+});
+
+/// Checks a file in which all blocks are known.
+pub(super) fn check(file: &JobFileBlock, log: &mut FindingLog<'_>) {
+    let no_group = JobFileBlock::default();
+    for job in file.blocks("job") {
+        for group in job.blocks("group") {
+            check_tasks(group, &group.blocks("task").collect::<Vec<_>>(), log);
+        }
+        for task in job.blocks("task") {
+            check_tasks(&no_group, &[task], log);
+        }
+    }
+}
+
+fn labels(owner: &JobFileBlock) -> impl Iterator<Item = &str> {
+    let ports = owner.blocks("network").flat_map(|network| {
+        network
+            .blocks("port")
+            .chain(network.blocks("reserved_ports"))
+    });
+    ports.map(JobFileBlock::label)
+}
+
+fn check_tasks(group: &JobFileBlock, tasks: &[&JobFileBlock], log: &mut FindingLog<'_>) {
+    let resources = tasks.iter().flat_map(|task| task.blocks("resources"));
+    // Ports in `resources` are deprecated, and have other rules.
+    if resources.flat_map(labels).next().is_some() {
+        return;
+    }
+    let known: BTreeSet<&str> = labels(group).collect();
+    let mut modes = group.blocks("network").map(|network| network.text("mode"));
+    let is_host = modes.all(|mode| matches!(mode.as_deref(), Some("" | "host")));
+    for task in tasks {
+        check_published(task, &known, is_host, log);
+        check_variables(task, &known, log);
+    }
+}
+
+/// Returns whether servers add a port with this label, for Consul Connect.
+fn is_added(label: &str) -> bool {
+    ["connect-", "connect_", "svc_"]
+        .iter()
+        .any(|begin| label.starts_with(begin))
+}
+
+fn no_such_port(label: &str, known: &BTreeSet<&str>) -> String {
+    let hint = suggest(label, known.iter().copied());
+    format!("no network of the group has a port `{label}`{hint}")
+}
+
+/// Checks `ports` of a container.
+fn check_published(
+    task: &JobFileBlock,
+    known: &BTreeSet<&str>,
+    is_host: bool,
+    log: &mut FindingLog<'_>,
+) {
+    let is_container = matches!(task.text("driver").as_deref(), Some("docker" | "podman"));
+    let Some(config) = task.block("config").filter(|_| is_container) else {
+        return;
+    };
+    for label in config.texts("ports").unwrap_or_default() {
+        if known.contains(label.as_str()) || label.contains("${") || is_added(&label) {
+            continue;
+        }
+        let effect = match is_host {
+            true => "Nomad accepts the job, but the task fails",
+            false => "nothing is published for it",
+        };
+        let message = format!("{}: {effect}", no_such_port(&label, known));
+        log.report(
+            config.place("ports"),
+            Severity::Warning,
+            About::Port,
+            message,
+        );
+    }
+}
+
+/// Checks `${NOMAD_PORT_label}` and similar variables in the task's command and environment.
+fn check_variables(task: &JobFileBlock, known: &BTreeSet<&str>, log: &mut FindingLog<'_>) {
+    let environment = task.map("env");
+    let mut texts: Vec<(usize, String)> = Vec::new();
+    for (name, value) in &environment {
+        let at = task
+            .block("env")
+            .map_or_else(|| task.place("env"), |block| block.place(name));
+        texts.push((at, value.clone()));
+    }
+    if let Some(config) = task.block("config") {
+        texts.extend(
+            config
+                .text("command")
+                .map(|text| (config.place("command"), text)),
+        );
+        texts.extend(
+            config
+                .texts("args")
+                .map(|all| (config.place("args"), all.join(" "))),
+        );
+    }
+    // In the names of variables, `_` replaces other signs.
+    let cleaned = |label: &str| label.replace(|c: char| !c.is_ascii_alphanumeric(), "_");
+    for (at, text) in texts {
+        for found in PORT_VARIABLE.captures_iter(&text) {
+            let (name, label) = (&found["name"], &found["label"]);
+            let exists = known.iter().any(|one| cleaned(one) == cleaned(label));
+            if !exists && !is_added(label) && !environment.contains_key(name) {
+                let message = format!(
+                    "{}: Nomad does not set `{name}`",
+                    no_such_port(label, known)
+                );
+                log.report(at, Severity::Warning, About::Port, message);
+            }
+        }
+    }
+}
