@@ -111,6 +111,14 @@ const ADVISORIES: &[Advisory] = &[
         (1, 11, 2),
         "deploying a system job can crash the leader",
     ),
+    // Seen on 1.11.3. The changelog does not mention it: the fix is in `nomad/plan_apply.go`. No source says that
+    // an Enterprise build of 1.11 has it.
+    fault(
+        Kind::Broken,
+        (1, 11, 2),
+        (2, 0, 0),
+        "purging a job while it is being scheduled can crash the leader",
+    ),
     fault(
         Kind::Faulty,
         (2, 0, 1),
@@ -301,8 +309,11 @@ mod tests {
             ("1.4.0", "crash during the upgrade", "1.4.1"),
             ("1.7.0", "keys are not copied", "1.7.2"),
             ("1.9.2", "lose the cluster's whole state", "1.9.3"),
-            ("1.11.0", "crash the leader", "1.11.2"),
-            ("1.11.1", "crash the leader", "1.11.2"),
+            // 1.11.2 fixes this crash, but has the next one.
+            ("1.11.0", "deploying a system job", "2.0.0"),
+            ("1.11.1", "deploying a system job", "2.0.0"),
+            ("1.11.2", "purging a job", "2.0.0"),
+            ("1.11.3", "purging a job", "2.0.0"),
             ("2.0.1", "node pool `all`", "2.0.2"),
         ] {
             let warning = &cautions(&version(bad))[0];
