@@ -83,11 +83,11 @@ variable "raw_exec" {
 variable "nomad_version" {
   description = "Version of Nomad, without `+ent`."
   type        = string
-  default     = "2.0.5"
+  default     = "2.1.1"
 
   validation {
     condition     = can(regex("^[0-9]+\\.[0-9]+\\.[0-9]+$", var.nomad_version))
-    error_message = "Use three numbers, e.g. 2.0.5. To choose the edition, set `nomad_edition`."
+    error_message = "Use three numbers, e.g. 2.1.1. To choose the edition, set `nomad_edition`."
   }
   validation {
     # Before 1.9.4, an agent stops looking for its servers after the first error. Such an error happens if AWS

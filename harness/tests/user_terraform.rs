@@ -422,3 +422,40 @@ fn a_configuration_that_is_too_large_is_an_error_before_it_is_built() {
         assert!(text.contains(expected), "{body}: {text}");
     }
 }
+
+#[test]
+fn removed_keys_and_unknown_versions_are_reported_by_plan_and_lint() {
+    let output = |command: &str, version: &str| {
+        let main = format!(
+            r#"resource "aws_instance" "server" {{
+  user_data = <<-EOT
+    #!/bin/sh
+    dnf install -y nomad={version}-1
+    cat > /etc/nomad.d/nomad.hcl <<END
+    server {{
+      enabled    = true
+      retry_join = ["10.0.0.10"]
+    }}
+    END
+  EOT
+}}
+"#
+        );
+        rehearse(folder(&[("main.tf", &main)]).path(), &[command, "."], &[]).1
+    };
+    for command in ["plan", "lint"] {
+        for (version, expected) in [
+            ("2.0.7", [false, false]),
+            ("2.1.1", [true, false]),
+            ("2.2.0", [true, true]),
+        ] {
+            let text = output(command, version);
+            let reported = ["`server.retry_join` was removed", "is newer than 2.1.1"];
+            assert_eq!(
+                reported.map(|one| text.contains(one)),
+                expected,
+                "{command} {version}: {text}"
+            );
+        }
+    }
+}

@@ -129,7 +129,7 @@ run "enterprise_servers_get_the_licence" {
   }
 
   assert {
-    condition     = strcontains(local.user_data["server-1"], "2.0.5+ent") && strcontains(local.user_data["server-1"], "license.hclic")
+    condition     = strcontains(local.user_data["server-1"], "2.1.1+ent") && strcontains(local.user_data["server-1"], "license.hclic")
     error_message = "servers must install the Enterprise edition and the licence"
   }
   assert {

@@ -5,6 +5,7 @@
 //! Sources: Nomad's changelog and upgrade guide. The affected versions are from HashiCorp's CVE
 //! records, because the changelog of 2.0.4 uses other CVE numbers.
 
+use agent::jobspec::releases::NEWEST;
 use semver::Version;
 
 /// Major, minor and patch.
@@ -125,6 +126,21 @@ const ADVISORIES: &[Advisory] = &[
         (2, 0, 2),
         "requests for the node pool `all` are refused, and the UI's pages for clients and topology do not open",
     ),
+    // The records of the next two say that Enterprise 2.1.0 is fixed, but the fixes are in the notes of 2.1.1.
+    cve(
+        "CVE-2026-119168",
+        (1, 1, 0),
+        (2, 1, 1),
+        &[(1, 10, 18), (1, 11, 12)],
+        "a task can reach files of its host through a link when its data is migrated",
+    ),
+    cve(
+        "CVE-2026-107347",
+        (1, 1, 0),
+        (2, 1, 1),
+        &[(1, 10, 18), (1, 11, 12)],
+        "a task can write files of its host through a link in place of its payload or a log",
+    ),
     cve(
         "CVE-2026-14891",
         (1, 1, 0),
@@ -159,6 +175,13 @@ const ADVISORIES: &[Advisory] = &[
         (2, 0, 4),
         &[(1, 10, 14), (1, 11, 8)],
         "host volumes of another namespace can be deleted",
+    ),
+    cve(
+        "CVE-2026-102260",
+        (1, 1, 0),
+        (2, 1, 1),
+        &[(1, 10, 18), (1, 11, 12)],
+        "IDs, host volumes and scaling policies of other namespaces can be read",
     ),
     cve(
         "CVE-2025-4922",
@@ -268,11 +291,22 @@ pub fn is_cve(kind: Kind) -> bool {
     matches!(kind, Kind::Cve(_))
 }
 
+/// Returns the beginning of a note if a version is newer than all known ones. The caller adds what follows from it.
+#[must_use]
+pub fn newer_than_known(version: &Version) -> Option<String> {
+    let is_newer = version.cmp_precedence(&NEWEST).is_gt();
+    is_newer.then(|| {
+        format!("Nomad {version} is newer than {NEWEST}, the newest version that rehearse knows")
+    })
+}
+
 /// Returns warnings for a release: one sentence about its bugs and one about its vulnerabilities, if it
-/// has any.
+/// has any. For a release that is newer than all known ones, it says that they are unknown.
 #[must_use]
 pub fn cautions(version: &Version) -> Vec<String> {
-    let mut cautions = Vec::new();
+    let unknown = newer_than_known(version)
+        .map(|newer| format!("{newer}: its changes and its bugs are unknown"));
+    let mut cautions = Vec::from_iter(unknown);
     let faults = of(version, |kind| !is_cve(kind));
     if !faults.is_empty() {
         let what: Vec<&str> = faults.iter().map(|one| one.what).collect();
@@ -355,23 +389,36 @@ mod tests {
     #[test]
     fn the_recommended_release_has_no_known_vulnerability() {
         for (affected, instead) in [
-            ("1.1.0", "2.0.4"),
-            ("1.11.3", "2.0.4"),
-            ("1.8.21+ent", "1.10.14+ent"),
-            ("1.11.5+ent", "1.11.8+ent"),
-            ("2.0.5", "2.0.5"),
+            ("1.1.0", "2.1.1"),
+            ("1.11.3", "2.1.1"),
+            ("1.8.21+ent", "1.10.18+ent"),
+            ("1.11.5+ent", "1.11.12+ent"),
+            ("2.0.5", "2.1.1"),
+            ("2.1.0", "2.1.1"),
+            ("2.1.1", "2.1.1"),
         ] {
             let found = instead_of(&version(affected), is_cve);
             assert_eq!(found, version(instead), "{affected}");
         }
-        assert!(cautions(&version("2.0.5")).is_empty());
+        assert!(cautions(&version("2.1.1")).is_empty());
         let warnings = cautions(&version("2.0.3"));
         assert_eq!(
             warnings,
             [
-                "Nomad 2.0.3 has known vulnerabilities, fixed in 2.0.4: a Docker task can mount any \
-                 folder of its host (CVE-2026-14891) and 2 more"
+                "Nomad 2.0.3 has known vulnerabilities, fixed in 2.1.1: a task can reach files of its \
+                 host through a link when its data is migrated (CVE-2026-119168) and 5 more"
             ]
         );
+    }
+
+    #[test]
+    fn a_release_after_all_known_ones_is_not_called_safe() {
+        for newer in ["2.1.2", "2.2.0-beta.1", "3.0.0+ent"] {
+            let expected = format!(
+                "Nomad {newer} is newer than 2.1.1, the newest version that rehearse knows: its changes and its bugs are unknown"
+            );
+            assert_eq!(cautions(&version(newer)), [expected]);
+        }
+        assert_eq!(cautions(&version("2.1.1+ent")), [""; 0]);
     }
 }

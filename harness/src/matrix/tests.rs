@@ -72,7 +72,7 @@ fn all_problems_are_reported_at_once_with_their_positions() {
         "m.hcl:3:11: unknown trigger `weekly`",
         "m.hcl:5:15: Nomad `1.12.0` does not exist",
         "m.hcl:5:25: invalid version `one`",
-        "m.hcl:5:32: unknown Nomad release line `9.9.9`; the nearest known version is `2.0.5`",
+        "m.hcl:5:32: unknown Nomad release line `9.9.9`; the nearest known version is `2.1.1`",
         "m.hcl:6:21: unknown architecture `mips`",
         "m.hcl:7:35: unknown scenario `nap`",
         "m.hcl:8:3: unknown entry",

@@ -3,6 +3,7 @@
 use semver::Version;
 
 use super::keys::Key;
+use crate::advisories;
 use crate::spelling::nearest;
 
 /// Blocks in which Nomad silently ignores unknown keys: their types in `command/agent/config.go` and
@@ -91,7 +92,7 @@ pub fn fault(path: &str, version: Option<&Version>) -> Option<KeyFault> {
         return of_version(path, &parts, version?);
     };
     // Later versions may have other keys.
-    if version.is_some_and(|version| *version > agent::version::NEWEST) {
+    if version.and_then(advisories::newer_than_known).is_some() {
         return None;
     }
     let block = parts[..unknown - 1].join(".");
@@ -124,10 +125,12 @@ fn of_version(path: &str, parts: &[&str], version: &Version) -> Option<KeyFault>
         (None, None) => return None,
     };
     let block = parts[..parts.len() - 1].join(".");
+    let moved = Key::find(&format!("{block}.server_join.{}", parts[parts.len() - 1]));
+    let hint = moved.map_or_else(String::new, |key| format!(": use `{}`", key.path));
     Some(KeyFault {
         kind: KeyFaultKind::OtherVersion,
         fatal: !is_lenient(&block, Some(version)),
-        message: format!("`{path}` {when}, but this is {version}"),
+        message: format!("`{path}` {when}, but this is {version}{hint}"),
     })
 }
 
@@ -231,10 +234,11 @@ mod tests {
             assert_eq!(fault_of(path, "2.0.5"), None, "{path}");
         }
         assert_eq!(
-            fault_of("new_key", "2.0.6"),
+            fault_of("new_key", "2.1.2"),
             None,
             "a later version may have it"
         );
+        assert!(fault_of("new_key", "2.1.1+ent").is_some());
     }
 
     #[test]
@@ -262,5 +266,17 @@ mod tests {
         assert!(fault_of(gc, "1.4.4").is_some());
         assert_eq!(fault_of(gc, "1.4.5"), None);
         assert_eq!(fault_of(gc, "1.5.0"), None);
+    }
+
+    #[test]
+    fn the_old_keys_for_joining_end_with_nomad_2_0() {
+        for name in ["retry_interval", "retry_join", "retry_max", "start_join"] {
+            let path = format!("server.{name}");
+            assert_eq!(fault_of(&path, "2.0.7"), None);
+            let message = format!(
+                "`{path}` was removed after Nomad 2.0, but this is 2.1.0: use `server.server_join.{name}`"
+            );
+            assert_eq!(fault_of(&path, "2.1.0"), Some((true, message)));
+        }
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! Nomad refuses to start if it finds an unknown key, so only keys that the version supports may be
 //! written. Sources: `command/agent/config.go`, `config_parse.go` and `nomad/structs/config/*` at the
-//! tags from 1.1.2 to 2.0.5.
+//! tags from 1.1.2 to 2.0.5, and the release notes up to 2.1.1.
 
 use semver::Version;
 
@@ -18,7 +18,7 @@ pub(super) struct Key {
     pub(super) first: Option<Release>,
     /// Patches of earlier minor versions that also have it.
     pub(super) also: &'static [Release],
-    /// `None` if it is still in 2.0.5.
+    /// `None` if it is still in the newest known version.
     pub(super) last: Option<Release>,
 }
 
@@ -212,10 +212,10 @@ pub(super) const OTHER_KEYS: &[Key] = &[
     from(2, 0, 5, "server.plan_apply_pipeline"),
     key("server.protocol_version"),
     key("server.redundancy_zone"),
-    key("server.retry_interval"),
-    key("server.retry_join"),
-    key("server.retry_max"),
-    key("server.start_join"),
+    until(2, 0, ANY, "server.retry_interval"),
+    until(2, 0, ANY, "server.retry_join"),
+    until(2, 0, ANY, "server.retry_max"),
+    until(2, 0, ANY, "server.start_join"),
     key("server.upgrade_version"),
     key("syslog_facility"),
     from(1, 9, 0, "telemetry.allowed_metadata_keys_in_metrics"),

@@ -15,14 +15,16 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use agent::hcl_text;
+use agent::jobspec::releases::NEWEST;
 use agent::jobspec::{self, JobspecError, Problem, Values};
+use agent::types::Job;
 use hcl_edit::structure::Body;
 use semver::Version;
 use serde::Serialize;
 
-use crate::escape;
 use crate::spelling::suggest;
 use crate::terraform::aws::AwsCluster;
+use crate::{advisories, escape};
 
 pub use self::file::{FileError, SIZE_MAX, read};
 
@@ -167,7 +169,40 @@ struct FindingLog<'a> {
     findings: Vec<Finding>,
 }
 
-impl FindingLog<'_> {
+impl<'a> FindingLog<'a> {
+    fn new(file: &'a str, text: &'a str, ground: &'a Ground<'_>) -> Self {
+        let line_ends = text.match_indices('\n').map(|(at, _)| at + 1);
+        Self {
+            file,
+            text,
+            line_starts: std::iter::once(0).chain(line_ends).collect(),
+            version: ground.version.as_ref(),
+            from: OLDEST,
+            until: None,
+            findings: Vec::new(),
+        }
+    }
+
+    /// If the version is newer than all known ones, says for which one the findings hold.
+    fn note_newer_version(&mut self) {
+        let Some(newer) = self.version.and_then(advisories::newer_than_known) else {
+            return;
+        };
+        for finding in &mut self.findings {
+            let depends = matches!(finding.about, About::Names | About::Values | About::Version);
+            if depends && finding.severity == Severity::Error {
+                finding.message += &format!(" (checked for Nomad {NEWEST})");
+            }
+        }
+        self.findings.push(Finding {
+            file: self.file.to_owned(),
+            place: None,
+            severity: Severity::Note,
+            message: format!("{newer}: the job was checked for {NEWEST}"),
+            about: About::Version,
+        });
+    }
+
     fn report(
         &mut self,
         offset: usize,
@@ -213,7 +248,10 @@ impl FindingLog<'_> {
         if self.until.as_ref().is_none_or(|until| last < until) {
             self.until = Some(last.clone());
         }
-        if let Some(version) = self.version.filter(|version| **version > *last) {
+        if let Some(version) = self
+            .version
+            .filter(|version| version.cmp_precedence(last).is_gt())
+        {
             self.error(
                 offset,
                 About::Version,
@@ -235,59 +273,20 @@ pub fn check(file: &str, text: &str, ground: &Ground<'_>) -> Checked {
 pub fn check_with(file: &str, text: &str, ground: &Ground<'_>, values: &Values) -> Checked {
     let mut values = values.clone();
     values.arguments.extend(ground.variables.clone());
-    let text = agent::without_mark(text);
-    let line_ends = text.match_indices('\n').map(|(at, _)| at + 1);
-    let mut log = FindingLog {
-        file,
-        text,
-        line_starts: std::iter::once(0).chain(line_ends).collect(),
-        version: ground.version.as_ref(),
-        from: OLDEST,
-        until: None,
-        findings: Vec::new(),
-    };
+    let mut log = FindingLog::new(file, agent::without_mark(text), ground);
     if let Some(version) = log.version.filter(|version| **version < OLDEST) {
         let message = format!("cannot check for Nomad {version}: use {OLDEST} or later");
         log.error(0, About::Version, message);
     }
-    if let Some(at) = text.find(char::REPLACEMENT_CHARACTER) {
+    if let Some(at) = log.text.find(char::REPLACEMENT_CHARACTER) {
         let message = "this is not UTF-8 (perhaps Latin-1), and Nomad would read it as `\u{fffd}`: save the file as UTF-8";
         log.report(at, Severity::Warning, About::Names, message);
     }
-    let job = match hcl_text::parse_job(text) {
-        Ok(body) => {
-            versions::record_versions(&body, &mut log);
-            let (job, problems) = jobspec::parse_with_errors(text, &body, &values);
-            add_parser_problems(&problems, &body, &mut log);
-            // Parts that were parsed incompletely are not checked.
-            let unevaluated = problems.iter().any(|one| one.kind == Problem::Unevaluated);
-            let misread = log.findings.iter().any(|f| f.severity == Severity::Error);
-            let understood = job.as_ref().filter(|_| !misread && !unevaluated);
-            let written = jobspec::read_blocks(text, &body, &values);
-            refused::validate(&written, understood, &mut log);
-            if understood.is_some() {
-                port_labels::check(&written, &mut log);
-            }
-            if let Some(job) = &job {
-                meaning::check_values(&body, job, ground, &mut log);
-                if let Some(aws) = ground.aws {
-                    reach::check_against_clients(&body, job, aws, &mut log);
-                }
-            }
-            job
-        }
-        Err(error) => {
-            let (line, column) = (error.line, error.column);
-            log.findings.push(Finding {
-                file: file.to_owned(),
-                place: Some(Place { line, column }),
-                severity: Severity::Error,
-                message: error.message,
-                about: About::Names,
-            });
-            None
-        }
-    };
+    let job = parse(&mut log).and_then(|body| {
+        versions::record_versions(&body, &mut log);
+        check_body(&body, ground, &values, &mut log)
+    });
+    log.note_newer_version();
     let mut findings = log.findings;
     findings.sort();
     findings.dedup();
@@ -299,6 +298,48 @@ pub fn check_with(file: &str, text: &str, ground: &Ground<'_>, values: &Values) 
         until: log.until,
         findings,
     }
+}
+
+/// Parses the log's text, or reports its first syntax error.
+fn parse(log: &mut FindingLog<'_>) -> Option<Body> {
+    let report = |error: hcl_text::SyntaxError| {
+        let (line, column) = (error.line, error.column);
+        log.findings.push(Finding {
+            file: log.file.to_owned(),
+            place: Some(Place { line, column }),
+            severity: Severity::Error,
+            message: error.message,
+            about: About::Names,
+        });
+    };
+    hcl_text::parse_job(log.text).map_err(report).ok()
+}
+
+/// Checks the parsed text of the log. Returns the job, as far as it was understood.
+fn check_body(
+    body: &Body,
+    ground: &Ground<'_>,
+    values: &Values,
+    log: &mut FindingLog<'_>,
+) -> Option<Job> {
+    let (job, problems) = jobspec::parse_with_errors(log.text, body, values);
+    add_parser_problems(&problems, body, log);
+    // Parts that were parsed incompletely are not checked.
+    let unevaluated = problems.iter().any(|one| one.kind == Problem::Unevaluated);
+    let misread = log.findings.iter().any(|f| f.severity == Severity::Error);
+    let understood = job.as_ref().filter(|_| !misread && !unevaluated);
+    let written = jobspec::read_blocks(log.text, body, values);
+    refused::validate(&written, understood, log);
+    if understood.is_some() {
+        port_labels::check(&written, log);
+    }
+    if let Some(job) = &job {
+        meaning::check_values(body, job, ground, log);
+        if let Some(aws) = ground.aws {
+            reach::check_against_clients(body, job, aws, log);
+        }
+    }
+    job
 }
 
 /// Converts the problems that the parser found.

@@ -382,11 +382,9 @@ fn variables_are_declared_once_and_with_exact_types() {
         assert_eq!(declared(&format!("type = {good}")), [""; 0], "{good}");
     }
     for bad in [
-        "any",
         "\"string\"",
         "list",
         "strnig",
-        "list(any)",
         "tuple(string)",
         "object({ a = text })",
     ] {
@@ -677,4 +675,55 @@ fn a_label_that_no_port_has_is_a_warning() {
     ] {
         assert_eq!(warnings("host", config), [""; 0], "{config}");
     }
+}
+
+fn for_version(version: &str) -> Ground<'static> {
+    Ground {
+        version: Some(version.parse().unwrap()),
+        ..Ground::default()
+    }
+}
+
+#[test]
+fn inexact_types_of_variables_need_nomad_2_1() {
+    for kind in ["object({ n = optional(number, 1) })", "map(any)"] {
+        let text = format!("variable \"a\" {{\ntype = {kind}\ndefault = {{}}\n}}\n{PLAIN}");
+        let found = checked(&text, &Ground::default());
+        assert_eq!(
+            (found.findings, found.from),
+            (vec![], Version::new(2, 1, 0))
+        );
+        assert_eq!(messages_of(&text, &for_version("2.1.0")), [""; 0]);
+        let messages = messages_of(&text, &for_version("2.0.7"));
+        assert!(
+            messages[0].ends_with("needs Nomad 2.1.0 or later, but this is 2.0.7"),
+            "{messages:?}"
+        );
+    }
+    // Only attributes of objects can be optional.
+    let text = format!("variable \"a\" {{\ntype = optional(number)\ndefault = 1\n}}\n{PLAIN}");
+    assert!(checked(&text, &Ground::default()).is_refused());
+}
+
+#[test]
+fn a_version_that_is_newer_than_all_known_ones_gets_a_note() {
+    for known in ["2.1.1", "2.1.1+ent"] {
+        assert_eq!(messages_of(PLAIN, &for_version(known)), [""; 0]);
+    }
+    let note = "note: a.nomad.hcl: Nomad 2.1.2 is newer than 2.1.1, the newest version that rehearse knows: the job was checked for 2.1.1";
+    assert_eq!(messages_of(PLAIN, &for_version("2.1.2")), [note]);
+    assert_eq!(
+        messages_of(&with("count = -1"), &for_version("2.1.2")),
+        [
+            note,
+            "error: a.nomad.hcl:5:9: Task group count can't be negative (checked for Nomad 2.1.1)"
+        ]
+    );
+}
+
+#[test]
+fn an_enterprise_build_accepts_the_fields_of_its_version() {
+    let text = PLAIN.replace("datacenters", "vault_token = \"a\"\ndatacenters");
+    assert!(!checked(&text, &for_version("1.9.7+ent")).is_refused());
+    assert!(checked(&text, &for_version("1.10.0+ent")).is_refused());
 }

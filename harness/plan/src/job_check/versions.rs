@@ -2,7 +2,9 @@
 
 use agent::jobspec::fields::{Field, Form, Release, fields};
 use hcl_edit::Span as _;
+use hcl_edit::expr::Expression;
 use hcl_edit::structure::{Body, Structure};
+use hcl_edit::visit::{Visit, visit_expr};
 use semver::Version;
 
 use super::FindingLog;
@@ -10,6 +12,27 @@ use super::FindingLog;
 /// Records the versions for a whole file. Names that no version knows are reported by the parser.
 pub(super) fn record_versions(body: &Body, log: &mut FindingLog<'_>) {
     record_block(&mut vec!["file"], body, log);
+    let variables = body.get_blocks("variable");
+    for kind in variables.filter_map(|block| block.body.get_attribute("type")) {
+        InexactTypes(log).visit_expr(&kind.value);
+    }
+}
+
+/// Records the parts of a variable's type that allow values of several types.
+struct InexactTypes<'l, 'a>(&'l mut FindingLog<'a>);
+
+impl Visit for InexactTypes<'_, '_> {
+    fn visit_expr(&mut self, node: &Expression) {
+        let what = match node {
+            Expression::Variable(name) if name.as_str() == "any" => "the type `any`",
+            Expression::FuncCall(call) if call.name.name.as_str() == "optional" => {
+                "`optional` in a type"
+            }
+            _ => return visit_expr(self, node),
+        };
+        let at = node.span().map_or(0, |span| span.start);
+        self.0.needs_version(at, what, &Version::new(2, 1, 0));
+    }
 }
 
 fn version([major, minor, patch]: Release) -> Version {

@@ -8,6 +8,9 @@ use crate::agent_config::{KeyFault, KeyFaultKind, fault};
 use crate::terraform::aws::{Machine, Setting};
 use crate::terraform::source::Site;
 
+/// The rule that reports keys with which the installed version does not start.
+pub(super) const OF_ANOTHER_VERSION: &str = "key-of-another-version";
+
 pub(super) const RULES: &[Rule] = &[
     Rule {
         id: "key-unknown",
@@ -22,7 +25,7 @@ pub(super) const RULES: &[Rule] = &[
         },
     },
     Rule {
-        id: "key-of-another-version",
+        id: OF_ANOTHER_VERSION,
         severity: Severity::Error,
         effect: Effect::Start,
         why: "at its start, Nomad exits with `unexpected keys` because this version does not support the key",

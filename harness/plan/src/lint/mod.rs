@@ -170,12 +170,23 @@ pub fn check(
     cluster: &AwsCluster,
     jobs: &[JobFile],
 ) -> Vec<Finding> {
-    let subject = Subject::new(configuration, cluster, jobs);
+    apply(rules(), &Subject::new(configuration, cluster, jobs))
+}
+
+/// Checks only whether the version of Nomad that a configuration installs is known, and has the agents' keys.
+#[must_use]
+pub fn check_version(configuration: &Configuration, cluster: &AwsCluster) -> Vec<Finding> {
+    let wanted = [versions::NEWER_THAN_KNOWN, keys::OF_ANOTHER_VERSION];
+    let rules = rules().filter(|rule| wanted.contains(&rule.id));
+    apply(rules, &Subject::new(configuration, cluster, &[]))
+}
+
+fn apply(rules: impl Iterator<Item = &'static Rule>, subject: &Subject<'_>) -> Vec<Finding> {
     let mut suppressions = Suppressions::default();
     let mut findings: Vec<Finding> = Vec::new();
     let mut seen = HashSet::new();
-    for rule in rules() {
-        for hit in (rule.check)(&subject) {
+    for rule in rules {
+        for hit in (rule.check)(subject) {
             if suppressions.is_suppressed(&hit.site, rule.id)
                 || !seen.insert((rule.id, hit.site.clone(), hit.message.clone()))
             {
@@ -185,7 +196,7 @@ pub fn check(
                 rule: rule.id,
                 severity: rule.severity,
                 effect: rule.effect,
-                in_file: in_file(configuration, &hit.site),
+                in_file: in_file(subject.configuration, &hit.site),
                 site: hit.site,
                 message: hit.message,
                 why: rule.why,

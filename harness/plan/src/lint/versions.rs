@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use super::subject::{Subject, agent_site, is_never_written, per_place};
+use super::subject::{FoundVersion, Subject, agent_site, is_never_written, per_place};
 use super::{Effect, Hit, Rule, Severity, commands};
 use crate::advisories::{self, Advisory, Kind};
 use crate::spec::Role;
@@ -75,7 +75,7 @@ pub(super) const RULES: &[Rule] = &[
         severity: Severity::Warning,
         effect: Effect::Later,
         why: "a machine that is replaced later gets a newer version than the others",
-        mend: "set the version: `nomad=2.0.5-1`, or the zip file of a release",
+        mend: "set the version: `nomad=2.1.1-1`, or the zip file of a release",
         check: |subject| {
             per_place(subject.machines().iter().filter_map(|machine| {
                 let text = machine.user_data.run.as_deref()?;
@@ -125,14 +125,35 @@ pub(super) const RULES: &[Rule] = &[
             })
         },
     },
+    Rule {
+        id: NEWER_THAN_KNOWN,
+        severity: Severity::Note,
+        effect: Effect::Unjudged,
+        why: "its changes and its bugs are unknown. Keys that no known version has were not reported, and jobs were checked for the newest known version",
+        mend: "update rehearse, or read the release notes and run `nomad config validate` and `nomad job validate` of that version",
+        check: |subject| {
+            let hit = |found: FoundVersion| {
+                let message = advisories::newer_than_known(&found.with_edition())?;
+                Some(Hit::new(&found.site, message))
+            };
+            installed(subject).filter_map(hit).collect()
+        },
+    },
 ];
+
+/// The rule that reports a version that is newer than all known ones.
+pub(super) const NEWER_THAN_KNOWN: &str = "version-unknown";
+
+/// Returns the versions that are installed.
+fn installed<'s>(subject: &'s Subject<'_>) -> impl Iterator<Item = FoundVersion> + 's {
+    let machines = subject.machines().iter();
+    let versions = machines.filter_map(|machine| subject.version_of(machine));
+    subject.version.iter().cloned().chain(versions)
+}
 
 /// Reports known problems of the versions that are installed.
 fn hits_for_advisories(subject: &Subject<'_>, of: fn(Kind) -> bool) -> Vec<Hit> {
-    let machines = subject.machines().iter();
-    let versions = machines.filter_map(|machine| subject.version_of(machine));
-    let versions = subject.version.iter().cloned().chain(versions);
-    let hits = versions.filter_map(|found| {
+    let hits = installed(subject).filter_map(|found| {
         let version = found.with_edition();
         let what = advisories::of(&version, of).into_iter();
         let what: Vec<String> = what.map(Advisory::named).collect();

@@ -4,7 +4,9 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
+use nomad_harness::lint::{self, Severity};
 use nomad_harness::scenario::duration_or_seconds;
+use nomad_harness::terraform::Configuration;
 use nomad_harness::terraform::aws::AwsCluster;
 
 use super::Context;
@@ -57,7 +59,8 @@ pub struct Args {
 pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
     if args.run {
         let source = &args.source;
-        let (_, mut cluster, notes) = source.values.read_counted(&source.dir, false)?;
+        let (configuration, mut cluster, notes) = source.values.read_counted(&source.dir, false)?;
+        report_version(&configuration, &cluster);
         for line in notes {
             output::message(&format!("note: {line}"));
         }
@@ -69,7 +72,8 @@ pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
         };
         return first_boot::run(&cluster, &source.dir, options, context).await;
     }
-    let (_, cluster) = args.source.read(false)?;
+    let (configuration, cluster) = args.source.read(false)?;
+    report_version(&configuration, &cluster);
     if let Some(other) = &args.against {
         return against(&cluster, other, context.format);
     }
@@ -81,6 +85,17 @@ pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
         Format::Text => output::lines(cluster.to_text(args.all).trim_end()),
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Says if the installed version of Nomad is unknown, or does not read the settings that are shown.
+fn report_version(configuration: &Configuration, cluster: &AwsCluster) {
+    for finding in lint::check_version(configuration, cluster) {
+        let kind = match finding.severity {
+            Severity::Note => "note",
+            Severity::Warning | Severity::Error => "warning",
+        };
+        output::message(&format!("{kind}: {}: {}", finding.site, finding.message));
+    }
 }
 
 /// Compares the configuration with Terraform's output. If they differ, the output is old, or this program reads the

@@ -108,6 +108,11 @@ impl Evaluator {
         self.known.reads_files = true;
     }
 
+    /// Returns whether the file is read on a client, not by a simulated server.
+    pub(super) fn is_on_client(&self) -> bool {
+        self.known.reads_files
+    }
+
     /// Sets all values of `var` or `local`.
     pub(super) fn declare(&mut self, root: &str, values: hcl::Map<String, hcl::Value>) {
         let values = values.into_iter();

@@ -19,17 +19,19 @@ pub(super) enum VariableType {
     Map(Box<VariableType>),
     Object(Vec<(String, VariableType)>),
     Tuple(Vec<VariableType>),
+    /// An attribute of an object that may be left out, with its default.
+    Optional(Box<VariableType>, Value),
 }
 
 const EXPECTED: &str =
     "expected string, number, bool, list(...), set(...), map(...), object({...}) or tuple([...])";
 
 impl VariableType {
-    /// Parses `type = ...`. Like Nomad, this only accepts exact types, not `any`.
+    /// Parses `type = ...`. Before Nomad 2.1.0, all types must be `exact`: without `any` and `optional(...)`.
     ///
     /// # Errors
     /// If it is anything else.
-    pub(super) fn from_expression(expression: &Expression) -> Result<Self, String> {
+    pub(super) fn from_expression(expression: &Expression, exact: bool) -> Result<Self, String> {
         let refused = || {
             let text = expression.to_string();
             format!("invalid type `{}` of a variable: {EXPECTED}", text.trim())
@@ -40,6 +42,7 @@ impl VariableType {
                     "string" => Ok(Self::Text),
                     "number" => Ok(Self::Number),
                     "bool" => Ok(Self::Bool),
+                    "any" if !exact => Ok(Self::Any),
                     _ => Err(refused()),
                 };
             }
@@ -50,7 +53,7 @@ impl VariableType {
         let (Some(argument), None) = (arguments.next(), arguments.next()) else {
             return Err(refused());
         };
-        let inner = || Self::from_expression(argument).map(Box::new);
+        let inner = || Self::from_expression(argument, exact).map(Box::new);
         match (call.name.name.as_str(), argument) {
             ("list", _) => Ok(Self::List(inner()?)),
             ("set", _) => Ok(Self::Set(inner()?)),
@@ -61,16 +64,31 @@ impl VariableType {
                         ObjectKey::Ident(name) => name.as_str().to_owned(),
                         ObjectKey::Expression(_) => return Err(refused()),
                     };
-                    Ok((name, Self::from_expression(value.expr())?))
+                    Ok((name, Self::of_attribute(value.expr(), exact)?))
                 });
                 members.collect::<Result<_, _>>().map(Self::Object)
             }
             ("tuple", Expression::Array(argument)) => {
-                let members = argument.iter().map(Self::from_expression);
+                let members = argument.iter().map(|one| Self::from_expression(one, exact));
                 members.collect::<Result<_, _>>().map(Self::Tuple)
             }
             _ => Err(refused()),
         }
+    }
+
+    /// Parses the type of an object's attribute.
+    fn of_attribute(expression: &Expression, exact: bool) -> Result<Self, String> {
+        let call = expression.as_func_call();
+        let call = call.filter(|call| !exact && call.name.name.as_str() == "optional");
+        let arguments: Vec<_> = call.iter().flat_map(|call| call.args.iter()).collect();
+        let (kind, default) = match arguments[..] {
+            [kind] => (kind, Value::Null),
+            [kind, default] => (kind, super::variables::evaluate_constant(default)?),
+            _ => return Self::from_expression(expression, exact),
+        };
+        let kind = Self::from_expression(kind, exact)?;
+        let default = kind.convert(default)?;
+        Ok(Self::Optional(Box::new(kind), default))
     }
 
     /// Returns the type of a default value, for variables without a type.
@@ -111,6 +129,8 @@ impl VariableType {
             list.into_iter().map(|one| kind.convert(one)).collect()
         };
         match (self, value) {
+            (Self::Optional(_, default), Value::Null) => Ok(default.clone()),
+            (Self::Optional(inner, _), value) => inner.convert(value),
             (_, Value::Null) => Ok(Value::Null),
             (Self::Any, value) => Ok(value),
             (Self::Text, value) => text_of(&value).map(Value::from),
@@ -132,7 +152,8 @@ impl VariableType {
             }
             (Self::Object(inner), Value::Object(mut map)) => {
                 let members = inner.iter().map(|(name, kind)| {
-                    let value = map.swap_remove(name);
+                    let left_out = matches!(kind, Self::Optional(..)).then_some(Value::Null);
+                    let value = map.swap_remove(name).or(left_out);
                     let value = value.ok_or_else(|| format!("`{name}` is missing"))?;
                     Ok((name.clone(), kind.convert(value)?))
                 });
@@ -149,6 +170,7 @@ impl VariableType {
     fn description(&self) -> String {
         match self {
             Self::Any | Self::Text | Self::Number | Self::Bool => "a single value".to_owned(),
+            Self::Optional(inner, _) => inner.description(),
             Self::List(_) | Self::Set(_) => "a list".to_owned(),
             Self::Map(_) | Self::Object(_) => "a map".to_owned(),
             Self::Tuple(inner) => format!("a list of {}, as its default is", inner.len()),

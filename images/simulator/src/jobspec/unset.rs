@@ -44,7 +44,7 @@ pub fn placeholder_values(body: &Body, given: &Values) -> BTreeMap<String, Strin
             return None;
         }
         let kind = match block.body.get_attribute("type") {
-            Some(written) => VariableType::from_expression(&written.value).ok()?,
+            Some(written) => VariableType::from_expression(&written.value, false).ok()?,
             None => VariableType::Text,
         };
         if text.contains(&format!("base64decode(var.{name})")) {
@@ -63,6 +63,7 @@ fn value(kind: &VariableType, name: &str) -> Value {
     let known = BY_NAME.iter().find(|(part, ..)| name.contains(part));
     let inner = |kind: &VariableType| value(kind, name);
     match kind {
+        VariableType::Optional(_, default) => default.clone(),
         VariableType::Any | VariableType::Text => known.map_or("made-up", |known| known.1).into(),
         VariableType::Number => known.map_or(1, |known| known.2).into(),
         VariableType::Bool => false.into(),

@@ -166,13 +166,15 @@ pub(super) fn evaluate_variables(
     let mut values = hcl::Map::new();
     let mut seen = BTreeSet::new();
     let mut unset = Vec::new();
+    // Simulated servers follow a version before 2.1.0.
+    let exact = !reader.evaluator.is_on_client();
     let file = BlockReader::file(reader, body);
     for block in file.blocks("variable") {
         let name = block.label();
         if !seen.insert(name.clone()) {
             block.report(format!("variable `{name}` is declared twice"));
         }
-        match value_of(&block, &name, given) {
+        match value_of(&block, &name, given, exact) {
             Ok(Some(value)) => drop(values.insert(name, value)),
             Ok(None) => {
                 let message = format!(
@@ -224,11 +226,16 @@ pub(super) fn evaluate_variables(
 }
 
 /// Returns the value of a `variable` block; `None` if it has neither a default nor a given value.
-fn value_of(block: &BlockReader<'_>, name: &str, given: &Values) -> Result<Option<Value>, String> {
+fn value_of(
+    block: &BlockReader<'_>,
+    name: &str,
+    given: &Values,
+    exact: bool,
+) -> Result<Option<Value>, String> {
     let default = block.attribute("default");
     let default = default.map(evaluate_constant).transpose()?;
     let kind = match (block.attribute("type"), &default) {
-        (Some(written), _) => match VariableType::from_expression(written) {
+        (Some(written), _) => match VariableType::from_expression(written, exact) {
             Ok(kind) => kind,
             Err(why) => {
                 block.report_at("type", why);
@@ -382,5 +389,16 @@ mod tests {
             let errors = parse(text, &given(value)).unwrap_err();
             assert_eq!(errors[0].message, expected);
         }
+    }
+
+    #[test]
+    fn only_clients_accept_optional_attributes() {
+        let text = "variable \"a\" {\n type = object({ n = optional(number, 7), t = optional(string) })\n default = {}\n}\njob \"j\" {\n priority = var.a.n\n name = var.a.t\n}\n";
+        let body = crate::hcl_text::parse_body(text).unwrap();
+        let (job, problems) = parse_with_errors(text, &body, &Values::default());
+        assert_eq!(problems, []);
+        let job = job.unwrap();
+        assert_eq!((job.priority, job.name.as_str()), (7, "j"));
+        assert!(errors(text)[0].contains("invalid type `optional(number, 7)`"));
     }
 }

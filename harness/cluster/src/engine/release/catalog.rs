@@ -24,11 +24,12 @@ const LAST_PATCHES: &[(u64, u64, u64)] = &[
     (1, 9, 7),
     (1, 10, 5),
     (1, 11, 3),
-    (2, 0, 5),
+    (2, 0, 7),
+    (2, 1, 1),
 ];
 
 /// Minor versions that may still get patches. Only the server knows whether there is a later one.
-const OPEN_LINES: &[(u64, u64)] = &[(2, 0)];
+const OPEN_LINES: &[(u64, u64)] = &[(2, 0), (2, 1)];
 
 /// First version with an s390x build (Enterprise only).
 const FIRST_S390X: Version = Version::new(1, 7, 0);
@@ -239,6 +240,11 @@ mod tests {
     }
 
     #[test]
+    fn the_newest_release_is_the_newest_one_whose_rules_are_known() {
+        assert_eq!(newest(), agent::jobspec::releases::NEWEST);
+    }
+
+    #[test]
     fn s390x_is_enterprise_only_from_1_7() {
         for (text, exists) in [
             ("1.8.3", Some("`1.8.3+ent`")),
@@ -267,7 +273,7 @@ mod tests {
             .to_string();
         assert_eq!(
             text,
-            "Nomad `1.12.0` does not exist; the nearest are `1.11.3`, `2.0.5`"
+            "Nomad `1.12.0` does not exist; the nearest are `1.11.3`, `2.0.7`"
         );
     }
 
@@ -282,7 +288,7 @@ mod tests {
 
     #[test]
     fn versions_newer_than_the_table_are_accepted() {
-        for text in ["2.0.6", "2.1.0", "3.0.0", "2.1.0-beta.1"] {
+        for text in ["2.0.8", "2.1.2", "3.0.0", "2.2.0-beta.1"] {
             assert_eq!(available(&version(text), Arch::Amd64), Ok(()), "{text}");
         }
     }

@@ -68,6 +68,7 @@ impl<'w> Group<'w> {
             let message = format!("minimum DiskMB value is 10; got {size}");
             verdict.refuse_if(size < 10, disk.place("size"), message);
         }
+        self.validate_main_task(verdict);
         self.validate_max_run_duration(verdict);
         if let Some(consul) = block.block("consul") {
             services::validate_cluster(consul, "Consul", verdict);
@@ -86,6 +87,25 @@ impl<'w> Group<'w> {
             task::validate(self, one, verdict);
         }
         warned::check_group(self, verdict);
+    }
+
+    fn validate_main_task(&self, verdict: &mut Verdict) {
+        let has_hook = |task: &&JobFileBlock| {
+            let hook = task.block("lifecycle").and_then(|block| block.text("hook"));
+            hook.is_some_and(|hook| !hook.is_empty())
+        };
+        // The task that servers add for a gateway is a main task.
+        let mut connects = self
+            .block
+            .blocks("service")
+            .flat_map(|one| one.blocks("connect"));
+        let has_main =
+            !self.tasks.iter().all(has_hook) || connects.any(|one| one.block("gateway").is_some());
+        let is_applicable = verdict.is_understood && verdict.since(&[(2, 0, 6)]);
+        if let Some(first) = self.tasks.first().filter(|_| is_applicable && !has_main) {
+            let message = format!("group {:?} needs a task without `lifecycle`", self.name);
+            verdict.refuse(first.at, message);
+        }
     }
 
     fn validate_max_run_duration(&self, verdict: &mut Verdict) {

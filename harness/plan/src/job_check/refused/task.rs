@@ -90,7 +90,7 @@ fn validate_artifact(artifact: &JobFileBlock, verdict: &mut Verdict) {
     let options = artifact.map("options");
     if let Some(wrong) = options
         .get("checksum")
-        .and_then(|text| checksum_error(text))
+        .and_then(|text| checksum_error(text, verdict))
     {
         let at = artifact
             .block("options")
@@ -100,7 +100,7 @@ fn validate_artifact(artifact: &JobFileBlock, verdict: &mut Verdict) {
 }
 
 /// Returns what is wrong with a checksum. Checksums with variables are not checked.
-fn checksum_error(text: &str) -> Option<String> {
+fn checksum_error(text: &str, verdict: &Verdict) -> Option<String> {
     if text.contains("${") {
         return None;
     }
@@ -115,6 +115,10 @@ fn checksum_error(text: &str) -> Option<String> {
         "sha1" => 40,
         "sha256" => 64,
         "sha512" => 128,
+        "file" => {
+            let message = "a checksum of the type `file` needs Nomad 2.0.6 or later";
+            return (!verdict.since(&[(2, 0, 6)])).then(|| message.to_owned());
+        }
         _ => {
             let known = "use md5, sha1, sha256 or sha512";
             return Some(format!("invalid type `{kind}` of a checksum: {known}"));

@@ -458,6 +458,42 @@ const BY_RELEASE: &[(&str, &str, &str, Releases)] = &[
     ),
     (
         "group",
+        "reschedule {\n delay = \"1s\"\n max_delay = \"2s\"\n}",
+        "Delay cannot be less",
+        &[("2.0.5", true), ("2.0.6", false), ("2.1.1", false)],
+    ),
+    (
+        "group",
+        "reschedule {\n delay = \"900ms\"\n}",
+        "Delay cannot be less than 1s",
+        &[("2.0.5", false), ("2.0.6", true)],
+    ),
+    (
+        "group",
+        "reschedule {\n delay = \"4s\"\n}",
+        "keeps the scheduler busy",
+        &[("2.0.5", false), ("2.0.6", true)],
+    ),
+    (
+        "task",
+        "artifact {\n source = \"a\"\n options {\n checksum = \"file:https://example.com:8/SUMS\"\n }\n}",
+        "checksum",
+        &[("2.0.5", true), ("2.0.6", false)],
+    ),
+    (
+        "task",
+        "lifecycle {\n hook = \"prestart\"\n}",
+        "needs a task without `lifecycle`",
+        &[("2.0.5", false), ("2.0.6", true), ("2.1.1", true)],
+    ),
+    (
+        "group",
+        "task \"u\" {\n driver = \"exec\"\n lifecycle {\n hook = \"prestart\"\n }\n}",
+        "needs a task without `lifecycle`",
+        &[("2.0.6", false)],
+    ),
+    (
+        "group",
         "count = 50001",
         "`job_max_count`",
         &[("1.10.5", false), ("1.11.0", true)],

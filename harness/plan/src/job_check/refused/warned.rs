@@ -1,7 +1,7 @@
 //! Reports what servers accept, but warn of.
 
 use agent::jobspec::{JobFileBlock, stored_weight};
-use agent::types::{Job, Task, TaskGroup};
+use agent::types::{Job, SECOND, Task, TaskGroup};
 
 use super::group::Group;
 use super::{Severity, Verdict, places};
@@ -42,6 +42,13 @@ pub(super) fn check_job(job: &Job, block: &JobFileBlock, verdict: &mut Verdict) 
                 "`max_parallel` ({parallel}) is more than `count` ({}): an update replaces all allocations at once",
                 group.count
             );
+            verdict.warn(at, message);
+        }
+        let mut policies = group.reschedule_policy.iter();
+        if verdict.since(&[(2, 0, 6)])
+            && policies.any(|one| one.unlimited && one.delay < 5 * SECOND)
+        {
+            let message = "with unlimited attempts and a `delay` below 5s in `reschedule`, a task that cannot start keeps the scheduler busy";
             verdict.warn(at, message);
         }
         if verdict.since(&[(2, 0, 1)]) && lacks_shutdown_delay(group) {

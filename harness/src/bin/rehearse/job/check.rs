@@ -65,8 +65,11 @@ pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
         ..Ground::default()
     };
     let values = args.variables.values()?;
-    // These warnings are about the version, so they are printed once, not for each file.
-    for caution in args.nomad_version.iter().flat_map(advisories::cautions) {
+    // These warnings are about the version, so they are printed once, not for each file. For a version that is
+    // not known, each result has a note instead.
+    let versions = args.nomad_version.iter();
+    let known = versions.filter(|version| advisories::newer_than_known(version).is_none());
+    for caution in known.flat_map(advisories::cautions) {
         output::message(&format!("warning: {caution}"));
     }
     let mut checked = Vec::new();

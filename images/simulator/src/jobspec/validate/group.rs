@@ -123,7 +123,7 @@ fn check_policies(group: &TaskGroup, kind: JobType, rules: Rules<'_>, found: &mu
             JobType::System => found
                 .0
                 .push("System jobs should not have a reschedule policy".to_owned()),
-            _ => found.push_combined(policies::reschedule(policy)),
+            _ => found.push_combined(policies::reschedule(policy, rules)),
         }
     }
     let word = serde_json::json!(kind);

@@ -40,7 +40,7 @@ pub(super) fn restart(policy: &RestartPolicy) -> Vec<String> {
     found.0
 }
 
-pub(super) fn reschedule(policy: &ReschedulePolicy) -> Vec<String> {
+pub(super) fn reschedule(policy: &ReschedulePolicy, rules: Rules<'_>) -> Vec<String> {
     let mut found = Findings::default();
     if !policy.unlimited && policy.attempts <= 0 {
         return found.0;
@@ -60,10 +60,11 @@ pub(super) fn reschedule(policy: &ReschedulePolicy) -> Vec<String> {
             .push("If Attempts >0, Unlimited cannot also be set to true".to_owned());
     }
     let before = found.0.len();
+    let least = if rules.since(&[(2, 0, 6)]) { 1 } else { 5 };
     found.push_if(
-        policy.delay < 5 * SECOND,
+        policy.delay < least * SECOND,
         format!(
-            "Delay cannot be less than 5s (got {})",
+            "Delay cannot be less than {least}s (got {})",
             format_duration(policy.delay)
         ),
     );
@@ -75,10 +76,10 @@ pub(super) fn reschedule(policy: &ReschedulePolicy) -> Vec<String> {
         ),
     );
     found.push_if(
-        function != "constant" && policy.max_delay < 5 * SECOND,
+        function != "constant" && policy.max_delay < least * SECOND,
         // Nomad's message contains the other delay.
         format!(
-            "Max Delay cannot be less than 5s (got {})",
+            "Max Delay cannot be less than {least}s (got {})",
             format_duration(policy.delay)
         ),
     );

@@ -2,7 +2,9 @@
 
 use semver::Version;
 
-pub use crate::version::NEWEST;
+/// The newest release whose rules are known. Those after [`crate::version::NEWEST`] are from release notes and pull
+/// requests, and simulated agents do not follow them.
+pub const NEWEST: Version = Version::new(2, 1, 1);
 
 /// A release as major, minor and patch number.
 pub type Release = (u64, u64, u64);
@@ -44,6 +46,7 @@ pub const CHANGES: &[Release] = &[
     (1, 11, 2),
     (2, 0, 1),
     (2, 0, 5),
+    (2, 0, 6),
 ];
 
 /// Returns whether `version` has a change. `since` contains the first release with it, or the first one
