@@ -118,6 +118,16 @@ const KINDS: &[Kind] = &[
         };
         format!("job \"j\" {{\n{}}}\n", repeat(n, group))
     }),
+    job("groups of a job in JSON", |n| {
+        let task = r#"{ "Name": "t", "Driver": "raw_exec", "Config": { "command": "/bin/true" } }"#;
+        let groups: Vec<_> = (0..n)
+            .map(|i| format!("{{ \"Name\": \"g{i}\", \"Tasks\": [{task}] }}"))
+            .collect();
+        format!(
+            "{{ \"ID\": \"j\", \"TaskGroups\": [{}] }}",
+            groups.join(",\n")
+        )
+    }),
     job("dynamic blocks of a job", |n| {
         format!(
             "job \"j\" {{\n  dynamic \"group\" {{\n    for_each = [{}]\n    labels = [\"g${{group.key}}\"]\n    \

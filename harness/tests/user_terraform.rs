@@ -459,3 +459,37 @@ fn removed_keys_and_unknown_versions_are_reported_by_plan_and_lint() {
         }
     }
 }
+
+#[test]
+fn jobs_in_json_are_checked_by_job_check_and_lint() {
+    let job = |count: &str| {
+        let task = r#"{ "Name": "t", "Driver": "docker", "Config": { "image": "a" } }"#;
+        format!(
+            r#"{{ "Job": {{ "ID": "web", "TaskGroups": [{{ "Name": "g", "Count": {count}, "Tasks": [{task}] }}] }} }}"#
+        )
+    };
+    for (text, code, verdict, rule) in [
+        (job("1"), 0, "ok: web.json: job `web`", None),
+        (job("-1"), 2, "refused: web.json", Some("[job-refused]")),
+        (
+            r#"{ "job": { "web": {} } }"#.to_owned(),
+            2,
+            "not checked: web.json",
+            Some("[job-not-judged]"),
+        ),
+    ] {
+        let dir = folder(&[("main.tf", ""), ("web.json", &text), ("package.json", "{")]);
+        let (exit, shown) = rehearse(dir.path(), &["job", "check", "web.json"], &[]);
+        assert!(exit == Some(code) && shown.contains(verdict), "{shown}");
+        let (_, shown) = rehearse(dir.path(), &["lint", ".", "--jobs", "web.json"], &[]);
+        assert_eq!(
+            shown.contains("[job-refused]"),
+            rule == Some("[job-refused]"),
+            "{shown}"
+        );
+        assert!(rule.is_none_or(|rule| shown.contains(rule)), "{shown}");
+    }
+    let dir = folder(&[("main.tf", ""), ("jobs/web.json", &job("-1"))]);
+    let (_, shown) = rehearse(dir.path(), &["lint", "."], &[]);
+    assert!(shown.contains("[job-refused]"), "{shown}");
+}

@@ -34,7 +34,10 @@ pub const PARSERS: &[Parser] = &[
     },
     Parser {
         name: "job",
-        corpus: &[("jobs", ".nomad.hcl")],
+        corpus: &[
+            ("jobs", ".nomad.hcl"),
+            ("harness/plan/src/job_check/json", ".json"),
+        ],
         read: read_job,
     },
     Parser {

@@ -72,7 +72,36 @@ pub fn parse_body(text: &str) -> Result<Body, SyntaxError> {
 /// # Errors
 /// The position of the problem.
 pub fn parse_job(text: &str) -> Result<Body, SyntaxError> {
+    if is_json(text) {
+        return Err(json_error(text));
+    }
     crate::source::with_masks(text, parse_body)
+}
+
+/// Returns whether a file is meant as JSON. No file in HCL begins with a brace.
+#[must_use]
+pub fn is_json(text: &str) -> bool {
+    text.trim_start().starts_with('{')
+}
+
+/// Explains why a file in JSON was not read as a job.
+fn json_error(text: &str) -> SyntaxError {
+    let mut values = serde_json::Deserializer::from_str(text).into_iter::<serde_json::Value>();
+    let Some(Err(error)) = values.next() else {
+        let message = "expected HCL, or JSON with `TaskGroups` as for `nomad job run -json`";
+        return at(text, 0, message.to_owned());
+    };
+    let lines = text
+        .split_inclusive('\n')
+        .take(error.line().saturating_sub(1));
+    // The parser counts columns in bytes.
+    let offset = lines.map(str::len).sum::<usize>() + error.column().saturating_sub(1);
+    let offset = (0..=offset).rfind(|at| text.is_char_boundary(*at));
+    let message = error.to_string();
+    let what = message
+        .rsplit_once(" at line ")
+        .map_or(message.as_str(), |(what, _)| what);
+    at(text, offset.unwrap_or(0), format!("invalid JSON: {what}"))
 }
 
 /// Parses an expression.
@@ -496,6 +525,29 @@ mod tests {
             let own = hcl_edit::parser::parse_body(&text).map_err(SyntaxError::from);
             assert!(own.is_ok(), "{own:?}");
             assert_eq!(parse_body(&text), own);
+        }
+    }
+
+    #[test]
+    fn a_job_in_broken_json_gets_the_error_of_json() {
+        for (text, line, column, message) in [
+            ("{\n \"é\": 1, }", 2, 10, "invalid JSON: trailing comma"),
+            (" {\"a\": NaN}", 1, 8, "invalid JSON: expected value"),
+            (
+                "{\"a\": [\n",
+                2,
+                1,
+                "invalid JSON: EOF while parsing a list",
+            ),
+            ("{}", 1, 1, "expected HCL, or JSON with `TaskGroups`"),
+        ] {
+            let error = parse_job(text).unwrap_err();
+            assert_eq!(
+                (error.line, error.column),
+                (line, column),
+                "{text}: {error}"
+            );
+            assert!(error.message.starts_with(message), "{text}: {error}");
         }
     }
 }

@@ -5,6 +5,7 @@
 //! `refused` checks for everything that servers reject, including blocks that the simulator ignores.
 
 mod file;
+mod json;
 mod meaning;
 mod port_labels;
 mod reach;
@@ -27,6 +28,7 @@ use crate::terraform::aws::AwsCluster;
 use crate::{advisories, escape};
 
 pub use self::file::{FileError, SIZE_MAX, read};
+pub(crate) use self::json::is_job as is_json_job;
 
 /// The oldest version that is supported.
 pub const OLDEST: Version = Version::new(1, 1, 0);
@@ -65,7 +67,7 @@ pub enum About {
     Port,
     /// A port, and who can reach it.
     OpenPort,
-    /// Something that only matters for local clusters.
+    /// Something that only matters for local clusters. As an error: a file that `rehearse` cannot check.
     Rehearsal,
 }
 
@@ -261,7 +263,7 @@ impl<'a> FindingLog<'a> {
     }
 }
 
-/// Checks a file.
+/// Checks a file in HCL, or in JSON as for `nomad job run -json`.
 #[must_use]
 pub fn check(file: &str, text: &str, ground: &Ground<'_>) -> Checked {
     check_with(file, text, ground, &Values::default())
@@ -282,10 +284,13 @@ pub fn check_with(file: &str, text: &str, ground: &Ground<'_>, values: &Values) 
         let message = "this is not UTF-8 (perhaps Latin-1), and Nomad would read it as `\u{fffd}`: save the file as UTF-8";
         log.report(at, Severity::Warning, About::Names, message);
     }
-    let job = parse(&mut log).and_then(|body| {
-        versions::record_versions(&body, &mut log);
-        check_body(&body, ground, &values, &mut log)
-    });
+    let job = match hcl_text::is_json(log.text) {
+        true => json::check(ground, &values, &mut log),
+        false => parse(&mut log).and_then(|body| {
+            versions::record_versions(&body, &mut log);
+            check_body(&body, ground, &values, &mut log)
+        }),
+    };
     log.note_newer_version();
     let mut findings = log.findings;
     findings.sort();

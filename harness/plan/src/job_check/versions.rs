@@ -35,7 +35,7 @@ impl Visit for InexactTypes<'_, '_> {
     }
 }
 
-fn version([major, minor, patch]: Release) -> Version {
+pub(super) fn version([major, minor, patch]: Release) -> Version {
     Version::new(major, minor, patch)
 }
 

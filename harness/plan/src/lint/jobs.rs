@@ -101,8 +101,8 @@ pub enum JobFileError {
 }
 
 impl JobFile {
-    /// Reads a job file, or all in a folder and its subfolders (`*.nomad.hcl`, `*.nomad`). Hidden
-    /// folders are skipped.
+    /// Reads a job file, or all in a folder and its subfolders (`*.nomad.hcl`, `*.nomad`, `*.nomad.json`, and
+    /// other `*.json` that contain a job). Hidden folders are skipped.
     ///
     /// # Errors
     ///
@@ -124,7 +124,14 @@ impl JobFile {
         for entry in entries {
             let name = entry.file_name().to_string_lossy().into_owned();
             let is_folder = entry.file_type().map_err(failed)?.is_dir();
-            let is_job = name.ends_with(".nomad.hcl") || name.ends_with(".nomad");
+            let has_job = || {
+                let path = entry.path();
+                path.is_file()
+                    && job_check::read(&path).is_ok_and(|text| job_check::is_json_job(&text))
+            };
+            let endings = [".nomad.hcl", ".nomad", ".nomad.json"];
+            let is_job = endings.iter().any(|end| name.ends_with(end))
+                || (name.ends_with(".json") && has_job());
             if !name.starts_with('.') && (is_folder || is_job) {
                 found.extend(Self::find(&entry.path())?);
             }
@@ -196,12 +203,10 @@ fn unchecked_jobs(subject: &Subject<'_>) -> Vec<Hit> {
         let judged = match finding.about {
             About::Variable => false,
             About::Values | About::Port => !note,
-            About::Names
-            | About::OpenPort
-            | About::Version
-            | About::Driver
-            | About::Datacenter
-            | About::Rehearsal => true,
+            About::Rehearsal => finding.severity != job_check::Severity::Error,
+            About::Names | About::OpenPort | About::Version | About::Driver | About::Datacenter => {
+                true
+            }
         };
         if !judged {
             findings.push(finding);

@@ -34,7 +34,8 @@ pub fn prepare(text: &str, values: &Values) -> Prepared {
         prepared.job = Some(job);
         return prepared;
     }
-    if !is_hcl2(&prepared.text, values)
+    if !hcl_text::is_json(&prepared.text)
+        && !is_hcl2(&prepared.text, values)
         && let Some(newer) = jobspec::from_hcl1(&prepared.text)
         && is_hcl2(&newer, values)
     {
@@ -81,10 +82,12 @@ impl Prepared {
 
 /// Parses the format of `nomad job run -json`: a job, or an object that contains one.
 fn parse_api_job(text: &str) -> Option<Value> {
-    if !text.trim_start().starts_with('{') {
+    if !hcl_text::is_json(text) {
         return None;
     }
-    let mut read: Value = serde_json::from_str(text).ok()?;
+    // Like Nomad, this ignores everything after the first value.
+    let mut values = serde_json::Deserializer::from_str(text).into_iter::<Value>();
+    let mut read = values.next()?.ok()?;
     let mut job = match read["Job"].is_object() {
         true => read["Job"].take(),
         false => read,
@@ -108,6 +111,11 @@ mod tests {
         assert_eq!(
             (&job["ID"], &job["TaskGroups"][0]["Count"]),
             (&"a".into(), &1.into())
+        );
+        assert!(
+            prepare(&format!("{json}}}"), &Values::default())
+                .job
+                .is_some()
         );
         let prepare_text = |text: &str| {
             let prepared = prepare(text, &Values::default());

@@ -24,7 +24,7 @@ pub struct Args {
     #[command(flatten)]
     source: SourceArgs,
     /// Also check these job files, or those in this folder. May be repeated. Job files in DIR and
-    /// below (`*.nomad.hcl`, `*.nomad`) are always checked.
+    /// below (`*.nomad.hcl`, `*.nomad`, and jobs in `*.json`) are always checked.
     #[arg(long, value_name = "PATH")]
     jobs: Vec<PathBuf>,
     /// Print SARIF 2.1.0, which GitHub and others show beside the code.

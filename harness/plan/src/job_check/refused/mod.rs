@@ -71,6 +71,7 @@ pub(super) fn validate(file: &JobFileBlock, job: Option<&Job>, log: &mut Finding
         jobspec::canonicalize(&mut job);
         if let Some(written) = file.block("job") {
             connect::add_ports(written, &mut job);
+            resources::replace_cores(written, &mut job);
         }
         job
     });

@@ -1,6 +1,7 @@
 //! Checks a task's resources, as far as the simulated agent does not support them.
 
 use agent::jobspec::JobFileBlock;
+use agent::types::{Job, Resources};
 
 use super::Verdict;
 
@@ -9,6 +10,23 @@ const MEMORY_MB: i64 = 300;
 
 /// The value of `memory_max` for no limit.
 const NO_LIMIT: i64 = -1;
+
+/// Gives tasks with `cores` the default `cpu`. They may have none, but a [`Job`] does not contain their cores.
+pub(super) fn replace_cores(written: &JobFileBlock, job: &mut Job) {
+    let blocks = written
+        .blocks("group")
+        .flat_map(|group| group.blocks("task"));
+    let tasks = job
+        .task_groups
+        .iter_mut()
+        .flat_map(|group| &mut group.tasks);
+    for (block, task) in blocks.chain(written.blocks("task")).zip(tasks) {
+        let cores = block.block("resources").and_then(|one| one.int("cores", 0));
+        if let Some(resources) = task.resources.as_mut().filter(|_| cores > Some(0)) {
+            resources.cpu = Resources::default().cpu;
+        }
+    }
+}
 
 pub(super) fn validate(resources: &JobFileBlock, verdict: &mut Verdict) {
     let cores = resources.int("cores", 0).unwrap_or(0);

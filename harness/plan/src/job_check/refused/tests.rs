@@ -36,6 +36,12 @@ fn errors(text: &str, version: Option<Version>) -> Vec<String> {
 
 /// Where the part is inserted, a rejected part, an accepted one, and a part of the message.
 const RULES: &[(&str, &str, &str, &str)] = &[
+    (
+        "task",
+        "resources {\n cpu = 0\n}",
+        "resources {\n cpu = 0\n cores = 1\n}",
+        "minimum CPU",
+    ),
     ("job", "name = \"\"", "name = \"b\"", "must not be empty"),
     (
         "job",

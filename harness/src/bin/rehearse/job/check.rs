@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use nomad_harness::advisories;
 use nomad_harness::causes::with_causes;
 use nomad_harness::escape;
-use nomad_harness::job_check::{self, Checked, Ground};
+use nomad_harness::job_check::{self, About, Checked, Ground, Severity};
 use nomad_harness::terraform::aws::AwsCluster;
 use nomad_harness::terraform::{self, Inputs};
 use semver::Version;
@@ -28,7 +28,7 @@ const REFUSED: u8 = 2;
   rehearse job check jobs/*.nomad.hcl --nomad-version 1.3.0
   rehearse job check jobs/ingress.nomad.hcl --with terraform --with-var raw_exec=true")]
 pub struct Args {
-    /// Job files.
+    /// Job files: HCL, or JSON as for `nomad job run -json`.
     #[arg(required = true)]
     files: Vec<PathBuf>,
     /// The Nomad version that you will use.
@@ -109,7 +109,14 @@ fn read_aws(dir: &Path, args: &Args) -> Result<AwsCluster, Failure> {
 fn text(checked: &Checked) -> String {
     let mut lines: Vec<String> = checked.findings.iter().map(ToString::to_string).collect();
     let Some(job) = checked.job.as_deref() else {
-        lines.push(format!("refused: {}: not a valid job file", checked.file));
+        let mut errors = checked
+            .findings
+            .iter()
+            .filter(|one| one.severity == Severity::Error);
+        lines.push(match errors.all(|one| one.about == About::Rehearsal) {
+            true => format!("not checked: {}", checked.file),
+            false => format!("refused: {}: not a valid job file", checked.file),
+        });
         return escape::joined(&lines);
     };
     let verdict = if checked.is_refused() {

@@ -1,0 +1,309 @@
+//! Checks jobs in the API's format, as `nomad job run -json` reads them.
+//!
+//! The job is translated to HCL with one field in each line, so that all other checks apply. Their findings are then
+//! moved to the places in the JSON text. What differs from HCL is checked here: values are never converted, and Nomad
+//! ignores fields that it does not know.
+
+mod names;
+mod node;
+
+use std::collections::BTreeSet;
+
+use agent::jobspec::fields::{Field, Form};
+use agent::jobspec::releases::NEWEST;
+use agent::jobspec::{Type, Values};
+use agent::nearest;
+use agent::types::Job;
+use semver::Version;
+
+use self::names::{Meaning, Name};
+use self::node::{Node, quoted};
+use super::versions::version;
+use super::{About, FindingLog, Ground, Severity, check_body, parse};
+
+/// Returns whether a text is a job in the API's format, not any other JSON.
+pub(crate) fn is_job(text: &str) -> bool {
+    let whole = Node::first(agent::without_mark(text));
+    whole.is_some_and(|whole| unwrapped(whole).member("TaskGroups").is_some())
+}
+
+fn unwrapped(whole: Node<'_>) -> Node<'_> {
+    whole.member("Job").unwrap_or(whole)
+}
+
+/// Returns whether a file is in HCL's own syntax for JSON: `{ "job": { "NAME": { "group": ... } } }`.
+fn is_hcl(whole: Node<'_>) -> bool {
+    let mut members = whole.members().into_iter().flatten();
+    let is_of_api = |job: Node<'_>| job.member("ID").or(job.member("TaskGroups")).is_some();
+    members.any(|(name, job)| name == "job" && !is_of_api(job))
+}
+
+/// Checks the log's text. Returns the job, as far as it was understood.
+pub(super) fn check(ground: &Ground<'_>, values: &Values, log: &mut FindingLog<'_>) -> Option<Job> {
+    let Some(whole) = Node::first(log.text) else {
+        // This reports the error in the JSON.
+        parse(log);
+        return None;
+    };
+    if is_hcl(whole) {
+        let message = "this is HCL in the syntax of JSON, which rehearse does not read: convert it with `nomad job run -output`";
+        log.error(0, About::Rehearsal, message);
+        return None;
+    }
+    let rest = log.text[whole.span(log.text).end..].trim_start();
+    if !rest.is_empty() {
+        let message = "Nomad ignores everything after the end of the job";
+        log.report(
+            log.text.len() - rest.len(),
+            Severity::Warning,
+            About::Names,
+            message,
+        );
+    }
+    let mut translation = Translation {
+        log,
+        path: vec!["file"],
+        text: String::new(),
+        sources: Vec::new(),
+        is_complete: true,
+    };
+    translation.block(("Job", "job"), Label::Inside, unwrapped(whole));
+    let Translation {
+        text,
+        sources,
+        is_complete,
+        ..
+    } = translation;
+    if !is_complete {
+        return None;
+    }
+    let mut inner = FindingLog::new(log.file, &text, ground);
+    inner.from = log.from.clone();
+    let job = parse(&mut inner).and_then(|body| check_body(&body, ground, values, &mut inner));
+    log.from = inner.from;
+    for finding in inner.findings {
+        match finding.place.and_then(|place| sources.get(place.line - 1)) {
+            // Nomad itself writes `"IOPS": 0`, so this is no use of a field.
+            Some(source) if source.is_zero() && finding.severity != Severity::Error => {}
+            Some(source) => {
+                let at = source.span(log.text).start;
+                log.report(at, finding.severity, finding.about, finding.message);
+            }
+            None => log.findings.push(finding),
+        }
+    }
+    job
+}
+
+/// Where the label of a block comes from.
+enum Label {
+    None,
+    /// A field of its object.
+    Inside,
+    /// Its key in a map.
+    Key(String),
+}
+
+/// The name of a field in JSON and in HCL.
+type Names<'n> = (&'n str, &'static str);
+
+/// A job that is being translated.
+struct Translation<'l, 'a> {
+    log: &'l mut FindingLog<'a>,
+    /// The blocks around the next line.
+    path: Vec<&'static str>,
+    text: String,
+    /// The value that each line comes from.
+    sources: Vec<Node<'a>>,
+    /// Whether all values have the right type.
+    is_complete: bool,
+}
+
+impl<'a> Translation<'_, 'a> {
+    fn line(&mut self, source: Node<'a>, line: &str) {
+        self.text.push_str(line);
+        self.text.push('\n');
+        self.sources.push(source);
+    }
+
+    fn report(&mut self, node: Node<'a>, severity: Severity, about: About, message: String) {
+        self.log
+            .report(node.span(self.log.text).start, severity, about, message);
+    }
+
+    fn wrong_type(&mut self, name: &str, node: Node<'a>, why: &str) {
+        self.is_complete = false;
+        self.report(
+            node,
+            Severity::Error,
+            About::Values,
+            format!("`{name}`: {why}"),
+        );
+    }
+
+    /// Returns the parts of a list or an object. Reports a value of another type.
+    fn parts<T>(
+        &mut self,
+        name: &str,
+        node: Node<'a>,
+        parts: Option<Vec<T>>,
+        expected: &str,
+    ) -> Vec<T> {
+        parts.unwrap_or_else(|| {
+            self.wrong_type(name, node, &node.mismatch(expected));
+            Vec::new()
+        })
+    }
+
+    fn block(&mut self, (json, hcl): Names<'_>, label: Label, node: Node<'a>) {
+        let members = self.parts(json, node, node.members(), "an object");
+        let label_field = (!matches!(label, Label::None)).then(|| names::label(hcl));
+        let label = match (label, node.member(names::label(hcl))) {
+            (Label::None, _) => String::new(),
+            (Label::Key(key), _) => quoted(&key),
+            (Label::Inside, None) => quoted(""),
+            (Label::Inside, Some(label)) => self
+                .value(names::label(hcl), label, Type::Text)
+                .unwrap_or_default(),
+        };
+        self.line(node, &format!("{hcl} {label} {{"));
+        self.path.push(hcl);
+        let known = names::of(&self.path);
+        // Names may differ only in their case, and then the last one counts.
+        let mut seen = BTreeSet::new();
+        let mut members: Vec<_> = members
+            .iter()
+            .rev()
+            .filter(|(key, _)| seen.insert(key.to_lowercase()))
+            .collect();
+        members.reverse();
+        for (key, value) in members {
+            let is_label = label_field.is_some_and(|name| name.eq_ignore_ascii_case(key));
+            // The client chooses a dynamic port, whatever its `Value` is.
+            let is_ignored = json == "DynamicPorts" && key.eq_ignore_ascii_case("Value");
+            match known
+                .iter()
+                .find(|name| name.json.eq_ignore_ascii_case(key))
+            {
+                _ if is_label || is_ignored => {}
+                Some(Name { json, meaning }) => match *meaning {
+                    Meaning::Hcl(hcl, field) => self.field((json, hcl), field, *value),
+                    Meaning::OnlyInJson(kind) => drop(self.value(json, *value, kind)),
+                },
+                None => self.unknown(key, *value, &known),
+            }
+        }
+        // Only HCL has a default for it.
+        if matches!(hcl, "constraint" | "affinity")
+            && node.member("Operand").is_none_or(Node::is_zero)
+        {
+            let message = format!("each of `{json}` needs an `Operand`, e.g. `=`");
+            self.report(node, Severity::Error, About::Values, message);
+        }
+        self.path.pop();
+        self.line(node, "}");
+    }
+
+    fn unknown(&mut self, key: &str, value: Node<'a>, known: &[Name]) {
+        if value.is_zero() {
+            return;
+        }
+        let in_hcl = known.iter().find(
+            |name| matches!(name.meaning, Meaning::Hcl(hcl, _) if hcl.eq_ignore_ascii_case(key)),
+        );
+        let all = known.iter().map(|name| name.json.as_str());
+        let near = in_hcl
+            .map(|name| name.json.as_str())
+            .or_else(|| nearest(key, all));
+        let hint = near.map_or(String::new(), |near| format!(" (did you mean `{near}`?)"));
+        let message = format!("Nomad ignores the unknown field `{key}`{hint}");
+        self.report(value, Severity::Warning, About::Version, message);
+    }
+
+    /// Returns whether the version of Nomad reads a field, and records which versions do.
+    fn is_read(&mut self, name: &str, field: &Field, value: Node<'a>) -> bool {
+        let (first, last) = (field.first.map(version), field.last.map(version));
+        let used = self.log.version.cloned().unwrap_or(NEWEST);
+        let used = Version::new(used.major, used.minor, used.patch);
+        let ignored = match (&first, &last) {
+            (Some(first), _) if used < *first => Some(format!("before {first}")),
+            (_, Some(last)) if used > *last => Some(format!("after {last}")),
+            _ => None,
+        };
+        if value.is_zero() {
+            return ignored.is_none();
+        }
+        if let Some(first) = first.filter(|first| *first > self.log.from) {
+            self.log.from = first;
+        }
+        if let Some(when) = &ignored {
+            let message = format!("Nomad ignores `{name}` {when}");
+            self.report(value, Severity::Warning, About::Version, message);
+        }
+        ignored.is_none()
+    }
+
+    fn value(&mut self, name: &str, node: Node<'a>, kind: Type) -> Option<String> {
+        node.to_hcl(kind)
+            .map_err(|why| self.wrong_type(name, node, &why))
+            .ok()
+    }
+
+    fn field(&mut self, names @ (json, hcl): Names<'_>, field: &Field, node: Node<'a>) {
+        if !self.is_read(json, field, node) {
+            return;
+        }
+        match field.form {
+            Form::Attribute {
+                value,
+                nullable,
+                required,
+            } => {
+                // Unless a field can be null, zero means that it is not set.
+                let is_set = nullable || required || value == Type::Number || !node.is_zero();
+                if let Some(value) = self.value(json, node, value).filter(|_| is_set) {
+                    self.line(node, &format!("{hcl} = {value}"));
+                }
+            }
+            Form::Keys { value, .. } => self.keys(names, value, node),
+            Form::Block { .. } if names::is_map(hcl) => {
+                for (key, one) in self.parts(json, node, node.members(), "an object") {
+                    self.block(names, Label::Key(key), one);
+                }
+            }
+            Form::Block {
+                label,
+                repeats: true,
+            } if json != "Identity" => {
+                for one in self.parts(json, node, node.elements(), "a list") {
+                    self.block(names, if label { Label::Inside } else { Label::None }, one);
+                }
+            }
+            Form::Block { .. }
+                if self.path == ["file", "job"] && hcl == "update" && is_empty_update(node) => {}
+            Form::Block { .. } => self.block(names, Label::None, node),
+        }
+    }
+
+    /// Translates an object with any keys.
+    fn keys(&mut self, (json, hcl): Names<'_>, kind: Type, node: Node<'a>) {
+        self.line(node, &format!("{hcl} {{"));
+        for (key, one) in self.parts(json, node, node.members(), "an object") {
+            // No check reads the keys that a block cannot have, e.g. those with a dot.
+            let is_name = key.is_ascii() && hcl_edit::Ident::try_new(&key).is_ok();
+            if let Some(value) = self.value(&key, one, kind).filter(|_| is_name) {
+                self.line(one, &format!("{key} = {value}"));
+            }
+        }
+        self.line(node, "}");
+    }
+}
+
+/// Returns whether this is what servers return as `Update` of a job that has none. Groups do not inherit it.
+fn is_empty_update(update: Node<'_>) -> bool {
+    let mut members = update.members().into_iter().flatten();
+    update.member("HealthyDeadline").is_some() && members.all(|(_, one)| one.is_zero())
+}
+
+#[cfg(test)]
+mod tests;

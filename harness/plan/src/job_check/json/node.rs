@@ -1,0 +1,147 @@
+//! Values of a JSON text with their positions, and their form in HCL.
+
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+
+use agent::jobspec::Type;
+use serde::Deserialize;
+use serde_json::value::RawValue;
+
+/// A value: the part of the file that contains it.
+#[derive(Clone, Copy)]
+pub(super) struct Node<'a>(&'a str);
+
+impl<'a> Node<'a> {
+    /// Returns the first value of a text; `None` if it is not valid JSON.
+    pub(super) fn first(text: &'a str) -> Option<Self> {
+        let mut values = serde_json::Deserializer::from_str(text).into_iter::<&RawValue>();
+        Some(Self(values.next()?.ok()?.get()))
+    }
+
+    /// Returns its byte offsets in the text from which it was read.
+    pub(super) fn span(self, text: &str) -> std::ops::Range<usize> {
+        let start = self.0.as_ptr().addr() - text.as_ptr().addr();
+        start..start + self.0.len()
+    }
+
+    fn read<T: Deserialize<'a>>(self) -> Option<T> {
+        serde_json::from_str(self.0).ok()
+    }
+
+    pub(super) fn text(self) -> Option<String> {
+        self.read()
+    }
+
+    pub(super) fn elements(self) -> Option<Vec<Self>> {
+        let all: Vec<&RawValue> = self.read()?;
+        Some(all.into_iter().map(|one| Self(one.get())).collect())
+    }
+
+    /// Returns the members of an object that are not null, in the order of the file.
+    pub(super) fn members(self) -> Option<Vec<(String, Self)>> {
+        let all: BTreeMap<String, &RawValue> = self.read()?;
+        let all = all.into_iter().map(|(name, one)| (name, Self(one.get())));
+        let mut all: Vec<_> = all.filter(|(_, one)| !one.is_null()).collect();
+        all.sort_by_key(|(_, one)| one.0.as_ptr());
+        Some(all)
+    }
+
+    /// Returns a member of an object. As in Nomad, the case of its name does not matter.
+    pub(super) fn member(self, name: &str) -> Option<Self> {
+        let mut all = self.members()?.into_iter();
+        Some(all.rfind(|(key, _)| key.eq_ignore_ascii_case(name))?.1)
+    }
+
+    fn is_null(self) -> bool {
+        self.0 == "null"
+    }
+
+    /// Returns whether it is what Nomad writes for a field that is not set.
+    pub(super) fn is_zero(self) -> bool {
+        let inner = self.0.strip_prefix(['[', '{']);
+        matches!(self.0, "0" | "false" | "\"\"")
+            || inner.is_some_and(|rest| rest.trim_start().len() == 1)
+    }
+
+    /// Returns it as an expression of HCL, or what was expected instead. Unlike HCL, Nomad converts no types in JSON.
+    pub(super) fn to_hcl(self, kind: Type) -> Result<String, String> {
+        let whole = |min: i128, max: i128| {
+            let number = self.0.parse().ok().filter(|one| (min..=max).contains(one));
+            number.map(|one: i128| one.to_string())
+        };
+        let list = |kind: Type| {
+            // In a list, null is the zero of the type.
+            let zero = Self(if kind == Type::Text { "\"\"" } else { "0" });
+            let all = self
+                .elements()?
+                .into_iter()
+                .map(|one| if one.is_null() { zero } else { one });
+            let all: Option<Vec<_>> = all.map(|one| one.to_hcl(kind).ok()).collect();
+            Some(format!("[{}]", all?.join(", ")))
+        };
+        let (value, expected) = match kind {
+            Type::Text => (self.text().map(|text| quoted(&text)), "a string".to_owned()),
+            Type::Bool => (
+                self.read().map(|one: bool| one.to_string()),
+                "`true` or `false`".to_owned(),
+            ),
+            // Only the weight of an affinity has this type.
+            Type::Number => return self.to_hcl(Type::Integer(i8::MIN.into(), i8::MAX.into())),
+            Type::Integer(min, max) if min == i64::MIN.into() => {
+                (whole(min, max), "a whole number".to_owned())
+            }
+            Type::Integer(min, max) => (
+                whole(min, max),
+                format!("a whole number from {min} to {max}"),
+            ),
+            Type::Duration => (
+                whole(i64::MIN.into(), i64::MAX.into()),
+                "a number of nanoseconds".to_owned(),
+            ),
+            Type::Texts => (list(Type::Text), "a list of strings".to_owned()),
+            Type::Ports => (
+                list(Type::Integer(0, u16::MAX.into())),
+                "a list of ports".to_owned(),
+            ),
+            Type::Map => (self.map_of_texts(), "an object with strings".to_owned()),
+            // The checks read only texts, and lists of them, in the options of drivers.
+            Type::Any | Type::CheckedElsewhere => {
+                let text = self.to_hcl(Type::Text).ok().or_else(|| list(Type::Text));
+                return Ok(text.unwrap_or_else(|| "{}".to_owned()));
+            }
+        };
+        value.ok_or_else(|| self.mismatch(&expected))
+    }
+
+    fn map_of_texts(self) -> Option<String> {
+        let pair = |(key, one): (String, Self)| {
+            Some(format!("{} = {}", quoted(&key), quoted(&one.text()?)))
+        };
+        let pairs: Option<Vec<_>> = self.members()?.into_iter().map(pair).collect();
+        Some(format!("{{ {} }}", pairs?.join(", ")))
+    }
+
+    /// Returns the message that something else was expected.
+    pub(super) fn mismatch(self, expected: &str) -> String {
+        match self.0.chars().next() {
+            Some('[' | '{') if self.0.len() > 40 || self.0.contains('\n') => {
+                format!("expected {expected}")
+            }
+            _ => format!("expected {expected}, found `{}`", self.0),
+        }
+    }
+}
+
+/// Returns a text in quotes, in one line and without interpolations.
+pub(super) fn quoted(text: &str) -> String {
+    let mut quoted = String::from('"');
+    for sign in text.chars() {
+        match sign.is_control() || "\"\\$%".contains(sign) {
+            true => {
+                write!(quoted, "\\u{:04x}", u32::from(sign)).expect("a string accepts any text")
+            }
+            false => quoted.push(sign),
+        }
+    }
+    quoted + "\""
+}
