@@ -64,7 +64,7 @@ impl Verdict {
 
 /// Checks a file. `job` is the parsed job; `None` if any part of it was not understood.
 ///
-/// Without a version, the newest one is used, and the first version that accepts the file is determined.
+/// Without a version, the newest one is used. The first version that accepts the file is also determined.
 pub(super) fn validate(file: &JobFileBlock, job: Option<&Job>, log: &mut FindingLog<'_>) {
     let job = job.map(|job| {
         let mut job = job.clone();
@@ -76,13 +76,11 @@ pub(super) fn validate(file: &JobFileBlock, job: Option<&Job>, log: &mut Finding
         job
     });
     let check_version = |version: &Version| check_with_version(file, job.as_ref(), version);
-    let verdict = check_version(log.version.unwrap_or(&NEWEST));
-    let history = match log.version {
-        Some(_) => History::default(),
-        None => History::of(&log.from, verdict.refused.is_empty(), check_version),
-    };
+    let used = log.version.cloned().unwrap_or(NEWEST);
+    let verdict = check_version(&used);
+    let history = History::of(&log.from, &used, verdict.refused.is_empty(), check_version);
     for (at, message) in verdict.refused {
-        let message = match history.refused_since(at) {
+        let message = match history.refused_since(at).filter(|_| log.version.is_none()) {
             Some(first) => format!("{message} (refused from Nomad {first} on)"),
             None => message,
         };
@@ -105,9 +103,14 @@ impl History {
     /// or in the first one that knows all fields of the file.
     const MIDDLE: &'static [Release] = &[(1, 4, 5), (1, 9, 2)];
 
-    /// Checks a file with the releases since `first`. If the newest and a few older ones accept it, all
+    /// Checks a file with the releases from `first` to `last`. If the last and a few older ones accept it, all
     /// others do so too and are not tried.
-    fn of(first: &Version, is_accepted: bool, check_version: impl Fn(&Version) -> Verdict) -> Self {
+    fn of(
+        first: &Version,
+        last: &Version,
+        is_accepted: bool,
+        check_version: impl Fn(&Version) -> Verdict,
+    ) -> Self {
         let refused = |version: Version| {
             let refused = check_version(&version).refused.into_iter();
             let places: BTreeSet<usize> = refused.map(|(at, _)| at).collect();
@@ -117,7 +120,7 @@ impl History {
             let releases = releases.iter();
             let versions =
                 releases.map(|(major, minor, patch)| Version::new(*major, *minor, *patch));
-            let later = versions.filter(|version| version > first);
+            let later = versions.filter(|version| version > first && version <= last);
             std::iter::once(first.clone()).chain(later).collect()
         };
         let mut first_releases = from_first(Self::MIDDLE).into_iter().map(refused);

@@ -788,3 +788,15 @@ fn the_limit_of_the_count_applies_to_all_groups_together() {
     };
     assert_eq!((warnings(49_999), warnings(50_000)), (0, 1));
 }
+
+#[test]
+fn the_first_version_that_accepts_a_job_does_not_depend_on_the_chosen_one() {
+    let text = with("group", "reschedule {\n delay = \"1s\"\n}");
+    for version in [
+        None,
+        Some(Version::new(2, 0, 6)),
+        Some(Version::new(2, 1, 1)),
+    ] {
+        assert_eq!(checked(&text, version).from, Version::new(2, 0, 6));
+    }
+}
