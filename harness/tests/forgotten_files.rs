@@ -1,11 +1,17 @@
-//! Finds problems that the compiler of this machine does not report: source files that no `mod` declares, and code of
-//! the crate `agent` that does not compile with Rust 1.85.
+//! Finds problems that the compiler of this machine does not report: source files that no `mod` declares, tests that
+//! never run or end early, and code of the crate `agent` that does not compile with Rust 1.85.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Returns the sources of all crates, with their text.
 fn sources() -> Vec<(PathBuf, String)> {
+    sources_in("src")
+}
+
+/// Returns the Rust files below all folders with this name, with their text.
+fn sources_in(name: &str) -> Vec<(PathBuf, String)> {
     let workspace = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     let mut found = Vec::new();
     let mut folders = vec![workspace.join("harness"), workspace.join("images")];
@@ -15,7 +21,11 @@ fn sources() -> Vec<(PathBuf, String)> {
             let is_source = path.extension().is_some_and(|ext| ext == "rs");
             if path.is_dir() && !path.is_symlink() && !path.ends_with("target") {
                 folders.push(path);
-            } else if is_source && path.components().any(|part| part.as_os_str() == "src") {
+            } else if is_source
+                && path
+                    .strip_prefix(&workspace)
+                    .is_ok_and(|path| path.iter().any(|part| part == name))
+            {
                 let text = fs::read_to_string(&path).expect("the file is text");
                 found.push((path, text));
             }
@@ -76,6 +86,88 @@ fn a_forgotten_file_is_found() {
     ];
     let planted = planted.map(|(path, text)| (PathBuf::from(path), text.to_owned()));
     assert_eq!(forgotten(&planted), ["x/src/b/forgotten.rs"]);
+}
+
+/// Returns the files of the test programs that skip tests whose needs are missing, and so have their own harness.
+fn with_own_harness() -> Vec<(PathBuf, String)> {
+    let mut files = sources_in("tests");
+    let programs = files
+        .iter()
+        .filter(|(_, text)| text.contains("\nmod needs;"));
+    let places: Vec<_> = programs
+        .map(|(path, _)| match path.ends_with("main.rs") {
+            true => path.with_file_name(""),
+            false => path.clone(),
+        })
+        .collect();
+    assert!(places.len() >= 6, "{places:?}");
+    files.retain(|(path, _)| places.iter().any(|place| path.starts_with(place)));
+    files
+}
+
+fn is_test_attribute(line: &str) -> bool {
+    let line = line.trim_start();
+    line == "#[test]" || line.starts_with("#[tokio::test")
+}
+
+/// Returns the lines at which a test passes before its end. With `in_every_function`, tests have no attribute.
+fn early_returns(text: &str, in_every_function: bool) -> Vec<usize> {
+    let mut test_indent = None;
+    let mut found = Vec::new();
+    for (number, line) in text.lines().enumerate() {
+        let indent = line.len() - line.trim_start().len();
+        let is_function = line.starts_with("fn ") || line.starts_with("async fn ");
+        if is_test_attribute(line) || in_every_function && is_function {
+            test_indent = Some(indent);
+        } else if line.trim() == "}" && test_indent == Some(indent) {
+            test_indent = None;
+        } else if line.trim() == "return;" && test_indent.is_some_and(|test| indent <= test + 8) {
+            // Deeper ones usually end a closure.
+            found.push(number + 1);
+        }
+    }
+    found
+}
+
+#[test]
+fn no_test_is_left_out_by_the_compiler() {
+    let mut files = with_own_harness();
+    files.retain(|(_, text)| text.lines().any(is_test_attribute));
+    let paths: Vec<_> = files.iter().map(|(path, _)| path).collect();
+    assert!(
+        paths.is_empty(),
+        "a function with `#[test]` or `#[tokio::test]` never runs in these files: remove the attribute, and list the \
+         function in `tests!`: {paths:#?}"
+    );
+}
+
+#[test]
+fn no_test_returns_early() {
+    let mut found = BTreeSet::new();
+    for (files, own) in [
+        (sources(), false),
+        (sources_in("tests"), false),
+        (with_own_harness(), true),
+    ] {
+        for (path, text) in files {
+            let lines = early_returns(&text, own).into_iter();
+            found.extend(lines.map(|line| format!("{}:{line}", path.display())));
+        }
+    }
+    assert!(
+        found.is_empty(),
+        "these tests can pass without testing: list what they need instead (see CONTRIBUTING.md): {found:#?}"
+    );
+}
+
+#[test]
+fn an_early_return_is_found() {
+    let function = "fn a() {\n    let Some(b) = c else {\n        return;\n    };\n}\n";
+    assert_eq!(early_returns(function, true), [3]);
+    assert_eq!(
+        early_returns(&format!("#[test]\n{function}{function}"), false),
+        [4]
+    );
 }
 
 /// Returns the lines with let-chains, which need Rust 1.88.

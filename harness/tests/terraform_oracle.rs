@@ -1,7 +1,6 @@
 //! Compares our evaluation of Terraform configurations with that of Terraform itself. The results must be identical.
-//!
-//! Needs `terraform` on `PATH`, but no provider, network or account. Without it, the tests are skipped with a
-//! message.
+
+mod needs;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -9,6 +8,20 @@ use std::process::Command;
 
 use nomad_harness::terraform::{Inputs, read};
 use serde_json::Value as Json;
+
+use needs::find;
+
+crate::tests! {
+    expressions_templates_and_functions_give_the_same_values_as_terraform: [Terraform],
+    the_user_data_of_the_projects_cluster_is_the_same_as_terraforms: [Terraform],
+    the_projects_terraform_is_formatted: [Terraform],
+    the_projects_terraform_is_valid_and_passes_its_tests: [Terraform, Providers],
+    a_difference_is_found_with_its_path: [],
+}
+
+fn main() {
+    needs::run([tests()])
+}
 
 fn fixture(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -29,47 +42,40 @@ fn copy(from: &Path, to: &Path) {
     }
 }
 
-/// Runs Terraform in a folder, without this machine's configuration. Returns `None` if Terraform is not installed.
-fn terraform(dir: &Path, args: &[&str]) -> Option<String> {
+/// Runs Terraform in a folder, without this machine's configuration. It must succeed.
+fn terraform(dir: &Path, args: &[&str]) -> String {
     let cli = dir.join("cli.tfrc");
     std::fs::write(&cli, "disable_checkpoint = true\n").unwrap();
-    let output = Command::new("terraform")
+    let output = Command::new(find::terraform().unwrap())
         .args(args)
         .current_dir(dir)
         .env("TF_CLI_CONFIG_FILE", &cli)
+        .env("CHECKPOINT_DISABLE", "1")
         .env("TF_IN_AUTOMATION", "1")
         .env_remove("TF_REATTACH_PROVIDERS")
-        .output();
-    let output = match output {
-        Ok(output) => output,
-        Err(error) => {
-            eprintln!("SKIPPED: there is no `terraform` to compare with: {error}");
-            return None;
-        }
-    };
+        .output()
+        .expect("it starts");
     assert!(
         output.status.success(),
         "terraform {args:?}:\n{}{}",
         String::from_utf8_lossy(&output.stdout),
         String::from_utf8_lossy(&output.stderr)
     );
-    Some(String::from_utf8(output.stdout).unwrap())
+    String::from_utf8(output.stdout).unwrap()
 }
 
-fn terraform_outputs(dir: &Path) -> Option<BTreeMap<String, Json>> {
-    terraform(dir, &["init", "-no-color", "-input=false"])?;
+fn terraform_outputs(dir: &Path) -> BTreeMap<String, Json> {
+    terraform(dir, &["init", "-no-color", "-input=false"]);
     terraform(
         dir,
         &["apply", "-auto-approve", "-no-color", "-input=false"],
-    )?;
+    );
     let outputs: BTreeMap<String, Json> =
-        serde_json::from_str(&terraform(dir, &["output", "-json"])?).unwrap();
-    Some(
-        outputs
-            .into_iter()
-            .map(|(name, output)| (name, output["value"].clone()))
-            .collect(),
-    )
+        serde_json::from_str(&terraform(dir, &["output", "-json"])).unwrap();
+    outputs
+        .into_iter()
+        .map(|(name, output)| (name, output["value"].clone()))
+        .collect()
 }
 
 /// Collects the paths at which two values differ.
@@ -103,9 +109,7 @@ fn differences(path: &str, terraform: &Json, ours: &Json, into: &mut Vec<String>
 fn assert_same(name: &str) {
     let scratch = tempfile::tempdir().unwrap();
     copy(&fixture(name), scratch.path());
-    let Some(expected) = terraform_outputs(scratch.path()) else {
-        return;
-    };
+    let expected = terraform_outputs(scratch.path());
     let configuration = read(scratch.path(), &Inputs::default()).unwrap();
     let ours: BTreeMap<_, _> = configuration
         .outputs
@@ -130,7 +134,6 @@ fn assert_same(name: &str) {
     assert_eq!(expected.len(), ours.len());
 }
 
-#[test]
 fn expressions_templates_and_functions_give_the_same_values_as_terraform() {
     assert_same("expressions");
 }
@@ -163,7 +166,6 @@ fn without_resources(from: &Path, to: &Path) {
     .unwrap();
 }
 
-#[test]
 fn the_user_data_of_the_projects_cluster_is_the_same_as_terraforms() {
     let ours = Path::new(env!("CARGO_MANIFEST_DIR")).join("../terraform");
     let variants: [&[(&str, &str)]; 4] = [
@@ -194,9 +196,7 @@ fn the_user_data_of_the_projects_cluster_is_the_same_as_terraforms() {
             values.push_str(&format!("{name} = \"{value}\"\n"));
         }
         std::fs::write(scratch.path().join("terraform.tfvars"), values).unwrap();
-        let Some(expected) = terraform_outputs(scratch.path()) else {
-            return;
-        };
+        let expected = terraform_outputs(scratch.path());
         let configuration = read(scratch.path(), &Inputs::default()).unwrap();
         let mut different = Vec::new();
         differences(
@@ -214,38 +214,30 @@ fn the_user_data_of_the_projects_cluster_is_the_same_as_terraforms() {
     }
 }
 
-#[test]
 fn the_projects_terraform_is_formatted() {
     let scratch = tempfile::tempdir().unwrap();
     let ours = Path::new(env!("CARGO_MANIFEST_DIR")).join("../terraform");
     copy(&ours, scratch.path());
     // Terraform exits with an error and prints the files that are not formatted.
-    drop(terraform(
-        scratch.path(),
-        &["fmt", "-check", "-recursive", "-diff"],
-    ));
+    terraform(scratch.path(), &["fmt", "-check", "-recursive", "-diff"]);
 }
 
-#[test]
 fn the_projects_terraform_is_valid_and_passes_its_tests() {
-    let Some(plugins) = std::env::var_os("REHEARSE_TERRAFORM_PLUGINS") else {
-        eprintln!("SKIPPED: REHEARSE_TERRAFORM_PLUGINS names no folder with AWS's provider");
-        return;
-    };
+    let plugins = find::providers().unwrap();
     let scratch = tempfile::tempdir().unwrap();
     let ours = Path::new(env!("CARGO_MANIFEST_DIR")).join("../terraform");
     copy(&ours, scratch.path());
     let mirror = format!("-plugin-dir={}", plugins.to_string_lossy());
     let dir = scratch.path();
-    if terraform(dir, &["init", "-no-color", "-input=false", &mirror]).is_none() {
-        return;
-    }
-    terraform(dir, &["validate", "-no-color"]).unwrap();
-    let tested = terraform(dir, &["test", "-no-color"]).unwrap();
-    assert!(tested.contains(" 0 failed"), "{tested}");
+    terraform(dir, &["init", "-no-color", "-input=false", &mirror]);
+    terraform(dir, &["validate", "-no-color"]);
+    let tested = terraform(dir, &["test", "-no-color"]);
+    // Terraform also succeeds if it finds no test.
+    let tests = include_str!("../../terraform/tests/cluster.tftest.hcl").matches("\nrun \"");
+    let all_passed = format!("Success! {} passed, 0 failed.", tests.count());
+    assert!(tested.contains(&all_passed), "{tested}");
 }
 
-#[test]
 fn a_difference_is_found_with_its_path() {
     let mut different = Vec::new();
     let terraform = serde_json::json!({ "a": [1, "x"], "b": 1.0 });

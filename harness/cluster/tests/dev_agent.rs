@@ -1,28 +1,30 @@
 //! A single agent with `testcontainers`, on a real Docker engine. Needs the program `rehearse`, which any build of the
 //! whole workspace creates.
 
+#[path = "../../tests/needs/mod.rs"]
+mod needs;
+
 use rehearse_cluster::dev_agent::DevAgent;
 use rehearse_cluster::docker::{self, DockerEngine as _};
 use rehearse_cluster::engine::{EngineKind, EngineRequest};
 use rehearse_cluster::environment::Environment;
 use testcontainers::runners::AsyncRunner as _;
 
-#[tokio::test(flavor = "multi_thread")]
+crate::tests! {
+    a_development_agent_is_both_server_and_client_and_is_removed_when_dropped: [Docker],
+}
+
+fn main() {
+    needs::run([tests()])
+}
+
 async fn a_development_agent_is_both_server_and_client_and_is_removed_when_dropped() {
     let folder = tempfile::tempdir().unwrap();
     let environment = Environment {
         state_root: folder.path().to_owned(),
         ..Environment::of_process()
     };
-    let docker = match docker::connect(&environment).await {
-        Ok(docker) => docker,
-        Err(error) => {
-            let required = std::env::var_os("REHEARSE_REQUIRE_DOCKER").is_some();
-            assert!(!required, "REHEARSE_REQUIRE_DOCKER is set, and: {error}");
-            eprintln!("\n*** SKIPPED, nothing was tested: {error} ***\n");
-            return;
-        }
-    };
+    let docker = docker::connect(&environment).await.unwrap();
     let request = EngineRequest {
         kind: EngineKind::Simulator,
         ..EngineRequest::default()

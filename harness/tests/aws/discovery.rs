@@ -9,6 +9,11 @@ use roxmltree::{Document, Node};
 
 use crate::moto::Moto;
 
+crate::tests! {
+    the_simulated_api_gives_the_same_answers_as_moto: [Moto],
+    the_simulated_api_gives_the_same_errors_as_moto: [Moto],
+}
+
 const HOST: &str = "ec2.us-east-2.amazonaws.com";
 
 /// The fields of an instance that go-discover reads.
@@ -173,11 +178,8 @@ fn form(filters: &[Filter<'_>]) -> String {
     body
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn the_simulated_api_gives_the_same_answers_as_moto() {
-    let Some(moto) = Moto::start().await else {
-        return;
-    };
+    let moto = Moto::start().await;
     for machine in 0..3 {
         moto.tag(machine, "join", "a%20b%20%26%20%3Cc%3E").await;
     }
@@ -218,11 +220,8 @@ async fn the_simulated_api_gives_the_same_answers_as_moto() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn the_simulated_api_gives_the_same_errors_as_moto() {
-    let Some(moto) = Moto::start().await else {
-        return;
-    };
+    let moto = Moto::start().await;
     let (_, xml) = moto.post(form(&[])).await;
     let ours = Ours::of(&seen(&xml));
     let unknown = form(&[]) + "&InstanceId.1=i-0123456789abcdef0";

@@ -1,12 +1,10 @@
 //! `--target aws` from end to end. The moto server on this machine simulates EC2 and STS. The tests simulate what
 //! moto does not have: Systems Manager, and errors.
-//!
-//! `ci/moto.sh` installs moto. Without it, these tests are skipped with a message, or fail if
-//! `REHEARSE_REQUIRE_MOTO=1` is set. With `REHEARSE_TERRAFORM_PLUGINS=DIR`, a mirror of providers, `terraform/` is
-//! also applied in moto.
 
 mod discovery;
 mod moto;
+#[path = "../needs/mod.rs"]
+mod needs;
 mod slow_ec2;
 mod stand_in;
 #[path = "../../../images/simulator/src/test_ports.rs"]
@@ -21,14 +19,34 @@ use moto::Moto;
 use slow_ec2::SlowEc2;
 use stand_in::StandIn;
 
+crate::tests! {
+    without_yes_the_actions_are_shown_and_nothing_is_changed: [Moto],
+    the_projects_terraform_is_applied_and_its_outputs_can_be_attached: [Moto, Terraform, Providers],
+    a_stopped_machine_is_in_the_journal_until_it_is_started: [Moto],
+    start_waits_for_a_machine_that_is_changing_its_state: [Moto],
+    faults_of_a_crashed_process_are_healed_and_healing_twice_does_no_harm: [Moto],
+    a_terminated_machine_is_reported_and_the_others_are_healed: [Moto],
+    only_machines_with_the_clusters_tag_that_are_not_production_are_changed: [Moto],
+    the_journal_keeps_the_fault_of_a_machine_that_must_not_be_touched_any_more: [Moto],
+    the_journal_keeps_the_fault_of_an_existing_machine_that_is_not_in_the_outputs: [Moto],
+    healing_a_reboot_starts_a_stopped_machine: [Moto],
+    a_wrong_region_gives_a_clear_error: [Moto],
+    scripts_are_in_the_journal_before_they_run_and_stay_there_if_refused: [Moto],
+    an_action_that_the_dry_run_refuses_is_also_refused_with_yes: [Moto],
+    heal_undoes_a_fault_whose_process_was_killed_while_making_it: [Moto],
+    a_script_that_fails_on_the_machine_is_reported_with_its_output: [Moto],
+    expired_and_missing_credentials_give_an_error_with_a_hint: [],
+}
+
 const SOON: Duration = Duration::from_secs(30);
 const TICK: Duration = Duration::from_millis(50);
 
-#[tokio::test(flavor = "multi_thread")]
+fn main() {
+    needs::run([tests(), discovery::tests()])
+}
+
 async fn without_yes_the_actions_are_shown_and_nothing_is_changed() {
-    let Some(moto) = Moto::start().await else {
-        return;
-    };
+    let moto = Moto::start().await;
     let (code, out, err) = moto.run(&["run", "leader-failover"]).await;
     assert_eq!(code, 0, "{out}{err}");
     for shown in [
@@ -48,18 +66,9 @@ async fn without_yes_the_actions_are_shown_and_nothing_is_changed() {
     assert!(moto.states().await.iter().all(|state| state == "running"));
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn the_projects_terraform_is_applied_and_its_outputs_can_be_attached() {
-    let Some(plugins) = std::env::var_os("REHEARSE_TERRAFORM_PLUGINS") else {
-        eprintln!(
-            "\n*** SKIPPED, nothing was tested: REHEARSE_TERRAFORM_PLUGINS is not set to a folder with the AWS provider ***\n"
-        );
-        return;
-    };
-    let Some(moto) = Moto::start().await else {
-        return;
-    };
-    moto.apply_ours(std::path::Path::new(&plugins)).await;
+    let moto = Moto::start().await;
+    moto.apply_ours().await;
     let (code, out, err) = moto.run(&["run", "leader-failover"]).await;
     assert_eq!(code, 0, "{out}{err}");
     assert!(out.contains("in eu-central-1"), "{out}");
@@ -71,11 +80,8 @@ async fn the_projects_terraform_is_applied_and_its_outputs_can_be_attached() {
     assert!(moto.states().await.iter().all(|state| state == "running"));
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_stopped_machine_is_in_the_journal_until_it_is_started() {
-    let Some(moto) = Moto::start().await else {
-        return;
-    };
+    let moto = Moto::start().await;
     let before = moto.public_ip(1).await;
     moto.run_ok(&["lever", "stop", "server-2", "--yes"]).await;
     assert_eq!(moto.states().await[1], "stopped");
@@ -103,11 +109,8 @@ async fn a_stopped_machine_is_in_the_journal_until_it_is_started() {
     assert_eq!(std::fs::read_to_string(&journal).unwrap(), "");
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn start_waits_for_a_machine_that_is_changing_its_state() {
-    let Some(mut moto) = Moto::start().await else {
-        return;
-    };
+    let mut moto = Moto::start().await;
     for (state, expected) in [("pending", &[][..]), ("stopping", &["StartInstances"])] {
         if state == "stopping" {
             let id = moto.ids[1].clone();
@@ -123,11 +126,8 @@ async fn start_waits_for_a_machine_that_is_changing_its_state() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn faults_of_a_crashed_process_are_healed_and_healing_twice_does_no_harm() {
-    let Some(moto) = Moto::start().await else {
-        return;
-    };
+    let moto = Moto::start().await;
     // The process died after it stopped one machine, and before it stopped another.
     moto.run_ok(&["lever", "stop", "client-1", "--yes"]).await;
     moto.add_to_journal(1, "server-2", "\"do\":\"stop\"");
@@ -144,11 +144,8 @@ async fn faults_of_a_crashed_process_are_healed_and_healing_twice_does_no_harm()
     assert!(out.contains("no faults to undo"), "{out}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_terminated_machine_is_reported_and_the_others_are_healed() {
-    let Some(moto) = Moto::start().await else {
-        return;
-    };
+    let moto = Moto::start().await;
     for agent in ["server-1", "server-2"] {
         moto.run_ok(&["lever", "stop", agent, "--yes"]).await;
     }
@@ -172,11 +169,8 @@ async fn a_terminated_machine_is_reported_and_the_others_are_healed() {
     assert!(err.contains("refusing to change cluster `demo`"), "{err}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn only_machines_with_the_clusters_tag_that_are_not_production_are_changed() {
-    let Some(moto) = Moto::start().await else {
-        return;
-    };
+    let moto = Moto::start().await;
     moto.tag(0, "Environment", "production").await;
     moto.tag(1, "rehearse-cluster", "another").await;
     for (agent, why) in [
@@ -202,11 +196,8 @@ async fn only_machines_with_the_clusters_tag_that_are_not_production_are_changed
     assert!(moto.states().await.iter().all(|state| state == "running"));
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn the_journal_keeps_the_fault_of_a_machine_that_must_not_be_touched_any_more() {
-    let Some(moto) = Moto::start().await else {
-        return;
-    };
+    let moto = Moto::start().await;
     moto.run_ok(&["lever", "stop", "server-1", "--yes"]).await;
     moto.tag(0, "Environment", "production").await;
     let (code, out, err) = moto.run(&["heal", "--yes", "--forget"]).await;
@@ -216,11 +207,8 @@ async fn the_journal_keeps_the_fault_of_a_machine_that_must_not_be_touched_any_m
     assert!(journal.contains("\"do\":\"stop\""), "{journal}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn the_journal_keeps_the_fault_of_an_existing_machine_that_is_not_in_the_outputs() {
-    let Some(mut moto) = Moto::start().await else {
-        return;
-    };
+    let mut moto = Moto::start().await;
     moto.run_ok(&["lever", "stop", "server-2", "--yes"]).await;
     let id = std::mem::replace(&mut moto.ids[1], "i-0123456789abcdef0".to_owned());
     moto.write_outputs("us-east-2");
@@ -233,11 +221,8 @@ async fn the_journal_keeps_the_fault_of_an_existing_machine_that_is_not_in_the_o
     assert!(out.contains("forget: `server-2`"), "{out}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn healing_a_reboot_starts_a_stopped_machine() {
-    let Some(moto) = Moto::start().await else {
-        return;
-    };
+    let moto = Moto::start().await;
     moto.run_ok(&["lever", "reboot", "server-2", "--yes"]).await;
     moto.add_to_journal(1, "server-2", "\"do\":\"reboot\"");
     let id = moto.ids[1].clone();
@@ -247,11 +232,8 @@ async fn healing_a_reboot_starts_a_stopped_machine() {
     assert!(moto.states().await.iter().all(|state| state == "running"));
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_wrong_region_gives_a_clear_error() {
-    let Some(moto) = Moto::start().await else {
-        return;
-    };
+    let moto = Moto::start().await;
     moto.write_outputs("eu-west-3");
     let (code, out, err) = moto.run(&["lever", "stop", "server-1", "--yes"]).await;
     assert_eq!(code, 2, "{out}{err}");
@@ -268,11 +250,8 @@ async fn a_wrong_region_gives_a_clear_error() {
     );
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn scripts_are_in_the_journal_before_they_run_and_stay_there_if_refused() {
-    let Some(moto) = Moto::start().await else {
-        return;
-    };
+    let moto = Moto::start().await;
     let ssm = StandIn::systems_manager(&moto.ids, Some(moto.journal())).await;
     let moto = moto.with_ssm(&ssm);
     moto.run_ok(&["lever", "isolate", "server-3", "--yes"])
@@ -318,11 +297,8 @@ async fn scripts_are_in_the_journal_before_they_run_and_stay_there_if_refused() 
     assert!(out.contains("left     `server-1`"), "{out}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn an_action_that_the_dry_run_refuses_is_also_refused_with_yes() {
-    let Some(moto) = Moto::start().await else {
-        return;
-    };
+    let moto = Moto::start().await;
     // Systems Manager accepts scripts for all machines, but does not list one of them.
     let ssm = StandIn::systems_manager(&moto.ids[1..], None).await;
     let moto = moto.with_ssm(&ssm);
@@ -351,11 +327,8 @@ async fn an_action_that_the_dry_run_refuses_is_also_refused_with_yes() {
     assert_eq!(ssm.scripts().len(), 1);
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn heal_undoes_a_fault_whose_process_was_killed_while_making_it() {
-    let Some(moto) = Moto::start().await else {
-        return;
-    };
+    let moto = Moto::start().await;
     let ssm = StandIn::systems_manager(&moto.ids, None).await;
     let moto = moto.with_ssm(&ssm);
     ssm.hang(true);
@@ -386,11 +359,8 @@ async fn heal_undoes_a_fault_whose_process_was_killed_while_making_it() {
     assert!(last.contains("delete table inet rehearse"), "{last}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_script_that_fails_on_the_machine_is_reported_with_its_output() {
-    let Some(moto) = Moto::start().await else {
-        return;
-    };
+    let moto = Moto::start().await;
     let ssm = StandIn::systems_manager(&moto.ids, None).await;
     let moto = moto.with_ssm(&ssm);
     ssm.fail(5, "Unit nomad.service not loaded.");
@@ -402,7 +372,6 @@ async fn a_script_that_fails_on_the_machine_is_reported_with_its_output() {
     );
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn expired_and_missing_credentials_give_an_error_with_a_hint() {
     let folder = tempfile::tempdir().unwrap();
     let outputs = moto::outputs(&["i-1".to_owned(), "i-2".to_owned()], &[], "us-east-2");

@@ -9,6 +9,7 @@ use nomad_harness::target::aws::Journal;
 use serde_json::{Value, json};
 use tokio::process::{Child, Command};
 
+use crate::needs::find;
 use crate::slow_ec2::SlowEc2;
 use crate::stand_in::StandIn;
 use crate::test_ports::free_port;
@@ -23,15 +24,6 @@ pub struct Moto {
     folder: tempfile::TempDir,
     http: reqwest::Client,
     _server: Child,
-}
-
-fn moto_program() -> Option<PathBuf> {
-    let given = std::env::var_os("REHEARSE_MOTO").map(PathBuf::from);
-    let cache = std::env::var_os("XDG_CACHE_HOME")
-        .map(PathBuf::from)
-        .or_else(|| std::env::home_dir().map(|home| home.join(".cache")))?;
-    let usual = cache.join("rehearse/moto-5.1.12/bin/moto_server");
-    given.or(Some(usual)).filter(|path| path.exists())
 }
 
 /// Returns the command `rehearse` with a clean environment.
@@ -82,19 +74,9 @@ pub fn outputs(ids: &[String], addresses: &[String], region: &str) -> Value {
 }
 
 impl Moto {
-    /// Starts moto with six machines. Returns `None` if moto is not installed.
-    pub async fn start() -> Option<Self> {
-        let Some(program) = moto_program() else {
-            let required = std::env::var_os("REHEARSE_REQUIRE_MOTO").is_some();
-            assert!(
-                !required,
-                "REHEARSE_REQUIRE_MOTO is set, but moto is not installed: run ci/moto.sh"
-            );
-            eprintln!(
-                "\n*** SKIPPED, nothing was tested: moto is not installed (run ci/moto.sh) ***\n"
-            );
-            return None;
-        };
+    /// Starts moto with six machines.
+    pub async fn start() -> Self {
+        let program = find::moto().unwrap();
         let folder = tempfile::tempdir().unwrap();
         let http = http();
         let (server, endpoint) = started(&program, folder.path(), &http, &[]).await;
@@ -128,7 +110,7 @@ impl Moto {
             moto.addresses.push(address);
         }
         moto.write_outputs("us-east-2");
-        Some(moto)
+        moto
     }
 
     /// Sends requests for Systems Manager to this simulated service.
@@ -222,7 +204,7 @@ impl Moto {
     }
 
     /// Applies `terraform/` in moto, and attaches to its outputs.
-    pub async fn apply_ours(&self, plugins: &Path) {
+    pub async fn apply_ours(&self) {
         let ours = Path::new(env!("CARGO_MANIFEST_DIR")).join("../terraform");
         let dir = self.folder.path().join("terraform");
         copy(&ours, &dir);
@@ -238,7 +220,7 @@ impl Moto {
         ];
         let mut command = rehearse(self.folder.path());
         output_of(command.args(pki).current_dir(&dir)).await;
-        let mirror = format!("-plugin-dir={}", plugins.display());
+        let mirror = format!("-plugin-dir={}", find::providers().unwrap().display());
         self.terraform(&dir, &["init", "-no-color", "-input=false", &mirror])
             .await;
         let apply = ["apply", "-no-color", "-input=false", "-auto-approve"];
@@ -248,12 +230,14 @@ impl Moto {
     }
 
     async fn terraform(&self, dir: &Path, args: &[&str]) -> String {
-        let mut command = Command::new("terraform");
+        let mut command = Command::new(find::terraform().unwrap());
         command
             .args(args)
             .current_dir(dir)
-            .env_remove("TF_CLI_CONFIG_FILE")
-            .env_remove("TF_REATTACH_PROVIDERS")
+            // No setting of the user may send a request to AWS instead of moto.
+            .env_clear()
+            .env("PATH", std::env::var_os("PATH").unwrap_or_default())
+            .env("HOME", self.folder.path())
             .env("CHECKPOINT_DISABLE", "1")
             .env("AWS_ENDPOINT_URL", &self.endpoint)
             .env("AWS_ACCESS_KEY_ID", "test")
@@ -281,7 +265,7 @@ impl Moto {
 
     /// Sends an EC2 request to a moto that checks keys, with an unknown key.
     pub async fn post_as_stranger(&self, body: String) -> (u16, String) {
-        let program = moto_program().expect("one runs already");
+        let program = find::moto().unwrap();
         let strict = [("INITIAL_NO_AUTH_ACTION_COUNT", "0")];
         let (_server, endpoint) = started(&program, self.folder.path(), &self.http, &strict).await;
         self.post_to(&endpoint, body).await

@@ -5,6 +5,15 @@ use nomad_harness::docker::ContainerState;
 
 use super::Sandbox;
 
+crate::tests! {
+    agents_for_aws_start_with_their_configuration_except_for_known_differences: [Docker],
+    servers_whose_security_group_closes_gossip_do_not_come_up_and_the_error_says_so: [Docker],
+    agents_get_the_configuration_that_their_user_data_writes: [Docker],
+    agents_without_tls_and_acls_get_both_and_the_difference_is_printed: [Docker],
+    with_a_wrong_join_tag_agents_do_not_find_each_other: [Docker],
+    a_role_without_the_permission_for_discovery_is_refused_as_on_aws: [Docker],
+}
+
 /// Checks which connections between the agents' containers are closed.
 async fn assert_closed(sandbox: &Sandbox) {
     let status = sandbox
@@ -91,11 +100,8 @@ fn up<'a>(name: &'a str, dir: &'a str) -> [&'a str; 8] {
     ]
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn agents_for_aws_start_with_their_configuration_except_for_known_differences() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let arch = nomad_harness::spec::Arch::host().unwrap();
     let out = sandbox.run_ok(&up("adopted", OURS)).await;
     for declared in [
@@ -142,11 +148,8 @@ async fn agents_for_aws_start_with_their_configuration_except_for_known_differen
     sandbox.assert_nothing_left("adopted").await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn servers_whose_security_group_closes_gossip_do_not_come_up_and_the_error_says_so() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let scratch = copied();
     // The fault: the servers' security group allows only RPC.
     let rules = scratch.path().join("firewall.tf");
@@ -250,11 +253,8 @@ fn complete_by_commands(dir: &std::path::Path, more: &str) {
     edit("templates/boot.sh.tpl", unit, &(commands + unit));
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn agents_get_the_configuration_that_their_user_data_writes() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let scratch = tempfile::tempdir().unwrap();
     complete_by_commands(scratch.path(), "");
     let dir = scratch.path().to_str().unwrap();
@@ -303,11 +303,8 @@ async fn agents_get_the_configuration_that_their_user_data_writes() {
     sandbox.assert_nothing_left("unbooted").await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn agents_without_tls_and_acls_get_both_and_the_difference_is_printed() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let scratch = copied();
     for file in ["server", "client"] {
         let file = scratch.path().join(format!("templates/{file}.hcl.tpl"));
@@ -332,11 +329,8 @@ async fn agents_without_tls_and_acls_get_both_and_the_difference_is_printed() {
     sandbox.assert_nothing_left("plain").await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn with_a_wrong_join_tag_agents_do_not_find_each_other() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     // The fault: agents search for another value than the servers have.
     let edit = (
         "locals.tf",
@@ -351,11 +345,8 @@ async fn with_a_wrong_join_tag_agents_do_not_find_each_other() {
     sandbox.assert_nothing_left("lost").await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_role_without_the_permission_for_discovery_is_refused_as_on_aws() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     // The fault: the role does not have the permission that discovery needs.
     let edit = ("iam.tf", "ec2:DescribeInstances", "ec2:DescribeTags");
     let (code, text) = up_changed(&sandbox, "denied", edit, SHORT).await;

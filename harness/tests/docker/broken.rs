@@ -7,6 +7,13 @@ use tokio::io::AsyncBufReadExt as _;
 
 use super::Sandbox;
 
+crate::tests! {
+    faults_of_a_killed_run_are_reported_and_undone: [Docker],
+    every_command_reports_missing_parts_of_a_cluster: [Agents],
+    the_next_command_completes_an_interrupted_down: [Docker],
+    text_from_a_cluster_is_escaped: [Docker],
+}
+
 /// Starts a small cluster.
 async fn up(sandbox: &Sandbox, name: &str) {
     let size = ["--servers", "1", "--clients", "1"];
@@ -53,11 +60,8 @@ async fn cut(sandbox: &Sandbox, name: &str) -> tokio::process::Child {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn faults_of_a_killed_run_are_reported_and_undone() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     up(&sandbox, "hurt").await;
     let left = "left this on cluster `hurt`: `isolate` on `client-1`, the job `whoami`";
     for undo in [["heal", "hurt"], ["start", "hurt"]] {
@@ -113,11 +117,8 @@ async fn assert_reported(sandbox: &Sandbox, name: &str, missing: &str) {
     sandbox.assert_nothing_left(name).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn every_command_reports_missing_parts_of_a_cluster() {
-    let Some(sandbox) = Sandbox::without_docker().await else {
-        return;
-    };
+    let sandbox = Sandbox::without_docker().await;
     let filter = [(labels::CLUSTER, Some("part"))];
     up(&sandbox, "part").await;
     let containers = sandbox.docker.containers(&filter).await.unwrap();
@@ -154,11 +155,8 @@ async fn every_command_reports_missing_parts_of_a_cluster() {
     assert_reported(&sandbox, "part", "its keys (in `").await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn the_next_command_completes_an_interrupted_down() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     for next in [&["ls"][..], &["status", "cut"], &["sweep"]] {
         up(&sandbox, "cut").await;
         let mut down = sandbox.rehearse();
@@ -178,11 +176,8 @@ async fn the_next_command_completes_an_interrupted_down() {
 const HOSTILE: &str =
     r#""x\n::error file=a::FORGED\r\nerror: FORGED\u001b]0;title\u0007##[error]FORGED""#;
 
-#[tokio::test(flavor = "multi_thread")]
 async fn text_from_a_cluster_is_escaped() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     up(&sandbox, "text").await;
     let file = sandbox.folder.path().join("hostile.nomad.hcl");
     let group = format!(

@@ -1,6 +1,4 @@
 //! The real `nomad` command on a simulated cluster.
-//!
-//! Uses `$NOMAD_BINARY`, or `nomad` on `PATH`. Without it, these tests are skipped with a message.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -9,6 +7,13 @@ use std::time::Duration;
 use nomad_harness::poll::{Look, eventually};
 
 use super::Sandbox;
+use crate::needs::find;
+
+crate::tests! {
+    the_nomad_command_shows_the_cluster_and_manages_access_and_drains: [Agents, Nomad],
+    the_nomad_command_plans_runs_changes_and_stops_a_job: [Agents, Nomad],
+    the_nomad_command_promotes_and_fails_deployments: [Agents, Nomad],
+}
 
 const SOON: Duration = Duration::from_secs(40);
 const TICK: Duration = Duration::from_millis(200);
@@ -21,27 +26,16 @@ struct Cli<'s> {
     environment: BTreeMap<String, String>,
 }
 
-/// Returns the path of the command, if there is one.
-fn program(sandbox: &Sandbox) -> Option<PathBuf> {
-    let found = super::a_nomad(&sandbox.environment);
-    if found.is_none() {
-        eprintln!(
-            "\n*** SKIPPED, nothing was tested: NOMAD_BINARY is not set, and `nomad` is not on PATH ***\n"
-        );
-    }
-    found
-}
-
 impl<'s> Cli<'s> {
     /// Starts a cluster for the command.
-    async fn up(sandbox: &'s Sandbox, program: PathBuf, cluster: &'static str) -> Self {
+    async fn up(sandbox: &'s Sandbox, cluster: &'static str) -> Self {
         sandbox
             .run_ok(&["up", cluster, "--engine", "simulator"])
             .await;
         let text = sandbox.run_ok(&["env", cluster, "--format", "json"]).await;
         Self {
             sandbox,
-            program,
+            program: find::nomad().unwrap(),
             cluster,
             environment: serde_json::from_str(&text).unwrap(),
         }
@@ -127,15 +121,9 @@ fn job(name: &str) -> String {
     root.join(format!("{name}.nomad.hcl")).display().to_string()
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn the_nomad_command_shows_the_cluster_and_manages_access_and_drains() {
-    let Some(sandbox) = Sandbox::without_docker().await else {
-        return;
-    };
-    let Some(program) = program(&sandbox) else {
-        return;
-    };
-    let cli = Cli::up(&sandbox, program, "cli-look").await;
+    let sandbox = Sandbox::without_docker().await;
+    let cli = Cli::up(&sandbox, "cli-look").await;
     cli.run_ok(
         &["server", "members"],
         &["server-1.global", "server-3.global", "alive"],
@@ -233,15 +221,9 @@ async fn drain(cli: &Cli<'_>, node: &str) {
         .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn the_nomad_command_plans_runs_changes_and_stops_a_job() {
-    let Some(sandbox) = Sandbox::without_docker().await else {
-        return;
-    };
-    let Some(program) = program(&sandbox) else {
-        return;
-    };
-    let cli = Cli::up(&sandbox, program, "cli-jobs").await;
+    let sandbox = Sandbox::without_docker().await;
+    let cli = Cli::up(&sandbox, "cli-jobs").await;
     let one = job("whoami");
     let (code, plan) = cli.run(&["job", "plan", &one]).await;
     // Exit code 1: the plan contains changes.
@@ -331,15 +313,9 @@ async fn dispatch(cli: &Cli<'_>) {
         .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn the_nomad_command_promotes_and_fails_deployments() {
-    let Some(sandbox) = Sandbox::without_docker().await else {
-        return;
-    };
-    let Some(program) = program(&sandbox) else {
-        return;
-    };
-    let cli = Cli::up(&sandbox, program, "cli-canary").await;
+    let sandbox = Sandbox::without_docker().await;
+    let cli = Cli::up(&sandbox, "cli-canary").await;
     let canary = job("canary");
     let status = ["job", "status", "canary"];
     cli.run_ok(&["job", "run", "-detach", &canary], &[]).await;

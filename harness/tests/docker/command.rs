@@ -7,14 +7,26 @@ use tokio::io::AsyncBufReadExt as _;
 
 use super::Sandbox;
 
+crate::tests! {
+    up_status_env_stop_start_down: [Docker],
+    a_renamed_program_works_in_containers: [Docker],
+    invalid_input_gives_exit_code_2_and_a_hint: [Docker],
+    a_file_that_is_not_nomad_is_refused: [Docker],
+    without_an_engine_the_exit_code_is_10: [Docker],
+    a_cluster_that_does_not_come_up_gives_exit_code_20_and_the_agents_logs: [Agents],
+    reports_are_written_to_the_given_folder_and_can_be_compared: [Agents],
+    an_interrupted_run_heals_its_faults_and_gives_exit_code_31: [Agents],
+    a_command_that_fails_early_removes_the_reports_of_an_earlier_one: [],
+    a_cluster_has_one_run_at_a_time_and_belongs_to_its_state_folder: [Docker],
+    the_tour_runs_all_steps_and_leaves_only_its_report: [Agents],
+    options_are_read_from_rehearse_hcl: [Agents],
+}
+
 /// Time limit for `up` on a busy machine.
 const UP_MAX: Duration = Duration::from_secs(120);
 
-#[tokio::test(flavor = "multi_thread")]
 async fn up_status_env_stop_start_down() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     // Standard error is closed, as by `2>&1 | head -1`. The command must not fail.
     let (reader, unread) = std::io::pipe().unwrap();
     drop(reader);
@@ -88,11 +100,8 @@ async fn up_status_env_stop_start_down() {
 }
 
 /// Users may rename the program, e.g. to its version.
-#[tokio::test(flavor = "multi_thread")]
 async fn a_renamed_program_works_in_containers() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let renamed = sandbox.folder.path().join("rehearse-0.1");
     std::fs::copy(env!("CARGO_BIN_EXE_rehearse"), &renamed).expect("there is room");
     let size = ["--servers", "1", "--clients", "1"];
@@ -123,11 +132,8 @@ impl Sandbox {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn invalid_input_gives_exit_code_2_and_a_hint() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let args = ["up", "Bad_Name", "--servers", "2"];
     let problem = "invalid number of servers `2`: expected 1, 3 or 5";
     sandbox
@@ -151,11 +157,8 @@ async fn invalid_input_gives_exit_code_2_and_a_hint() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_file_that_is_not_nomad_is_refused() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let up = ["up", "x", "--engine", "binary", "--nomad-binary"];
     let with = |file| [up.as_slice(), &[file]].concat();
     let file = sandbox.folder.path().join("nomad");
@@ -172,11 +175,8 @@ async fn a_file_that_is_not_nomad_is_refused() {
     sandbox.assert_refused(&args, "expected s390x", hint).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn without_an_engine_the_exit_code_is_10() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let mut command = sandbox.rehearse();
     command
         .env("DOCKER_HOST", "unix:///nonexistent.sock")
@@ -191,11 +191,8 @@ async fn without_an_engine_the_exit_code_is_10() {
     assert!(err.contains("\n  hint: "), "{err}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_that_does_not_come_up_gives_exit_code_20_and_the_agents_logs() {
-    let Some(sandbox) = Sandbox::without_docker().await else {
-        return;
-    };
+    let sandbox = Sandbox::without_docker().await;
     // The servers wait for more servers than there are, so none becomes the leader. The time is enough for each to
     // log this.
     let (code, _, err) = sandbox
@@ -225,11 +222,8 @@ async fn a_cluster_that_does_not_come_up_gives_exit_code_20_and_the_agents_logs(
     sandbox.assert_nothing_left("late").await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn reports_are_written_to_the_given_folder_and_can_be_compared() {
-    let Some(sandbox) = Sandbox::without_docker().await else {
-        return;
-    };
+    let sandbox = Sandbox::without_docker().await;
     let file = sandbox.folder.path().join("small.scenario.hcl");
     let script = "scenario \"small\" {\n  description = \"one leader\"\n\n  \
                   expect \"leader\" {\n    within = \"15s\"\n  }\n}\n";
@@ -315,11 +309,8 @@ fn assert_has_configuration(result: &std::path::Path) {
     assert!(!text.to_string().contains("/etc/nomad.d"), "{text}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn an_interrupted_run_heals_its_faults_and_gives_exit_code_31() {
-    let Some(sandbox) = Sandbox::without_docker().await else {
-        return;
-    };
+    let sandbox = Sandbox::without_docker().await;
     let file = sandbox.folder.path().join("long.scenario.hcl");
     let script = "scenario \"long\" {\n  description = \"a follower is frozen\"\n\n  \
                   inject \"pause\" {\n    on = follower\n  }\n  hold {\n    lasting = \"5m\"\n  }\n}\n";
@@ -376,7 +367,6 @@ async fn an_interrupted_run_heals_its_faults_and_gives_exit_code_31() {
 }
 
 /// Otherwise the reports could be mistaken for results of the command that failed.
-#[tokio::test(flavor = "multi_thread")]
 async fn a_command_that_fails_early_removes_the_reports_of_an_earlier_one() {
     let folder = tempfile::tempdir().unwrap();
     let reports = folder.path().join("reports");
@@ -463,11 +453,8 @@ impl Idle {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_has_one_run_at_a_time_and_belongs_to_its_state_folder() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     sandbox
         .run_ok(&["up", "busy", "--engine", "simulator"])
         .await;
@@ -511,11 +498,8 @@ async fn a_cluster_has_one_run_at_a_time_and_belongs_to_its_state_folder() {
     sandbox.assert_nothing_left("busy").await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn the_tour_runs_all_steps_and_leaves_only_its_report() {
-    let Some(sandbox) = Sandbox::without_docker().await else {
-        return;
-    };
+    let sandbox = Sandbox::without_docker().await;
     let mut command = sandbox.rehearse();
     command
         .args(["tour", "shown", "--yes"])
@@ -546,11 +530,8 @@ async fn the_tour_runs_all_steps_and_leaves_only_its_report() {
     assert!(err.contains("hint: rehearse tour --yes"), "{err}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn options_are_read_from_rehearse_hcl() {
-    let Some(sandbox) = Sandbox::without_docker().await else {
-        return;
-    };
+    let sandbox = Sandbox::without_docker().await;
     let below = sandbox.folder.path().join("a/b");
     std::fs::create_dir_all(&below).unwrap();
     let file = sandbox.folder.path().join("rehearse.hcl");

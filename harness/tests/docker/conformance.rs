@@ -5,6 +5,11 @@ use nomad_harness::target::Target as _;
 
 use super::Sandbox;
 
+crate::tests! {
+    every_law_that_the_simulator_breaks_is_documented: [Agents],
+    every_documented_law_exists: [],
+}
+
 const DOCUMENT: &str = include_str!("../../../docs/simulator.md");
 
 /// The section of the document that lists the laws that the simulator breaks.
@@ -20,11 +25,8 @@ fn documented() -> Vec<&'static str> {
     part.lines().filter_map(line).collect()
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn every_law_that_the_simulator_breaks_is_documented() {
-    let Some(sandbox) = Sandbox::without_docker().await else {
-        return;
-    };
+    let sandbox = Sandbox::without_docker().await;
     let cluster = sandbox.builder().start().await.unwrap();
     let target = cluster.target();
     let spec = &target.record().spec;
@@ -62,7 +64,6 @@ async fn every_law_that_the_simulator_breaks_is_documented() {
     assert!(left.is_empty(), "left behind: {left:#?}");
 }
 
-#[test]
 fn every_documented_law_exists() {
     let cases = conformance::cases();
     for name in documented() {

@@ -11,6 +11,10 @@ use nomad_harness::spec::Arch;
 
 use super::Sandbox;
 
+crate::tests! {
+    tasks_in_containers_stop_with_their_client_and_do_not_touch_other_containers: [Docker],
+}
+
 const CLUSTER: &str = "boxes";
 const SOON: Duration = Duration::from_secs(40);
 const TICK: Duration = Duration::from_millis(100);
@@ -91,11 +95,8 @@ async fn ask(sandbox: &Sandbox, number: usize, method: &str, path: &str) -> Stri
     curl(sandbox, number, &words).await
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn tasks_in_containers_stop_with_their_client_and_do_not_touch_other_containers() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let up = ["up", CLUSTER, "--servers", "1", "--clients", "2"];
     sandbox.run_ok(&up).await;
     let image = image(&sandbox).await;

@@ -1,16 +1,14 @@
 //! A small cluster of s390x agents, under QEMU unless this machine is s390x.
-//!
-//! The test needs emulation (`ci/qemu.sh s390x`) and the program for s390x (`ci/build-static.sh s390x`). `.ci/run`
-//! sets up both. Without them the test is skipped with a message, or fails if `REHEARSE_REQUIRE_EMULATION=1` is set.
 
-use std::path::{Path, PathBuf};
-
-use nomad_harness::docker::labels;
-use nomad_harness::emulation;
 use nomad_harness::spec::Arch;
 use serde_json::Value;
 
 use super::Sandbox;
+use crate::needs::find;
+
+crate::tests! {
+    jobs_and_faults_work_on_another_architecture: [Docker, Emulation],
+}
 
 const ARCH: Arch = Arch::S390x;
 
@@ -55,37 +53,9 @@ scenario "far" {
 }
 "#;
 
-/// Returns the program for the emulated agents, if it exists and runs.
-async fn program(sandbox: &Sandbox) -> Option<PathBuf> {
-    let tree = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
-    let path = tree.join(format!("target/static/{ARCH}/rehearse-agent"));
-    let missing = if path.exists() {
-        let probed = emulation::probe(sandbox.docker.as_ref(), ARCH, &labels::of_tool("far")).await;
-        match probed {
-            Ok(_) => return Some(path),
-            Err(error) => format!("{error}: run ci/qemu.sh {ARCH}"),
-        }
-    } else {
-        format!("there is no program for it: run ci/build-static.sh {ARCH}")
-    };
-    let required = std::env::var_os("REHEARSE_REQUIRE_EMULATION").is_some();
-    assert!(
-        !required,
-        "REHEARSE_REQUIRE_EMULATION is set, and: {missing}"
-    );
-    eprintln!("\n*** SKIPPED, no cluster on {ARCH} was tested: {missing} ***\n");
-    None
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn jobs_and_faults_work_on_another_architecture() {
-    let Some(mut sandbox) = Sandbox::new().await else {
-        return;
-    };
-    let Some(program) = program(&sandbox).await else {
-        return;
-    };
-    sandbox.environment.agent = Some(program);
+    let mut sandbox = Sandbox::new().await;
+    sandbox.environment.agent = Some(find::s390x_agent().unwrap());
     let arch = ARCH.to_string();
     let up = ["up", "far", "--clients", "1", "--arch", &arch];
     sandbox

@@ -11,14 +11,22 @@ use nomad_harness::target::{AgentState, Capability, Line, Target as _};
 
 use super::Sandbox;
 
+crate::tests! {
+    an_isolated_leader_is_replaced_and_healing_removes_the_fault_completely: [Docker],
+    isolation_drops_packets_in_both_directions: [Docker],
+    a_slow_line_has_the_requested_rate_and_heals_completely: [Docker],
+    a_late_line_has_the_requested_delay_and_heals_completely: [Docker, Netem],
+    an_agent_with_a_damaged_log_stops_and_healing_resets_its_data_once: [Docker],
+    a_full_disk_stops_the_agent_and_healing_loses_no_data: [Docker],
+    faults_on_one_server: [Docker],
+    little_memory_sets_a_limit_above_the_current_use_and_healing_removes_it: [Docker, Limits],
+}
+
 const SOON: Duration = Duration::from_secs(30);
 const TICK: Duration = Duration::from_millis(50);
 
-#[tokio::test(flavor = "multi_thread")]
 async fn an_isolated_leader_is_replaced_and_healing_removes_the_fault_completely() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let cluster = sandbox.builder().clients(1).start().await.unwrap();
     let target = cluster.target();
     let leader = cluster.leader().await.unwrap();
@@ -75,11 +83,8 @@ async fn an_isolated_leader_is_replaced_and_healing_removes_the_fault_completely
     cluster.tear_down().await.unwrap();
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn isolation_drops_packets_in_both_directions() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let cluster = sandbox
         .builder()
         .servers(1)
@@ -126,11 +131,18 @@ async fn isolation_drops_packets_in_both_directions() {
     cluster.tear_down().await.unwrap();
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_bad_line_has_the_requested_delay_loss_and_rate_and_heals_completely() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+async fn a_slow_line_has_the_requested_rate_and_heals_completely() {
+    // 72 kB of random digits are still at least 37 kB when compressed: one second at 256 kbit/s.
+    assert_line_is_bad(Capability::Rate, Line::Slow { kbit_per_s: 256 }, "tbf", 700).await;
+}
+
+async fn a_late_line_has_the_requested_delay_and_heals_completely() {
+    assert_line_is_bad(Capability::Delay, Line::Late { ms: 400 }, "netem", 400).await;
+}
+
+/// Checks that a large answer takes this long only while the line is bad.
+async fn assert_line_is_bad(capability: Capability, line: Line, queue: &str, at_least_ms: u64) {
+    let sandbox = Sandbox::new().await;
     let cluster = sandbox
         .builder()
         .servers(1)
@@ -159,41 +171,30 @@ async fn a_bad_line_has_the_requested_delay_loss_and_rate_and_heals_completely()
         began.elapsed()
     };
     let before = target.network_state(server.name()).await.unwrap();
-    let lines = [
-        // 72 kB of random digits are still at least 37 kB when compressed: one second at 256 kbit/s.
-        (Capability::Rate, Line::Slow { kbit_per_s: 256 }, "tbf", 700),
-        (Capability::Delay, Line::Late { ms: 400 }, "netem", 400),
-    ];
-    for (capability, line, queue, at_least_ms) in lines {
-        if let Some(why) = target.lacks(capability).await {
-            assert!(why.contains("has no `netem`"), "{capability:?}: {why}");
-            eprintln!("{capability:?} was not tried: {why}");
-            continue;
-        }
-        let quick = read().await;
-        target.shape(server.name(), line).await.unwrap();
-        let during = target.network_state(server.name()).await.unwrap();
-        assert!(
-            during.contains(&format!("queue {queue} interface")),
-            "{during}"
-        );
-        let slow = read().await;
-        server.heal().await.unwrap();
-        let after = target.network_state(server.name()).await.unwrap();
-        assert_eq!(after, before);
-        let again = read().await;
-        eprintln!("{line:?}: {quick:.0?}, then {slow:.0?}, then {again:.0?}");
-        let least = Duration::from_millis(at_least_ms);
-        assert!(slow >= least && quick < least && again < least);
+    assert_eq!(target.lacks(capability).await, None);
+    if let Some(why) = target.lacks(Capability::Delay).await {
+        assert!(why.contains("has no `netem`"), "{why}");
     }
+    let quick = read().await;
+    target.shape(server.name(), line).await.unwrap();
+    let during = target.network_state(server.name()).await.unwrap();
+    assert!(
+        during.contains(&format!("queue {queue} interface")),
+        "{during}"
+    );
+    let slow = read().await;
+    server.heal().await.unwrap();
+    let after = target.network_state(server.name()).await.unwrap();
+    assert_eq!(after, before);
+    let again = read().await;
+    eprintln!("{line:?}: {quick:.0?}, then {slow:.0?}, then {again:.0?}");
+    let least = Duration::from_millis(at_least_ms);
+    assert!(slow >= least && quick < least && again < least);
     cluster.tear_down().await.unwrap();
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn an_agent_with_a_damaged_log_stops_and_healing_resets_its_data_once() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let cluster = sandbox.builder().clients(0).start().await.unwrap();
     let (target, server) = (cluster.target(), cluster.agent("server-3").unwrap());
     let corrupt = Fault::CorruptLog;
@@ -227,11 +228,8 @@ async fn an_agent_with_a_damaged_log_stops_and_healing_resets_its_data_once() {
     cluster.tear_down().await.unwrap();
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_full_disk_stops_the_agent_and_healing_loses_no_data() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let size = Some("64MiB".parse().unwrap());
     let builder = sandbox.builder().name("full").clients(0).data_size(size);
     let cluster = builder.start().await.unwrap();
@@ -287,11 +285,8 @@ async fn a_full_disk_stops_the_agent_and_healing_loses_no_data() {
 }
 
 /// These checks share a cluster. Each restores it.
-#[tokio::test(flavor = "multi_thread")]
 async fn faults_on_one_server() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let cluster = sandbox
         .builder()
         .servers(1)
@@ -301,7 +296,6 @@ async fn faults_on_one_server() {
         .unwrap();
     faults_that_do_not_apply_are_refused(&cluster).await;
     a_paused_agent_can_be_killed(&cluster).await;
-    little_memory_sets_a_limit_above_the_current_use_and_healing_removes_it(&cluster).await;
     a_disk_without_a_size_limit_is_not_filled(&cluster).await;
     cluster.tear_down().await.unwrap();
 }
@@ -336,14 +330,12 @@ async fn a_paused_agent_can_be_killed(cluster: &Cluster) {
     server.start().await.unwrap();
 }
 
-async fn little_memory_sets_a_limit_above_the_current_use_and_healing_removes_it(
-    cluster: &Cluster,
-) {
+async fn little_memory_sets_a_limit_above_the_current_use_and_healing_removes_it() {
+    let sandbox = Sandbox::new().await;
+    let builder = sandbox.builder().servers(1).clients(0);
+    let cluster = builder.start().await.unwrap();
     let (target, server) = (cluster.target(), cluster.agent("server-1").unwrap());
-    if let Some(why) = target.lacks(Capability::Squeeze).await {
-        eprintln!("nothing was tried: {why}");
-        return;
-    }
+    assert_eq!(target.lacks(Capability::Squeeze).await, None);
     assert_eq!(target.limits(server.name()).await.unwrap(), "");
     let little = Fault::LittleMemory;
     little.inject(target, server.name(), &[]).await.unwrap();
@@ -356,6 +348,7 @@ async fn little_memory_sets_a_limit_above_the_current_use_and_healing_removes_it
     little.heal(target, server.name()).await.unwrap();
     assert_eq!(target.limits(server.name()).await.unwrap(), "");
     assert_eq!(server.state().await.unwrap(), AgentState::Running);
+    cluster.tear_down().await.unwrap();
 }
 
 async fn a_disk_without_a_size_limit_is_not_filled(cluster: &Cluster) {

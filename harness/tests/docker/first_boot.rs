@@ -4,6 +4,16 @@ use std::path::Path;
 
 use super::Sandbox;
 
+crate::tests! {
+    the_projects_user_data_succeeds_and_can_run_twice: [Docker],
+    a_script_that_fails_or_loops_is_reported_with_its_line_and_output: [Docker],
+    what_root_may_do_on_a_machine_also_works_in_the_container: [Docker],
+    problems_of_a_second_run_are_found: [Docker],
+    a_cloud_config_is_executed_like_by_cloud_init: [Docker],
+    output_that_a_script_sends_to_a_log_and_ignored_errors_are_reported: [Docker],
+    a_script_that_does_not_install_nomad_runs_as_if_the_image_had_it: [Docker],
+}
+
 /// Writes a configuration with one machine that has this user data.
 fn configuration(dir: &Path, user_data: &str) {
     std::fs::write(dir.join("boot"), user_data).unwrap();
@@ -27,11 +37,8 @@ impl Sandbox {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn the_projects_user_data_succeeds_and_can_run_twice() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let ours = Path::new(env!("CARGO_MANIFEST_DIR")).join("../terraform");
     let ours = ours.to_string_lossy().into_owned();
     let var = "operator_cidrs=[\"198.51.100.7/32\"]";
@@ -81,11 +88,8 @@ async fn the_projects_user_data_succeeds_and_can_run_twice() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_script_that_fails_or_loops_is_reported_with_its_line_and_output() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let failing = "#!/bin/bash\nset -e\nmkdir -p /etc/nomad.d\necho 'region = \"eu\"' > /etc/nomad.d/a.hcl\nls /nowhere\necho never > /etc/b\n";
     let (code, booted) = sandbox.first_boot(failing, &[]).await;
     assert_eq!(code, 30);
@@ -124,11 +128,8 @@ async fn a_script_that_fails_or_loops_is_reported_with_its_line_and_output() {
     );
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn what_root_may_do_on_a_machine_also_works_in_the_container() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let script = "set -e\nulimit -n 1048576\nulimit -l unlimited\n\
         echo never > /sys/kernel/mm/transparent_hugepage/enabled\ngrep -q : /sys/class/net/ens5/address\n\
         apt-get install -y nomad\n[ \"$(which nomad)\" = /usr/bin/nomad ]\nif which missing; then exit 1; fi\n\
@@ -144,11 +145,8 @@ async fn what_root_may_do_on_a_machine_also_works_in_the_container() {
     assert_eq!(booted["first"]["line"][0], 5, "{booted:#}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn problems_of_a_second_run_are_found() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     // More output than a pipe can hold: the script ends only if the output is read.
     let keyring = "#!/bin/bash\nset -eo pipefail\ncurl -fsSL https://example.invalid/gpg | gpg --dearmor -o /usr/share/keyrings/key.gpg\n\
         head -c 200000 /dev/zero | gpg --import\n\
@@ -173,11 +171,8 @@ async fn problems_of_a_second_run_are_found() {
     );
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_cloud_config_is_executed_like_by_cloud_init() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let config = "#cloud-config\npackages: [nomad]\nwrite_files:\n  - path: /etc/nomad.d/server.hcl\n    permissions: '0640'\n    content: |\n      server {\n        enabled = true\n      }\nruncmd:\n  - [systemctl, enable, --now, nomad]\nusers: [default]\n";
     let (code, booted) = sandbox.first_boot(config, &[]).await;
     assert_eq!(code, 0, "{booted:#}");
@@ -206,11 +201,8 @@ async fn a_cloud_config_is_executed_like_by_cloud_init() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn output_that_a_script_sends_to_a_log_and_ignored_errors_are_reported() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     // The line that AWS recommends for the output of user data.
     let head = "#!/bin/bash\nexec > >(tee /var/log/user-data.log|logger -t user-data -s 2>/dev/console) 2>&1\n\
         trap cleanup EXIT\ncleanup() {\n  rm -rf /tmp/x\n}\nchown ubuntu:ubuntu /home/ubuntu\n/bin/echo at $(hostname -I)\n";
@@ -258,11 +250,8 @@ async fn output_that_a_script_sends_to_a_log_and_ignored_errors_are_reported() {
     assert_eq!(booted["first"]["line"][0], 4, "{booted:#}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_script_that_does_not_install_nomad_runs_as_if_the_image_had_it() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let script = "#!/bin/sh\nset -e\nmkdir -p /etc/nomad.d\necho 'datacenter = \"dc7\"' > /etc/nomad.d/server.hcl\n\
                   chown nomad:nomad /etc/nomad.d/server.hcl\nsystemctl restart nomad\n";
     let (_, machine) = sandbox.first_boot(script, &[]).await;

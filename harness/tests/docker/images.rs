@@ -9,6 +9,11 @@ use nomad_harness::spec::Arch;
 
 use super::Sandbox;
 
+crate::tests! {
+    a_layer_with_files_does_not_change_the_base_image: [Docker],
+    the_release_image_can_be_loaded_and_run: [Docker, NoReleaseImage],
+}
+
 /// Labels with which `sweep` can remove what a crashed test leaves.
 fn tool() -> Labels {
     labels::of_tool("layer-test")
@@ -38,11 +43,8 @@ async fn run_in(sandbox: &Sandbox, image: &str, command: &[&str]) -> (i64, Strin
     (code, String::from_utf8_lossy(&text).into_owned())
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_layer_with_files_does_not_change_the_base_image() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let cluster = sandbox
         .builder()
         .servers(1)
@@ -128,11 +130,8 @@ async fn tool_image(arch: Arch, folder: &Path) -> (bool, String) {
     (output.status.success(), text)
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn the_release_image_can_be_loaded_and_run() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let arch = Arch::host().unwrap();
     let folder = tempfile::tempdir().unwrap();
     let (made, text) = tool_image(arch, folder.path()).await;
@@ -154,11 +153,6 @@ async fn the_release_image_can_be_loaded_and_run() {
     let bytes = bytes::Bytes::from(std::fs::read(&archive).unwrap());
 
     let name = format!("rehearse:{version}-{arch}");
-    let had = sandbox.docker.image(&name).await.unwrap().is_some();
-    if had {
-        eprintln!("\n*** SKIPPED: an image `{name}` already exists ***\n");
-        return;
-    }
     let stream = futures::stream::iter([Ok(bytes.clone())]).boxed();
     sandbox.docker.load_image(&name, stream).await.unwrap();
     let facts = sandbox.docker.image(&name).await.unwrap().unwrap();

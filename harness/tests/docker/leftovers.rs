@@ -9,6 +9,14 @@ use nomad_harness::poll::{Look, eventually};
 
 use super::Sandbox;
 
+crate::tests! {
+    an_interrupted_up_removes_everything: [Docker],
+    sweep_removes_what_a_killed_up_left: [Docker],
+    up_replaces_the_cluster_of_a_killed_up: [Docker],
+    a_container_killed_from_outside_while_up_waits_is_named: [Docker],
+    a_cluster_with_missing_parts_can_be_removed: [Docker],
+}
+
 const SOON: Duration = Duration::from_secs(30);
 const TICK: Duration = Duration::from_millis(5);
 
@@ -55,11 +63,8 @@ fn signal(child: &tokio::process::Child, signal: Signal) {
     kill(Pid::from_raw(pid.try_into().expect("it is small")), signal).expect("it runs");
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn an_interrupted_up_removes_everything() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     for (number, which) in [(1, Signal::SIGINT), (4, Signal::SIGTERM)] {
         let child = sandbox.up_until("broken", number).await;
         signal(&child, which);
@@ -74,11 +79,8 @@ async fn an_interrupted_up_removes_everything() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn sweep_removes_what_a_killed_up_left() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     for number in [1, 3, 6] {
         let mut child = sandbox.up_until("killed", number).await;
         child.kill().await.unwrap();
@@ -88,11 +90,8 @@ async fn sweep_removes_what_a_killed_up_left() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn up_replaces_the_cluster_of_a_killed_up() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let mut child = sandbox.up_until("again", 2).await;
     child.kill().await.unwrap();
     let (code, out, err) = sandbox.run(&["up", "again", "--engine", "simulator"]).await;
@@ -113,11 +112,8 @@ async fn up_replaces_the_cluster_of_a_killed_up() {
     sandbox.assert_nothing_left("again").await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_container_killed_from_outside_while_up_waits_is_named() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let child = sandbox.up_until("hurt", 6).await;
     let filter = [
         (labels::CLUSTER, Some("hurt")),
@@ -146,11 +142,8 @@ async fn a_container_killed_from_outside_while_up_waits_is_named() {
     sandbox.assert_nothing_left("hurt").await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_with_missing_parts_can_be_removed() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let up = [
         "up",
         "half",

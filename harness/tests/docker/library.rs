@@ -7,14 +7,18 @@ use std::time::Duration;
 
 use super::Sandbox;
 
+crate::tests! {
+    a_cluster_is_secured_and_leaves_nothing_behind: [Agents],
+    a_killed_leader_is_replaced_and_keeps_its_identity: [Agents],
+    two_clusters_run_at_the_same_time: [Agents],
+    a_cluster_can_have_five_servers_and_no_client: [Agents],
+}
+
 const SOON: Duration = Duration::from_secs(20);
 const TICK: Duration = Duration::from_millis(50);
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_is_secured_and_leaves_nothing_behind() {
-    let Some(sandbox) = Sandbox::without_docker().await else {
-        return;
-    };
+    let sandbox = Sandbox::without_docker().await;
     let cluster = sandbox.builder().start().await.unwrap();
     let name = cluster.name().to_owned();
     assert!(cluster.engine().simulated);
@@ -53,11 +57,8 @@ async fn a_cluster_is_secured_and_leaves_nothing_behind() {
     sandbox.assert_nothing_left(&name).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_killed_leader_is_replaced_and_keeps_its_identity() {
-    let Some(sandbox) = Sandbox::without_docker().await else {
-        return;
-    };
+    let sandbox = Sandbox::without_docker().await;
     let cluster = sandbox.builder().clients(0).start().await.unwrap();
     let old = cluster.leader().await.unwrap();
     let raft = old.api().raft_configuration().await.unwrap();
@@ -105,11 +106,8 @@ async fn a_killed_leader_is_replaced_and_keeps_its_identity() {
     cluster.tear_down().await.unwrap();
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn two_clusters_run_at_the_same_time() {
-    let Some(sandbox) = Sandbox::without_docker().await else {
-        return;
-    };
+    let sandbox = Sandbox::without_docker().await;
     let (one, other) = tokio::join!(
         sandbox.builder().servers(1).clients(1).start(),
         sandbox.builder().servers(1).clients(1).start()
@@ -134,11 +132,8 @@ async fn two_clusters_run_at_the_same_time() {
     other.tear_down().await.unwrap();
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_can_have_five_servers_and_no_client() {
-    let Some(sandbox) = Sandbox::without_docker().await else {
-        return;
-    };
+    let sandbox = Sandbox::without_docker().await;
     let cluster = sandbox
         .builder()
         .servers(5)

@@ -20,6 +20,10 @@ use tokio::task::JoinHandle;
 
 use super::Sandbox;
 
+crate::tests! {
+    scenarios_run_on_a_live_cluster: [Docker, Routes],
+}
+
 const SOON: Duration = Duration::from_secs(60);
 const TICK: Duration = Duration::from_millis(100);
 
@@ -268,21 +272,9 @@ async fn drains_are_healed_after_a_crash(
     eligible("eligible").await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn scenarios_run_on_a_live_cluster() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let cluster = sandbox.builder().start().await.unwrap();
-    let first = cluster.agents().next().unwrap().info().address;
-    let reached = tokio::net::TcpStream::connect((first, 4646)).await;
-    if let Err(error) = reached {
-        eprintln!(
-            "\n*** SKIPPED: containers are not reached at their own addresses ({error}) ***\n"
-        );
-        cluster.tear_down().await.unwrap();
-        return;
-    }
     let (cloud, file, endpoint, server) = attached(&sandbox, cluster).await;
 
     let reports = sandbox.folder.path().join("reports");

@@ -1,6 +1,5 @@
-//! Tests with simulated agents, on a real Docker engine. Without an engine they are skipped with a message, or fail
-//! if `REHEARSE_REQUIRE_DOCKER=1` is set. Tests that are not about containers use plain processes if possible,
-//! because that is faster.
+//! Tests with clusters, on a real Docker engine. Tests that are not about containers use plain processes if possible,
+//! because that is faster. Each file lists its tests with what they need: see `needs/mod.rs`.
 //!
 //! Each test has its own state folder.
 
@@ -18,10 +17,13 @@ mod images;
 mod leftovers;
 mod library;
 mod live;
+#[path = "../needs/mod.rs"]
+mod needs;
 mod other_people;
 mod planted;
 mod regions;
 mod scale;
+mod skipping;
 mod starts;
 
 use std::path::{Path, PathBuf};
@@ -44,6 +46,33 @@ const COMMAND_MAX: Duration = Duration::from_secs(240);
 /// Time limit for listing containers.
 const ENGINE_MAX: Duration = Duration::from_secs(10);
 
+fn main() {
+    needs::run([
+        adopted::tests(),
+        broken::tests(),
+        cli::tests(),
+        command::tests(),
+        conformance::tests(),
+        containers::tests(),
+        documents::tests(),
+        documents::page::tests(),
+        documents::shown::tests::tests(),
+        emulated::tests(),
+        faults::tests(),
+        first_boot::tests(),
+        images::tests(),
+        leftovers::tests(),
+        library::tests(),
+        live::tests(),
+        other_people::tests(),
+        planted::tests(),
+        regions::tests(),
+        scale::tests(),
+        skipping::tests(),
+        starts::tests(),
+    ])
+}
+
 /// An engine, and temporary folders for one test.
 struct Sandbox {
     docker: Arc<dyn DockerEngine>,
@@ -53,18 +82,18 @@ struct Sandbox {
 }
 
 impl Sandbox {
-    /// Creates a sandbox for a test that is not about containers.
-    async fn without_docker() -> Option<Self> {
+    /// Creates a sandbox for a test that is not about containers. It needs `Agents`.
+    async fn without_docker() -> Self {
         if !Processes::is_supported() {
             return Self::new().await;
         }
         let (folder, environment) = Self::folders();
-        Some(Self {
+        Self {
             docker: Arc::new(Processes::new(&environment)),
             environment,
             folder,
             _turn: ONE_AT_A_TIME.lock().await,
-        })
+        }
     }
 
     fn folders() -> (tempfile::TempDir, Environment) {
@@ -78,23 +107,16 @@ impl Sandbox {
         (folder, environment)
     }
 
-    /// Creates a sandbox. Returns `None` without a Docker engine.
-    async fn new() -> Option<Self> {
+    /// Creates a sandbox for a test that needs `Docker`.
+    async fn new() -> Self {
         let turn = ONE_AT_A_TIME.lock().await;
         let (folder, environment) = Self::folders();
-        match docker::connect(&environment).await {
-            Ok(docker) => Some(Self {
-                docker: Arc::new(docker),
-                environment,
-                folder,
-                _turn: turn,
-            }),
-            Err(error) => {
-                let required = std::env::var_os("REHEARSE_REQUIRE_DOCKER").is_some();
-                assert!(!required, "REHEARSE_REQUIRE_DOCKER is set, and: {error}");
-                eprintln!("\n*** SKIPPED, nothing was tested: {error} ***\n");
-                None
-            }
+        let docker = docker::connect(&environment).await;
+        Self {
+            docker: Arc::new(docker.expect("Docker answers")),
+            environment,
+            folder,
+            _turn: turn,
         }
     }
 
@@ -113,6 +135,8 @@ impl Sandbox {
         let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_rehearse"));
         command
             .env("XDG_STATE_HOME", self.folder.path())
+            // Each test decides which agents it uses.
+            .env_remove("REHEARSE_NOMAD_BINARY")
             // Tests must not pull images.
             .env("REHEARSE_PULL", "never")
             .envs(
@@ -212,14 +236,6 @@ impl Sandbox {
     async fn assert_nothing_left(&self, cluster: &str) {
         assert_eq!(self.left_of(cluster).await, Vec::<String>::new());
     }
-}
-
-/// Returns the real `nomad` command: `$NOMAD_BINARY`, or the one on `PATH`.
-fn a_nomad(environment: &Environment) -> Option<PathBuf> {
-    let named = std::env::var_os("NOMAD_BINARY").filter(|named| !named.is_empty());
-    named
-        .map(PathBuf::from)
-        .or_else(|| environment.find_program("nomad"))
 }
 
 /// Removes the clusters of a failed test, so that they do not disturb the next one.

@@ -12,6 +12,13 @@ use nomad_harness::spec::Arch;
 
 use super::Sandbox;
 
+crate::tests! {
+    agents_that_are_both_server_and_client_come_up_without_changes: [Docker],
+    servers_of_a_group_find_each_other_with_the_aws_command_and_use_the_files_of_their_image: [Docker],
+    agents_that_would_not_find_each_other_on_aws_are_refused_with_the_reason: [Docker],
+    a_configuration_for_terraform_0_11_comes_up_with_a_note_about_its_age: [Docker],
+}
+
 /// The role that cloud auto-join needs, so that a machine may ask EC2.
 const ROLE: &str = r##"
 provider "aws" { region = "eu-west-1" }
@@ -103,11 +110,8 @@ fn write(dir: &Path, text: &str) {
     std::fs::write(dir.join("client.hcl"), client).unwrap();
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn agents_that_are_both_server_and_client_come_up_without_changes() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let dir = tempfile::tempdir().unwrap();
     write(dir.path(), &format!("{LAB}{TOOLS}"));
     let from = dir.path().to_str().unwrap();
@@ -188,12 +192,9 @@ async fn image_with(sandbox: &Sandbox, path: &str, text: &str) -> String {
     plan.name
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn servers_of_a_group_find_each_other_with_the_aws_command_and_use_the_files_of_their_image()
 {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let baked =
         "data_dir = \"/opt/baked\"\nserver {\n  enabled = true\n  bootstrap_expect = 3\n}\n";
     let image = image_with(&sandbox, "/etc/nomad.d/server.hcl", baked).await;
@@ -220,11 +221,8 @@ async fn servers_of_a_group_find_each_other_with_the_aws_command_and_use_the_fil
     sandbox.run_ok(&["down", "group"]).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn agents_that_would_not_find_each_other_on_aws_are_refused_with_the_reason() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     for (from, to, reason) in [
         (
             "tag_value=lab\"]",
@@ -345,11 +343,8 @@ fn write_older(dir: &Path) {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_configuration_for_terraform_0_11_comes_up_with_a_note_about_its_age() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let dir = tempfile::tempdir().unwrap();
     write_older(dir.path());
     let from = dir.path().to_str().unwrap();

@@ -34,6 +34,16 @@ enum Finder {
 }
 use Finder::{BringUp, Law, PatientLaw, Scenario, Soak};
 
+crate::tests! {
+    every_defect_has_a_check_and_is_documented: [],
+    the_scenario_of_every_outage_has_a_defect_that_it_finds: [],
+    laws_find_their_defects: [Agents],
+    a_patient_law_finds_its_defect: [Nightly, Agents], // waits for Nomad's timers
+    up_fails_with_the_defects_that_it_finds_itself: [Agents],
+    a_scenario_finds_its_defect: [Nightly, Agents, Namespaces], // runs many scenarios
+    a_scenario_of_an_outage_finds_a_defect: [Nightly, Agents, Namespaces], // runs long scenarios
+}
+
 /// Every defect, with the check that finds it.
 const TABLE: &[(&str, Finder)] = &[
     ("no-failover", Scenario("leader-failover", 1)),
@@ -186,7 +196,6 @@ fn law(name: &str) -> Case {
     case.unwrap_or_else(|| panic!("no law `{name}`"))
 }
 
-#[test]
 fn every_defect_has_a_check_and_is_documented() {
     let there: BTreeSet<_> = Plant::names().collect();
     let found: BTreeSet<_> = TABLE.iter().map(|(plant, _)| *plant).collect();
@@ -216,7 +225,6 @@ fn every_defect_has_a_check_and_is_documented() {
     }
 }
 
-#[test]
 fn the_scenario_of_every_outage_has_a_defect_that_it_finds() {
     let library = scenario::built_in();
     let outages = library.iter().filter(|one| !one.incidents.is_empty());
@@ -285,9 +293,7 @@ async fn missed_by_law(sandbox: &Sandbox, plant: &str, name: &str) -> Option<Str
 
 /// Checks that every law finds its defect, and is kept without it.
 async fn assert_laws_find(laws: Vec<(&str, &str)>) {
-    let Some(sandbox) = Sandbox::without_docker().await else {
-        return;
-    };
+    let sandbox = Sandbox::without_docker().await;
     assert!(!laws.is_empty());
     let sound = small(&sandbox, None).start().await.unwrap();
     let cases: Vec<Case> = laws.iter().map(|(_, name)| law(name)).collect();
@@ -305,7 +311,6 @@ async fn assert_laws_find(laws: Vec<(&str, &str)>) {
     assert!(missed.is_empty(), "{missed:#?}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn laws_find_their_defects() {
     let laws = TABLE.iter().filter_map(|(plant, finder)| match finder {
         Law(name) => Some((*plant, *name)),
@@ -314,8 +319,6 @@ async fn laws_find_their_defects() {
     assert_laws_find(laws.collect()).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "nightly: waits for Nomad's timers"]
 async fn a_patient_law_finds_its_defect() {
     let laws = TABLE.iter().filter_map(|(plant, finder)| match finder {
         PatientLaw(name) => Some((*plant, *name)),
@@ -324,11 +327,8 @@ async fn a_patient_law_finds_its_defect() {
     assert_laws_find(laws.collect()).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn up_fails_with_the_defects_that_it_finds_itself() {
-    let Some(sandbox) = Sandbox::without_docker().await else {
-        return;
-    };
+    let sandbox = Sandbox::without_docker().await;
     for (plant, finder) in TABLE {
         let BringUp(words) = finder else { continue };
         let timeout = std::time::Duration::from_secs(10);
@@ -371,12 +371,8 @@ async fn verdict(
     (report.verdict, summary)
 }
 
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "nightly: runs many scenarios"]
 async fn a_scenario_finds_its_defect() {
-    let Some(sandbox) = Sandbox::without_docker().await else {
-        return;
-    };
+    let sandbox = Sandbox::without_docker().await;
     for (plant, finder) in TABLE {
         let Scenario(name, scale) = finder else {
             continue;
@@ -389,12 +385,8 @@ async fn a_scenario_finds_its_defect() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "nightly: runs long scenarios"]
 async fn a_scenario_of_an_outage_finds_a_defect() {
-    let Some(sandbox) = Sandbox::without_docker().await else {
-        return;
-    };
+    let sandbox = Sandbox::without_docker().await;
     for (name, plant, scale) in OUTAGES {
         let (planted, text) = verdict(&sandbox, name, *scale, Some(plant)).await;
         eprintln!("{name}: {text}");

@@ -1,49 +1,35 @@
-//! Clusters with several regions. Simulated agents do not support them. The tests with real Nomad need
-//! `REHEARSE_NOMAD_BINARY`.
+//! Clusters with several regions. Simulated agents do not support them.
 
-use std::path::PathBuf;
 use std::time::Duration;
 
 use nomad_harness::ClusterBuilder;
 use nomad_harness::cluster::StartError;
-use nomad_harness::engine::{EngineKind, EngineRequest};
-use nomad_harness::spec::Arch;
 use nomad_harness::target::docker::UpError;
 
 use super::Sandbox;
+use crate::needs::find;
+
+crate::tests! {
+    simulated_agents_refuse_several_regions: [Agents],
+    two_regions_of_nomad_are_federated_and_share_tokens: [Docker, Nomad],
+    up_fails_with_a_clear_error_if_the_replication_token_is_wrong: [Docker, Nomad],
+}
 
 /// How long to wait for a token that must not be copied to another region. Normally this takes a second.
 const TOO_LONG: Duration = Duration::from_secs(30);
 
-/// Returns a cluster of real Nomad with one server in each of two regions, or `None` without Nomad.
-fn of_nomad(sandbox: &Sandbox) -> Option<ClusterBuilder> {
-    let path = std::env::var_os("REHEARSE_NOMAD_BINARY").map(PathBuf::from);
-    let (Some(path), Some(arch)) = (path, Arch::host()) else {
-        eprintln!(
-            "\n*** SKIPPED, nothing was tested: REHEARSE_NOMAD_BINARY is not set to a Nomad binary ***\n"
-        );
-        return None;
-    };
-    let request = EngineRequest {
-        kind: EngineKind::Binary,
-        binaries: [(arch, path)].into(),
-        ..EngineRequest::default()
-    };
-    let builder = sandbox.builder().engine_request(request);
-    Some(
-        builder
-            .servers(1)
-            .clients(1)
-            .region("east")
-            .federated_with(["west"]),
-    )
+/// Returns a cluster of real Nomad with one server in each of two regions.
+fn of_nomad(sandbox: &Sandbox) -> ClusterBuilder {
+    let builder = sandbox.builder().engine_request(find::nomad_engine());
+    builder
+        .servers(1)
+        .clients(1)
+        .region("east")
+        .federated_with(["west"])
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn simulated_agents_refuse_several_regions() {
-    let Some(sandbox) = Sandbox::without_docker().await else {
-        return;
-    };
+    let sandbox = Sandbox::without_docker().await;
     let asked = [
         "up",
         "two",
@@ -75,14 +61,9 @@ async fn simulated_agents_refuse_several_regions() {
     assert!(out.contains("simulated agents support one region"), "{out}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn two_regions_of_nomad_are_federated_and_share_tokens() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
-    let Some(builder) = of_nomad(&sandbox) else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
+    let builder = of_nomad(&sandbox);
     let cluster = builder.start().await.unwrap();
     let name = cluster.name().to_owned();
     for (agent, other, node) in [
@@ -103,14 +84,9 @@ async fn two_regions_of_nomad_are_federated_and_share_tokens() {
     sandbox.assert_nothing_left(&name).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn up_fails_with_a_clear_error_if_the_replication_token_is_wrong() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
-    let Some(builder) = of_nomad(&sandbox) else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
+    let builder = of_nomad(&sandbox);
     let wrong = uuid::Uuid::new_v4().to_string();
     let builder = builder.name("astray").set("acl.replication_token", wrong);
     let error = builder.timeout(TOO_LONG).start().await.unwrap_err();

@@ -13,6 +13,11 @@ use serde_json::{Value, json};
 
 use super::Sandbox;
 
+crate::tests! {
+    a_registered_job_runs_within_300_ms: [Nightly, Docker], // measures speed
+    a_hundred_clients_keep_their_heartbeats: [Nightly, Docker], // 103 agents need an optimised build, or more than two cores
+}
+
 /// Maximum time from a registration to a running allocation.
 const RUNNING_MAX: Duration = Duration::from_millis(300);
 const ROUNDS: usize = 9;
@@ -32,12 +37,8 @@ fn small(id: &str) -> Value {
     })
 }
 
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "nightly: measures speed"]
 async fn a_registered_job_runs_within_300_ms() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let cluster = sandbox.builder().start().await.unwrap();
     let leader = cluster.leader().await.unwrap();
     let api = leader.api();
@@ -112,12 +113,8 @@ async fn memory(sandbox: &Sandbox, cluster: &str) -> u64 {
     held.fold(0, async |sum, one| sum + one).await
 }
 
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "nightly: 103 agents need an optimised build, or more than two cores"]
 async fn a_hundred_clients_keep_their_heartbeats() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let builder = sandbox.builder().clients(CLIENTS);
     let began = Instant::now();
     let cluster = builder

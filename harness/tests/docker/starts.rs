@@ -8,6 +8,11 @@ use nomad_harness::spec::Arch;
 
 use super::Sandbox;
 
+crate::tests! {
+    agents_can_create_folders_beside_their_data: [Docker],
+    if_nomad_exits_at_its_start_the_error_has_the_cause_and_a_hint: [Docker],
+}
+
 /// Exit code if the cluster does not come up.
 const NOT_UP: i32 = 20;
 
@@ -38,11 +43,8 @@ async fn give_home_to_root(sandbox: &Sandbox, image: &str) {
     layered.await.unwrap();
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn agents_can_create_folders_beside_their_data() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let (code, out, err) = up_beside_the_data(&sandbox).await;
     assert_eq!(code, 0, "{out}{err}");
     let record = sandbox.environment.state_root.join("starts/cluster.json");
@@ -88,27 +90,21 @@ int main(int count, char **words) {
 }
 "#;
 
-/// Compiles it. Returns `None` without a C compiler.
-async fn a_program_that_ends(folder: &Path) -> Option<PathBuf> {
+/// Compiles it, with the C compiler that the build needs anyway.
+async fn a_program_that_ends(folder: &Path) -> PathBuf {
     let (source, program) = (folder.join("ends.c"), folder.join("nomad"));
     std::fs::write(&source, ENDS).unwrap();
     let mut compiler = tokio::process::Command::new("cc");
     compiler.arg(&source).arg("-o").arg(&program);
-    let compiled = compiler.status().await.ok()?;
+    let compiled = compiler.status().await.expect("`cc` is installed");
     assert!(compiled.success());
-    Some(program)
+    program
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn if_nomad_exits_at_its_start_the_error_has_the_cause_and_a_hint() {
-    let Some(sandbox) = Sandbox::new().await else {
-        return;
-    };
+    let sandbox = Sandbox::new().await;
     let folder = tempfile::tempdir().unwrap();
-    let Some(program) = a_program_that_ends(folder.path()).await else {
-        eprintln!("\n*** SKIPPED, nothing was tested: the C compiler `cc` is not installed ***\n");
-        return;
-    };
+    let program = a_program_that_ends(folder.path()).await;
     let up = "up ends --engine binary --servers 1 --clients 0 --nomad-binary";
     let program = program.display().to_string();
     let args: Vec<&str> = up.split(' ').chain([program.as_str()]).collect();

@@ -1,9 +1,18 @@
 //! The command `rehearse` and the library on clusters of plain processes.
 
+use nomad_harness::process::Processes;
 use nomad_harness::spec::Role;
 use nomad_harness::target::AgentState;
 
 use super::Sandbox;
+
+crate::tests! {
+    commands_find_the_cluster_by_its_name: [],
+    a_killed_leader_is_replaced_and_tasks_end_with_their_client: [],
+    scenarios_that_need_more_than_processes_are_skipped_with_a_reason: [],
+    processes_do_not_replace_a_docker_engine_that_the_user_named: [],
+    a_scenario_with_an_error_is_refused_and_not_shrunk: [],
+}
 
 /// Returns the path of a sample job.
 fn job(name: &str) -> String {
@@ -11,7 +20,6 @@ fn job(name: &str) -> String {
     root.join(format!("{name}.nomad.hcl")).display().to_string()
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn commands_find_the_cluster_by_its_name() {
     let sandbox = Sandbox::new();
     let (code, out, err) = sandbox.run(&["up", "demo"]).await;
@@ -65,7 +73,6 @@ async fn commands_find_the_cluster_by_its_name() {
     sandbox.assert_nothing_left().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_killed_leader_is_replaced_and_tasks_end_with_their_client() {
     let sandbox = Sandbox::new();
     let cluster = sandbox.builder().start().await.unwrap();
@@ -87,7 +94,6 @@ async fn a_killed_leader_is_replaced_and_tasks_end_with_their_client() {
     sandbox.assert_nothing_left().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn scenarios_that_need_more_than_processes_are_skipped_with_a_reason() {
     let sandbox = Sandbox::new();
     let run = "run leader-failover leader-isolated engine-restart --time-scale 5";
@@ -95,17 +101,22 @@ async fn scenarios_that_need_more_than_processes_are_skipped_with_a_reason() {
     let (code, out, err) = sandbox.run(&run).await;
     assert_eq!(code, 0, "{out}{err}");
     assert!(out.contains("there is no engine to restart"), "{out}{err}");
-    match sandbox.lacks_namespaces().await {
+    match Processes::new(&sandbox.environment())
+        .lacks_namespaces()
+        .await
+    {
         None => assert!(out.contains("2 passed, 1 skipped"), "{out}{err}"),
         Some(why) => {
             assert!(out.contains("1 passed, 2 skipped"), "{out}{err}");
             assert!(out.contains(&why), "{out}{err}");
+            let builder = sandbox.builder().data_size(Some("64MiB".parse().unwrap()));
+            let error = builder.start().await.unwrap_err().to_string();
+            assert!(error.contains(&why), "{error}");
         }
     }
     sandbox.assert_nothing_left().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn processes_do_not_replace_a_docker_engine_that_the_user_named() {
     let sandbox = Sandbox::new();
     let command = |args: &[&str]| {
@@ -123,7 +134,6 @@ async fn processes_do_not_replace_a_docker_engine_that_the_user_named() {
     sandbox.assert_nothing_left().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_scenario_with_an_error_is_refused_and_not_shrunk() {
     let sandbox = Sandbox::new();
     let text =

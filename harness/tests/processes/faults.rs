@@ -7,17 +7,15 @@ use std::time::Duration;
 use nomad_harness::Cluster;
 use nomad_harness::fault::Fault;
 use nomad_harness::poll::{Look, eventually};
-use nomad_harness::process::Processes;
 use nomad_harness::spec::AgentName;
 use nomad_harness::target::{AgentState, Capability, Target as _};
 
 use super::{Sandbox, TICK};
 
-impl Sandbox {
-    /// Returns the reason if agents cannot have separate networks, disks and limits on this machine.
-    pub async fn lacks_namespaces(&self) -> Option<String> {
-        Processes::new(&self.environment()).lacks_namespaces().await
-    }
+crate::tests! {
+    agents_have_separate_networks_disks_and_limits: [Namespaces, Limits],
+    agents_on_this_machines_network_cannot_be_isolated: [],
+    an_agent_with_its_own_network_answers_right_after_a_restart: [Namespaces],
 }
 
 /// Returns the state of an agent's network, and the number of its blackhole routes.
@@ -27,23 +25,22 @@ async fn routes(cluster: &Cluster, agent: &AgentName) -> (String, usize) {
     (state, cut)
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn agents_have_separate_networks_disks_and_limits() {
     let sandbox = Sandbox::new();
     let size = "64MiB".parse().unwrap();
     let builder = sandbox.builder().clients(1).data_size(Some(size));
-    if let Some(why) = sandbox.lacks_namespaces().await {
-        let error = builder.start().await.unwrap_err().to_string();
-        assert!(error.contains(&why), "{error}");
-        eprintln!("\n*** NOT TESTED, no faults on networks and disks here: {why} ***\n");
-        return;
-    }
     let cluster = builder.start().await.unwrap();
     let target = cluster.target();
     let leader = cluster.leader().await.unwrap();
     let others = cluster.servers().filter(|one| one.name() != leader.name());
     let others: Vec<_> = others.map(|one| one.name().clone()).collect();
-    for lever in [Capability::Isolate, Capability::Block, Capability::Fill] {
+    for lever in [
+        Capability::Isolate,
+        Capability::Block,
+        Capability::Fill,
+        Capability::Throttle,
+        Capability::Squeeze,
+    ] {
         assert_eq!(target.lacks(lever).await, None, "{lever:?}");
     }
 
@@ -56,17 +53,11 @@ async fn agents_have_separate_networks_disks_and_limits() {
     assert_eq!(routes(&cluster, &others[0]).await.0, before);
 
     assert_eq!(target.limits(&others[0]).await.unwrap(), "");
-    let mut faults = vec![(Fault::FullDisk, "bytes fill its disk")];
-    for (lever, fault, text) in [
-        (Capability::Throttle, Fault::Starve, "0.01 processors"),
-        (Capability::Squeeze, Fault::LittleMemory, "bytes of memory"),
+    for (fault, text) in [
+        (Fault::FullDisk, "bytes fill its disk"),
+        (Fault::Starve, "0.01 processors"),
+        (Fault::LittleMemory, "bytes of memory"),
     ] {
-        match target.lacks(lever).await {
-            None => faults.push((fault, text)),
-            Some(why) => eprintln!("\n*** {lever:?} was not tested: {why} ***\n"),
-        }
-    }
-    for (fault, text) in faults {
         fault.inject(target, &others[0], &[]).await.unwrap();
         let limits = target.limits(&others[0]).await.unwrap();
         assert!(limits.contains(text), "{limits}");
@@ -78,7 +69,6 @@ async fn agents_have_separate_networks_disks_and_limits() {
     sandbox.assert_nothing_left().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn agents_on_this_machines_network_cannot_be_isolated() {
     let sandbox = Sandbox::new();
     let cluster = sandbox
@@ -111,13 +101,8 @@ fn process_with(file: &str, texts: &[&str]) -> PathBuf {
     found.unwrap_or_else(|| panic!("no process has {texts:?} in `{file}`"))
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn an_agent_with_its_own_network_answers_right_after_a_restart() {
     let sandbox = Sandbox::new();
-    if let Some(why) = sandbox.lacks_namespaces().await {
-        eprintln!("\n*** NOT TESTED, agents cannot have their own networks here: {why} ***\n");
-        return;
-    }
     let builder = sandbox.builder().servers(1).clients(0).all_faults();
     let cluster = builder.start().await.unwrap();
     let server = cluster.servers().next().unwrap();

@@ -5,6 +5,11 @@ use tokio::io::{AsyncBufReadExt as _, BufReader};
 
 use super::{COMMAND_MAX, Sandbox, TICK};
 
+crate::tests! {
+    runs_whose_reports_were_lost_with_a_node_are_repeated: [],
+    a_soak_that_failed_on_a_fleet_can_be_made_small: [],
+}
+
 /// A seed whose first fault stops the leader.
 const SEED: u64 = 5;
 /// The node pool of the workers.
@@ -41,7 +46,6 @@ async fn on_fleet(sandbox: &Sandbox, args: &[&str]) -> tokio::process::Command {
     command
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn runs_whose_reports_were_lost_with_a_node_are_repeated() {
     let sandbox = Sandbox::new();
     start_fleet(&sandbox, "2").await;
@@ -89,7 +93,6 @@ async fn runs_whose_reports_were_lost_with_a_node_are_repeated() {
     sandbox.assert_nothing_left().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_soak_that_failed_on_a_fleet_can_be_made_small() {
     let sandbox = Sandbox::new();
     start_fleet(&sandbox, "1").await;

@@ -7,6 +7,13 @@ use nomad_harness::target::Target as _;
 
 use super::{SOON, Sandbox, TICK};
 
+crate::tests! {
+    a_killed_up_leaves_nothing: [],
+    a_killed_run_leaves_nothing: [],
+    the_cluster_of_a_successful_up_keeps_running: [],
+    a_failed_test_ends_although_it_did_not_remove_its_cluster: [],
+}
+
 impl Sandbox {
     /// Starts a command, and kills it when this number of agents is running.
     async fn kill_once(&self, args: &[&str], agents: usize) {
@@ -27,7 +34,6 @@ impl Sandbox {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_killed_up_leaves_nothing() {
     let sandbox = Sandbox::new();
     for agents in [1, 3, 5] {
@@ -36,7 +42,6 @@ async fn a_killed_up_leaves_nothing() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_killed_run_leaves_nothing() {
     let sandbox = Sandbox::new();
     // For the second scenario, agents have separate networks if the system allows it.
@@ -46,7 +51,6 @@ async fn a_killed_run_leaves_nothing() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn the_cluster_of_a_successful_up_keeps_running() {
     let sandbox = Sandbox::new();
     sandbox.run_ok(&["up", "stays"]).await;
@@ -73,7 +77,6 @@ fn guards(sandbox: &Sandbox) -> usize {
 }
 
 /// As after a failed assertion: the cluster goes out of scope, and then the runtime of the test.
-#[test]
 fn a_failed_test_ends_although_it_did_not_remove_its_cluster() {
     let sandbox = Sandbox::new();
     let runtime = tokio::runtime::Runtime::new().unwrap();

@@ -4,6 +4,8 @@ mod command;
 mod faults;
 mod fleet;
 mod killed;
+#[path = "../needs/mod.rs"]
+mod needs;
 mod shrink;
 
 use std::path::PathBuf;
@@ -18,6 +20,16 @@ use nomad_harness::{Cluster, ClusterBuilder, engine::EngineKind};
 const COMMAND_MAX: Duration = Duration::from_secs(120);
 const SOON: Duration = Duration::from_secs(20);
 const TICK: Duration = Duration::from_millis(10);
+
+fn main() {
+    needs::run([
+        command::tests(),
+        faults::tests(),
+        fleet::tests(),
+        killed::tests(),
+        shrink::tests(),
+    ])
+}
 
 /// Temporary folders for one test.
 struct Sandbox {
@@ -79,6 +91,7 @@ impl Sandbox {
             .env("XDG_STATE_HOME", self.folder.path())
             .env("REHEARSE_TARGET", "process")
             .env("REHEARSE_ENGINE", "simulator")
+            .env_remove("REHEARSE_NOMAD_BINARY")
             .current_dir(self.folder.path())
             .stdin(Stdio::null())
             .kill_on_drop(true);

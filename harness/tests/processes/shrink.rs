@@ -6,6 +6,10 @@ use nomad_harness::scenario;
 
 use super::Sandbox;
 
+crate::tests! {
+    a_failure_that_takes_two_faults_shrinks_to_five_steps: [Nightly], // repeats a soak many times
+}
+
 /// In the schedule of this soak, the leader stops, and later a node becomes ineligible.
 const SOAK: &str = "soak --for 12s --seed 23 --without kill --without pause --without isolate \
                     --without partition --without detach";
@@ -23,8 +27,6 @@ async fn run(sandbox: &Sandbox, words: &str) -> (Option<i32>, String) {
     (output.status.code(), text)
 }
 
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "nightly: repeats a soak many times"]
 async fn a_failure_that_takes_two_faults_shrinks_to_five_steps() {
     let sandbox = Sandbox::new();
     let (code, text) = run(&sandbox, &format!("{SOAK} {CLUSTER}")).await;

@@ -88,10 +88,8 @@ async fn a_folder_given_as_program_is_reported_with_the_program_in_it() {
 
 #[cfg(target_os = "linux")]
 #[tokio::test]
+#[cfg_attr(not(target_arch = "x86_64"), ignore = "needs amd64")]
 async fn the_time_scale_is_set_for_all_agents_and_shown_in_all_outputs() {
-    if Arch::host() != Some(Arch::Amd64) {
-        return;
-    }
     for kind in [EngineKind::Simulator, EngineKind::Auto] {
         let program = request_program(&faster(kind)).await.0.unwrap();
         let env = ["REHEARSE_FOLLOWED_VERSION=2.0.5", "REHEARSE_TIME_SCALE=10"];
@@ -119,10 +117,8 @@ async fn the_time_scale_is_set_for_all_agents_and_shown_in_all_outputs() {
 
 #[cfg(target_os = "linux")]
 #[tokio::test]
+#[cfg_attr(not(target_arch = "x86_64"), ignore = "needs amd64")]
 async fn a_planted_defect_is_shown_in_all_outputs_and_an_unknown_one_is_refused() {
-    if Arch::host() != Some(Arch::Amd64) {
-        return;
-    }
     let request = |name: &str| EngineRequest {
         kind: EngineKind::Simulator,
         plant: Some(name.to_owned()),

@@ -44,14 +44,22 @@ mod tests {
 
     /// Starts a program. The child creates the file `waiting`, and then waits until the pipe `go` is
     /// opened. A shell cannot do this, because it opens files before it calls `vfork`.
-    const SLOW_START: &str = "
-import os, signal
-os.posix_spawnp('true', ['true'], os.environ, file_actions=[
-    (os.POSIX_SPAWN_OPEN, 3, 'waiting', os.O_CREAT, 0o600),
-    (os.POSIX_SPAWN_OPEN, 4, 'go', os.O_RDONLY, 0),
-])
-signal.pause()
-";
+    const SLOW_START: &str = r#"
+#include <fcntl.h>
+#include <spawn.h>
+#include <unistd.h>
+
+int main(int count, char **words, char **environment) {
+    char *command[] = {"true", 0};
+    pid_t child;
+    posix_spawn_file_actions_t actions;
+    posix_spawn_file_actions_init(&actions);
+    posix_spawn_file_actions_addopen(&actions, 3, "waiting", O_CREAT, 0600);
+    posix_spawn_file_actions_addopen(&actions, 4, "go", O_RDONLY, 0);
+    posix_spawnp(&child, "true", &actions, 0, command, environment);
+    pause();
+}
+"#;
 
     /// Makes a process the agent of a folder, as its supervisor would, until the lock is dropped.
     fn adopt(folder: &Path, pid: u32) -> Flock<File> {
@@ -67,12 +75,13 @@ signal.pause()
         let folder = tempfile::tempdir().unwrap();
         let folder = folder.path();
         nix::unistd::mkfifo(&folder.join("go"), Mode::S_IRWXU).unwrap();
-        let mut python = Command::new("python3");
-        python.args(["-c", SLOW_START]).current_dir(folder);
-        let Ok(agent) = python.kill_on_drop(true).spawn() else {
-            eprintln!("\n*** SKIPPED, nothing was tested: python3 is not installed ***\n");
-            return;
-        };
+        // The build needs a C compiler anyway.
+        fs::write(folder.join("slow.c"), SLOW_START).unwrap();
+        let mut compiler = Command::new("cc");
+        compiler.args(["slow.c", "-o", "slow"]).current_dir(folder);
+        assert!(compiler.status().await.unwrap().success());
+        let mut slow = Command::new(folder.join("slow"));
+        let agent = slow.current_dir(folder).kill_on_drop(true).spawn().unwrap();
         let _lock = adopt(folder, agent.id().unwrap());
         let is_waiting = || async {
             match folder.join("waiting").exists() {

@@ -5,11 +5,11 @@ use std::borrow::Cow;
 use std::fmt;
 use std::path::PathBuf;
 
-use nomad_harness::environment::Environment;
 use regex::Regex;
 use semver::Version;
 
 use super::page::Step;
+use crate::needs::find;
 
 /// The agents of a session.
 pub enum Agents {
@@ -20,15 +20,10 @@ pub enum Agents {
 }
 
 impl Agents {
-    /// Returns the Nomad in `REHEARSE_NOMAD_BINARY`, or `None` if it is not set.
-    pub fn nomad() -> Option<Self> {
-        let Some(named) = std::env::var_os("REHEARSE_NOMAD_BINARY") else {
-            eprintln!(
-                "\n*** SKIPPED, nothing was tested: REHEARSE_NOMAD_BINARY is not set to a Nomad binary ***\n"
-            );
-            return None;
-        };
-        let binary = std::fs::canonicalize(named).expect("REHEARSE_NOMAD_BINARY names a file");
+    /// Returns the Nomad in `REHEARSE_NOMAD_BINARY`.
+    pub fn nomad() -> Self {
+        let binary = std::fs::canonicalize(find::nomad().unwrap());
+        let binary = binary.expect("REHEARSE_NOMAD_BINARY names a file");
         let output = std::process::Command::new(&binary).arg("version").output();
         let text = output.expect("REHEARSE_NOMAD_BINARY can be run").stdout;
         let text = String::from_utf8_lossy(&text);
@@ -38,7 +33,7 @@ impl Agents {
         });
         let version =
             version.unwrap_or_else(|| panic!("`{}` is no Nomad: {text}", binary.display()));
-        Some(Self::Nomad { binary, version })
+        Self::Nomad { binary, version }
     }
 
     pub fn are_nomad(&self) -> bool {
@@ -48,7 +43,7 @@ impl Agents {
     /// Returns the path of the command `nomad` for this session, if there is one.
     pub fn command(&self) -> Option<PathBuf> {
         match self {
-            Self::Simulated { .. } => crate::a_nomad(&Environment::of_process()),
+            Self::Simulated { .. } => find::nomad().ok(),
             Self::Nomad { binary, .. } => Some(binary.clone()),
         }
     }

@@ -4,9 +4,9 @@
 //! documentation.
 
 mod agents;
-mod page;
+pub mod page;
 mod shell;
-mod shown;
+pub mod shown;
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -20,6 +20,20 @@ use shell::Shell;
 use shown::Comparison;
 
 use super::Sandbox;
+
+crate::tests! {
+    no_document_with_commands_is_forgotten: [],
+    the_readme_is_right: [Docker],
+    nomad_101_is_right: [Docker, Nomad],
+    scenarios_reports_and_the_rest_are_right: [Docker],
+    the_aws_pages_are_right: [Docker],
+    the_readme_is_right_on_nomad_itself: [Docker, Nomad],
+    nomad_101_is_right_on_nomad_itself: [Docker, Nomad],
+    scenarios_and_reports_are_right_on_nomad_itself: [Docker, Nomad],
+    the_aws_pages_are_right_on_nomad_itself: [Docker, Nomad],
+    wrong_output_in_a_document_is_found: [],
+    wrong_output_in_a_document_is_found_on_nomad_itself: [Docker, Nomad],
+}
 
 /// Documents that share a terminal, and a cluster if they need one.
 const SESSIONS: &[&[&str]] = &[
@@ -67,9 +81,6 @@ const OF_THE_SIMULATOR: &[&str] = &[
 /// user.
 const CLUSTERS: &[&str] = &["default", "demo", "aws"];
 
-/// Programs of others in the documentation. If one is not installed, its commands do not run.
-const OTHER_PROGRAMS: &[&str] = &["nomad", "nomad-pack"];
-
 /// Replaces `cargo run`, which would build everything a second time.
 const CARGO: &str =
     "#!/bin/sh\n[ \"$1 $2\" = 'run --' ] || exit 127\nshift 2\nexec rehearse \"$@\"\n";
@@ -116,7 +127,6 @@ fn all_documents() -> Vec<String> {
     found
 }
 
-#[test]
 fn no_document_with_commands_is_forgotten() {
     let mut problems = String::new();
     for document in all_documents() {
@@ -147,8 +157,6 @@ struct Terminal {
     agents: Agents,
     shell: Shell,
     prefix: String,
-    /// The folder with programs, which is on `PATH`.
-    path: String,
     names: Regex,
 }
 
@@ -174,7 +182,7 @@ impl Terminal {
         let path = format!("{}:{path}", programs.display());
         let state = top.join("state").display().to_string();
         let mut environment = vec![
-            ("PATH", path.clone()),
+            ("PATH", path),
             ("XDG_STATE_HOME", state),
             // Tests must not pull images.
             ("REHEARSE_PULL", "never".to_owned()),
@@ -189,13 +197,8 @@ impl Terminal {
             agents,
             shell: Shell::open(top, &source(), environment),
             prefix: prefix.to_owned(),
-            path,
             names: Regex::new(&names).expect("a constant"),
         }
-    }
-
-    fn has(&self, program: &str) -> bool {
-        std::env::split_paths(&self.path).any(|folder| folder.join(program).is_file())
     }
 
     /// Returns what is wrong with the result of a command.
@@ -216,12 +219,7 @@ impl Terminal {
     /// Runs the commands, and records their results.
     async fn run_all(&self, document: &str, steps: &[Step], results: &mut Results) {
         for step in steps {
-            let missing = OTHER_PROGRAMS.iter().find(|program| {
-                let is_used = step.command.starts_with(&format!("{program} "));
-                is_used && !self.has(program)
-            });
-            let reason = missing.map(|program| format!("`{program}` is not installed"));
-            let reason = reason.or_else(|| self.agents.cannot_run(step));
+            let reason = self.agents.cannot_run(step);
             if let Some(reason) = step.not_run.clone().or(reason) {
                 *results.not_run.entry(reason).or_default() += 1;
                 continue;
@@ -266,10 +264,8 @@ impl Terminal {
 }
 
 /// Runs one session, and checks that it leaves nothing behind.
-async fn session(number: usize, agents: Option<Agents>) {
-    let (Some(sandbox), Some(agents)) = (Sandbox::new().await, agents) else {
-        return;
-    };
+async fn session(number: usize, agents: Agents) {
+    let sandbox = Sandbox::new().await;
     let prefix = format!("docs{}", std::process::id());
     let terminal = Terminal::new(sandbox.folder.path(), &prefix, agents);
     let mut results = Results::default();
@@ -301,49 +297,40 @@ async fn session(number: usize, agents: Option<Agents>) {
     assert!(results.wrong.is_empty(), "\n{}", results.wrong.join("\n"));
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn the_readme_is_right() {
-    session(0, Some(Agents::Simulated { time_scale: 1 })).await;
+    session(0, Agents::Simulated { time_scale: 1 }).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn nomad_101_is_right() {
-    session(1, Some(Agents::Simulated { time_scale: 4 })).await;
+    session(1, Agents::Simulated { time_scale: 4 }).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn scenarios_reports_and_the_rest_are_right() {
-    session(2, Some(Agents::Simulated { time_scale: 1 })).await;
+    session(2, Agents::Simulated { time_scale: 1 }).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn the_aws_pages_are_right() {
-    session(3, Some(Agents::Simulated { time_scale: 1 })).await;
+    session(3, Agents::Simulated { time_scale: 1 }).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn the_readme_is_right_on_nomad_itself() {
     session(0, Agents::nomad()).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn nomad_101_is_right_on_nomad_itself() {
     session(1, Agents::nomad()).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn scenarios_and_reports_are_right_on_nomad_itself() {
     session(2, Agents::nomad()).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn the_aws_pages_are_right_on_nomad_itself() {
     session(3, Agents::nomad()).await;
 }
 
 /// Planted errors: a line that is not printed, and a wrong exit code. Also checks that commands see the environment
 /// and folder of those before them.
-#[tokio::test(flavor = "multi_thread")]
 async fn wrong_output_in_a_document_is_found() {
     let folder = tempfile::tempdir().expect("a folder");
     let terminal = Terminal::new(folder.path(), "docs", Agents::Simulated { time_scale: 1 });
@@ -362,11 +349,8 @@ async fn wrong_output_in_a_document_is_found() {
 
 /// Planted errors on real Nomad: another version, a simulated agent, a line that is not printed, and a wrong exit
 /// code.
-#[tokio::test(flavor = "multi_thread")]
 async fn wrong_output_in_a_document_is_found_on_nomad_itself() {
-    let (Some(sandbox), Some(agents)) = (Sandbox::new().await, Agents::nomad()) else {
-        return;
-    };
+    let (sandbox, agents) = (Sandbox::new().await, Agents::nomad());
     let prefix = format!("docs{}", std::process::id());
     let terminal = Terminal::new(sandbox.folder.path(), &prefix, agents);
     let lies = "```console\n$ rehearse up --servers 1 --clients 1\n\

@@ -21,6 +21,11 @@ use std::fmt::Write as _;
 
 use semver::Version;
 
+crate::tests! {
+    commands_output_and_marks_are_read: [],
+    unknown_marks_and_blocks_without_a_language_are_reported: [],
+}
+
 /// The allowed reasons for commands that do not run. They are listed here so that nobody skips a command without
 /// thought.
 pub const REASONS: &[&str] = &[
@@ -31,6 +36,7 @@ pub const REASONS: &[&str] = &[
     "long",
     "tests",
     "a real Nomad",
+    "Nomad Pack",
 ];
 
 /// A command, with the output that the document shows.
@@ -230,7 +236,6 @@ fn console_steps(marks: &Marks, lines: &[(usize, &str)]) -> Vec<Step> {
     steps
 }
 
-#[test]
 fn commands_output_and_marks_are_read() {
     let text = "a\n<!-- unseen: cd x -->\n<!-- run: ends with 40 -->\n<!-- run: 5s for 30m -->\n```console\n\
                 $ soak 30m\nseen\n\n$ two\n```\n<!-- not run: long: b -->\n<!-- run: ends with 3: a -->\n<!-- run: from 1.3: a -->\n```sh\na \\\n  c\nb\n```\n";
@@ -247,7 +252,6 @@ fn commands_output_and_marks_are_read() {
     assert_eq!(from, [None, None, None, Some(Version::new(1, 3, 0)), None]);
 }
 
-#[test]
 fn unknown_marks_and_blocks_without_a_language_are_reported() {
     let text = "<!-- not run: lazy -->\n```sh\na\n```\n<!-- run: sideways -->\n```\nb\n```\n";
     let problems = read(text).unwrap_err();

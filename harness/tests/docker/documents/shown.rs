@@ -137,9 +137,14 @@ fn find(
     ))
 }
 
-#[cfg(test)]
-mod tests {
+pub mod tests {
     use super::*;
+
+    crate::tests! {
+        parts_that_change_with_each_run_are_not_compared: [],
+        lines_that_appear_only_sometimes_are_ignored: [],
+        wrong_missing_and_additional_lines_are_reported: [],
+    }
 
     fn compare(shown: &str, seen: &str) -> Result<(), String> {
         let steps = super::super::page::read("```sh\nx\n```\n").unwrap();
@@ -147,20 +152,17 @@ mod tests {
         Comparison::of(&steps[0], &Agents::Simulated { time_scale: 1 }).compare(&shown, seen)
     }
 
-    #[test]
     fn parts_that_change_with_each_run_are_not_compared() {
         let shown = "client-1  1f3a5b7c  ready   after 3.1 s at 127.0.0.1:4646\n…\npassed  x  12.0s  seed 1";
         let seen = "client-1 ab3a5b7d ready after 12.7 s at 127.0.0.1:39001\nmore\nmore\npassed x 8.1s seed 43416973";
         compare(shown, seen).unwrap();
     }
 
-    #[test]
     fn lines_that_appear_only_sometimes_are_ignored() {
         let seen = "making image a:b (2 MiB)\n1\n1.1.2  6.06s    this machine was busy with other work: computing took 4.1 times as long\n2";
         compare("1\n2", seen).unwrap();
     }
 
-    #[test]
     fn wrong_missing_and_additional_lines_are_reported() {
         let seen = "one\ntwo\nthree";
         compare("one\ntwo\nthree", seen).unwrap();

@@ -1,0 +1,177 @@
+//! Looks for what tests need. Each error says what is missing, and how to get it.
+
+use std::path::{Path, PathBuf};
+
+use nix::unistd::{AccessFlags, access, geteuid};
+use rehearse_cluster::docker::{self, DockerEngine, labels};
+use rehearse_cluster::emulation;
+use rehearse_cluster::engine::{EngineKind, EngineRequest};
+use rehearse_cluster::environment::Environment;
+use rehearse_cluster::process::Processes;
+use rehearse_cluster::spec::Arch;
+
+use super::Need;
+
+/// The folders in the cache into which `ci/moto.sh` and `ci/terraform.sh` install.
+const MOTO: &str = "moto-5.1.12";
+const TERRAFORM: &str = "terraform-1.15.5-aws-6.46.0";
+
+pub(super) async fn look_for(need: Need) -> Result<(), String> {
+    match need {
+        Need::Agents if Processes::is_supported() => Ok(()),
+        Need::Agents | Need::Docker => engine().await.map(drop),
+        Need::Routes => routes().await,
+        Need::Emulation => emulation().await,
+        Need::NoReleaseImage => no_release_image().await,
+        Need::Namespaces => namespaces().await,
+        Need::Limits => limits(),
+        Need::Netem => netem(),
+        Need::Nomad => nomad().map(drop),
+        Need::Moto => moto().map(drop),
+        Need::Terraform => terraform().map(drop),
+        Need::Providers => providers().map(drop),
+        Need::Nightly => Ok(()),
+    }
+}
+
+async fn engine() -> Result<impl DockerEngine, String> {
+    let connected = docker::connect(&Environment::of_process()).await;
+    connected.map_err(|error| format!("{error} (hint: start Docker, or set DOCKER_HOST)"))
+}
+
+async fn routes() -> Result<(), String> {
+    let engine = engine().await?;
+    // An engine that answers with an error is not a reason to skip: the test will show what is wrong with it.
+    let is_far = engine.facts().await.is_ok_and(|facts| !facts.local);
+    let is_rootless = engine.report().await.is_ok_and(|report| report.rootless);
+    if is_far || is_rootless {
+        let why = "this machine has no route to containers (hint: use Docker Engine on Linux, not rootless)";
+        return Err(why.to_owned());
+    }
+    Ok(())
+}
+
+/// Returns the agent program for s390x.
+pub fn s390x_agent() -> Result<PathBuf, String> {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/static/s390x/rehearse-agent");
+    let why = "there is no agent program for s390x (hint: ci/build-static.sh s390x --debug)";
+    path.canonicalize().map_err(|_| why.to_owned())
+}
+
+async fn emulation() -> Result<(), String> {
+    s390x_agent()?;
+    let probed = emulation::probe(&engine().await?, Arch::S390x, &labels::of_tool("far")).await;
+    let hinted = |error| format!("{error} (hint: sudo ci/qemu.sh s390x)");
+    probed.map(drop).map_err(hinted)
+}
+
+async fn no_release_image() -> Result<(), String> {
+    let arch = Arch::host().ok_or("there is no release for this architecture")?;
+    let name = format!("rehearse:{}-{arch}", env!("CARGO_PKG_VERSION"));
+    match engine().await?.image(&name).await {
+        Ok(Some(_)) => Err(format!(
+            "the test would replace the image `{name}` (hint: docker image rm {name})"
+        )),
+        _ => Ok(()),
+    }
+}
+
+async fn namespaces() -> Result<(), String> {
+    let environment = Environment {
+        agent: option_env!("CARGO_BIN_EXE_rehearse").map(PathBuf::from),
+        ..Environment::of_process()
+    };
+    match Processes::new(&environment).lacks_namespaces().await {
+        Some(why) => Err(format!(
+            "processes cannot have their own networks and disks: {why} (hint: run the tests as root on Linux)"
+        )),
+        None => Ok(()),
+    }
+}
+
+fn limits() -> Result<(), String> {
+    let top = Path::new("/sys/fs/cgroup");
+    let in_v2 = std::fs::read_to_string(top.join("cgroup.controllers")).unwrap_or_default();
+    for controller in ["cpu", "memory"] {
+        let folder = match in_v2.split_whitespace().any(|word| word == controller) {
+            true => top.to_owned(),
+            false => top.join(controller),
+        };
+        // Root may be in a container, which cannot change them. For other users, Docker does that.
+        let right = match geteuid().is_root() {
+            true => AccessFlags::W_OK,
+            false => AccessFlags::F_OK,
+        };
+        access(&folder, right).map_err(|error| {
+            format!(
+                "cannot use control groups for `{controller}`: {error} (hint: run the tests on Linux, outside a container)"
+            )
+        })?;
+    }
+    Ok(())
+}
+
+fn netem() -> Result<(), String> {
+    let read = |path: &str| std::fs::read_to_string(path).unwrap_or_default();
+    let release = read("/proc/sys/kernel/osrelease");
+    let lists =
+        |file| read(&format!("/lib/modules/{}/{file}", release.trim())).contains("sch_netem");
+    if Path::new("/sys/module/sch_netem").exists()
+        || lists("modules.builtin")
+        || lists("modules.dep")
+    {
+        return Ok(());
+    }
+    Err(
+        "this kernel has no module `sch_netem` (hint: install the extra modules of your kernel)"
+            .to_owned(),
+    )
+}
+
+/// Returns the path in a variable. It is not checked, so that a wrong one makes the tests fail.
+fn named_by(variable: &str) -> Option<PathBuf> {
+    let named = std::env::var_os(variable)?;
+    // This fails for an empty text.
+    std::path::absolute(named).ok()
+}
+
+fn cached(folder: &str, path: &str) -> Option<PathBuf> {
+    let path = Environment::of_process().cache_root.join(folder).join(path);
+    path.exists().then_some(path)
+}
+
+/// Returns real Nomad.
+pub fn nomad() -> Result<PathBuf, String> {
+    let why =
+        "REHEARSE_NOMAD_BINARY is not set (hint: export REHEARSE_NOMAD_BINARY=$(ci/nomad.sh))";
+    named_by("REHEARSE_NOMAD_BINARY").ok_or_else(|| why.to_owned())
+}
+
+/// Returns the request for a cluster of real Nomad. Only for tests that need it.
+pub fn nomad_engine() -> EngineRequest {
+    let arch = Arch::host().expect("Nomad runs on this architecture");
+    EngineRequest {
+        kind: EngineKind::Binary,
+        binaries: [(arch, nomad().unwrap())].into(),
+        ..EngineRequest::default()
+    }
+}
+
+/// Returns moto's server.
+pub fn moto() -> Result<PathBuf, String> {
+    let found = named_by("REHEARSE_MOTO").or_else(|| cached(MOTO, "bin/moto_server"));
+    found.ok_or_else(|| "moto is not installed (hint: ci/moto.sh)".to_owned())
+}
+
+/// Returns the command `terraform`.
+pub fn terraform() -> Result<PathBuf, String> {
+    let on_path = || Environment::of_process().find_program("terraform");
+    let found = cached(TERRAFORM, "bin/terraform").or_else(on_path);
+    found.ok_or_else(|| "Terraform is not installed (hint: ci/terraform.sh)".to_owned())
+}
+
+/// Returns a folder with the providers, for `terraform init -plugin-dir`.
+pub fn providers() -> Result<PathBuf, String> {
+    let found = named_by("REHEARSE_TERRAFORM_PLUGINS").or_else(|| cached(TERRAFORM, "plugins"));
+    found.ok_or_else(|| "the AWS provider is not installed (hint: ci/terraform.sh)".to_owned())
+}
