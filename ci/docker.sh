@@ -19,8 +19,7 @@ start_docker_if_possible() {
   echo "starting dockerd" >&2
   mkdir -p target
   nohup dockerd >target/dockerd.log 2>&1 &
-  local tries
-  for tries in $(seq 1 60); do
+  for _ in $(seq 1 60); do
     docker_answers && return 0
     sleep 0.5
   done

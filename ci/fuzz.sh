@@ -10,7 +10,7 @@ cd "$(dirname "$0")/.."
 seconds=${1:-60}
 [ $# = 0 ] || shift
 targets=("$@")
-[ $# -gt 0 ] || mapfile -t targets < <(ls fuzz/fuzz_targets | sed 's/\.rs$//')
+[ $# -gt 0 ] || mapfile -t targets < <(basename -s .rs fuzz/fuzz_targets/*.rs)
 if cargo +nightly fuzz --version >/dev/null 2>&1; then
   for target in "${targets[@]}"; do
     mkdir -p "fuzz/corpus/$target"

@@ -94,12 +94,12 @@ fetch_qemu() {
     mkdir -p "$folder"
     work=$(mktemp -d "$folder/fetch.XXXXXX")
     echo "downloading qemu-user of Debian $debian_suite" >&2
-    debian_apt_update "$work/apt" "$(native_arch)" >&2 &&
-      (cd "$work" && debian_apt "$work/apt" "$(native_arch)" download qemu-user >&2) || {
+    if ! debian_apt_update "$work/apt" "$(native_arch)" >&2 ||
+      ! (cd "$work" && debian_apt "$work/apt" "$(native_arch)" download qemu-user >&2); then
       rm -rf "$work"
       fail "cannot download qemu-user of Debian $debian_suite" \
         "hint: docker run --privileged --rm tonistiigi/binfmt --install $arch"
-    }
+    fi
     dpkg-deb --fsys-tarfile "$work"/qemu-user_*.deb |
       tar -x -C "$work" --strip-components=3 "./usr/bin/$name"
     mv "$work/$name" "$folder/$name"

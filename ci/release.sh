@@ -65,7 +65,7 @@ writer=$program
 
 name=rehearse-$version-linux-$arch
 out=target/release-archives
-rm -rf "$out/$name" "$out/$name.tar.gz" "$out/$name.tar.gz.sha256"
+rm -rf "${out:?}/$name" "$out/$name.tar.gz" "$out/$name.tar.gz.sha256"
 mkdir -p "$out/$name/completions"
 install -m 0755 "$program" "$out/$name/rehearse"
 install -m 0644 README.md CHANGELOG.md LICENSE-MIT LICENSE-APACHE SECURITY.md "$out/$name/"

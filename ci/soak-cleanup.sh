@@ -66,7 +66,7 @@ for i in $(seq 1 "$kills"); do
   fi
   "$rehearse" "${command[@]}" --engine simulator >/dev/null 2>&1 &
   pid=$!
-  sleep "$(awk -v r=$RANDOM 'BEGIN { printf "%.3f", 0.02 + r / 32768 * 2.5 }')"
+  sleep "$(awk -v r="$RANDOM" 'BEGIN { printf "%.3f", 0.02 + r / 32768 * 2.5 }')"
   kill -KILL "$pid" 2>/dev/null || true
   wait "$pid" 2>/dev/null || true
   [ "$target" = process ] || timeout 60 "$rehearse" sweep >"$scratch/log" 2>&1 || { cat "$scratch/log"; echo "failed: sweep after kill $i"; exit 1; }
