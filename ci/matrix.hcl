@@ -28,19 +28,19 @@ cells "simulated-emulated" {
   scenarios = ["leader-failover", "job-rollout"]
 }
 
-# For every change, one version is enough.
+# For every change, one version is enough: the one that `ci/nomad.sh` installs.
 cells "release" {
   when     = ["change"]
   engine   = "release"
-  versions = ["1.8.4"]
+  versions = ["1.11.3"]
   archs    = ["amd64"]
 }
 
-# The last patch release of each minor version that is in use.
+# The last patch release of each minor version that is in use. They include those of `ci/nightly.sh`.
 cells "releases" {
   when     = ["nightly"]
   engine   = "release"
-  versions = ["1.7.7", "1.8.4", "1.10.5", "1.11.3", "2.0.5"]
+  versions = ["1.7.7", "1.8.4", "1.9.7", "1.10.5", "1.11.3", "2.0.5"]
   archs    = ["amd64", "arm64"]
 }
 

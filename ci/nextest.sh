@@ -1,6 +1,15 @@
 #!/usr/bin/env bash
 # Sourced by CI scripts. Finds or installs nextest, and builds and runs the tests with it.
 
+# For REHEARSE_REQUIRE: all needs of tests except netem, which a kernel either has or lacks.
+# shellcheck disable=SC2034 # used by the scripts that source this one
+all_that_can_be_installed=all,-netem
+
+# The filter for the tests that need real Nomad. Give a new one a name with `nomad_itself`.
+# shellcheck disable=SC2034
+with_real_nomad='(binary(docker) or binary(scenarios))
+  and test(/nomad_itself|::binary$|^(cli|regions)::|^documents::nomad_101_is_right$/)'
+
 has_nextest() {
   cargo nextest --version >/dev/null 2>&1
 }

@@ -1,10 +1,165 @@
 #!/usr/bin/env bash
-# Runs all tests, including the slow ones: every scenario, every planted defect, 200 random histories of a cluster with
-# faults, and a cluster with a hundred clients. The program is optimised, but not for size, so that it builds within
-# minutes.
+# Runs what is too slow for every change, and installs what that needs. The program is optimised, but not for size, so
+# that it builds within minutes.
+#
+#   ci/nightly.sh              runs all parts, one after the other, which takes hours
+#   ci/nightly.sh PART...      runs these parts
+#   ci/nightly.sh --list       prints the names of the parts
+#   ci/nightly.sh ARGUMENT...  runs the tests that these arguments of nextest select, also slow ones, e.g. `planted`
+#
+# Parts:
+#   tests                the tests without real Nomad, including the slow ones: every scenario on simulated agents,
+#                        every planted defect, and a cluster with a hundred clients
+#   ignored-tests        the tests marked `#[ignore]`, such as 200 random histories of a cluster with faults
+#   scenarios-VERSION    all scenarios on real Nomad
+#   conformance-VERSION  the conformance suite on real Nomad
+#   upgrade-OLD-NEW      the scenarios that upgrade a cluster
+#
+# The reports of a part are in target/rehearsals/nightly/PART. Exit code: 0 if all parts passed, 2 for an unknown part.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . ci/nextest.sh
+export CHECKPOINT_DISABLE=1 # Nomad and Terraform would ask HashiCorp for newer versions
+
+parts=(
+  tests ignored-tests
+  scenarios-{1.7.7,1.9.7,1.11.3}
+  conformance-{1.7.7,1.9.7,1.11.3}
+  upgrade-1.7.7-1.9.7 upgrade-1.9.7-1.11.3
+)
+upgrades=(server-upgrade client-upgrade upgrade-keeps-everything)
+of_processes=(servers-replaced new-addresses ec2-api-away) # containers cannot run them
+
+target=${CARGO_TARGET_DIR:-target}
+required=${REHEARSE_REQUIRE:-$all_that_can_be_installed}
+
+is_part() {
+  printf '%s\n' "${parts[@]}" | grep -xF -- "$1" >/dev/null
+}
+
+may_lack() {
+  [[ ,$required, == *,-$1,* ]]
+}
+
 # .config/nextest.toml defines which tests must run alone, and the time limits.
-install_nextest_if_missing
-exec cargo nextest run --workspace --locked --cargo-profile nightly --profile nightly --run-ignored all "$@"
+nextest() {
+  install_nextest_if_missing
+  cargo nextest run --workspace --locked --cargo-profile nightly --profile nightly "$@"
+}
+
+# Runs the tests that the arguments select, and keeps their report.
+run_tests() {
+  local code=0 junit=$target/nextest/nightly/junit.xml
+  rm -f "$junit"
+  nextest --no-fail-fast "$@" || code=$?
+  [ ! -e "$junit" ] || cp "$junit" "$reports"
+  return "$code"
+}
+
+# Runs a command of rehearse on real Nomad. $1: its version; others: the command.
+rehearse_on() {
+  local nomad
+  nomad=$(ci/nomad.sh "$1")
+  shift
+  cargo run --quiet --locked --profile nightly --package nomad-harness -- "$@" \
+    --engine binary --nomad-binary "$nomad" --pull never
+}
+
+# Fails if a scenario of the reports in the folder $1 did not pass, unless it was skipped and is one of the other
+# arguments. The exit code of `rehearse run` does not show which scenarios were skipped.
+only_skipped() {
+  python3 - "$@" <<'PYTHON'
+import json, sys
+folder, *expected = sys.argv[1:]
+runs = json.load(open(f"{folder}/results.json"))
+wrong = [
+    f"error: `{run['scenario']}` did not pass: {run['verdict']}: {run.get('reason')}"
+    for run in runs
+    if run["verdict"] != "passed" and not (run["verdict"] == "skipped" and run["scenario"] in expected)
+]
+sys.exit("\n".join(wrong) or (0 if runs else f"error: no scenario ran in {folder}"))
+PYTHON
+}
+
+run_scenarios() {
+  local version=$1 code=0
+  local skipped=(
+    "${upgrades[@]}" "${of_processes[@]}"       # they have their own runs
+    clock-jumps identity-renewal-after-failover # only simulated agents have their own clocks
+    engine-restart                              # it would end all containers of this machine
+  )
+  ! may_lack netem || skipped+=(lossy-line slow-line)
+  [ "$version" != 1.7.7 ] || skipped+=(disconnect-and-reconcile) # it needs Nomad 1.8
+  rehearse_on "$version" run --target docker --report "$reports/docker" || code=$?
+  only_skipped "$reports/docker" "${skipped[@]}" || code=$?
+
+  local names=() name
+  for name in "${of_processes[@]}"; do
+    # This version refuses the address of a simulated EC2 API.
+    [ "$name on $version" = "ec2-api-away on 1.11.3" ] || names+=("$name")
+  done
+  rehearse_on "$version" run "${names[@]}" --target process --report "$reports/processes" || code=$?
+  only_skipped "$reports/processes" || code=$?
+  return "$code"
+}
+
+run_part() {
+  local kind old new nomad
+  reports=$target/rehearsals/nightly/$1
+  rm -rf "$reports"
+  mkdir -p "$reports"
+  unset REHEARSE_NOMAD_BINARY # each part chooses its own
+  IFS=- read -r kind old new <<<"$1"
+  case $kind in
+    tests)
+      may_lack moto || ci/moto.sh >/dev/null
+      may_lack providers || ci/terraform.sh >/dev/null
+      if ! may_lack emulation; then
+        ci/qemu.sh s390x
+        ci/build-static.sh s390x --debug
+      fi
+      REHEARSE_REQUIRE=$required,nightly run_tests -E "not ($with_real_nomad)"
+      ;;
+    # In the programs that are left out, `ignored` means that a need is missing.
+    ignored) run_tests --run-ignored only -E 'not binary(/^(aws|docker|processes|scenarios|terraform_oracle)$/)' ;;
+    scenarios) run_scenarios "$old" ;;
+    conformance) rehearse_on "$old" conformance --target docker | tee "$reports/conformance.txt" ;;
+    upgrade)
+      nomad=$(ci/nomad.sh "$new")
+      rehearse_on "$old" run "${upgrades[@]}" --upgrade-to "$nomad" --target docker --report "$reports"
+      only_skipped "$reports"
+      ;;
+  esac
+}
+
+if [ "$*" = --list ]; then
+  printf '%s\n' "${parts[@]}"
+  exit 0
+fi
+[ $# -gt 0 ] || set -- "${parts[@]}"
+if ! is_part "$1" && ! [[ $1 =~ ^(scenarios|conformance|upgrade)-[0-9] ]]; then
+  nextest --run-ignored all "$@"
+  exit
+fi
+for part; do
+  if ! is_part "$part"; then
+    echo "error: unknown part \`$part\`: use ${parts[*]}" >&2
+    exit 2
+  fi
+done
+if [ $# = 1 ]; then
+  run_part "$1"
+  exit
+fi
+
+# Each part has its own shell, because `set -e` has no effect in a function whose result is tested.
+failed=()
+for part; do
+  echo "nightly part: $part" >&2
+  ci/nightly.sh "$part" || failed+=("$part")
+done
+if [ ${#failed[@]} != 0 ]; then
+  echo "error: these parts failed: ${failed[*]}" >&2
+  exit 1
+fi
+echo "all $# parts passed"

@@ -1,4 +1,4 @@
-# Runs every night: all tests, including the slow ones, and the cells of ci/matrix.hcl for the night. They include
+# Runs every night: each part of ci/nightly.sh, and the cells of ci/matrix.hcl for the night. The cells include
 # several minor versions of Nomad on amd64 and arm64, and the simulator on s390x runners from IBM.
 name: nightly
 on:
@@ -9,19 +9,38 @@ permissions:
   contents: read
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        part:
+          - tests
+          - ignored-tests
+          - scenarios-1.7.7
+          - scenarios-1.9.7
+          - scenarios-1.11.3
+          - conformance-1.7.7
+          - conformance-1.9.7
+          - conformance-1.11.3
+          - upgrade-1.7.7-1.9.7
+          - upgrade-1.9.7-1.11.3
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - run: ci/moto.sh
-      - run: ci/nightly.sh
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+      - env:
+          PART: ${{ matrix.part }}
+          # A test that cannot run fails, with these exceptions: the job does not run as root, the kernel may have no
+          # netem, and agents on s390x run in the cells.
+          REHEARSE_REQUIRE: all,-namespaces,-netem,-emulation
+        run: ci/nightly.sh "$PART"
       - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
-          name: tests-nightly
-          path: target/nextest
+          name: nightly-${{ matrix.part }}
+          path: target/rehearsals
   cells:
     uses: ./.github/workflows/cells.yml
     with:

@@ -290,3 +290,40 @@ fn an_unknown_architecture_is_refused_by_every_release_script() {
         assert!(text.contains("amd64, arm64"), "{text}");
     }
 }
+
+#[test]
+fn the_workflow_and_the_matrix_have_all_that_the_nightly_script_runs() {
+    let (code, listed) = script("nightly.sh", &["--list"]);
+    assert_eq!(code, Some(0), "{listed}");
+    let parts: Vec<_> = listed.lines().collect();
+    let workflow = include_str!("../../.github/workflows/nightly.yml");
+    let workflow = to_json(&YamlLoader::load_from_str(workflow).expect("it is YAML")[0]);
+    assert_eq!(
+        workflow["jobs"]["test"]["strategy"]["matrix"]["part"],
+        json!(parts)
+    );
+    let matrix = include_str!("../../ci/matrix.hcl");
+    for version in parts
+        .iter()
+        .filter_map(|part| part.strip_prefix("scenarios-"))
+    {
+        assert!(matrix.contains(&format!("\"{version}\"")), "{version}");
+    }
+}
+
+#[test]
+fn an_unknown_version_or_part_is_refused_before_anything_runs() {
+    for (name, args, expected) in [
+        (
+            "nomad.sh",
+            &["1.8.4"][..],
+            "one of: 1.6.3 1.7.7 1.9.7 1.11.3",
+        ),
+        ("nightly.sh", &["scenarios-1.8.4"], "unknown part"),
+        ("test.sh", &["nomda"], "usage: "),
+    ] {
+        let (code, text) = script(name, args);
+        assert_eq!(code, Some(2), "{text}");
+        assert!(text.contains(expected), "{text}");
+    }
+}

@@ -1,13 +1,15 @@
-//! The conformance suite on the simulated agent.
+//! The conformance suite on the simulated agent, and on real Nomad.
 
 use nomad_harness::conformance::{self, Kept, Options};
 use nomad_harness::target::Target as _;
 
 use super::Sandbox;
+use crate::needs::find;
 
 crate::tests! {
     every_law_that_the_simulator_breaks_is_documented: [Agents],
     every_documented_law_exists: [],
+    every_law_holds_on_nomad_itself: [Docker, Nomad],
 }
 
 const DOCUMENT: &str = include_str!("../../../docs/simulator.md");
@@ -73,4 +75,28 @@ fn every_documented_law_exists() {
             "docs/simulator.md lists `{name}`, which does not exist"
         );
     }
+}
+
+async fn every_law_holds_on_nomad_itself() {
+    let sandbox = Sandbox::new().await;
+    let mut command = sandbox.rehearse();
+    command.args(["conformance", "--engine", "binary", "--format", "json"]);
+    command.arg("--nomad-binary").arg(find::nomad().unwrap());
+    // It may take longer than the sandbox allows for other commands.
+    let output = command.output().await.unwrap();
+    let err = String::from_utf8_lossy(&output.stderr);
+    let score = serde_json::from_slice::<serde_json::Value>(&output.stdout);
+    let mut score = score.unwrap_or_else(|error| panic!("{error}\n{err}"));
+    let outcomes = score["outcomes"].take();
+    let outcomes = outcomes.as_array().unwrap();
+    let (kept, others): (Vec<_>, Vec<_>) = outcomes.iter().partition(|one| one["verdict"] == "yes");
+    assert!(output.status.success(), "{score:#}\n{others:#?}");
+    assert_eq!(score["engine"]["simulated"], false);
+    assert_eq!(outcomes.len(), conformance::cases().len());
+    // Only a few laws may be for other versions.
+    assert!(
+        others.iter().all(|one| one["verdict"] == "exempt"),
+        "{others:#?}"
+    );
+    assert!(kept.len() > 4 * others.len(), "{others:#?}");
 }
