@@ -102,10 +102,11 @@ pub struct Cloud {
 }
 
 impl Cloud {
-    /// Returns the host names of EC2 in the requests.
+    /// Returns the host names of EC2 in the requests. Nomad 1.10.3 to 2.0.0 use the one in `api.aws`.
     pub fn hosts(&self) -> impl Iterator<Item = String> {
-        let host = |region: &String| format!("ec2.{region}.amazonaws.com");
-        self.asked.iter().map(host)
+        let hosts =
+            |region| ["amazonaws.com", "api.aws"].map(|domain| format!("ec2.{region}.{domain}"));
+        self.asked.iter().flat_map(hosts)
     }
 }
 

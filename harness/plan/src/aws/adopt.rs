@@ -741,7 +741,10 @@ resource "aws_autoscaling_group" "nomad_server" {
         let region = cloud.region.clone();
         assert_eq!(
             cloud.hosts().collect::<Vec<_>>(),
-            [format!("ec2.{region}.amazonaws.com")]
+            [
+                format!("ec2.{region}.amazonaws.com"),
+                format!("ec2.{region}.api.aws")
+            ]
         );
         assert_eq!(cloud.unsure, [""; 0]);
         let tagged = |one: &&crate::spec::CloudMachine| one.tags.contains_key("rehearse-join");

@@ -150,7 +150,7 @@ fn region(request: &AwsRequest) -> Result<String, Refusal> {
     let region = host
         .strip_prefix("ec2.")
         .and_then(|rest| rest.split_once('.'))
-        .filter(|(_, domain)| domain.starts_with("amazonaws.com"));
+        .filter(|(_, domain)| domain.starts_with("amazonaws.com") || *domain == "api.aws");
     region.map(|(region, _)| region.to_owned()).ok_or_else(|| {
         let message = format!("`{host}` is not an address of EC2");
         Refusal::bad("InvalidRequest", message)
