@@ -5,6 +5,7 @@
 
 mod adopted;
 mod broken;
+mod checks;
 mod cli;
 mod command;
 mod conformance;
@@ -50,6 +51,7 @@ fn main() {
     needs::run([
         adopted::tests(),
         broken::tests(),
+        checks::tests(),
         cli::tests(),
         command::tests(),
         conformance::tests(),

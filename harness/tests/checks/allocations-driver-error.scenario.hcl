@@ -1,0 +1,19 @@
+# failed: /no/such/program
+
+scenario "allocations-driver-error" {
+  description = "the driver cannot start the task"
+
+  needs {
+    servers = 1
+    clients = 1
+  }
+
+  submit {
+    job = "missing.nomad.hcl"
+  }
+  expect "allocations" {
+    job     = "missing"
+    running = 1
+    within  = "5s"
+  }
+}
