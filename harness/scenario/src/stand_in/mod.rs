@@ -203,6 +203,7 @@ impl ParsedJob {
         {
             // This removes everything that simulated agents do not know.
             fitted.job = json!(job);
+            fitted.job["AllAtOnce"] = json!(false);
         }
         if let Some((source, ignored_parts)) = self.ignored_parts
             && let Ok(body) = hcl_text::parse_job(&source)

@@ -14,6 +14,7 @@ use super::call::{self, Call};
 use super::context::Context;
 use super::listing::{Listing, Place};
 use super::reply::{self, ApiError, Reply};
+use super::submitted_job::is_empty;
 use super::{roles, shape, write};
 use crate::acl::{Policy, policies_of};
 use crate::clock;
@@ -159,14 +160,7 @@ impl GivenToken {
             }
             _ => return Err(invalid("token type must be client or management")),
         };
-        let state = call.state();
-        if let Some(unknown) = policies
-            .iter()
-            .find(|p| !state.acl_policies.contains_key(*p))
-        {
-            return Err(ApiError::bad(format!("cannot find policy {unknown}")));
-        }
-        let roles = roles::linked(&state, &links)?;
+        let roles = roles::linked(&call.state(), &links)?;
         Ok(AclToken {
             accessor_id: new_id(),
             secret_id: new_id(),
@@ -362,6 +356,9 @@ async fn policy(call: Call, Path(name): Path<String>) -> Reply {
 
 async fn set_policy(call: Call, Path(name): Path<String>, body: Bytes) -> Reply {
     management(&call)?;
+    if !is_empty(&call::body::<Value>(&body)?["JobACL"]) {
+        return Err(ApiError::not_simulated("policy field `JobACL`"));
+    }
     let mut policy: AclPolicy = call::body(&body)?;
     if policy.name.is_empty() {
         policy.name.clone_from(&name);

@@ -12,7 +12,7 @@ use super::context::Context;
 use super::listing::{Listing, Place};
 use super::nodes::check_prefix;
 use super::reply::{ApiError, Reply};
-use super::{shape, write};
+use super::{job_writes, shape, write};
 use crate::clock;
 use crate::leader::new_eval;
 use crate::state::{Command, Table};
@@ -74,6 +74,7 @@ async fn stop(call: Call, Path(id): Path<String>) -> Reply {
     let Some(job) = state.job(&alloc.namespace, &alloc.job_id) else {
         return Err(ApiError::missing("job not found"));
     };
+    job_writes::refuse_to_skip_delays(&call, job)?;
     let eval = new_eval(job, EvalTrigger::AllocStop, now);
     let transition = DesiredTransition {
         migrate: Some(true),

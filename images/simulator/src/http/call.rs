@@ -114,6 +114,15 @@ impl Call {
         Err(ApiError::server(text))
     }
 
+    /// Returns a 501 if one of these parameters has a value. Ignoring it would invent a result.
+    pub fn refuse_parameters(&self, not_simulated: &[&str]) -> Result<(), ApiError> {
+        let is_set = |name: &&&str| self.parameter(name).is_some_and(|value| !value.is_empty());
+        match not_simulated.iter().find(is_set) {
+            Some(name) => Err(ApiError::not_simulated(&format!("parameter `{name}`"))),
+            None => Ok(()),
+        }
+    }
+
     /// Returns the current state of this server.
     pub fn state(&self) -> Arc<State> {
         self.ctx.consensus.snapshot()

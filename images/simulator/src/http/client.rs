@@ -26,14 +26,16 @@ pub fn client_router(ctx: ClientContext) -> Router {
     let all = Router::new()
         .route("/v1/agent/self", get(agent_self))
         .route("/v1/agent/health", get(health))
-        .route("/v1/agent/servers", get(servers))
+        .route("/v1/agent/servers", get(servers).fallback(not_simulated))
         .route("/v1/agent/join", any(servers_only))
         .route("/v1/agent/force-leave", any(servers_only))
         .route("/v1/agent/keyring/{operation}", any(servers_only))
         // These belong to servers, not to this agent.
-        .route("/v1/metrics", any(no_metrics))
-        .route("/v1/agent/host", any(no_host))
-        .route("/v1/agent/monitor", any(no_host))
+        .route("/v1/metrics", any(not_simulated))
+        .route("/v1/agent/host", any(not_simulated))
+        .route("/v1/agent/monitor", any(not_simulated))
+        .route("/v1/agent/schedulers", any(not_simulated))
+        .route("/v1/agent/schedulers/config", any(not_simulated))
         .fallback(forward)
         .layer(map_response(with_simulated_header))
         .with_state(ctx);
@@ -45,13 +47,9 @@ async fn servers_only() -> Response {
     ApiError::new(StatusCode::NOT_IMPLEMENTED, "Invalid method").into_response()
 }
 
-async fn no_metrics() -> Response {
-    ApiError::not_simulated("GET /v1/metrics of a client agent").into_response()
-}
-
-async fn no_host(request: Request) -> Response {
-    let path = request.uri().path();
-    ApiError::not_simulated(&format!("GET {path} of a client agent")).into_response()
+async fn not_simulated(request: Request) -> Response {
+    let (method, path) = (request.method(), request.uri().path());
+    ApiError::not_simulated(&format!("{method} {path} of a client agent")).into_response()
 }
 
 async fn forward(State(ctx): State<ClientContext>, request: Request) -> Response {

@@ -139,8 +139,12 @@ fn streams(uri: &Uri) -> bool {
     kind.is_some_and(|rest| kinds.iter().any(|kind| rest.starts_with(kind)))
 }
 
-/// Checks the parameters of a request for files. Nomad checks them before the allocation.
+/// Checks the parameters of a request. Nomad checks them before the allocation.
 fn check_parameters(uri: &Uri) -> Result<(), ApiError> {
+    let of_task = query(uri).get("task").is_some_and(|task| !task.is_empty());
+    if of_task && uri.path().ends_with("/stats") {
+        return Err(ApiError::not_simulated("parameter `task`"));
+    }
     let Some((verb, alloc)) = uri
         .path()
         .strip_prefix("/v1/client/fs/")
@@ -193,6 +197,8 @@ pub async fn is_for_this_client(
     uri: &Uri,
     headers: &HeaderMap,
 ) -> Option<Result<(), Response>> {
+    // A server refuses invalid parameters.
+    check_parameters(uri).ok()?;
     let question = match Target::of(uri)? {
         Target::Alloc(id, rights) => MayRequest {
             namespace: Some(ctx.client.allocation(&id)?.namespace),

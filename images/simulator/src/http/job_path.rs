@@ -12,7 +12,6 @@ use axum::middleware::map_request;
 /// What can follow after the ID.
 const ENDS: &[&str] = &[
     "/allocations",
-    "/actions",
     "/deployment",
     "/deployments",
     "/dispatch",
@@ -28,6 +27,9 @@ const ENDS: &[&str] = &[
     "/summary",
     "/versions",
 ];
+
+/// Ends of Nomad's paths that are not simulated. No route matches them, unless they are taken for a part of the ID.
+const NOT_SIMULATED: &[&str] = &["/action", "/actions", "/dispatch/payload", "/tag"];
 
 /// Returns the same routes. Both spellings of IDs work.
 pub fn with_slashes_in_ids(routes: Router) -> Router {
@@ -46,6 +48,9 @@ async fn encode(mut request: Request) -> Request {
 /// Returns the encoded URI; `None` if it does not have to be changed.
 fn encoded(uri: &Uri) -> Option<Uri> {
     let rest = uri.path().strip_prefix("/v1/job/")?;
+    if NOT_SIMULATED.iter().any(|end| rest.ends_with(end)) {
+        return None;
+    }
     let end = ENDS.iter().find(|end| rest.ends_with(**end)).copied();
     let id = end.and_then(|end| rest.strip_suffix(end)).unwrap_or(rest);
     if !id.contains('/') || id.ends_with('/') {

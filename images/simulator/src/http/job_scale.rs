@@ -37,6 +37,7 @@ struct Scale {
     message: String,
     error: bool,
     meta: Option<BTreeMap<String, Value>>,
+    job_modify_index: u64,
 }
 
 /// Registers the job with another count for one group, or only stores an autoscaler's event.
@@ -47,6 +48,9 @@ async fn scale(call: Call, Path(id): Path<String>, body: Bytes) -> Reply {
         return Err(ApiError::denied());
     }
     call.demand_registration()?;
+    if given.job_modify_index != 0 {
+        return Err(ApiError::not_simulated("scaling with `JobModifyIndex`"));
+    }
     if given.error && given.count.is_some() {
         let text = "scaling action should not contain count if error is true";
         return Err(ApiError::bad(text));

@@ -222,6 +222,17 @@ fn registered_with(
     call.written(index, &value)
 }
 
+/// Returns a 501 if `?no_shutdown_delay` would change how the tasks of this job stop.
+pub(super) fn refuse_to_skip_delays(call: &Call, job: &Job) -> Result<(), ApiError> {
+    let has_delay = job.task_groups.iter().any(|group| {
+        group.shutdown_delay > Some(0) || group.tasks.iter().any(|task| task.shutdown_delay > 0)
+    });
+    match call.truth("no_shutdown_delay")? && has_delay {
+        true => Err(ApiError::not_simulated("parameter `no_shutdown_delay`")),
+        false => Ok(()),
+    }
+}
+
 /// Stops the job, or removes it with `?purge`. It is not an error if the job does not exist.
 pub async fn deregister(call: Call, Path(id): Path<String>) -> Reply {
     let purge = call.truth("purge")?;
@@ -230,6 +241,7 @@ pub async fn deregister(call: Call, Path(id): Path<String>) -> Reply {
     let Some(job) = state.job(&call.namespace, &id) else {
         return registered(&call, state.index, &call.namespace, &id, None);
     };
+    refuse_to_skip_delays(&call, job)?;
     let now = clock::now();
     let mut eval = new_eval(job, EvalTrigger::JobDeregister, now);
     // In Nomad, these evaluations always have the type `service`.

@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use axum::Router;
 use axum::extract::Path;
-use axum::http::StatusCode;
 use axum::routing::get;
 use bytes::Bytes;
 use semver::Version;
@@ -18,7 +17,7 @@ use super::listing::{Listing, Place};
 use super::reply::{ApiError, Reply};
 use super::{job_writes, shape, submitted_job, warnings, write};
 use crate::job_diff::JobDiff;
-use crate::jobspec;
+use crate::jobspec::{self, JobspecError, Problem};
 use crate::state::{State, Table, multierror};
 use crate::types::{Allocation, Deployment, Job};
 use crate::version;
@@ -76,16 +75,32 @@ async fn parse(call: Call, body: Bytes) -> Reply {
     }
     let variables = variables(&given.variables)?;
     let parsed = jobspec::parse_as_written(&given.job_hcl, &variables);
-    let (mut job, omitted) = parsed.map_err(|errors| {
-        let lines = errors.iter().map(|error| format!("input.hcl:{error}"));
-        let text = multierror(&lines.collect::<Vec<_>>());
-        ApiError::bad(format!("Failed to parse job: {text}"))
-    })?;
+    let (mut job, omitted) = parsed.map_err(|errors| unparsed(&errors))?;
     if given.canonicalize {
         jobspec::canonicalize(&mut job);
         return call.plain(&shape::job(&job));
     }
     call.plain(&shape::job_as_written(&job, &omitted))
+}
+
+/// Returns a 400 with the errors for which Nomad refuses a file, too. If there are none, returns a 501.
+fn unparsed(errors: &[JobspecError]) -> ApiError {
+    let is_ours =
+        |error: &&JobspecError| matches!(error.kind, Problem::NotSimulated | Problem::Unevaluated);
+    let (ours, invalid): (Vec<_>, Vec<_>) = errors.iter().partition(is_ours);
+    let lines = |errors: Vec<&JobspecError>| -> Vec<String> {
+        errors
+            .iter()
+            .map(|error| format!("input.hcl:{error}"))
+            .collect()
+    };
+    if invalid.is_empty() {
+        return ApiError::unsupported(&lines(ours).join("; "));
+    }
+    ApiError::bad(format!(
+        "Failed to parse job: {}",
+        multierror(&lines(invalid))
+    ))
 }
 
 /// Parses the text of a variables file, with one `name = value` per line.
@@ -109,20 +124,11 @@ struct Validate {
 
 async fn validate(call: Call, body: Bytes) -> Reply {
     let given: Validate = call::body(&body)?;
-    let mut job_warnings = Vec::new();
-    let errors = match submitted_job::read_with_problems(given.job) {
-        Ok((job, problems)) => {
-            call.demand(&job.namespace, "read-job")?;
-            job_warnings = warnings::of(&job);
-            if problems.is_empty() {
-                jobspec::validate(&job)
-            } else {
-                problems
-            }
-        }
-        Err(error) if error.status() == StatusCode::NOT_IMPLEMENTED => vec![error.to_string()],
-        Err(error) => return Err(error),
-    };
+    let (job, mut errors) = submitted_job::read_with_problems(given.job)?;
+    call.demand(&job.namespace, "read-job")?;
+    if errors.is_empty() {
+        errors = jobspec::validate(&job);
+    }
     let text = if errors.is_empty() {
         String::new()
     } else {
@@ -132,7 +138,7 @@ async fn validate(call: Call, body: Bytes) -> Reply {
         "DriverConfigValidated": true,
         "ValidationErrors": if errors.is_empty() { Value::Null } else { json!(errors) },
         "Error": text,
-        "Warnings": warnings::joined(&job_warnings),
+        "Warnings": warnings::joined(&warnings::of(&job)),
     }))
 }
 
@@ -190,6 +196,7 @@ async fn read(call: Call, Path(id): Path<String>) -> Reply {
 
 async fn versions(call: Call, Path(id): Path<String>) -> Reply {
     let with_diffs = call.truth("diffs")?;
+    call.refuse_parameters(&["diff_tag", "diff_version"])?;
     let modified = |_: &State, job: &Job| job.modify_index;
     match found(&call, &id, "job versions not found", modified).await {
         Ok((state, index, _)) => {

@@ -29,6 +29,7 @@ async fn list(call: Call) -> Reply {
 /// In Nomad, `?full` encrypts all variables again. Nothing is encrypted here, so it has no effect.
 async fn rotate(call: Call) -> Reply {
     call.demand_management()?;
+    call.refuse_parameters(&["publish_time"])?;
     let key = new_root_key();
     let id = key.key_id.clone();
     let applied = call.propose(Command::RootKeyRotate { key }).await?;

@@ -150,6 +150,9 @@ fn filter(call: &Call) -> Result<Option<Filter>, ApiError> {
         return Ok(None);
     }
     let refused = |error: FilterError| {
+        if error == FilterError::Quantifier {
+            return ApiError::not_simulated(&error.to_string());
+        }
         let problem = format!("failed to read filter expression: {error}");
         ApiError::bad(format!("failed to create result paginator: {problem}"))
     };

@@ -19,6 +19,9 @@ pub fn routes() -> Router<Context> {
 
 async fn metrics(State(ctx): State<Context>, uri: axum::http::Uri) -> Reply {
     if uri.query().is_some_and(|q| q.contains("format=prometheus")) {
+        if ctx.agent.config["Telemetry"]["PrometheusMetrics"] == true {
+            return Err(ApiError::not_simulated("the format `prometheus`"));
+        }
         let text = "Prometheus is not enabled";
         return Err(ApiError::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, text));
     }

@@ -175,6 +175,9 @@ const FAMILIES: &[&str] = &[
     "volumes",
 ];
 
+/// How Nomad's paths outside of `/v1` begin.
+const OUTSIDE: &[&str] = &["/ui", "/.well-known/"];
+
 /// Families that only exist in Nomad Enterprise.
 const ENTERPRISE: &[&str] = &[
     "quota",
@@ -186,8 +189,8 @@ const ENTERPRISE: &[&str] = &[
     "sentinel",
 ];
 
-/// Answers requests to unknown paths. In these families and in `/ui`, Nomad may have an endpoint, so it
-/// is not simulated. Other paths do not exist, and `/` redirects to the web interface.
+/// Answers requests to unknown paths. In these families and outside of `/v1`, Nomad may have an endpoint,
+/// so it is not simulated. Other paths do not exist, and `/` redirects to the web interface.
 async fn unknown(request: Request) -> Response {
     let path = request.uri().path();
     if path == "/" {
@@ -207,7 +210,8 @@ async fn unknown(request: Request) -> Response {
         let text = "Nomad Enterprise only endpoint";
         return ApiError::new(StatusCode::NOT_IMPLEMENTED, text).into_response();
     }
-    if path.starts_with("/ui") || family.is_some_and(|family| FAMILIES.contains(&family)) {
+    let is_outside = OUTSIDE.iter().any(|start| path.starts_with(start));
+    if is_outside || family.is_some_and(|family| FAMILIES.contains(&family)) {
         let what = format!("{} {path}", request.method());
         return ApiError::not_simulated(&what).into_response();
     }

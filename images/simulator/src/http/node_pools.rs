@@ -53,8 +53,14 @@ fn pool(name: &str) -> Value {
 async fn list(call: Call) -> Reply {
     call.demand_node(Level::Read)?;
     let (state, index) = call.block(|state| state.index_of(Table::Nodes)).await;
-    let pools: Vec<_> = names(&state).into_iter().map(pool).collect();
-    call.query(index, &json!(pools))
+    let names = names(&state).into_iter();
+    let listing = Listing {
+        place: |name: &&str| Place::Named((*name).to_owned()),
+        fields: |name: &&str| pool(name),
+        stub: |name: &&str| pool(name),
+    };
+    let listed = names.filter(|name| name.starts_with(&call.prefix));
+    listing.reply(&call, index, listed.collect())
 }
 
 async fn read(call: Call, Path(name): Path<String>) -> Reply {
@@ -91,7 +97,7 @@ async fn jobs(call: Call, Path(name): Path<String>) -> Reply {
     let listing = Listing {
         place: |job: &Arc<Job>| Place::Named(format!("{}.{}", job.namespace, job.id)),
         fields: |job: &Arc<Job>| shape::job(job),
-        stub: |job: &Arc<Job>| shape::job_stub(&state, job, false),
+        stub: |job: &Arc<Job>| shape::job_stub(&state, job, call.flag("meta")),
     };
     listing.reply(&call, index, found.cloned().collect())
 }

@@ -63,7 +63,12 @@ impl ApiError {
 
     /// 501: Nomad supports this, but the simulator does not.
     pub fn not_simulated(what: &str) -> Self {
-        let text = format!("rehearse-simulator: {what} is not simulated");
+        Self::unsupported(&format!("{what} is not simulated"))
+    }
+
+    /// Like [`ApiError::not_simulated`], with a whole message.
+    pub(super) fn unsupported(message: &str) -> Self {
+        let text = format!("rehearse-simulator: {message}");
         Self::new(StatusCode::NOT_IMPLEMENTED, text)
     }
 

@@ -50,6 +50,7 @@ async fn list(call: Call) -> Reply {
 
 async fn read(call: Call, Path(name): Path<String>) -> Reply {
     call.demand(&call.namespace, "read-job")?;
+    call.refuse_parameters(&["choose"])?;
     let (state, index) = call.block(|state| state.index_of(Table::Services)).await;
     let services = state.services.values();
     let found = services.filter(|s| s.service_name == name && s.namespace == call.namespace);

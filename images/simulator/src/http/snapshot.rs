@@ -15,7 +15,7 @@ use super::context::Context;
 use super::reply::{self, ApiError, Reply};
 use super::write;
 use crate::clock;
-use crate::state::{ArchiveMeta, Command, pack, unpack, wrap};
+use crate::state::{ArchiveMeta, Command, is_of_nomad, pack, unpack, wrap};
 use crate::task;
 
 pub fn routes() -> Router<Context> {
@@ -50,10 +50,13 @@ async fn save(call: Call) -> Reply {
 /// Replaces the whole state, including tokens. The Raft configuration is not changed.
 async fn restore(call: Call, body: Bytes) -> Reply {
     call.demand_management()?;
-    let checked = task::spawn_blocking(move || unpack(&body).map(|_| wrap(&body))).await;
-    let archive = checked
-        .map_err(|e| ApiError::server(e.to_string()))?
-        .map_err(|e| ApiError::server(e.to_string()))?;
+    let check = move || match unpack(&body) {
+        Ok(_) => Ok(wrap(&body)),
+        Err(_) if is_of_nomad(&body) => Err(ApiError::not_simulated("Nomad's format of snapshots")),
+        Err(error) => Err(ApiError::server(error.to_string())),
+    };
+    let checked = task::spawn_blocking(check).await;
+    let archive = checked.map_err(|e| ApiError::server(e.to_string()))??;
     call.propose(Command::Restore { archive }).await?;
     tracing::info!(target: "nomad", "snapshot restored");
     call.ctx.leader.restart_tasks();

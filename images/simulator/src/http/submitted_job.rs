@@ -5,9 +5,10 @@ use serde_json::{Value, json};
 
 use super::reply::ApiError;
 use crate::client::template;
+use crate::drivers::{docker, raw_exec};
 use crate::jobspec;
 use crate::state::multierror;
-use crate::types::Job;
+use crate::types::{Job, Task};
 
 /// The types of jobs. If it is missing, the job is a service.
 const TYPES: &[&str] = &["", "service", "batch", "system", "sysbatch"];
@@ -77,12 +78,7 @@ pub fn read_with_problems(given: Option<Value>) -> Result<(Job, Vec<String>), Ap
     }
     let mut unknown = Vec::new();
     collect_unsupported(&given, &json!(job), "Job", &mut unknown);
-    let tasks = job.task_groups.iter().flat_map(|group| &group.tasks);
-    for task in tasks {
-        let templates = task.templates.iter().flatten();
-        let refused = templates.filter_map(template::not_simulated);
-        unknown.extend(refused.map(|what| format!("{what} in task `{}`", task.name)));
-    }
+    unknown.extend(values_not_simulated(&job));
     unknown.extend(checks_not_simulated(&job));
     if !unknown.is_empty() {
         return Err(ApiError::not_simulated(&unknown.join(", ")));
@@ -96,6 +92,47 @@ pub fn read_with_problems(given: Option<Value>) -> Result<(Job, Vec<String>), Ap
         problems.extend(jobspec::validate(&job));
     }
     Ok((job, problems))
+}
+
+/// Returns the values that a job can hold, but that would have no effect or make its tasks fail.
+fn values_not_simulated(job: &Job) -> Vec<String> {
+    let mut found = Vec::from_iter(job.all_at_once.then(|| "`Job.AllAtOnce`".to_owned()));
+    for group in &job.task_groups {
+        let networks = group.networks.as_deref().unwrap_or_default();
+        let modes = networks.iter().map(|network| network.mode.as_str());
+        let modes = modes.filter(|mode| !matches!(*mode, "" | "host"));
+        let second = networks.get(1).map(|_| "a second network".to_owned());
+        let refused = modes
+            .map(|mode| format!("network mode `{mode}`"))
+            .chain(second);
+        found.extend(refused.map(|what| format!("{what} in group `{}`", group.name)));
+        for task in &group.tasks {
+            let refused = task_not_simulated(task).into_iter();
+            found.extend(refused.map(|what| format!("{what} in task `{}`", task.name)));
+        }
+    }
+    found
+}
+
+fn task_not_simulated(task: &Task) -> Vec<String> {
+    let templates = task.templates.iter().flatten();
+    let mut found: Vec<String> = templates.filter_map(template::not_simulated).collect();
+    let networks = task
+        .resources
+        .as_ref()
+        .and_then(|all| all.networks.as_ref());
+    if networks.is_some_and(|networks| !networks.is_empty()) {
+        found.push("a network".to_owned());
+    }
+    let options = match task.driver.as_str() {
+        "raw_exec" => raw_exec::NOT_SIMULATED,
+        "docker" => docker::NOT_SIMULATED,
+        _ => &[],
+    };
+    let keys = task.config.iter().flat_map(serde_json::Map::keys);
+    let refused = keys.filter(|key| options.contains(&key.as_str()));
+    found.extend(refused.map(|key| format!("option `{key}`")));
+    found
 }
 
 /// Returns the checks that Consul would run, or that need a certificate.

@@ -1,10 +1,12 @@
 //! Objects that cannot be created here: volumes, plugins, and authentication methods. Reading them
 //! works as on a Nomad without any, so that `nomad volume status` and similar commands work. Creating
 //! them is not simulated.
+//!
+//! This also lists paths of Nomad that are not simulated, and that another route would take for an ID.
 
 use axum::Router;
 use axum::http::{Method, Uri};
-use axum::routing::{MethodRouter, get};
+use axum::routing::{MethodRouter, any, get};
 use serde_json::json;
 
 use super::acl;
@@ -23,6 +25,9 @@ pub fn routes() -> Router<Context> {
         .route("/v1/acl/auth-method/{name}", read_only(get(auth_method)))
         .route("/v1/acl/binding-rules", read_only(get(binding_rules)))
         .route("/v1/acl/binding-rule/{id}", read_only(get(binding_rule)))
+        .route("/v1/acl/policy/self", any(not_simulated))
+        .route("/v1/acl/token/onetime", any(not_simulated))
+        .route("/v1/allocation/{id}/checks", any(not_simulated))
 }
 
 /// All other methods exist in Nomad, but are not simulated.
@@ -31,7 +36,10 @@ fn read_only(reads: MethodRouter<Context>) -> MethodRouter<Context> {
 }
 
 pub(super) async fn not_simulated(call: Call, method: Method, uri: Uri) -> Reply {
-    call.demand(&call.namespace, "read-job")?;
+    // Which rights Nomad requires is not simulated either, so any token gets this answer.
+    if call.acl.token().is_none() {
+        call.demand(&call.namespace, "read-job")?;
+    }
     let what = format!("{method} {}", uri.path());
     Err(ApiError::not_simulated(&what))
 }

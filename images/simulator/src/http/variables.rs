@@ -11,6 +11,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use axum::routing::get;
 use bytes::Bytes;
+use semver::Version;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -23,6 +24,7 @@ use crate::clock;
 use crate::plant::{self, Plant};
 use crate::state::{Command, State, Table};
 use crate::types::Variable;
+use crate::version;
 
 /// The maximum size of all keys and values together (`maxVariableSize`).
 const SIZE_MAX: usize = 64 << 10;
@@ -114,8 +116,11 @@ fn check_path(path: &str) -> Result<(), ApiError> {
     if path.is_empty() || path.len() > PATH_MAX || !path.chars().all(legal) {
         return Err(ApiError::bad(format!("invalid path {path:?}")));
     }
-    let reserved = ["nomad", "nomad/jobs"].contains(&path)
-        || (path.starts_with("nomad/") && !path.starts_with("nomad/jobs/"));
+    let reserved = match path.split('/').collect::<Vec<_>>()[..] {
+        ["nomad", "jobs", ..] | ["nomad", "job-templates", _] => false,
+        ["nomad", "sentinel", ..] => version::followed() < Version::new(2, 0, 0),
+        ref parts => parts[0] == "nomad",
+    };
     if reserved {
         let text = "only paths at \"nomad/jobs\" or \"nomad/job-templates\" and below are valid paths under the top-level \"nomad\" directory";
         return Err(ApiError::bad(text));

@@ -117,6 +117,14 @@ pub fn unpack(archive: &[u8]) -> Result<State, ArchiveError> {
     serde_json::from_slice(data).map_err(|e| ArchiveError(e.to_string()))
 }
 
+/// Returns whether an archive contains a state that no simulator wrote.
+pub(crate) fn is_of_nomad(archive: &[u8]) -> bool {
+    let state = files(archive)
+        .ok()
+        .and_then(|mut all| all.remove("state.bin"));
+    state.is_some_and(|state| !state.starts_with(b"rehearse-simulator "))
+}
+
 /// Encodes an archive for a log entry.
 #[must_use]
 pub fn wrap(archive: &[u8]) -> String {

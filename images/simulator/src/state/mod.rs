@@ -14,6 +14,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+pub(crate) use archive::is_of_nomad;
 pub use archive::{ArchiveError, ArchiveMeta, pack, unpack, unwrap, wrap};
 pub use command::{Applied, Command, DrainChange, Plan};
 pub use evals::Evals;

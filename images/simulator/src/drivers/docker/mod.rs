@@ -20,8 +20,8 @@ use crate::cloud::sign::escaped;
 use crate::docker::{Engine, EngineError, Frames, Stream};
 use crate::task;
 
-pub(crate) use request::login;
 pub use request::{ContainerContext, config_problem};
+pub(crate) use request::{NOT_SIMULATED, login};
 
 /// Pause between requests for the state of a task.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);

@@ -53,7 +53,7 @@ const SUPPORTED: &[&str] = &[
     "work_dir",
 ];
 /// Other valid options that simulated agents do not support.
-const NOT_SIMULATED: &[&str] = &[
+pub(crate) const NOT_SIMULATED: &[&str] = &[
     "advertise_ipv6_address",
     "cgroupns",
     "container_exists_attempts",

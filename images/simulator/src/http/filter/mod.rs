@@ -1,8 +1,8 @@
 //! `?filter=`: filters for lists. They use the names of the fields in the API.
 //!
 //! The language is that of go-bexpr: `Status == "ready" and Meta.rack != "r1"`, with `in`, `contains`,
-//! `is empty`, `matches` and their negations, `and`, `or`, `not` and brackets. Its quantifiers (`any`,
-//! `all`) are not supported and return an error.
+//! `is empty`, `is nil`, `matches` and their negations, `and`, `or`, `not` and brackets. Its quantifiers (`any`,
+//! `all`) are not simulated.
 
 mod parse;
 
@@ -11,10 +11,16 @@ use std::fmt;
 use regex::Regex;
 use serde_json::Value;
 
-/// The expression is not valid, or does not match the objects of the list.
+/// Why an expression cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0}")]
-pub struct FilterError(String);
+pub enum FilterError {
+    /// It is not valid, or does not match the objects of the list.
+    #[error("{0}")]
+    Invalid(String),
+    /// It uses `any` or `all`.
+    #[error("`any` or `all` in a filter")]
+    Quantifier,
+}
 
 /// A parsed expression.
 #[derive(Debug)]
@@ -42,6 +48,7 @@ enum Test {
     /// The value is in the field, or the field contains the value. Both are the same.
     Holds(String),
     Empty,
+    Nil,
     Matches(Regex),
 }
 
@@ -83,7 +90,7 @@ fn accepts(expression: &Expression, object: &Value) -> Result<bool, FilterError>
             let holds = match find(object, &wanted.selector)? {
                 Some(value) => test(value, &wanted.test)?,
                 // A missing key of a map is not equal to anything, and is empty.
-                None => matches!(wanted.test, Test::Empty),
+                None => matches!(wanted.test, Test::Empty | Test::Nil),
             };
             Ok(holds != wanted.negated)
         }
@@ -102,7 +109,7 @@ fn find<'a>(object: &'a Value, selector: &Selector) -> Result<Option<&'a Value>,
         match inner {
             Some(inner) => value = inner,
             None if depth == 0 => {
-                return Err(FilterError(format!(
+                return Err(FilterError::Invalid(format!(
                     "error finding value in datum: {selector} at part 0: couldn't find struct field with name {part:?}"
                 )));
             }
@@ -122,6 +129,7 @@ fn test(value: &Value, test: &Test) -> Result<bool, FilterError> {
             Value::Object(fields) => fields.is_empty(),
             Value::Bool(_) | Value::Number(_) => false,
         }),
+        Test::Nil => Ok(value.is_null()),
         Test::Holds(wanted) => match value {
             Value::Null => Ok(false),
             Value::String(text) => Ok(text.contains(wanted.as_str())),
@@ -151,14 +159,14 @@ fn equal(value: &Value, wanted: &str) -> Result<bool, FilterError> {
         Value::Bool(truth) => match wanted {
             "1" | "t" | "T" | "true" | "TRUE" | "True" => Ok(*truth),
             "0" | "f" | "F" | "false" | "FALSE" | "False" => Ok(!*truth),
-            other => Err(FilterError(format!(
+            other => Err(FilterError::Invalid(format!(
                 "error coercing {other:?} into a boolean"
             ))),
         },
         Value::Number(number) => {
-            let given: serde_json::Number = wanted
-                .parse()
-                .map_err(|_| FilterError(format!("error coercing {wanted:?} into a number")))?;
+            let given: serde_json::Number = wanted.parse().map_err(|_| {
+                FilterError::Invalid(format!("error coercing {wanted:?} into a number"))
+            })?;
             Ok(number.as_f64() == given.as_f64())
         }
         other => Err(unfit(other, "==")),
@@ -174,7 +182,7 @@ fn unfit(value: &Value, operator: &str) -> FilterError {
         Value::Array(_) => "slice",
         Value::Object(_) => "map",
     };
-    FilterError(format!(
+    FilterError::Invalid(format!(
         "unable to compare a value of kind {kind} with `{operator}`"
     ))
 }

@@ -1,8 +1,10 @@
 //! Parses an expression. `not` binds stronger than `and`, and `and` stronger than `or`.
 
 use regex::Regex;
+use semver::Version;
 
 use super::{Expression, FilterError, Match, Selector, Test};
+use crate::version;
 
 /// The maximum nesting depth of brackets and `not`, so that a query cannot exhaust the stack.
 const MAX_DEPTH: usize = 100;
@@ -19,6 +21,8 @@ enum Token {
     Close,
     /// `["key"]` after a field's name.
     Key(String),
+    /// A brace or a comma. Only `any` and `all` have them.
+    OfQuantifier,
 }
 
 pub(super) fn parse(text: &str) -> Result<Expression, FilterError> {
@@ -36,7 +40,7 @@ pub(super) fn parse(text: &str) -> Result<Expression, FilterError> {
 }
 
 fn refused(place: usize, problem: &str) -> FilterError {
-    FilterError(format!("1:{} ({place}): {problem}", place + 1))
+    FilterError::Invalid(format!("1:{} ({place}): {problem}", place + 1))
 }
 
 fn tokens(text: &str) -> Result<Vec<(usize, Token)>, FilterError> {
@@ -59,6 +63,7 @@ fn tokens(text: &str) -> Result<Vec<(usize, Token)>, FilterError> {
                 let length = rest.find(|c| !is_word(c)).unwrap_or(rest.len());
                 (Token::Word(rest[..length].to_owned()), length)
             }
+            '{' | '}' | ',' => (Token::OfQuantifier, 1),
             _ => return Err(refused(place, "no match found")),
         };
         found.push((place, token));
@@ -168,6 +173,10 @@ impl Parser {
     fn comparison(&mut self) -> Result<Match, FilterError> {
         let start = self.at;
         let first = self.value()?;
+        let is_as = |(_, token): &(usize, Token)| *token == Token::Word("as".to_owned());
+        if matches!(first.as_str(), "any" | "all") && self.tokens[self.at..].iter().any(is_as) {
+            return Err(FilterError::Quantifier);
+        }
         let indexed = matches!(self.peek(), Some(Token::Key(_)));
         let negated = !indexed && self.takes("not");
         if !indexed && self.takes("in") {
@@ -198,6 +207,9 @@ impl Parser {
             let negated = self.takes("not");
             if self.takes("empty") {
                 return Ok((Test::Empty, negated));
+            }
+            if version::followed() >= Version::new(1, 11, 3) && self.takes("nil") {
+                return Ok((Test::Nil, negated));
             }
             return self.refuse("expected `empty`");
         }

@@ -74,7 +74,7 @@ fn invalid_expressions_are_refused_with_their_position() {
         ("Status == ready Drain == true", "1:17 (16)"),
         (r#"Name == "x"#, "1:9 (8)"),
         ("Name matches `(`", "1:17 (16)"),
-        ("any Datacenters as d { d == dc1 }", "1:22 (21)"),
+        ("Name == x { }", "1:11 (10)"),
     ] {
         let error = Filter::new(text).unwrap_err().to_string();
         assert!(error.starts_with(place), "{text}: {error}");
@@ -94,4 +94,13 @@ fn an_unknown_field_and_a_wrong_kind_are_errors() {
         let filter = Filter::new(text).unwrap();
         assert!(filter.accepts(&node()).is_err(), "{text}");
     }
+}
+
+#[test]
+fn from_1_11_3_on_a_field_can_be_compared_with_nil() {
+    crate::version::follow_in_this_test(1, 11, 3);
+    assert!(accepts("Nothing is nil and Meta is not nil"));
+    assert!(!accepts("Empty is nil"));
+    crate::version::follow_in_this_test(1, 11, 2);
+    assert!(Filter::new("Nothing is nil").is_err());
 }

@@ -118,8 +118,6 @@ async fn a_policy_with_invalid_rules_is_400() {
     let reply = server.put("/v1/acl/policy/reader", &rules).await;
     assert_eq!(reply.status, 400);
     assert!(reply.text.contains("`namespaces`"), "{}", reply.text);
-    let token = json!({ "Type": "client", "Policies": ["none"] });
-    assert_eq!(server.put("/v1/acl/token", &token).await.status, 400);
 }
 
 #[tokio::test]

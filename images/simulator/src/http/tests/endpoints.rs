@@ -304,13 +304,13 @@ async fn validation_returns_all_problems() {
         .json();
     assert_eq!(fine["ValidationErrors"], Value::Null);
     let mut job = service(1);
-    job["TaskGroups"][0]["Tasks"][0]["Artifacts"] = json!([{ "GetterSource": "x" }]);
+    job["Priority"] = json!(101);
     let wrong = server
         .put("/v1/validate/job", &json!({ "Job": job }))
         .await
         .json();
     let error = wrong["ValidationErrors"][0].as_str().unwrap();
-    assert!(error.contains("Artifacts` is not simulated"), "{error}");
+    assert!(error.contains("priority must be between"), "{error}");
 }
 
 #[tokio::test]
@@ -587,6 +587,8 @@ async fn an_unknown_job_type_is_refused_with_nomads_message() {
 async fn the_built_in_pools_and_those_of_nodes_are_listed() {
     let server = Server::leading();
     server.add_node("client-1").await;
+    let found = server.get("/v1/node/pools?prefix=def").await.json();
+    assert_eq!((&found[0]["Name"], found.get(1)), (&json!("default"), None));
     let pools = server.get("/v1/node/pools").await.json();
     let names: Vec<_> = pools
         .as_array()

@@ -5,6 +5,7 @@ mod endpoints;
 mod events;
 mod launching;
 mod lists;
+mod not_simulated;
 mod operator;
 mod routes;
 mod serving;

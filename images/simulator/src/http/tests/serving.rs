@@ -132,6 +132,22 @@ async fn send(agent: &axum::Router, request: Request<Body>) -> (u16, String) {
 }
 
 #[tokio::test]
+async fn client_agents_do_not_let_a_server_answer_for_them() {
+    let relay = Arc::new(Relay::default());
+    *relay.answer.lock().unwrap() = Some(HeaderMap::new());
+    let dir = tempfile::tempdir().unwrap();
+    let agent = client_agent(&relay, dir.path());
+    for request in [
+        Request::put("/v1/agent/servers?address=10.0.0.9"),
+        Request::get("/v1/agent/schedulers"),
+        Request::get("/v1/metrics"),
+    ] {
+        let (status, text) = send(&agent, request.body(Body::empty()).unwrap()).await;
+        assert_eq!(status, 501, "{text}");
+    }
+}
+
+#[tokio::test]
 async fn client_agents_forward_requests_that_are_not_about_themselves() {
     let relay = Arc::new(Relay::default());
     *relay.answer.lock().unwrap() = Some(HeaderMap::new());

@@ -59,7 +59,12 @@ async fn invalid_variables_are_refused() {
     }
     let lock = server.put("/v1/var/a?lock-acquire", &fine).await;
     assert_eq!(lock.status, 501);
-    server.put("/v1/var/nomad/jobs/web", &fine).await.json();
+    for path in ["jobs", "jobs/web", "job-templates/web"] {
+        server
+            .put(&format!("/v1/var/nomad/{path}"), &fine)
+            .await
+            .json();
+    }
 }
 
 #[tokio::test]
