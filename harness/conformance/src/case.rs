@@ -9,6 +9,7 @@ use super::fixture::Fixture;
 use super::former_names;
 use crate::nomad::ApiError;
 use crate::poll::PollError;
+use crate::spec::Role;
 
 /// A law is broken, or could not be checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -67,6 +68,8 @@ pub struct Case {
     pub(super) in_background: bool,
     /// Whether clients use the same port, so that each needs its own address.
     pub(super) needs_own_addresses: bool,
+    /// The role of which the cluster needs more than one agent.
+    pub(super) needs_several: Option<Role>,
     pub(super) check: Check,
 }
 
@@ -80,6 +83,7 @@ impl Case {
             alone: false,
             in_background: false,
             needs_own_addresses: false,
+            needs_several: None,
             check,
         }
     }
@@ -111,6 +115,12 @@ impl Case {
     /// Limits it to clusters whose clients have their own addresses.
     pub(super) const fn needs_own_addresses(mut self) -> Self {
         self.needs_own_addresses = true;
+        self
+    }
+
+    /// Limits it to clusters with more than one agent of a role. With one, it could not fail, or not be kept.
+    pub(super) const fn needs_several(mut self, role: Role) -> Self {
+        self.needs_several = Some(role);
         self
     }
 

@@ -6,7 +6,7 @@
 //! not. Cases that change something for the whole cluster, such as the scheduler's configuration, run [alone].
 //!
 //! If real Nomad breaks a law for its version, the case is wrong. If a simulated agent answers HTTP 501, the law
-//! counts as not simulated.
+//! counts as not simulated. If an agent ends, the remaining laws are [not checked](Unfinished).
 //!
 //! Not covered: federation, CSI, Consul, Vault, and the features of Nomad Enterprise.
 //!
@@ -19,6 +19,7 @@ mod former_names;
 mod run;
 mod sample_jobs;
 mod score;
+mod watch;
 
 mod acl;
 mod agent;
@@ -56,7 +57,7 @@ use rehearse_nomad::client as nomad;
 use rehearse_nomad::{directory, escape, poll, spec, target, time_scale};
 
 pub use case::{Broken, Case, Law};
-pub use run::{Options, run};
+pub use run::{Options, Unfinished, check, run};
 pub use score::{Counts, Kept, Outcome, Score};
 
 /// Returns all cases, grouped by the part of Nomad that they are about.

@@ -1,7 +1,7 @@
 //! Runs the cases on a cluster: first those that can run at the same time, then the others one by one. Cases that only
 //! wait run beside all of them.
 
-use std::sync::Arc;
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use futures::stream::{self, Stream, StreamExt as _};
@@ -10,13 +10,18 @@ use semver::Version;
 use super::case::{Broken, Case};
 use super::fixture::Fixture;
 use super::score::{Kept, Outcome, Score};
+use super::watch::Watch;
 use crate::directory::Directory;
-use crate::target::{Capability, Target};
+use crate::poll::rest;
+use crate::spec::{AgentName, Role};
+use crate::target::{AgentState, Capability, Target};
 use crate::time_scale::TimeScale;
 use rehearse_nomad::interrupt::Interrupt;
 
 /// Time limit for one case.
 const CASE_MAX: Duration = Duration::from_secs(90);
+/// Time limit for cleaning up after an agent has ended. Without a leader, each request takes 5 s.
+const LAST_CLEAN_UP_MAX: Duration = Duration::from_secs(10);
 
 /// How to run the suite.
 #[derive(Clone, Debug)]
@@ -51,9 +56,64 @@ impl Default for Options {
     }
 }
 
+/// The suite ended early, so it says nothing about the cluster as a whole.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Unfinished {
+    /// The agent that no longer runs, and its state; `None` after an interrupt.
+    pub agent: Option<(AgentName, AgentState)>,
+    /// The laws that were checked before.
+    pub checked: Score,
+    /// The other laws. They are neither kept nor broken, and what their cases created may be left.
+    pub unchecked: Vec<Case>,
+}
+
 /// Runs the cases on a cluster, and calls `report` with each outcome.
 ///
 /// `version` is the version of Nomad that the cluster runs or simulates. It decides which laws apply.
+///
+/// # Errors
+/// [`Unfinished`] after an interrupt, and as soon as an agent does not run.
+pub async fn check(
+    target: &dyn Target,
+    cases: &[Case],
+    version: &Version,
+    options: &Options,
+    report: impl Fn(&Outcome),
+) -> Result<Score, Box<Unfinished>> {
+    let is_selected = |case: &&Case| {
+        options.filter.is_empty() || options.filter.iter().any(|text| case.is_named(text))
+    };
+    let selected: Vec<&Case> = cases.iter().filter(is_selected).collect();
+    let checker = Checker::new(target, version, options).await;
+    let mut outcomes = BTreeMap::new();
+    let checking = async {
+        let mut ended = std::pin::pin!(checker.check_in_order(&selected));
+        while let Some((number, outcome)) = ended.next().await {
+            outcomes.extend(outcome.inspect(&report).map(|outcome| (number, outcome)));
+        }
+    };
+    checker.watch.during(checking).await;
+    let unchecked = selected.iter().enumerate();
+    let unchecked = unchecked.filter(|(number, _)| !outcomes.contains_key(number));
+    let unchecked: Vec<Case> = unchecked.map(|(_, case)| **case).collect();
+    let checked = Score {
+        engine: target.engine().clone(),
+        version: version.to_string(),
+        outcomes: outcomes.into_values().collect(),
+    };
+    match checker.watch.lost() {
+        None if unchecked.is_empty() => Ok(checked),
+        agent => Err(Box::new(Unfinished {
+            agent,
+            checked,
+            unchecked,
+        })),
+    }
+}
+
+/// Like [`check`], but always returns a score. It has no result for "not checked", so such laws come last, as
+/// [`Kept::No`] with the reason.
 pub async fn run(
     target: &dyn Target,
     cases: &[Case],
@@ -61,42 +121,35 @@ pub async fn run(
     options: &Options,
     report: impl Fn(&Outcome),
 ) -> Score {
-    let is_selected = |case: &&Case| {
-        options.filter.is_empty() || options.filter.iter().any(|text| case.is_named(text))
+    let unfinished = match check(target, cases, version, options, &report).await {
+        Ok(score) => return score,
+        Err(unfinished) => *unfinished,
     };
-    let selected: Vec<&Case> = cases.iter().filter(is_selected).collect();
-    let checker = Checker {
-        time_scale: target.engine().time_scale,
-        directory: Directory::of(target),
-        version,
-        options,
-        share_an_address: !target.engine().simulated
-            && target.lacks(Capability::Isolate).await.is_some(),
-        run: uuid::Uuid::new_v4().simple().to_string()[..6].to_owned(),
+    let seen = match &unfinished.agent {
+        Some((agent, _)) => format!("not checked, because `{agent}` does not run"),
+        None => "interrupted".to_owned(),
     };
-    let selected = selected.into_iter().enumerate();
-    let (background, others): (Vec<_>, Vec<_>) = selected.partition(|(_, case)| case.in_background);
-    let (alone, together) = others.into_iter().partition(|(_, case)| case.alone);
-    let background = checker.check_all(background, usize::MAX);
-    let together = checker.check_all(together, options.parallel.max(1));
-    let others = together.chain(checker.check_all(alone, 1));
-    let mut ended = std::pin::pin!(stream::select(background, others));
-    let mut outcomes: Vec<(usize, Outcome)> = Vec::new();
-    while let Some((number, outcome)) = ended.next().await {
-        report(&outcome);
-        outcomes.push((number, outcome));
-    }
-    outcomes.sort_by_key(|(number, _)| *number);
-    Score {
-        engine: target.engine().clone(),
-        version: version.to_string(),
-        outcomes: outcomes.into_iter().map(|(_, outcome)| outcome).collect(),
+    let not_kept = |case| outcome(case, Kept::No { seen: seen.clone() });
+    let mut score = unfinished.checked;
+    let rest = unfinished.unchecked.iter().map(not_kept);
+    score.outcomes.extend(rest.inspect(&report));
+    score
+}
+
+fn outcome(case: &Case, kept: Kept) -> Outcome {
+    Outcome {
+        name: case.name,
+        section: case.section,
+        kept,
+        took_ms: 0,
+        left: Vec::new(),
     }
 }
 
 /// Data that all cases of a run share.
 struct Checker<'s> {
     directory: Directory,
+    watch: Watch<'s>,
     version: &'s Version,
     options: &'s Options,
     /// Whether all clients have the address 127.0.0.1, which real Nomad finds if it runs as a process.
@@ -106,60 +159,82 @@ struct Checker<'s> {
     run: String,
 }
 
-impl Checker<'_> {
+impl<'s> Checker<'s> {
+    async fn new(target: &'s dyn Target, version: &'s Version, options: &'s Options) -> Self {
+        Self {
+            time_scale: target.engine().time_scale,
+            directory: Directory::of(target),
+            watch: Watch::new(target),
+            version,
+            options,
+            share_an_address: !target.engine().simulated
+                && target.lacks(Capability::Isolate).await.is_some(),
+            run: uuid::Uuid::new_v4().simple().to_string()[..6].to_owned(),
+        }
+    }
+
+    /// Checks the cases. Returns the position of each with its outcome, which is `None` if it was not checked.
+    fn check_in_order<'c>(
+        &'c self,
+        cases: &[&'c Case],
+    ) -> impl Stream<Item = (usize, Option<Outcome>)> + 'c {
+        let cases = cases.iter().copied().enumerate();
+        let (background, others): (Vec<_>, Vec<_>) =
+            cases.partition(|(_, case)| case.in_background);
+        let (alone, together) = others.into_iter().partition(|(_, case)| case.alone);
+        let together = self.check_all(together, self.options.parallel.max(1));
+        let others = together.chain(self.check_all(alone, 1));
+        stream::select(self.check_all(background, usize::MAX), others)
+    }
+
     /// Checks these cases, this many at the same time.
     fn check_all<'c>(
         &'c self,
         cases: Vec<(usize, &'c Case)>,
         parallel: usize,
-    ) -> impl Stream<Item = (usize, Outcome)> + 'c {
-        let checks = cases.into_iter();
-        stream::iter(checks.map(|(number, case)| self.check(number, case)))
-            .buffer_unordered(parallel)
+    ) -> impl Stream<Item = (usize, Option<Outcome>)> + 'c {
+        let check = move |(number, case)| async move { (number, self.check(number, case).await) };
+        stream::iter(cases.into_iter().map(check)).buffer_unordered(parallel)
     }
 
-    async fn check(&self, number: usize, case: &Case) -> (usize, Outcome) {
-        let outcome = |kept, took: Duration, left| Outcome {
-            name: case.name,
-            section: case.section,
-            kept,
-            took_ms: took.as_millis(),
-            left,
-        };
+    /// Returns the reason if a law does not apply to this cluster.
+    fn exempt(&self, case: &Case) -> Option<String> {
         let address = (case.needs_own_addresses && self.share_an_address)
             .then(|| "only if each client has its own address, as in containers".to_owned());
-        if let Some(why) = case.exempt(self.version).or(address) {
-            return (
-                number,
-                outcome(Kept::Exempt { why }, Duration::ZERO, Vec::new()),
-            );
-        }
-        if self.options.interrupt.is_raised() {
-            let why = "interrupted".to_owned();
-            return (
-                number,
-                outcome(Kept::No { seen: why }, Duration::ZERO, Vec::new()),
-            );
+        let is_single = |role: &Role| self.directory.of_role(*role).count() == 1;
+        let single = case.needs_several.filter(is_single);
+        let single = single.map(|role| format!("only with more than one {role}"));
+        case.exempt(self.version).or(address).or(single)
+    }
+
+    async fn check(&self, number: usize, case: &Case) -> Option<Outcome> {
+        if let Some(why) = self.exempt(case) {
+            return Some(outcome(case, Kept::Exempt { why }));
         }
         let start = Instant::now();
-        let fixture = Arc::new(Fixture::new(
+        let fixture = Fixture::new(
             self.directory.clone(),
             self.version.clone(),
             self.options,
             self.time_scale,
             format!("conformance-{}-{number}", self.run),
-        ));
+        );
         let limit = CASE_MAX * self.options.patience;
         let checked = tokio::select! {
             biased;
-            () = self.options.interrupt.raised() => Err(Broken::new("interrupted")),
-            checked = tokio::time::timeout(limit, (case.check)(&fixture)) => match checked {
-                Ok(checked) => checked,
-                Err(_) => Err(Broken::new(format!("no result within {limit:?}"))),
-            },
+            () = self.options.interrupt.raised() => None,
+            () = self.watch.loses_one() => None,
+            checked = tokio::time::timeout(limit, (case.check)(&fixture)) => Some(
+                checked.unwrap_or_else(|_| Err(Broken::new(format!("no result within {limit:?}")))),
+            ),
         };
-        let took = start.elapsed();
-        let left = fixture.clean_up().await;
+        let took_ms = start.elapsed().as_millis();
+        let left = self.clean_up(&fixture).await?;
+        let checked = checked?;
+        // A failure says nothing about the law if an agent has ended.
+        if (checked.is_err() || !left.is_empty()) && !self.watch.all_run().await {
+            return None;
+        }
         let kept = match checked {
             Ok(()) => Kept::Yes,
             Err(Broken {
@@ -168,6 +243,22 @@ impl Checker<'_> {
             }) => Kept::NotSimulated { seen },
             Err(Broken { seen, .. }) => Kept::No { seen },
         };
-        (number, outcome(kept, took, left))
+        Some(Outcome {
+            took_ms,
+            left,
+            ..outcome(case, kept)
+        })
+    }
+
+    /// Cleans up after a case, and returns what is left. `None` if that takes too long after an agent has ended.
+    async fn clean_up(&self, fixture: &Fixture) -> Option<Vec<String>> {
+        let given_up = async {
+            self.watch.loses_one().await;
+            rest(LAST_CLEAN_UP_MAX).await;
+        };
+        tokio::select! {
+            left = fixture.clean_up() => Some(left),
+            () = given_up => None,
+        }
     }
 }

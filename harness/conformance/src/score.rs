@@ -23,9 +23,9 @@ pub enum Kept {
         /// The agent's answer.
         seen: String,
     },
-    /// The law does not apply to this version of Nomad.
+    /// The law does not apply to this version of Nomad, or to this cluster.
     Exempt {
-        /// The versions to which it applies.
+        /// Where it applies.
         why: String,
     },
 }
@@ -66,7 +66,7 @@ pub struct Counts {
     pub broken: usize,
     /// Laws about features that are not simulated.
     pub not_simulated: usize,
-    /// Laws that apply only to other versions.
+    /// Laws that apply only to other versions or clusters.
     pub exempt: usize,
 }
 
@@ -103,9 +103,9 @@ impl Score {
         counts.kept == counts.binding() && self.outcomes.iter().all(|one| one.left.is_empty())
     }
 
-    /// Returns a text with the broken laws and the score of each section.
+    /// Returns lines about the laws that are not kept, and about what was left behind.
     #[must_use]
-    pub fn text(&self) -> String {
+    pub fn problems(&self) -> String {
         let mut text = Lines::default();
         for one in &self.outcomes {
             let (word, seen) = match &one.kept {
@@ -121,6 +121,13 @@ impl Score {
             let line = writeln!(text, "left behind by {}: {}", one.name, one.left.join("; "));
             line.expect("writing to a string cannot fail");
         }
+        text.into_text()
+    }
+
+    /// Returns a text with the broken laws and the score of each section.
+    #[must_use]
+    pub fn text(&self) -> String {
+        let mut text = Lines::default();
         for (section, counts) in self.sections() {
             let line = writeln!(
                 text,
@@ -130,7 +137,7 @@ impl Score {
             );
             line.expect("writing to a string cannot fail");
         }
-        text.into_text() + &self.sentence()
+        self.problems() + &text.into_text() + &self.sentence()
     }
 
     /// Returns the score in one line, with the name of the program.
@@ -138,7 +145,7 @@ impl Score {
     pub fn sentence(&self) -> String {
         let counts = self.counts();
         format!(
-            "{}: keeps {} of {} laws of Nomad {}; {} broken, {} not simulated ({} only for other versions)",
+            "{}: keeps {} of {} laws of Nomad {}; {} broken, {} not simulated ({} do not apply)",
             self.engine.label(),
             counts.kept,
             counts.binding(),

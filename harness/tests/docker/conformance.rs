@@ -10,6 +10,7 @@ crate::tests! {
     every_law_that_the_simulator_breaks_is_documented: [Agents],
     every_documented_law_exists: [],
     every_law_holds_on_nomad_itself: [Docker, Nomad],
+    the_first_line_names_an_agent_that_ended_and_the_cause: [Agents],
 }
 
 const DOCUMENT: &str = include_str!("../../../docs/simulator.md");
@@ -99,4 +100,42 @@ async fn every_law_holds_on_nomad_itself() {
         "{others:#?}"
     );
     assert!(kept.len() > 4 * others.len(), "{others:#?}");
+}
+
+async fn the_first_line_names_an_agent_that_ended_and_the_cause() {
+    let sandbox = Sandbox::without_docker().await;
+    let cluster = sandbox
+        .builder()
+        .servers(1)
+        .clients(1)
+        .start()
+        .await
+        .unwrap();
+    let target = cluster.target();
+    // An agent ends if it cannot read its authority at a reload.
+    let client = &target.agents()[1].name;
+    target.give_authorities(client, "damaged").await.unwrap();
+    target.reload(client).await.unwrap();
+    let command = ["conformance", "--on", target.name()];
+    let (code, out, err) = sandbox.run(&command).await;
+    let (_, json, _) = sandbox
+        .run(&[&command[..], &["--format", "json"]].concat())
+        .await;
+    cluster.tear_down().await.unwrap();
+    assert_eq!(code, 31, "{out}\n{err}");
+    let first = out.lines().next().unwrap();
+    assert!(first.starts_with("inconclusive: `client-1`"), "{out}");
+    assert!(
+        first.contains("exit code 1") && first.contains("TLS"),
+        "{out}"
+    );
+    assert!(
+        out.contains(" 0 broken") && out.lines().count() < 20,
+        "{out}"
+    );
+    let json: serde_json::Value = serde_json::from_str(&json).unwrap();
+    assert!(
+        json["not_checked"].as_array().unwrap().len() > 400,
+        "{json}"
+    );
 }

@@ -413,7 +413,7 @@ impl DockerCluster {
     }
 
     /// Returns the error for an agent that has ended, with the end of its log.
-    async fn ended(&self, agent: &AgentName, code: i64) -> LifecycleError {
+    pub async fn ended(&self, agent: &AgentName, code: i64) -> LifecycleError {
         let container = self.container(agent);
         // The engine may not have written the last lines yet.
         drop(self.docker.wait_container(container).await);

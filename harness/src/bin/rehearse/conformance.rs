@@ -3,14 +3,14 @@
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use nomad_harness::conformance::{self, Case, Kept, Outcome, Score};
+use nomad_harness::conformance::{self, Case, Kept, Outcome, Score, Unfinished};
 use nomad_harness::docker::DockerEngine;
 use nomad_harness::progress::Progress;
 use nomad_harness::runner::Interrupt;
-use nomad_harness::target::Target as _;
 use nomad_harness::target::docker::{
     DockerCluster, Options as UpOptions, UpError, bring_up, tear_down,
 };
+use nomad_harness::target::{AgentState, Target as _};
 use semver::Version;
 use serde::Serialize;
 
@@ -25,12 +25,16 @@ use super::view::View;
 
 /// Exit code when a law was broken.
 const BROKEN: u8 = 30;
+/// Exit code when an agent ended.
+const INCONCLUSIVE: u8 = 31;
+/// Exit code after an interrupt.
+const INTERRUPTED: u8 = 130;
 
 /// Check whether a cluster behaves like Nomad, with more than 450 laws about its API and scheduling.
 ///
 /// A law is a statement that must hold on every Nomad cluster. `docs/nomad-facts.md` explains the
 /// topics. If a simulated agent answers HTTP 501, the law counts as broken. Exit code: 0 if no law
-/// is broken, otherwise 30.
+/// is broken, 30 if one is, 31 if an agent ended before all were checked.
 #[derive(clap::Args)]
 pub struct Args {
     /// Only laws whose name or topic contains this text. May be repeated.
@@ -71,27 +75,21 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         let _lock = context.root().lock(name)?;
         // The cluster is kept, so after an interrupt the running checks must clean up.
         let interrupt = runs::interrupt();
-        let score = check(&args, context, &cluster, &cases, interrupt.clone()).await?;
-        return Ok(match interrupt.is_raised() {
-            true => ExitCode::from(130),
-            false => show(&score, context.format),
-        });
+        let end = check(&args, context, &cluster, &cases, interrupt).await?;
+        return Ok(end.show(context.format));
     }
     let name = format!("conformance-{:08x}", rand::random::<u32>());
     let docker = args.target.engine(context).await?;
     let cluster = create(&args, context, &name, docker.clone()).await?;
     // Prevents other commands from using the cluster. `tear_down` takes the lock itself.
     let lock = context.root().lock(&name)?;
-    let score = tokio::select! {
-        score = check(&args, context, &cluster, &cases, Interrupt::never()) => Some(score),
-        () = signals::interrupted() => None,
+    let end = tokio::select! {
+        end = check(&args, context, &cluster, &cases, Interrupt::never()) => end,
+        () = signals::interrupted() => Ok(End::Interrupted),
     };
     drop((cluster, lock));
     tear_down(&name, docker.as_ref(), &context.root(), &Progress::silent()).await?;
-    match score {
-        Some(score) => Ok(show(&score?, context.format)),
-        None => Ok(ExitCode::from(130)),
-    }
+    Ok(end?.show(context.format))
 }
 
 /// Creates the cluster.
@@ -127,7 +125,7 @@ async fn check(
     cluster: &DockerCluster,
     cases: &[Case],
     interrupt: Interrupt,
-) -> Result<Score, Failure> {
+) -> Result<End, Failure> {
     let engine = cluster.engine();
     let version: Version = engine.version.parse().map_err(|_| {
         let text = format!("invalid Nomad version `{}`", engine.version);
@@ -151,7 +149,91 @@ async fn check(
             output::progress(&line);
         }
     };
-    Ok(conformance::run(cluster, cases, &version, &options, print).await)
+    match conformance::check(cluster, cases, &version, &options, print).await {
+        Ok(score) => Ok(End::Finished(score)),
+        Err(unfinished) => Ok(End::early(*unfinished, cluster, args.on.is_some()).await),
+    }
+}
+
+/// How the suite ended.
+enum End {
+    Finished(Score),
+    Inconclusive(Inconclusive),
+    Interrupted,
+}
+
+/// The result if an agent no longer runs.
+#[derive(Serialize)]
+struct Inconclusive {
+    /// The agent and the cause in the first line, then the end of its log.
+    inconclusive: String,
+    #[serde(flatten)]
+    checked: Score,
+    not_checked: Vec<&'static str>,
+    /// The name of the cluster, unless it is removed.
+    #[serde(skip)]
+    kept_cluster: Option<String>,
+}
+
+impl End {
+    /// Reads why the suite did not finish. The cluster must still exist.
+    async fn early(unfinished: Unfinished, cluster: &DockerCluster, is_kept: bool) -> Self {
+        let Some((agent, state)) = &unfinished.agent else {
+            return Self::Interrupted;
+        };
+        let called = cluster.called(agent);
+        Self::Inconclusive(Inconclusive {
+            inconclusive: match state {
+                AgentState::Exited {
+                    oom_killed: true, ..
+                } => format!("{called} was killed, because there was no memory left"),
+                AgentState::Exited { code, .. } => cluster.ended(agent, *code).await.to_string(),
+                AgentState::Paused => format!("{called} is paused"),
+                AgentState::Gone | AgentState::Running => format!("{called} no longer exists"),
+            },
+            checked: unfinished.checked,
+            not_checked: unfinished.unchecked.iter().map(|case| case.name).collect(),
+            kept_cluster: is_kept.then(|| cluster.name().to_owned()),
+        })
+    }
+
+    fn show(&self, format: Format) -> ExitCode {
+        match (self, format) {
+            (Self::Finished(score), Format::Json) => output::json(score),
+            (Self::Finished(score), Format::Text) => output::text(&score.text()),
+            (Self::Inconclusive(result), Format::Json) => output::json(result),
+            (Self::Inconclusive(result), Format::Text) => output::text(&result.text()),
+            (Self::Interrupted, _) => {}
+        }
+        ExitCode::from(match self {
+            Self::Finished(score) if score.is_full() => 0,
+            Self::Finished(_) => BROKEN,
+            Self::Inconclusive(_) => INCONCLUSIVE,
+            Self::Interrupted => INTERRUPTED,
+        })
+    }
+}
+
+impl Inconclusive {
+    fn text(&self) -> String {
+        let counts = self.checked.counts();
+        let mut text = format!(
+            "inconclusive: {}\n{}{}: {} laws not checked; before that, {} kept, {} broken, {} not simulated",
+            self.inconclusive,
+            self.checked.problems(),
+            self.checked.engine.label(),
+            self.not_checked.len(),
+            counts.kept,
+            counts.broken,
+            counts.not_simulated,
+        );
+        if let Some(name) = &self.kept_cluster {
+            text.push_str(&format!(
+                "\nJobs and settings of the suite may be left on the cluster.\n  hint: rehearse status {name}"
+            ));
+        }
+        text
+    }
 }
 
 /// Returns the line that is printed as soon as a law was checked.
@@ -164,18 +246,6 @@ fn line(outcome: &Outcome) -> Option<String> {
     };
     let took = outcome.took_ms;
     Some(format!("{word:>13}  {} ({took} ms)", outcome.name))
-}
-
-fn show(score: &Score, format: Format) -> ExitCode {
-    match format {
-        Format::Json => output::json(score),
-        Format::Text => output::text(&score.text()),
-    }
-    if score.is_full() {
-        ExitCode::SUCCESS
-    } else {
-        ExitCode::from(BROKEN)
-    }
 }
 
 /// A law in the output of `--list`.
