@@ -21,6 +21,7 @@ pub(super) const CASES: &[Case] = &[
     law!(anonymous_requests_cannot_list_jobs_nodes_or_tokens),
     law!(an_unknown_token_is_refused),
     law!(a_client_token_needs_a_policy),
+    law!(a_token_may_name_a_policy_that_does_not_exist),
     law!(a_management_token_has_no_policy),
     law!(a_token_is_client_or_management),
     law!(a_new_token_has_an_accessor_and_a_secret),
@@ -115,6 +116,12 @@ async fn a_client_token_needs_a_policy(fixture: &Fixture) -> Law {
         .put("acl/token", &body)
         .await?
         .refused(400, "client token missing policies")
+}
+
+async fn a_token_may_name_a_policy_that_does_not_exist(fixture: &Fixture) -> Law {
+    let body = json!({ "Type": "client", "Policies": [fixture.named("none")] });
+    let token = fixture.token(&body).await?;
+    denied(&with_token_of(fixture, &token)?, get("jobs")).await
 }
 
 async fn a_management_token_has_no_policy(fixture: &Fixture) -> Law {

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, items, missing_keys, texts};
-use super::case::{Case, Law, ensure, law};
+use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use crate::nomad::Exchange;
 use crate::spec::Role;
@@ -22,7 +22,7 @@ pub(super) const CASES: &[Case] = &[
     law!(reading_an_agent_needs_the_right_to_read_agents),
     law!(only_clients_list_their_servers),
     law!(joining_needs_an_address),
-    law!(joining_a_member_again_joins_one),
+    law!(joining_a_member_again_joins_one).needs_several(Role::Server),
     law!(forcing_a_member_to_leave_needs_its_name),
     law!(metrics_are_gauges_counters_and_samples),
     law!(prometheus_metrics_are_refused_unless_configured),
@@ -50,6 +50,7 @@ async fn all_servers_are_members_and_alive(fixture: &Fixture) -> Law {
 
 async fn a_members_tags_are_strings_with_its_role_and_location(fixture: &Fixture) -> Law {
     let members = fixture.read("agent/members").await?;
+    ensure!(!items(&members["Members"]).is_empty(), "got {members}");
     for member in items(&members["Members"]) {
         let tags = &member["Tags"];
         let keys = [
@@ -86,7 +87,7 @@ async fn a_client_gets_the_members_from_a_server(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn of_role(fixture: &Fixture, role: Role) -> Result<Value, super::case::Broken> {
+async fn of_role(fixture: &Fixture, role: Role) -> Result<Value, Broken> {
     let request = Exchange::new("GET", "agent/self");
     fixture.first(role)?.api.exchange(&request).await?.value()
 }
@@ -262,10 +263,8 @@ async fn joining_needs_an_address(fixture: &Fixture) -> Law {
 }
 
 async fn joining_a_member_again_joins_one(fixture: &Fixture) -> Law {
-    let servers: Vec<_> = fixture.directory.servers().collect();
-    let Some(other) = servers.get(1) else {
-        return Ok(());
-    };
+    let other = fixture.directory.servers().nth(1);
+    let other = other.ok_or_else(|| Broken::new("there is no second server"))?;
     let path = format!("agent/join?address={}", other.info.address);
     let joined = fixture.write(&path, &json!({})).await?;
     ensure!(joined["num_joined"] == 1, "got {joined}");
@@ -281,12 +280,13 @@ async fn forcing_a_member_to_leave_needs_its_name(fixture: &Fixture) -> Law {
 }
 
 async fn metrics_are_gauges_counters_and_samples(fixture: &Fixture) -> Law {
-    let metrics = fixture.read("metrics").await?;
+    // They are those of the last interval, which may be empty just after the start.
+    let has_gauges = |metrics: &Value| !items(&metrics["Gauges"]).is_empty();
+    let metrics = fixture.wait_for("gauges", "metrics", has_gauges).await?;
     let keys = ["Timestamp", "Gauges", "Points", "Counters", "Samples"];
     let lacking = missing_keys(&metrics, &keys);
     ensure!(lacking.is_empty(), "the metrics do not have {lacking:?}");
     let gauges = items(&metrics["Gauges"]);
-    ensure!(!gauges.is_empty(), "no gauges");
     let named = gauges.iter().all(|gauge| {
         let name = gauge["Name"].as_str().unwrap_or_default();
         name.starts_with("nomad.") && gauge["Value"].is_number()

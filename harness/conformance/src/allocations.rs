@@ -219,6 +219,8 @@ async fn stopping_an_allocation_needs_the_right(fixture: &Fixture) -> Law {
 
 async fn a_stopped_task_gets_an_interrupt_and_exits_with_0(fixture: &Fixture) -> Law {
     let (job, id) = one(fixture).await?;
+    // The web server handles signals before it prints its first line.
+    fixture.wait_output(&id).await?;
     fixture
         .delete(&format!("job/{}", sample_jobs::id(&job)))
         .await?

@@ -1,6 +1,8 @@
 //! Checks of HTTP answers: status, text, JSON.
 
 use serde_json::Value;
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
 
 use super::case::{Broken, Law};
 use crate::nomad::Answer;
@@ -100,4 +102,10 @@ pub(super) fn items(list: &Value) -> &[Value] {
 pub(super) fn missing_keys<'k>(object: &Value, keys: &[&'k str]) -> Vec<&'k str> {
     let absent = |key: &&&str| object.get(**key).is_none();
     keys.iter().filter(absent).copied().collect()
+}
+
+/// Parses a time in RFC 3339.
+pub(super) fn moment(text: &Value) -> Result<OffsetDateTime, Broken> {
+    let read = OffsetDateTime::parse(text.as_str().unwrap_or_default(), &Rfc3339);
+    read.map_err(|_| Broken::new(format!("expected a time, got {text}")))
 }

@@ -9,6 +9,7 @@ use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 use crate::nomad::Answer;
+use crate::poll::rest;
 
 const SECTION: &str = "Blocking queries";
 
@@ -31,6 +32,9 @@ pub(super) const CASES: &[Case] = &[
 /// How late an answer may be on a busy machine.
 const SLACK: Duration = Duration::from_secs(5);
 
+/// How long a query waits before its object is changed. If it arrives after the change, its law is still kept.
+const HEAD_START: Duration = Duration::from_millis(300);
+
 fn index(answer: &Answer) -> u64 {
     let text = answer.header("x-nomad-index").unwrap_or_default();
     text.parse().unwrap_or(0)
@@ -48,6 +52,51 @@ async fn settled(fixture: &Fixture, job: &Value) -> Result<u64, Broken> {
     let waits = |job: &Value| job["Status"] == status;
     fixture.wait_for("a job that waits", &path, waits).await?;
     Ok(index(&fixture.get(&path).await?))
+}
+
+/// Follows a path with blocking queries while a change is made, until an answer shows the change. Each answer must have
+/// a higher index, and come before the wait is over. `path` ends with `?` or `&`.
+async fn wakes<T>(
+    fixture: &Fixture,
+    path: &str,
+    change: impl Future<Output = Result<T, Broken>>,
+    shows_change: impl Fn(u16, &Value) -> bool,
+) -> Law {
+    let shows = |answer: &Answer| {
+        let body = serde_json::from_slice(&answer.body).unwrap_or_default();
+        shows_change(answer.status, &body)
+    };
+    let before = fixture.get(path).await?;
+    ensure!(
+        !shows(&before),
+        "it is already changed: {:.200}",
+        before.text()
+    );
+    let following = async {
+        let mut known = index(&before).max(1);
+        loop {
+            let start = Instant::now();
+            let answer = fixture
+                .get(&format!("{path}index={known}&wait=30s"))
+                .await?;
+            let (took, now) = (start.elapsed(), index(&answer));
+            ensure!(
+                now > known,
+                "after {took:?}, the index is {now}; it was {known}"
+            );
+            ensure!(took < Duration::from_secs(30), "it took {took:?}");
+            if shows(&answer) {
+                return Ok(());
+            }
+            // Other changes of the same table may also end a query.
+            known = now;
+        }
+    };
+    let changing = async {
+        rest(HEAD_START).await;
+        change.await
+    };
+    tokio::try_join!(following, changing).map(drop)
 }
 
 async fn index_0_is_answered_at_once(fixture: &Fixture) -> Law {
@@ -82,18 +131,11 @@ async fn without_a_change_the_answer_comes_after_the_wait(fixture: &Fixture) -> 
 
 async fn a_change_ends_the_wait_of_its_object(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::waiting(fixture, "web");
-    let index = settled(fixture, &job).await?;
-    let path = format!("job/{}?index={index}&wait=30s", sample_jobs::id(&job));
+    settled(fixture, &job).await?;
+    let path = format!("job/{}?", sample_jobs::id(&job));
     job["Priority"] = json!(77);
-    let start = Instant::now();
-    let (seen, written) = tokio::join!(fixture.get(&path), fixture.register(&job));
-    written?;
-    let (seen, took) = (seen?, start.elapsed());
-    ensure!(self::index(&seen) > index, "the index did not rise");
-    let seen = seen.value()?;
-    ensure!(seen["Priority"] == 77, "got priority {}", seen["Priority"]);
-    ensure!(took < Duration::from_secs(20), "it took {took:?}");
-    Ok(())
+    let changed = |_, job: &Value| job["Priority"] == 77;
+    wakes(fixture, &path, fixture.register(&job), changed).await
 }
 
 async fn a_change_of_another_job_does_not_change_the_answer(fixture: &Fixture) -> Law {
@@ -112,86 +154,41 @@ async fn a_change_of_another_job_does_not_change_the_answer(fixture: &Fixture) -
 
 async fn registering_the_job_ends_the_wait(fixture: &Fixture) -> Law {
     let job = sample_jobs::waiting(fixture, "web");
-    let path = format!("job/{}", sample_jobs::id(&job));
-    let before = fixture.get(&path).await?.status(404)?;
-    let waiting = format!("{path}?index={}&wait=5s", index(&before));
-    let start = Instant::now();
-    fixture.register(&job).await?;
-    // Other changes may also end the query, so repeat it until the job is in the list.
-    loop {
-        let answer = fixture.get(&waiting).await?;
-        if answer.status == 200 {
-            return Ok(());
-        }
-        ensure!(start.elapsed() < SLACK * 3, "it is not seen");
-    }
+    let path = format!("job/{}?", sample_jobs::id(&job));
+    let exists = |status, _: &Value| status == 200;
+    wakes(fixture, &path, fixture.register(&job), exists).await
 }
 
 async fn purging_the_job_ends_the_wait(fixture: &Fixture) -> Law {
     let job = sample_jobs::waiting(fixture, "web");
-    let index = settled(fixture, &job).await?;
-    let path = format!("job/{}", sample_jobs::id(&job));
-    let waiting = format!("{path}?index={index}&wait=30s");
-    let purge = format!("{path}?purge=true");
-    let (seen, gone) = tokio::join!(fixture.get(&waiting), fixture.delete(&purge));
-    gone?.success()?;
-    seen?.refused(404, "job not found")
+    settled(fixture, &job).await?;
+    let id = sample_jobs::id(&job);
+    let (path, is_gone) = (format!("job/{id}?"), |status, _: &Value| status == 404);
+    wakes(fixture, &path, fixture.purge("default", id), is_gone).await
 }
 
 async fn a_new_allocation_ends_the_wait_of_its_jobs_list(fixture: &Fixture) -> Law {
     let job = sample_jobs::batch(fixture, "once", 0);
-    let path = format!("job/{}/allocations", sample_jobs::id(&job));
-    let before = index(&fixture.get(&path).await?.status(200)?);
-    fixture.register(&job).await?;
-    let mut known = before;
-    let start = Instant::now();
-    loop {
-        let answer = fixture
-            .get(&format!("{path}?index={known}&wait=10s"))
-            .await?;
-        known = index(&answer);
-        if !items(&answer.value()?).is_empty() {
-            break;
-        }
-        ensure!(start.elapsed() < SLACK * 4, "no allocation is seen");
-    }
-    ensure!(known > before, "the index did not rise");
-    Ok(())
+    let path = format!("job/{}/allocations?", sample_jobs::id(&job));
+    let placed = |_, allocs: &Value| !items(allocs).is_empty();
+    wakes(fixture, &path, fixture.register(&job), placed).await
 }
 
 async fn an_evaluations_end_ends_its_wait(fixture: &Fixture) -> Law {
-    let reply = fixture
-        .register(&sample_jobs::batch(fixture, "once", 0))
-        .await?;
-    let id = reply["EvalID"].as_str().unwrap_or_default();
-    let (mut known, start) = (1, Instant::now());
-    loop {
-        let answer = fixture
-            .get(&format!("evaluation/{id}?index={known}&wait=10s"))
-            .await?;
-        known = index(&answer);
-        if answer.value()?["Status"] == "complete" {
-            return Ok(());
-        }
-        ensure!(start.elapsed() < SLACK * 4, "it is not complete");
-    }
+    let mut job = sample_jobs::waiting(fixture, "web");
+    let eval = fixture.evaluate(&job).await?;
+    let blocked = eval["BlockedEval"].as_str().unwrap_or_default();
+    let path = format!("evaluation/{blocked}?");
+    job["Constraints"] = json!(null);
+    let ended = |status, eval: &Value| status == 200 && eval["Status"] != "blocked";
+    wakes(fixture, &path, fixture.register(&job), ended).await
 }
 
 async fn a_list_of_jobs_waits_too(fixture: &Fixture) -> Law {
     let job = sample_jobs::waiting(fixture, "web");
-    let prefix = fixture.named("");
-    let mut known = index(&fixture.get(&format!("jobs?prefix={prefix}")).await?);
-    fixture.register(&job).await?;
-    let start = Instant::now();
-    loop {
-        let path = format!("jobs?prefix={prefix}&index={known}&wait=10s");
-        let answer = fixture.get(&path).await?;
-        known = index(&answer);
-        if items(&answer.value()?).len() == 1 {
-            return Ok(());
-        }
-        ensure!(start.elapsed() < SLACK * 4, "the job is not seen");
-    }
+    let path = format!("jobs?prefix={}&", fixture.named(""));
+    let listed = |_, jobs: &Value| items(jobs).len() == 1;
+    wakes(fixture, &path, fixture.register(&job), listed).await
 }
 
 async fn an_index_must_be_a_number(fixture: &Fixture) -> Law {

@@ -2,11 +2,11 @@
 
 use serde_json::{Value, json};
 
-use super::answer::{Expect as _, items};
+use super::answer::{Expect as _, items, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
-use crate::nomad::Answer;
+use crate::nomad::{Answer, segment};
 
 const SECTION: &str = "Parameterized and periodic jobs";
 
@@ -29,6 +29,7 @@ pub(super) const CASES: &[Case] = &[
     law!(an_invalid_cron_expression_is_refused),
     law!(a_periodic_job_has_a_time_zone),
     law!(a_plan_shows_the_next_launch),
+    law!(a_filter_finds_the_jobs_that_create_others).since(1, 11, 3),
 ];
 
 fn parameterized(fixture: &Fixture, payload: &str) -> Value {
@@ -109,7 +110,7 @@ async fn a_dispatched_job_is_evaluated_from_the_start(fixture: &Fixture) -> Law 
     let reply = child(fixture, &job, json!({ "Meta": { "must": "1" } })).await?;
     let (job, eval) = (&reply["JobCreateIndex"], &reply["EvalCreateIndex"]);
     ensure!(
-        job == eval,
+        job.is_u64() && job == eval,
         "the job has the index {job}, its evaluation {eval}"
     );
     Ok(())
@@ -300,4 +301,29 @@ async fn a_periodic_job_has_a_time_zone(fixture: &Fixture) -> Law {
         .put("jobs", &json!({ "Job": job }))
         .await?
         .refused(500, "Atlantis/Capital")
+}
+
+/// The first two filters are those of `nomad job dispatch` and `nomad job periodic force`.
+async fn a_filter_finds_the_jobs_that_create_others(fixture: &Fixture) -> Law {
+    let (parent, clock) = (parameterized(fixture, "optional"), periodic(fixture));
+    let plain = sample_jobs::waiting(fixture, "web");
+    for job in [&parent, &clock, &plain] {
+        fixture.register(job).await?;
+    }
+    child(fixture, &parent, json!({ "Meta": { "must": "1" } })).await?;
+    for (filter, job) in [
+        (r#"ParentID == "" and ParameterizedJob is not nil"#, &parent),
+        ("Periodic is not nil", &clock),
+        ("Periodic is nil and ParameterizedJob is nil", &plain),
+    ] {
+        let path = format!(
+            "jobs?prefix={}&filter={}",
+            fixture.named(""),
+            segment(filter)
+        );
+        let found = fixture.read(&path).await?;
+        let ids = texts(&found, "ID");
+        ensure!(ids == [sample_jobs::id(job)], "`{filter}` finds {ids:?}");
+    }
+    Ok(())
 }

@@ -8,6 +8,8 @@ use super::fixture::Fixture;
 use super::sample_jobs;
 use crate::directory::Entry;
 use crate::nomad::Exchange;
+use crate::poll::Look;
+use crate::spec::Role;
 
 const SECTION: &str = "Leader and followers";
 
@@ -17,7 +19,7 @@ pub(super) const CASES: &[Case] = &[
     law!(a_write_returns_its_index),
     law!(every_agent_accepts_writes),
     law!(a_write_is_seen_by_a_read_of_any_server),
-    law!(a_follower_answers_stale_reads_itself),
+    law!(a_follower_answers_stale_reads_itself).needs_several(Role::Server),
     law!(the_leaders_answer_is_not_stale),
     law!(indexes_never_go_down),
     law!(an_objects_index_is_that_of_its_write),
@@ -73,11 +75,16 @@ async fn a_write_returns_its_index(fixture: &Fixture) -> Law {
 }
 
 async fn every_agent_accepts_writes(fixture: &Fixture) -> Law {
-    let job = sample_jobs::waiting(fixture, "web");
+    let mut job = sample_jobs::waiting(fixture, "web");
+    let path = format!("job/{}", sample_jobs::id(&job));
     fixture.purge_at_end(sample_jobs::id(&job));
-    let request = Exchange::new("PUT", "jobs").json(&json!({ "Job": job }));
     for entry in fixture.directory.all() {
-        entry.api.exchange(&request).await?.value()?;
+        let agent = entry.info.name.as_str();
+        job["Meta"] = json!({ "agent": agent });
+        let request = Exchange::new("PUT", "jobs").json(&json!({ "Job": job }));
+        entry.api.exchange(&request).await?.success()?;
+        let seen = &fixture.read(&path).await?["Meta"];
+        ensure!(seen["agent"] == agent, "after a write at `{agent}`: {seen}");
     }
     Ok(())
 }
@@ -104,11 +111,22 @@ async fn a_write_is_seen_by_a_read_of_any_server(fixture: &Fixture) -> Law {
 async fn a_follower_answers_stale_reads_itself(fixture: &Fixture) -> Law {
     let leader = leader(fixture).await?;
     let mut others = fixture.directory.servers();
-    let Some(follower) = others.find(|one| one.info.name != leader.info.name) else {
-        return Ok(());
-    };
+    let follower = others.find(|one| one.info.name != leader.info.name);
+    let follower = follower.ok_or_else(|| Broken::new("there is no follower"))?;
     let request = Exchange::new("GET", "nodes?stale");
-    let answer = follower.api.exchange(&request).await?.status(200)?;
+    // An answer of the leader is always 0 ms old. That of a follower only sometimes.
+    let look = || async {
+        match follower.api.exchange(&request).await {
+            Ok(answer) if answer.header("x-nomad-lastcontact") == Some("0") => {
+                Look::NotYet("it is 0 ms old".to_owned())
+            }
+            answer => Look::Done(answer.map_err(Broken::from)),
+        }
+    };
+    let answer = fixture
+        .until("an answer with an age", look)
+        .await?
+        .status(200)?;
     let contact = answer.header("x-nomad-lastcontact").unwrap_or_default();
     let age: u64 = contact.parse().unwrap_or(u64::MAX);
     ensure!(age < 10_000, "it is {contact} ms old");
@@ -146,6 +164,7 @@ async fn an_objects_index_is_that_of_its_write(fixture: &Fixture) -> Law {
         .read(&format!("job/{}", sample_jobs::id(&job)))
         .await?;
     let written = &reply["JobModifyIndex"];
+    ensure!(written.is_u64(), "got {reply}");
     ensure!(seen["JobModifyIndex"] == *written, "{reply}, {seen}");
     ensure!(seen["CreateIndex"] == *written, "{reply}, {seen}");
     ensure!(

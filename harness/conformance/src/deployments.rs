@@ -1,14 +1,16 @@
 //! Deployments of service and system jobs.
 
+use std::time::Duration;
+
 use semver::Version;
 use serde_json::{Value, json};
-use time::OffsetDateTime;
-use time::format_description::well_known::Rfc3339;
 
-use super::answer::{Expect as _, items, missing_keys, texts};
+use super::answer::{Expect as _, items, missing_keys, moment, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
+use crate::poll::throughout;
+use crate::spec::Role;
 
 const SECTION: &str = "Deployments";
 
@@ -29,6 +31,8 @@ pub(super) const CASES: &[Case] = &[
     law!(a_deployment_can_be_failed),
     law!(a_terminal_deployment_is_not_changed),
     law!(a_paused_deployment_places_nothing_until_it_resumes),
+    law!(a_paused_deployment_misses_its_progress_deadline).until(2, 0, 1),
+    law!(a_paused_deployment_outlasts_its_progress_deadline).since(2, 0, 1),
     law!(canaries_wait_for_promotion),
     law!(promotion_replaces_the_rest),
     law!(healthy_canaries_are_promoted_with_auto_promote),
@@ -44,7 +48,9 @@ pub(super) const CASES: &[Case] = &[
     law!(a_deployment_has_its_creation_time).since(1, 9, 3),
     law!(a_system_job_has_no_deployment).until(1, 11, 0),
     law!(a_system_job_is_deployed_to_every_node).since(1, 11, 0),
-    law!(a_changed_system_job_is_rolled_out_one_by_one).since(1, 11, 0),
+    law!(a_changed_system_job_is_rolled_out_one_by_one)
+        .needs_several(Role::Client)
+        .since(1, 11, 0),
 ];
 
 fn update(job: &mut Value, changes: &[(&str, Value)]) {
@@ -338,15 +344,12 @@ async fn stopping_the_job_cancels_the_deployment(fixture: &Fixture) -> Law {
     ends(fixture, &deployment, "cancelled", words).await
 }
 
-fn moment(text: &Value) -> Result<OffsetDateTime, Broken> {
-    let read = OffsetDateTime::parse(text.as_str().unwrap_or_default(), &Rfc3339);
-    read.map_err(|_| Broken::new(format!("expected a time, got {text}")))
-}
-
 async fn no_allocation_is_healthy_before_its_time(fixture: &Fixture) -> Law {
     let job = deployed(fixture, &[("MinHealthyTime", json!(2_000_000_000_u64))]).await?;
     let path = format!("job/{}/allocations", sample_jobs::id(&job));
-    for stub in items(&fixture.read(&path).await?) {
+    let allocs = fixture.read(&path).await?;
+    ensure!(items(&allocs).len() == 2, "got {allocs}");
+    for stub in items(&allocs) {
         let began = moment(&stub["TaskStates"]["main"]["StartedAt"])?;
         let healthy = moment(&stub["DeploymentStatus"]["Timestamp"])?;
         let after = (healthy - began).as_seconds_f64();
@@ -410,29 +413,85 @@ async fn a_terminal_deployment_is_not_changed(fixture: &Fixture) -> Law {
     Ok(())
 }
 
+async fn pause(fixture: &Fixture, deployment: &Value, paused: bool) -> Law {
+    let body = json!({ "Pause": paused });
+    let answer = change(fixture, "pause", name(deployment), body).await?;
+    answer.success()
+}
+
 async fn a_paused_deployment_places_nothing_until_it_resumes(fixture: &Fixture) -> Law {
-    let job = deployed(fixture, &[("MinHealthyTime", json!(2_000_000_000_u64))]).await?;
-    fixture.register(&sample_jobs::changed(&job, "new")).await?;
+    let job = deployed(fixture, &[]).await?;
+    // With manual health, the deployment cannot continue before it is paused.
+    let mut next = sample_jobs::changed(&job, "new");
+    update(&mut next, &[("HealthCheck", json!("manual"))]);
+    fixture.register(&next).await?;
     let running = newest(fixture, &job, 1, "running").await?;
-    let id = name(&running).to_owned();
-    change(fixture, "pause", &id, json!({ "Pause": true }))
-        .await?
-        .success()?;
+    pause(fixture, &running, true).await?;
     ends(fixture, &running, "paused", "Deployment is paused").await?;
-    let path = format!("deployment/{id}");
-    // The first allocation becomes healthy, but the second must not be placed.
-    let healthy = |one: &Value| one["TaskGroups"]["web"]["HealthyAllocs"] == 1;
-    fixture
-        .wait_for("one that is healthy", &path, healthy)
-        .await?;
-    let allocs = fixture
-        .read(&format!("deployment/allocations/{id}"))
-        .await?;
+    let path = format!("deployment/allocations/{}", name(&running));
+    let first = fixture.read(&path).await?;
+    let body = json!({ "HealthyAllocationIDs": [first[0]["ID"]] });
+    let reply = change(fixture, "allocation-health", name(&running), body).await?;
+    // Without the pause, this evaluation would place the second allocation.
+    fixture.wait_evaluated(&reply.value()?).await?;
+    let allocs = fixture.read(&path).await?;
     ensure!(items(&allocs).len() == 1, "got {allocs}");
-    change(fixture, "pause", &id, json!({ "Pause": false }))
-        .await?
-        .success()?;
-    newest(fixture, &job, 1, "successful").await.map(drop)
+    pause(fixture, &running, false).await?;
+    let both = |allocs: &Value| items(allocs).len() == 2;
+    fixture
+        .wait_for("a second allocation", &path, both)
+        .await
+        .map(drop)
+}
+
+/// The progress deadline of a paused deployment, in seconds. It must be paused before that.
+const PAUSED_DEADLINE: u64 = 12;
+
+/// Returns a paused deployment that cannot make progress.
+async fn paused_without_progress(fixture: &Fixture) -> Result<Value, Broken> {
+    let mut job = sample_jobs::service(fixture, "web");
+    let changes = [
+        ("HealthCheck", json!("manual")),
+        (
+            "HealthyDeadline",
+            json!(fixture.lasting(PAUSED_DEADLINE - 1)),
+        ),
+        ("ProgressDeadline", json!(fixture.lasting(PAUSED_DEADLINE))),
+    ];
+    update(&mut job, &changes);
+    fixture.register(&job).await?;
+    let running = newest(fixture, &job, 0, "running").await?;
+    pause(fixture, &running, true).await?;
+    Ok(running)
+}
+
+async fn a_paused_deployment_misses_its_progress_deadline(fixture: &Fixture) -> Law {
+    let paused = paused_without_progress(fixture).await?;
+    ends(
+        fixture,
+        &paused,
+        "failed",
+        "Failed due to progress deadline",
+    )
+    .await
+}
+
+async fn a_paused_deployment_outlasts_its_progress_deadline(fixture: &Fixture) -> Law {
+    let paused = paused_without_progress(fixture).await?;
+    let path = format!("deployment/{}", name(&paused));
+    let is_paused = || async {
+        let now = fixture.read(&path).await.map_err(|broken| broken.seen)?;
+        match now["Status"] == "paused" {
+            true => Ok(()),
+            false => Err(format!("it is {}", now["Status"])),
+        }
+    };
+    let (long, tick) = (
+        Duration::from_secs(PAUSED_DEADLINE + 2),
+        Duration::from_millis(500),
+    );
+    throughout(long, tick, "a paused deployment", is_paused).await?;
+    Ok(())
 }
 
 /// Deploys a job with two instances, and then a new version with a canary. Returns when the canary is healthy.
@@ -658,10 +717,12 @@ async fn a_deployment_has_its_creation_time(fixture: &Fixture) -> Law {
     let one = fixture.read(&path).await?;
     let time = |key: &str| one[key].as_u64().unwrap_or(0);
     let (made, changed) = (time("CreateTime"), time("ModifyTime"));
-    ensure!(
-        made > 0 && changed >= made,
-        "made at {made}, changed at {changed}"
-    );
+    // Before 2.0.5, the end of a deployment sets `ModifyTime` to 0.
+    let expected = match fixture.at_least(2, 0, 5) {
+        true => changed >= made,
+        false => one["ModifyTime"] == 0,
+    };
+    ensure!(made > 0 && expected, "made at {made}, changed at {changed}");
     Ok(())
 }
 

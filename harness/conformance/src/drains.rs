@@ -7,22 +7,31 @@ use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 use crate::nomad::Exchange;
+use crate::spec::Role;
 
 const SECTION: &str = "Drains";
 
 pub(super) const CASES: &[Case] = &[
     law!(draining_an_unknown_node_is_refused),
-    law!(a_drained_node_is_empty_and_stays_ineligible).alone(),
-    law!(a_drain_moves_services_one_by_one).alone(),
+    law!(a_drained_node_is_empty_and_stays_ineligible)
+        .needs_several(Role::Client)
+        .alone(),
+    law!(a_drain_moves_services_one_by_one)
+        .needs_several(Role::Client)
+        .alone(),
     law!(a_running_drain_is_shown).alone(),
     law!(a_draining_node_cannot_be_made_eligible).alone(),
     law!(a_cancelled_drain_leaves_the_node_as_requested).alone(),
     law!(a_drain_waits_for_batch_work_until_its_deadline).alone(),
     law!(a_forced_drain_waits_for_nothing).alone(),
     law!(drained_batch_work_is_placed_again)
+        .needs_several(Role::Client)
         .until(1, 11, 0)
         .alone(),
-    law!(drained_batch_work_ends).since(1, 11, 0).alone(),
+    law!(drained_batch_work_ends)
+        .needs_several(Role::Client)
+        .since(1, 11, 0)
+        .alone(),
     law!(system_jobs_are_drained_last_or_left).alone(),
     law!(a_drain_is_recorded_in_the_nodes_events).alone(),
 ];

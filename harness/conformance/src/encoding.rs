@@ -53,7 +53,8 @@ async fn answers_are_not_indented_by_default(fixture: &Fixture) -> Law {
     for query in ["", "?pretty=0"] {
         let answer = fixture.get(&format!("agent/members{query}")).await?;
         let text = answer.status(200)?.text();
-        ensure!(!text.contains('\n'), "{query}: `{text:.80}`");
+        let is_one_line = text.contains("Members") && !text.contains('\n');
+        ensure!(is_one_line, "{query}: `{text:.80}`");
     }
     Ok(())
 }
@@ -92,18 +93,20 @@ async fn a_missing_body_is_a_bad_request(fixture: &Fixture) -> Law {
 }
 
 async fn put_and_post_do_the_same(fixture: &Fixture) -> Law {
-    let job = sample_jobs::waiting(fixture, "web");
+    let mut job = sample_jobs::waiting(fixture, "web");
     fixture.register(&job).await?;
-    fixture
-        .post("jobs", &json!({ "Job": job }))
-        .await?
-        .success()?;
-    let path = format!("job/{}", sample_jobs::id(&job));
-    fixture
-        .post(&path, &json!({ "Job": job }))
-        .await?
-        .success()?;
-    fixture.put(&path, &json!({ "Job": job })).await?.success()
+    let own = format!("job/{}", sample_jobs::id(&job));
+    for (method, path, priority) in [("POST", "jobs", 1), ("POST", &own, 2), ("PUT", &own, 3)] {
+        job["Priority"] = json!(priority);
+        let request = Exchange::new(method, path).json(&json!({ "Job": job }));
+        fixture.ask(request).await?.success()?;
+        let seen = &fixture.read(&own).await?["Priority"];
+        ensure!(
+            *seen == priority,
+            "after {method} {path}, the priority is {seen}"
+        );
+    }
+    Ok(())
 }
 
 async fn an_unknown_path_is_404(fixture: &Fixture) -> Law {

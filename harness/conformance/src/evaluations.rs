@@ -52,6 +52,7 @@ async fn an_evaluation_names_its_deployment(fixture: &Fixture) -> Law {
     let eval = fixture.evaluate(&job).await?;
     let path = format!("job/{}/deployment", sample_jobs::id(&job));
     let deployment = fixture.read(&path).await?;
+    ensure!(deployment["ID"].is_string(), "got {deployment}");
     ensure!(eval["DeploymentID"] == deployment["ID"], "got {eval}");
     Ok(())
 }

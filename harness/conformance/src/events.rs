@@ -1,6 +1,8 @@
 //! The event stream. Its cases run alone: servers keep only the last hundred events, so other cases could cause the
 //! error that some were dropped.
 
+use std::time::Duration;
+
 use serde_json::Value;
 
 use super::answer::{Expect as _, items};
@@ -103,13 +105,16 @@ async fn a_topic_is_one_name_and_one_key(fixture: &Fixture) -> Law {
         .refused(400, "Invalid topic query")
 }
 
-/// Requests events of jobs with a token that may only read nodes.
+/// Requests events of jobs with a token that may only read nodes. Returns what arrives within two seconds: with the
+/// right, there would be an event at once.
 async fn without_rights(fixture: &Fixture) -> Result<Answer, Broken> {
     let rules = "node { policy = \"read\" }";
     let reader = fixture.with_rules("reader", rules).await?;
-    let request = Exchange::new("GET", "event/stream?topic=Job");
-    let answer = reader.exchange_until(&request, |bytes| !bytes.is_empty());
-    Ok(answer.await?)
+    fixture
+        .register(&sample_jobs::waiting(fixture, "web"))
+        .await?;
+    let request = Exchange::new("GET", "event/stream?topic=Job&index=0");
+    Ok(reader.listen(&request, Duration::from_secs(2)).await?)
 }
 
 async fn events_need_the_right_to_read_their_objects(fixture: &Fixture) -> Law {

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::answer::{items, texts};
+use super::answer::{Expect as _, items, moment, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
@@ -17,6 +17,7 @@ pub(super) const CASES: &[Case] = &[
     law!(registering_the_same_batch_job_runs_nothing),
     law!(a_failed_task_is_restarted_as_often_as_configured),
     law!(restarts_are_recorded_with_their_reason),
+    law!(an_update_in_place_does_not_change_the_restart_policy),
     law!(a_missing_command_fails_the_task),
     law!(a_failed_service_is_rescheduled),
     law!(a_failed_batch_allocation_is_rescheduled_after_its_delay),
@@ -152,6 +153,34 @@ async fn restarts_are_recorded_with_their_reason(fixture: &Fixture) -> Law {
     Ok(())
 }
 
+async fn an_update_in_place_does_not_change_the_restart_policy(fixture: &Fixture) -> Law {
+    let mut job = sample_jobs::service(fixture, "web");
+    restarts(&mut job, 2);
+    let allocs = fixture.start(&job, 1).await?;
+    let id = allocs[0]["ID"].as_str().unwrap_or_default();
+    let path = format!("allocation/{id}");
+    restarts(&mut job, 0);
+    fixture.register(&job).await?;
+    // The client reports the health for the new deployment, so it has seen the new version.
+    let updated = |alloc: &Value| {
+        alloc["Job"]["Version"] == 1 && alloc["DeploymentStatus"]["Healthy"] == true
+    };
+    fixture
+        .wait_for("an update in place", &path, updated)
+        .await?;
+    let kill = json!({ "Task": "main", "Signal": "SIGKILL" });
+    let signal = format!("client/allocation/{id}/signal");
+    fixture.put(&signal, &kill).await?.success()?;
+    let decided = |alloc: &Value| {
+        let events = events(alloc);
+        events.contains(&"Restarting") || events.contains(&"Not Restarting")
+    };
+    let alloc = fixture.wait_for("a decision", &path, decided).await?;
+    let events = events(&alloc);
+    ensure!(events.contains(&"Restarting"), "got {events:?}");
+    Ok(())
+}
+
 async fn a_missing_command_fails_the_task(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::batch(fixture, "once", 0);
     sample_jobs::task(&mut job)["Config"] = json!({ "command": "/nowhere/at-all" });
@@ -173,10 +202,12 @@ async fn a_failed_service_is_rescheduled(fixture: &Fixture) -> Law {
     let (new, old) = (&allocs[0], &allocs[1]);
     ensure!(old["DesiredStatus"] == "stop", "got {old}");
     let words = &old["DesiredDescription"];
-    ensure!(
-        *words == "alloc was rescheduled because it failed",
-        "got {words}"
-    );
+    // From 1.10.1 on, the plan loses the description when it records the reschedule.
+    let expected = match fixture.at_least(1, 10, 1) {
+        true => "",
+        false => "alloc was rescheduled because it failed",
+    };
+    ensure!(*words == expected, "got {words}");
     let id = new["ID"].as_str().unwrap_or_default();
     let whole = fixture.read(&format!("allocation/{id}")).await?;
     ensure!(whole["PreviousAllocation"] == old["ID"], "got {whole}");
@@ -278,9 +309,9 @@ async fn a_prestart_task_comes_first(fixture: &Fixture) -> Law {
     sample_jobs::group(&mut job)["Tasks"] = json!([main, first]);
     let allocs = ended(fixture, &job, 1).await?;
     let states = &allocs[0]["TaskStates"];
-    let ended = states["first"]["FinishedAt"].as_str().unwrap_or_default();
-    let started = states["main"]["StartedAt"].as_str().unwrap_or("~");
-    ensure!(!ended.is_empty() && ended <= started, "{ended}, {started}");
+    let ended = moment(&states["first"]["FinishedAt"])?;
+    let started = moment(&states["main"]["StartedAt"])?;
+    ensure!(ended <= started, "{ended}, {started}");
     Ok(())
 }
 

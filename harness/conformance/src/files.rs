@@ -32,7 +32,9 @@ async fn with_output(fixture: &Fixture) -> Result<String, Broken> {
     let allocs = fixture
         .wait_for("a complete allocation", &path, over)
         .await?;
-    Ok(allocs[0]["ID"].as_str().unwrap_or_default().to_owned())
+    let id = allocs[0]["ID"].as_str().unwrap_or_default();
+    fixture.wait_output(id).await?;
+    Ok(id.to_owned())
 }
 
 async fn an_allocations_folder_is_listed(fixture: &Fixture) -> Law {

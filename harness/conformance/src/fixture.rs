@@ -1,13 +1,13 @@
 //! What every case gets: the cluster's agents, unique names, functions that wait, and a list of things to clean up.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use semver::Version;
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, items, truncated};
-use super::case::Broken;
+use super::case::{Broken, Law, ensure};
 use super::run::Options;
 use crate::directory::{Directory, Entry};
 use crate::nomad::{Answer, Api, Exchange, Token};
@@ -35,7 +35,13 @@ pub struct Fixture {
     name: String,
     patience: u32,
     time_scale: TimeScale,
-    clean_up: Mutex<Vec<Exchange>>,
+    clean_up: Mutex<Vec<CleanUp>>,
+}
+
+/// Something to do when a case ends.
+enum CleanUp {
+    Send(Exchange),
+    Purge { namespace: String, job: String },
 }
 
 impl Fixture {
@@ -125,34 +131,55 @@ impl Fixture {
 
     /// Adds a request that is sent when the case ends. The last one is sent first.
     pub(super) fn at_end(&self, request: Exchange) {
-        let mut clean_up = self.clean_up.lock().unwrap_or_else(PoisonError::into_inner);
-        clean_up.push(request);
+        self.clean_ups().push(CleanUp::Send(request));
     }
 
-    /// Sends the requests that clean up. Returns the errors.
-    pub(super) async fn clean_up(&self) -> Vec<String> {
-        let mut left = Vec::new();
-        loop {
-            let last = {
-                let mut clean_up = self.clean_up.lock().unwrap_or_else(PoisonError::into_inner);
-                clean_up.pop()
-            };
-            let Some(request) = last else { return left };
-            // 404: it is already gone. 501: it is not simulated, so it was never created.
-            match self.ask(request).await {
-                Ok(answer) if answer.status < 300 || matches!(answer.status, 404 | 501) => {}
-                // Some endpoints of Nomad return 500 instead of 404.
-                Ok(answer) if answer.status == 500 && answer.text().contains("not found") => {}
-                Ok(answer) => left.push(format!("{}: {}", answer.call, truncated(&answer.text()))),
-                Err(broken) => left.push(broken.seen),
-            }
-        }
+    /// Purges a job of the default namespace when the case ends.
+    pub(super) fn purge_at_end(&self, id: &str) {
+        self.purge_at_end_in("default", id);
     }
 
     /// Purges a job when the case ends.
-    pub(super) fn purge_at_end(&self, id: &str) {
-        let id = id.replace('/', "%2F");
-        self.at_end(Exchange::new("DELETE", &format!("job/{id}?purge=true")));
+    pub(super) fn purge_at_end_in(&self, namespace: &str, id: &str) {
+        let purge = CleanUp::Purge {
+            namespace: namespace.to_owned(),
+            job: id.to_owned(),
+        };
+        self.clean_ups().push(purge);
+    }
+
+    fn clean_ups(&self) -> MutexGuard<'_, Vec<CleanUp>> {
+        self.clean_up.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Removes what the case created. Returns the errors.
+    pub(super) async fn clean_up(&self) -> Vec<String> {
+        let mut left = Vec::new();
+        loop {
+            let last = self.clean_ups().pop();
+            let done = match last {
+                Some(CleanUp::Send(request)) => self.undo(request).await,
+                Some(CleanUp::Purge { namespace, job }) => self.purge(&namespace, &job).await,
+                None => return left,
+            };
+            left.extend(done.err().map(|broken| broken.seen));
+        }
+    }
+
+    async fn undo(&self, request: Exchange) -> Law {
+        let answer = self.ask(request).await?;
+        // 404: it is already gone. 501: it is not simulated, so it was never created.
+        let is_gone = matches!(answer.status, ..300 | 404 | 501)
+            // Some endpoints of Nomad return 500 instead of 404.
+            || answer.status == 500 && answer.text().contains("not found");
+        ensure!(is_gone, "{}: {}", answer.call, truncated(&answer.text()));
+        Ok(())
+    }
+
+    /// Purges a job. Cases must not simply send `?purge=true`, which can crash the leader.
+    pub(super) async fn purge(&self, namespace: &str, id: &str) -> Law {
+        let api = self.api()?.in_namespace(namespace);
+        Ok(api.purge_job(id, WAIT_MAX * self.patience).await?)
     }
 
     /// Registers a job, which is purged when the case ends. Returns the reply.
@@ -192,6 +219,14 @@ impl Fixture {
         Ok(items(&allocs).iter().filter(should_run).cloned().collect())
     }
 
+    /// Waits until the first output of an allocation's task is in its log. A task counts as running before its program
+    /// has done anything, and as complete before its output is written.
+    pub(super) async fn wait_output(&self, alloc: &str) -> Law {
+        let path = format!("client/fs/stat/{alloc}?path=alloc/logs/main.stdout.0");
+        let has_output = |file: &Value| file["Size"].as_u64() > Some(0);
+        self.wait_for("output", &path, has_output).await.map(drop)
+    }
+
     /// Waits until the evaluation in the reply to a write is complete. Returns the evaluation.
     pub(super) async fn wait_evaluated(&self, reply: &Value) -> Result<Value, Broken> {
         let id = reply["EvalID"].as_str().unwrap_or_default();
@@ -226,28 +261,52 @@ impl Fixture {
         path: &str,
         condition: impl Fn(&Value) -> bool,
     ) -> Result<Value, Broken> {
-        let condition = &condition;
+        self.wait_at(self.api()?, what, path, condition).await
+    }
+
+    /// Like [`Fixture::wait_for`], at any agent.
+    pub(super) async fn wait_at(
+        &self,
+        api: &Api,
+        what: &str,
+        path: &str,
+        condition: impl Fn(&Value) -> bool,
+    ) -> Result<Value, Broken> {
+        let (condition, request) = (&condition, Exchange::new("GET", path));
         let look = || async {
-            match self.get(path).await {
-                Ok(answer) if answer.status == 404 => Look::NotYet(answer.text()),
+            match api.exchange(&request).await {
+                // 429: autopilot does not consider the cluster healthy.
+                Ok(answer) if matches!(answer.status, 404 | 429) => {
+                    Look::NotYet(truncated(&answer.text()))
+                }
                 Ok(answer) => match answer.value() {
                     Ok(value) if condition(&value) => Look::Done(Ok(value)),
                     Ok(value) => Look::NotYet(truncated(&value.to_string())),
                     Err(broken) => Look::Done(Err(broken)),
                 },
-                Err(broken) => Look::Done(Err(broken)),
+                Err(error) => Look::Done(Err(error.into())),
             }
         };
+        self.until(what, look).await
+    }
+
+    /// Repeats a check until it has a result.
+    pub(super) async fn until<T, F>(&self, what: &str, look: impl FnMut() -> F) -> Result<T, Broken>
+    where
+        F: Future<Output = Look<Result<T, Broken>>>,
+    {
         eventually(WAIT_MAX * self.patience, INTERVAL, what, look).await?
     }
 
-    /// Returns the stubs of the nodes that are ready and eligible.
+    /// Returns the stubs of the nodes that are ready and eligible. There is at least one.
     pub(super) async fn nodes(&self) -> Result<Vec<Value>, Broken> {
         let nodes = self.read("nodes").await?;
         let usable = |node: &&Value| {
             node["Status"] == "ready" && node["SchedulingEligibility"] == "eligible"
         };
-        Ok(items(&nodes).iter().filter(usable).cloned().collect())
+        let usable: Vec<Value> = items(&nodes).iter().filter(usable).cloned().collect();
+        ensure!(!usable.is_empty(), "no node is ready and eligible");
+        Ok(usable)
     }
 
     /// Returns the node ID of the first client.
@@ -283,30 +342,23 @@ impl Fixture {
         self.at_end(Exchange::new("DELETE", &format!("acl/token/{accessor}")));
         let secret = Token::new(token["SecretID"].as_str().unwrap_or_default());
         for server in self.directory.servers() {
-            wait_known(&server.api.with_token(secret.clone()), self.patience).await?;
+            self.wait_known(&server.api.with_token(secret.clone()))
+                .await?;
         }
         Ok(token)
     }
-}
 
-/// Waits until a server knows the token. Each server checks tokens with its own copy of the state, which may be
-/// slightly old.
-async fn wait_known(api: &Api, patience: u32) -> Result<(), Broken> {
-    let look = || async {
-        match api
-            .exchange(&Exchange::new("GET", "acl/token/self?stale"))
-            .await
-        {
-            Ok(answer) if matches!(answer.status, 403 | 404) => Look::NotYet(answer.text()),
-            Ok(_) => Look::Done(Ok(())),
-            Err(error) => Look::Done(Err(error.into())),
-        }
-    };
-    eventually(
-        WAIT_MAX * patience,
-        INTERVAL,
-        "a server that knows the token",
-        look,
-    )
-    .await?
+    /// Waits until a server knows the token. Each server checks tokens with its own copy of the state, which may be
+    /// slightly old.
+    async fn wait_known(&self, api: &Api) -> Law {
+        let request = Exchange::new("GET", "acl/token/self?stale");
+        let look = || async {
+            match api.exchange(&request).await {
+                Ok(answer) if matches!(answer.status, 403 | 404) => Look::NotYet(answer.text()),
+                Ok(_) => Look::Done(Ok(())),
+                Err(error) => Look::Done(Err(error.into())),
+            }
+        };
+        self.until("a server that knows the token", look).await
+    }
 }

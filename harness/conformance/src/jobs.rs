@@ -238,6 +238,7 @@ async fn a_list_has_no_versions_in_it(fixture: &Fixture) -> Law {
     let list = fixture
         .read(&format!("jobs?prefix={}", sample_jobs::id(&job)))
         .await?;
+    ensure!(list[0]["ID"] == sample_jobs::id(&job), "got {list}");
     ensure!(list[0].get("Version").is_none(), "got {list}");
     ensure!(list[0].get("TaskGroups").is_none(), "got {list}");
     Ok(())
@@ -478,8 +479,10 @@ async fn a_stopped_job_is_dead_and_still_there(fixture: &Fixture) -> Law {
 }
 
 async fn a_purged_job_is_gone(fixture: &Fixture) -> Law {
-    let job = sample_jobs::waiting(fixture, "web");
-    fixture.register(&job).await?;
+    // Without a deployment, a job can be purged without being stopped first, and no version of Nomad crashes.
+    let mut job = sample_jobs::waiting(fixture, "web");
+    sample_jobs::group(&mut job)["Update"]["MaxParallel"] = json!(0);
+    fixture.evaluate(&job).await?;
     let path = format!("job/{}", sample_jobs::id(&job));
     // Nomad Pack sends a priority of 0, which means the default.
     let purge = format!("{path}?purge=true&eval_priority=0");

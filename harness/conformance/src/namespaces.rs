@@ -94,7 +94,7 @@ async fn two_namespaces_can_have_the_same_job_id(fixture: &Fixture) -> Law {
     job["Namespace"] = json!(name);
     job["Priority"] = json!(9);
     let there = format!("job/{id}?namespace={name}");
-    fixture.at_end(Exchange::new("DELETE", &format!("{there}&purge=true")));
+    fixture.purge_at_end_in(&name, &id);
     fixture.write("jobs", &json!({ "Job": job })).await?;
     let (here, there) = (
         fixture.read(&format!("job/{id}")).await?,
@@ -111,8 +111,7 @@ async fn create_with_job(fixture: &Fixture) -> Result<(String, String), Broken> 
     let mut job = sample_jobs::waiting(fixture, "web");
     let id = sample_jobs::id(&job).to_owned();
     job["Namespace"] = json!(name);
-    let purge = format!("job/{id}?namespace={name}&purge=true");
-    fixture.at_end(Exchange::new("DELETE", &purge));
+    fixture.purge_at_end_in(&name, &id);
     fixture.write("jobs", &json!({ "Job": job })).await?;
     Ok((name, id))
 }
@@ -210,8 +209,7 @@ async fn an_allocation_is_in_its_jobs_namespace(fixture: &Fixture) -> Law {
     job["Namespace"] = json!(name);
     let there = format!("job/{id}/allocations?namespace={name}");
     fixture.at_end(Exchange::new("PUT", "system/gc"));
-    let purge = format!("job/{id}?namespace={name}&purge=true");
-    fixture.at_end(Exchange::new("DELETE", &purge));
+    fixture.purge_at_end_in(&name, &id);
     fixture.write("jobs", &json!({ "Job": job })).await?;
     let complete = |found: &Value| found[0]["ClientStatus"] == "complete";
     let found = fixture

@@ -29,7 +29,8 @@ pub(super) const CASES: &[Case] = &[
     law!(an_ineligible_node_gets_nothing_new_and_keeps_what_it_has).alone(),
     law!(eligibility_is_recorded_as_an_event).alone(),
     law!(a_nodes_allocations_are_listed_with_their_jobs),
-    law!(evaluating_a_node_evaluates_its_jobs),
+    // It evaluates the jobs of other cases, too, which can cancel their own evaluations.
+    law!(evaluating_a_node_evaluates_its_jobs).alone(),
     law!(a_nodes_pool_is_default).since(1, 6, 0),
     law!(the_built_in_pools_exist).since(1, 6, 0),
     law!(a_pool_lists_its_nodes_and_jobs).since(1, 6, 0),

@@ -6,9 +6,11 @@ use super::answer::{Expect as _, items, missing_keys};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
-use crate::nomad::Exchange;
+use crate::nomad::{Api, Exchange};
+use crate::spec::Role;
 
 const SECTION: &str = "Operator";
+const HEALTH: &str = "operator/autopilot/health";
 const AUTOPILOT: &str = "operator/autopilot/configuration";
 
 pub(super) const CASES: &[Case] = &[
@@ -19,7 +21,7 @@ pub(super) const CASES: &[Case] = &[
     law!(removing_an_unknown_peer_is_refused),
     law!(autopilot_reports_a_complete_cluster_as_healthy),
     law!(autopilot_shows_since_when_each_server_is_stable),
-    law!(autopilots_health_comes_from_the_leader_even_for_stale_reads),
+    law!(autopilots_health_comes_from_the_leader_even_for_stale_reads).needs_several(Role::Server),
     law!(autopilots_health_needs_the_right_to_read_operators),
     law!(autopilots_durations_are_strings),
     law!(autopilots_configuration_is_changed_only_at_its_index).alone(),
@@ -94,12 +96,14 @@ async fn removing_an_unknown_peer_is_refused(fixture: &Fixture) -> Law {
         .refused(500, "was not found in the Raft configuration")
 }
 
+/// Waits until a server reports a healthy cluster. On a busy machine, a follower can fall behind for a moment.
+async fn healthy(fixture: &Fixture, api: &Api, path: &str) -> Result<Value, Broken> {
+    let is = |health: &Value| health["Healthy"] == true && !items(&health["Servers"]).is_empty();
+    fixture.wait_at(api, "a healthy cluster", path, is).await
+}
+
 async fn autopilot_reports_a_complete_cluster_as_healthy(fixture: &Fixture) -> Law {
-    let health = fixture
-        .wait_for("a healthy cluster", "operator/autopilot/health", |health| {
-            health["Healthy"] == true
-        })
-        .await?;
+    let health = healthy(fixture, fixture.api()?, HEALTH).await?;
     let servers = fixture.directory.servers().count();
     let tolerance = (servers - 1) / 2;
     ensure!(health["FailureTolerance"] == tolerance, "got {health}");
@@ -108,7 +112,7 @@ async fn autopilot_reports_a_complete_cluster_as_healthy(fixture: &Fixture) -> L
 }
 
 async fn autopilot_shows_since_when_each_server_is_stable(fixture: &Fixture) -> Law {
-    let health = fixture.read("operator/autopilot/health").await?;
+    let health = healthy(fixture, fixture.api()?, HEALTH).await?;
     let keys = [
         "ID",
         "Name",
@@ -138,16 +142,14 @@ async fn autopilot_shows_since_when_each_server_is_stable(fixture: &Fixture) -> 
 /// Nomad ignores `stale` here (`nomad/operator_endpoint.go` resets `AllowStale`), because only the leader knows when
 /// it last heard of the other servers.
 async fn autopilots_health_comes_from_the_leader_even_for_stale_reads(fixture: &Fixture) -> Law {
-    let request = Exchange::new("GET", "operator/autopilot/health?stale");
     for server in fixture.directory.servers() {
-        // 429 would mean that the cluster is not healthy.
-        server.api.exchange(&request).await?.status(200)?;
+        healthy(fixture, &server.api, &format!("{HEALTH}?stale")).await?;
     }
     Ok(())
 }
 
 async fn autopilots_health_needs_the_right_to_read_operators(fixture: &Fixture) -> Law {
-    let request = Exchange::new("GET", "operator/autopilot/health");
+    let request = Exchange::new("GET", HEALTH);
     let anonymous = fixture.api()?.without_token();
     anonymous
         .exchange(&request)
@@ -156,7 +158,14 @@ async fn autopilots_health_needs_the_right_to_read_operators(fixture: &Fixture) 
     let reader = fixture
         .with_rules("operator", "operator { policy = \"read\" }")
         .await?;
-    reader.exchange(&request).await?.success()
+    let mut answer = reader.exchange(&request).await?;
+    // The same report has the status 429 while the cluster is not healthy.
+    if answer.status == 429 {
+        answer.status = 200;
+    }
+    let health = answer.value()?;
+    ensure!(health["Healthy"].is_boolean(), "got {health}");
+    Ok(())
 }
 
 async fn autopilots_durations_are_strings(fixture: &Fixture) -> Law {
@@ -226,10 +235,7 @@ async fn a_restored_snapshot_brings_back_deleted_jobs(fixture: &Fixture) -> Law 
     // Makes the snapshot smaller: removes what other cases left.
     fixture.put("system/gc", &json!({})).await?.empty()?;
     let snapshot = fixture.get("operator/snapshot").await?.status(200)?.body;
-    fixture
-        .delete(&format!("{path}?purge=true"))
-        .await?
-        .success()?;
+    fixture.purge("default", sample_jobs::id(&job)).await?;
     fixture.get(&path).await?.refused(404, "job not found")?;
     let restore = Exchange::new("PUT", "operator/snapshot").raw(snapshot);
     fixture.ask(restore).await?.status(200)?;

@@ -79,6 +79,7 @@ async fn an_invalid_job_file_is_refused_with_the_position(fixture: &Fixture) -> 
 
 async fn parsing_without_canonicalize_adds_no_defaults(fixture: &Fixture) -> Law {
     let job = parse(fixture, SMALL, false).await?;
+    ensure!(job["ID"] == "small", "got {job}");
     ensure!(
         job["Priority"].is_null(),
         "the priority is {}",

@@ -8,6 +8,7 @@ use super::answer::{Expect as _, items, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
+use crate::spec::Role;
 
 const SECTION: &str = "Placement";
 
@@ -17,11 +18,11 @@ pub(super) const CASES: &[Case] = &[
     law!(a_count_of_0_runs_nothing),
     law!(a_lower_count_stops_allocations),
     law!(a_system_job_runs_once_on_every_node),
-    law!(distinct_hosts_separate_allocations),
+    law!(distinct_hosts_separate_allocations).needs_several(Role::Client),
     law!(with_too_few_distinct_hosts_allocations_wait),
     law!(distinct_properties_separate_allocations),
-    law!(a_constraint_chooses_the_node),
-    law!(a_constraint_by_pattern_chooses_nodes),
+    law!(a_constraint_chooses_the_node).needs_several(Role::Client),
+    law!(a_constraint_by_pattern_chooses_nodes).needs_several(Role::Client),
     law!(a_constraint_by_version_chooses_nodes),
     law!(a_constraint_by_set_chooses_nodes),
     law!(an_unsatisfied_constraint_leaves_the_job_waiting),
@@ -34,8 +35,8 @@ pub(super) const CASES: &[Case] = &[
     law!(a_failed_placement_names_the_exhausted_resource),
     law!(removing_the_constraint_ends_the_wait),
     law!(lower_resource_needs_end_the_wait),
-    law!(an_affinity_prefers_a_node),
-    law!(a_spread_spreads_evenly),
+    law!(an_affinity_prefers_a_node).needs_several(Role::Client),
+    law!(a_spread_spreads_evenly).needs_several(Role::Client),
     law!(a_reserved_port_is_used_once_on_each_node).needs_own_addresses(),
     law!(a_waiting_allocation_is_placed_when_there_is_capacity).needs_own_addresses(),
     law!(dynamic_ports_are_in_their_range).needs_own_addresses(),
@@ -197,10 +198,8 @@ async fn a_constraint_by_version_chooses_nodes(fixture: &Fixture) -> Law {
 }
 
 async fn a_constraint_by_set_chooses_nodes(fixture: &Fixture) -> Law {
-    let mut job = sample_jobs::service(fixture, "web");
     let names = "${node.unique.name}";
-    job["Constraints"] = constraint(names, "set_contains_any", "client-1,client-99");
-    fixture.start(&job, 1).await?;
+    chosen_by(fixture, "set_contains_any", "client-1,client-99").await?;
     let mut none = sample_jobs::service(fixture, "none");
     none["Constraints"] = constraint(names, "set_contains", "client-1,client-99");
     blocked(fixture, &none).await.map(drop)

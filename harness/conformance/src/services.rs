@@ -118,7 +118,7 @@ async fn a_stopped_jobs_services_are_gone(fixture: &Fixture) -> Law {
 async fn an_unknown_service_has_no_instances(fixture: &Fixture) -> Law {
     let path = format!("service/{}", fixture.named("none"));
     let found = fixture.read(&path).await?;
-    ensure!(items(&found).is_empty(), "got {found}");
+    ensure!(found == json!([]), "got {found}");
     Ok(())
 }
 
@@ -211,7 +211,11 @@ async fn a_deployment_waits_for_checks(fixture: &Fixture) -> Law {
     fixture
         .wait_deployed(sample_jobs::id(&job), "failed")
         .await?;
-    let seen = fixture.read(&format!("allocation/{alloc}")).await?;
+    // The progress deadline can pass before the client has reported the health.
+    let (path, is_known) = (format!("allocation/{alloc}"), |alloc: &Value| {
+        alloc["DeploymentStatus"]["Healthy"].is_boolean()
+    });
+    let seen = fixture.wait_for("its health", &path, is_known).await?;
     let health = &seen["DeploymentStatus"]["Healthy"];
     ensure!(*health == false, "its health is {health}");
     ensure!(

@@ -42,6 +42,8 @@ async fn every_agent_names_the_same_leader(fixture: &Fixture) -> Law {
         seen.push(entry.api.exchange(&request).await?.value()?);
     }
     let first = &seen[0];
+    let is_address = first.as_str().is_some_and(|text| !text.is_empty());
+    ensure!(is_address, "the leader is {first}");
     ensure!(
         seen.iter().all(|one| one == first),
         "the agents name {seen:?}"

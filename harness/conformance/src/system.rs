@@ -11,7 +11,7 @@ use crate::nomad::Exchange;
 const SECTION: &str = "Housekeeping";
 
 pub(super) const CASES: &[Case] = &[
-    law!(reconciling_summaries_returns_an_empty_body),
+    law!(reconciling_summaries_returns_an_empty_body).alone(),
     law!(garbage_collection_needs_a_management_token),
     law!(garbage_collection_removes_dead_jobs).alone(),
 ];

@@ -1,5 +1,7 @@
 //! Tests of the suite itself.
 
+mod pretended;
+
 use std::collections::BTreeSet;
 
 use semver::Version;

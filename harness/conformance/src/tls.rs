@@ -6,6 +6,7 @@ use super::answer::Expect as _;
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use crate::nomad::{Api, ApiConfig, ApiError, Exchange};
+use crate::poll::Look;
 use crate::spec::Role;
 use rehearse_nomad::tls::Authority;
 
@@ -19,10 +20,20 @@ pub(super) const CASES: &[Case] = &[
     law!(client_agents_also_require_a_certificate),
 ];
 
-/// Sends a request with this configuration, and returns the HTTP status.
-async fn ask(config: ApiConfig) -> Result<u16, ApiError> {
-    let request = Exchange::new("GET", "status/leader");
-    Ok(Api::new(config)?.exchange(&request).await?.status)
+/// Sends a request with this configuration, and returns the HTTP status or why there is none.
+async fn ask(fixture: &Fixture, config: ApiConfig) -> Result<Result<u16, ApiError>, Broken> {
+    let (api, request) = (Api::new(config)?, Exchange::new("GET", "status/leader"));
+    let look = || async {
+        match api.exchange(&request).await {
+            // In TLS 1.3, a refusal arrives after the caller's handshake has ended. The HTTP client can miss it, and
+            // then only knows that the connection has ended, which proves nothing.
+            Err(error @ ApiError::Broken { .. }) if !error.is_tls_refusal() => {
+                Look::Silent(error.to_string())
+            }
+            outcome => Look::Done(Ok(outcome.map(|answer| answer.status))),
+        }
+    };
+    fixture.until("an answer or a refusal", look).await
 }
 
 fn config(fixture: &Fixture, role: Role) -> Result<ApiConfig, Broken> {
@@ -44,10 +55,10 @@ fn other_authority(fixture: &Fixture) -> Result<Authority, Broken> {
     made.map_err(|error| Broken::new(error.to_string()))
 }
 
-/// Checks that the connection was refused.
+/// Checks that the agent refused the connection in the handshake. A closed port is not a refusal.
 fn refused(outcome: Result<u16, ApiError>) -> Law {
     match outcome {
-        Err(ApiError::Unreachable { .. } | ApiError::Broken { .. }) => Ok(()),
+        Err(error) if error.is_tls_refusal() => Ok(()),
         Err(error) => Err(Broken::from(error)),
         Ok(status) => Err(Broken::new(format!(
             "expected no answer, got HTTP {status}"
@@ -65,7 +76,7 @@ async fn the_api_accepts_only_tls(fixture: &Fixture) -> Law {
 }
 
 async fn requests_without_a_certificate_are_refused(fixture: &Fixture) -> Law {
-    refused(ask(config(fixture, Role::Server)?).await)
+    refused(ask(fixture, config(fixture, Role::Server)?).await?)
 }
 
 async fn certificates_of_another_authority_are_refused(fixture: &Fixture) -> Law {
@@ -76,27 +87,35 @@ async fn certificates_of_another_authority_are_refused(fixture: &Fixture) -> Law
         key_pem: leaf.key,
         ..config(fixture, Role::Server)?
     };
-    refused(ask(with_leaf).await)
+    refused(ask(fixture, with_leaf).await?)
 }
 
 async fn an_agents_certificate_is_signed_by_the_authority(fixture: &Fixture) -> Law {
-    let believed = config(fixture, Role::Server)?;
-    let other = other_authority(fixture)?.pair().certificate.clone();
-    let outcome = ask(ApiConfig {
-        ca_pem: other,
-        ..believed
-    })
-    .await;
-    let text = outcome.err().map(|error| error.to_string());
-    let text = text.unwrap_or_default().to_lowercase();
-    let refused = text.contains("certificate") || text.contains("unknownissuer");
-    ensure!(
-        refused,
-        "a certificate of another authority was accepted: {text}"
-    );
+    let own = config(fixture, Role::Server)?;
+    let other = ApiConfig {
+        ca_pem: other_authority(fixture)?.pair().certificate.clone(),
+        ..own.clone()
+    };
+    for (config, is_trusted) in [(own, true), (other, false)] {
+        let accepted = match ask(fixture, config).await? {
+            Err(error) if error.certificate_problem().is_some() => false,
+            // The agent asks for the caller's certificate only after its own was accepted.
+            Err(error) if !error.is_tls_refusal() => return Err(error.into()),
+            _ => true,
+        };
+        let whose = if is_trusted {
+            "the cluster's"
+        } else {
+            "another"
+        };
+        ensure!(
+            accepted == is_trusted,
+            "accepted with {whose} authority: {accepted}"
+        );
+    }
     Ok(())
 }
 
 async fn client_agents_also_require_a_certificate(fixture: &Fixture) -> Law {
-    refused(ask(config(fixture, Role::Client)?).await)
+    refused(ask(fixture, config(fixture, Role::Client)?).await?)
 }

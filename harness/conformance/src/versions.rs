@@ -67,6 +67,7 @@ async fn same_again(fixture: &Fixture, registered: &Value) -> Law {
     ensure!(has, "no evaluation: {reply}");
     let after = job(fixture, registered).await?;
     for key in ["Version", "JobModifyIndex", "CreateIndex"] {
+        ensure!(before[key].is_u64(), "`{key}` is {}", before[key]);
         ensure!(before[key] == after[key], "`{key}` became {}", after[key]);
     }
     Ok(())

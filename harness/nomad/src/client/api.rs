@@ -365,6 +365,33 @@ impl Api {
         })
     }
 
+    /// Like [`Api::exchange`], for a stream that may stay silent: returns the status, and the bytes that arrive
+    /// within `duration` after it. Any end of the connection is the end of the stream, because Nomad from 1.11.2 on
+    /// drops it without ending the body.
+    ///
+    /// # Errors
+    /// [`ApiError`], if there was no status.
+    pub async fn listen(&self, request: &Exchange, duration: Duration) -> Result<Answer, ApiError> {
+        let call = request.call(&self.addr);
+        let after = self.timeout_for(&request.path) + duration;
+        let sort = |error: reqwest::Error| sort_failure(&call, after, &error);
+        let mut response = self.request(request, after)?.send().await.map_err(sort)?;
+        let (status, headers) = (response.status().as_u16(), header_texts(response.headers()));
+        let mut body = Vec::new();
+        let reading = async {
+            while let Ok(Some(piece)) = response.chunk().await {
+                body.extend_from_slice(&piece);
+            }
+        };
+        let _still_open = tokio::time::timeout(duration, reading).await;
+        Ok(Answer {
+            call,
+            status,
+            headers,
+            body,
+        })
+    }
+
     /// Returns the timeout for a call. It is longer for blocking queries.
     fn timeout_for(&self, path: &str) -> Duration {
         let blocks = path.contains("index=");

@@ -173,6 +173,9 @@ impl TaskRunner {
             Some(phase) if phase.is_sidecar() => true,
             _ => !is_batch,
         };
+        // As in Nomad, an update in place does not change the policy of a task that has started.
+        let policy = self.task().and_then(|task| task.restart_policy);
+        let policy = policy.unwrap_or_default();
         let mut restarts = RestartTracker::new(on_success, clock::now());
         loop {
             let Some(task) = self.task() else {
@@ -207,10 +210,6 @@ impl TaskRunner {
                 RunResult::Exited(exit) => exit,
             };
             self.event(events::terminated(exit));
-            let policy = self
-                .task()
-                .and_then(|t| t.restart_policy)
-                .unwrap_or_default();
             match restarts.after_exit(&policy, exit, clock::now()) {
                 RestartDecision::Done => return Some(false),
                 RestartDecision::Fail(reason) => {

@@ -9,10 +9,12 @@
 
 mod table;
 
+use semver::Version;
 use serde_json::{Value as Json, json};
 
 use super::hcl::{Block, Value};
 use super::reader::parse_duration;
+use crate::version;
 use table::{AGENT, CLIENT, SERVER};
 
 /// The keys of a block in the files that belong to one of Nomad's types. The code that reads this JSON
@@ -63,6 +65,10 @@ enum Form {
 pub(super) fn of(files: &Block) -> Json {
     let mut shown: Json = serde_json::from_str(DEFAULTS).expect("our own file is JSON");
     shown["Plugins"] = plugins(files);
+    if version::followed() >= Version::new(1, 9, 4) {
+        let denied = json!(["executeTemplate", "plugin", "writeToFile"]);
+        shown["Client"]["TemplateConfig"]["FunctionDenylist"] = denied;
+    }
     let parts = AGENT.iter().chain(SERVER).chain(CLIENT);
     for (key, place, form) in parts.flat_map(Part::rows) {
         let value = files.get(&key).and_then(|value| written(value, form));
@@ -180,6 +186,15 @@ mod tests {
 
     fn shown(text: &str) -> Json {
         of(&hcl::parse(text).expect("it is HCL"))
+    }
+
+    #[test]
+    fn from_1_9_4_on_execute_template_is_denied_by_default() {
+        for (patch, first) in [(3, "plugin"), (4, "executeTemplate")] {
+            version::follow_in_this_test(1, 9, patch);
+            let denied = &shown("")["Client"]["TemplateConfig"]["FunctionDenylist"];
+            assert_eq!(denied[0], first, "1.9.{patch}");
+        }
     }
 
     #[test]

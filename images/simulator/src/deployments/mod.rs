@@ -10,6 +10,8 @@
 
 use std::sync::Arc;
 
+use semver::Version;
+
 use crate::plant::{self, Plant};
 use crate::scheduler::{EvalRng, has_attempts_left};
 use crate::state::{Command, State};
@@ -17,6 +19,7 @@ use crate::types::{
     Allocation, Deployment, DeploymentState, DeploymentStatus, DesiredTransition, EvalStatus,
     EvalTrigger, Evaluation, Job, Nanos,
 };
+use crate::version;
 
 const UNHEALTHY: &str = "Failed due to unhealthy allocations";
 const NO_PROGRESS: &str = "Failed due to progress deadline";
@@ -34,15 +37,8 @@ pub struct Advance {
 #[must_use]
 pub fn advance(state: &State, now: Nanos) -> Advance {
     let mut wanted = Advance::default();
-    for deployment in state.deployments.values() {
-        match deployment.status {
-            DeploymentStatus::Running => advance_one(state, deployment, now, &mut wanted),
-            // If it is paused, progress is counted, but neither required nor started.
-            DeploymentStatus::Paused
-            | DeploymentStatus::Successful
-            | DeploymentStatus::Failed
-            | DeploymentStatus::Cancelled => {}
-        }
+    for deployment in state.deployments.values().filter(|d| d.status.is_active()) {
+        advance_one(state, deployment, now, &mut wanted);
     }
     wanted
 }
@@ -117,15 +113,11 @@ fn advance_one(state: &State, deployment: &Deployment, now: Nanos, wanted: &mut 
             .push(failure_command(state, deployment, reason, rollback, now));
         return;
     }
-    let waiting = deployment.task_groups.values().filter(|g| !is_done(g));
-    let deadline = waiting
-        .map(|g| g.require_progress_by)
-        .filter(|at| *at > 0)
-        .min();
-    wanted.wake_at = match (wanted.wake_at, deadline) {
-        (Some(a), Some(b)) => Some(a.min(b)),
-        (a, b) => a.or(b),
-    };
+    wanted.wake_at = wanted.wake_at.into_iter().chain(deadline(deployment)).min();
+    // If it is paused, it can fail, but does not continue.
+    if deployment.status == DeploymentStatus::Paused {
+        return;
+    }
     if may_promote(deployment, &allocs) && !plant::is(Plant::NoAutoPromote) {
         wanted.commands.push(Command::DeploymentPromote {
             id: deployment.id.clone(),
@@ -162,17 +154,24 @@ fn failure_reason(
     if found {
         return Some((UNHEALTHY, rollback));
     }
-    let late = |g: &&DeploymentState| {
-        !plant::is(Plant::ProgressDeadlineIgnored)
-            && !is_done(g)
-            && g.require_progress_by > 0
-            && g.require_progress_by <= now
-    };
-    if !deployment.task_groups.values().any(|g| late(&g)) {
+    if deadline(deployment).is_none_or(|at| at > now) || plant::is(Plant::ProgressDeadlineIgnored) {
         return None;
     }
     let failing = deployment.task_groups.values().filter(|g| !is_done(g));
     Some((NO_PROGRESS, failing.into_iter().any(|g| g.auto_revert)))
+}
+
+/// Returns the earliest time by which a group must make progress. From 2.0.1 on, a paused deployment has none.
+fn deadline(deployment: &Deployment) -> Option<Nanos> {
+    let is_paused = deployment.status == DeploymentStatus::Paused;
+    if is_paused && version::followed() >= Version::new(2, 0, 1) {
+        return None;
+    }
+    let waiting = deployment.task_groups.values().filter(|g| !is_done(g));
+    waiting
+        .map(|g| g.require_progress_by)
+        .filter(|at| *at > 0)
+        .min()
 }
 
 /// Returns whether a group needs no more progress: all allocations are healthy, or only a promotion is

@@ -329,3 +329,50 @@ fn a_paused_deployment_replaces_nothing_and_has_no_deadline() {
     world.settle_healthy();
     assert_eq!(versions(&world), [1, 1, 1]);
 }
+
+/// Returns a cluster whose only deployment is paused, and waits for the health of an allocation.
+fn paused(extra: &str) -> World {
+    let mut world = World::with_nodes(1);
+    world.register(&job(1, "1", extra));
+    world.settle();
+    world.write(Command::DeploymentStatus {
+        id: world.deployment().id.clone(),
+        status: DeploymentStatus::Paused,
+        description: "Deployment is paused".to_owned(),
+        job: None,
+        eval: None,
+        now: world.now,
+    });
+    world
+}
+
+#[test]
+fn before_2_0_1_a_paused_deployment_misses_its_deadline() {
+    crate::version::follow_in_this_test(2, 0, 0);
+    let mut world = paused("");
+    let deadline = world.now + 600 * SECOND;
+    assert_eq!(advance(&world.state, world.now).wake_at, Some(deadline));
+    world.now = deadline;
+    world.settle();
+    assert_eq!(world.deployment().status_description, NO_PROGRESS);
+}
+
+#[test]
+fn an_unhealthy_allocation_without_a_replacement_fails_a_paused_deployment() {
+    let mut world = paused("reschedule {\n attempts = 0\n unlimited = false\n }");
+    let id = world.allocs_without_health().remove(0);
+    world.set_health(&id, false);
+    world.settle();
+    assert_eq!(world.deployment().status_description, UNHEALTHY);
+}
+
+#[test]
+fn before_2_0_5_the_end_of_a_deployment_has_no_time() {
+    for (patch, has_time) in [(4, false), (5, true)] {
+        crate::version::follow_in_this_test(2, 0, patch);
+        let mut world = World::with_nodes(1);
+        world.register(&job(1, "1", ""));
+        world.settle_healthy();
+        assert_eq!(world.deployment().modify_time != 0, has_time, "2.0.{patch}");
+    }
+}

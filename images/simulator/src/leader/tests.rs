@@ -627,6 +627,8 @@ async fn the_allocations_of_a_drained_node_move_and_the_drain_completes() {
 
 #[tokio::test(start_paused = true)]
 async fn a_silent_node_is_disconnected_if_its_allocations_support_it() {
+    // Later versions wait for the `reschedule` delay, which this test's paused time does not shorten.
+    crate::version::follow_in_this_test(1, 11, 1);
     let server = Server::leading().on_duty();
     let silent = server.add_node("client-1").await;
     let mut job = service(1);

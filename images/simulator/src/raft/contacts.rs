@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use uuid::Uuid;
 
-/// The time of each follower's last response to this server as the leader.
+/// The time of each follower's last response to the leader. The leader knows all, and a follower its own.
 #[derive(Debug, Default)]
 pub(super) struct Contacts {
     last: Mutex<HashMap<Uuid, Instant>>,

@@ -169,6 +169,11 @@ impl Replica {
             .map_err(|e| ReplicaError::Raft(e.to_string()))
     }
 
+    /// Records that this server has just heard from the leader.
+    pub(super) fn record_contact(&self) {
+        self.inner.contacts.record(self.raft.metrics().borrow().id);
+    }
+
     /// Stops the replica.
     pub async fn shut_down(&self) {
         if let Err(problem) = self.raft.shutdown().await {
@@ -349,8 +354,8 @@ impl Consensus for Replica {
             };
             let last_contact_ms = match (leads, itself) {
                 (true, true) => Some(0),
-                (true, false) => self.inner.contacts.millis_since(*id),
-                (false, _) => None,
+                (true, false) | (false, true) => self.inner.contacts.millis_since(*id),
+                (false, false) => None,
             };
             Some(Peer {
                 id: text,

@@ -12,7 +12,7 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use axum::{Extension, Json, Router};
 use openraft::Vote;
-use openraft::raft::{AppendEntriesRequest, VoteRequest};
+use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, VoteRequest};
 use openraft::storage::Snapshot;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -34,15 +34,15 @@ pub struct RaftStatus {
 pub fn routes(replica: &Replica, required_region: Option<String>) -> Router {
     let guard = middleware::from_fn_with_state(required_region, servers_only);
     let log = Router::new()
-        .route("/raft/append", post(append))
         .route("/raft/vote", post(vote))
         .route("/raft/snapshot", post(snapshot))
         .route("/raft/status", get(status))
         .with_state(replica.handle());
-    let transfer = Router::new()
+    let of_leader = Router::new()
+        .route("/raft/append", post(append))
         .route("/raft/transfer", post(transfer))
         .with_state(replica.clone());
-    log.merge(transfer)
+    log.merge(of_leader)
         .layer(DefaultBodyLimit::disable())
         .layer(guard)
 }
@@ -69,9 +69,17 @@ fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, (StatusCode, String)> {
     serde_json::from_slice(body).map_err(|e| (StatusCode::BAD_REQUEST, e.to_string()))
 }
 
-async fn append(State(raft): State<Handle>, body: Bytes) -> Result<Response, (StatusCode, String)> {
+async fn append(
+    State(replica): State<Replica>,
+    body: Bytes,
+) -> Result<Response, (StatusCode, String)> {
     let rpc: AppendEntriesRequest<TypeConfig> = parse(&body)?;
-    Ok(Json(raft.append_entries(rpc).await).into_response())
+    let answer = replica.raft.append_entries(rpc).await;
+    // A request with an old term is not from the leader.
+    if !matches!(answer, Err(_) | Ok(AppendEntriesResponse::HigherVote(_))) {
+        replica.record_contact();
+    }
+    Ok(Json(answer).into_response())
 }
 
 async fn vote(State(raft): State<Handle>, body: Bytes) -> Result<Response, (StatusCode, String)> {

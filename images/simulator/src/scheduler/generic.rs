@@ -123,7 +123,8 @@ impl Run<'_> {
         }
         let follow_ups =
             outcome::follow_ups(self.eval, decisions.later, &mut self.placer.rng, self.now);
-        let mut extra = Vec::new();
+        // If an unknown allocation has both, its follow-up is the evaluation that replaces it.
+        let mut extra = self.mark_unknown(decisions.unknown);
         for (follow, allocs) in follow_ups {
             for alloc in allocs {
                 let mut waiting = Allocation::clone(&alloc);
@@ -135,7 +136,6 @@ impl Run<'_> {
         for alloc in &decisions.in_place {
             self.update_in_place(alloc);
         }
-        extra.extend(self.mark_unknown(decisions.unknown));
         for alloc in &decisions.reconnected {
             // Allocations above the wanted count are stopped anyway.
             if self.plan.stops.iter().any(|stop| stop.id == alloc.id) {

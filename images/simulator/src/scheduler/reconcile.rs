@@ -56,7 +56,7 @@ pub(super) struct Placement {
     pub(super) previous: Option<Arc<Allocation>>,
     /// The allocation that is stopped if this one gets a node (a destructive update).
     pub(super) replaces: Option<Arc<Allocation>>,
-    /// Whether it replaces a failed allocation.
+    /// Whether it replaces a failed or unknown allocation, which counts for the `reschedule` policy.
     pub(super) reschedule: bool,
     pub(super) canary: bool,
     /// Whether to use the version of the previous allocation. This is so while canaries wait for their promotion.
@@ -84,7 +84,7 @@ pub(super) struct Decisions {
     pub(super) reconnected: Vec<Arc<Allocation>>,
     /// Allocations that become unknown, with the description, and the time when they will be lost, if any.
     pub(super) unknown: Vec<(Arc<Allocation>, &'static str, Option<Nanos>)>,
-    /// Failed allocations that will be replaced later, with the time.
+    /// Failed or unknown allocations that will be replaced later, with the time.
     pub(super) later: Vec<(Arc<Allocation>, Nanos)>,
     /// A new deployment, or the current one with a new group or description.
     pub(super) deployment: Option<Deployment>,
@@ -115,8 +115,10 @@ struct SortedAllocs {
     later: Vec<(Arc<Allocation>, Nanos)>,
     /// Newly unknown allocations, with the time when they will be lost, if any.
     disconnecting: Vec<(Arc<Allocation>, Option<Nanos>)>,
-    /// Allocations that are already unknown.
+    /// Unknown allocations, including the new ones, that are not replaced now.
     unknown: Allocs,
+    /// Unknown allocations, including the new ones, that are replaced now.
+    unknown_due: Allocs,
     /// Allocations whose client has reconnected.
     reconnecting: Allocs,
 }
@@ -186,8 +188,7 @@ impl Reconciler<'_> {
         stop(sorted.lost, LOST, true);
         stop(sorted.reconnecting, NOT_NEEDED, false);
         stop(sorted.unknown, NOT_NEEDED, false);
-        let disconnecting = sorted.disconnecting.into_iter().map(|(alloc, _)| alloc);
-        stop(disconnecting.collect(), NOT_NEEDED, false);
+        stop(sorted.unknown_due, NOT_NEEDED, false);
     }
 
     /// Decides for a group. Returns whether its part of the deployment is complete.

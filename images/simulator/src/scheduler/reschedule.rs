@@ -91,8 +91,22 @@ fn policy_of(alloc: &Allocation) -> Option<&ReschedulePolicy> {
 fn next_time(alloc: &Allocation) -> Option<Nanos> {
     let failed = alloc.client_status == AllocClientStatus::Failed
         && alloc.desired_status == AllocDesiredStatus::Run;
-    let policy = policy_of(alloc).filter(|_| failed)?;
-    let (failed_at, reschedule_times) = (failed_at(alloc), reschedule_times(alloc));
+    failed.then(|| time_after(alloc, failed_at(alloc)))?
+}
+
+/// Decides for an allocation that became unknown at the time `since`.
+pub(super) fn due_when_unknown(alloc: &Allocation, since: Nanos, now: Nanos) -> Due {
+    match time_after(alloc, since) {
+        None => Due::Never,
+        Some(at) if at - now <= WINDOW => Due::Now,
+        Some(at) => Due::At(at),
+    }
+}
+
+/// Returns when the policy replaces an allocation that failed at this time; `None` if it has no attempt left.
+fn time_after(alloc: &Allocation, failed_at: Nanos) -> Option<Nanos> {
+    let policy = policy_of(alloc)?;
+    let reschedule_times = reschedule_times(alloc);
     if !attempts_left(policy, &reschedule_times, failed_at) {
         return None;
     }

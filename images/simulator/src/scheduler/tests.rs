@@ -275,8 +275,8 @@ fn a_failed_allocation_is_replaced_on_another_node_after_a_delay() {
     assert_eq!(event.prev_alloc_id, new.previous_allocation);
     assert_ne!(new.node_id, failed.node_id, "its old node is penalised");
     assert_eq!(
-        world.state.allocs[&failed.id].desired_description,
-        reconcile::RESCHEDULED
+        world.state.allocs[&failed.id].desired_status,
+        AllocDesiredStatus::Stop
     );
     assert_eq!(world.state.deployments.len(), 1);
 }
@@ -527,9 +527,17 @@ fn job_with_disconnect(count: i64, extra: &str) -> Job {
     )
 }
 
+/// Like [`just_disconnected`], after the default `reschedule` delay.
+fn disconnect_first_node(job: &Job) -> (World, String) {
+    let (mut world, id) = just_disconnected(job);
+    world.now += 30 * SECOND;
+    world.settle();
+    (world, id)
+}
+
 /// Creates a cluster with one healthy allocation, then disconnects its node and adds another one.
 /// Returns the allocation's ID.
-fn disconnect_first_node(job: &Job) -> (World, String) {
+fn just_disconnected(job: &Job) -> (World, String) {
     let mut world = World::with_nodes(1);
     world.register(job);
     world.settle_healthy();
@@ -562,8 +570,9 @@ fn reconnect(world: &mut World, id: &str) {
 }
 
 #[test]
-fn an_allocation_on_a_disconnected_node_is_unknown_and_replaced() {
-    let (world, id) = disconnect_first_node(&job_with_disconnect(1, ""));
+fn before_1_11_2_an_allocation_on_a_disconnected_node_is_unknown_and_replaced_at_once() {
+    crate::version::follow_in_this_test(1, 11, 1);
+    let (world, id) = just_disconnected(&job_with_disconnect(1, ""));
     let original = &world.state.allocs[&id];
     assert_eq!(original.client_status, AllocClientStatus::Unknown);
     assert_eq!(original.desired_status, AllocDesiredStatus::Run);
@@ -577,6 +586,53 @@ fn an_allocation_on_a_disconnected_node_is_unknown_and_replaced() {
         .expect("it is replaced");
     assert_eq!(replacement.previous_allocation, id);
     assert_eq!(replacement.name, original.name);
+}
+
+#[test]
+fn an_unknown_allocation_is_replaced_once_after_the_reschedule_delay() {
+    for ((minor, patch), block) in [
+        ((11, 2), "disconnect {\n lost_after = \"60s\"\n }"),
+        ((9, 7), "max_client_disconnect = \"60s\""),
+    ] {
+        crate::version::follow_in_this_test(1, minor, patch);
+        let job = job(1, "1", block);
+        let (mut world, id) = just_disconnected(&job);
+        for (seconds, replacements) in [(28, 0), (2, 1), (10, 1), (30, 1)] {
+            world.now += seconds * SECOND;
+            world.settle();
+            let placed = world.state.allocs_of_node("n2").count();
+            assert_eq!(placed, replacements, "{block}");
+            let stored = world.state.job("default", "whoami").unwrap().clone();
+            let other = world.evaluate(&stored);
+            assert!(other.plan.placements.is_empty(), "{block}");
+        }
+        let replacement = world.state.allocs_of_node("n2").next().unwrap();
+        assert_eq!(replacement.reschedules[0].prev_alloc_id, id);
+    }
+}
+
+#[test]
+fn an_unknown_allocation_is_not_replaced_if_that_is_no_longer_needed() {
+    let changes: [fn(&mut World, &str); 2] = [reconnect, |world, _| {
+        world.register(&job_with_disconnect(0, ""));
+    }];
+    for change in changes {
+        let (mut world, id) = just_disconnected(&job_with_disconnect(1, ""));
+        change(&mut world, &id);
+        world.now += 30 * SECOND;
+        world.settle();
+        assert_eq!(world.state.allocs_of_node("n2").count(), 0);
+    }
+}
+
+#[test]
+fn without_reschedule_attempts_an_unknown_allocation_is_replaced_only_when_it_is_lost() {
+    let blocks = "disconnect {\n lost_after = \"60s\"\n }\n reschedule {\n attempts = 0\n unlimited = false\n }";
+    let (mut world, _) = disconnect_first_node(&job(1, "1", blocks));
+    assert_eq!(world.state.allocs_of_node("n2").count(), 0);
+    world.now += 30 * SECOND;
+    world.settle();
+    assert_eq!(world.state.allocs_of_node("n2").count(), 1);
 }
 
 #[test]

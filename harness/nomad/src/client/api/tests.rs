@@ -261,6 +261,32 @@ async fn a_client_for_a_namespace_names_it_in_its_calls() {
     assert_eq!(*requests.lock().unwrap(), expected);
 }
 
+#[tokio::test]
+async fn a_stream_that_stays_silent_or_is_dropped_has_its_status() {
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+    for (body, is_dropped) in [("", false), ("", true), ("2\r\n{}\r\n", true)] {
+        let listener = tokio::net::TcpListener::bind(("127.0.0.1", 0))
+            .await
+            .unwrap();
+        let api = client(format!("http://{}", listener.local_addr().unwrap()));
+        let server = async {
+            let (mut stream, _) = listener.accept().await.unwrap();
+            assert!(stream.read(&mut [0; 4096]).await.unwrap() > 0);
+            let reply = format!("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n{body}");
+            stream.write_all(reply.as_bytes()).await.unwrap();
+            (!is_dropped).then_some(stream)
+        };
+        let request = Exchange::new("GET", "event/stream");
+        let (answer, _open) =
+            tokio::join!(api.listen(&request, Duration::from_millis(200)), server);
+        let answer = answer.expect("there was a status");
+        assert_eq!(
+            (answer.status, answer.body.is_empty()),
+            (200, body.is_empty())
+        );
+    }
+}
+
 #[cfg(target_os = "linux")]
 #[tokio::test]
 async fn an_agent_with_a_new_address_is_reached_with_its_old_name() {

@@ -73,10 +73,9 @@ impl<'a> GroupPlan<'a> {
             &sorted.reschedule,
             &sorted.lost,
             &sorted.unknown,
+            &sorted.unknown_due,
         ];
-        let disconnecting = sorted.disconnecting.iter().map(|(alloc, _)| alloc);
-        let all = parts.into_iter().flatten().chain(disconnecting);
-        let all = all.map(|a| a.name.as_str());
+        let all = parts.into_iter().flatten().map(|a| a.name.as_str());
         NameIndex::new(&self.job.id, &self.group.name, self.wanted_count(), all)
     }
 
@@ -306,17 +305,21 @@ impl<'a> GroupPlan<'a> {
         names: &mut NameIndex<'_>,
     ) -> Vec<Placement> {
         let mut placements = Vec::new();
-        for alloc in &sorted.reschedule {
+        // The count may have been lowered while an unknown allocation waited for its replacement.
+        let present = sorted.reschedule.len() + sorted.untainted.len() + sorted.migrate.len();
+        let room = self.wanted_count().saturating_sub(present);
+        for alloc in sorted
+            .reschedule
+            .iter()
+            .chain(sorted.unknown_due.iter().take(room))
+        {
             let placement = self.new_placement(alloc.name.clone(), Some(Arc::clone(alloc)));
             placements.push(Placement {
                 reschedule: true,
                 ..placement
             });
         }
-        for (alloc, _) in &sorted.disconnecting {
-            placements.push(self.new_placement(alloc.name.clone(), Some(Arc::clone(alloc))));
-        }
-        // Unknown allocations were already replaced when they became unknown.
+        // The other unknown allocations were already replaced, or wait for that.
         let mut existing =
             placements.len() + sorted.untainted.len() + sorted.migrate.len() + sorted.unknown.len();
         for alloc in &sorted.lost {
@@ -357,8 +360,7 @@ impl<'a> GroupPlan<'a> {
         rollout: &Rollout,
     ) -> usize {
         let ready = self.is_ready();
-        let disconnecting = sorted.disconnecting.iter().map(|(alloc, _)| alloc);
-        let lost = sorted.lost.iter().chain(disconnecting);
+        let lost = sorted.lost.iter().chain(&sorted.unknown_due);
         let lost: BTreeSet<&str> = lost.map(|a| a.id.as_str()).collect();
         let mut taken = 0;
         for placement in placements {
@@ -372,11 +374,17 @@ impl<'a> GroupPlan<'a> {
             if !ready && !is_always_allowed {
                 continue;
             }
-            if placement.reschedule {
-                if let Some(previous) = &previous {
-                    self.stop(previous, RESCHEDULED, false);
-                    self.desired.stop += 1;
-                }
+            // An unknown allocation is not stopped, because its node may reconnect.
+            let failed = previous.filter(|a| placement.reschedule && !lost.contains(a.id.as_str()));
+            if let Some(failed) = &failed {
+                // From 1.10.1 on, Nomad's plan loses the description when it records the reschedule.
+                let has_description = version::followed() < Version::new(1, 10, 1);
+                self.stop(
+                    failed,
+                    if has_description { RESCHEDULED } else { "" },
+                    false,
+                );
+                self.desired.stop += 1;
             }
             taken += 1;
             self.desired.place += 1;

@@ -3,10 +3,14 @@
 
 use std::sync::Arc;
 
+use semver::Version;
+
 use super::{Decisions, GroupPlan, Reconciler, SortedAllocs, is_version};
 use crate::clock;
+use crate::scheduler::reschedule::{self, Due};
 use crate::state::State;
 use crate::types::{AllocClientStatus, Allocation, Nanos, Node, NodeStatus, TaskGroup};
+use crate::version;
 
 /// Nomad's description (`scheduler/util.go`).
 const UNKNOWN: &str = "alloc is unknown since its node is disconnected";
@@ -49,12 +53,32 @@ impl Reconciler<'_> {
         let is_unlimited = keeps && until.is_none();
         if !(waits || is_unlimited) {
             sorted.lost.push(alloc);
-        } else if alloc.client_status == AllocClientStatus::Unknown {
-            sorted.unknown.push(alloc);
-        } else {
-            sorted.disconnecting.push((alloc, until));
+            return;
+        }
+        let is_new = alloc.client_status != AllocClientStatus::Unknown;
+        if is_new {
+            sorted.disconnecting.push((Arc::clone(&alloc), until));
+        }
+        let due = match group.is_some_and(follows_reschedule_policy) {
+            _ if keeps || !alloc.next_allocation.is_empty() => Due::Never,
+            true => reschedule::due_when_unknown(&alloc, since, self.now),
+            false => Due::Now,
+        };
+        match due {
+            Due::Now => sorted.unknown_due.push(alloc),
+            Due::At(at) if is_new => {
+                sorted.later.push((Arc::clone(&alloc), at));
+                sorted.unknown.push(alloc);
+            }
+            Due::At(_) | Due::Never => sorted.unknown.push(alloc),
         }
     }
+}
+
+/// Returns whether an unknown allocation is replaced like a failed one, and not at once. Before 1.11.2, this is only so
+/// with `max_client_disconnect`.
+fn follows_reschedule_policy(group: &TaskGroup) -> bool {
+    group.disconnect.is_none() || version::followed() >= Version::new(1, 11, 2)
 }
 
 impl GroupPlan<'_> {
@@ -107,8 +131,6 @@ impl GroupPlan<'_> {
             .extend(newly.map(|(a, until)| (a, UNKNOWN, until)));
         if !self.group.replaces_disconnected() {
             sorted.untainted.append(&mut sorted.unknown);
-            let newly = std::mem::take(&mut sorted.disconnecting);
-            sorted.untainted.extend(newly.into_iter().map(|(a, _)| a));
         }
     }
 }

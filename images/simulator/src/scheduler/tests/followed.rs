@@ -240,3 +240,21 @@ fn a_failed_deployment_of_a_system_job_leaves_later_versions_without_one() {
     let newest = versions(&world).into_iter().filter(|v| *v == 2).count();
     assert_eq!(newest, 1, "one evaluation replaces one allocation");
 }
+
+#[test]
+fn from_1_10_1_on_a_rescheduled_allocation_has_no_description() {
+    for (patch, expected) in [(0, "alloc was rescheduled because it failed"), (1, "")] {
+        follow_in_this_test(1, 10, patch);
+        let mut world = World::with_nodes(2);
+        world.register(&job(1, "1", ""));
+        world.settle_healthy();
+        let failed = world.wanted()[0].id.clone();
+        world.fail(&failed);
+        world.settle();
+        world.now += 30 * crate::types::SECOND;
+        world.settle();
+        let failed = &world.state.allocs[&failed];
+        assert!(!failed.next_allocation.is_empty());
+        assert_eq!(failed.desired_description, expected);
+    }
+}

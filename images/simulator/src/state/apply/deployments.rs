@@ -99,10 +99,14 @@ impl State {
         if let Some(old) = self.deployments.get(id) {
             let mut deployment = Deployment::clone(old);
             deployment.status = status;
-            deployment.modify_time = now;
             description.clone_into(&mut deployment.status_description);
+            // From 2.0.1 on, Nomad knows the time of pausing and resuming; from 2.0.5 on, of every change.
+            let followed = version::followed();
+            let restarts_deadline = status.is_active() && followed >= Version::new(2, 0, 1);
+            let knows_time = restarts_deadline || followed >= Version::new(2, 0, 5);
+            deployment.modify_time = if knows_time { now } else { 0 };
             // The time while it was paused does not count.
-            if status.is_active() && version::followed() >= Version::new(2, 0, 1) {
+            if restarts_deadline {
                 for group in deployment.task_groups.values_mut() {
                     if group.progress_deadline > 0 {
                         group.require_progress_by = later(now, group.progress_deadline);
