@@ -98,7 +98,7 @@ pub enum ApiError {
 /// Messages of servers that are caused by a missing leader or a broken connection to it, not by the
 /// request (`nomad/structs/errors.go`, `hashicorp/raft`, `net`). `rpc error:` alone is not in the list,
 /// because Nomad puts it before all errors of another server, including permanent ones.
-const TEMPORARY_ERRORS: [&str; 17] = [
+const TEMPORARY_ERRORS: [&str; 19] = [
     "No cluster leader",
     "Not ready to serve consistent reads",
     "failed to get conn",
@@ -112,6 +112,8 @@ const TEMPORARY_ERRORS: [&str; 17] = [
     "node is not the leader",
     "leadership transfer in progress",
     "raft is already shutdown",
+    "snapshot restored while committing log",
+    "timed out enqueuing operation",
     "session shutdown",
     "stream closed",
     "lead thread didn't get connection",
