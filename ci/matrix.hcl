@@ -40,7 +40,7 @@ cells "release" {
 cells "releases" {
   when     = ["nightly"]
   engine   = "release"
-  versions = ["1.7.7", "1.8.4", "1.9.7", "1.10.5", "1.11.3", "2.0.5"]
+  versions = ["1.7.7", "1.8.4", "1.9.7", "1.10.5", "1.11.3", "2.0.7", "2.1.1"]
   archs    = ["amd64", "arm64"]
 }
 

@@ -4,7 +4,13 @@
 use semver::Version;
 
 /// All versions that the scenarios and the conformance suite have run with.
-pub const TESTED: &[Version] = &[Version::new(1, 1, 2), Version::new(1, 6, 5)];
+pub const TESTED: &[Version] = &[
+    Version::new(1, 1, 2),
+    Version::new(1, 6, 5),
+    Version::new(1, 7, 7),
+    Version::new(1, 9, 7),
+    Version::new(1, 11, 3),
+];
 
 /// Versions with which only the conformance suite has run.
 const LAWS_CHECKED: &[Version] = &[
@@ -28,9 +34,8 @@ pub fn tested_text(version: &Version) -> String {
     }
     let versions: Vec<String> = TESTED.iter().map(ToString::to_string).collect();
     format!(
-        "rehearse has not been run on Nomad {version} yet, only on {}; its knowledge of other versions comes \
-        from reading Nomad's source",
-        versions.join(" and ")
+        "rehearse has not been run on Nomad {version} yet, only on {}; other versions were read, not run",
+        versions.join(", ")
     )
 }
 
@@ -44,7 +49,7 @@ mod tests {
         assert_eq!(text, "rehearse has been run on Nomad 1.6.5+ent");
         let text = tested_text(&Version::new(2, 0, 5));
         assert!(
-            text.contains("not been run on Nomad 2.0.5 yet, only on 1.1.2 and 1.6.5"),
+            text.contains("not been run on Nomad 2.0.5 yet, only on 1.1.2, 1.6.5, 1.7.7"),
             "{text}"
         );
     }

@@ -77,7 +77,8 @@ impl Agents {
             return text.into();
         }
         let is_note = |line: &str| {
-            line.starts_with("note: Nomad ") || line.starts_with("note: rehearse has not been run")
+            let starts = ["note: Nomad ", "note: avoid Nomad ", "note: rehearse has "];
+            starts.iter().any(|start| line.starts_with(start))
         };
         let lines = text.split_inclusive('\n');
         lines.filter(|line| !is_note(line)).collect()
