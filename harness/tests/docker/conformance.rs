@@ -126,7 +126,7 @@ async fn the_first_line_names_an_agent_that_ended_and_the_cause() {
     let first = out.lines().next().unwrap();
     assert!(first.starts_with("inconclusive: `client-1`"), "{out}");
     assert!(
-        first.contains("exit code 1") && first.contains("TLS"),
+        first.contains("exit code 1") && first.contains("`ca_file`"),
         "{out}"
     );
     assert!(
