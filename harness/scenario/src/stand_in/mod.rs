@@ -25,6 +25,7 @@ mod volumes;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use agent::drivers::raw_exec;
 use agent::jobspec::{self, JobFileBlock, JobspecError, Problem, Values};
 use agent::{hcl_text, types};
 use serde::{Deserialize, Serialize};
@@ -199,11 +200,20 @@ impl ParsedJob {
     pub fn fit(self, features: &ClusterFeatures) -> AdaptedJob {
         let mut fitted = fit(self.job, self.lines, features);
         if features.is_simulated()
-            && let Ok(job) = serde_json::from_value::<types::Job>(fitted.job.clone())
+            && let Ok(mut job) = serde_json::from_value::<types::Job>(fitted.job.clone())
         {
+            // Simulated agents know these, but refuse them.
+            job.all_at_once = false;
+            let tasks = job
+                .task_groups
+                .iter_mut()
+                .flat_map(|group| &mut group.tasks);
+            let tasks = tasks.filter(|task| task.driver == "raw_exec");
+            for config in tasks.filter_map(|task| task.config.as_mut()) {
+                config.retain(|key, _| !raw_exec::NOT_SIMULATED.contains(&key.as_str()));
+            }
             // This removes everything that simulated agents do not know.
             fitted.job = json!(job);
-            fitted.job["AllAtOnce"] = json!(false);
         }
         if let Some((source, ignored_parts)) = self.ignored_parts
             && let Ok(body) = hcl_text::parse_job(&source)

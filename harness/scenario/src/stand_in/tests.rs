@@ -56,6 +56,18 @@ fn difference_texts(fitted: &AdaptedJob) -> Vec<String> {
     fitted.differences.iter().map(ToString::to_string).collect()
 }
 
+#[test]
+fn values_that_simulated_agents_refuse_are_left_out() {
+    let config = json!({ "command": "/bin/sleep", "work_dir": "/tmp" });
+    let tasks = json!([{ "Name": "t", "Driver": "raw_exec", "Config": config }]);
+    let groups = json!([{ "Name": "g", "Tasks": tasks }]);
+    let job = json!({ "ID": "web", "AllAtOnce": true, "TaskGroups": groups });
+    let job = ParsedJob::of(job).fit(&features()).job;
+    assert_eq!(job["AllAtOnce"], false);
+    let config = &job["TaskGroups"][0]["Tasks"][0]["Config"];
+    assert_eq!(*config, json!({ "command": "/bin/sleep" }));
+}
+
 const WEB: &str = r#"
 job "web" {
   datacenters = ["dc1"]
