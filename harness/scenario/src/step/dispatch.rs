@@ -23,7 +23,7 @@ const MAX_CONCURRENT: usize = 8;
 
 /// How many children of a paced dispatch may be unfinished for each processor. Nomad starts two more processes for each
 /// task, so that hundreds of tasks at once leave the agents no time for their heartbeats.
-const PER_PROCESSOR: usize = 4;
+const PER_PROCESSOR: usize = 2;
 /// How long a paced dispatch waits for one of its children to finish.
 const ROOM_WITHIN: Duration = Duration::from_secs(120);
 const INTERVAL: Duration = Duration::from_millis(50);
@@ -44,7 +44,7 @@ pub(super) const FORM: Form = Form {
         Arg::optional(
             "paced",
             Type::Flag,
-            "`true`: at most four for each processor of this machine are unfinished at a time, and the step waits \
+            "`true`: at most two for each processor of this machine are unfinished at a time, and the step waits \
              for them; default: `false`",
         ),
     ],
