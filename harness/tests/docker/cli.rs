@@ -244,7 +244,8 @@ async fn the_nomad_command_plans_runs_changes_and_stops_a_job() {
     cli.run_ok(&["job", "stop", "-detach", "-purge", "whoami"], &[])
         .await;
     let (code, gone) = cli.run(&["job", "status", "whoami"]).await;
-    let gone_now = code == 1 && gone.contains("No job(s) with prefix or id");
+    // Versions of the command differ in the case of "ID".
+    let gone_now = code == 1 && gone.to_lowercase().contains("no job(s) with prefix or id");
     assert!(gone_now, "{code}: {gone}");
     cli.down().await;
 }
