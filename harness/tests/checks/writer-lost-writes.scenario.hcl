@@ -1,4 +1,4 @@
-# failed: acknowledged write
+# failed: acknowledged writes are lost
 
 scenario "writer-lost-writes" {
   description = "a restored snapshot loses the writes that came after it"

@@ -77,12 +77,15 @@ impl JobWrites {
                 "`{name}` came back with {stored}, which was never written (at most {most} was)"
             ));
         }
-        if job.version + 1 != stored {
+        let stored_writes = job.version + 1;
+        if stored_writes != stored {
+            let cause = if stored_writes < stored {
+                "acknowledged writes are lost"
+            } else {
+                "a write was stored twice"
+            };
             broken.push(format!(
-                "`{name}` came back with counter {stored} and version {}: {} writes were stored, \
-                 {stored} acknowledged",
-                job.version,
-                job.version + 1
+                "{cause}: `{name}` came back with counter {stored}, but with {stored_writes} stored writes"
             ));
         }
         if job.job_modify_index < self.index {
@@ -171,7 +174,8 @@ mod tests {
         let mut versions = history(38);
         versions[0] = stored(38, 40);
         let broken = writes(40, false).compare(&stored(38, 40), &versions);
-        assert!(!broken.is_empty());
+        let lost = "acknowledged writes are lost";
+        assert!(broken[0].starts_with(lost), "{broken:?}");
     }
 
     #[test]
