@@ -45,8 +45,8 @@ pub(crate) struct Cluster {
     pub(crate) states: BTreeMap<AgentName, AgentState>,
     /// An agent that runs, but does not answer until this is unset.
     pub(crate) hanging: Option<AgentName>,
-    /// An agent that has just started, and knows no tokens yet.
-    pub(crate) just_started: Option<AgentName>,
+    /// An agent that has just started, and the path at which it does not know the token yet.
+    pub(crate) just_started: Option<(AgentName, &'static str)>,
     /// An agent that runs, but does not know the leader.
     pub(crate) unaware: Option<AgentName>,
     pub(crate) leader: Option<AgentName>,

@@ -82,8 +82,7 @@ async fn agent_api(
     if cluster.leader.is_none() && !stale {
         return no_leader();
     }
-    let checks_token_itself = path == "jobs/parse" || path == "agent/self";
-    if checks_token_itself && cluster.just_started.as_ref() == Some(&agent) {
+    if matches!(&cluster.just_started, Some((name, at)) if *name == agent && *at == path) {
         return (StatusCode::FORBIDDEN, "Permission denied").into_response();
     }
     let parts: Vec<_> = path.split('/').collect();

@@ -109,7 +109,7 @@ mod tests {
         let target = FakeTarget::start(Duration::ZERO, Defects::default()).await;
         let agents = Directory::of(&target);
         let server = AgentName::new(Role::Server, 2);
-        lock(&target.cluster).just_started = Some(server.clone());
+        lock(&target.cluster).just_started = Some((server.clone(), "agent/self"));
         // If it never accepts the token, the report says so.
         let refused = ConfigurationReader::start(&agents).finish().await.not_read;
         assert_eq!((refused.len(), &refused[0].agent), (1, &server));

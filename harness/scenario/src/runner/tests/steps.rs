@@ -286,7 +286,7 @@ async fn a_scenario_is_skipped_if_nomad_is_too_old() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_server_that_does_not_know_the_token_yet_is_skipped() {
     let target = fake(Defects::default()).await;
-    lock(&target.cluster).just_started = Some(AgentName::new(Role::Server, 1));
+    lock(&target.cluster).just_started = Some((AgentName::new(Role::Server, 1), "jobs/parse"));
     let report = run_on(&target, vec![submit()]).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
 }
