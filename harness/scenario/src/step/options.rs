@@ -45,13 +45,10 @@ pub(super) fn with_options(step: Step, args: &Args) -> Step {
 
 /// Stops an agent with SIGTERM, within the limit of the current step.
 pub(super) async fn stop(scene: &Scene<'_>, agent: &AgentName) -> Result<(), StepError> {
-    Ok(match scene.options.stop_within {
-        Some(limit) => {
-            scene
-                .target
-                .stop_within(agent, scene.allowed(limit))
-                .await?
-        }
-        None => scene.target.stop(agent).await?,
-    })
+    let target = scene.target;
+    match scene.options.stop_within {
+        Some(limit) => target.stop_within(agent, scene.allowed(limit)).await?,
+        None => target.stop(agent).await?,
+    }
+    Ok(())
 }
