@@ -11,7 +11,7 @@
 #   tests                the tests without real Nomad, including the slow ones: every scenario on simulated agents,
 #                        every planted defect, and a cluster with a hundred clients
 #   ignored-tests        the tests marked `#[ignore]`, such as 200 random histories of a cluster with faults
-#   checks               every situation in which a probe or a measurement must fail, on real Nomad
+#   nomad-tests          on real Nomad: all situations in which a check must fail, and all commands in the documentation
 #   scenarios-VERSION    all scenarios on real Nomad
 #   conformance-VERSION  the conformance suite on real Nomad
 #   upgrade-OLD-NEW      the scenarios that upgrade a cluster
@@ -23,7 +23,7 @@ cd "$(dirname "$0")/.."
 export CHECKPOINT_DISABLE=1 # Nomad and Terraform would ask HashiCorp for newer versions
 
 parts=(
-  tests ignored-tests checks
+  tests ignored-tests nomad-tests
   scenarios-{1.7.7,1.9.7,1.11.3}
   conformance-{1.7.7,1.9.7,1.11.3}
   upgrade-1.7.7-1.9.7 upgrade-1.9.7-1.11.3
@@ -123,9 +123,10 @@ run_part() {
       ;;
     # In the programs that are left out, `ignored` means that a need is missing.
     ignored) run_tests --run-ignored only -E 'not binary(/^(aws|docker|processes|scenarios|terraform_oracle)$/)' ;;
-    checks)
+    nomad)
       nomad=$(ci/nomad.sh)
-      REHEARSE_NOMAD_BINARY=$nomad REHEARSE_REQUIRE=$required,nightly run_tests -E 'binary(docker) and test(/^checks::/)'
+      REHEARSE_NOMAD_BINARY=$nomad REHEARSE_REQUIRE=$required,nightly \
+        run_tests -E 'binary(docker) and test(/^(checks|documents)::.*nomad_itself/)'
       ;;
     scenarios) run_scenarios "$old" ;;
     conformance) rehearse_on "$old" conformance --target docker | tee "$reports/conformance.txt" ;;

@@ -15,7 +15,7 @@ jobs:
         part:
           - tests
           - ignored-tests
-          - checks
+          - nomad-tests
           - scenarios-1.7.7
           - scenarios-1.9.7
           - scenarios-1.11.3

@@ -28,9 +28,9 @@ crate::tests! {
     scenarios_reports_and_the_rest_are_right: [Docker],
     the_aws_pages_are_right: [Docker],
     the_readme_is_right_on_nomad_itself: [Docker, Nomad],
-    nomad_101_is_right_on_nomad_itself: [Docker, Nomad],
-    scenarios_and_reports_are_right_on_nomad_itself: [Docker, Nomad],
-    the_aws_pages_are_right_on_nomad_itself: [Docker, Nomad],
+    nomad_101_is_right_on_nomad_itself: [Docker, Nomad, Nightly],
+    scenarios_and_reports_are_right_on_nomad_itself: [Docker, Nomad, Nightly],
+    the_aws_pages_are_right_on_nomad_itself: [Docker, Nomad, Nightly],
     wrong_output_in_a_document_is_found: [],
     wrong_output_in_a_document_is_found_on_nomad_itself: [Docker, Nomad],
 }
