@@ -66,17 +66,22 @@ rehearse_on() {
     --engine binary --nomad-binary "$nomad" --pull never
 }
 
-# Fails if a scenario of the reports in the folder $1 did not pass, unless it was skipped and is one of the other
-# arguments. The exit code of `rehearse run` does not show which scenarios were skipped.
-only_skipped() {
+# Fails if a scenario of the reports in the folder $1 did not pass, unless another argument allows that: NAME may be
+# skipped, and NAME=STEP may fail at this step. The exit code of `rehearse run` does not show which were skipped.
+all_passed_except() {
   python3 - "$@" <<'PYTHON'
 import json, sys
 folder, *expected = sys.argv[1:]
 runs = json.load(open(f"{folder}/results.json"))
+def is_expected(run: dict) -> bool:
+    if run["verdict"] == "failed":
+        step = next((step["number"] for step in run["steps"] if step["verdict"] == "failed"), None)
+        return f"{run['scenario']}={step}" in expected
+    return run["verdict"] == "passed" or (run["verdict"] == "skipped" and run["scenario"] in expected)
 wrong = [
     f"error: `{run['scenario']}` did not pass: {run['verdict']}: {run.get('reason')}"
     for run in runs
-    if run["verdict"] != "passed" and not (run["verdict"] == "skipped" and run["scenario"] in expected)
+    if not is_expected(run)
 ]
 sys.exit("\n".join(wrong) or (0 if runs else f"error: no scenario ran in {folder}"))
 PYTHON
@@ -91,8 +96,11 @@ run_scenarios() {
   )
   ! may_lack netem || skipped+=(lossy-line slow-line)
   [ "$version" != 1.7.7 ] || skipped+=(disconnect-and-reconcile) # it needs Nomad 1.8
+  local may_fail=()
+  [ "$version" != 1.9.7 ] || may_fail=(disconnect-and-reconcile=9) # a bug in Nomad: see the scenario's last incident
   rehearse_on "$version" run --target docker --report "$reports/docker" || code=$?
-  only_skipped "$reports/docker" "${skipped[@]}" || code=$?
+  [ "$code" != 30 ] || code=0 # a scenario has failed, which the next line judges
+  all_passed_except "$reports/docker" "${skipped[@]}" "${may_fail[@]}" || code=$?
 
   local names=() name
   for name in "${of_processes[@]}"; do
@@ -100,7 +108,7 @@ run_scenarios() {
     [ "$name on $version" = "ec2-api-away on 1.11.3" ] || names+=("$name")
   done
   rehearse_on "$version" run "${names[@]}" --target process --report "$reports/processes" || code=$?
-  only_skipped "$reports/processes" || code=$?
+  all_passed_except "$reports/processes" || code=$?
   return "$code"
 }
 
@@ -133,7 +141,7 @@ run_part() {
     upgrade)
       nomad=$(ci/nomad.sh "$new")
       rehearse_on "$old" run "${upgrades[@]}" --upgrade-to "$nomad" --target docker --report "$reports"
-      only_skipped "$reports"
+      all_passed_except "$reports"
       ;;
   esac
 }

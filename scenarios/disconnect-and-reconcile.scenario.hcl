@@ -20,6 +20,12 @@ scenario "disconnect-and-reconcile" {
     link = "https://github.com/hashicorp/nomad/issues/16515"
   }
 
+  # It depends on chance, so the scenario fails only in some runs on these versions.
+  incident {
+    what = "When a client came back, Nomad 1.9.1 to 1.10.1 kept the replacement, and could stop a healthy allocation on another node instead."
+    link = "https://github.com/hashicorp/nomad/pull/25799"
+  }
+
   # The block `disconnect` needs Nomad 1.8.
   needs {
     nomad = ">= 1.8"

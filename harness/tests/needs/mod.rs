@@ -85,7 +85,7 @@ impl Need {
     fn reason_to_skip(self) -> Option<String> {
         match self {
             _ if self.is_required() => None,
-            Self::Nightly => Some("they are slow (hint: ci/nightly.sh tests)".to_owned()),
+            Self::Nightly => Some("they are slow (hint: ci/nightly.sh)".to_owned()),
             _ => self.missing(),
         }
     }
