@@ -96,19 +96,18 @@ run_scenarios() {
   )
   ! may_lack netem || skipped+=(lossy-line slow-line)
   [ "$version" != 1.7.7 ] || skipped+=(disconnect-and-reconcile) # it needs Nomad 1.8
-  local may_fail=()
-  [ "$version" != 1.9.7 ] || may_fail=(disconnect-and-reconcile=9) # a bug in Nomad: see the scenario's last incident
-  rehearse_on "$version" run --target docker --report "$reports/docker" || code=$?
-  [ "$code" != 30 ] || code=0 # a scenario has failed, which the next line judges
-  all_passed_except "$reports/docker" "${skipped[@]}" "${may_fail[@]}" || code=$?
+  local may_fail=() # because of bugs in Nomad, which docs/nomad-versions.md explains
+  [ "$version" != 1.7.7 ] || may_fail=(ec2-api-away=8)
+  [ "$version" != 1.9.7 ] || may_fail=(disconnect-and-reconcile=9)
 
-  local names=() name
-  for name in "${of_processes[@]}"; do
-    # This version refuses the address of a simulated EC2 API.
-    [ "$name on $version" = "ec2-api-away on 1.11.3" ] || names+=("$name")
-  done
-  rehearse_on "$version" run "${names[@]}" --target process --report "$reports/processes" || code=$?
-  all_passed_except "$reports/processes" || code=$?
+  # Exit code 30 means that a scenario has failed. `all_passed_except` decides about that.
+  rehearse_on "$version" run --target docker --report "$reports/docker" || [ $? = 30 ] || code=1
+  all_passed_except "$reports/docker" "${skipped[@]}" "${may_fail[@]}" || code=1
+
+  skipped=()
+  [ "$version" != 1.11.3 ] || skipped=(ec2-api-away) # this version refuses the address of a simulated EC2 API
+  rehearse_on "$version" run "${of_processes[@]}" --target process --report "$reports/processes" || [ $? = 30 ] || code=1
+  all_passed_except "$reports/processes" "${skipped[@]}" "${may_fail[@]}" || code=1
   return "$code"
 }
 
