@@ -100,14 +100,17 @@ run_scenarios() {
   [ "$version" != 1.7.7 ] || may_fail=(ec2-api-away=8)
   [ "$version" != 1.9.7 ] || may_fail=(disconnect-and-reconcile=9)
 
-  # Exit code 30 means that a scenario has failed. `all_passed_except` decides about that.
-  rehearse_on "$version" run --target docker --report "$reports/docker" || [ $? = 30 ] || code=1
-  all_passed_except "$reports/docker" "${skipped[@]}" "${may_fail[@]}" || code=1
+  # Runs scenarios, two at a time. $1: the folder of the report; others: arguments of `rehearse run`.
+  run_and_judge() {
+    # Exit code 30 means that a scenario has failed. `all_passed_except` decides about that.
+    rehearse_on "$version" run "${@:2}" --jobs 2 --report "$reports/$1" || [ $? = 30 ] || code=1
+    all_passed_except "$reports/$1" "${skipped[@]}" "${may_fail[@]}" || code=1
+  }
+  run_and_judge docker --target docker
 
   skipped=()
   [ "$version" != 1.11.3 ] || skipped=(ec2-api-away) # this version refuses the address of a simulated EC2 API
-  rehearse_on "$version" run "${of_processes[@]}" --target process --report "$reports/processes" || [ $? = 30 ] || code=1
-  all_passed_except "$reports/processes" "${skipped[@]}" "${may_fail[@]}" || code=1
+  run_and_judge processes "${of_processes[@]}" --target process
   return "$code"
 }
 
