@@ -245,7 +245,7 @@ pub trait Target: Send + Sync {
     async fn record_drain(&self, _: &AgentName, _draining: bool) -> Result<(), ControlError> {
         Ok(())
     }
-    /// The old name of [`Target::record_drain`].
+    /// The old name of [`Target::record_drain`]. Faults call this one, so that a target may implement either.
     async fn node_goes(&self, agent: &AgentName, draining: bool) -> Result<(), ControlError> {
         self.record_drain(agent, draining).await
     }

@@ -54,7 +54,7 @@ impl FaultAction for Ineligible {
             api.set_eligibility(&id, true).await.map(drop)
         })
         .await?;
-        target.record_drain(agent, false).await
+        target.node_goes(agent, false).await
     }
 
     async fn trace(&self, target: &dyn Target, agent: &AgentName) -> Option<String> {
@@ -88,7 +88,7 @@ impl FaultAction for Drain {
             api.drain(&id, None, true).await.map(drop)
         })
         .await?;
-        target.record_drain(agent, false).await
+        target.node_goes(agent, false).await
     }
 
     async fn trace(&self, target: &dyn Target, agent: &AgentName) -> Option<String> {
@@ -134,7 +134,7 @@ async fn record_client_drain(
 ) -> Result<(), ControlError> {
     let is_client = |info: &AgentInfo| info.role == Role::Client;
     if target.agent(agent).is_some_and(is_client) {
-        return target.record_drain(agent, true).await;
+        return target.node_goes(agent, true).await;
     }
     Err(ControlError {
         action,

@@ -1,0 +1,12 @@
+// Written by ci/public_api.py. Do not edit.
+mod of_agent;
+mod of_nomad_harness;
+mod of_rehearse_cluster;
+mod of_rehearse_conformance;
+mod of_rehearse_first_boot;
+mod of_rehearse_hcl;
+mod of_rehearse_live;
+mod of_rehearse_nomad;
+mod of_rehearse_plan;
+mod of_rehearse_scenario;
+mod of_rehearse_terraform;
