@@ -14,6 +14,8 @@ pub mod directory;
 pub mod emulation;
 pub mod environment;
 pub mod escape;
+#[doc(hidden)]
+pub mod exit;
 pub mod files;
 pub mod interrupt;
 pub mod journal;

@@ -22,6 +22,6 @@ mod fake;
 
 use rehearse_nomad::client as nomad;
 use rehearse_nomad::{
-    agent_config, cause_of_end, causes, directory, escape, journal, measure, owner, poll, slowness,
-    spec, spelling, spent, target, time_scale, timeline,
+    agent_config, cause_of_end, causes, directory, escape, exit, journal, measure, owner, poll,
+    slowness, spec, spelling, spent, target, time_scale, timeline,
 };

@@ -3,15 +3,16 @@
 use super::answer::counted;
 use super::runs::Comparison;
 use super::table::{Cell, Mark, Row};
+use crate::exit::Exit;
 use crate::report::html::{escaped, escaped_with_code, page};
 
 /// Returns the page.
 #[must_use]
 pub fn to_html(comparison: &Comparison) -> String {
-    let (class, word) = match comparison.exit_code() {
-        0 if comparison.has_all_verdicts() => ("passed", "no drift"),
-        0 => ("inconclusive", "partly compared"),
-        31 => ("inconclusive", "nothing compared"),
+    let (class, word) = match comparison.exit() {
+        Exit::Passed if comparison.has_all_verdicts() => ("passed", "no drift"),
+        Exit::Passed => ("inconclusive", "partly compared"),
+        Exit::Inconclusive => ("inconclusive", "nothing compared"),
         _ => ("failed", "drift"),
     };
     let mut answer = comparison.answer();

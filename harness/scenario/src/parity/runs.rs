@@ -6,6 +6,7 @@ use super::configured::TimerRow;
 use super::side::{Run, Side, combined_verdict, median_measures, was_busy};
 use super::tolerance::{Tolerance, Tolerances};
 use super::{Drift, NotCompared, known, order};
+use crate::exit::Exit;
 use crate::measure::Measure;
 use crate::report::Verdict;
 
@@ -84,10 +85,14 @@ impl Comparison {
     /// compared. The same configuration alone does not prove the same behaviour.
     #[must_use]
     pub fn exit_code(&self) -> u8 {
+        self.exit() as u8
+    }
+
+    pub(super) fn exit(&self) -> Exit {
         match (self.drifts.is_empty(), self.compared) {
-            (false, _) => 40,
-            (true, 0) => 31,
-            (true, _) => 0,
+            (false, _) => Exit::Findings,
+            (true, 0) => Exit::Inconclusive,
+            (true, _) => Exit::Passed,
         }
     }
 }

@@ -17,6 +17,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::exit::Exit;
 use crate::measure::Measure;
 use crate::scenario::{Incident, Scenario};
 use crate::spec::{AgentName, Arch, Role};
@@ -83,10 +84,16 @@ impl Verdict {
     /// skipped, nothing is proved.
     #[must_use]
     pub fn exit_code(self) -> u8 {
-        match self {
-            Self::Passed => 0,
-            Self::Failed => 30,
-            Self::Inconclusive | Self::Skipped => 31,
+        Exit::from(self) as u8
+    }
+}
+
+impl From<Verdict> for Exit {
+    fn from(verdict: Verdict) -> Self {
+        match verdict {
+            Verdict::Passed => Self::Passed,
+            Verdict::Failed => Self::Failed,
+            Verdict::Inconclusive | Verdict::Skipped => Self::Inconclusive,
         }
     }
 }

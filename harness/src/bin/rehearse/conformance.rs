@@ -22,13 +22,7 @@ use super::output::{self, Format};
 use super::runs;
 use super::signals;
 use super::view::View;
-
-/// Exit code when a law was broken.
-const BROKEN: u8 = 30;
-/// Exit code when an agent ended.
-const INCONCLUSIVE: u8 = 31;
-/// Exit code after an interrupt.
-const INTERRUPTED: u8 = 130;
+use rehearse_nomad::exit::Exit;
 
 /// Check whether a cluster behaves like Nomad, with more than 450 laws about its API and scheduling.
 ///
@@ -206,10 +200,10 @@ impl End {
             (Self::Interrupted, _) => {}
         }
         ExitCode::from(match self {
-            Self::Finished(score) if score.is_full() => 0,
-            Self::Finished(_) => BROKEN,
-            Self::Inconclusive(_) => INCONCLUSIVE,
-            Self::Interrupted => INTERRUPTED,
+            Self::Finished(score) if score.is_full() => Exit::Passed,
+            Self::Finished(_) => Exit::Failed,
+            Self::Inconclusive(_) => Exit::Inconclusive,
+            Self::Interrupted => Exit::Interrupted,
         })
     }
 }

@@ -10,11 +10,7 @@ use super::Context;
 use super::failure::Failure;
 use super::output::{self, Format, wrap};
 use super::signals::interrupted;
-
-/// Exit code if no cluster can start on this machine.
-const ENVIRONMENT: u8 = 10;
-/// Exit code after an interrupt.
-const INTERRUPTED: u8 = 130;
+use rehearse_nomad::exit::Exit;
 
 /// Width of the table.
 const COLUMNS: usize = 80;
@@ -37,7 +33,7 @@ pub async fn run(_: Args, context: &Context) -> Result<ExitCode, Failure> {
         () = interrupted() => {
             let docker = context.docker().await?;
             remove_labelled(docker.as_ref(), doctor::LABEL, &run).await?;
-            return Ok(ExitCode::from(INTERRUPTED));
+            return Ok(Exit::Interrupted.into());
         }
     };
     let findings = doctor::judge(&evidence);
@@ -47,7 +43,7 @@ pub async fn run(_: Args, context: &Context) -> Result<ExitCode, Failure> {
     }
     Ok(match doctor::can_start(&findings) {
         true => ExitCode::SUCCESS,
-        false => ExitCode::from(ENVIRONMENT),
+        false => Exit::MachineProblem.into(),
     })
 }
 

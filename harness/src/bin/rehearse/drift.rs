@@ -21,9 +21,7 @@ use super::first_boot::{self, BootResults, assume_roles, take_out_others};
 use super::output::{self, Format};
 use super::plan::ValueArgs;
 use super::view::View;
-
-/// Exit code if there are differences.
-const DRIFT: u8 = 40;
+use rehearse_nomad::exit::Exit;
 
 /// Returns what a comparison of configuration files cannot cover.
 fn not_covered(cluster: &DockerCluster) -> Vec<String> {
@@ -100,7 +98,7 @@ pub async fn run(
     }
     output::add_to_build_summary(&drifts::to_markdown(&outcome, &sides));
     Ok(match outcome.drifts().next() {
-        Some(_) => ExitCode::from(DRIFT),
+        Some(_) => Exit::Findings.into(),
         None => ExitCode::SUCCESS,
     })
 }

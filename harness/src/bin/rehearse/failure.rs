@@ -10,20 +10,12 @@ use nomad_harness::engine::EngineError;
 use nomad_harness::target::docker::{FolderError, LifecycleError, OpenError, SweepError, UpError};
 
 use super::output;
-
-/// Wrong command line, or invalid input.
-const INPUT: u8 = 2;
-/// A problem of this machine: Docker, disk, network.
-pub const ENVIRONMENT: u8 = 10;
-/// The cluster did not come up.
-const NOT_UP: u8 = 20;
-/// The command was interrupted: 128 + SIGINT, as in shells.
-const INTERRUPTED: u8 = 130;
+use rehearse_nomad::exit::Exit;
 
 /// An error that ends a command.
 #[derive(Debug)]
 pub struct Failure {
-    code: u8,
+    code: Exit,
     error: Box<dyn Error + Send + Sync>,
     hint: Option<String>,
 }
@@ -32,7 +24,7 @@ impl Failure {
     /// A problem of this machine: Docker, disk, network.
     pub fn environment(error: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
         Self {
-            code: ENVIRONMENT,
+            code: Exit::MachineProblem,
             error: error.into(),
             hint: None,
         }
@@ -41,7 +33,7 @@ impl Failure {
     /// Wrong command line, or invalid input.
     pub fn input(error: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
         Self {
-            code: INPUT,
+            code: Exit::WrongInput,
             error: error.into(),
             hint: None,
         }
@@ -49,12 +41,16 @@ impl Failure {
 
     /// The cluster did not come up.
     pub fn not_up(error: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
-        Self::new(NOT_UP, None, error)
+        Self::new(Exit::NotUp, None, error)
     }
 
     /// The command was interrupted, and has removed everything that it created.
     pub fn interrupted() -> Self {
-        Self::new(INTERRUPTED, None, "interrupted; nothing is left behind")
+        Self::new(
+            Exit::Interrupted,
+            None,
+            "interrupted; nothing is left behind",
+        )
     }
 
     /// Adds a hint: a command to type next.
@@ -99,7 +95,11 @@ impl Failure {
         text
     }
 
-    fn new(code: u8, hint: Option<String>, error: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
+    fn new(
+        code: Exit,
+        hint: Option<String>,
+        error: impl Into<Box<dyn Error + Send + Sync>>,
+    ) -> Self {
         Self {
             code,
             error: error.into(),
@@ -108,7 +108,7 @@ impl Failure {
     }
 }
 
-fn engine_code(error: &EngineError) -> u8 {
+fn engine_code(error: &EngineError) -> Exit {
     use nomad_harness::engine::ReleaseError;
     match error {
         EngineError::License(_)
@@ -124,21 +124,21 @@ fn engine_code(error: &EngineError) -> u8 {
         | EngineError::UnknownPlant(_)
         | EngineError::NoBinary { .. }
         | EngineError::NoWorkbench { .. }
-        | EngineError::ImageArch { .. } => INPUT,
+        | EngineError::ImageArch { .. } => Exit::WrongInput,
         EngineError::Release { source, .. } => match source.as_ref() {
             ReleaseError::Unavailable(_)
             | ReleaseError::NoSuchVersion { .. }
-            | ReleaseError::NotBuilt { .. } => INPUT,
-            _ => ENVIRONMENT,
+            | ReleaseError::NotBuilt { .. } => Exit::WrongInput,
+            _ => Exit::MachineProblem,
         },
-        _ => ENVIRONMENT,
+        _ => Exit::MachineProblem,
     }
 }
 
-fn folder_code(error: &FolderError) -> u8 {
+fn folder_code(error: &FolderError) -> Exit {
     match error {
-        FolderError::Absent { .. } | FolderError::Busy { .. } => INPUT,
-        _ => ENVIRONMENT,
+        FolderError::Absent { .. } | FolderError::Busy { .. } => Exit::WrongInput,
+        _ => Exit::MachineProblem,
     }
 }
 
@@ -148,12 +148,12 @@ impl From<UpError> for Failure {
             UpError::Spec(_)
             | UpError::Settings(_)
             | UpError::NoFederation { .. }
-            | UpError::NameTaken { .. } => INPUT,
+            | UpError::NameTaken { .. } => Exit::WrongInput,
             UpError::Folder(error) => folder_code(error),
             UpError::Engine(error) => engine_code(error),
-            UpError::Died { .. } | UpError::NotReady { .. } => NOT_UP,
-            UpError::Interrupted { .. } => INTERRUPTED,
-            _ => ENVIRONMENT,
+            UpError::Died { .. } | UpError::NotReady { .. } => Exit::NotUp,
+            UpError::Interrupted { .. } => Exit::Interrupted,
+            _ => Exit::MachineProblem,
         };
         Self::new(code, error.hint(), error)
     }
@@ -163,8 +163,8 @@ impl From<OpenError> for Failure {
     fn from(error: OpenError) -> Self {
         let code = match &error {
             OpenError::Folder(error) => folder_code(error),
-            OpenError::HalfMade { .. } => NOT_UP,
-            _ => ENVIRONMENT,
+            OpenError::HalfMade { .. } => Exit::NotUp,
+            _ => Exit::MachineProblem,
         };
         Self::new(code, error.hint(), error)
     }
@@ -177,10 +177,10 @@ impl From<LifecycleError> for Failure {
             | LifecycleError::Elsewhere { .. }
             | LifecycleError::OtherEngine { .. }
             | LifecycleError::NoAgent { .. }
-            | LifecycleError::InUse { .. } => INPUT,
+            | LifecycleError::InUse { .. } => Exit::WrongInput,
             LifecycleError::Folder(error) => folder_code(error),
-            LifecycleError::NotReady { .. } => NOT_UP,
-            _ => ENVIRONMENT,
+            LifecycleError::NotReady { .. } => Exit::NotUp,
+            _ => Exit::MachineProblem,
         };
         Self::new(code, error.hint(), error)
     }
@@ -194,13 +194,13 @@ impl From<FolderError> for Failure {
 
 impl From<ConnectError> for Failure {
     fn from(error: ConnectError) -> Self {
-        Self::new(ENVIRONMENT, error.hint(), error)
+        Self::new(Exit::MachineProblem, error.hint(), error)
     }
 }
 
 impl From<DockerError> for Failure {
     fn from(error: DockerError) -> Self {
-        Self::new(ENVIRONMENT, error.hint(), error)
+        Self::new(Exit::MachineProblem, error.hint(), error)
     }
 }
 
@@ -222,7 +222,7 @@ impl From<EngineError> for Failure {
 
 impl From<SweepError> for Failure {
     fn from(error: SweepError) -> Self {
-        Self::new(ENVIRONMENT, error.hint(), error)
+        Self::new(Exit::MachineProblem, error.hint(), error)
     }
 }
 

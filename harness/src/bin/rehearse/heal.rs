@@ -14,9 +14,7 @@ use super::failure::Failure;
 use super::live::{AttachArgs, Attached, Where};
 use super::names;
 use super::output::{self, Format};
-
-/// Exit code if something could not be undone.
-const UNHEALED: u8 = 31;
+use rehearse_nomad::exit::Exit;
 
 /// Undo what a killed run left on a cluster: faults and jobs.
 ///
@@ -181,7 +179,7 @@ impl Outcome {
     fn code(&self) -> ExitCode {
         match self.left.is_empty() {
             true => ExitCode::SUCCESS,
-            false => ExitCode::from(UNHEALED),
+            false => Exit::Inconclusive.into(),
         }
     }
 

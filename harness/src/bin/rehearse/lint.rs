@@ -11,9 +11,7 @@ use super::failure::Failure;
 use super::output::{self, Format};
 use super::plan::SourceArgs;
 use super::values::report_missing;
-
-/// Exit code if there are findings.
-const DRIFT: u8 = 40;
+use rehearse_nomad::exit::Exit;
 
 /// Find mistakes in a Terraform configuration for AWS and in its jobs.
 ///
@@ -73,7 +71,7 @@ pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
     };
     let fails = findings.iter().any(|finding| finding.severity <= least);
     Ok(if fails {
-        ExitCode::from(DRIFT)
+        Exit::Findings.into()
     } else {
         ExitCode::SUCCESS
     })

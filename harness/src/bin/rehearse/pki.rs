@@ -10,9 +10,7 @@ use time::OffsetDateTime;
 use super::Context;
 use super::failure::Failure;
 use super::output::{self, Format};
-
-/// Exit code if a check failed.
-const FAILED: u8 = 30;
+use rehearse_nomad::exit::Exit;
 
 /// Create and check the certificates and the gossip key of a cluster on AWS.
 #[derive(clap::Args)]
@@ -247,7 +245,7 @@ fn verify(args: &FolderArgs, context: &Context) -> ExitCode {
     if report.is_sound() {
         ExitCode::SUCCESS
     } else {
-        ExitCode::from(FAILED)
+        Exit::Failed.into()
     }
 }
 
@@ -280,7 +278,7 @@ mod tests {
             operator_cidrs: networks.to_vec(),
         };
         let error = create(&args).err().map(|one| format!("{one:?}")).unwrap();
-        assert!(error.contains("code: 2"), "{error}");
+        assert!(error.contains("code: WrongInput"), "{error}");
         assert!(error.contains("`foo`: expected a network"), "{error}");
         assert!(
             error.contains("`0.0.0.0/0`: a network of length 0"),
@@ -302,7 +300,7 @@ mod tests {
             .map(|one| format!("{one:?}"));
         let error = error.unwrap();
         assert!(
-            error.contains("code: 2") && error.contains("no folder `nope`"),
+            error.contains("code: WrongInput") && error.contains("no folder `nope`"),
             "{error}"
         );
         assert!(error.contains("rehearse pki create --dir nope"), "{error}");

@@ -15,9 +15,7 @@ use super::first_boot::{self, BootOptions};
 use super::output::{self, Format};
 use super::values::read_terraform_output;
 pub use super::values::{SourceArgs, ValueArgs, pairs, terraform_environment, unreadable};
-
-/// Exit code if the configuration and Terraform's output differ.
-const DRIFT: u8 = 40;
+use rehearse_nomad::exit::Exit;
 
 /// Show what a Terraform configuration would create on AWS. Needs no Terraform, account or network.
 ///
@@ -127,7 +125,7 @@ fn against(cluster: &AwsCluster, other: &Path, format: Format) -> Result<ExitCod
     Ok(if comparison.differences.is_empty() {
         ExitCode::SUCCESS
     } else {
-        ExitCode::from(DRIFT)
+        Exit::Findings.into()
     })
 }
 

@@ -12,6 +12,7 @@ use nomad_harness::step::Step;
 use super::Context;
 use super::failure::Failure;
 use super::output::{self, Format};
+use rehearse_nomad::exit::Exit;
 
 /// The folder of the user's own scenarios.
 const FOLDER: &str = "scenarios";
@@ -334,7 +335,7 @@ fn format_files(files: Vec<PathBuf>, check: bool) -> Result<ExitCode, Failure> {
         }
     }
     Ok(if check && found_unformatted {
-        ExitCode::from(2)
+        Exit::WrongInput.into()
     } else {
         ExitCode::SUCCESS
     })

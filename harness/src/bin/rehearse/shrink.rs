@@ -13,6 +13,7 @@ use super::failure::Failure;
 use super::output::{self, Format};
 use super::runs::{self, ClusterSource, Reporter, RunOptions, ScenarioRun};
 use super::{Context, repeat};
+use rehearse_nomad::exit::Exit;
 
 /// How often the whole scenario is run first, to see whether it always fails.
 const FIRST_RUNS: u32 = 3;
@@ -20,8 +21,6 @@ const FIRST_RUNS: u32 = 3;
 const RARE_RUNS: u32 = 6;
 /// The folder for the reports of the runs. It is removed after each run.
 const TRIALS: &str = ".shrink";
-/// Exit code if the scenario did not fail.
-const INCONCLUSIVE: u8 = 31;
 
 /// The failed scenario.
 struct Failing {
@@ -88,7 +87,7 @@ pub async fn run(
         output::text(&format!(
             "no failure in {FIRST_RUNS} runs: nothing to shrink"
         ));
-        return Ok(ExitCode::from(INCONCLUSIVE));
+        return Ok(Exit::Inconclusive.into());
     };
     output::message(&format!("failed in {failed} of {FIRST_RUNS} runs"));
     if failed < FIRST_RUNS {

@@ -9,6 +9,7 @@ use clap::FromArgMatches as _;
 use super::engines::TargetArgs;
 use super::failure::Failure;
 use super::{Context, dispatch, output, signals};
+use rehearse_nomad::exit::Exit;
 
 /// Default name of the tour's cluster.
 const NAME: &str = "tour";
@@ -16,8 +17,6 @@ const NAME: &str = "tour";
 const JOB: &str = "whoami";
 /// The file of the job.
 const JOB_TEXT: &str = include_str!("../../../carried/jobs/whoami.nomad.hcl");
-/// Exit code after an interrupt: 128 + SIGINT, as in shells.
-const INTERRUPTED: u8 = 130;
 
 /// Take a tour of five minutes: start a cluster, run a job, kill the leader, remove it.
 ///
@@ -115,7 +114,7 @@ impl Tour<'_> {
         match self.step(1, first, true).await? {
             Some(code) if code == ExitCode::SUCCESS => {}
             Some(code) => return Ok(code),
-            None => return Ok(ExitCode::from(INTERRUPTED)),
+            None => return Ok(Exit::Interrupted.into()),
         }
         let mut outcome = Ok(Some(ExitCode::SUCCESS));
         for (number, step) in rest.iter().enumerate() {
@@ -128,7 +127,7 @@ impl Tour<'_> {
         match outcome? {
             None => {
                 removed?;
-                Ok(ExitCode::from(INTERRUPTED))
+                Ok(Exit::Interrupted.into())
             }
             Some(code) if code != ExitCode::SUCCESS => {
                 removed?;

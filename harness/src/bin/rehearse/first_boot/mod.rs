@@ -30,9 +30,8 @@ use super::failure::Failure;
 use super::output::{self, Format};
 use super::signals;
 use super::view::View;
+use rehearse_nomad::exit::Exit;
 
-/// Exit code if user data failed.
-const FAILED: u8 = 30;
 /// Time limit for user data if only the agent's configuration is needed. A script that only waits ends much earlier, so
 /// this is for a busy machine.
 const LIMIT: Duration = Duration::from_secs(90);
@@ -120,7 +119,7 @@ pub async fn run(
         }
     }
     Ok(if fails {
-        ExitCode::from(FAILED)
+        Exit::Failed.into()
     } else {
         ExitCode::SUCCESS
     })

@@ -15,9 +15,7 @@ use crate::Context;
 use crate::failure::Failure;
 use crate::output::{self, Format};
 use crate::plan::{pairs, terraform_environment, unreadable};
-
-/// Exit code if Nomad would refuse a file.
-const REFUSED: u8 = 2;
+use rehearse_nomad::exit::Exit;
 
 /// Find mistakes in job files: syntax, fields, versions, drivers, ports.
 ///
@@ -89,7 +87,11 @@ pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
         Format::Text => checked.iter().for_each(|one| output::text(&text(one))),
     }
     let refused = checked.iter().any(Checked::is_refused);
-    Ok(ExitCode::from(if refused { REFUSED } else { 0 }))
+    Ok(if refused {
+        Exit::WrongInput.into()
+    } else {
+        ExitCode::SUCCESS
+    })
 }
 
 fn read_aws(dir: &Path, args: &Args) -> Result<AwsCluster, Failure> {

@@ -15,11 +15,7 @@ use super::progress::Ending;
 use crate::failure::Failure;
 use crate::names;
 use crate::{Context, env, output};
-
-/// Exit code if the job failed.
-pub const FAILED: u8 = 30;
-/// Exit code if there was no result in time.
-pub const INCONCLUSIVE: u8 = 31;
+use rehearse_nomad::exit::Exit;
 
 /// Run a job, and show what happens to it.
 ///
@@ -120,10 +116,10 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
             ));
             return Ok(ExitCode::SUCCESS);
         }
-        Ok(Ending::Failed) => FAILED,
+        Ok(Ending::Failed) => Exit::Failed,
         Err(why) => {
             output::line(&why);
-            INCONCLUSIVE
+            Exit::Inconclusive
         }
     };
     Ok(ExitCode::from(code))

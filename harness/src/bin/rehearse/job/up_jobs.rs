@@ -16,9 +16,10 @@ use serde::Serialize;
 use super::files::{FileArgs, Files, PARALLEL};
 use super::launch::{self, Site};
 use super::progress::{self, Ending};
-use super::run::{self, FAILED, INCONCLUSIVE};
+use super::run;
 use crate::failure::Failure;
 use crate::output;
+use rehearse_nomad::exit::Exit;
 
 /// Options for the user's own jobs.
 #[derive(clap::Args)]
@@ -217,9 +218,9 @@ pub fn print(outcomes: &[Outcome]) {
 pub fn exit_code(outcomes: &[Outcome]) -> ExitCode {
     let any = |state: State| outcomes.iter().any(|outcome| outcome.state == state);
     let code = match (any(State::Failed), any(State::NotSettled)) {
-        (true, _) => FAILED,
-        (false, true) => INCONCLUSIVE,
-        (false, false) => 0,
+        (true, _) => Exit::Failed,
+        (false, true) => Exit::Inconclusive,
+        (false, false) => Exit::Passed,
     };
     ExitCode::from(code)
 }

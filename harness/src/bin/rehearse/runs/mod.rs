@@ -16,6 +16,7 @@ use super::failure::Failure;
 use super::live::Where;
 use super::{Context, leftovers, repeat, signals};
 
+use rehearse_nomad::exit::Exit;
 use reporter::FILES;
 pub use reporter::Reporter;
 pub use workers::{ClusterSource, RunOptions, run_all};
@@ -104,17 +105,16 @@ fn passed(report: &Report) -> bool {
 /// Returns the exit code of several runs. If runs are missing, success becomes inconclusive; if reports could not be
 /// written, success becomes a problem of this machine.
 fn exit_code(reports: &[Report], complete: bool, written: bool) -> ExitCode {
-    let verdict = report::combined_verdict(reports);
-    ExitCode::from(code(verdict, complete, written))
+    code(report::combined_verdict(reports), complete, written).into()
 }
 
-fn code(verdict: Verdict, complete: bool, written: bool) -> u8 {
+fn code(verdict: Verdict, complete: bool, written: bool) -> Exit {
     let verdict = match (verdict, complete) {
         (Verdict::Passed | Verdict::Skipped, false) => Verdict::Inconclusive,
         (verdict, _) => verdict,
     };
-    match (verdict.exit_code(), written) {
-        (0, false) => super::failure::ENVIRONMENT,
+    match (Exit::from(verdict), written) {
+        (Exit::Passed, false) => Exit::MachineProblem,
         (code, _) => code,
     }
 }
@@ -128,9 +128,9 @@ mod tests {
         // `ExitCode` has no `PartialEq`, but its debug text can be compared.
         let shown = |complete, written| format!("{:?}", exit_code(&[], complete, written));
         assert_eq!(shown(true, true), format!("{:?}", ExitCode::from(31)));
-        assert_eq!(code(Verdict::Passed, true, true), 0);
-        assert_eq!(code(Verdict::Passed, false, true), 31);
-        assert_eq!(code(Verdict::Passed, true, false), 10);
-        assert_eq!(code(Verdict::Failed, false, false), 30);
+        assert_eq!(code(Verdict::Passed, true, true), Exit::Passed);
+        assert_eq!(code(Verdict::Passed, false, true), Exit::Inconclusive);
+        assert_eq!(code(Verdict::Passed, true, false), Exit::MachineProblem);
+        assert_eq!(code(Verdict::Failed, false, false), Exit::Failed);
     }
 }

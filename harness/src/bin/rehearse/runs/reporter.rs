@@ -17,8 +17,9 @@ use nomad_harness::target::Target;
 use nomad_harness::timeline::{Listener, Recorder};
 
 use super::ScenarioRun;
-use crate::failure::{ENVIRONMENT, Failure};
+use crate::failure::Failure;
 use crate::output::{self, Format};
+use rehearse_nomad::exit::Exit;
 
 /// Returns the text of a file about all runs.
 type Text = fn(&Reporter, &[Report]) -> String;
@@ -185,7 +186,7 @@ impl Reporter {
         self.close(left.is_empty(), None);
         Ok(match complete {
             true => ExitCode::SUCCESS,
-            false => ExitCode::from(ENVIRONMENT),
+            false => Exit::MachineProblem.into(),
         })
     }
 
