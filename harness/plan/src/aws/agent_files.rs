@@ -11,6 +11,7 @@ use serde::{Serialize, Serializer};
 
 use self::parse::{FILLED_IN_LATER, FileContent, parse_file};
 use super::places::Places;
+use super::role_source::RoleSource;
 use super::script::WrittenFile;
 use crate::spec::Role;
 use crate::terraform::source::{Site, Source};
@@ -20,9 +21,7 @@ use crate::terraform::value::Value;
 #[derive(Clone, Debug, Default)]
 pub struct AgentFiles {
     files: Vec<ParsedFile>,
-    /// The machine's tags whose values are unknown, for [`Machine::known_tag`](super::Machine::known_tag). They are
-    /// stored here because users can construct a `Machine`, so it cannot get a private field.
-    pub(super) unknown_tags: BTreeSet<String>,
+    pub(super) of_machine: MachineFacts,
     /// Files that look like the agent's but do not parse.
     pub unreadable: Vec<Unreadable>,
     /// Files of the agent that a later command changes, so their content is unknown: path, line of the
@@ -36,6 +35,15 @@ pub struct AgentFiles {
     pub has_consul: bool,
     /// The texts with which the Consul agent looks for others in a cloud (`provider=aws ...`).
     pub consul_joins: Vec<String>,
+}
+
+/// Private fields of a [`Machine`](super::Machine). They are stored with its agent because users can construct a
+/// `Machine`, so it cannot get one itself.
+#[derive(Clone, Debug, Default)]
+pub(super) struct MachineFacts {
+    /// The tags whose values are unknown.
+    pub(super) unknown_tags: BTreeSet<String>,
+    pub(super) role_source: RoleSource,
 }
 
 /// A file of the agent that cannot be parsed.

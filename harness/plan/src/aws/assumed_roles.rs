@@ -1,13 +1,12 @@
 //! Assumes roles for machines if nothing shows them, e.g. because Ansible or an image configures their agents.
 
 use super::other_programs::names_another_program;
+use super::role_source::RoleSource;
 use super::{AwsCluster, Machine};
 use crate::spec::Role;
 
 /// How many servers a cluster of equal machines usually has.
 const SERVERS: usize = 3;
-/// The reason of an assumed role.
-const ASSUMED: &str = "its role could not be determined, so a typical one is assumed";
 
 impl AwsCluster {
     /// Divides the machines without a role that `is_agent` accepts into servers and clients. If there is a server, only
@@ -35,7 +34,7 @@ impl AwsCluster {
                 Role::Server => servers += count(machine),
                 Role::Client => clients += count(machine),
             }
-            (machine.role, machine.role_from) = (Some(role), ASSUMED.to_owned());
+            machine.set_role(Some(role), RoleSource::Assumed);
         }
         self.machines
             .sort_by_key(|machine| (machine.role.is_none(), machine.role));
@@ -65,7 +64,7 @@ impl Machine {
     /// Returns whether its role was assumed.
     #[must_use]
     pub fn has_assumed_role(&self) -> bool {
-        self.role_from == ASSUMED
+        *self.role_source() == RoleSource::Assumed
     }
 }
 

@@ -173,7 +173,7 @@ impl Machine {
     #[must_use]
     pub fn known_tag(&self, name: &str) -> Option<&String> {
         let value = self.tags.get(name)?;
-        (!self.agent.unknown_tags.contains(name)).then_some(value)
+        (!self.agent.of_machine.unknown_tags.contains(name)).then_some(value)
     }
 
     /// Returns the tags whose values are known.
@@ -253,9 +253,9 @@ impl Machine {
     /// Replaces the agent's configuration, which was parsed from the user data, with the files that
     /// executing the user data created, given as path and text.
     pub fn booted(&mut self, files: &[(String, String)]) {
-        let unknown_tags = std::mem::take(&mut self.agent.unknown_tags);
+        let facts = std::mem::take(&mut self.agent.of_machine);
         self.agent = AgentFiles::left(files, &self.agent);
-        self.agent.unknown_tags = unknown_tags;
+        self.agent.of_machine = facts;
         let text = self.user_data.text.as_deref().unwrap_or_default();
         let downloads = self
             .agent
@@ -264,7 +264,7 @@ impl Machine {
             .filter_map(|file| file.downloaded.as_mut());
         downloads.for_each(|end| *end = complete_address(text, end).unwrap_or_else(|| end.clone()));
         if let Some((role, why)) = enabled_role(&self.agent) {
-            (self.role, self.role_from) = (Some(role), why);
+            self.set_role(Some(role), why);
         }
         let configured_name = self.agent.get("name");
         let configured_name =

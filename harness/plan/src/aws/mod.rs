@@ -29,6 +29,7 @@ mod places;
 mod processors;
 mod provisioner_files;
 mod regions;
+mod role_source;
 mod roles;
 mod script;
 mod secrets;

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::Machine;
+use super::role_source::RoleSource;
 use super::roles::role_in;
 use super::setup::Setup;
 
@@ -17,20 +18,21 @@ pub(super) fn names_another_program(text: &str) -> bool {
     others.iter().any(|other| text.contains(other)) && !text.contains("nomad")
 }
 
-/// Returns the reason if a machine's name shows that it runs another program.
-pub(super) fn names_another_program_reason(
+/// Returns the name of a machine that shows that it runs another program, if it has one.
+pub(super) fn name_of_another_program(
     resource_name: &str,
     name: Option<&String>,
     shown: &BTreeMap<String, String>,
-) -> Option<String> {
-    let what = if names_another_program(resource_name) {
-        format!("the resource is called `{resource_name}`")
-    } else {
-        let by_name = role_in(resource_name).is_none() && !contains_nomad(resource_name);
-        name.filter(|name| by_name && names_another_program(name))?;
-        format!("tag `Name` is `{}`", shown["Name"])
-    };
-    Some(format!("{what}, which is not Nomad"))
+) -> Option<RoleSource> {
+    if names_another_program(resource_name) {
+        return Some(RoleSource::Resource(resource_name.to_owned()));
+    }
+    let by_name = role_in(resource_name).is_none() && !contains_nomad(resource_name);
+    name.filter(|name| by_name && names_another_program(name))?;
+    Some(RoleSource::Tag {
+        key: "Name".to_owned(),
+        value: shown["Name"].clone(),
+    })
 }
 
 /// Returns whether a name contains more than a role, e.g. `api_server_1`.
@@ -50,8 +52,7 @@ pub(super) fn mentions_nomad(machine: &Machine) -> bool {
     let data = &machine.user_data;
     // If the user data is not completely known, `server` counts as a server of Nomad, but
     // `worker-server` does not.
-    let decisive_name = machine.role_from.rsplit('`').nth(1).unwrap_or_default();
-    let known = data.unknown.is_empty() || names_something_else(decisive_name);
+    let known = data.unknown.is_empty() || names_something_else(machine.role_source().name());
     let known = known && (data.text.is_some() || data.sha1.is_none());
     let tags = machine
         .tags

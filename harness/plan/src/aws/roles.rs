@@ -8,9 +8,10 @@ use regex::Regex;
 
 use super::agent_files::AgentFiles;
 use super::other_programs::{
-    contains_nomad, mentions_nomad, names_another_program, names_another_program_reason,
+    contains_nomad, mentions_nomad, name_of_another_program, names_another_program,
     names_something_else,
 };
+use super::role_source::RoleSource;
 use super::script::written_files;
 use super::{Fact, Machine, Setup, playbook_near};
 use crate::spec::Role;
@@ -23,20 +24,24 @@ pub(super) fn determine_role(
     (tags, shown): (&BTreeMap<String, String>, &BTreeMap<String, String>),
     group: &Resource,
     user_data: Option<&str>,
-) -> (Option<Role>, String) {
+) -> (Option<Role>, RoleSource) {
     if let Some((role, why)) = enabled_role(agent) {
         return (Some(role), why);
     }
     let whole = agent.unreadable.is_empty() && agent.edited.is_empty();
     if !agent.is_empty() && whole && agent.settings().is_empty() {
-        return (None, "its agent's configuration is empty".to_owned());
+        return (None, RoleSource::EmptyConfiguration);
     }
     let resource_name = &group.id.name;
     let name = tags.get("Name");
+    let tag = |key: &str| RoleSource::Tag {
+        key: key.to_owned(),
+        value: shown[key].clone(),
+    };
     // A machine may run both.
     let runs_both =
         name.is_some_and(|name| contains_nomad(name)) && user_data.is_some_and(contains_nomad);
-    let another_program = names_another_program_reason(resource_name, name, shown);
+    let another_program = name_of_another_program(resource_name, name, shown);
     let another_program = another_program.filter(|_| !runs_both);
     // Servers of other programs may have the same tags.
     let may_mean_nomad = |(key, value): &(&String, &String)| {
@@ -46,27 +51,20 @@ pub(super) fn determine_role(
         .iter()
         .filter(|(key, _)| *key != "Name" && !names_another_program(key))
         .filter(may_mean_nomad)
-        .find_map(|(key, value)| {
-            let why = format!("tag `{key}` is `{}`", shown[key]);
-            Some((role_in(value)?, why))
-        });
+        .find_map(|(key, value)| Some((role_in(value)?, tag(key))));
     if let (None, Some(why)) = (&tagged, another_program) {
-        return (None, why);
+        return (None, RoleSource::OtherProgram(Box::new(why)));
     }
-    let named = role_in(resource_name)
-        .map(|role| (role, format!("the resource is called `{resource_name}`")));
+    let named =
+        role_in(resource_name).map(|role| (role, RoleSource::Resource(resource_name.clone())));
     let named = named.or_else(|| match &group.key {
-        Some(Key::Name(key)) => Some((role_in(key)?, format!("its key is `{key}`"))),
+        Some(Key::Name(key)) => Some((role_in(key)?, RoleSource::Key(key.clone()))),
         _ => None,
     });
     // These names may also contain the names of other things.
-    let name_tag = tags.get("Name").and_then(|name| {
-        let why = format!("tag `Name` is `{}`", shown["Name"]);
-        Some((role_in(name)?, why))
-    });
+    let name_tag = name.and_then(|name| Some((role_in(name)?, tag("Name"))));
     let mut modules = modules(&group.address).into_iter().rev();
-    let module =
-        modules.find_map(|name| Some((role_in(&name)?, format!("the module is called `{name}`"))));
+    let module = modules.find_map(|name| Some((role_in(&name)?, RoleSource::Module(name))));
     let by_command = user_data.and_then(role_of_commands);
     // A module may call its resource `server` regardless of what it is used for.
     let named = match (&named, &module, &name_tag) {
@@ -79,10 +77,7 @@ pub(super) fn determine_role(
     };
     match tagged.or(named).or(name_tag).or(module).or(by_command) {
         Some((role, why)) => (Some(role), why),
-        None => (
-            None,
-            "its configuration, tags and name do not show it".to_owned(),
-        ),
+        None => (None, RoleSource::Nothing),
     }
 }
 
@@ -90,11 +85,11 @@ pub(super) fn determine_role(
 pub(super) fn role_of_image(
     image: &Fact<String>,
     resource_name: &str,
-) -> Option<(Option<Role>, String)> {
+) -> Option<(Option<Role>, RoleSource)> {
     let image = image.to_string();
     let is_nomad = contains_nomad(&image) && !names_another_program(resource_name);
     let role = role_in(&image).filter(|_| is_nomad)?;
-    Some((Some(role), format!("its image is `{image}`")))
+    Some((Some(role), RoleSource::Image(image)))
 }
 
 /// Returns the names of a resource's modules, the outermost first: `a`, `b` for
@@ -118,11 +113,11 @@ fn modules(address: &str) -> Vec<String> {
     names
 }
 
-/// Returns the role that the agent's own configuration enables, and a text about it.
-pub(super) fn enabled_role(agent: &AgentFiles) -> Option<(Role, String)> {
+/// Returns the role that the agent's own configuration enables.
+pub(super) fn enabled_role(agent: &AgentFiles) -> Option<(Role, RoleSource)> {
     let role = agent.role()?;
-    let file = agent.file_of(&format!("{role}.enabled"))?;
-    Some((role, format!("`{role}` is enabled in {file}")))
+    let file = agent.file_of(&format!("{role}.enabled"))?.to_owned();
+    Some((role, RoleSource::Enabled { role, file }))
 }
 
 /// Returns the role that the address of a resource or module contains: the innermost name that has one.
@@ -141,7 +136,7 @@ static ROLE_COMMAND: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// Returns the role if the commands of a boot script are only for one of the two.
-fn role_of_commands(script: &str) -> Option<(Role, String)> {
+fn role_of_commands(script: &str) -> Option<(Role, RoleSource)> {
     let lines = script
         .lines()
         .filter(|line| !line.trim_start().starts_with('#'));
@@ -158,7 +153,7 @@ fn role_of_commands(script: &str) -> Option<(Role, String)> {
         _ => Role::Client,
     };
     let is_only_one = found.iter().all(|other| name(other) == name(first));
-    is_only_one.then(|| (role, format!("the user data contains `{}`", &first[0])))
+    is_only_one.then(|| (role, RoleSource::Command(first[0].to_owned())))
 }
 
 /// Returns the role that a name contains.
@@ -202,14 +197,11 @@ pub(super) fn use_provisioners(machine: &mut Machine) {
     let files = files.filter(|(path, _)| is_configuration(path));
     let roles = files.filter_map(|file| AgentFiles::of(&[file]).role());
     let roles: Vec<Role> = roles.collect::<BTreeSet<_>>().into_iter().collect();
-    (machine.role, machine.role_from) = match roles.as_slice() {
-        [] => return,
-        [role] => (Some(*role), format!("a provisioner enables `{role}`")),
-        _ => {
-            let why = "the script of a provisioner decides whether it is a server or a client";
-            (None, why.to_owned())
-        }
-    };
+    match roles.as_slice() {
+        [] => {}
+        [role] => machine.set_role(Some(*role), RoleSource::Provisioner(*role)),
+        _ => machine.set_role(None, RoleSource::BothProvisioned),
+    }
 }
 
 /// Names for servers and clients that other programs use too.
@@ -263,10 +255,10 @@ pub(super) fn add_roles_by_context(machines: &mut [Machine], is_about_nomad: boo
                 (false, true) => Role::Client,
                 _ => return None,
             };
-            Some((role, format!("its name is `{name}`")))
+            Some((role, RoleSource::CommonName(name.to_owned())))
         });
         if let Some((role, why)) = found.filter(|_| !is_other) {
-            (machine.role, machine.role_from) = (Some(role), why);
+            machine.set_role(Some(role), why);
         }
     }
 }
@@ -284,20 +276,17 @@ pub(super) fn remove_doubtful_roles(machines: &mut [Machine], is_silent: bool) {
             && machine.user_data.text.is_none()
             && machine.user_data.unknown.is_empty()
             && machine.setup.is_empty();
+        let name = machine.role_source().name();
         let why = if is_silent {
-            "nothing in the configuration mentions Nomad"
+            RoleSource::NoNomad(name.to_owned())
         } else if is_bare_server && has_nomad_server {
-            "it has no user data, and only the other servers mention Nomad"
+            RoleSource::UnlikeServers(name.to_owned())
         } else {
             continue;
         };
-        let decisive_name = machine.role_from.rsplit('`').nth(1).unwrap_or_default();
-        if machine.agent.role().is_none()
-            && !mentions_nomad(machine)
-            && names_something_else(decisive_name)
+        if machine.agent.role().is_none() && !mentions_nomad(machine) && names_something_else(name)
         {
-            machine.role = None;
-            machine.role_from = format!("`{decisive_name}` could be any server: {why}");
+            machine.set_role(None, why);
         }
     }
     let configured: BTreeSet<Role> = machines
@@ -310,10 +299,7 @@ pub(super) fn remove_doubtful_roles(machines: &mut [Machine], is_silent: bool) {
             continue;
         };
         if !mentions_nomad(machine) {
-            machine.role = None;
-            machine.role_from = format!(
-                "its name contains `{role}`, but nothing else mentions Nomad, and the other {role}s are configured"
-            );
+            machine.set_role(None, RoleSource::NotConfigured(role));
         }
     }
 }

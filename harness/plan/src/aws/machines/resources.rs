@@ -5,7 +5,7 @@ use std::path::Path;
 
 use super::{Machine, Metadata, Rollout};
 use crate::aws::adopt::SHELL_EXPANSION;
-use crate::aws::agent_files::AgentFiles;
+use crate::aws::agent_files::{AgentFiles, MachineFacts};
 use crate::aws::disks::all_disks;
 use crate::aws::fact::Fact;
 use crate::aws::machine_definition::MachineDefinition;
@@ -110,19 +110,23 @@ fn machine(
         .map(|text| AgentFiles::read(&user_data.files, text, &user_data.site, places))
         .unwrap_or_default();
     let tags = Tags::of(configuration, resource, &definition);
-    agent.unknown_tags = tags.unknown;
     let has_blocks = grouped && resource.field("tag").is_some();
     let tags_site = resource.site_of(if has_blocks { "tag" } else { "tags" });
     let shown_hints = secrets.shown(&tags.role_hints);
     let script = user_data.run.as_deref();
     let hints = (&tags.role_hints, &shown_hints);
-    let (role, role_from) = determine_role(&agent, hints, resource, script);
+    let (role, source) = determine_role(&agent, hints, resource, script);
     let (instance_type, other_types) = instance_types(resource, &definition);
     let location = Location::of(configuration, resource, &definition);
     let image = definition.text(&["ami", "image_id"]);
-    let (role, role_from) = match role {
-        None => roles::role_of_image(&image, &resource.id.name).unwrap_or((None, role_from)),
-        role => (role, role_from),
+    let (role, role_source) = match role {
+        None => roles::role_of_image(&image, &resource.id.name).unwrap_or((None, source)),
+        role => (role, source),
+    };
+    let role_from = role_source.to_string();
+    agent.of_machine = MachineFacts {
+        unknown_tags: tags.unknown,
+        role_source,
     };
     Machine {
         address: resource.address.clone(),
