@@ -15,6 +15,7 @@ mod fact;
 mod firewall;
 mod hosts;
 mod joining;
+mod known_programs;
 mod machine_definition;
 mod machines;
 mod mime;

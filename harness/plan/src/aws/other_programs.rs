@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::Machine;
+use super::known_programs::{Program, in_name};
 use super::role_source::RoleSource;
 use super::roles::role_in;
 use super::setup::Setup;
@@ -13,9 +14,7 @@ pub(super) fn contains_nomad(text: &str) -> bool {
 
 /// Returns whether a name belongs to another program that is often used with Nomad, and has servers too.
 pub(super) fn names_another_program(text: &str) -> bool {
-    let text = text.to_lowercase();
-    let others = ["consul", "vault", "boundary", "bastion", "jump"];
-    others.iter().any(|other| text.contains(other)) && !text.contains("nomad")
+    in_name(text).contains(&Program::Neighbour) && !contains_nomad(text)
 }
 
 /// Returns the name of a machine that shows that it runs another program, if it has one.
@@ -70,6 +69,14 @@ pub(super) fn mentions_nomad(machine: &Machine) -> bool {
 }
 
 impl Machine {
+    /// Returns whether it may be meant for another program than Nomad: it has no role, or its address names one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn may_run_another_program(&self) -> bool {
+        self.role.is_none()
+            || (!in_name(&self.address).is_empty() && !self.address.contains("nomad_"))
+    }
+
     /// Returns whether it certainly runs no Nomad agent. This requires that it has no role and no agent
     /// configuration. In addition, either its complete user data is known and does not mention Nomad,
     /// or its name is that of another program.

@@ -7,6 +7,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 
 use super::agent_files::AgentFiles;
+use super::known_programs::{Program, in_name, in_script};
 use super::other_programs::{
     contains_nomad, mentions_nomad, name_of_another_program, names_another_program,
     names_something_else,
@@ -215,11 +216,6 @@ const SERVER_NAMES: &[&str] = &[
 ];
 const CLIENT_NAMES: &[&str] = &["agent", "minion", "slave", "worker"];
 
-/// Other programs with such names.
-const OTHER_CLUSTERS: &[&str] = &[
-    "airflow", "ecs", "eks", "hadoop", "jenkins", "k3s", "k8s", "kube", "mesos", "spark", "swarm",
-];
-
 /// Returns whether the configuration mentions Nomad, or an Ansible playbook beside it does, which may set up its
 /// machines.
 pub(super) fn is_about_nomad(configuration: &Configuration, dir: &Path) -> bool {
@@ -242,8 +238,10 @@ pub(super) fn add_roles_by_context(machines: &mut [Machine], is_about_nomad: boo
         let resource_name = resource_name.rsplit('.').next().unwrap_or_default();
         let name_tag = machine.shown_tags.get("Name").cloned().unwrap_or_default();
         let script = machine.user_data.text.as_deref().unwrap_or_default();
-        let texts = [resource_name, &name_tag, script].join(" ").to_lowercase();
-        let is_other = OTHER_CLUSTERS.iter().any(|other| texts.contains(other))
+        let named = [resource_name, &name_tag].into_iter().flat_map(in_name);
+        let is_other = named
+            .chain(in_script(script))
+            .any(|one| one == Program::Cluster)
             || names_another_program(resource_name)
             || names_another_program(&name_tag)
             || machine.runs_without_nomad();

@@ -774,6 +774,19 @@ fn managers_and_workers_have_roles_if_the_configuration_is_about_nomad() {
 }
 
 #[test]
+fn a_part_of_a_word_or_a_comment_does_not_take_a_role_away() {
+    let worker = |line: &str| {
+        roles_of(&format!(
+            "resource \"aws_instance\" \"worker\" {{\n  user_data = \"#!/bin/sh\\n{line}\\nsystemctl start nomad\\n\"\n}}\n"
+        ))
+    };
+    for line in ["# wait 5 secs", "echo two weeks", "# moved from ECS"] {
+        assert_eq!(worker(line), ["worker: client"], "{line}");
+    }
+    assert_eq!(worker("/etc/eks/bootstrap.sh"), ["worker: unknown"]);
+}
+
+#[test]
 fn the_commands_of_the_user_data_show_the_role() {
     let role = |command: &str| {
         let text = format!(

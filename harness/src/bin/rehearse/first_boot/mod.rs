@@ -311,20 +311,16 @@ async fn boot_agents(
 
 /// Returns the agent, unless the machine only has Nomad for its command line.
 fn agent_of(machine: &Machine, agent: BootedAgent) -> Result<BootedAgent, String> {
-    match agent.is_only_installed && may_be_other(machine) {
+    match agent.is_only_installed && machine.may_run_another_program() {
         true => Err(NO_AGENT.to_owned()),
         false => Ok(agent),
     }
 }
 
-/// Returns whether a machine may be meant for another program than Nomad.
-fn may_be_other(machine: &Machine) -> bool {
-    machine.role.is_none() || is_other_program(&machine.address)
-}
-
 /// Returns whether a machine runs another program than Nomad, if `why` is the reason why its user data set up no agent.
 fn runs_no_agent(machine: &Machine, subject: &Subject, why: &str) -> bool {
-    may_be_other(machine) && (why.starts_with(NO_AGENT) || !sets_up_nomad(&subject.user_data))
+    machine.may_run_another_program()
+        && (why.starts_with(NO_AGENT) || !sets_up_nomad(&subject.user_data))
 }
 
 /// The reason if user data sets up no agent.
@@ -364,33 +360,6 @@ fn starts_consul(user_data: &str) -> bool {
             && ways.iter().any(|way| line.contains(way))
     })
 }
-
-/// Returns whether the name of a machine shows that it runs another program than Nomad.
-fn is_other_program(address: &str) -> bool {
-    let mut others = OTHER_PROGRAMS.iter();
-    others.any(|other| address.contains(other)) && !address.contains("nomad_")
-}
-
-const OTHER_PROGRAMS: &[&str] = &[
-    "bastion",
-    "boundary",
-    "consul",
-    "database",
-    "grafana",
-    "haproxy",
-    "jenkins",
-    "jump",
-    "kafka",
-    "mysql",
-    "nginx",
-    "postgres",
-    "prometheus",
-    "redis",
-    "vault",
-    "vpn",
-    "wireguard",
-    "zookeeper",
-];
 
 /// The agent that user data has set up.
 #[derive(Clone, Serialize, Deserialize)]
