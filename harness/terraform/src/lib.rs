@@ -39,7 +39,7 @@ use self::value::{Cause, Value, Why};
 
 pub use rehearse_hcl::{Field, Number, Type, eval, source, value};
 #[doc(hidden)]
-pub use rehearse_hcl::{functions, provenance};
+pub use rehearse_hcl::{detail, functions, provenance};
 
 #[doc(hidden)]
 pub use self::address::without_keys;

@@ -11,19 +11,13 @@ use hcl_edit::structure::{Block, Body};
 use hcl_edit::visit::{Visit, visit_block, visit_for_expr, visit_traversal};
 
 use super::definition::{Declared, Definition, ResourceId};
+use super::detail;
 use super::eval::{EvalError, unsupported_error};
 use super::source::Site;
-use super::value::{Cause, Value, Why};
+use super::value::Value;
 
 /// Values that were needed before they were computed, by the module's prefix and the part.
 pub(super) type EarlyValues = HashMap<(String, Part), Rc<Value>>;
-
-const DEPENDS_ON_ITSELF: &str = "depends on itself";
-
-/// Returns whether a value is unknown because it depends on itself.
-pub(super) fn is_cycle(cause: &Cause) -> bool {
-    cause.why == Why::Unread && cause.what.ends_with(DEPENDS_ON_ITSELF)
-}
 
 /// A part of a module that is computed once.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -72,10 +66,7 @@ impl<K: Eq + Hash, T: Clone> Cache<K, T> {
     pub(super) fn get(&self, key: &K, name: &str, site: &Site) -> Result<T, EvalError> {
         match self.0.borrow().get(key) {
             Some(Slot::Done(result)) => result.clone(),
-            _ => Err(unsupported_error(
-                site.clone(),
-                format!("`{name}` {DEPENDS_ON_ITSELF}"),
-            )),
+            _ => Err(unsupported_error(site.clone(), detail::cycle(name))),
         }
     }
 }

@@ -10,7 +10,7 @@ use crate::definition::{Definition, DefinitionError};
 use crate::eval::EvalError;
 use crate::fetched::DownloadedModules;
 use crate::instance::{DefinitionCache, ModuleInstance, SharedState};
-use crate::order::{EarlyValues, is_cycle};
+use crate::order::EarlyValues;
 use crate::provenance::Provenance;
 use crate::remote_state::OtherStates;
 use crate::requirements::requirements;
@@ -68,7 +68,7 @@ pub(crate) fn read_nested(
         let cycles = configuration
             .unevaluated
             .iter()
-            .filter(|part| is_cycle(&part.cause));
+            .filter(|part| part.cause.is_cycle());
         let cycles = cycles.count();
         let is_resolved = cycles == 0 && round > 1;
         let is_stuck = cycles >= previous_cycles;

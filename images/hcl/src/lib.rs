@@ -5,6 +5,8 @@
 //! If a value depends on something unknown, it is unknown for the same reason. Nothing is guessed.
 
 #[doc(hidden)]
+pub mod detail;
+#[doc(hidden)]
 pub mod duplicates;
 pub mod duration;
 pub mod eval;

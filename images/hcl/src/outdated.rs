@@ -1,9 +1,12 @@
 //! Syntax that Terraform supported up to version 0.11, and that later versions refuse. It is replaced
 //! with current syntax of the same length, so that all positions stay the same.
 
+use std::cell::Cell;
+
 use crate::eval::Scope;
 use crate::slips;
-use crate::source::{Site, Source, SyntaxError, body_of};
+use crate::source::{Site, Source, SyntaxError, with_masks};
+use crate::text::{Mistake, parse_body_or_mistake};
 use crate::value::Value;
 
 /// The maximum number of replacements in a file. For each, the file is parsed once more.
@@ -73,16 +76,23 @@ pub fn parse_body(
     let mut text = source.text.clone();
     let mut notes = Vec::new();
     loop {
-        let error = match body_of(&text) {
+        let mistake = Cell::new(Mistake::Other);
+        let parse = |masked: &str| {
+            parse_body_or_mistake(masked).map_err(|(error, kind)| {
+                mistake.set(kind);
+                error
+            })
+        };
+        let error = match with_masks(&text, parse) {
             Ok(body) => return Ok((body, notes)),
             Err(error) => error,
         };
-        let fixed = (notes.len() < REPLACEMENTS_MAX).then(|| match &error.message {
-            message if message.contains("is set twice") => set_twice(&text, error.offset),
-            message if message.contains("text is not closed") => {
+        let fixed = (notes.len() < REPLACEMENTS_MAX).then(|| match mistake.get() {
+            Mistake::SetTwice => set_twice(&text, error.offset),
+            Mistake::UnclosedText => {
                 escaped(&text, error.offset).or_else(|| joined(&text, error.offset))
             }
-            _ => fix(&text, error.offset),
+            Mistake::Other => fix(&text, error.offset),
         });
         let Some((next, note)) = fixed.flatten() else {
             return Err(error.in_file(&source.path));

@@ -234,12 +234,7 @@ impl Origin {
 ///
 /// The first character that does not match, with line and column.
 pub fn parse_body(source: &Source) -> Result<Body, SyntaxError> {
-    body_of(&source.text).map_err(|error| error.in_file(&source.path))
-}
-
-/// Parses a text as HCL.
-pub(crate) fn body_of(text: &str) -> Result<Body, text::SyntaxError> {
-    with_masks(text, text::parse_body)
+    with_masks(&source.text, text::parse_body).map_err(|error| error.in_file(&source.path))
 }
 
 /// Matches a number.

@@ -64,6 +64,19 @@ impl From<hcl_edit::parser::Error> for SyntaxError {
 /// # Errors
 /// The position of the problem.
 pub fn parse_body(text: &str) -> Result<Body, SyntaxError> {
+    parse_body_or_mistake(text).map_err(|(error, _)| error)
+}
+
+/// The kinds of syntax errors that Terraform 0.11 accepted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Mistake {
+    SetTwice,
+    UnclosedText,
+    Other,
+}
+
+/// Like [`parse_body`], but also returns the kind of the error.
+pub(crate) fn parse_body_or_mistake(text: &str) -> Result<Body, (SyntaxError, Mistake)> {
     parsed(text, hcl_edit::parser::parse_body)
 }
 
@@ -109,25 +122,25 @@ fn json_error(text: &str) -> SyntaxError {
 /// # Errors
 /// The position of the problem.
 pub fn parse_expr(text: &str) -> Result<Expression, SyntaxError> {
-    parsed(text, hcl_edit::parser::parse_expr)
+    parsed(text, hcl_edit::parser::parse_expr).map_err(|(error, _)| error)
 }
 
 fn parsed<T>(
     text: &str,
     parse: impl Fn(&str) -> Result<T, hcl_edit::parser::Error>,
-) -> Result<T, SyntaxError> {
+) -> Result<T, (SyntaxError, Mistake)> {
     let scan = Scan::of(text).scanned();
     if let Some(offset) = scan.too_deep {
         let message = format!(
             "brackets after two operators are nested too deeply (expected at most {DEPTH_MAX}: give a part of \
              it a separate name)"
         );
-        return Err(at(text, offset, message));
+        return Err((at(text, offset, message), Mistake::Other));
     }
     // The parser would continue in the next line.
     if let Some(begin) = scan.unclosed_text {
         let message = "this text is not closed: expected `\"` in the same line";
-        return Err(at(text, begin, message.to_owned()));
+        return Err((at(text, begin, message.to_owned()), Mistake::UnclosedText));
     }
     parse(text).map_err(|error| {
         let error = SyntaxError::from(error);
@@ -135,7 +148,7 @@ fn parsed<T>(
         match scan.unclosed {
             Some((begin, bracket)) if error.offset + 1 >= text.trim_end().len() => {
                 let message = format!("this `{bracket}` is not closed: {}", error.message);
-                at(text, begin, message)
+                (at(text, begin, message), Mistake::Other)
             }
             _ => explained(text, error),
         }
@@ -143,16 +156,16 @@ fn parsed<T>(
 }
 
 /// Returns a clearer error, if it is a common mistake.
-fn explained(text: &str, error: SyntaxError) -> SyntaxError {
+fn explained(text: &str, error: SyntaxError) -> (SyntaxError, Mistake) {
     // For duplicate keys, the parser's message is clear.
     if error.message.contains("unique object key") {
-        return error;
+        return (error, Mistake::Other);
     }
     let rest = text.get(error.offset..).unwrap_or_default();
     let blanks = rest.len() - rest.trim_start_matches([' ', '\t']).len();
     let offset = (error.offset + blanks).min(text.len());
     let Some(before) = text.get(..offset) else {
-        return error;
+        return (error, Mistake::Other);
     };
     let mut scan = Scan::of(before);
     scan.scan();
@@ -164,13 +177,13 @@ fn explained(text: &str, error: SyntaxError) -> SyntaxError {
         in_template: code.is_some_and(|code| code.template),
         bracket: code.and_then(|code| code.begin),
     };
-    let explanation = match error.message.contains("unique attribute key") {
-        true => slips::set_twice(&place),
-        false => slips::explain(&place),
+    let (explanation, mistake) = match error.message.contains("unique attribute key") {
+        true => (slips::set_twice(&place), Mistake::SetTwice),
+        false => (slips::explain(&place), Mistake::Other),
     };
     match explanation {
-        Some(message) => at(text, offset, message),
-        None => error,
+        Some(message) => (at(text, offset, message), mistake),
+        None => (error, Mistake::Other),
     }
 }
 

@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use hcl_edit::Span;
 use hcl_edit::expr::{Expression, Traversal, TraversalOperator};
 
+use super::detail;
 use super::eval::{
     EvalError, Evaluated, Found, Scope, eval, fault, left, text_of, unsupported_error,
 };
@@ -243,9 +244,9 @@ fn with_workspace(
     };
     let selected = selected.filter(|selected| key.to_text().as_deref() == Some(*selected));
     if let (Some(selected), Some(first)) = (selected, first) {
-        error.message.push_str(&format!(
-            ". The workspace is `{selected}`: select another one, e.g. with `TF_WORKSPACE={first}`"
-        ));
+        error
+            .message
+            .push_str(&detail::wrong_workspace(selected, first));
     }
     error
 }

@@ -6,7 +6,7 @@ use super::AwsCluster;
 use super::setup::{Setup, provisioners};
 use crate::spec::STAND_IN;
 use crate::terraform::value::{Cause, Value, Why};
-use crate::terraform::{Configuration, is_private_file};
+use crate::terraform::{Configuration, detail, is_private_file};
 
 /// Resources that create a file from a text.
 const FILES: &[&str] = &["local_file", "local_sensitive_file"];
@@ -76,7 +76,7 @@ impl AwsCluster {
                 let is_created = || created_file(configuration, dir, arguments).is_some();
                 (!is_there && !is_created()).then(|| Cause {
                     why: Why::Elsewhere,
-                    what: format!("there is no file `{source}`, which a provisioner copies"),
+                    what: detail::missing_file(&source, ", which a provisioner copies"),
                     site: machine.site.clone(),
                 })
             })

@@ -8,7 +8,6 @@ use super::commands::{self, Script};
 use super::subject::{Subject, per_place};
 use super::{Effect, Hit, Rule, Severity};
 use crate::terraform::aws::{Machine, parts};
-use crate::terraform::value::Why;
 
 /// AWS's limit in bytes, before base64 (EC2 User Guide, "Instance user data").
 const USER_DATA_BYTES_MAX: usize = 16 * 1024;
@@ -32,9 +31,7 @@ pub(super) const RULES: &[Rule] = &[
             let machines = subject.machines().iter();
             per_place(machines.flat_map(|machine| {
                 let causes = machine.user_data.unknown.iter();
-                let missing = causes.filter(|cause| {
-                    cause.why == Why::Elsewhere && cause.what.starts_with("there is no file")
-                });
+                let missing = causes.filter(|cause| cause.missing_file().is_some());
                 missing.map(move |cause| {
                     let message = format!("the user data is unknown: {}", cause.what);
                     (machine, cause.site.clone(), message)

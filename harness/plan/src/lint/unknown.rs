@@ -126,17 +126,16 @@ fn refused(subject: &Subject<'_>) -> Vec<Hit> {
     let is_refused = |cause: &Cause| cause.why == Why::Error && !is_outdated(cause);
     let mut refused = addresses_by_cause(subject, is_refused);
     // In a workspace without values, all of them are missing. The first one is enough.
-    let is_of_workspace = |cause: &Cause| cause.what.contains(". The workspace is `");
     let mut others = 0;
     let mut first = true;
     refused.retain(|cause, _| {
-        let repeats = is_of_workspace(cause) && !std::mem::take(&mut first);
+        let repeats = cause.is_wrong_workspace() && !std::mem::take(&mut first);
         others += usize::from(repeats);
         !repeats
     });
     let hit = |(cause, addresses): (&Cause, Vec<String>)| {
         let more = match others {
-            1.. if is_of_workspace(cause) => format!(" ({others} more are missing there)"),
+            1.. if cause.is_wrong_workspace() => format!(" ({others} more are missing there)"),
             _ => String::new(),
         };
         let message = format!("{}: {}{more}", list_names(&addresses), cause.what);

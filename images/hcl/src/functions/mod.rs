@@ -21,6 +21,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 
+use super::detail;
 use super::eval::{EvalError, Scope, fault};
 use super::language::Named;
 use super::limits::{self, Size};
@@ -61,15 +62,15 @@ impl Args<'_> {
         self.lacks_file.set(true);
         match error.kind() {
             io::ErrorKind::NotFound => {
-                let mut message = format!("there is no file `{}`", path.display());
                 // Paths are relative to the current folder, not to that of the file that names them.
                 let written = path.strip_prefix(self.scope.dir).unwrap_or(path);
                 let folder = self.site.file.parent().unwrap_or(Path::new(""));
                 let beside = folder.join(written);
-                if beside != path && beside.is_file() {
-                    message.push_str(&format!(", but there is `{}`", beside.display()));
-                }
-                message
+                let more = match beside != path && beside.is_file() {
+                    true => format!(", but there is `{}`", beside.display()),
+                    false => String::new(),
+                };
+                detail::missing_file(path.display(), &more)
             }
             _ => format!("cannot read `{}`: {error}", path.display()),
         }

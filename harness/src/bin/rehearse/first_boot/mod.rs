@@ -6,7 +6,7 @@ mod left_out;
 mod results;
 mod summary;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -18,12 +18,12 @@ use nomad_harness::docker::{DockerEngine, labels, remove_labelled};
 use nomad_harness::engine;
 use nomad_harness::spec::Arch;
 use nomad_harness::terraform::aws::{AwsCluster, Machine};
+use nomad_harness::terraform::value::Cause;
 use serde::{Deserialize, Serialize};
 
 pub use self::configured_elsewhere::assume_roles;
 pub use self::left_out::take_out_others;
 pub use self::results::BootResults;
-pub use self::summary::NO_FILE;
 use self::summary::{BootSummary, made_up_note, merge_notes};
 use super::Context;
 use super::failure::Failure;
@@ -96,11 +96,12 @@ pub async fn run(
     let runs = boot_all(docker.as_ref(), &to_run, &terms, show);
     let booted = unless_interrupted(docker.as_ref(), &terms.run, runs).await??;
     let fails = some_ignored || booted.is_empty() || booted.iter().any(Booted::fails);
+    let made_up = made_up(cluster);
     let outcome = Outcome {
         image: terms.image.clone(),
         booted,
         not_run,
-        made_up: made_up(cluster),
+        made_up: made_up.iter().map(|cause| cause.what.clone()).collect(),
     };
     match context.format {
         Format::Json => output::json(&outcome),
@@ -108,7 +109,7 @@ pub async fn run(
             for reason in &outcome.not_run {
                 output::line(&format!("not run: {reason}"));
             }
-            if let Some(line) = made_up_note(&outcome.made_up) {
+            if let Some(line) = made_up_note(&made_up) {
                 output::line(&line);
             }
             output::line(&format!(
@@ -199,13 +200,13 @@ async fn terms(
     })
 }
 
-/// Returns the addresses of values in the user data that only AWS knows, and that were made up.
-fn made_up(cluster: &AwsCluster) -> Vec<String> {
+/// Returns the values in the user data that only AWS knows, and that were made up.
+fn made_up(cluster: &AwsCluster) -> Vec<Cause> {
     let machines = cluster.machines.iter().map(|machine| &machine.user_data);
     let stood_in = machines.filter(|data| data.stood_in.is_some());
     let causes = stood_in.flat_map(|data| &data.unknown);
-    let addresses: BTreeSet<String> = causes.map(|cause| cause.what.clone()).collect();
-    addresses.into_iter().collect()
+    let different: BTreeMap<&str, &Cause> = causes.map(|cause| (&*cause.what, cause)).collect();
+    different.into_values().cloned().collect()
 }
 
 /// Executes the user data of every machine that is not in `results`, and uses the agent's configuration files that it

@@ -3,6 +3,7 @@
 use nomad_harness::boot::{self, Subject};
 use nomad_harness::spec::Role;
 use nomad_harness::terraform::aws::{AwsCluster, Machine};
+use nomad_harness::terraform::value::Cause;
 
 use super::BootedAgent;
 use crate::failure::Failure;
@@ -17,7 +18,7 @@ pub struct BootSummary {
     /// Notes about the execution, each with its machine.
     pub notes: Vec<(String, String)>,
     /// Values that only AWS knows, and that were made up.
-    pub made_up: Vec<String>,
+    pub made_up: Vec<Cause>,
     /// A note about machines whose roles are unknown, so that usual ones are assumed.
     pub assumed_roles: Option<String>,
     /// Machines whose agents find the servers only through a Consul agent that denies their requests.
@@ -134,11 +135,10 @@ pub fn merge_notes(notes: Vec<(String, String)>) -> Vec<String> {
 }
 
 /// Returns a note about values that only AWS knows.
-pub fn made_up_note(made_up: &[String]) -> Option<String> {
-    let (files, values): (Vec<&String>, Vec<&String>) = made_up
-        .iter()
-        .partition(|one| one.starts_with(NO_FILE) || one.contains(char::is_whitespace));
-    let quoted: Vec<String> = values.iter().map(|one| format!("`{one}`")).collect();
+pub fn made_up_note(made_up: &[Cause]) -> Option<String> {
+    let is_address = |one: &&Cause| !one.what.contains(char::is_whitespace);
+    let (values, files): (Vec<&Cause>, Vec<&Cause>) = made_up.iter().partition(is_address);
+    let quoted: Vec<String> = values.iter().map(|one| format!("`{}`", one.what)).collect();
     let values = (!values.is_empty()).then(|| {
         format!(
             "values that only AWS knows were made up: {} (set them with `--assume ADDRESS=VALUE`)",
@@ -147,7 +147,7 @@ pub fn made_up_note(made_up: &[String]) -> Option<String> {
     });
     let files: Vec<&str> = files
         .iter()
-        .map(|one| one.trim_start_matches(NO_FILE))
+        .map(|one| one.missing_file().unwrap_or(&one.what))
         .collect();
     let files = (!files.is_empty()).then(|| {
         format!(
@@ -158,6 +158,3 @@ pub fn made_up_note(made_up: &[String]) -> Option<String> {
     let notes: Vec<String> = values.into_iter().chain(files).collect();
     (!notes.is_empty()).then(|| notes.join("; "))
 }
-
-/// The beginning of the reason why a file's content is unknown.
-pub const NO_FILE: &str = "there is no file ";

@@ -14,7 +14,7 @@ use nomad_harness::terraform::aws::{
 use super::Args;
 use crate::Context;
 use crate::failure::Failure;
-use crate::first_boot::{self, BootResults, NO_FILE, assume_roles, take_out_others};
+use crate::first_boot::{self, BootResults, assume_roles, take_out_others};
 use crate::live::Where;
 use crate::view::View;
 
@@ -119,9 +119,7 @@ fn check_files(
         .iter()
         .filter(|machine| machine.user_data.stood_in.is_none());
     let mut causes = open.flat_map(|machine| &machine.user_data.unknown);
-    let missing = causes
-        .find(|cause| cause.what.starts_with(NO_FILE))
-        .cloned();
+    let missing = causes.find(|cause| cause.missing_file().is_some()).cloned();
     let copied = || aws.missing_provisioner_file(configuration, from);
     let Some(cause) = missing.or_else(copied) else {
         return Ok(());
