@@ -40,7 +40,7 @@ pub use self::attempts::{RUNS_AS, boot};
 pub use self::files::BootFile;
 pub use self::log::{Call, Kind};
 pub use self::scripts::{installs_nomad, nothing_to_run};
-pub use self::subjects::subjects;
+pub use self::subjects::{subjects, subjects_and_skipped};
 pub use self::text::{ended, outcome, render};
 pub use self::usual::{IMAGE_CONFIGURES, usual_configuration, usual_configuration_of_both};
 

@@ -16,6 +16,21 @@ use super::template;
 /// `dir` is the configuration's folder. The Packer templates of images are searched there and in its parents.
 #[must_use]
 pub fn subjects(cluster: &AwsCluster, dir: &Path) -> (Vec<(usize, Subject)>, Vec<String>) {
+    let (subjects, skipped) = subjects_and_skipped(cluster, dir);
+    let line = |(address, reason)| format!("`{address}`: {reason}");
+    (subjects, skipped.into_iter().map(line).collect())
+}
+
+/// The address of a machine whose user data cannot be run, and the reason.
+type Skipped = (String, String);
+
+/// Like [`subjects`], but keeps the address of each omitted machine apart from the reason.
+#[doc(hidden)]
+#[must_use]
+pub fn subjects_and_skipped(
+    cluster: &AwsCluster,
+    dir: &Path,
+) -> (Vec<(usize, Subject)>, Vec<Skipped>) {
     let images = Image::find_near(dir);
     let cluster_answers = Answers::new(cluster, &image_downloads(&images, dir));
     let mut subjects = Vec::new();
@@ -41,7 +56,7 @@ pub fn subjects(cluster: &AwsCluster, dir: &Path) -> (Vec<(usize, Subject)>, Vec
                     is_stock: machine.is_stock,
                 },
             )),
-            Err(reason) => skipped.push(format!("`{}`: {reason}", machine.address)),
+            Err(reason) => skipped.push((machine.address.clone(), reason)),
         }
     }
     (subjects, skipped)

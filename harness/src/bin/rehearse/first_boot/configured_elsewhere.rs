@@ -8,8 +8,8 @@ use nomad_harness::boot::{installs_nomad, usual_configuration, usual_configurati
 use nomad_harness::spec::Role;
 use nomad_harness::terraform::aws::{AwsCluster, Image, Machine, playbook_near, runs_ansible};
 
+use super::no_agent::{NoAgent, NoAgents};
 use super::summary::BootSummary;
-use super::{IN_IMAGE, NO_AGENT};
 
 /// Where the configuration is written.
 const FILE: &str = "/etc/nomad.d/nomad.hcl";
@@ -19,6 +19,7 @@ const FILE: &str = "/etc/nomad.d/nomad.hcl";
 pub fn configure_others(
     cluster: &mut AwsCluster,
     dir: &Path,
+    no_agents: &NoAgents,
     summary: &mut BootSummary,
 ) -> Vec<String> {
     let mut configured = Vec::new();
@@ -26,7 +27,8 @@ pub fn configure_others(
         return configured;
     }
     let near = Near::find(cluster, dir);
-    let note = cluster.assume_roles(|machine| near.configures(machine).is_some());
+    let configures = |machine: &Machine| near.configures(machine, no_agents.get(&machine.address));
+    let note = cluster.assume_roles(|machine| configures(machine).is_some());
     summary.assumed_roles = note;
     let count = |machine: &Machine| machine.count.known().copied().unwrap_or(1);
     let servers: usize = cluster.of_role(Role::Server).map(count).sum();
@@ -37,7 +39,7 @@ pub fn configure_others(
         let Some(role) = machine.role.filter(|_| lacks_agent(machine)) else {
             continue;
         };
-        let Some(by) = near.configures(machine) else {
+        let Some(by) = configures(machine) else {
             continue;
         };
         let text = match machine.has_assumed_role() && !has_clients {
@@ -53,10 +55,6 @@ pub fn configure_others(
         } else {
             machine.booted(&[(FILE.to_owned(), format!("{region}{text}"))]);
         }
-        let mention = format!("`{}`", machine.address);
-        summary
-            .not_executed
-            .retain(|why| !why.starts_with(&mention));
         let note = match is_part {
             true => format!(
                 "its user data does not enable its agent as a server or client, so {by} must do that: assumed a {role}"
@@ -90,7 +88,9 @@ pub fn assume_roles(cluster: &mut AwsCluster, dir: &Path) -> Option<String> {
         let data = &machine.user_data;
         data.text.is_none() && data.sha1.is_none() && data.unknown.is_empty()
     };
-    cluster.assume_roles(|machine| has_no_user_data(machine) && near.configures(machine).is_some())
+    cluster.assume_roles(|machine| {
+        has_no_user_data(machine) && near.configures(machine, None).is_some()
+    })
 }
 
 /// Returns whether no file enables a machine's agent. Its user data may complete a configuration that is in its image.
@@ -119,13 +119,12 @@ impl Near {
     }
 
     /// Returns what configures a machine's agent, if its user data does not; `None` if this is unknown.
-    fn configures(&self, machine: &Machine) -> Option<String> {
-        let failed = machine.agent.failed.as_deref();
-        let is_silent = failed.is_none_or(|why| why.starts_with(NO_AGENT));
+    fn configures(&self, machine: &Machine, failed: Option<&NoAgent>) -> Option<String> {
+        let is_silent = failed.is_none_or(NoAgent::is_silent);
         let image = machine.image.to_string();
         let is_nomads = image.to_lowercase().contains("nomad");
         // A file that the user data needs, and that nothing here creates.
-        let file = failed.and_then(|why| why.split_once(IN_IMAGE)?.1.split('`').next());
+        let file = failed.and_then(NoAgent::first_missing);
         let mut unknown = machine.user_data.unknown.iter();
         match (&self.playbooks, file) {
             _ if unknown.any(|cause| is_of_ignition(&cause.what)) => Some("Ignition".to_owned()),
@@ -196,7 +195,12 @@ mod tests {
         std::fs::write(scratch.path().join("site.yml"), playbook).unwrap();
         let configuration = read(scratch.path(), &Inputs::default()).unwrap();
         let mut cluster = AwsCluster::of(&configuration, scratch.path());
-        configure_others(&mut cluster, scratch.path(), &mut BootSummary::default());
+        configure_others(
+            &mut cluster,
+            scratch.path(),
+            &NoAgents::new(),
+            &mut BootSummary::default(),
+        );
         let machines = cluster.machines.iter();
         machines
             .map(|machine| machine.agent.flag("server.enabled"))
@@ -220,7 +224,11 @@ mod tests {
     }
 
     /// Returns the role that each agent has after its user data ran, or failed for a reason.
-    fn completed(text: &str, written: &[(&str, &str)], failed: Option<&str>) -> Vec<Option<Role>> {
+    fn completed(
+        text: &str,
+        written: &[(&str, &str)],
+        failed: Option<&NoAgent>,
+    ) -> Vec<Option<Role>> {
         let scratch = tempfile::tempdir().unwrap();
         std::fs::create_dir(scratch.path().join(".git")).unwrap();
         std::fs::write(scratch.path().join("main.tf"), text).unwrap();
@@ -228,13 +236,19 @@ mod tests {
         let mut cluster = AwsCluster::of(&configuration, scratch.path());
         let owned = |(path, text): &(&str, &str)| ((*path).to_owned(), (*text).to_owned());
         let written: Vec<(String, String)> = written.iter().map(owned).collect();
+        let mut no_agents = NoAgents::new();
         for machine in &mut cluster.machines {
             if !written.is_empty() {
                 machine.booted(&written);
             }
-            machine.agent.failed = failed.map(str::to_owned);
+            no_agents.extend(failed.map(|why| (machine.address.clone(), why.clone())));
         }
-        configure_others(&mut cluster, scratch.path(), &mut BootSummary::default());
+        configure_others(
+            &mut cluster,
+            scratch.path(),
+            &no_agents,
+            &mut BootSummary::default(),
+        );
         let machines = cluster.machines.iter();
         machines.map(|machine| machine.agent.role()).collect()
     }
@@ -249,7 +263,10 @@ mod tests {
     #[test]
     fn an_own_image_may_contain_what_configures_the_agent() {
         let text = |ami: &str| machine(ami, "bash /opt/setup.sh");
-        let failed = |file: &str| format!("when executed here, it failed{IN_IMAGE}{file}`");
+        let failed = |file: &str| NoAgent::Failed {
+            ended: "failed".to_owned(),
+            missing: [file.to_owned()].into(),
+        };
         let own = text("\"ami-1\"");
         let file = failed("/opt/setup.sh");
         assert_eq!(completed(&own, &[], Some(&file)), [Some(Role::Server)]);

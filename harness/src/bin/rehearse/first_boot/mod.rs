@@ -3,6 +3,7 @@
 
 mod configured_elsewhere;
 mod left_out;
+mod no_agent;
 mod results;
 mod summary;
 
@@ -23,6 +24,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::configured_elsewhere::assume_roles;
 pub use self::left_out::take_out_others;
+use self::no_agent::{NoAgent, NoAgents};
 pub use self::results::BootResults;
 use self::summary::{BootSummary, made_up_note, merge_notes};
 use super::Context;
@@ -236,15 +238,15 @@ pub async fn read_agent_files(
         let text = machine.user_data.run.as_deref();
         machine.agent.has_consul |= text.is_some_and(starts_consul);
     }
-    let (subjects, left_out) = boot::subjects(cluster, dir);
+    let (subjects, mut left_out) = boot::subjects_and_skipped(cluster, dir);
     let outcomes = boot_agents(docker, &subjects, &terms, results).await?;
     let mut summary = BootSummary {
-        not_executed: left_out,
         made_up: made_up(cluster),
         ..BootSummary::default()
     };
     let mut failed = Vec::new();
     let mut others = Vec::new();
+    let mut no_agents = NoAgents::new();
     for ((at, subject), outcome) in subjects.iter().zip(outcomes) {
         let machine = &mut cluster.machines[*at];
         let address = machine.address.clone();
@@ -261,11 +263,13 @@ pub async fn read_agent_files(
                     );
                     failed.push((address, note));
                 }
-                machine.agent.failed = Some(why);
+                machine.agent.failed = Some(why.to_string());
+                no_agents.insert(machine.address.clone(), why);
             }
         }
     }
-    let configured = configured_elsewhere::configure_others(cluster, dir, &mut summary);
+    let configured = configured_elsewhere::configure_others(cluster, dir, &no_agents, &mut summary);
+    left_out.retain(|(address, _)| !configured.contains(address));
     failed.retain(|(address, _)| !configured.contains(address));
     others.retain(|address| !configured.contains(address));
     // If no machine has an agent, the configuration is wrong, so none is left out.
@@ -281,7 +285,10 @@ pub async fn read_agent_files(
             .notes
             .extend(others.map(|address| (address, note.to_owned())));
     }
-    summary.not_executed.extend(merge_notes(failed));
+    let left_out = left_out
+        .iter()
+        .map(|(address, why)| format!("`{address}`: {why}"));
+    summary.not_executed = left_out.chain(merge_notes(failed)).collect();
     Ok(summary)
 }
 
@@ -291,7 +298,7 @@ async fn boot_agents(
     subjects: &[(usize, Subject)],
     terms: &Terms,
     results: &mut BootResults,
-) -> Result<Vec<Result<BootedAgent, String>>, Failure> {
+) -> Result<Vec<Result<BootedAgent, NoAgent>>, Failure> {
     let known = &*results;
     let runs = subjects.iter().map(|(_, subject)| async move {
         match known.get(subject, terms) {
@@ -300,7 +307,7 @@ async fn boot_agents(
         }
     });
     let all = futures::stream::iter(runs).buffered(PARALLEL).collect();
-    let outcomes: Vec<Result<BootedAgent, String>> =
+    let outcomes: Vec<Result<BootedAgent, NoAgent>> =
         unless_interrupted(docker, &terms.run, all).await?;
     for ((_, subject), outcome) in subjects.iter().zip(&outcomes) {
         if let Ok(agent) = outcome {
@@ -311,24 +318,20 @@ async fn boot_agents(
 }
 
 /// Returns the agent, unless the machine only has Nomad for its command line.
-fn agent_of(machine: &Machine, agent: BootedAgent) -> Result<BootedAgent, String> {
+fn agent_of(machine: &Machine, agent: BootedAgent) -> Result<BootedAgent, NoAgent> {
     match agent.is_only_installed && machine.may_run_another_program() {
-        true => Err(NO_AGENT.to_owned()),
+        true => Err(NoAgent::NoConfiguration {
+            missing: BTreeSet::new(),
+            has_own_image: false,
+        }),
         false => Ok(agent),
     }
 }
 
 /// Returns whether a machine runs another program than Nomad, if `why` is the reason why its user data set up no agent.
-fn runs_no_agent(machine: &Machine, subject: &Subject, why: &str) -> bool {
-    machine.may_run_another_program()
-        && (why.starts_with(NO_AGENT) || !sets_up_nomad(&subject.user_data))
+fn runs_no_agent(machine: &Machine, subject: &Subject, why: &NoAgent) -> bool {
+    machine.may_run_another_program() && (why.is_silent() || !sets_up_nomad(&subject.user_data))
 }
-
-/// The reason if user data sets up no agent.
-pub const NO_AGENT: &str = "when executed here, it writes no configuration files for the agent";
-
-/// The part of a reason before the files and programs that are missing here.
-pub const IN_IMAGE: &str = "; the machine's own image must contain `";
 
 /// Returns whether user data seems to install, configure or start Nomad. A proxy in front of Nomad only names it.
 fn sets_up_nomad(user_data: &str) -> bool {
@@ -385,35 +388,31 @@ async fn boot_agent(
     docker: &dyn DockerEngine,
     subject: &Subject,
     terms: &Terms,
-) -> Result<BootedAgent, String> {
+) -> Result<BootedAgent, NoAgent> {
     if let Some(why) = boot::nothing_to_run(&subject.user_data).filter(|_| subject.is_bare()) {
-        return Err(format!("it has nothing to run: {why}"));
+        return Err(NoAgent::NothingToRun(why.to_string()));
     }
     let booted = boot::boot(docker, subject, terms)
         .await
-        .map_err(|error| causes::with_causes(&error))?;
+        .map_err(|error| NoAgent::NotRun(causes::with_causes(&error)))?;
     let starts = boot::starts_agent(&booted);
     let files = boot::agent_files(&booted);
     let ended = boot::outcome(&booted.first);
     // A failure after the agent was started does not matter: the agent keeps running.
     if !booted.is_well() && (!starts || files.is_empty()) {
-        return Err(format!(
-            "when executed here, it {ended}{}",
-            missing_programs(&booted)
-        ));
+        return Err(NoAgent::Failed {
+            ended,
+            missing: boot::all_missing(&booted),
+        });
     }
     let missing = boot::missing_agent_files(&booted);
     // What the user data adds to a file of its image is not the whole configuration.
     let is_part = !missing.is_empty() && !files.iter().any(|(_, text)| text.contains("enabled"));
     if files.is_empty() || is_part {
-        let hint = match missing.is_empty() && !subject.is_stock {
-            true => {
-                "; if its image contains them, name such an image with `--boot-image REFERENCE`"
-                    .to_owned()
-            }
-            false => image_hint(&missing),
-        };
-        return Err(format!("{NO_AGENT}{hint}"));
+        return Err(NoAgent::NoConfiguration {
+            missing,
+            has_own_image: !subject.is_stock,
+        });
     }
     let mut notes: Vec<String> = booted
         .notes
@@ -440,23 +439,6 @@ async fn boot_agent(
         is_only_installed: boot::is_only_installed(&booted),
         notes,
     })
-}
-
-/// Returns a text about programs that were missing, with the option that helps.
-fn missing_programs(booted: &Booted) -> String {
-    image_hint(&boot::all_missing(booted))
-}
-
-/// Returns a text about what the machine's own image must contain, with the option that helps.
-fn image_hint(missing: &BTreeSet<String>) -> String {
-    let missing: Vec<String> = missing.iter().map(|name| format!("`{name}`")).collect();
-    match missing.as_slice() {
-        [] => String::new(),
-        _ => format!(
-            "{IN_IMAGE}{}: use `--boot-image REFERENCE` with an image that does",
-            missing.join(", ").trim_start_matches('`')
-        ),
-    }
 }
 
 #[cfg(test)]
