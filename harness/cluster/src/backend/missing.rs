@@ -16,29 +16,33 @@ pub(super) fn find_missing(run: &Run, folder: &Folder) -> Option<String> {
         }
         Ok(_) | Err(_) => return None,
     };
-    let mut missing = agents(run, &record);
+    let (mut missing, mut is_plural) = agents(run, &record);
     if run.networks.is_empty() {
         missing.push(NETWORK.to_owned());
     }
     if !has_keys(folder, &record) {
         missing.push(keys(folder));
+        is_plural = true;
     }
     let last = missing.pop()?;
     Some(match missing.as_slice() {
-        [] if last.starts_with('`') || last == NETWORK => format!("{last} is gone"),
+        [] if !is_plural => format!("{last} is gone"),
         [] => format!("{last} are gone"),
         others => format!("{} and {last} are gone", others.join(", ")),
     })
 }
 
-fn agents(run: &Run, record: &Record) -> Vec<String> {
+/// Returns the agents that are gone, and whether one name stands for all of them.
+fn agents(run: &Run, record: &Record) -> (Vec<String>, bool) {
     let is_there = |name: &str| run.containers.iter().any(|one| one.name == name);
     let all = record.agents.iter();
     let gone = all.filter(|agent| !is_there(&agent.container));
     let gone: Vec<String> = gone.map(|agent| format!("`{}`", agent.plan.name)).collect();
     match gone.len() {
-        count if count > 0 && count == record.agents.len() => vec!["all its containers".to_owned()],
-        _ => gone,
+        count if count > 0 && count == record.agents.len() => {
+            (vec!["all its containers".to_owned()], true)
+        }
+        _ => (gone, false),
     }
 }
 

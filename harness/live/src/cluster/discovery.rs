@@ -214,11 +214,16 @@ impl Discovery {
     /// Returns the reasons why machines must not be changed.
     #[must_use]
     pub fn refusals(&self) -> Vec<String> {
-        let of = |seen: &Seen| {
-            let why = seen.refusal.as_ref()?;
-            Some(format!("`{}`: {why}", seen.agent.name))
-        };
+        let of = |seen: &Seen| self.refusal(&seen.agent.name);
         self.seen.iter().filter_map(of).collect()
+    }
+
+    /// Returns why the machine of an agent must not be changed, if there is a reason.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn refusal(&self, agent: &AgentName) -> Option<String> {
+        let seen = self.seen.iter().find(|seen| seen.agent.name == *agent)?;
+        Some(format!("`{agent}`: {}", seen.refusal.as_ref()?))
     }
 
     /// Returns the machine of an agent, if it may be changed.

@@ -117,7 +117,8 @@ pub fn joined_by_script(cluster: &AwsCluster) -> Option<String> {
 /// Checks the number of servers that the servers wait for.
 fn check_server_count(servers: &[&Adopted]) -> Vec<String> {
     let count = servers.len();
-    let mut problems: Vec<String> = Vec::new();
+    // By the number of servers that they wait for.
+    let mut problems: Vec<(Option<u64>, String)> = Vec::new();
     for server in servers {
         let Some((value, place)) = find_setting(server, "server.bootstrap_expect") else {
             continue;
@@ -145,18 +146,15 @@ fn check_server_count(servers: &[&Adopted]) -> Vec<String> {
             ""
         };
         let line = format!("{what}  {place}{note}");
-        match problems
-            .iter_mut()
-            .find(|problem| problem.starts_with(&what))
-        {
+        match problems.iter_mut().find(|(known, _)| *known == expected) {
             // If the user wrote one of the files, report the one from the package, because it is the
             // surprising one.
-            Some(problem) if is_from_package => *problem = line,
+            Some((_, problem)) if is_from_package => *problem = line,
             Some(_) => {}
-            None => problems.push(line),
+            None => problems.push((expected, line)),
         }
     }
-    problems
+    problems.into_iter().map(|(_, line)| line).collect()
 }
 
 fn find_setting<'a>(agent: &'a Adopted, key: &str) -> Option<(&'a Json, &'a str)> {

@@ -138,12 +138,7 @@ fn refusal(attached: &Attached, entry: &Entry) -> Option<String> {
             "`{agent}` was the machine `{id}`, but is another machine in these Terraform outputs"
         ));
     }
-    let prefix = format!("`{agent}`:");
-    attached
-        .discovery
-        .refusals()
-        .into_iter()
-        .find(|why| why.starts_with(&prefix))
+    attached.discovery.refusal(agent)
 }
 
 /// Returns whether an entry can never be undone because its machine was terminated. If the machine exists, it still

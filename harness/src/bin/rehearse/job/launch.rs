@@ -236,17 +236,20 @@ pub async fn register(
 }
 
 /// Follows a job until it runs, has finished or has failed, and passes a line about each change to `print`. Fails if
-/// that takes longer than `within`, or if the event stream fails.
+/// that takes longer than `within`, or if the event stream fails. Also returns the last line that names a cause.
 pub async fn follow(
     site: &Site<'_>,
     launched: &Launched,
     within: Duration,
     print: impl Fn(&str) + Send + Sync,
-) -> Result<Ending, String> {
+) -> Result<(Ending, Option<String>), String> {
     let progress = Mutex::new(JobProgress::of(&launched.job, &launched.reply));
     let followed = follow_events(&site.api, &launched.job.id, &progress, print);
     match tokio::time::timeout(within, followed).await {
-        Ok(ending) => ending,
+        Ok(ending) => {
+            let progress = progress.into_inner().expect("no panic while it is locked");
+            Ok((ending?, progress.into_cause()))
+        }
         Err(_) => {
             let last_seen = {
                 let progress = progress.lock().expect("no panic while it is locked");

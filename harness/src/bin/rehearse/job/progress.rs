@@ -6,9 +6,6 @@ use nomad_harness::nomad::cause;
 use nomad_harness::nomad::types::{AllocStub, Deployment, Evaluation, Job, JobRegistered};
 use serde_json::Value;
 
-/// Begins the part of a line about a task group that no node can run.
-pub const CANNOT_PLACE: &str = "cannot place";
-
 /// The result for a job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ending {
@@ -42,6 +39,8 @@ pub struct JobProgress {
     deployment: Option<Deployment>,
     /// The last line about each object, by ID, so that none is repeated.
     lines: BTreeMap<String, String>,
+    /// The last line about a task group that no node can run, or about something that failed.
+    cause: Option<String>,
     /// Whether a task group could not be placed.
     unplaced: bool,
     /// Whether existing allocations were added, because the registration started nothing.
@@ -64,6 +63,7 @@ impl JobProgress {
             allocs: BTreeMap::new(),
             deployment: None,
             lines: BTreeMap::new(),
+            cause: None,
             unplaced: false,
             added_existing: false,
         }
@@ -152,10 +152,13 @@ impl JobProgress {
         );
         for (group, why) in &eval.failed_tg_allocs {
             line.push_str(&format!(
-                "; {CANNOT_PLACE} `{group}`: {}",
+                "; cannot place `{group}`: {}",
                 placement_failure(why)
             ));
             self.unplaced |= eval.id == self.eval;
+        }
+        if eval.status == "failed" || !eval.failed_tg_allocs.is_empty() {
+            self.cause = Some(line.clone());
         }
         self.evals.insert(eval.id.clone(), eval.status);
         (eval.id, line)
@@ -177,6 +180,9 @@ impl JobProgress {
             _ => {}
         }
         line.extend(cause::of(alloc).map(|why| format!(": {why}")));
+        if alloc.client_status == "failed" {
+            self.cause = Some(line.clone());
+        }
         // In the event stream, unlike in lists, allocations have no job version. Those that belong to this
         // registration were created after it, or its evaluation updated them in place.
         let is_new = alloc.create_index >= self.since;
@@ -200,6 +206,11 @@ impl JobProgress {
             self.deployment = Some(deployment);
         }
         (id, line)
+    }
+
+    /// Returns the last line that names the cause of a failure, if there was one.
+    pub fn into_cause(self) -> Option<String> {
+        self.cause
     }
 
     fn is_evaluated(&self) -> bool {
@@ -383,6 +394,22 @@ mod tests {
             ]
         );
         assert!(progress.read(bytes).is_empty());
+    }
+
+    #[test]
+    fn the_cause_is_the_last_line_about_a_failure() {
+        let cause = |statuses: &[&str]| {
+            let mut progress = progress("service");
+            let stream: String = statuses.iter().map(|status| placed(status)).collect();
+            progress.read((stream + &evaluated()).as_bytes());
+            progress.into_cause()
+        };
+        assert_eq!(cause(&["running"]), None);
+        let line = cause(&["running", "failed"]).unwrap();
+        assert!(
+            line.starts_with("allocation ") && line.ends_with("failed"),
+            "{line}"
+        );
     }
 
     #[test]

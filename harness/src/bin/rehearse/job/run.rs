@@ -100,7 +100,8 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         output::text("registered: it runs on its schedule, or when it is dispatched");
         return Ok(ExitCode::SUCCESS);
     }
-    let code = match launch::follow(&site, &launched, args.within, output::line).await {
+    let followed = launch::follow(&site, &launched, args.within, output::line).await;
+    let code = match followed.map(|(ending, _)| ending) {
         Ok(Ending::Succeeded) => {
             if !fitted.stand_ins.is_empty() {
                 let tasks = fitted.stand_ins.join("`, `");

@@ -15,7 +15,7 @@ use serde::Serialize;
 
 use super::files::{FileArgs, Files, PARALLEL};
 use super::launch::{self, Site};
-use super::progress::{self, Ending};
+use super::progress::Ending;
 use super::run;
 use crate::failure::Failure;
 use crate::output;
@@ -139,17 +139,14 @@ impl Jobs {
             outcome.state = State::Registered;
             return Ok(());
         }
-        let lines = Mutex::new(Vec::new());
-        let keep = |line: &str| lock(&lines).push(line.to_owned());
+        let last_line = Mutex::new(None);
+        let keep = |line: &str| *lock(&last_line) = Some(line.to_owned());
         let within = self.within + healthy_time(&fitted.job);
         let ending = launch::follow(site, &launched, within, keep).await;
         outcome.after_ms = start.elapsed().as_millis();
         let (state, reason) = match ending {
-            Ok(Ending::Succeeded | Ending::WaitsForPromotion) => (State::Up, None),
-            Ok(Ending::Failed) => {
-                let lines = lines.into_inner().unwrap_or_else(PoisonError::into_inner);
-                (State::Failed, cause(lines))
-            }
+            Ok((Ending::Succeeded | Ending::WaitsForPromotion, _)) => (State::Up, None),
+            Ok((Ending::Failed, cause)) => (State::Failed, cause.or(lock(&last_line).take())),
             Err(why) => (State::NotSettled, Some(why)),
         };
         (outcome.state, outcome.reason) = (state, reason);
@@ -166,15 +163,6 @@ fn healthy_time(job: &serde_json::Value) -> Duration {
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-/// Returns the last line that names the cause of a failure, or else the last line.
-fn cause(mut lines: Vec<String>) -> Option<String> {
-    let is_cause =
-        |line: &String| line.contains(progress::CANNOT_PLACE) || line.contains(": failed");
-    let last = lines.iter().rposition(is_cause);
-    let last = last.or_else(|| lines.len().checked_sub(1))?;
-    Some(lines.swap_remove(last))
 }
 
 impl Outcome {
