@@ -32,10 +32,25 @@ const CONFIRMATIONS: [&str; 2] = ["yes", "restart-engine-with"];
 #[must_use]
 pub fn variable(arg: &Arg) -> Option<String> {
     let usual = !["help", "version"].contains(&arg.get_id().as_str()) && !arg.is_hide_set();
-    let long = arg
-        .get_long()
-        .filter(|long| usual && !CONFIRMATIONS.contains(long))?;
-    Some(PREFIX.to_owned() + &key(long).to_uppercase())
+    let is_settable = usual && !CONFIRMATIONS.contains(&arg.get_long()?);
+    let key = key_of(arg).filter(|_| is_settable)?;
+    Some(PREFIX.to_owned() + &key.to_uppercase())
+}
+
+/// Returns the key of an option. A renamed option, which has its old name as a hidden alias, keeps its old key:
+/// existing files and variables use the new name for another option.
+#[doc(hidden)]
+#[must_use]
+pub fn key_of(arg: &Arg) -> Option<String> {
+    let old = arg.get_aliases().and_then(|old| old.first().copied());
+    old.or(arg.get_long()).map(key)
+}
+
+/// Returns the key that a name stands for in the block of a command. There, a renamed option also has its new name.
+fn key_in(command: &Command, name: &str) -> String {
+    let mut options = command.get_arguments();
+    let option = options.find(|arg| arg.get_long().is_some_and(|long| key(long) == name));
+    option.and_then(key_of).unwrap_or_else(|| name.to_owned())
 }
 
 /// Returns the name of an option in the file, e.g. `nomad_version` for `nomad-version`.
@@ -49,7 +64,7 @@ fn keys(command: &Command) -> Vec<String> {
     let settable = command
         .get_arguments()
         .filter(|arg| variable(arg).is_some());
-    settable.filter_map(Arg::get_long).map(key).collect()
+    settable.filter_map(key_of).collect()
 }
 
 /// An option that the file sets.
@@ -167,8 +182,9 @@ impl Reader<'_> {
 
     fn attribute(&mut self, attribute: &Attribute, command: &Command, path: &[String]) {
         let name = key(attribute.key.as_str());
+        let own_key = key_in(command, &name);
         let mut users = Vec::new();
-        find_users(command, path, &name, &mut users);
+        find_users(command, path, &own_key, &mut users);
         let anywhere = path.is_empty() && name == CLUSTER;
         if users.is_empty() && CONFIRMATIONS.iter().any(|long| key(long) == name) {
             let message =
@@ -177,23 +193,13 @@ impl Reader<'_> {
             return;
         }
         if users.is_empty() && !anywhere {
-            let mut known = Vec::new();
-            known_below(command, &mut known);
-            known.sort();
-            known.dedup();
-            let hint = suggest(&name, known.iter().map(String::as_str));
-            let command = match path {
-                [] => "no command accepts it".to_owned(),
-                _ => format!("`{}` does not accept it", path.join(" ")),
-            };
-            let message = format!("unknown option `{name}`: {command}{hint}");
-            self.problem(attribute.key.span(), message);
+            self.problem(attribute.key.span(), unknown(&name, command, path));
             return;
         }
         if self
             .settings
             .iter()
-            .any(|one| one.path == path && one.key == name)
+            .any(|one| one.path == path && one.key == own_key)
         {
             self.problem(attribute.key.span(), format!("`{name}` is set twice"));
             return;
@@ -206,14 +212,15 @@ impl Reader<'_> {
             }
         };
         for (command, arg) in &users {
-            if let Err(message) = self.check_value(command, arg, &attribute.value, &values) {
+            if let Err(message) = self.check_value(command, (&name, arg), &attribute.value, &values)
+            {
                 self.problem(attribute.value.span(), message);
                 return;
             }
         }
         let setting = Setting {
             path: path.to_vec(),
-            key: name,
+            key: own_key,
             values,
             place: self.place(attribute.key.span()),
         };
@@ -227,12 +234,11 @@ impl Reader<'_> {
     fn check_value(
         &self,
         path: &[String],
-        arg: &Arg,
+        (name, arg): (&str, &Arg),
         value: &Expression,
         values: &[String],
     ) -> Result<(), String> {
         let long = arg.get_long().unwrap_or_default();
-        let name = key(long);
         let flag = !arg.get_action().takes_values();
         let repeatable = matches!(arg.get_action(), ArgAction::Append);
         match value {
@@ -277,12 +283,30 @@ impl Reader<'_> {
     }
 }
 
+/// Returns the message about a name that is no key in the block of a command.
+fn unknown(name: &str, command: &Command, path: &[String]) -> String {
+    let mut below = command.get_subcommands();
+    if let Some(owner) = below.find(|sub| key_in(sub, name) != name) {
+        return format!("`{name}` works only in the block `{}`", owner.get_name());
+    }
+    let mut known = Vec::new();
+    known_below(command, &mut known);
+    known.sort();
+    known.dedup();
+    let hint = suggest(name, known.iter().map(String::as_str));
+    let command = match path {
+        [] => "no command accepts it".to_owned(),
+        _ => format!("`{}` does not accept it", path.join(" ")),
+    };
+    format!("unknown option `{name}`: {command}{hint}")
+}
+
 /// Finds the commands, from this one down, that have the option.
 fn find_users(command: &Command, path: &[String], name: &str, found: &mut Vec<(Vec<String>, Arg)>) {
     if keys(command).iter().any(|known| known == name) {
         let arg = command
             .get_arguments()
-            .find(|arg| arg.get_long().is_some_and(|long| key(long) == name));
+            .find(|arg| key_of(arg).is_some_and(|key| key == name));
         found.extend(arg.map(|arg| (path.to_vec(), arg.clone())));
     }
     for sub in command.get_subcommands() {

@@ -291,7 +291,7 @@ impl Booted {
                 false => "which may have it",
             };
             format!(
-                "`{name}` is not in the image that is used instead of the machine's own, {remark}: `--base-image REFERENCE` sets another one"
+                "`{name}` is not in the image that is used instead of the machine's own, {remark}: `--boot-image REFERENCE` sets another one"
             )
         });
         self.notes.extend(notes);

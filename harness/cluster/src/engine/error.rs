@@ -202,7 +202,7 @@ impl EngineError {
                 "rehearse up --engine simulator    # or --nomad-binary ARCH=PATH for each architecture"
             }
             Self::NoWorkbench { .. } => {
-                "rehearse plan DIR --run --base-image REFERENCE    # e.g. amazonlinux:2023 or ubuntu:22.04"
+                "rehearse plan DIR --run --boot-image REFERENCE    # e.g. amazonlinux:2023 or ubuntu:22.04"
             }
             Self::NeedsContainers { .. } => "rehearse up --target docker",
             Self::NoImage => "rehearse up --engine image --image hashicorp/nomad:1.8.3",

@@ -23,8 +23,8 @@ pub struct Args {
     source: SourceArgs,
     /// Also check these job files, or those in this folder. May be repeated. Job files in DIR and
     /// below (`*.nomad.hcl`, `*.nomad`, and jobs in `*.json`) are always checked.
-    #[arg(long, value_name = "PATH")]
-    jobs: Vec<PathBuf>,
+    #[arg(long, alias = "jobs", value_name = "PATH")]
+    job: Vec<PathBuf>,
     /// Print SARIF 2.1.0, which GitHub and others show beside the code.
     #[arg(long, conflicts_with = "rules")]
     sarif: bool,
@@ -98,7 +98,7 @@ fn show(findings: &[Finding]) {
 fn jobs(args: &Args) -> Result<Vec<JobFile>, Failure> {
     let dir = Some(&args.source.dir).filter(|dir| dir.is_dir());
     let mut jobs: Vec<JobFile> = Vec::new();
-    for path in dir.into_iter().chain(&args.jobs) {
+    for path in dir.into_iter().chain(&args.job) {
         for job in JobFile::find(path).map_err(Failure::input)? {
             if !jobs.iter().any(|known| known.path == job.path) {
                 jobs.push(job);

@@ -42,11 +42,11 @@ pub struct Args {
     run: bool,
     /// Image in which the user data runs [default: one made from this machine's shell and common
     /// programs].
-    #[arg(long, requires = "run", value_name = "REFERENCE")]
-    base_image: Option<String>,
+    #[arg(long, alias = "base-image", requires = "run", value_name = "REFERENCE")]
+    boot_image: Option<String>,
     /// Time limit for each script, e.g. `30s`.
-    #[arg(long, requires = "run", default_value = "90s", value_name = "TIME", value_parser = duration_or_seconds)]
-    limit: Duration,
+    #[arg(long, alias = "limit", requires = "run", default_value = "90s", value_name = "TIME", value_parser = duration_or_seconds)]
+    timeout: Duration,
     /// Run the user data only once, as cloud-init does. Otherwise it runs twice, and must succeed both
     /// times.
     #[arg(long, requires = "run")]
@@ -64,8 +64,8 @@ pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
         }
         source.values.stand_in(&source.dir, &mut cluster)?;
         let options = BootOptions {
-            image: args.base_image.as_deref(),
-            limit: args.limit,
+            image: args.boot_image.as_deref(),
+            limit: args.timeout,
             again: !args.once,
         };
         return first_boot::run(&cluster, &source.dir, options, context).await;

@@ -335,7 +335,7 @@ fn unregistered(file: &str, cluster: &str, error: ApiError) -> Failure {
     match (was_refused, &error) {
         (true, _) => Failure::input(problem).hint(format!("rehearse job check {file}")),
         (false, ApiError::TimedOut { .. }) => Failure::environment(problem).hint(format!(
-            "rehearse job run {file} --cluster {cluster} --within TIME    # a large job takes longer"
+            "rehearse job run {file} --cluster {cluster} --timeout TIME    # a large job takes longer"
         )),
         (false, _) => Failure::environment(problem).hint(format!("rehearse status {cluster}")),
     }
@@ -369,14 +369,22 @@ mod tests {
             after: Duration::from_secs(120),
         };
         for (error, code, hint) in [
-            (status(400, "1,2: no"), 2, "rehearse job check a.hcl"),
             (
-                status(500, "1 error occurred"),
-                2,
+                status(400, "1,2: no"),
+                "WrongInput",
                 "rehearse job check a.hcl",
             ),
-            (status(500, "No cluster leader"), 10, "rehearse status demo"),
-            (late, 10, "--within TIME"),
+            (
+                status(500, "1 error occurred"),
+                "WrongInput",
+                "rehearse job check a.hcl",
+            ),
+            (
+                status(500, "No cluster leader"),
+                "MachineProblem",
+                "rehearse status demo",
+            ),
+            (late, "MachineProblem", "--timeout TIME"),
         ] {
             let failure = format!("{:?}", unregistered("a.hcl", "demo", error));
             assert!(failure.contains(&format!("code: {code}")), "{failure}");

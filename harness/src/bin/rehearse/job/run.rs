@@ -38,8 +38,8 @@ pub struct Args {
     #[command(flatten)]
     variables: super::variables::VariableArgs,
     /// How long to wait, e.g. `90s` or `5m`.
-    #[arg(long, value_name = "TIME", default_value = "120s", value_parser = duration_or_seconds)]
-    within: Duration,
+    #[arg(long, alias = "within", value_name = "TIME", default_value = "120s", value_parser = duration_or_seconds)]
+    timeout: Duration,
     /// Set a key of a Nomad variable that the job's templates or programs read. May be repeated.
     #[arg(long, value_name = "PATH:KEY=VALUE")]
     nomad_var: Vec<String>,
@@ -82,7 +82,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         output::message(&format!("warning: {}", broken.one_line()));
     }
     let cluster = context.open(&name).await?;
-    let site = site(&cluster, args.within).await?;
+    let site = site(&cluster, args.timeout).await?;
     launch::provide_given(&site, &given.variables).await?;
     let mut fitted = launch::fitted(&site, &args.file, &given).await?;
     launch::provide(&site, &mut fitted, &given).await?;
@@ -100,7 +100,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         output::text("registered: it runs on its schedule, or when it is dispatched");
         return Ok(ExitCode::SUCCESS);
     }
-    let followed = launch::follow(&site, &launched, args.within, output::line).await;
+    let followed = launch::follow(&site, &launched, args.timeout, output::line).await;
     let code = match followed.map(|(ending, _)| ending) {
         Ok(Ending::Succeeded) => {
             if !fitted.stand_ins.is_empty() {

@@ -28,8 +28,8 @@ pub struct JobArgs {
     files: FileArgs,
     /// How long to wait for each job, e.g. `90s` or `5m`, in addition to the time for which it must be
     /// healthy according to its file.
-    #[arg(long, requires = "job_files", value_name = "TIME", default_value = "120s", value_parser = duration_or_seconds)]
-    job_within: Duration,
+    #[arg(long, alias = "job-within", requires = "job_files", value_name = "TIME", default_value = "120s", value_parser = duration_or_seconds)]
+    job_timeout: Duration,
 }
 
 /// The result for a job.
@@ -77,7 +77,7 @@ impl JobArgs {
         files.adapt_cluster(spec, may_grow)?;
         Ok(Jobs {
             files,
-            within: self.job_within,
+            within: self.job_timeout,
         })
     }
 }

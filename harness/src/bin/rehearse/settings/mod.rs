@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use clap::{Arg, ArgAction, Command, CommandFactory as _, Parser as _};
 use nomad_harness::grammar::nearest;
 pub use nomad_harness::settings::SettingsError;
-use nomad_harness::settings::{self, CLUSTER, PREFIX, Setting, key, variable};
+use nomad_harness::settings::{self, CLUSTER, PREFIX, Setting, key_of, variable};
 
 use super::cluster_args::ClusterArgs;
 use super::names;
@@ -191,8 +191,7 @@ fn with_default(arg: Arg, entries: &[Setting], path: &[String]) -> Arg {
     };
     // Hidden in the help, because the names follow a rule: see docs/configuration.md.
     let arg = arg.env(leak(name)).hide_env(true);
-    let long = arg.get_long().map(key).unwrap_or_default();
-    match innermost(entries, path, &long) {
+    match innermost(entries, path, &key_of(&arg).unwrap_or_default()) {
         Some(setting) if matches!(arg.get_action(), ArgAction::Append) => {
             arg.default_values(setting.values.iter().cloned().map(leak))
         }
@@ -255,7 +254,7 @@ impl Settings {
             if arg.is_positional() && names::is_cluster(arg) && has_cluster(command) {
                 continue;
             }
-            let named = variable(arg).zip(arg.get_long().map(key));
+            let named = variable(arg).zip(key_of(arg));
             // Without the option `--cluster`, only the top of the file applies.
             let (path_in_file, named) = match named {
                 None if names::is_cluster(arg) => (&[][..], Some(cluster_names())),
@@ -320,6 +319,43 @@ mod tests {
         }
         let raw = command.get_raw(option).into_iter().flatten();
         raw.map(|one| one.to_string_lossy().into_owned()).collect()
+    }
+
+    #[test]
+    fn a_renamed_option_takes_its_old_key_and_no_key_of_another_option() {
+        for (words, old, new, given) in [
+            ("job run a.hcl", "within", "timeout", "7"),
+            ("plan a --run", "limit", "timeout", "7"),
+            ("plan a --run", "base_image", "boot_image", "x"),
+            ("lint a", "jobs", "job", "7"),
+        ] {
+            let line: Vec<&str> = words.split(' ').collect();
+            let set = |key: &str| format!("{key} = \"{given}\"\n");
+            let blocks = &line[..if line[0] == "job" { 2 } else { 1 }];
+            let nested = |inner, block| format!("{block} {{\n{inner}}}\n");
+            let in_block = |text: String| blocks.iter().rev().fold(text, nested);
+            for text in [set(old), in_block(set(old)), in_block(set(new))] {
+                assert_eq!(value(&text, &line, new), [given], "{text}");
+            }
+            assert_eq!(value(&set(new), &line, new), value("", &line, new), "{new}");
+            for name in [old, new] {
+                let option = format!("--{}={given}", name.replace('_', "-"));
+                assert_eq!(value("", &[&line[..], &[&option]].concat(), new), [given]);
+            }
+            let both = in_block(set(old) + &set(new));
+            assert!(settings::read(FILE, &both, &Cli::command(), &refused).is_err());
+        }
+    }
+
+    #[test]
+    fn a_new_name_outside_of_its_block_names_the_block() {
+        let error = settings::read(FILE, "job_timeout = 5\n", &Cli::command(), &refused);
+        let expected = "rehearse.hcl:1:1: `job_timeout` works only in the block `up`";
+        assert_eq!(error.unwrap_err().to_string(), expected);
+        assert_eq!(
+            value("up {\n  job_timeout = 5\n}\n", &["up"], "job_timeout"),
+            ["5"]
+        );
     }
 
     #[test]
