@@ -20,6 +20,7 @@ mod failure;
 mod first_boot;
 mod fleet;
 mod heal;
+mod help;
 mod ignored_settings;
 mod job;
 mod leftovers;
@@ -82,10 +83,10 @@ use output::Format;
 #[command(name = "rehearse", version, arg_required_else_help = true)]
 struct Cli {
     /// Output format.
-    #[arg(long, global = true, value_enum, default_value_t = Format::Text)]
+    #[arg(long, global = true, display_order = 900, value_enum, default_value_t = Format::Text)]
     format: Format,
     /// Print only results, warnings and errors, no progress.
-    #[arg(long, short, global = true)]
+    #[arg(long, short, global = true, display_order = 901)]
     quiet: bool,
     #[command(subcommand)]
     command: Command,
@@ -117,6 +118,8 @@ enum Command {
     Lint(lint::Args),
     Lever(lever::Args),
     Heal(heal::Args),
+    // Only for this project's own CI.
+    #[command(hide = true)]
     Matrix(matrix::Args),
     Config(config::Args),
     Pki(pki::Args),

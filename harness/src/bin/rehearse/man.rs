@@ -3,9 +3,6 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use clap::CommandFactory as _;
-
-use super::examples::with_examples;
 use super::failure::Failure;
 use super::output;
 
@@ -20,8 +17,7 @@ pub struct Args {
 pub fn run(args: &Args) -> Result<ExitCode, Failure> {
     let shown = args.dir.display();
     let made = std::fs::create_dir_all(&args.dir);
-    let written = made
-        .and_then(|()| clap_mangen::generate_to(with_examples(super::Cli::command()), &args.dir));
+    let written = made.and_then(|()| clap_mangen::generate_to(super::help::command(), &args.dir));
     written.map_err(|error| Failure::input(format!("cannot write to `{shown}`: {error}")))?;
     output::text(&format!(
         "wrote rehearse.1 and a page for each command to `{shown}`"
@@ -41,7 +37,8 @@ mod tests {
             dir: folder.clone(),
         })
         .unwrap();
-        for command in super::super::Cli::command().get_subcommands() {
+        let cli = crate::help::command();
+        for command in cli.get_subcommands().filter(|sub| !sub.is_hide_set()) {
             let page = folder.join(format!("rehearse-{}.1", command.get_name()));
             let text = std::fs::read_to_string(&page).unwrap();
             assert!(text.contains(".SH NAME"), "{text}");

@@ -15,7 +15,7 @@ use nomad_harness::settings::{self, CLUSTER, PREFIX, Setting, key_of, variable};
 
 use super::cluster_args::ClusterArgs;
 use super::names;
-use super::{Cli, examples};
+use super::{Cli, help};
 
 /// The file's name.
 pub const FILE: &str = "rehearse.hcl";
@@ -69,7 +69,7 @@ pub fn command_line(folder: &Path) -> (Command, Result<Settings, SettingsError>)
     if let Some(name) = cluster.or_else(|| settings::top_level_text(text, CLUSTER)) {
         names::set_default_cluster(name);
     }
-    let command = examples::with_examples(Cli::command());
+    let command = help::command();
     let settings = found.and_then(|found| match found {
         None => Ok(Settings::default()),
         Some((path, text)) => {
