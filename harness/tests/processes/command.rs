@@ -12,6 +12,7 @@ crate::tests! {
     scenarios_that_need_more_than_processes_are_skipped_with_a_reason: [],
     processes_do_not_replace_a_docker_engine_that_the_user_named: [],
     a_scenario_with_an_error_is_refused_and_not_shrunk: [],
+    a_terminal_keeps_only_the_faults_of_a_run_unless_it_is_verbose: [],
 }
 
 /// Returns the path of a sample job.
@@ -145,4 +146,61 @@ async fn a_scenario_with_an_error_is_refused_and_not_shrunk() {
         stderr.contains("a.scenario.hcl:4:10: unknown pick `nobody`"),
         "{stderr}"
     );
+}
+
+/// Runs the command on a terminal. Returns all that it wrote, and the lines that stay on the screen.
+async fn on_terminal(sandbox: &Sandbox, args: &str) -> (String, Vec<String>) {
+    let plain = sandbox.rehearse(&[]);
+    let plain = plain.as_std();
+    let mut script = tokio::process::Command::new("script");
+    let line = format!("stty cols 200 rows 50; exec \"$PROGRAM\" {args}");
+    script.args(["--quiet", "--return", "--command", &line, "/dev/null"]);
+    for (name, value) in plain.get_envs() {
+        match value {
+            Some(value) => script.env(name, value),
+            None => script.env_remove(name),
+        };
+    }
+    script.env("PROGRAM", plain.get_program());
+    script.envs([("SHELL", "/bin/sh"), ("TERM", "xterm")]);
+    script.env_remove("NO_COLOR");
+    script.current_dir(sandbox.folder.path()).kill_on_drop(true);
+    script.stdin(std::process::Stdio::null());
+    let output = sandbox.output(script).await;
+    let written = String::from_utf8_lossy(&output.stdout).into_owned();
+    assert!(output.status.success(), "{written}");
+    const ERASE_LINE: &str = "\u{1b}[2K";
+    let lines = written.lines();
+    let kept = lines.filter_map(|line| line.rsplit(ERASE_LINE).next());
+    let kept = kept.map(str::to_owned).collect();
+    (written, kept)
+}
+
+async fn a_terminal_keeps_only_the_faults_of_a_run_unless_it_is_verbose() {
+    let sandbox = Sandbox::new();
+    let scenario = r#"scenario "brief" {
+  description = "a client is killed"
+  hold {
+    lasting = "1s"
+  }
+  inject "kill" {
+    on = any(client)
+  }
+}
+"#;
+    std::fs::write(sandbox.folder.path().join("brief.scenario.hcl"), scenario).unwrap();
+    let has = |lines: &[String], words: &str| lines.iter().any(|line| line.contains(words));
+
+    let (written, kept) = on_terminal(&sandbox, "run brief.scenario.hcl").await;
+    assert!(written.contains("step 1 of 2"), "{written}");
+    assert!(!has(&kept, "step 1 of 2"), "{kept:#?}");
+    assert!(
+        has(&kept, "injected: kill") && has(&kept, "1 passed"),
+        "{kept:#?}"
+    );
+
+    let (_, kept) = on_terminal(&sandbox, "run brief.scenario.hcl --verbose").await;
+    assert!(has(&kept, "step 1 of 2"), "{kept:#?}");
+    let (_, _, log) = sandbox.run(&["run", "brief.scenario.hcl"]).await;
+    assert!(log.contains("step 1 of 2"), "{log}");
 }

@@ -173,6 +173,7 @@ pub async fn run(
     runs: Vec<ScenarioRun>,
     reports: &Path,
     keep_failed: bool,
+    steps: runs::StepArgs,
     context: &Context,
 ) -> Result<ExitCode, Failure> {
     let attached = args.discover(context).await?;
@@ -195,7 +196,7 @@ pub async fn run(
         .hint("rehearse heal --target aws --attach FILE --yes"));
     }
     let cluster = LiveCluster::new(machines, &attached.discovery)?;
-    let reporter = Reporter::open(reports, context.format, false, &runs);
+    let reporter = Reporter::open(reports, context.format, false, &runs).showing(steps);
     let interrupt = runs::interrupt();
     let mut left: Vec<String> = Vec::new();
     for (number, run) in runs.into_iter().enumerate() {

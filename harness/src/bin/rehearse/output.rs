@@ -7,10 +7,12 @@
 use std::fs::File;
 use std::io::{ErrorKind, IsTerminal as _, Write as _};
 use std::os::fd::AsFd as _;
-use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{LazyLock, OnceLock};
+use std::time::Duration;
 
 use clap::ValueEnum;
+use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 use nomad_harness::escape;
 use serde::Serialize;
 
@@ -80,8 +82,30 @@ fn keep_error(printed: std::io::Result<()>) {
 /// Prints one line on standard error. Write errors are ignored: `eprintln!` would panic when the pipe is closed,
 /// and leave a cluster running.
 pub fn message(line: &str) {
-    let line = paint::err(escape::line(line));
-    let _ignored = writeln!(std::io::stderr().lock(), "{line}");
+    print_message(&paint::err(escape::line(line)));
+}
+
+fn print_message(text: &str) {
+    let _ignored = LIVE_LINES.suspend(|| writeln!(std::io::stderr().lock(), "{text}"));
+}
+
+/// The lines that change at the bottom of a terminal. Messages are printed above them.
+static LIVE_LINES: LazyLock<MultiProgress> = LazyLock::new(MultiProgress::new);
+
+/// How often the spinner of a live line moves.
+const TICK: Duration = Duration::from_millis(100);
+
+/// Adds a line that changes, and disappears when it is dropped. Returns `None` with `--quiet`, or if standard error is
+/// not a terminal.
+pub fn live_line() -> Option<ProgressBar> {
+    if is_quiet() || LIVE_LINES.is_hidden() {
+        return None;
+    }
+    let style = ProgressStyle::with_template("{spinner} {wide_msg}");
+    let line = LIVE_LINES.add(ProgressBar::new_spinner());
+    line.set_style(style.expect("the template is a constant"));
+    line.enable_steady_tick(TICK);
+    Some(line)
 }
 
 /// Whether `--quiet` was given.
@@ -106,8 +130,7 @@ pub fn progress(line: &str) {
 
 /// Like [`message`], for several lines.
 pub fn messages(lines: &str) {
-    let lines = paint::err(escape::lines(lines));
-    let _ignored = writeln!(std::io::stderr().lock(), "{lines}");
+    print_message(&paint::err(escape::lines(lines)));
 }
 
 /// Prints bytes unchanged. Returns false if the pipe was closed.

@@ -6,7 +6,7 @@ use clap::{ArgAction, ArgMatches, Command, CommandFactory as _};
 use super::fleet;
 
 /// Options of `run` that do not change a single run, and the confirmation `--yes`.
-const WITHOUT: [&str; 8] = [
+const WITHOUT: [&str; 9] = [
     "seed",
     "repeat",
     "jobs",
@@ -14,6 +14,7 @@ const WITHOUT: [&str; 8] = [
     "list",
     "format",
     "keep-failed",
+    "verbose",
     "yes",
 ];
 

@@ -59,6 +59,8 @@ pub struct Args {
     #[arg(long, value_name = "DIR", default_value = "target/rehearsals")]
     report: PathBuf,
     #[command(flatten)]
+    steps: runs::StepArgs,
+    #[command(flatten)]
     watched: WatchArgs,
     #[command(flatten)]
     cluster: ClusterArgs,
@@ -79,24 +81,11 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         return Ok(ExitCode::SUCCESS);
     }
     let scenarios = args.which.read_with_names()?;
-    if live && (args.on.is_some() || args.jobs > 1 || fleet.fleet) {
-        return Err(Failure::input(
-            "`--target aws` cannot be combined with `--on`, `--jobs` or `--fleet`: it uses the attached cluster",
-        ));
-    }
-    if !live && (args.attach.attach.is_some() || (args.attach.yes && !fleet.fleet)) {
-        return Err(Failure::input("`--attach` and `--yes` need `--target aws`"));
-    }
+    check_combination(&args, live)?;
     let watched = args.watched.read(args.on.is_some())?;
     if live && watched.is_some() {
         return Err(Failure::input(
             "`--job` cannot be combined with `--target aws`",
-        ));
-    }
-    if args.restart_engine_with.is_some() && (live || args.jobs > 1) {
-        return Err(Failure::input(
-            "`--restart-engine-with` cannot be combined with `--jobs`, because it would stop the other clusters, or \
-             with `--target aws`",
         ));
     }
     let first_seed = args.seed.unwrap_or_else(runs::random_seed);
@@ -122,7 +111,15 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     }
     let runs = fleet.part_of(runs);
     if live {
-        return live::run(&args.attach, runs, &args.report, args.keep_failed, context).await;
+        return live::run(
+            &args.attach,
+            runs,
+            &args.report,
+            args.keep_failed,
+            args.steps,
+            context,
+        )
+        .await;
     }
     if args.which.is_all() {
         output::message(&format!(
@@ -131,9 +128,29 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
             scenarios.len()
         ));
     }
-    let reporter = Reporter::open(&args.report, context.format, args.jobs > 1, &runs);
+    let reporter =
+        Reporter::open(&args.report, context.format, args.jobs > 1, &runs).showing(args.steps);
     let outcome = run_here(args, runs, watched.as_ref(), &reporter, context).await;
     fleet.finish(reporter, outcome)
+}
+
+/// Refuses options that cannot be combined. `live` is whether the cluster is on AWS.
+fn check_combination(args: &Args, live: bool) -> Result<(), Failure> {
+    if live && (args.on.is_some() || args.jobs > 1 || args.fleet.fleet) {
+        return Err(Failure::input(
+            "`--target aws` cannot be combined with `--on`, `--jobs` or `--fleet`: it uses the attached cluster",
+        ));
+    }
+    if !live && (args.attach.attach.is_some() || (args.attach.yes && !args.fleet.fleet)) {
+        return Err(Failure::input("`--attach` and `--yes` need `--target aws`"));
+    }
+    if args.restart_engine_with.is_some() && (live || args.jobs > 1) {
+        return Err(Failure::input(
+            "`--restart-engine-with` cannot be combined with `--jobs`, because it would stop the other clusters, or \
+             with `--target aws`",
+        ));
+    }
+    Ok(())
 }
 
 /// Distributes the runs over the user's own Nomad cluster.

@@ -53,6 +53,8 @@ pub struct Args {
     #[arg(long, value_name = "DIR", default_value = "target/rehearsals")]
     report: PathBuf,
     #[command(flatten)]
+    steps: runs::StepArgs,
+    #[command(flatten)]
     target: TargetArgs,
     #[command(flatten)]
     cluster: ClusterArgs,
@@ -89,7 +91,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     }
     let runs = args.fleet.part_of(runs);
     save_schedules(&scripts, &runs, &args.report)?;
-    let reporter = Reporter::open(&args.report, context.format, false, &runs);
+    let reporter = Reporter::open(&args.report, context.format, false, &runs).showing(args.steps);
     for run in &runs {
         let again = repeat::command(&run.argument, run.seed, &context.repeat_options);
         reporter.message(&format!(

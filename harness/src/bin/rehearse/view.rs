@@ -1,18 +1,13 @@
 //! Shows progress on standard error: one changing line on a terminal, plain lines elsewhere.
 
 use std::collections::BTreeMap;
-use std::io::IsTerminal as _;
 use std::sync::Mutex;
-use std::time::Duration;
 
-use indicatif::{HumanBytes, ProgressBar, ProgressStyle};
+use indicatif::{HumanBytes, ProgressBar};
 use nomad_harness::escape;
 use nomad_harness::progress::{Event, Progress};
 
 use crate::output;
-
-/// How often the spinner moves.
-const TICK: Duration = Duration::from_millis(100);
 
 /// Shows progress until it is dropped.
 pub struct View {
@@ -23,12 +18,7 @@ pub struct View {
 impl View {
     /// Starts to show progress.
     pub fn new() -> Self {
-        if std::io::stderr().is_terminal() && !output::is_quiet() {
-            let bar = ProgressBar::new_spinner();
-            let style = ProgressStyle::with_template("{spinner} {wide_msg}")
-                .expect("the template is a constant");
-            bar.set_style(style);
-            bar.enable_steady_tick(TICK);
+        if let Some(bar) = output::live_line() {
             let shown = bar.clone();
             let waiting = Mutex::new(BTreeMap::new());
             let progress = Progress::new(move |event| changing(&shown, &waiting, event));
@@ -37,11 +27,6 @@ impl View {
                 progress,
             };
         }
-        Self::lines()
-    }
-
-    /// Starts to show progress in plain lines, also on a terminal. For several clusters at the same time.
-    pub fn lines() -> Self {
         let download = Mutex::new(0);
         Self {
             bar: None,

@@ -63,7 +63,7 @@ pub const OPTIONS: [&str; 6] = [
 ];
 
 /// Options of `run` and `soak` that are not passed on to workers, or that the batch job sets itself.
-const NOT_FOR_WORKERS: [&str; 11] = [
+const NOT_FOR_WORKERS: [&str; 12] = [
     "seed",
     "seeds",
     "repeat",
@@ -75,6 +75,7 @@ const NOT_FOR_WORKERS: [&str; 11] = [
     "list",
     "format",
     "quiet",
+    "verbose",
 ];
 
 /// Returns the options of a command that are passed on to workers. Empty without `--fleet`.

@@ -18,8 +18,6 @@ use crate::view::View;
 pub struct ClusterSlot<'o> {
     options: &'o RunOptions<'o>,
     docker: Arc<dyn DockerEngine>,
-    /// Whether other workers print at the same time.
-    mixed: bool,
     cluster: Option<(Size, DockerCluster)>,
     /// Prevents other commands from using a new cluster. An existing one is already locked.
     lock: Option<Lock>,
@@ -34,11 +32,10 @@ pub enum NoCluster {
 }
 
 impl<'o> ClusterSlot<'o> {
-    pub fn new(options: &'o RunOptions<'o>, docker: Arc<dyn DockerEngine>, mixed: bool) -> Self {
+    pub fn new(options: &'o RunOptions<'o>, docker: Arc<dyn DockerEngine>) -> Self {
         Self {
             options,
             docker,
-            mixed,
             cluster: None,
             lock: None,
         }
@@ -127,11 +124,7 @@ impl<'o> ClusterSlot<'o> {
         request: &EngineRequest,
         options: &Options,
     ) -> Result<DockerCluster, UpError> {
-        let view = if self.mixed {
-            View::lines()
-        } else {
-            View::new()
-        };
+        let view = View::new();
         let interrupt = self.options.interrupt.clone();
         bring_up(
             spec,
@@ -154,11 +147,7 @@ impl<'o> ClusterSlot<'o> {
             drop(cluster);
             // `tear_down` takes the lock itself.
             self.lock = None;
-            let view = if self.mixed {
-                View::lines()
-            } else {
-                View::new()
-            };
+            let view = View::new();
             let root = self.options.context.root();
             tear_down(&name, self.docker.as_ref(), &root, view.progress()).await?;
         }

@@ -3,6 +3,7 @@
 
 mod cluster_slot;
 mod reporter;
+mod steps;
 mod workers;
 
 use std::process::ExitCode;
@@ -19,6 +20,7 @@ use super::{Context, leftovers, repeat, signals};
 use rehearse_nomad::exit::Exit;
 use reporter::FILES;
 pub use reporter::Reporter;
+pub use steps::StepArgs;
 pub use workers::{ClusterSource, RunOptions, run_all};
 
 /// One run of a scenario.

@@ -16,7 +16,7 @@ use nomad_harness::runner::{self, PAGE};
 use nomad_harness::target::Target;
 use nomad_harness::timeline::{Listener, Recorder};
 
-use super::ScenarioRun;
+use super::{ScenarioRun, StepArgs};
 use crate::failure::Failure;
 use crate::output::{self, Format};
 use rehearse_nomad::exit::Exit;
@@ -52,6 +52,7 @@ pub struct Reporter {
     format: Format,
     /// Whether several runs print at the same time, so that each line must begin with its scenario.
     mixed: bool,
+    steps: StepArgs,
     /// All planned runs.
     planned: Vec<ScenarioRun>,
     /// When the command started, as RFC 3339.
@@ -73,6 +74,7 @@ impl Reporter {
             folder: folder.to_owned(),
             format,
             mixed,
+            steps: StepArgs::default(),
             planned: planned.to_vec(),
             started_at: Recorder::new(None).started_at(),
             reports: Mutex::default(),
@@ -82,6 +84,11 @@ impl Reporter {
         reporter
     }
 
+    /// Sets how much a terminal shows of each run.
+    pub fn showing(self, steps: StepArgs) -> Self {
+        Self { steps, ..self }
+    }
+
     /// Prints a message that is not about a single run.
     pub fn message(&self, line: &str) {
         output::message(line);
@@ -89,19 +96,7 @@ impl Reporter {
 
     /// Returns a listener that prints the events of a run.
     pub fn listener(&self, scenario: &str, cluster: &dyn Target) -> Option<Listener> {
-        if self.format == Format::Json {
-            return None;
-        }
-        let (engine, agents) = (cluster.engine().clone(), cluster.agents().to_vec());
-        let prefix = match self.mixed {
-            true => format!("{scenario:<20} "),
-            false => String::new(),
-        };
-        Some(Box::new(move |event| {
-            if let Some(line) = report::live_line(&engine, &agents, event) {
-                output::progress(&format!("{prefix}{line}"));
-            }
-        }))
+        (self.format == Format::Text).then(|| self.steps.listener(scenario, cluster, self.mixed))
     }
 
     /// Adds the report of a run.

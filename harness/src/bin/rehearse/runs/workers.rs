@@ -123,7 +123,7 @@ pub async fn run_all(
         closed: AtomicBool::new(false),
     };
     let workers = (0..jobs).map(|_| {
-        let slot = ClusterSlot::new(options, docker.clone(), jobs > 1);
+        let slot = ClusterSlot::new(options, docker.clone());
         work(options, &queue, slot)
     });
     let outcomes = join_all(workers).await;
