@@ -46,7 +46,7 @@ choose_target() {
 # Prints a hash of everything that the program is built from, except the build image: a newer image gives the same
 # program.
 sources_hash() {
-  { find images/hcl images/simulator -type f | LC_ALL=C sort | tr '\n' '\0' | xargs -0 sha256sum
+  { find images/{hcl,jobspec,simulator,tools} -type f | LC_ALL=C sort | tr '\n' '\0' | xargs -0 sha256sum
     sha256sum Cargo.toml Cargo.lock ci/build-static.sh
     echo "$profile"; } | sha256sum | cut -d' ' -f1
 }

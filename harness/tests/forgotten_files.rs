@@ -189,7 +189,7 @@ fn the_agent_has_no_let_chains() {
     let sources = sources();
     let of_agent = sources.iter().filter(|(path, _)| {
         let path = path.to_string_lossy();
-        path.contains("images/simulator") || path.contains("images/hcl")
+        path.contains("/images/")
     });
     let found: Vec<String> = of_agent
         .flat_map(|(path, text)| {

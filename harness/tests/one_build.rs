@@ -1,5 +1,4 @@
-//! `cargo build` and the tests must use the same features of all dependencies. Otherwise nearly everything is
-//! compiled twice.
+//! Nothing is compiled twice, or for a crate that does not need it.
 
 use std::collections::BTreeSet;
 use std::process::Command;
@@ -30,4 +29,32 @@ fn cargo_build_and_the_tests_use_the_same_features() {
         differ.is_empty(),
         "the tests build these with other features: {differ:#?}"
     );
+}
+
+#[test]
+fn only_the_command_compiles_the_simulator() {
+    let of_simulator = |package: &str| {
+        let all = dependencies(&[
+            "--edges=normal,build,dev",
+            "--all-features",
+            "--package",
+            package,
+        ]);
+        let names = all.iter().filter_map(|line| line.split(' ').next());
+        names
+            .filter(|name| ["agent", "foca", "openraft"].contains(name))
+            .count()
+    };
+    assert_eq!(of_simulator("nomad-harness"), 3);
+    for name in [
+        "cluster",
+        "conformance",
+        "first-boot",
+        "live",
+        "nomad",
+        "plan",
+        "scenario",
+    ] {
+        assert_eq!(of_simulator(&format!("rehearse-{name}")), 0, "{name}");
+    }
 }

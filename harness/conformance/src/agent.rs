@@ -217,7 +217,7 @@ async fn a_client_reports_its_node_and_its_servers(fixture: &Fixture) -> Law {
     let lacking = missing_keys(client, &keys);
     ensure!(lacking.is_empty(), "it does not have {lacking:?}: {own}");
     let age = client["last_heartbeat"].as_str().unwrap_or_default();
-    let age = agent::jobspec::duration::parse(age);
+    let age = rehearse_jobspec::jobspec::duration::parse(age);
     ensure!(age.is_ok(), "the time since the last heartbeat: {age:?}");
     let node = fixture.first_node().await?;
     ensure!(client["node_id"] == node, "expected {node}, got {client}");

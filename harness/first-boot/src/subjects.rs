@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::path::Path;
 
-use agent::cloud::Machine as CloudMachine;
 use rehearse_nomad::spec::{Arch, Role, STAND_IN_ADDRESS, STAND_IN_INSTANCE, member_address};
 use rehearse_plan::aws::{AwsCluster, Image, Machine, image_downloads};
+use rehearse_tools::cloud::Machine as CloudMachine;
 
 use super::Subject;
 use super::template;

@@ -5,7 +5,7 @@
 //! Sources: Nomad's changelog and upgrade guide. The affected versions are from HashiCorp's CVE
 //! records, because the changelog of 2.0.4 uses other CVE numbers.
 
-use agent::jobspec::releases::NEWEST;
+use rehearse_jobspec::jobspec::releases::NEWEST;
 use semver::Version;
 
 /// Major, minor and patch.

@@ -57,7 +57,7 @@ pub async fn lock_within(file: &File, within: Duration, taken: impl Fn()) -> io:
             Err(TryLockError::WouldBlock) if since.elapsed() >= within => return Ok(false),
             Err(TryLockError::WouldBlock) => {
                 taken();
-                agent::clock::sleep(RETRY_INTERVAL).await;
+                rehearse_jobspec::clock::sleep(RETRY_INTERVAL).await;
             }
         }
     }

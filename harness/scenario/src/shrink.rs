@@ -1,8 +1,8 @@
 //! Finds the smallest version of a failing scenario: removes steps as long as it still fails in the same way.
 
-use agent::hcl_text;
 use hcl_edit::Span as _;
 use hcl_edit::structure::{Body, Structure};
+use rehearse_jobspec::hcl_text;
 
 use crate::report::{Report, Verdict};
 use crate::scenario::{self, ScriptError};

@@ -7,7 +7,7 @@ mod moto;
 mod needs;
 mod slow_ec2;
 mod stand_in;
-#[path = "../../../images/simulator/src/test_ports.rs"]
+#[path = "../../../images/tools/src/test_ports.rs"]
 mod test_ports;
 
 use std::os::unix::fs::PermissionsExt as _;

@@ -9,6 +9,7 @@ use semver::Version;
 use serde_json::json;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
+use crate::TIME_SCALE;
 use crate::client_agent::{ClientAgent, ClientAgentError};
 use crate::clock;
 use crate::config::{self, AgentConfig, ClientOptions, ConfigError, ServerOptions};
@@ -19,9 +20,6 @@ use crate::rpc::{Pool, Tls, TlsError};
 use crate::server::{Server, ServerError};
 use crate::startup::{self, CannotStart};
 use crate::version::{self, CannotFollow};
-
-/// Environment variable with the factor by which Nomad's own timers run faster.
-pub const TIME_SCALE: &str = "REHEARSE_TIME_SCALE";
 
 /// From this version on, an agent exits if it reloads an authority file that it cannot use (`handleReload` in
 /// `command/agent/command.go`). An unusable certificate is ignored.

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use crate::{agent, config, logging};
+use rehearse_tools::usage;
 
 const AGENT_HELP: &str = "\
 Usage: nomad agent [options]
@@ -16,9 +17,6 @@ Usage: nomad agent [options]
 ";
 
 const CONFIG_HELP: &str = "Usage: nomad config validate <path> [<path> ...]\n";
-
-/// The exit code for wrong arguments.
-const USAGE: u8 = 2;
 
 /// `agent ...`.
 pub(crate) fn run_agent(args: &[String]) -> ExitCode {
@@ -65,10 +63,4 @@ pub(crate) fn run_config(args: &[String]) -> ExitCode {
         }
         _ => usage("expected `validate PATH`", CONFIG_HELP),
     }
-}
-
-/// Prints the problem and the help.
-pub(crate) fn usage(problem: &str, help: &str) -> ExitCode {
-    logging::print(&format!("error: {problem}\n\n{help}"));
-    ExitCode::from(USAGE)
 }

@@ -1,5 +1,5 @@
 //! The program in the containers of a cluster: a simulated Nomad agent with real Raft, gossip, TLS and
-//! processes; the workload of the sample jobs; and network tools.
+//! processes, and the tools of `rehearse-tools`. It re-exports those, and the jobs of `rehearse-jobspec`.
 //!
 //! The modules correspond to the parts of Nomad. Only `state` changes the state, by applying log
 //! entries. `scheduler` and `deployments` are pure functions of a snapshot.
@@ -8,54 +8,40 @@ pub mod acl;
 mod agent;
 pub mod client;
 pub mod client_agent;
-pub mod clock;
-pub mod cloud;
 mod command_line;
 pub mod config;
 pub mod consensus;
 pub mod deployments;
-pub mod docker;
 pub mod drivers;
 pub mod events;
 pub mod gossip;
-pub mod grants;
 #[cfg(all(test, target_os = "linux"))]
 mod history;
 pub mod http;
 pub mod ingress;
 pub mod job_diff;
-pub mod jobspec;
 pub mod leader;
 mod logging;
-mod netlink;
-pub mod periodic;
-pub mod plant;
-pub mod processes;
+#[cfg(test)]
+mod planted_defects;
 pub mod raft;
 pub mod rpc;
 pub mod scheduler;
-pub mod selftest;
 pub mod server;
 #[cfg(test)]
 mod solo;
-pub mod stand_in;
 mod startup;
 pub mod state;
-mod stream;
-mod task;
 #[cfg(test)]
+#[path = "../../tools/src/test_ports.rs"]
 mod test_ports;
-pub mod tools;
-pub mod types;
-mod upstreams;
-pub mod version;
-pub mod workload;
 
-pub use agent::TIME_SCALE;
 pub use rehearse_hcl::{nearest, text as hcl_text, without_mark};
-
-/// The path of the program in containers. Jobs use it.
-pub const BUILT_IN: &str = "/usr/local/bin/rehearse-agent";
+pub use rehearse_jobspec::{BUILT_IN, TIME_SCALE, clock, jobspec, periodic, types, version};
+pub use rehearse_tools::{
+    cloud, docker, grants, plant, processes, selftest, stand_in, tools, workload,
+};
+use rehearse_tools::{stream, task};
 
 /// The function of a part of the program.
 type Part = fn(&[String]) -> std::process::ExitCode;
@@ -101,5 +87,5 @@ pub fn main(args: &[String]) -> std::process::ExitCode {
     }
     let parts: Vec<&str> = PARTS.iter().map(|(name, _)| *name).collect();
     let problem = format!("unknown part `{part}`");
-    command_line::usage(&problem, &format!("Parts: {}, config\n", parts.join(", ")))
+    rehearse_tools::usage(&problem, &format!("Parts: {}, config\n", parts.join(", ")))
 }

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use test_ports::free_port;
 
-#[path = "../src/test_ports.rs"]
+#[path = "../../tools/src/test_ports.rs"]
 mod test_ports;
 
 /// A running workload, killed at the end of the test.

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use agent::cloud::Endpoint;
+use rehearse_tools::cloud::Endpoint;
 use semver::Version;
 use serde_json::{Value, json};
 

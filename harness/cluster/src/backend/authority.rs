@@ -58,7 +58,7 @@ impl DockerCluster {
 
     /// Sets the clock of a simulated agent.
     pub(super) async fn put_clock(&self, agent: &AgentName, ahead: u64) -> Result<(), PaperError> {
-        let file = format!("{CONFIG_DIR}/{}", agent::clock::AHEAD_FILE);
+        let file = format!("{CONFIG_DIR}/{}", rehearse_jobspec::clock::AHEAD_FILE);
         self.write_files(agent, &[(file, ahead.to_string().as_str())])
             .await?;
         // An agent that does not run reads it when it starts.

@@ -219,7 +219,7 @@ pub(super) fn container(
             common,
             record,
             agent,
-            agent::docker::CLIENT_DIR.to_owned(),
+            rehearse_tools::docker::CLIENT_DIR.to_owned(),
         ));
     }
     ContainerPlan {

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use agent::docker::{CLIENT_DIR, CLIENTS_DIR, ENGINE_VERSION, SOCKET};
+use rehearse_tools::docker::{CLIENT_DIR, CLIENTS_DIR, ENGINE_VERSION, SOCKET};
 use semver::Version;
 
 use super::DockerCluster;

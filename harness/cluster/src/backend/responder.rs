@@ -5,7 +5,7 @@
 
 use std::net::Ipv4Addr;
 
-use agent::cloud::{
+use rehearse_tools::cloud::{
     AUTHORITY_FILE, CERTIFICATE_FILE, Cloud, KEY_FILE, MACHINES_FILE, METADATA, Machine,
 };
 

@@ -1,9 +1,9 @@
 //! Runs the built-in program as a tool in a short-lived container, in an agent's network or with its
 //! data. The agent's own image may not have a shell, and its user has no privileges.
 
-use agent::docker;
 use futures::StreamExt as _;
 use futures::future::try_join_all;
+use rehearse_tools::docker;
 
 use super::DockerCluster;
 use crate::agent_config::DATA_DIR;

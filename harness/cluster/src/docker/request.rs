@@ -41,7 +41,7 @@ fn host(plan: &ContainerPlan) -> models::HostConfig {
         .collect();
     let uses_engine = plan.engine_socket.is_some();
     let socket = plan.engine_socket.iter().map(|path| models::Mount {
-        target: Some(agent::docker::ENGINE_SOCKET.to_owned()),
+        target: Some(rehearse_tools::docker::ENGINE_SOCKET.to_owned()),
         source: Some(path.clone()),
         typ: Some(models::MountType::BIND),
         ..models::Mount::default()

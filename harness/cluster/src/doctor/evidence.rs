@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use agent::grants::Grants;
+use rehearse_tools::grants::Grants;
 use semver::Version;
 
 use crate::docker::EngineFacts;

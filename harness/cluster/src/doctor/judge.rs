@@ -1,6 +1,6 @@
 //! Turns what was seen into findings. It does no input or output itself, so each rule has a test.
 
-use agent::grants::{Attempt, Grants};
+use rehearse_tools::grants::{Attempt, Grants};
 
 use super::evidence::{
     Containers, Emulation, EngineEvidence, Evidence, HostEvidence, NoEngine, NomadEvidence,

@@ -3,9 +3,9 @@
 use std::path::Path;
 use std::time::Duration;
 
-use agent::grants::Grants;
 use futures::future::join_all;
 use nix::sys::statvfs::statvfs;
+use rehearse_tools::grants::Grants;
 use uuid::Uuid;
 
 use super::evidence::{

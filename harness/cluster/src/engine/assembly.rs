@@ -12,7 +12,7 @@ use crate::docker::{ImageFacts, labels};
 use crate::spec::Arch;
 
 /// Path of the built-in program in every image that is made here. Jobs refer to it.
-pub(crate) const BUILT_IN: &str = agent::BUILT_IN;
+pub(crate) const BUILT_IN: &str = rehearse_jobspec::BUILT_IN;
 /// Path of Nomad.
 pub(crate) const NOMAD: &str = "/usr/local/bin/nomad";
 /// Repository of all images that are made here. Podman adds `localhost/` to a name without a host when
@@ -94,7 +94,7 @@ pub(super) fn add_without_libraries(recipe: &mut ImageRecipe, at: &str, program:
 /// so that the image's own programs have priority.
 pub(super) fn add_built_in_without_libraries(recipe: &mut ImageRecipe, program: &Path) {
     add_without_libraries(recipe, BUILT_IN, program);
-    for name in agent::tools::OTHER_NAMES {
+    for name in rehearse_tools::tools::OTHER_NAMES {
         recipe.link(&format!("{OTHER_NAMES_DIR}/{name}"), BUILT_IN);
     }
 }
@@ -180,7 +180,7 @@ pub(super) fn add_built_in(
     elf: &Elf,
 ) -> Result<(), EngineError> {
     add_program(recipe, BUILT_IN, program, elf)?;
-    for name in agent::tools::OTHER_NAMES {
+    for name in rehearse_tools::tools::OTHER_NAMES {
         recipe.link(&format!("/usr/bin/{name}"), BUILT_IN);
     }
     Ok(())

@@ -23,7 +23,7 @@ pub enum EngineError {
     License(#[from] LicenseError),
     /// There is no such defect.
     #[error(transparent)]
-    UnknownPlant(#[from] agent::plant::UnknownPlant),
+    UnknownPlant(#[from] rehearse_tools::plant::UnknownPlant),
     /// There is no program for the simulator.
     #[error("the simulator needs a Linux program for {arch}: {reason}")]
     NoSimulator {

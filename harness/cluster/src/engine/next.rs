@@ -70,9 +70,10 @@ async fn find_next(
         };
         let mut programs = now.clone();
         for program in programs.values_mut() {
-            program
-                .env
-                .push(format!("{}={version}", agent::version::ANNOUNCED));
+            program.env.push(format!(
+                "{}={version}",
+                rehearse_jobspec::version::ANNOUNCED
+            ));
         }
         return Ok(Some(Next { version, programs }));
     }

@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-use agent::version;
+use rehearse_jobspec::version;
 use semver::Version;
 
 use super::assembly::{self, BUILT_IN};
@@ -148,11 +148,19 @@ fn is_for_other_arch(context: &EngineContext<'_>, path: &Path) -> bool {
 fn environment(request: &EngineRequest, version: &Version) -> Result<Vec<String>, EngineError> {
     let mut env = vec![format!("{}={version}", version::FOLLOWED)];
     if !request.time_scale.is_one() {
-        env.push(format!("{}={}", agent::TIME_SCALE, request.time_scale));
+        env.push(format!(
+            "{}={}",
+            rehearse_jobspec::TIME_SCALE,
+            request.time_scale
+        ));
     }
     if let Some(name) = &request.plant {
-        let plant = agent::plant::Plant::named(name)?;
-        env.push(format!("{}={}", agent::plant::VARIABLE, plant.name()));
+        let plant = rehearse_tools::plant::Plant::named(name)?;
+        env.push(format!(
+            "{}={}",
+            rehearse_tools::plant::VARIABLE,
+            plant.name()
+        ));
     }
     Ok(env)
 }

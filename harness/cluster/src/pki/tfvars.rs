@@ -89,12 +89,14 @@ pub fn has_tfvar(path: &Path, name: &str) -> Result<bool, TfvarsError> {
 
 fn body(path: &Path) -> Result<Body, TfvarsError> {
     match std::fs::read_to_string(path) {
-        Ok(text) => agent::hcl_text::parse_body(&text).map_err(|error| TfvarsError::Syntax {
-            path: path.to_owned(),
-            line: error.line,
-            column: error.column,
-            message: error.message,
-        }),
+        Ok(text) => {
+            rehearse_jobspec::hcl_text::parse_body(&text).map_err(|error| TfvarsError::Syntax {
+                path: path.to_owned(),
+                line: error.line,
+                column: error.column,
+                message: error.message,
+            })
+        }
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(Body::new()),
         Err(source) => Err(TfvarsError::Io {
             path: path.to_owned(),

@@ -7,12 +7,12 @@ use std::path::Path;
 use std::sync::PoisonError;
 use std::time::Duration;
 
-use agent::processes::{AgentProcess, CLUSTER, KEPT, groups};
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures::StreamExt as _;
 use futures::stream::BoxStream;
 use nix::sys::signal::Signal;
+use rehearse_tools::processes::{AgentProcess, CLUSTER, KEPT, groups};
 use tokio::sync::broadcast;
 
 use super::freeze::freeze;

@@ -3,8 +3,8 @@
 use std::io;
 use std::time::Duration;
 
-use agent::processes::{AgentProcess, State};
 use nix::sys::signal::Signal;
+use rehearse_tools::processes::{AgentProcess, State};
 
 use crate::poll::{self, Look};
 

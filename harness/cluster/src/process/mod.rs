@@ -2,7 +2,7 @@
 //! loopback address. It implements the same trait as Docker, so configuration, certificates, access
 //! control, waiting, scenarios and removal use the same code.
 //!
-//! Its state is in files below `STATE_ROOT/.processes`. `agent::processes` explains how an agent is
+//! Its state is in files below `STATE_ROOT/.processes`. `rehearse_tools::processes` explains how an agent is
 //! supervised, and what happens when the process that started the run is killed. Faults on networks,
 //! processors, memory and disks need namespaces and control groups. A cluster gets them if it requests
 //! them and the system allows it.

@@ -1,10 +1,10 @@
-//! Separate networks and disks for agents, for faults that need them. `agent::processes::namespaces`
+//! Separate networks and disks for agents, for faults that need them. `rehearse_tools::processes::namespaces`
 //! explains how they work.
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
-use agent::processes::{AgentProcess, GROUPS, HOLDER, STARTED, group_folders};
+use rehearse_tools::processes::{AgentProcess, GROUPS, HOLDER, STARTED, group_folders};
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
 

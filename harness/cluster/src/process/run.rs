@@ -8,8 +8,8 @@ use std::process::{ChildStdin, Stdio};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use agent::processes::{AgentProcess, HOLDER, STARTED, State, groups};
 use nix::sys::signal::Signal;
+use rehearse_tools::processes::{AgentProcess, HOLDER, STARTED, State, groups};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
 use tokio::process::{Child, Command};
 use tokio::sync::mpsc;

@@ -10,7 +10,7 @@
 //!     NAME/plan.json       an agent: what it runs, labels
 //!          config, home, bin
 //! ```
-//! `agent::processes` explains the other files.
+//! `rehearse_tools::processes` explains the other files.
 
 use std::fs;
 use std::io;
@@ -18,7 +18,7 @@ use std::net::Ipv4Addr;
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 
-use agent::processes::{AgentProcess, remove_groups};
+use rehearse_tools::processes::{AgentProcess, remove_groups};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 

@@ -19,7 +19,7 @@ mod wire;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use agent::cloud::sign;
+use rehearse_tools::cloud::sign;
 
 use crate::environment::AwsEnvironment;
 use crate::poll;

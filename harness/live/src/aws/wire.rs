@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use agent::cloud::sign::{self, Keys, Request};
+use rehearse_tools::cloud::sign::{self, Keys, Request};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 use time::macros::format_description;

@@ -14,8 +14,8 @@ mod table;
 
 use std::collections::BTreeMap;
 
-use agent::config::Part;
-use agent::jobspec::duration;
+use rehearse_jobspec::config::Part;
+use rehearse_jobspec::jobspec::duration;
 use serde_json::{Value, json};
 
 use table::{AGENT, CLIENT, OPTIONS, SERVER, SWITCHES};

@@ -182,7 +182,9 @@ impl Api {
     /// Returns the path at which the jobs of this cluster find the built-in program.
     #[must_use]
     pub fn program(&self) -> &str {
-        self.program.as_deref().unwrap_or(agent::BUILT_IN)
+        self.program
+            .as_deref()
+            .unwrap_or(rehearse_jobspec::BUILT_IN)
     }
 
     /// Returns a client without a token.

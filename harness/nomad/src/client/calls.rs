@@ -423,7 +423,7 @@ impl Api {
 /// Replaces the path of the built-in program in containers with this one.
 fn replace_program_path(value: &mut Value, program: &str) {
     match value {
-        Value::String(text) if text == agent::BUILT_IN => program.clone_into(text),
+        Value::String(text) if text == rehearse_jobspec::BUILT_IN => program.clone_into(text),
         Value::Array(all) => all
             .iter_mut()
             .for_each(|one| replace_program_path(one, program)),

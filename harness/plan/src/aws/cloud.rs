@@ -131,7 +131,7 @@ fn parse_join_text(text: &str) -> Result<BTreeMap<String, String>, String> {
     if !text.contains('=') {
         return Err("they also contain addresses".to_owned());
     }
-    let arguments = agent::cloud::arguments(text).map_err(|error| error.to_string())?;
+    let arguments = rehearse_tools::cloud::arguments(text).map_err(|error| error.to_string())?;
     let argument = |name: &str| arguments.get(name).map(String::as_str).unwrap_or_default();
     if argument("provider") != "aws" {
         return Err(format!(

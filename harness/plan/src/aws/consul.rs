@@ -54,7 +54,7 @@ fn check_join_text(
     if !text.contains("provider=") {
         return Ok(());
     }
-    let arguments = agent::cloud::arguments(text);
+    let arguments = rehearse_tools::cloud::arguments(text);
     let arguments = arguments.map_err(|error| format!("it cannot read {error}"))?;
     let is_aws = arguments
         .get("provider")

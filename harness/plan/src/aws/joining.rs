@@ -227,7 +227,7 @@ fn resolve_join_text(
     adoption: &Adoption,
 ) -> Result<Option<String>, String> {
     if text.contains("provider=") {
-        let arguments = agent::cloud::arguments(text);
+        let arguments = rehearse_tools::cloud::arguments(text);
         let arguments = arguments.map_err(|error| format!("Nomad cannot read {error}"))?;
         let machines = adoption.answered().map(|cloud| cloud.machines.iter());
         let mut own = machines

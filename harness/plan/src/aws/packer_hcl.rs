@@ -40,7 +40,7 @@ impl File {
             .replace("path.root", &folder)
             .replace("path.cwd", &folder);
         let text = without_own_functions(&text);
-        let body = agent::hcl_text::parse_body(&text).ok()?;
+        let body = rehearse_jobspec::hcl_text::parse_body(&text).ok()?;
         Some(Self { path, text, body })
     }
 

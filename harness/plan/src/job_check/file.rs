@@ -70,7 +70,7 @@ pub fn read(path: &Path) -> Result<String, FileError> {
     part.read_to_end(&mut bytes).map_err(failed)?;
     match bytes.len() as u64 {
         length if length > SIZE_MAX => Err(too_large()),
-        _ => agent::jobspec::decode(bytes)
+        _ => rehearse_jobspec::jobspec::decode(bytes)
             .map_err(|why| failed(io::Error::new(io::ErrorKind::InvalidData, why))),
     }
 }

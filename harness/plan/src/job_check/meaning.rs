@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use agent::nearest;
-use agent::types::{Job, JobType};
 use hcl_edit::Span as _;
 use hcl_edit::expr::Expression;
 use hcl_edit::structure::{Block, Body};
+use rehearse_jobspec::nearest;
+use rehearse_jobspec::types::{Job, JobType};
 use semver::Version;
 
 use super::{About, FindingLog, Ground, REHEARSED_DRIVERS, Severity};

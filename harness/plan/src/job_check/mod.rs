@@ -15,11 +15,11 @@ mod versions;
 use std::collections::BTreeMap;
 use std::fmt;
 
-use agent::hcl_text;
-use agent::jobspec::releases::NEWEST;
-use agent::jobspec::{self, JobspecError, Problem, Values};
-use agent::types::Job;
 use hcl_edit::structure::Body;
+use rehearse_jobspec::hcl_text;
+use rehearse_jobspec::jobspec::releases::NEWEST;
+use rehearse_jobspec::jobspec::{self, JobspecError, Problem, Values};
+use rehearse_jobspec::types::Job;
 use semver::Version;
 use serde::Serialize;
 
@@ -275,7 +275,7 @@ pub fn check(file: &str, text: &str, ground: &Ground<'_>) -> Checked {
 pub fn check_with(file: &str, text: &str, ground: &Ground<'_>, values: &Values) -> Checked {
     let mut values = values.clone();
     values.arguments.extend(ground.variables.clone());
-    let mut log = FindingLog::new(file, agent::without_mark(text), ground);
+    let mut log = FindingLog::new(file, rehearse_jobspec::without_mark(text), ground);
     if let Some(version) = log.version.filter(|version| **version < OLDEST) {
         let message = format!("cannot check for Nomad {version}: use {OLDEST} or later");
         log.error(0, About::Version, message);

@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
-use agent::jobspec::JobFileBlock;
 use regex::Regex;
+use rehearse_jobspec::jobspec::JobFileBlock;
 
 use super::{About, FindingLog, Severity};
 use crate::spelling::suggest;

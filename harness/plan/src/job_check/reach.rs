@@ -5,8 +5,8 @@
 
 use std::collections::BTreeSet;
 
-use agent::types::{Job, Port};
 use hcl_edit::structure::{Block, Body};
+use rehearse_jobspec::types::{Job, Port};
 
 use super::meaning::value_position;
 use super::{About, Finding, FindingLog, Severity};

@@ -1,10 +1,10 @@
 //! Determines which versions of Nomad accept the names in a job file.
 
-use agent::jobspec::fields::{Field, Form, Release, fields};
 use hcl_edit::Span as _;
 use hcl_edit::expr::Expression;
 use hcl_edit::structure::{Body, Structure};
 use hcl_edit::visit::{Visit, visit_expr};
+use rehearse_jobspec::jobspec::fields::{Field, Form, Release, fields};
 use semver::Version;
 
 use super::FindingLog;

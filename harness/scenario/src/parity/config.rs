@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use agent::jobspec::duration;
+use rehearse_jobspec::jobspec::duration;
 use serde::Serialize;
 use serde_json::Value as Json;
 

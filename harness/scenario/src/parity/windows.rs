@@ -212,7 +212,7 @@ fn multiplier(server: &Agent) -> Option<u64> {
 
 fn millis(server: &Agent, key: &str) -> Option<u64> {
     let value = value(server, key)?;
-    let nanos = agent::jobspec::duration::parse(value.as_str()?).ok()?;
+    let nanos = rehearse_jobspec::jobspec::duration::parse(value.as_str()?).ok()?;
     u64::try_from(nanos / 1_000_000).ok()
 }
 

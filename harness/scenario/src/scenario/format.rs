@@ -2,7 +2,7 @@
 //! lines, and no two empty lines in a row. It works line by line, so that comments stay where they are. Texts
 //! are not changed.
 
-use agent::hcl_text;
+use rehearse_jobspec::hcl_text;
 
 use super::problem::{Problem, ScriptError};
 

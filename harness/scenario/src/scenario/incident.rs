@@ -1,8 +1,8 @@
 //! Real incidents: the `incident` blocks of scenarios, and the group of all scenarios that have one.
 
-use agent::hcl_text;
 use hcl_edit::Span as _;
 use hcl_edit::structure::{Block, Structure};
+use rehearse_jobspec::hcl_text;
 use serde::{Deserialize, Serialize};
 
 use super::library::Script;
@@ -27,7 +27,7 @@ pub struct Incident {
 /// Returns whether a script has an incident. If it cannot be parsed, it counts if it contains the word. The
 /// error is reported when the script is read.
 pub(super) fn has_incident(script: &Script) -> bool {
-    match hcl_text::parse_body(agent::without_mark(&script.text)) {
+    match hcl_text::parse_body(rehearse_jobspec::without_mark(&script.text)) {
         Ok(body) => body
             .get_blocks("scenario")
             .any(|scenario| scenario.body.has_blocks("incident")),

@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::Path;
 
-use agent::hcl_text;
-use agent::jobspec::{self, JobspecError, Values, ValuesFile};
 use hcl_edit::Span as _;
 use hcl_edit::expr::{Expression, Traversal};
 use hcl_edit::structure::{Block, Body};
+use rehearse_jobspec::hcl_text;
+use rehearse_jobspec::jobspec::{self, JobspecError, Values, ValuesFile};
 use serde_json::{Map, Value as Json};
 
 use super::library;
@@ -90,7 +90,7 @@ impl Reader<'_> {
             Ok(text) => {
                 let name = at.file_name().unwrap_or_default().to_string_lossy();
                 let name = name.split('.').next().unwrap_or_default().to_owned();
-                let text = agent::without_mark(&text).to_owned();
+                let text = rehearse_jobspec::without_mark(&text).to_owned();
                 Some((at.display().to_string(), name, text))
             }
             Err(error) if error.kind() == io::ErrorKind::NotFound => {

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::ops::Range;
 
-use agent::hcl_text::SyntaxError;
+use rehearse_jobspec::hcl_text::SyntaxError;
 
 use crate::escape;
 

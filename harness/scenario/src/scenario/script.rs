@@ -5,9 +5,9 @@ mod steps;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use agent::hcl_text;
 use hcl_edit::Span as _;
 use hcl_edit::structure::{Attribute, Block, Body, Structure};
+use rehearse_jobspec::hcl_text;
 use semver::VersionReq;
 
 use super::Scenario;
@@ -43,7 +43,7 @@ pub fn read(
     folder: Option<&Path>,
     given: &BTreeMap<String, String>,
 ) -> Result<Scenario, ScriptError> {
-    let text = agent::without_mark(text);
+    let text = rehearse_jobspec::without_mark(text);
     let body = hcl_text::parse_body(text).map_err(|error| ScriptError {
         problems: vec![Problem::syntax(file, error)],
     })?;

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use agent::docker::{allows_capability, allows_security_option};
+use rehearse_tools::docker::{allows_capability, allows_security_option};
 use serde_json::{Value, json};
 
 use super::json::{list, list_mut, remove_fields, text};

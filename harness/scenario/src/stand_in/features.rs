@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use agent::types::{Constraint, Node};
+use rehearse_jobspec::types::{Constraint, Node};
 
 use crate::nomad::types::Node as ApiNode;
 use crate::nomad::{Api, ApiError, Query};
@@ -95,7 +95,7 @@ impl ClusterFeatures {
 
     /// Returns whether a client satisfies a constraint.
     pub(super) fn satisfies(&self, constraint: &Constraint) -> bool {
-        let met = |node: &Node| agent::scheduler::meets_constraint(constraint, node);
+        let met = |node: &Node| rehearse_jobspec::constraint::meets_constraint(constraint, node);
         self.nodes.iter().any(met)
     }
 
@@ -111,10 +111,10 @@ impl ClusterFeatures {
 
 fn to_agent_node(api_node: ApiNode) -> Node {
     let drivers = api_node.drivers.into_iter().map(|(name, info)| {
-        let info = agent::types::DriverInfo {
+        let info = rehearse_jobspec::types::DriverInfo {
             detected: info.detected,
             healthy: info.healthy,
-            ..agent::types::DriverInfo::default()
+            ..rehearse_jobspec::types::DriverInfo::default()
         };
         (name, info)
     });

@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use agent::jobspec::JobspecError;
 use hcl_edit::Span as _;
 use hcl_edit::structure::{Block, Body};
+use rehearse_jobspec::jobspec::JobspecError;
 
 use super::Difference;
 

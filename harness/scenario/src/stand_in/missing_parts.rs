@@ -1,7 +1,7 @@
 //! Parts of a job's file that the job type of simulated agents does not have, but that are replaced by something
 //! else: volumes, Vault, and upstream services of Consul Connect.
 
-use agent::jobspec::JobFileBlock;
+use rehearse_jobspec::jobspec::JobFileBlock;
 use serde_json::{Map, Value, json};
 
 use super::json::list_mut;

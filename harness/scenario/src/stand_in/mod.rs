@@ -25,9 +25,9 @@ mod volumes;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use agent::drivers::raw_exec;
-use agent::jobspec::{self, JobFileBlock, JobspecError, Problem, Values};
-use agent::{hcl_text, types};
+use rehearse_jobspec::RAW_EXEC_NOT_SIMULATED;
+use rehearse_jobspec::jobspec::{self, JobFileBlock, JobspecError, Problem, Values};
+use rehearse_jobspec::{hcl_text, types};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -141,7 +141,7 @@ pub struct ParsedJob {
 /// # Errors
 /// All errors for which Nomad itself would refuse the file.
 pub fn read(source: &str, values: &Values) -> Result<ParsedJob, Vec<JobspecError>> {
-    let source = agent::without_mark(source);
+    let source = rehearse_jobspec::without_mark(source);
     let body = hcl_text::parse_job(source).map_err(|error| vec![error.into()])?;
     let (job, problems) = jobspec::parse_with_errors(source, &body, values);
     let is_ignored = |kind: &Problem| matches!(kind, Problem::NotSimulated | Problem::Unevaluated);
@@ -210,7 +210,7 @@ impl ParsedJob {
                 .flat_map(|group| &mut group.tasks);
             let tasks = tasks.filter(|task| task.driver == "raw_exec");
             for config in tasks.filter_map(|task| task.config.as_mut()) {
-                config.retain(|key, _| !raw_exec::NOT_SIMULATED.contains(&key.as_str()));
+                config.retain(|key, _| !RAW_EXEC_NOT_SIMULATED.contains(&key.as_str()));
             }
             // This removes everything that simulated agents do not know.
             fitted.job = json!(job);
@@ -245,7 +245,7 @@ fn parse_leniently(source: &str, values: &Values) -> Option<types::Job> {
 /// Returns the names of the variables that a job's file declares.
 #[must_use]
 pub fn variables(source: &str) -> BTreeSet<String> {
-    let Ok(body) = hcl_text::parse_job(agent::without_mark(source)) else {
+    let Ok(body) = hcl_text::parse_job(rehearse_jobspec::without_mark(source)) else {
         return BTreeSet::new();
     };
     let blocks = body.get_blocks("variable");

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use agent::types::{Constraint, Node};
+use rehearse_jobspec::types::{Constraint, Node};
 use serde_json::{Value, json};
 
 use super::json::{list, list_mut, remove_fields, text};
@@ -72,7 +72,8 @@ fn is_eligible(node: &Node, job: &Value) -> bool {
     let globs = list(job, "Datacenters");
     let mut globs = globs.iter().filter_map(Value::as_str).peekable();
     let is_there = globs.peek().is_none()
-        || globs.any(|glob| agent::scheduler::matches_datacenter(glob, &node.datacenter));
+        || globs
+            .any(|glob| rehearse_jobspec::constraint::matches_datacenter(glob, &node.datacenter));
     is_there && is_in_pool(node, text(job, "NodePool"))
 }
 
@@ -95,7 +96,7 @@ pub(super) fn candidates(
     let nodes = features.nodes.iter().filter(|node| is_eligible(node, job));
     let nodes = nodes.filter(|node| {
         all.iter()
-            .all(|one| agent::scheduler::meets_constraint(one, node))
+            .all(|one| rehearse_jobspec::constraint::meets_constraint(one, node))
     });
     nodes.map(|node| node.id.clone()).collect()
 }
@@ -111,8 +112,9 @@ fn fit_datacenters(job: &mut Value, features: &ClusterFeatures, notes: &mut Note
         .iter()
         .filter_map(Value::as_str)
         .collect();
-    let reaches = |node: &agent::types::Node| {
-        let in_reach = |glob: &&str| agent::scheduler::matches_datacenter(glob, &node.datacenter);
+    let reaches = |node: &rehearse_jobspec::types::Node| {
+        let in_reach =
+            |glob: &&str| rehearse_jobspec::constraint::matches_datacenter(glob, &node.datacenter);
         wanted.is_empty() || wanted.iter().any(in_reach)
     };
     if features.nodes.iter().any(reaches) || features.nodes.is_empty() {
@@ -179,7 +181,7 @@ fn fit_constraints(of: &mut Value, place: &str, eligible: &mut ClusterFeatures, 
         }
         let met = !is_group_wide && eligible.satisfies(&constraint);
         if met {
-            eligible.nodes.retain(|node| agent::scheduler::meets_constraint(&constraint, node));
+            eligible.nodes.retain(|node| rehearse_jobspec::constraint::meets_constraint(&constraint, node));
         } else {
             let Constraint { l_target, operand, r_target } = &constraint;
             let what = format!("constraint `{l_target} {operand} {r_target}`: left out, because no client satisfies it{line}");

@@ -1,7 +1,7 @@
 //! Prepares a job's file for parsing: converts older formats, and sets variables that have no value.
 
-use agent::hcl_text;
-use agent::jobspec::{self, Problem, Values};
+use rehearse_jobspec::hcl_text;
+use rehearse_jobspec::jobspec::{self, Problem, Values};
 use serde_json::Value;
 
 use super::Difference;
@@ -25,7 +25,7 @@ pub struct Prepared {
 #[must_use]
 pub fn prepare(text: &str, values: &Values) -> Prepared {
     let mut prepared = Prepared {
-        text: agent::without_mark(text).to_owned(),
+        text: rehearse_jobspec::without_mark(text).to_owned(),
         values: values.clone(),
         job: None,
         differences: Vec::new(),

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use agent::jobspec::Values;
-use agent::types::{Constraint, Job, TaskGroup};
+use rehearse_jobspec::jobspec::Values;
+use rehearse_jobspec::types::{Constraint, Job, TaskGroup};
 
 use super::parse_leniently;
 use crate::spec::{AgentName, ClusterSpec, Role};
@@ -209,7 +209,7 @@ impl Place {
             self.settings.get(key).is_none_or(|own| own == value)
         };
         let reaches = |own: &String| {
-            let reaches = |glob: &&str| agent::scheduler::matches_datacenter(glob, own);
+            let reaches = |glob: &&str| rehearse_jobspec::constraint::matches_datacenter(glob, own);
             datacenters.is_empty() || datacenters.iter().any(reaches)
         };
         settings.iter().all(agrees) && self.datacenter.as_ref().is_none_or(reaches)
@@ -220,7 +220,9 @@ impl Place {
         if self.datacenter.is_some() {
             return;
         }
-        let is_usual = |glob: &&str| agent::scheduler::matches_datacenter(glob, DEFAULT_DATACENTER);
+        let is_usual = |glob: &&str| {
+            rehearse_jobspec::constraint::matches_datacenter(glob, DEFAULT_DATACENTER)
+        };
         self.datacenter = match datacenters {
             [] => None,
             all if all.iter().any(is_usual) => Some(DEFAULT_DATACENTER.to_owned()),

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use agent::types::Template;
+use rehearse_jobspec::types::Template;
 use serde_json::{Value, json};
 
 use super::json::{list, list_mut, remove_fields, text};
@@ -232,7 +232,7 @@ fn remove_unavailable_files(
                 Some("its content would have to be downloaded".to_owned())
             }
             Ok(template) if features.is_simulated() => {
-                let what = agent::client::template::not_simulated(&template);
+                let what = rehearse_jobspec::template::not_simulated(&template);
                 what.map(|what| format!("simulated agents have no {what}"))
             }
             _ => None,

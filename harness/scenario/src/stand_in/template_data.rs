@@ -4,8 +4,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use agent::client::template::{self, Call};
-use agent::types::Template;
+use rehearse_jobspec::template::{self, Call};
+use rehearse_jobspec::types::Template;
 use semver::Version;
 use serde_json::{Map, Value, json};
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use agent::types::{DriverInfo, Node};
+use rehearse_jobspec::types::{DriverInfo, Node};
 
 use super::*;
 use crate::spec::{AgentName, Arch, ClusterSpec, Role};

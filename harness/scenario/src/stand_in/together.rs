@@ -209,7 +209,7 @@ impl PortUse {
 
 #[cfg(test)]
 mod tests {
-    use agent::types::Node;
+    use rehearse_jobspec::types::Node;
 
     use super::*;
 

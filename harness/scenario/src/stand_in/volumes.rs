@@ -2,7 +2,7 @@
 //! client. A volume of a storage plugin is shared by the whole cluster, so that a task finds its data on any
 //! client.
 
-use agent::docker::SHARED_VOLUME;
+use rehearse_tools::docker::SHARED_VOLUME;
 use serde_json::{Value, json};
 
 use super::json::{list, list_mut, text};

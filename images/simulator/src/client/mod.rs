@@ -22,7 +22,6 @@ mod runner;
 mod store;
 mod task;
 mod taskenv;
-pub mod template;
 mod templates;
 mod updates;
 pub(crate) mod usage;
@@ -48,6 +47,7 @@ use store::Store;
 
 use crate::drivers::docker::Docker;
 use crate::types::{Allocation, Node, NodeStatus};
+pub use rehearse_jobspec::template;
 
 /// The client's configuration. The agent fills it from its configuration files.
 #[derive(Clone, Debug)]

@@ -10,52 +10,10 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use crate::clock;
+use rehearse_tools::proc::ProcessStat;
 
 /// On Linux, processor times have units of 1/100 second (`USER_HZ`).
 const TICKS_PER_SECOND: f64 = 100.0;
-
-/// The content of `/proc/<pid>/stat`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct ProcessStat {
-    /// The parent process.
-    pub(crate) parent: i32,
-    /// Its process group.
-    pub(crate) group: i32,
-    /// `Z` means that it is a zombie: it has ended.
-    pub(crate) state: char,
-    user: u64,
-    system: u64,
-    /// When it started, in ticks since the machine started.
-    pub(crate) started: u64,
-}
-
-impl ProcessStat {
-    /// Reads the data of a process; `None` if it does not exist.
-    pub(crate) fn of(pid: i32) -> Option<Self> {
-        Self::parse(&std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?)
-    }
-
-    /// Reads the data of all processes. Returns their IDs too.
-    pub(crate) fn all() -> Vec<(i32, Self)> {
-        let entries = std::fs::read_dir("/proc").into_iter().flatten();
-        let pids = entries.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok());
-        pids.filter_map(|pid| Some((pid, Self::of(pid)?))).collect()
-    }
-
-    fn parse(text: &str) -> Option<Self> {
-        // The program's name is in brackets, and may contain any characters.
-        let (_, rest) = text.rsplit_once(')')?;
-        let fields: Vec<&str> = rest.split_whitespace().collect();
-        Some(Self {
-            state: fields.first()?.chars().next()?,
-            parent: fields.get(1)?.parse().ok()?,
-            group: fields.get(2)?.parse().ok()?,
-            user: fields.get(11)?.parse().ok()?,
-            system: fields.get(12)?.parse().ok()?,
-            started: fields.get(19)?.parse().ok()?,
-        })
-    }
-}
 
 /// Returns the memory of a process in bytes.
 fn rss(pid: i32) -> u64 {
@@ -281,14 +239,6 @@ fn disk(dir: &Path) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_program_name_may_contain_brackets_and_spaces() {
-        let text = "7 (a) b (c)) S 1 5 5 0 -1 4194304 1 0 0 0 11 22 0 0 20 0 1 0 12345 999 77 18";
-        let stat = ProcessStat::parse(text).expect("a line");
-        assert_eq!((stat.group, stat.state, stat.started), (5, 'S', 12345));
-        assert_eq!((stat.user, stat.system), (11, 22));
-    }
 
     #[test]
     fn the_usage_of_the_current_process_is_reported() {

@@ -6,7 +6,6 @@
 //! start.
 
 mod address;
-pub mod hcl;
 mod keys;
 mod later;
 mod reader;
@@ -20,7 +19,7 @@ use std::time::Duration;
 pub(crate) use address::resolve;
 use hcl::{Block, Value};
 use reader::Findings;
-pub use shown::Part;
+pub use rehearse_jobspec::config::{Part, hcl};
 
 use crate::rpc::TlsSettings;
 

@@ -13,13 +13,14 @@ use std::time::Duration;
 use nix::sys::signal::{Signal, killpg};
 use nix::sys::stat::Mode;
 use nix::unistd::{Pid, mkfifo};
-use serde::{Deserialize, Serialize};
+pub use rehearse_jobspec::RAW_EXEC_NOT_SIMULATED as NOT_SIMULATED;
+pub use rehearse_tools::proc::ProcessHandle;
+use rehearse_tools::proc::ProcessStat;
 use tokio::net::unix::pipe;
 use tokio::process::{Child, Command};
 
 use super::logs::RotatedFile;
 pub use super::logs::Rotation;
-use crate::client::usage::ProcessStat;
 use crate::clock;
 use crate::task;
 
@@ -108,25 +109,6 @@ impl Exit {
     #[must_use]
     pub fn is_success(self) -> bool {
         self.code == 0 && self.signal == 0
-    }
-}
-
-/// Data to find a task's process again after a restart of the agent. Process IDs may be reused, so this
-/// contains the start time too, in ticks since the machine started.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ProcessHandle {
-    /// The process ID, which is also that of its group.
-    pub pid: i32,
-    /// When it started.
-    pub started: u64,
-}
-
-impl ProcessHandle {
-    /// Returns whether the process still runs.
-    #[must_use]
-    pub fn is_alive(self) -> bool {
-        let stat = ProcessStat::of(self.pid);
-        stat.is_some_and(|stat| stat.started == self.started && stat.state != 'Z')
     }
 }
 
@@ -338,15 +320,6 @@ fn make_executable(path: &Path, meta: &Metadata, task_dir: &Path) -> bool {
     let wanted = Permissions::from_mode(mode | 0o555);
     mode & 0o111 != 0 || is_own && std::fs::set_permissions(path, wanted).is_ok()
 }
-
-/// Options in the driver's `config` block that Nomad supports, but the simulator does not.
-pub const NOT_SIMULATED: &[&str] = &[
-    "cgroup_v1_override",
-    "cgroup_v2_override",
-    "denied_envvars",
-    "oom_score_adj",
-    "work_dir",
-];
 
 /// Returns what is wrong with a task's `config` block, with the message of Nomad's event `Failed Validation`.
 #[must_use]

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::matches_datacenter;
 use super::operand;
 use super::usage::Usage;
 use crate::plant::{self, Plant};
@@ -38,25 +39,7 @@ pub(super) fn is_in_scope(node: &Node, job: &Job) -> bool {
     pool_fits
         && datacenters
             .iter()
-            .any(|glob| matches_glob(glob, &node.datacenter))
-}
-
-/// Returns whether a text matches a pattern, in which `*` matches any text and `?` any character.
-pub(super) fn matches_glob(glob: &str, text: &str) -> bool {
-    match glob.chars().next() {
-        None => text.is_empty(),
-        Some('*') => {
-            let rest = &glob[1..];
-            (0..=text.len())
-                .filter(|at| text.is_char_boundary(*at))
-                .any(|at| matches_glob(rest, &text[at..]))
-        }
-        Some(c) => {
-            let mut chars = text.chars();
-            chars.next().is_some_and(|t| c == '?' || c == t)
-                && matches_glob(&glob[c.len_utf8()..], chars.as_str())
-        }
-    }
+            .any(|glob| matches_datacenter(glob, &node.datacenter))
 }
 
 /// The requirements of a group.
@@ -210,7 +193,7 @@ mod tests {
             ("dc2", "dc1", false),
             ("dc?", "dc10", false),
         ] {
-            assert_eq!(matches_glob(glob, text), expected, "{glob} {text}");
+            assert_eq!(matches_datacenter(glob, text), expected, "{glob} {text}");
         }
     }
 }

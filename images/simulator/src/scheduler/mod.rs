@@ -13,9 +13,7 @@ mod generic;
 mod ids;
 mod names;
 mod network;
-mod operand;
 mod outcome;
-mod pattern;
 mod place;
 mod rank;
 mod reconcile;
@@ -30,27 +28,14 @@ use semver::Version;
 use serde::{Deserialize, Serialize};
 
 use crate::state::{Plan, State};
-use crate::types::{Constraint, EvalStatus, Evaluation, Job, JobType, Nanos, Node};
+use crate::types::{EvalStatus, Evaluation, Job, JobType, Nanos};
 use crate::version;
 
 pub(crate) use diff::combined_meta;
 pub(crate) use ids::EvalRng;
-pub use pattern::pattern_error;
+use rehearse_jobspec::constraint::operand;
+pub use rehearse_jobspec::constraint::{matches_datacenter, meets_constraint, pattern_error};
 pub(crate) use reschedule::has_attempts_left;
-
-/// Returns whether a node meets a constraint that only concerns the node itself.
-#[must_use]
-pub fn meets_constraint(constraint: &Constraint, node: &Node) -> bool {
-    let left = operand::resolve(&constraint.l_target, node);
-    let right = operand::resolve(&constraint.r_target, node);
-    operand::holds(left, &constraint.operand, right)
-}
-
-/// Returns whether a datacenter matches a pattern in a job, in which `*` matches any text and `?` any character.
-#[must_use]
-pub fn matches_datacenter(glob: &str, datacenter: &str) -> bool {
-    feasible::matches_glob(glob, datacenter)
-}
 
 /// The scheduler's decisions.
 #[derive(Clone, Debug, Default)]

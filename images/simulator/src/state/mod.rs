@@ -23,6 +23,7 @@ use crate::types::{
     AclPolicy, AclRole, AclToken, Allocation, Deployment, EvalStatus, Evaluation, Job,
     JobSubmission, Namespace, Nanos, Node, RootKey, ScalingEvent, ServiceInstance, Variable,
 };
+pub use rehearse_jobspec::multierror;
 
 /// Nomad's tables. List replies and blocking queries contain the index of a table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -215,17 +216,4 @@ impl State {
     pub fn index_of(&self, table: Table) -> u64 {
         self.table_index.get(&table).copied().unwrap_or(1).max(1)
     }
-}
-
-/// Formats several errors like Go's `multierror`.
-#[must_use]
-pub fn multierror(errors: &[String]) -> String {
-    let noun = if errors.len() == 1 { "error" } else { "errors" };
-    let mut text = format!("{} {noun} occurred:", errors.len());
-    for error in errors {
-        text.push_str("\n\t* ");
-        text.push_str(error);
-    }
-    text.push_str("\n\n");
-    text
 }

@@ -241,7 +241,7 @@ mod tests {
 
     #[test]
     fn the_newest_release_is_the_newest_one_whose_rules_are_known() {
-        assert_eq!(newest(), agent::jobspec::releases::NEWEST);
+        assert_eq!(newest(), rehearse_jobspec::jobspec::releases::NEWEST);
     }
 
     #[test]

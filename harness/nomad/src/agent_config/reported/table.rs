@@ -1,6 +1,6 @@
 //! The keys that are read from an agent's reported configuration. No others are read.
 
-use agent::config::Part;
+use rehearse_jobspec::config::Part;
 
 use super::Form::{self, Count, Exact, Flag, Nanos, Text, Texts, Time};
 

@@ -1,6 +1,6 @@
 //! Parses a configuration file of an agent, in HCL or JSON, into settings with dotted keys.
 
-use agent::config::hcl;
+use rehearse_jobspec::config::hcl;
 use serde_json::Value as Json;
 
 use crate::terraform::functions::from_json;

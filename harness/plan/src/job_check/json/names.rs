@@ -2,8 +2,8 @@
 //!
 //! Most follow from the name in HCL: `kill_timeout` is `KillTimeout`, and the blocks `task` are the list `Tasks`.
 
-use agent::jobspec::Type;
-use agent::jobspec::fields::{Field, Form, fields};
+use rehearse_jobspec::jobspec::Type;
+use rehearse_jobspec::jobspec::fields::{Field, Form, fields};
 
 /// The other names, by block: `JSON=HCL`. Without the first part, only HCL has the field.
 const IRREGULAR: &[(&str, &str)] = &[

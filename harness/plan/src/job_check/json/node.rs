@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use agent::jobspec::Type;
+use rehearse_jobspec::jobspec::Type;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use agent::jobspec::JobFileBlock;
-use agent::types::Job;
+use rehearse_jobspec::jobspec::JobFileBlock;
+use rehearse_jobspec::types::Job;
 
 use super::Verdict;
 use super::group::Group;

@@ -1,7 +1,7 @@
 //! Checks task groups: disk, networks and tasks.
 
-use agent::jobspec::JobFileBlock;
-use agent::jobspec::ports::{self, Port};
+use rehearse_jobspec::jobspec::JobFileBlock;
+use rehearse_jobspec::jobspec::ports::{self, Port};
 
 use super::{Verdict, connect, services, task, volumes, warned};
 

@@ -14,9 +14,9 @@ mod warned;
 
 use std::collections::BTreeSet;
 
-use agent::jobspec::releases::{self, CHANGES, NEWEST, Release};
-use agent::jobspec::{self, JobFileBlock};
-use agent::types::Job;
+use rehearse_jobspec::jobspec::releases::{self, CHANGES, NEWEST, Release};
+use rehearse_jobspec::jobspec::{self, JobFileBlock};
+use rehearse_jobspec::types::Job;
 use semver::Version;
 
 use super::{About, FindingLog, Severity};

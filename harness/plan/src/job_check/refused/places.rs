@@ -1,6 +1,6 @@
 //! Finds the place of an error in a job, based on the text of Nomad's message.
 
-use agent::jobspec::{JobFileBlock, Refusal};
+use rehearse_jobspec::jobspec::{JobFileBlock, Refusal};
 
 /// Beginnings of messages, and what they are about: the path of blocks, ending with an attribute or block.
 const MESSAGE_SUBJECTS: &[(&str, &[&str])] = &[

@@ -1,7 +1,7 @@
 //! Checks a task's resources, as far as the simulated agent does not support them.
 
-use agent::jobspec::JobFileBlock;
-use agent::types::{Job, Resources};
+use rehearse_jobspec::jobspec::JobFileBlock;
+use rehearse_jobspec::types::{Job, Resources};
 
 use super::Verdict;
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use agent::jobspec::JobFileBlock;
-use agent::jobspec::ports::{self, PortUser};
+use rehearse_jobspec::jobspec::JobFileBlock;
+use rehearse_jobspec::jobspec::ports::{self, PortUser};
 
 use super::Verdict;
 use super::group::Group;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use agent::jobspec::{JobFileBlock, escapes};
+use rehearse_jobspec::jobspec::{JobFileBlock, escapes};
 
 use super::Verdict;
 use super::group::Group;

@@ -1,6 +1,6 @@
 //! Checks the volumes of a group, and the mounts of its tasks.
 
-use agent::jobspec::JobFileBlock;
+use rehearse_jobspec::jobspec::JobFileBlock;
 
 use super::Verdict;
 use super::group::Group;

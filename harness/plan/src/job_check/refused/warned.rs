@@ -1,7 +1,7 @@
 //! Reports what servers accept, but warn of.
 
-use agent::jobspec::{JobFileBlock, stored_weight};
-use agent::types::{Job, SECOND, Task, TaskGroup};
+use rehearse_jobspec::jobspec::{JobFileBlock, stored_weight};
+use rehearse_jobspec::types::{Job, SECOND, Task, TaskGroup};
 
 use super::group::Group;
 use super::{Severity, Verdict, places};

@@ -300,7 +300,7 @@ async fn copy_logs(engine: &Engine, path: &str, tty: bool, config: &TaskConfig) 
             out.write(bytes)
         } else {
             frames.push(bytes);
-            let mut pieces = std::iter::from_fn(|| frames.next());
+            let mut pieces = std::iter::from_fn(|| frames.take());
             pieces.try_for_each(|(stream, piece)| match stream {
                 Stream::Out => out.write(&piece),
                 Stream::Err => err.write(&piece),

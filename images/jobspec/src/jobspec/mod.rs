@@ -1,0 +1,190 @@
+//! Parses job files in HCL 2 to a [`Job`]. Errors contain line and column.
+//!
+//! `fields.txt` lists everything that Nomad accepts, and `form.rs` compares a file with it. Something
+//! that the simulator does not support is also an error. All errors of a file are reported at once,
+//! except that only the first syntax error is found. `validate` finds errors that Nomad's servers
+//! report later, at registration.
+//!
+//! Not supported: the functions that `rehearse_hcl::language` lists as not computed.
+
+mod complete;
+mod defaults;
+mod dynamic;
+mod encoding;
+mod eval;
+pub mod fields;
+mod form;
+mod hcl1;
+mod job;
+mod kinds;
+mod launch;
+mod left_out;
+mod order;
+mod policies;
+mod reader;
+mod services;
+mod source;
+mod task;
+mod types;
+mod unsaid;
+mod unset;
+mod validate;
+mod values;
+mod variables;
+
+use std::collections::BTreeMap;
+
+pub use complete::complete;
+pub use defaults::canonicalize;
+pub use encoding::decode;
+pub use hcl1::from_hcl1;
+pub use left_out::{add_missing, fill as add_missing_values};
+pub use rehearse_hcl::duration;
+pub use types::Type;
+pub use unsaid::OmittedFields;
+pub use unset::placeholder_values;
+#[doc(hidden)]
+pub use validate::DISK_MB;
+pub use validate::{
+    JobFileBlock, Refusal, escapes, ports, refusals, releases, stored_weight, validate,
+};
+pub use variables::{Values, ValuesFile};
+
+use crate::hcl_text;
+use crate::types::Job;
+use reader::{BlockReader, Reader};
+
+/// An error in a job file.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{line},{column}: {message}")]
+pub struct JobspecError {
+    /// Line, from 1.
+    pub line: usize,
+    /// Column, from 1.
+    pub column: usize,
+    /// The message.
+    pub message: String,
+    /// The kind of the error.
+    pub kind: Problem,
+}
+
+/// Kinds of errors, for callers that do not treat all in the same way.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Problem {
+    /// Any other error.
+    Other,
+    /// A name that is not allowed at this place.
+    UnknownName {
+        /// The surrounding block; `None` for the file itself.
+        within: Option<String>,
+    },
+    /// A variable has neither a value nor a default.
+    NoValue,
+    /// A value is set for a variable that the file does not declare, so there is no place for the error.
+    Undeclared {
+        /// The variable.
+        name: String,
+        /// The file that sets it; `None` for an argument.
+        file: Option<String>,
+    },
+    /// Nomad supports it, but the simulator does not.
+    NotSimulated,
+    /// Nomad knows the value, but the simulator does not. Everything that depends on it is unknown.
+    Unevaluated,
+}
+
+impl From<hcl_text::SyntaxError> for JobspecError {
+    fn from(error: hcl_text::SyntaxError) -> Self {
+        Self {
+            line: error.line,
+            column: error.column,
+            message: error.message,
+            kind: Problem::Other,
+        }
+    }
+}
+
+/// Parses a job file. Call [`canonicalize`] to add Nomad's defaults.
+///
+/// # Errors
+/// All errors, in the order of the file.
+pub fn parse(source: &str, variables: &BTreeMap<String, String>) -> Result<Job, Vec<JobspecError>> {
+    parse_as_written(source, variables).map(|(job, _)| job)
+}
+
+/// Parses a job file, and also returns what it omits.
+///
+/// # Errors
+/// The same as [`parse`].
+pub fn parse_as_written(
+    source: &str,
+    variables: &BTreeMap<String, String>,
+) -> Result<(Job, OmittedFields), Vec<JobspecError>> {
+    let source = crate::without_mark(source);
+    let body = hcl_text::parse_job(source).map_err(|error| vec![error.into()])?;
+    let values = Values {
+        arguments: variables.clone(),
+        ..Values::default()
+    };
+    match read_body(Reader::new(source), &body, &values) {
+        (Some(job), omitted, errors) if errors.is_empty() => Ok((job, omitted)),
+        (_, _, errors) => Err(errors),
+    }
+}
+
+/// Reads a job file with valid syntax for a client, so its functions may read files. Returns the job, as
+/// far as it was understood, and all errors. This is for callers that need more than [`parse`] returns.
+#[must_use]
+pub fn parse_with_errors(
+    source: &str,
+    body: &hcl_edit::structure::Body,
+    values: &Values,
+) -> (Option<Job>, Vec<JobspecError>) {
+    let (job, _, errors) = read_body(Reader::on_client(source), body, values);
+    (job, errors)
+}
+
+/// Reads the blocks of a job file with their values, including those that are not simulated.
+#[must_use]
+pub fn read_blocks(
+    source: &str,
+    body: &hcl_edit::structure::Body,
+    values: &Values,
+) -> JobFileBlock {
+    let mut reader = Reader::on_client(source);
+    variables::declare(&mut reader, body, values);
+    let expanded = dynamic::expand(&mut reader, body);
+    validate::read_blocks(&reader, &expanded)
+}
+
+fn read_body(
+    mut reader: Reader<'_>,
+    body: &hcl_edit::structure::Body,
+    values: &Values,
+) -> (Option<Job>, OmittedFields, Vec<JobspecError>) {
+    variables::declare(&mut reader, body, values);
+    let expanded = dynamic::expand(&mut reader, body);
+    form::check(&reader, &expanded);
+    let job = read_file(&reader, &expanded);
+    (job, unsaid::omitted_fields(&expanded), reader.into_errors())
+}
+
+fn read_file(reader: &Reader<'_>, body: &hcl_edit::structure::Body) -> Option<Job> {
+    let file = BlockReader::file(reader, body);
+    // `variables::declare` reads these.
+    file.mark_read("variable");
+    file.mark_read("locals");
+    file.mark_read("variables");
+    let job = match file.block("job") {
+        Some(block) => Some(job::read(block)),
+        None => {
+            file.report("'job' block not found");
+            None
+        }
+    };
+    file.finish();
+    job
+}
+
+#[cfg(test)]
+mod tests;

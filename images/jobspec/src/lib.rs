@@ -1,0 +1,42 @@
+//! Nomad's jobs without a running agent: their types, job files, templates, schedules and constraints.
+//!
+//! Checks of job files on the host and the simulated agent both use it. It contains no network code.
+
+pub mod clock;
+pub mod config;
+pub mod constraint;
+pub mod jobspec;
+pub mod periodic;
+pub mod template;
+pub mod types;
+pub mod version;
+
+pub use rehearse_hcl::{nearest, text as hcl_text, without_mark};
+
+/// The path of the program in containers. Jobs use it.
+pub const BUILT_IN: &str = "/usr/local/bin/rehearse-agent";
+
+/// Environment variable with the factor by which Nomad's own timers run faster.
+pub const TIME_SCALE: &str = "REHEARSE_TIME_SCALE";
+
+/// Options in the `config` block of `raw_exec` that Nomad supports, but the simulator does not.
+pub const RAW_EXEC_NOT_SIMULATED: &[&str] = &[
+    "cgroup_v1_override",
+    "cgroup_v2_override",
+    "denied_envvars",
+    "oom_score_adj",
+    "work_dir",
+];
+
+/// Formats several errors like Go's `multierror`.
+#[must_use]
+pub fn multierror(errors: &[String]) -> String {
+    let noun = if errors.len() == 1 { "error" } else { "errors" };
+    let mut text = format!("{} {noun} occurred:", errors.len());
+    for error in errors {
+        text.push_str("\n\t* ");
+        text.push_str(error);
+    }
+    text.push_str("\n\n");
+    text
+}

@@ -1,0 +1,73 @@
+//! `docker`: gives the tasks of rehearsed clients containers on this machine's Docker engine.
+//!
+//! `docker proxy` runs once for each cluster. Only this program can use the engine's socket. It listens
+//! on a separate socket for each client, which the Docker driver of the client uses as if it were
+//! Docker's. The proxy forwards the requests that a driver needs and rewrites them (`proxy/`), so that
+//! a client can only use its own containers and volumes. It can use all images, but not change them.
+//!
+//! `docker inside` runs in a client's container. The proxy starts it there when it is first needed. It
+//! forwards the ports of tasks, and resolves the client's paths (`inside.rs`).
+
+mod engine;
+mod frames;
+mod inside;
+mod proxy;
+
+use std::process::ExitCode;
+
+#[doc(hidden)]
+pub use engine::{Engine, EngineError};
+#[doc(hidden)]
+pub use frames::{Frames, Stream};
+pub use proxy::{allows_capability, allows_security_option};
+
+use crate::workload::say;
+
+/// Label of a task's container and volume: the container of its client.
+pub const CLIENT: &str = "rehearse.client";
+/// Prefix of the names of volumes that belong to the cluster, not to a client.
+pub const SHARED_VOLUME: &str = "cluster.";
+/// Label of all objects of a cluster: the run that created them.
+pub const RUN: &str = "rehearse.run";
+/// Label with the purpose of an object in its cluster.
+pub const ROLE: &str = "rehearse.role";
+/// The value of [`ROLE`] for containers and volumes of tasks.
+pub const TASK: &str = "task";
+/// Label of a task's container that is itself connected to the cluster's network, not through its
+/// client.
+pub const NETWORK: &str = "rehearse.network";
+/// Label of a task's container: the client's ports that are forwarded to it, in the proxy's format.
+const PORTS: &str = "rehearse.ports";
+
+/// The path of the engine's socket in the proxy's container.
+pub const ENGINE_SOCKET: &str = "/run/engine.sock";
+/// The folder in the proxy's container with one folder per client, named after the client's container.
+/// Each contains the socket of that client.
+pub const CLIENTS_DIR: &str = "/run/clients";
+/// The folder in the client's container that contains its socket.
+pub const CLIENT_DIR: &str = "/run/rehearse";
+/// Environment variable for simulated clients: the version of the engine. A client reports it before it
+/// connects to the engine, which only happens when a task needs it.
+pub const ENGINE_VERSION: &str = "REHEARSE_ENGINE_VERSION";
+/// The name of the socket in these folders.
+pub const SOCKET: &str = "docker.sock";
+
+const USAGE: &str = "usage: docker proxy -run RUN -network NAME -image IMAGE [-no-pull]
+       docker inside";
+
+/// Runs this part of the program. `args` are the arguments after `docker`.
+#[must_use]
+pub fn run(args: &[String]) -> ExitCode {
+    let outcome = match args.split_first() {
+        Some((word, rest)) if word == "proxy" => proxy::run(rest),
+        Some((word, [])) if word == "inside" => inside::run(),
+        _ => Err(USAGE.to_owned()),
+    };
+    match outcome {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(problem) => {
+            say(&format!("error: {problem}"));
+            ExitCode::FAILURE
+        }
+    }
+}
