@@ -158,7 +158,7 @@ pub(super) fn unpack(root: &str, tar: &[u8], names: &Names) -> std::io::Result<V
             mode: format!("{mode:04o}"),
             owner,
             bytes,
-            sha256: digest.iter().map(|byte| format!("{byte:02x}")).collect(),
+            sha256: hex::encode(digest),
             program: text.as_deref() == Some(super::stand_ins::SHIM),
             text,
         });

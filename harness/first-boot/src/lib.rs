@@ -124,7 +124,7 @@ impl Subject {
         } = terms;
         let all = format!("{self:?} {image} {limit:?} {started_is_enough}");
         let digest = Sha256::digest(all);
-        digest.iter().map(|byte| format!("{byte:02x}")).collect()
+        hex::encode(digest)
     }
 
     /// Returns the host name that AWS gives the machine. It is derived from the address, not from the tag `Name`.

@@ -23,6 +23,8 @@ pub use self::agent::{AgentName, AgentPlan, Role};
 pub use self::arch::{Arch, ArchError};
 pub use self::data_size::{DataSize, DataSizeError};
 pub use self::pull::{Pull, PullError};
+#[doc(hidden)]
+pub use self::subnet::parse_network;
 pub use self::subnet::{Subnet, SubnetError};
 pub use self::validation::{SpecError, SpecProblem};
 

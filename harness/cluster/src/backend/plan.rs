@@ -102,10 +102,7 @@ impl Common {
 fn spec_hash(spec: &ClusterSpec) -> String {
     let text = serde_json::to_string(spec).expect("a spec is plain data");
     let digest = Sha256::digest(text);
-    digest[..6]
-        .iter()
-        .map(|byte| format!("{byte:02x}"))
-        .collect()
+    hex::encode(&digest[..6])
 }
 
 /// Returns free ports on 127.0.0.1, all different. Another process may take one before Docker does.

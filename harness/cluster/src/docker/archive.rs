@@ -154,7 +154,7 @@ impl ImageRecipe {
                 }
             }
         }
-        Ok(hex(&hash.finalize()))
+        Ok(hex::encode(hash.finalize()))
     }
 
     /// Reads all files and determines the image's name: `REPOSITORY:HASH-ARCHITECTURE`.
@@ -167,7 +167,7 @@ impl ImageRecipe {
             bytes: 0,
         };
         self.write_layer(&mut counter)?;
-        let layer = hex(&counter.hash.finalize());
+        let layer = hex::encode(counter.hash.finalize());
         let config = json!({
             "architecture": self.arch.to_string(),
             "os": "linux",
@@ -181,7 +181,7 @@ impl ImageRecipe {
             }],
         })
         .to_string();
-        let digest = hex(&Sha256::digest(&config));
+        let digest = hex::encode(Sha256::digest(&config));
         Ok(ImageArchive {
             name: format!("{repository}:{}-{}", &digest[..12], self.arch),
             config,
@@ -377,10 +377,6 @@ fn named(path: &Path, error: &io::Error) -> io::Error {
     io::Error::new(error.kind(), format!("`{}`: {error}", path.display()))
 }
 
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
 /// Returns a tar archive of files and folders, for a container that was not started yet. Everything
 /// belongs to `owner`.
 #[must_use]
@@ -532,7 +528,7 @@ mod tests {
         let expected = config.pointer("/rootfs/diff_ids/0").unwrap();
         assert_eq!(
             expected,
-            &format!("sha256:{}", hex(&Sha256::digest(&layer)))
+            &format!("sha256:{}", hex::encode(Sha256::digest(&layer)))
         );
         let mut inner = tar::Archive::new(layer.as_slice());
         let inside: Vec<String> = inner

@@ -298,7 +298,7 @@ fn current_context(path: &Path) -> Result<Option<String>, ConnectError> {
 /// The docker command stores a context in a folder named after the SHA-256 of its name.
 fn digest_of(name: &str) -> String {
     let digest = Sha256::digest(name);
-    digest.iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(digest)
 }
 
 fn context_address(folder: &Path, name: &str) -> Result<Address, ConnectError> {

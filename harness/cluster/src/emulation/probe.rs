@@ -166,10 +166,7 @@ mod tests {
         let listed = include_str!("../../carried/probe/SHA256SUMS");
         assert_eq!(listed.lines().count(), FILES.len());
         for (name, content) in FILES {
-            let sum: String = Sha256::digest(content)
-                .iter()
-                .map(|byte| format!("{byte:02x}"))
-                .collect();
+            let sum = hex::encode(Sha256::digest(content));
             assert!(
                 listed.lines().any(|line| line == format!("{sum}  {name}")),
                 "`{name}` was changed: run images/probe/build.sh in the build image \

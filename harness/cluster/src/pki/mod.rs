@@ -18,7 +18,7 @@ mod tfvars;
 
 use std::fs::{File, OpenOptions, Permissions};
 use std::io::{self, Write as _};
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::Ipv4Addr;
 use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
@@ -67,14 +67,7 @@ pub enum CreateError {
 ///
 /// If it is not a valid network, or covers the whole internet.
 pub fn operator_network(text: &str) -> Result<(), String> {
-    let network = text.split_once('/').and_then(|(address, length)| {
-        let address: IpAddr = address.parse().ok()?;
-        let longest = if address.is_ipv4() { 32 } else { 128 };
-        let figures = length.bytes().all(|byte| byte.is_ascii_digit());
-        let length: u8 = length.parse().ok().filter(|_| figures)?;
-        (length <= longest).then_some(length)
-    });
-    match network {
+    match crate::spec::parse_network(text).map(|network| network.prefix_len()) {
         None => Err("expected a network in CIDR notation, e.g. `198.51.100.7/32`".to_owned()),
         Some(0) => {
             Err("a network of length 0 opens the cluster's API to the whole internet".to_owned())

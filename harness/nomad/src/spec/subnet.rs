@@ -3,6 +3,7 @@
 use std::fmt;
 use std::net::Ipv4Addr;
 
+use ipnet::IpNet;
 use serde::{Deserialize, Serialize};
 
 /// Host part of the address of the container that answers in place of AWS.
@@ -85,13 +86,22 @@ impl From<Subnet> for String {
     }
 }
 
+/// Parses a network in CIDR notation as Go does, which refuses leading zeros in an IPv4 address.
+#[doc(hidden)]
+#[must_use]
+pub fn parse_network(text: &str) -> Option<IpNet> {
+    let network: IpNet = text.parse().ok()?;
+    let address = network.addr();
+    (address.is_ipv6() || text.starts_with(&format!("{address}/"))).then_some(network)
+}
+
 impl std::str::FromStr for Subnet {
     type Err = SubnetError;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let parse = || {
-            let (address, prefix) = text.split_once('/')?;
-            Self::new(address.parse().ok()?, prefix.parse().ok()?)
+        let parse = || match parse_network(text)? {
+            IpNet::V4(network) => Self::new(network.addr(), network.prefix_len()),
+            IpNet::V6(_) => None,
         };
         parse().ok_or_else(|| SubnetError {
             text: text.to_owned(),

@@ -82,7 +82,7 @@ pub(super) fn user_data(definition: &MachineDefinition<'_>, machine: &Site) -> U
 
 pub(super) fn sha1(text: &str) -> String {
     let digest = sha1::Sha1::digest(text);
-    digest.iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(digest)
 }
 
 /// User data in the form that cloud-init gets.

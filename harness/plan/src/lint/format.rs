@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::json;
 
 use super::{Finding, Severity, rules};
@@ -139,13 +140,17 @@ pub fn sarif(findings: &[Finding]) -> serde_json::Value {
 fn uri(file: &Path) -> String {
     let parts = file.components().filter(|part| *part != Component::CurDir);
     let path: PathBuf = parts.collect();
-    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"/-._~@+,=".contains(&byte);
-    let text = path.to_string_lossy();
-    let written = text.bytes().map(|byte| match is_plain(byte) {
-        true => char::from(byte).to_string(),
-        false => format!("%{byte:02X}"),
-    });
-    written.collect()
+    const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
+        .remove(b'/')
+        .remove(b'-')
+        .remove(b'.')
+        .remove(b'_')
+        .remove(b'~')
+        .remove(b'@')
+        .remove(b'+')
+        .remove(b',')
+        .remove(b'=');
+    utf8_percent_encode(&path.to_string_lossy(), RESERVED).to_string()
 }
 
 #[cfg(test)]

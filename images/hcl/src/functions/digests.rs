@@ -26,28 +26,32 @@ pub(super) const TABLE: &[Entry] = &[
         ))
     }),
     ("filemd5", Needs::Everything, |args| {
-        Ok(Value::String(hex(&md5::Md5::digest(bytes(args)?))))
+        Ok(Value::String(hex::encode(md5::Md5::digest(bytes(args)?))))
     }),
     ("filesha1", Needs::Everything, |args| {
-        Ok(Value::String(hex(&sha1::Sha1::digest(bytes(args)?))))
+        Ok(Value::String(hex::encode(sha1::Sha1::digest(bytes(args)?))))
     }),
     ("filesha256", Needs::Everything, |args| {
-        Ok(Value::String(hex(&sha2::Sha256::digest(bytes(args)?))))
+        Ok(Value::String(hex::encode(sha2::Sha256::digest(bytes(
+            args,
+        )?))))
     }),
     ("filesha512", Needs::Everything, |args| {
-        Ok(Value::String(hex(&sha2::Sha512::digest(bytes(args)?))))
+        Ok(Value::String(hex::encode(sha2::Sha512::digest(bytes(
+            args,
+        )?))))
     }),
     ("md5", Needs::Everything, |args| {
-        of_text::<md5::Md5>(args, hex)
+        of_text::<md5::Md5>(args, |digest| hex::encode(digest))
     }),
     ("sha1", Needs::Everything, |args| {
-        of_text::<sha1::Sha1>(args, hex)
+        of_text::<sha1::Sha1>(args, |digest| hex::encode(digest))
     }),
     ("sha256", Needs::Everything, |args| {
-        of_text::<sha2::Sha256>(args, hex)
+        of_text::<sha2::Sha256>(args, |digest| hex::encode(digest))
     }),
     ("sha512", Needs::Everything, |args| {
-        of_text::<sha2::Sha512>(args, hex)
+        of_text::<sha2::Sha512>(args, |digest| hex::encode(digest))
     }),
 ];
 
@@ -62,8 +66,4 @@ fn of_text<D: sha2::Digest>(args: &Args<'_>, form: fn(&[u8]) -> String) -> Resul
 
 fn bytes(args: &Args<'_>) -> Result<Vec<u8>, String> {
     files::read(args, &args.text(0)?)
-}
-
-fn hex(digest: &[u8]) -> String {
-    digest.iter().map(|byte| format!("{byte:02x}")).collect()
 }

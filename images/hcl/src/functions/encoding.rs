@@ -8,6 +8,7 @@ use base64::engine::general_purpose::STANDARD;
 use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
 use super::{Entry, Needs};
 use crate::number::Number;
@@ -76,17 +77,14 @@ pub(super) const TABLE: &[Entry] = &[
     }),
     ("urlencode", Needs::Everything, |args| {
         let text = args.text(0)?;
-        Ok(Value::String(
-            text.bytes()
-                .map(|byte| match byte {
-                    b'A'..=b'Z' | b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_' | b'.' | b'~' => {
-                        char::from(byte).to_string()
-                    }
-                    b' ' => "+".to_owned(),
-                    byte => format!("%{byte:02X}"),
-                })
-                .collect(),
-        ))
+        const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
+            .remove(b'-')
+            .remove(b'.')
+            .remove(b'_')
+            .remove(b'~')
+            .remove(b' ');
+        let encoded = utf8_percent_encode(&text, RESERVED).to_string();
+        Ok(Value::String(encoded.replace(' ', "+")))
     }),
 ];
 

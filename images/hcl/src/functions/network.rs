@@ -82,16 +82,12 @@ struct Network {
 impl Network {
     fn parse(text: &str) -> Result<Self, String> {
         let wrong = || format!("`{text}` is not a network in CIDR notation, e.g. 10.0.0.0/16");
-        let (address, prefix) = text.split_once('/').ok_or_else(wrong)?;
-        let (address, bits) = match address.parse().map_err(|_| wrong())? {
+        let network: ipnet::IpNet = text.parse().map_err(|_| wrong())?;
+        let (address, bits) = match network.addr() {
             IpAddr::V4(address) => (u128::from(u32::from(address)), 32),
             IpAddr::V6(address) => (u128::from(address), 128),
         };
-        let prefix = prefix
-            .parse()
-            .ok()
-            .filter(|prefix| *prefix <= bits)
-            .ok_or_else(wrong)?;
+        let prefix = u32::from(network.prefix_len());
         Ok(Self {
             address,
             prefix,

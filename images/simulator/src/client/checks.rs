@@ -8,7 +8,6 @@
 //! Not supported: `check_restart`, HTTPS.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 use std::time::Duration;
 
 use axum::body::Body;
@@ -341,11 +340,7 @@ impl CheckRunner {
 fn check_id(alloc: &Allocation, service: &Service, check: &ServiceCheck) -> String {
     let text = format!("{}\0{}\0{check:?}", alloc.id, service.name);
     let digest = Sha256::digest(text.as_bytes());
-    digest[..16].iter().fold(String::new(), |mut id, byte| {
-        // Writing to a string cannot fail.
-        let _ = write!(id, "{byte:02x}");
-        id
-    })
+    hex::encode(&digest[..16])
 }
 
 #[cfg(test)]

@@ -4,7 +4,6 @@
 //! Nomad cannot be read here. Its first line marks this.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 use std::io::Read;
 
 use base64::Engine as _;
@@ -154,12 +153,7 @@ fn files(archive: &[u8]) -> std::io::Result<BTreeMap<String, Vec<u8>>> {
 }
 
 fn hex(bytes: &[u8]) -> String {
-    let digest = Sha256::digest(bytes);
-    digest.iter().fold(String::new(), |mut text, byte| {
-        // Writing to a string cannot fail.
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
+    hex::encode(Sha256::digest(bytes))
 }
 
 #[cfg(test)]

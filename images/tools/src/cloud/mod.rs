@@ -113,7 +113,7 @@ impl Machine {
 fn aws_id(prefix: &str, name: &str) -> String {
     use sha2::Digest as _;
     let digest = sha2::Sha256::digest(format!("{prefix} {name}"));
-    format!("{prefix}-{}", &sign::hex(&digest)[..17])
+    format!("{prefix}-{}", &hex::encode(digest)[..17])
 }
 
 /// Why the command failed.

@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use axum::http::HeaderMap;
 use hmac::{Hmac, Mac as _};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use sha2::{Digest as _, Sha256};
 
 /// The name of the only supported algorithm.
@@ -84,13 +85,13 @@ fn signature(
         writeln!(canonical, "{name}:{}", value.trim()).expect("a string takes any text");
     }
     let names: Vec<&str> = signed.iter().map(|(name, _)| *name).collect();
-    let body = hex(&Sha256::digest(request.body));
+    let body = hex::encode(Sha256::digest(request.body));
     write!(canonical, "\n{}\n{body}", names.join(";")).expect("a string takes any text");
-    let digest = hex(&Sha256::digest(canonical.as_bytes()));
+    let digest = hex::encode(Sha256::digest(canonical.as_bytes()));
     let to_sign = format!("{ALGORITHM}\n{time}\n{scope}\n{digest}");
     let first = format!("AWS4{secret}").into_bytes();
     let key = scope.split('/').fold(first, |key, part| mac(&key, part));
-    hex(&mac(&key, &to_sign))
+    hex::encode(mac(&key, &to_sign))
 }
 
 /// The signature in a received request.
@@ -168,25 +169,18 @@ impl<'a> Signature<'a> {
 /// Escapes everything except letters, digits and `-_.~`, as AWS requires.
 #[must_use]
 pub fn escaped(text: &str) -> String {
-    let mut escaped = String::new();
-    for byte in text.bytes() {
-        if byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {
-            escaped.push(byte.into());
-        } else {
-            write!(escaped, "%{byte:02X}").expect("a string takes any text");
-        }
-    }
-    escaped
+    const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
+        .remove(b'-')
+        .remove(b'.')
+        .remove(b'_')
+        .remove(b'~');
+    utf8_percent_encode(text, RESERVED).to_string()
 }
 
 fn mac(key: &[u8], text: &str) -> Vec<u8> {
     let mut mac = Hmac::<Sha256>::new_from_slice(key).expect("keys can have any length");
     mac.update(text.as_bytes());
     mac.finalize().into_bytes().to_vec()
-}
-
-pub(crate) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 #[cfg(test)]

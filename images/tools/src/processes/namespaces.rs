@@ -93,8 +93,8 @@ pub(super) fn join(holder: &AgentProcess, address: &str) -> io::Result<()> {
 }
 
 fn parse(address: &str) -> io::Result<(Ipv4Addr, u8)> {
-    let parts = address.split_once('/');
-    let parsed = parts.and_then(|(ip, bits)| Some((ip.parse().ok()?, bits.parse().ok()?)));
+    let parsed = address.parse::<ipnet::Ipv4Net>().ok();
+    let parsed = parsed.map(|network| (network.addr(), network.prefix_len()));
     parsed
         .ok_or_else(|| io::Error::other(format!("`{address}` is not valid: expected ADDRESS/BITS")))
 }

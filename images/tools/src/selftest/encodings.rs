@@ -11,14 +11,13 @@ use super::{Found, same};
 /// SHA-256 of `abc` (the example of FIPS 180-4).
 const ABC: &str = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
 
-/// Returns bytes in hexadecimal.
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
 /// Checks that SHA-256 has the published result.
 pub(super) fn hashes() -> Found {
-    same("sha256", &ABC.to_owned(), &hex(&Sha256::digest(b"abc")))?;
+    same(
+        "sha256",
+        &ABC.to_owned(),
+        &hex::encode(Sha256::digest(b"abc")),
+    )?;
     Ok("sha256".to_owned())
 }
 
@@ -29,7 +28,7 @@ pub(super) fn sealing() -> Found {
         .encrypt(&Nonce::from([0; 12]), Payload::from([0; 16].as_slice()))
         .map_err(|error| error.to_string())?;
     let expected = "cea7403d4d606b6e074ec5d3baf39d18d0d1c8a799996bf0265b98b5d48ab919";
-    same("aes-256-gcm", &expected.to_owned(), &hex(&sealed))?;
+    same("aes-256-gcm", &expected.to_owned(), &hex::encode(sealed))?;
     Ok("aes-256-gcm".to_owned())
 }
 

@@ -15,8 +15,6 @@
 //! * If the primary key is *revoked*, no signature is accepted, whatever the reason.
 //! * MD5, SHA-1 and RIPEMD-160 are not accepted.
 
-use std::fmt::Write as _;
-
 use pgp::composed::{Deserializable, DetachedSignature, SignedPublicKey, SignedPublicSubKey};
 use pgp::crypto::hash::HashAlgorithm;
 use pgp::packet::{Signature, SignatureType};
@@ -303,7 +301,7 @@ fn is_issued_by(signature: &Signature, key: &impl KeyDetails) -> bool {
 fn issuer(signature: &Signature) -> String {
     let mut fingerprints = signature.issuer_fingerprint().into_iter();
     if let Some(fingerprint) = fingerprints.next() {
-        return upper_hex(fingerprint.as_bytes());
+        return hex::encode_upper(fingerprint.as_bytes());
     }
     let id = signature.issuer_key_id().into_iter().next();
     id.map_or_else(
@@ -363,14 +361,7 @@ fn parse_signature(bytes: &[u8]) -> Result<Signature, SignatureError> {
 }
 
 fn hex(key: &impl KeyDetails) -> String {
-    upper_hex(key.fingerprint().as_bytes())
-}
-
-fn upper_hex(bytes: &[u8]) -> String {
-    bytes.iter().fold(String::new(), |mut text, byte| {
-        write!(text, "{byte:02X}").expect("writing to a string cannot fail");
-        text
-    })
+    hex::encode_upper(key.fingerprint().as_bytes())
 }
 
 fn day(at: u32) -> String {

@@ -42,7 +42,7 @@ pub(super) fn call_text(name: &str, arguments: &[Value]) -> Result<Option<Value>
         }
         ("sha256Hex", [text]) => {
             let digest = Sha256::digest(text.text());
-            digest.iter().map(|byte| format!("{byte:02x}")).collect()
+            hex::encode(digest)
         }
         ("print", all) => all.iter().map(Value::text).collect(),
         ("println", all) => {

@@ -208,10 +208,6 @@ fn line(body: &[u8]) -> String {
 mod tests {
     use super::*;
 
-    fn hex(bytes: &[u8]) -> String {
-        bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-    }
-
     #[test]
     fn arguments_are_parsed() {
         assert_eq!(Line::read("delay", "100"), Some(Line::Late(100)));
@@ -233,11 +229,11 @@ mod tests {
     #[test]
     fn the_options_are_the_same_as_those_of_tc() {
         assert_eq!(
-            hex(&Line::Late(100).options()),
+            hex::encode(Line::Late(100).options()),
             "84d71700e803000000000000000000000000000000000000"
         );
         assert_eq!(
-            hex(&Line::Lossy(10).options()),
+            hex::encode(Line::Lossy(10).options()),
             "00000000e80300009a999919000000000000000000000000"
         );
     }
