@@ -1,7 +1,7 @@
 //! The Docker engine, with the functions that the harness needs. Inputs and outputs are plain data.
 //!
 //! Everything else uses the trait [`DockerEngine`]. Tests implement it in memory (`fake.rs`), and
-//! `crate::process` implements it for plain processes. Only `live.rs` and `connect.rs` use the client
+//! `crate::process` implements it for plain processes. Only `live/` and `connect.rs` use the client
 //! library.
 
 pub mod archive;

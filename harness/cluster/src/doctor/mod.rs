@@ -1,6 +1,6 @@
 //! What works on this machine, what is missing, what that costs, and how to fix it.
 //!
-//! `look.rs` tries things and records what happened ([`Evidence`]), `judge.rs` turns that into
+//! `look.rs` tries things and records what happened ([`Evidence`]), `judge/` turns that into
 //! [`Finding`]s without any input or output. So each rule can be tested on a healthy machine, and
 //! nothing is guessed: what was not tried is reported as not tried.
 //!

@@ -1,6 +1,6 @@
 //! Replaces settings with which an adopted agent could not start here, or could not join the cluster,
 //! because its original machine has folders, files and services that a container does not have.
-//! `startup.rs` in the crate `agent` lists which settings prevent the start of which versions.
+//! `startup/` in the crate `agent` lists which settings prevent the start of which versions.
 
 use semver::Version;
 use serde_json::Value;

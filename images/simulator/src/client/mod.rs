@@ -1,7 +1,7 @@
 //! A Nomad client: registers its node, sends heartbeats, and runs the allocations that are placed on it.
 //!
 //! `registration.rs` registers the node. `allocs.rs` runs the allocations that the servers want, with a
-//! `runner.rs` for each allocation and a `task.rs` for each of its tasks. `updates.rs` reports changes to the
+//! `runner/` for each allocation and a `task/` for each of its tasks. `updates.rs` reports changes to the
 //! servers. `store.rs` keeps the state over restarts.
 //!
 //! `files/` and `usage.rs` provide the files and the resource usage of allocations.

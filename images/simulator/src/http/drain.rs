@@ -1,4 +1,4 @@
-//! `node/:id/drain`: starts, changes and cancels a drain. `leader/drainer.rs` performs it.
+//! `node/:id/drain`: starts, changes and cancels a drain. `leader/drainer/` performs it.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
 //! Nomad's HTTP API, as far as scenarios use it. There is one file per family of endpoints.
 //!
 //! `gate.rs` decides where a request is served, `call.rs` parses the common parts of all requests, and
-//! `shape.rs` converts objects to Nomad's JSON. Requests that are not simulated return 501.
+//! `shape/` converts objects to Nomad's JSON. Requests that are not simulated return 501.
 
 mod acl;
 mod agent;

@@ -1,7 +1,7 @@
 //! The scheduler: a pure function that creates a plan from a snapshot and an evaluation.
 //!
-//! `reconcile.rs` decides what happens to a service or batch job, and `rollout.rs` what happens to its
-//! deployment. `system.rs` does both for system jobs. `place.rs` chooses nodes with the help of
+//! `reconcile/` decides what happens to a service or batch job, and `rollout.rs` what happens to its
+//! deployment. `system/` does both for system jobs. `place.rs` chooses nodes with the help of
 //! `feasible.rs` (can the node run it), `network.rs` (ports) and `rank.rs` (which node is best).
 //!
 //! Not supported: preemption, devices, volumes, reserved resources, and the fast check of node classes

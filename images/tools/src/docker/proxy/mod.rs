@@ -1,7 +1,7 @@
 //! `docker proxy`: used by clients instead of a Docker engine. Only this program can use the engine's
 //! socket.
 //!
-//! `requests.rs` contains the list of forwarded requests, `create.rs` rewrites requests that create
+//! `requests.rs` contains the list of forwarded requests, `create/` rewrites requests that create
 //! containers, and `serve.rs` does both. `lifecycle.rs` applies to tasks what happens to their client,
 //! and `helper.rs` runs commands in clients.
 //!

@@ -459,7 +459,7 @@ fn a_dry_run_says_what_would_happen_and_changes_nothing() {
 
 /// The answers of Nomad 1.6.5 with one node to `PUT /v1/job/pl/plan`, for changes of a running job. The
 /// first entry is the job.
-const REAL_PLANS: &str = include_str!("plans-of-nomad-1.6.5.json");
+const REAL_PLANS: &str = include_str!("../plans-of-nomad-1.6.5.json");
 
 #[derive(serde::Deserialize)]
 struct RealPlan {

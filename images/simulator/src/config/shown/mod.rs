@@ -20,7 +20,7 @@ use table::{AGENT, CLIENT, SERVER};
 
 /// Nomad's values for an empty configuration (`DefaultConfig` in `command/agent/config.go`, and Go's
 /// zero values).
-const DEFAULTS: &str = include_str!("defaults.json");
+const DEFAULTS: &str = include_str!("../defaults.json");
 
 /// The format of a value in the JSON.
 #[derive(Clone, Copy, Debug)]

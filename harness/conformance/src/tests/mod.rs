@@ -9,7 +9,7 @@ use semver::Version;
 use super::{Case, Counts, Kept, Outcome, Score, cases};
 use crate::target::EngineInfo;
 
-const FACTS: &str = include_str!("../../../docs/nomad-facts.md");
+const FACTS: &str = include_str!("../../../../docs/nomad-facts.md");
 
 #[test]
 fn the_names_of_cases_are_unique() {

@@ -2,12 +2,12 @@
 
 /// The script that replaces all these programs.
 pub(super) const SHIM: &str = concat!(
-    include_str!("stand-in/base.sh"),
-    include_str!("stand-in/packages.sh"),
-    include_str!("stand-in/fetch.sh"),
-    include_str!("stand-in/cloud.sh"),
-    include_str!("stand-in/agents.sh"),
-    include_str!("stand-in/main.sh"),
+    include_str!("../stand-in/base.sh"),
+    include_str!("../stand-in/packages.sh"),
+    include_str!("../stand-in/fetch.sh"),
+    include_str!("../stand-in/cloud.sh"),
+    include_str!("../stand-in/agents.sh"),
+    include_str!("../stand-in/main.sh"),
 );
 
 /// Programs that are always replaced, even if they are called by their path.
