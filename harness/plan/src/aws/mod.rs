@@ -2,51 +2,17 @@
 //! disks, and which of them can reach each other. Each fact contains its place in the configuration.
 
 mod adopt;
-mod agent_files;
-mod ansible;
-mod assumed_roles;
-mod branches;
-mod cloud;
-pub mod cloud_config;
-mod consul;
-mod disks;
-mod downloads;
 mod fact;
-mod firewall;
-mod hosts;
-mod joining;
-mod known_programs;
-mod machine_definition;
 mod machines;
-mod mime;
 mod needed;
-mod other_programs;
-mod packed;
-mod packer;
-mod packer_hcl;
-pub mod parts;
-mod permissions;
-mod places;
-mod processors;
-mod provisioner_files;
-mod regions;
-mod role_source;
+mod network;
 mod roles;
-mod script;
 mod secrets;
-mod setup;
-mod shell;
-mod steps;
-mod stock_images;
-mod stood_in;
-mod subnets;
-mod tags;
 #[cfg(test)]
 mod tests;
 mod text;
 mod user_data;
 mod witness;
-mod yaml;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::io::Read as _;
@@ -60,26 +26,27 @@ use crate::terraform::value::{Value, Why};
 use crate::terraform::{Basis, Configuration, Remark, Unevaluated, without_keys};
 
 pub use self::adopt::{AdoptError, Agents, adopt};
-pub use self::agent_files::{AgentFiles, Setting, Unreadable};
-pub use self::ansible::{playbook_near, runs_ansible};
-pub use self::consul::consul_join_problems;
-pub use self::downloads::image_downloads;
 pub use self::fact::Fact;
-pub use self::firewall::{Direction, Peer, Rule};
-pub use self::joining::{join_problems, joined_by_script};
+pub use self::machines::ansible::{playbook_near, runs_ansible};
+pub use self::machines::packer::Image;
+pub use self::machines::processors::arch_of;
+pub use self::machines::setup::Setup;
 pub use self::machines::{Disk, Machine, Metadata, Rollout, UserData};
 pub use self::needed::affects_output;
-pub(crate) use self::packed::decoded_base64;
-pub use self::packer::Image;
-pub use self::permissions::may_not_describe;
-pub use self::places::Places;
-pub use self::processors::arch_of;
-pub use self::script::WrittenFile;
+pub use self::network::consul::consul_join_problems;
+pub use self::network::firewall::{Direction, Peer, Rule};
+pub use self::network::joining::{join_problems, joined_by_script};
+pub use self::network::permissions::may_not_describe;
+pub use self::network::subnets::PossibleSubnet;
+pub(crate) use self::secrets::packed::decoded_base64;
 pub use self::secrets::{Secrets, names_a_secret};
-pub use self::setup::Setup;
-pub(crate) use self::shell::expanded_commands;
-pub use self::steps::{Step, steps};
-pub use self::subnets::PossibleSubnet;
+pub use self::user_data::agent_files::{AgentFiles, Setting, Unreadable};
+pub use self::user_data::downloads::image_downloads;
+pub use self::user_data::places::Places;
+pub use self::user_data::script::WrittenFile;
+pub(crate) use self::user_data::shell::expanded_commands;
+pub use self::user_data::steps::{Step, steps};
+pub use self::user_data::{cloud_config, parts};
 pub use self::witness::Witness;
 
 /// The cluster of a configuration.
@@ -135,26 +102,26 @@ impl AwsCluster {
         let secrets = Secrets::of(configuration);
         let mut machines = machines::machines(configuration, dir, &places, &secrets);
         for machine in &mut machines {
-            machine.setup = setup::for_machine(configuration, dir, &machine.address);
+            machine.setup = machines::setup::for_machine(configuration, dir, &machine.address);
             roles::use_provisioners(machine);
         }
         machines.sort_by(|one, other| (one.role, &one.address).cmp(&(other.role, &other.address)));
         // Machines without a known role come last.
         machines.sort_by_key(|machine| machine.role.is_none());
-        let mut available_downloads = downloads::configured_content(configuration, dir);
-        downloads::add_repository_files(&mut available_downloads, &machines, dir);
+        let mut available_downloads = user_data::downloads::configured_content(configuration, dir);
+        user_data::downloads::add_repository_files(&mut available_downloads, &machines, dir);
         let mut unevaluated = configuration.unevaluated.clone();
         unevaluated.extend(machines::unsupported_resources(configuration));
         Self {
             basis: configuration.basis,
-            hosts: hosts::hosts(configuration, &machines),
+            hosts: network::hosts::hosts(configuration, &machines),
             available_downloads,
             region: region(configuration, &machines),
             workspace: configuration.workspace.clone(),
             machines,
-            rules: firewall::rules(configuration),
-            rules_are_whole: firewall::are_all_rules_known(configuration),
-            groups: firewall::groups(configuration),
+            rules: network::firewall::rules(configuration),
+            rules_are_whole: network::firewall::are_all_rules_known(configuration),
+            groups: network::firewall::groups(configuration),
             outputs: configuration.outputs.keys().cloned().collect(),
             unevaluated,
             remarks: configuration.remarks.clone(),

@@ -1,7 +1,7 @@
 //! Determines which variables affect the output. For example, the name of a key pair does not, so it
 //! needs no value.
 
-use super::setup;
+use super::machines::setup;
 use crate::terraform::Configuration;
 use crate::terraform::value::{Cause, Why};
 

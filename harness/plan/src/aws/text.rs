@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::machines::creates_machines;
-use super::{AwsCluster, Fact, Machine, Metadata, Peer, Rule, roles};
+use super::roles;
+use super::{AwsCluster, Fact, Machine, Metadata, Peer, Rule};
 use crate::escape::Lines;
 use crate::spec::Role;
 use crate::terraform::Unevaluated;

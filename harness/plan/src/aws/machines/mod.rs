@@ -1,6 +1,16 @@
 //! Machines: instances, and groups of instances with a launch template.
 
+pub(super) mod ansible;
+pub(super) mod definition;
+pub(super) mod disks;
+pub(super) mod packer;
+pub(super) mod packer_hcl;
+pub(super) mod processors;
+pub(super) mod provisioner_files;
 mod resources;
+pub(super) mod setup;
+pub(super) mod stock_images;
+pub(super) mod tags;
 
 use std::collections::BTreeMap;
 
@@ -8,11 +18,11 @@ use serde::Serialize;
 
 use self::resources::name_from_address;
 use super::Setup;
-use super::agent_files::AgentFiles;
 use super::fact::Fact;
+use super::network::subnets::PossibleSubnet;
 use super::roles::enabled_role;
-use super::script::WrittenFile;
-use super::subnets::PossibleSubnet;
+use super::user_data::agent_files::AgentFiles;
+use super::user_data::script::WrittenFile;
 use crate::spec::{Arch, Role, STAND_IN_INSTANCE, Subnet};
 use crate::terraform::source::Site;
 use crate::terraform::value::Cause;

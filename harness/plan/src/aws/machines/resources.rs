@@ -3,17 +3,17 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use super::definition::MachineDefinition;
+use super::disks::all_disks;
+use super::stock_images::is_stock;
+use super::tags::Tags;
 use super::{Machine, Metadata, Rollout};
 use crate::aws::adopt::SHELL_EXPANSION;
-use crate::aws::agent_files::{AgentFiles, MachineFacts};
-use crate::aws::disks::all_disks;
 use crate::aws::fact::Fact;
-use crate::aws::machine_definition::MachineDefinition;
-use crate::aws::places::Places;
+use crate::aws::network::subnets::Location;
 use crate::aws::roles::{self, determine_role};
-use crate::aws::stock_images::is_stock;
-use crate::aws::subnets::Location;
-use crate::aws::tags::Tags;
+use crate::aws::user_data::agent_files::{AgentFiles, MachineFacts};
+use crate::aws::user_data::places::Places;
 use crate::aws::user_data::{USER_DATA, user_data};
 use crate::aws::{Secrets, arch_of};
 use crate::spec::{Arch, STAND_IN};

@@ -1,6 +1,6 @@
-use super::super::roles::role_in;
 use super::*;
 use crate::aws::AwsCluster;
+use crate::aws::roles::role_in;
 use crate::spec::STAND_IN;
 use crate::terraform::value::Why;
 use crate::terraform::{Inputs, read};

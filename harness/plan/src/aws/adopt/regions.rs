@@ -1,0 +1,177 @@
+//! Handles configurations with servers in several regions. Each region is a separate cluster, and only
+//! one is started.
+
+use std::collections::BTreeMap;
+
+use crate::aws::{AwsCluster, Machine};
+use crate::spec::Role;
+
+/// Nomad's default region.
+const DEFAULT_REGION: &str = "global";
+
+impl AwsCluster {
+    /// Keeps only the machines that belong to a running cluster, by its Nomad region. If all servers have the same one,
+    /// keeps those that [`keep_region`](Self::keep_region) would choose. Returns a message about it.
+    pub fn keep_region_of_cluster(&mut self, nomad_region: &str) -> Option<String> {
+        let several = self.servers_by(region_of_nomad).len() > 1;
+        self.keep_region(several.then_some(nomad_region)).ok()?
+    }
+
+    /// Keeps only the machines of one region, if there are servers in several: the wanted one, or the
+    /// authoritative one, or the one with the most servers. Returns a message about it.
+    ///
+    /// # Errors
+    ///
+    /// If there is no such region.
+    pub fn keep_region(&mut self, wanted: Option<&str>) -> Result<Option<String>, String> {
+        let by_nomad = self.servers_by(region_of_nomad);
+        let by_aws = self.servers_by(region_of_aws);
+        let (servers, region_of): (_, fn(&Machine) -> String) = match by_nomad.len() {
+            0 | 1 => (by_aws, region_of_aws),
+            _ => (by_nomad, region_of_nomad),
+        };
+        let names: Vec<String> = servers.keys().map(|name| format!("`{name}`")).collect();
+        let names = names.join(", ");
+        let chosen = match wanted {
+            Some(wanted) => {
+                let is_in_wanted_region =
+                    |one: &Machine| region_of_aws(one) == wanted || region_of_nomad(one) == wanted;
+                let found = self
+                    .of_role(Role::Server)
+                    .find(|one| is_in_wanted_region(one));
+                let found = found.ok_or_else(|| {
+                    format!("there is no server in region `{wanted}`; there are servers in {names}")
+                })?;
+                region_of(found)
+            }
+            None => {
+                let authoritative = self
+                    .of_role(Role::Server)
+                    .find_map(|one| setting_text(one, "server.authoritative_region"));
+                let most = servers.values().max().copied().unwrap_or_default();
+                let mut all = servers.iter().filter(|(_, count)| **count == most);
+                let authoritative = authoritative.filter(|name| servers.contains_key(name));
+                let Some(chosen) = authoritative.or_else(|| Some(all.next()?.0.clone())) else {
+                    return Ok(None);
+                };
+                chosen
+            }
+        };
+        if servers.len() < 2 {
+            return Ok(None);
+        }
+        // Keep machines in regions without servers, because they can only belong to this cluster.
+        let is_in_other_cluster =
+            |one: &Machine| region_of(one) != chosen && servers.contains_key(&region_of(one));
+        self.machines.retain(|one| !is_in_other_cluster(one));
+        if let Some(machine) = self.machines.first() {
+            self.region = machine.region.clone();
+        }
+        Ok(Some(format!(
+            "there are servers in {names}: those of `{chosen}` are started, with their clients (`--only-region NAME` \
+             chooses another region)"
+        )))
+    }
+
+    /// Returns the number of servers in each region.
+    fn servers_by(&self, region: fn(&Machine) -> String) -> BTreeMap<String, usize> {
+        let mut all = BTreeMap::new();
+        for machine in self.of_role(Role::Server) {
+            *all.entry(region(machine)).or_default() += 1;
+        }
+        all
+    }
+}
+
+fn region_of_aws(machine: &Machine) -> String {
+    machine.region.to_string()
+}
+
+fn region_of_nomad(machine: &Machine) -> String {
+    setting_text(machine, "region").unwrap_or_else(|| DEFAULT_REGION.to_owned())
+}
+
+fn setting_text(machine: &Machine, key: &str) -> Option<String> {
+    machine.agent.get(key)?.value.to_text()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::terraform::{Inputs, read};
+
+    fn cluster_of(text: &str) -> AwsCluster {
+        let dir = tempfile::tempdir().unwrap();
+        let providers = "provider \"aws\" {\n  region = \"eu-west-1\"\n}\nprovider \"aws\" {\n  alias  = \"us\"\n  region = \"us-east-1\"\n}\n";
+        std::fs::write(dir.path().join("main.tf"), format!("{providers}{text}")).unwrap();
+        let configuration = read(dir.path(), &Inputs::default()).unwrap();
+        AwsCluster::of(&configuration, dir.path())
+    }
+
+    /// Returns the remaining machines, and the message.
+    fn kept(text: &str, wanted: Option<&str>) -> Result<(Vec<String>, Option<String>), String> {
+        let mut cluster = cluster_of(text);
+        let message = cluster.keep_region(wanted)?;
+        let names = cluster.machines.iter().map(|one| one.address.clone());
+        Ok((names.collect(), message))
+    }
+
+    fn machine(name: &str, provider: &str, agent: &str) -> String {
+        format!(
+            "resource \"aws_instance\" \"{name}\" {{\n  provider  = {provider}\n  user_data = <<-X\n    #!/bin/sh\n    cat > /etc/nomad.d/a.hcl <<'Y'\n    {agent}\n    Y\n  X\n}}\n"
+        )
+    }
+
+    #[test]
+    fn only_one_of_several_regions_with_servers_is_kept() {
+        let server = "server { enabled = true }";
+        let client = "client { enabled = true }";
+        let aws = machine("server_a", "aws", server)
+            + &machine("server_b", "aws.us", server)
+            + &machine("server_c", "aws.us", server)
+            + &machine("client_a", "aws", client);
+        let (names, message) = kept(&aws, None).unwrap();
+        assert_eq!(names, ["aws_instance.server_b", "aws_instance.server_c"]);
+        assert!(
+            message
+                .unwrap()
+                .contains("those of `us-east-1` are started")
+        );
+        let (names, _) = kept(&aws, Some("eu-west-1")).unwrap();
+        assert_eq!(names, ["aws_instance.server_a", "aws_instance.client_a"]);
+        assert!(
+            kept(&aws, Some("eu-west-2"))
+                .unwrap_err()
+                .contains("`us-east-1`")
+        );
+
+        let server_in = |region: &str| {
+            format!(
+                "region = \"{region}\"\n    server {{\n      enabled = true\n      authoritative_region = \"west\"\n    }}"
+            )
+        };
+        let nomad = machine("server_e", "aws", &server_in("east"))
+            + &machine("server_w", "aws", &server_in("west"));
+        assert_eq!(kept(&nomad, None).unwrap().0, ["aws_instance.server_w"]);
+        assert_eq!(
+            kept(&nomad, Some("east")).unwrap().0,
+            ["aws_instance.server_e"]
+        );
+        for (text, region, expected) in [(nomad, "east", "server_e"), (aws, "global", "server_b")] {
+            let mut cluster = cluster_of(&text);
+            assert!(cluster.keep_region_of_cluster(region).is_some());
+            assert_eq!(
+                cluster.machines[0].address,
+                format!("aws_instance.{expected}")
+            );
+        }
+    }
+
+    #[test]
+    fn clients_in_regions_without_servers_are_kept() {
+        let text = machine("server", "aws", "server { enabled = true }")
+            + &machine("client", "aws.us", "client { enabled = true }");
+        let (names, message) = kept(&text, None).unwrap();
+        assert_eq!((names.len(), message), (2, None));
+    }
+}

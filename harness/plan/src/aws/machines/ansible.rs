@@ -1,0 +1,93 @@
+//! Finds Ansible playbooks that set up Nomad. Ansible does not run here, but a machine that it sets up is not empty.
+
+use std::path::{Path, PathBuf};
+
+use super::packer::{is_searched, repository_root};
+use crate::aws::{Machine, Setup};
+
+/// The maximum number of folders that are searched, and their maximum depth.
+const FOLDERS_MAX: usize = 500;
+const DEPTH_MAX: usize = 4;
+/// The maximum size of a playbook, in bytes.
+const PLAYBOOK_MAX: u64 = 64 * 1024;
+
+/// Returns the nearest playbook that mentions Nomad, in the configuration's folder, its subfolders and its parents up
+/// to the root of the repository.
+#[must_use]
+pub fn playbook_near(dir: &Path) -> Option<PathBuf> {
+    let dir = std::path::absolute(dir).ok().filter(|dir| dir.is_dir())?;
+    let root = repository_root(&dir);
+    let mut folders_left = FOLDERS_MAX;
+    let mut places = dir.ancestors().take_while(|place| place.starts_with(root));
+    places.find_map(|place| search(place, 0, &mut folders_left))
+}
+
+fn search(folder: &Path, depth: usize, folders_left: &mut usize) -> Option<PathBuf> {
+    *folders_left = folders_left.checked_sub(1)?;
+    let entries = std::fs::read_dir(folder).ok()?.flatten();
+    let mut entries: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
+    entries.sort();
+    if let Some(playbook) = entries.iter().find(|path| is_playbook(path)) {
+        return Some(playbook.clone());
+    }
+    let mut folders = entries.iter().filter(|path| is_searched(path));
+    folders.find_map(|path| (depth < DEPTH_MAX).then(|| search(path, depth + 1, folders_left))?)
+}
+
+/// Returns whether a file is a playbook that mentions Nomad.
+fn is_playbook(path: &Path) -> bool {
+    let ending = path.extension().and_then(|ending| ending.to_str());
+    if !matches!(ending, Some("yml" | "yaml"))
+        || !path.metadata().is_ok_and(|file| file.len() <= PLAYBOOK_MAX)
+    {
+        return false;
+    }
+    let Ok(text) = std::fs::read_to_string(path) else {
+        return false;
+    };
+    let has_key = |key: &str| {
+        let mut lines = text.lines();
+        lines.any(|line| line.trim_start_matches([' ', '-']).starts_with(key))
+    };
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    has_key("hosts:")
+        && (has_key("roles:") || has_key("tasks:"))
+        && (text.contains("nomad") || name.contains("nomad"))
+}
+
+/// Returns whether a machine's user data or provisioners run Ansible.
+#[must_use]
+pub fn runs_ansible(machine: &Machine) -> bool {
+    let data = &machine.user_data;
+    let scripts = machine.setup.iter().filter_map(|one| match one {
+        Setup::Script(text) => Some(text),
+        Setup::File { .. } | Setup::Files { .. } => None,
+    });
+    let mut texts = scripts.chain(&data.text).chain(&data.stood_in);
+    texts.any(|text| text.contains("ansible-playbook") || text.contains("ansible-pull"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_nearest_playbook_with_nomad_is_found() {
+        let root = tempfile::tempdir().unwrap();
+        let dir = root.path().join("terraform/prod");
+        for folder in [
+            &dir,
+            &root.path().join("ansible"),
+            &root.path().join(".git"),
+        ] {
+            std::fs::create_dir_all(folder).unwrap();
+        }
+        std::fs::write(root.path().join("compose.yml"), "services:\n  nomad: {}\n").unwrap();
+        let other = "- hosts: all\n  roles: [docker]\n";
+        std::fs::write(root.path().join("ansible/docker.yml"), other).unwrap();
+        assert_eq!(playbook_near(&dir), None);
+        let site = root.path().join("ansible/site.yml");
+        std::fs::write(&site, "- name: a\n  hosts: all\n  roles:\n    - nomad\n").unwrap();
+        assert_eq!(playbook_near(&dir), Some(site));
+    }
+}

@@ -1,0 +1,168 @@
+//! The blocks that define a machine: its own, and its launch template.
+
+use super::disks::disks;
+use crate::aws::machines::Disk;
+use crate::aws::{Fact, addresses};
+use crate::terraform::Configuration;
+use crate::terraform::resource::Resource;
+use crate::terraform::source::Site;
+use crate::terraform::value::Value;
+
+/// The blocks that define a machine: its own, and its launch template.
+pub(crate) struct MachineDefinition<'a> {
+    /// The blocks. Earlier ones take precedence.
+    pub blocks: Vec<&'a Resource>,
+    /// A template that is not in the configuration: its name and place.
+    pub external_template: Option<(String, Site)>,
+}
+
+impl<'a> MachineDefinition<'a> {
+    /// Finds the blocks. An instance has its own attributes; the machines of a group only have those of
+    /// the template.
+    pub(crate) fn of(
+        resource: &'a Resource,
+        grouped: bool,
+        configuration: &'a Configuration,
+    ) -> Self {
+        let mut definition = Self {
+            blocks: Vec::from_iter((!grouped).then_some(resource)),
+            external_template: None,
+        };
+        // Spot requests do not use launch templates, even if they name one.
+        if resource.id.kind == "aws_spot_instance_request" {
+            return definition;
+        }
+        let paths = [
+            "launch_template[0].id",
+            "launch_template[0].name",
+            "mixed_instances_policy[0].launch_template[0].launch_template_specification[0].launch_template_id",
+            "mixed_instances_policy[0].launch_template[0].launch_template_specification[0].launch_template_name",
+            "launch_configuration",
+            // Used if even the number of these blocks is unknown.
+            "launch_template",
+        ];
+        let references = |path: &&str| {
+            let text = resource
+                .field(path)
+                .map(|references| addresses(Some(references)));
+            Some((text?.into_iter().next()?, resource.site_of(path)))
+        };
+        let found = paths
+            .iter()
+            .find_map(|path| find_template(configuration, path, resource.field(path)?));
+        let references: Vec<(String, Site)> = paths.iter().filter_map(references).collect();
+        match found {
+            Some(template) => definition.blocks.push(template),
+            None => definition.external_template = references.into_iter().next(),
+        }
+        definition
+    }
+
+    /// Returns the first block that sets one of these paths.
+    pub(crate) fn first_that_sets<'p>(&self, paths: &[&'p str]) -> Option<(&'a Resource, &'p str)> {
+        let sets =
+            |block: &Resource, path: &str| !matches!(block.field(path), None | Some(Value::Null));
+        let mut all = self.blocks.iter();
+        all.find_map(|block| Some((*block, *paths.iter().find(|path| sets(block, path))?)))
+    }
+
+    pub(crate) fn fact<T>(&self, paths: &[&str], convert: impl Fn(&Value) -> Option<T>) -> Fact<T> {
+        match (self.first_that_sets(paths), &self.external_template) {
+            (Some((block, path)), _) => {
+                Fact::read(block.field(path), &block.site_of(path), convert)
+            }
+            (None, Some((expression, site))) => Fact::Unknown {
+                expression: expression.clone(),
+                site: site.clone(),
+            },
+            (None, None) => Fact::Absent,
+        }
+    }
+
+    pub(crate) fn text(&self, paths: &[&str]) -> Fact<String> {
+        self.fact(paths, Value::to_text)
+    }
+
+    /// Returns where a block with this name is, or must be added. `machine` is the default.
+    pub(crate) fn site_of(&self, name: &str, machine: &Site) -> Site {
+        let found = self.first_that_sets(&[name]);
+        found
+            .map(|(block, name)| block.site_of(name))
+            .or_else(|| self.blocks.first().map(|block| block.site.clone()))
+            .unwrap_or_else(|| machine.clone())
+    }
+
+    /// Returns the security groups of the first block that sets any.
+    pub(crate) fn groups(&self) -> Vec<String> {
+        let groups_of = |block: &&Resource| {
+            let referenced = |path: &str| addresses(block.field(path));
+            let mut groups = referenced("vpc_security_group_ids");
+            if groups.is_empty() {
+                groups = referenced("security_groups");
+            }
+            groups.extend(referenced("network_interfaces[0].security_groups"));
+            Some(groups).filter(|groups| !groups.is_empty())
+        };
+        let unknown_groups = || {
+            self.external_template
+                .iter()
+                .map(|(expression, _)| format!("<{expression}>"))
+        };
+        let mut blocks = self.blocks.iter();
+        blocks
+            .find_map(groups_of)
+            .unwrap_or_else(|| unknown_groups().collect())
+    }
+
+    /// Returns the disks of all blocks. If several define the same device, the first one wins.
+    pub(crate) fn disks(&self) -> Vec<Disk> {
+        let mut all: Vec<Disk> = Vec::new();
+        for block in &self.blocks {
+            let from_earlier_blocks = all.len();
+            for disk in disks(block) {
+                let same = |known: &Disk| {
+                    // Only the image knows which device is its root. It is usually one of these.
+                    let root = ["/dev/xvda", "/dev/sda1"].contains(&disk.device.as_str());
+                    known.device == disk.device || (known.device == "root" && root)
+                };
+                if !all[..from_earlier_blocks].iter().any(same) {
+                    all.push(disk);
+                }
+            }
+        }
+        if let Some((expression, site)) = &self.external_template {
+            let device = format!("<{expression}>");
+            all.push(Disk {
+                size_gib: Fact::Unknown {
+                    expression: device.clone(),
+                    site: site.clone(),
+                },
+                encrypted: Fact::Unknown {
+                    expression: device.clone(),
+                    site: site.clone(),
+                },
+                device,
+                volume: None,
+                site: site.clone(),
+            });
+        }
+        all
+    }
+}
+
+/// Returns the launch template or launch configuration that a value refers to, by address or name.
+fn find_template<'a>(
+    configuration: &'a Configuration,
+    path: &str,
+    reference: &Value,
+) -> Option<&'a Resource> {
+    let address = addresses(Some(reference)).into_iter().next()?;
+    let kind = match path {
+        "launch_configuration" => "aws_launch_configuration",
+        _ => "aws_launch_template",
+    };
+    let by_address = configuration.resource(&address);
+    let by_address = by_address.filter(|one| !one.id.data && one.id.kind == kind);
+    let is_named = |one: &&Resource| one.field("name") == Some(reference);
+    by_address.or_else(|| configuration.resources_of_type(kind).find(is_named))
+}

@@ -1,0 +1,129 @@
+//! Files that provisioners copy, but that are not in the repository: Terraform creates some of them itself.
+
+use std::path::Path;
+
+use super::setup::{Setup, provisioners};
+use crate::aws::AwsCluster;
+use crate::spec::STAND_IN;
+use crate::terraform::value::{Cause, Value, Why};
+use crate::terraform::{Configuration, detail, is_private_file};
+
+/// Resources that create a file from a text.
+const FILES: &[&str] = &["local_file", "local_sensitive_file"];
+
+/// Returns the change that a provisioner `file` makes if the file to copy does not exist yet.
+pub(crate) fn created_file(
+    configuration: &Configuration,
+    dir: &Path,
+    arguments: &std::collections::BTreeMap<String, Value>,
+) -> Option<Setup> {
+    let text = |name: &str| arguments.get(name).and_then(Value::to_text);
+    let (source, to) = (text("source")?, text("destination")?);
+    if dir.join(&source).exists() {
+        return None;
+    }
+    let private = || is_private_file(&source).then(|| format!("{STAND_IN} for {source}\n"));
+    let text = content(configuration, &source).or_else(private)?;
+    let name = source.rsplit('/').next().unwrap_or_default().to_owned();
+    Some(Setup::File { name, text, to })
+}
+
+/// Returns the content of a file that a resource creates.
+fn content(configuration: &Configuration, path: &str) -> Option<String> {
+    let files = FILES
+        .iter()
+        .flat_map(|kind| configuration.resources_of_type(kind));
+    let plain = |path: &str| path.trim_start_matches("./").to_owned();
+    let field = |resource: &crate::terraform::Resource, name: &str| resource.field(name)?.to_text();
+    let mut files =
+        files.filter(|one| field(one, "filename").is_some_and(|name| plain(&name) == plain(path)));
+    let file = files.next()?;
+    ["content", "sensitive_content"]
+        .iter()
+        .find_map(|name| field(file, name))
+}
+
+impl AwsCluster {
+    /// Returns why Terraform would stop because a provisioner of a machine copies a file that does not exist, and that
+    /// nothing creates.
+    #[must_use]
+    pub fn missing_provisioner_file(
+        &self,
+        configuration: &Configuration,
+        dir: &Path,
+    ) -> Option<Cause> {
+        // A command or another resource may create any file.
+        let creates_files = |resource: &&crate::terraform::Resource| {
+            let by_command = resource
+                .provisioners
+                .iter()
+                .any(|(kind, _)| kind == "local-exec");
+            by_command || resource.id.kind == "archive_file" || resource.id.kind == "external"
+        };
+        if configuration
+            .resources
+            .iter()
+            .any(|one| creates_files(&one))
+        {
+            return None;
+        }
+        self.machines.iter().find_map(|machine| {
+            let mut copies =
+                provisioners(configuration, &machine.address).filter(|(kind, _)| *kind == "file");
+            copies.find_map(|(_, arguments)| {
+                let source = arguments.get("source")?.to_text()?;
+                let is_there = source.starts_with('~') || dir.join(&source).exists();
+                let is_created = || created_file(configuration, dir, arguments).is_some();
+                (!is_there && !is_created()).then(|| Cause {
+                    why: Why::Elsewhere,
+                    what: detail::missing_file(&source, ", which a provisioner copies"),
+                    site: machine.site.clone(),
+                })
+            })
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::terraform::{Inputs, read};
+
+    /// Returns the files that a machine gets, and the error about a missing one.
+    fn copied(source: &str, more: &str) -> (Vec<Setup>, Option<String>) {
+        let dir = tempfile::tempdir().unwrap();
+        let text = format!(
+            "resource \"aws_instance\" \"server\" {{\n  provisioner \"file\" {{\n    source      = {source}\n    destination = \"/etc/a\"\n  }}\n}}\n{more}"
+        );
+        std::fs::write(dir.path().join("main.tf"), text).unwrap();
+        std::fs::write(dir.path().join("here.hcl"), "here").unwrap();
+        let configuration = read(dir.path(), &Inputs::default()).unwrap();
+        let cluster = AwsCluster::of(&configuration, dir.path());
+        let missing = cluster.missing_provisioner_file(&configuration, dir.path());
+        (
+            cluster.machines[0].setup.clone(),
+            missing.map(|cause| cause.what),
+        )
+    }
+
+    #[test]
+    fn a_file_that_terraform_creates_is_copied_and_a_missing_one_is_an_error() {
+        let file = "resource \"local_file\" \"a\" {\n  filename = \"${path.module}/new.hcl\"\n  content  = \"new\"\n}\n";
+        let named = |name: &str, text: &str| Setup::File {
+            name: name.to_owned(),
+            text: text.to_owned(),
+            to: "/etc/a".to_owned(),
+        };
+        let here = copied("\"here.hcl\"", "");
+        assert_eq!(here, (vec![named("here.hcl", "here")], None));
+        let created = copied("local_file.a.filename", file);
+        assert_eq!(created, (vec![named("new.hcl", "new")], None));
+        let key = copied("\"ca.pem\"", "");
+        assert_eq!(key, (vec![named("ca.pem", "stand-in for ca.pem\n")], None));
+        let (files, missing) = copied("\"absent.sh\"", "");
+        assert_eq!(files, []);
+        assert!(missing.unwrap().contains("there is no file `absent.sh`"));
+        let command = "resource \"null_resource\" \"a\" {\n  provisioner \"local-exec\" {\n    command = \"./make.sh\"\n  }\n}\n";
+        assert_eq!(copied("\"absent.sh\"", command), (Vec::new(), None));
+    }
+}

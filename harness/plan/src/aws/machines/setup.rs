@@ -1,0 +1,303 @@
+//! Changes to a machine in addition to its user data: files and scripts from provisioners in the
+//! Terraform configuration, or in the Packer template of its image.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use super::provisioner_files::created_file;
+use crate::aws::roles::other_programs::contains_nomad;
+use crate::terraform::resource::CONNECTION_HOST;
+use crate::terraform::value::{Cause, Value};
+use crate::terraform::{Configuration, Resource};
+
+/// The maximum size of a file that is used, in bytes, and the maximum number of files in a folder.
+const FILE_MAX: u64 = 1024 * 1024;
+const FILES_MAX: usize = 500;
+/// The maximum depth of folders.
+const DEPTH_MAX: usize = 8;
+
+/// A change to a machine.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Setup {
+    /// Copies a file.
+    File {
+        /// Its name in the source folder.
+        name: String,
+        /// Its content.
+        text: String,
+        /// Its path on the machine, or a folder.
+        to: String,
+    },
+    /// Copies files into a folder.
+    Files {
+        /// Path in the folder, and content.
+        files: Vec<(String, String)>,
+        /// The folder.
+        to: String,
+    },
+    /// Runs a script.
+    Script(String),
+}
+
+impl Setup {
+    /// Returns whether it mentions Nomad.
+    pub(crate) fn mentions_nomad(&self) -> bool {
+        match self {
+            Self::File { text, to, .. } => contains_nomad(to) || contains_nomad(text),
+            Self::Files { files, to } => {
+                let mut files = files.iter();
+                contains_nomad(to)
+                    || files.any(|(path, text)| contains_nomad(path) || contains_nomad(text))
+            }
+            Self::Script(text) => contains_nomad(text),
+        }
+    }
+
+    /// Returns the paths of the copied files on the machine.
+    pub(crate) fn targets(&self) -> Vec<String> {
+        let below = |folder: &str, path: &str| format!("{}/{path}", folder.trim_end_matches('/'));
+        match self {
+            Self::File { name, to, .. } if to.ends_with('/') => vec![below(to, name)],
+            Self::File { to, .. } => vec![to.clone()],
+            Self::Files { files, to } => files.iter().map(|(path, _)| below(to, path)).collect(),
+            Self::Script(_) => Vec::new(),
+        }
+    }
+}
+
+/// Returns the changes that a machine's provisioners make. `dir` is the configuration's folder.
+pub(crate) fn for_machine(configuration: &Configuration, dir: &Path, address: &str) -> Vec<Setup> {
+    provisioners(configuration, address)
+        .filter_map(|(kind, arguments)| {
+            let created = || created_file(configuration, dir, arguments).filter(|_| kind == "file");
+            from_provisioner(kind, arguments, dir).or_else(created)
+        })
+        .collect()
+}
+
+/// Returns the reasons why parts of the files and scripts of a machine's provisioners are not known.
+pub(crate) fn unknown_parts(configuration: &Configuration, address: &str) -> Vec<Cause> {
+    let mut unknowns = Vec::new();
+    provisioners(configuration, address)
+        .flat_map(|(_, arguments)| arguments.values())
+        .for_each(|value| value.unknowns(&mut unknowns));
+    unknowns.into_iter().flat_map(|one| one.causes).collect()
+}
+
+/// Returns all provisioners that change machines, with type and arguments.
+pub(crate) fn all_provisioners(
+    configuration: &Configuration,
+) -> impl Iterator<Item = (&str, &BTreeMap<String, Value>)> {
+    configuration.resources.iter().flat_map(of_resource)
+}
+
+/// Returns the provisioners for a machine.
+pub(crate) fn provisioners<'a>(
+    configuration: &'a Configuration,
+    address: &'a str,
+) -> impl Iterator<Item = (&'a str, &'a BTreeMap<String, Value>)> {
+    let own = configuration.resource(address);
+    // Other resources may also have provisioners for this machine. They use its address in their connection.
+    let others = configuration.resources_of_type("null_resource");
+    let others = others.chain(configuration.resources_of_type("terraform_data"));
+    let others = others
+        .filter(move |one| refers_to(one, address) || own.is_some_and(|own| connects_to(one, own)));
+    // Resources outside of the machine's module wait for that.
+    let module = address.rsplit_once("aws_").map_or("", |(module, _)| module);
+    let mut others: Vec<&Resource> = others.collect();
+    others.sort_by_key(|one| !one.address.starts_with(module));
+    own.into_iter().chain(others).flat_map(of_resource)
+}
+
+/// Returns the provisioners of a resource that change a machine. `local-exec` runs where Terraform runs.
+fn of_resource(resource: &Resource) -> impl Iterator<Item = (&str, &BTreeMap<String, Value>)> {
+    let kinds = resource.provisioners.iter().map(|(kind, _)| kind.as_str());
+    let all = kinds.zip(&resource.provisioned);
+    all.filter(|(kind, _)| *kind != "local-exec")
+}
+
+/// Returns whether a resource's triggers or connections refer to a machine.
+fn refers_to(resource: &Resource, address: &str) -> bool {
+    let mut unknowns = Vec::new();
+    let own = resource.value.attributes.values();
+    let blocks = resource.provisioned.iter().flat_map(BTreeMap::values);
+    own.chain(blocks)
+        .for_each(|value| value.unknowns(&mut unknowns));
+    let mut causes = unknowns.iter().flat_map(|unknown| &unknown.causes);
+    causes.any(|cause| cause.what.starts_with(&format!("{address}.")))
+}
+
+/// Returns whether a resource's provisioners connect to the address of a machine.
+fn connects_to(resource: &Resource, machine: &Resource) -> bool {
+    let addresses = ["private_ip", "public_ip"].map(|name| machine.field(name)?.to_text());
+    let mut hosts = resource
+        .provisioned
+        .iter()
+        .filter_map(|arguments| arguments.get(CONNECTION_HOST)?.to_text());
+    hosts.any(|host| addresses.iter().flatten().any(|address| *address == host))
+}
+
+/// Converts a provisioner, if it is supported and complete.
+pub(crate) fn from_provisioner(
+    kind: &str,
+    arguments: &BTreeMap<String, Value>,
+    dir: &Path,
+) -> Option<Setup> {
+    let text = |name: &str| arguments.get(name).and_then(Value::to_text);
+    let texts = |name: &str| -> Option<Vec<String>> {
+        let value = arguments.get(name)?;
+        match value.elements() {
+            Some(all) => all.iter().map(Value::to_text).collect(),
+            // Terraform converts a single text to a list.
+            None => Some(vec![value.to_text()?]),
+        }
+    };
+    match kind {
+        "file" => {
+            let to = text("destination")?;
+            let name = |path: &str| path.rsplit('/').next().unwrap_or_default().to_owned();
+            if let Some(text) = text("content") {
+                let name = name(&to);
+                return Some(Setup::File { name, text, to });
+            }
+            let source = text("source")?;
+            let path = dir.join(&source);
+            if path.is_file() {
+                let (name, text) = (name(&source), read_small_file(&path)?);
+                return Some(Setup::File { name, text, to });
+            }
+            let files = folder_files(&path, source.ends_with('/'));
+            (!files.is_empty()).then_some(Setup::Files { files, to })
+        }
+        "remote-exec" | "shell" => {
+            let scripts = texts("scripts").or_else(|| Some(vec![text("script")?]));
+            let text = match texts("inline") {
+                Some(inline) => format!("#!/bin/sh -e\n{}\n", inline.join("\n")),
+                None => {
+                    let read = |script: &String| std::fs::read_to_string(dir.join(script)).ok();
+                    let all: Option<Vec<String>> = scripts?.iter().map(read).collect();
+                    all?.join("\n")
+                }
+            };
+            let variables = texts("environment_vars").unwrap_or_default();
+            Some(Setup::Script(with_variables(text, &variables)))
+        }
+        _ => None,
+    }
+}
+
+/// Adds variables (`NAME=VALUE`) to a script, after its first line.
+fn with_variables(script: String, variables: &[String]) -> String {
+    let export = |(name, value): (&str, &str)| {
+        let value = value.replace('\'', "'\\''");
+        format!("export {name}='{value}'; ")
+    };
+    let exports: String = variables
+        .iter()
+        .filter_map(|one| one.split_once('='))
+        .map(export)
+        .collect();
+    match script.split_once('\n') {
+        Some((first, rest)) if !exports.is_empty() && first.starts_with("#!") => {
+            format!("{first}\n{exports}{rest}")
+        }
+        _ => exports + &script,
+    }
+}
+
+/// Returns the text files of a folder. Their paths begin with its name, unless only the content is copied.
+fn folder_files(source: &Path, content_only: bool) -> Vec<(String, String)> {
+    let name = source
+        .file_name()
+        .map(|name| name.to_string_lossy().into_owned());
+    let prefix = match name.filter(|_| !content_only) {
+        Some(name) => format!("{name}/"),
+        None => String::new(),
+    };
+    let mut found = Vec::new();
+    walk(source, &prefix, 0, &mut found);
+    found
+}
+
+fn walk(folder: &Path, prefix: &str, depth: usize, found: &mut Vec<(String, String)>) {
+    let Ok(entries) = std::fs::read_dir(folder) else {
+        return;
+    };
+    let mut entries: Vec<_> = entries.flatten().collect();
+    entries.sort_by_key(std::fs::DirEntry::file_name);
+    for entry in entries {
+        let path = format!("{prefix}{}", entry.file_name().to_string_lossy());
+        // Links may lead anywhere, also in circles.
+        match entry.file_type() {
+            Ok(kind) if kind.is_dir() && depth < DEPTH_MAX => {
+                walk(&entry.path(), &format!("{path}/"), depth + 1, found);
+            }
+            Ok(kind) if kind.is_file() && found.len() < FILES_MAX => {
+                found.extend(read_small_file(&entry.path()).map(|text| (path, text)));
+            }
+            _ => {}
+        }
+    }
+}
+
+fn read_small_file(file: &Path) -> Option<String> {
+    let size = std::fs::metadata(file).ok()?.len();
+    (size <= FILE_MAX).then(|| std::fs::read_to_string(file).ok())?
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::aws::AwsCluster;
+    use crate::terraform::{Inputs, read};
+
+    #[test]
+    fn provisioners_are_read_with_their_files() {
+        let dir = tempfile::tempdir().unwrap();
+        let text = r##"
+resource "aws_instance" "client" {
+  provisioner "file" {
+    source      = "${path.module}/conf"
+    destination = "/ops"
+  }
+  provisioner "file" {
+    source      = "${path.module}/conf/"
+    destination = "/ops"
+  }
+  provisioner "file" {
+    content     = "x"
+    destination = "/etc/x"
+  }
+  provisioner "remote-exec" {
+    inline = ["sudo apt-get install -y nomad", "sudo systemctl start nomad"]
+  }
+}
+resource "null_resource" "more" {
+  triggers = { id = aws_instance.client.id }
+  provisioner "remote-exec" {
+    script = "more.sh"
+  }
+}
+"##;
+        std::fs::write(dir.path().join("main.tf"), text).unwrap();
+        std::fs::create_dir_all(dir.path().join("conf/deep")).unwrap();
+        std::fs::write(dir.path().join("conf/deep/a.hcl"), "a").unwrap();
+        std::fs::write(dir.path().join("more.sh"), "#!/bin/sh\necho more\n").unwrap();
+        let configuration = read(dir.path(), &Inputs::default()).unwrap();
+        let cluster = AwsCluster::of(&configuration, dir.path());
+        let copied_files = |path: &str| Setup::Files {
+            files: vec![(path.to_owned(), "a".to_owned())],
+            to: "/ops".to_owned(),
+        };
+        let [name, text, to] = ["x", "x", "/etc/x"].map(str::to_owned);
+        let inline = "#!/bin/sh -e\nsudo apt-get install -y nomad\nsudo systemctl start nomad\n";
+        let expected = [
+            copied_files("conf/deep/a.hcl"),
+            copied_files("deep/a.hcl"),
+            Setup::File { name, text, to },
+            Setup::Script(inline.to_owned()),
+            Setup::Script("#!/bin/sh\necho more\n".to_owned()),
+        ];
+        assert_eq!(cluster.machines[0].setup, expected);
+    }
+}

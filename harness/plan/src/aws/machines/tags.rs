@@ -1,0 +1,143 @@
+//! Determines which tags AWS gives to a machine.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::definition::MachineDefinition;
+use crate::terraform::Configuration;
+use crate::terraform::resource::Resource;
+use crate::terraform::value::Value;
+
+/// The tags of a machine.
+pub(crate) struct Tags {
+    /// Tags that the machine itself gets. Unknown values are written as `<expression>`.
+    pub own: BTreeMap<String, String>,
+    /// The names of those in `own` whose values are unknown.
+    pub unknown: BTreeSet<String>,
+    /// Whether all tags are known.
+    pub is_complete: bool,
+    /// Tags that help to determine the machine's role: its own, and those of its spot request.
+    pub role_hints: BTreeMap<String, String>,
+}
+
+impl Tags {
+    /// Returns the tags of a machine. Machines of a group do not get the provider's default tags.
+    pub(crate) fn of(
+        configuration: &Configuration,
+        resource: &Resource,
+        definition: &MachineDefinition<'_>,
+    ) -> Self {
+        let is_unknown = |value: Option<&Value>| matches!(value, Some(Value::Unknown(_)));
+        let mut is_complete = definition.external_template.is_none();
+        let mut all = BTreeMap::new();
+        for block in &definition.blocks {
+            let specifications = block.field("tag_specifications");
+            is_complete &= !is_unknown(specifications);
+            for specification in specifications.and_then(Value::elements).unwrap_or_default() {
+                let kind = specification.attribute("resource_type");
+                if kind.and_then(Value::as_str) == Some("instance") {
+                    let given = specification.attribute("tags");
+                    is_complete &= !is_unknown(given);
+                    all.extend(tag_values(given));
+                }
+            }
+        }
+        match resource.id.kind.as_str() {
+            "aws_autoscaling_group" => {
+                is_complete &=
+                    !is_unknown(resource.field("tag")) && !is_unknown(resource.field("tags"));
+                let (tags, are_keys_known) = tags_of_group(resource);
+                is_complete &= are_keys_known;
+                all.extend(tags);
+            }
+            kind => {
+                let defaults = default_tags(configuration, &resource.provider);
+                is_complete &=
+                    !is_unknown(resource.field("tags")) && !is_unknown(resource.field("tags_all"));
+                is_complete &= !is_unknown(defaults);
+                all.extend(tag_values(defaults));
+                all.extend(tag_values(resource.field("tags")));
+                if kind == "aws_spot_instance_request" {
+                    return Self {
+                        own: BTreeMap::new(),
+                        unknown: BTreeSet::new(),
+                        is_complete: true,
+                        role_hints: texts(&all),
+                    };
+                }
+            }
+        }
+        let unknown = all.iter().filter(|(_, value)| value.unknown("").is_some());
+        Self {
+            own: texts(&all),
+            unknown: unknown.map(|(name, _)| name.clone()).collect(),
+            is_complete,
+            role_hints: texts(&all),
+        }
+    }
+}
+
+/// Returns the default tags of a provider.
+fn default_tags<'c>(configuration: &'c Configuration, provider: &str) -> Option<&'c Value> {
+    let mut providers = configuration.providers.iter();
+    let provider = providers.find(|one| one.address == provider)?;
+    match provider.attributes.get("default_tags")? {
+        unknown @ Value::Unknown(_) => Some(unknown),
+        blocks => blocks.elements()?.first()?.attribute("tags"),
+    }
+}
+
+fn tag_values(value: Option<&Value>) -> BTreeMap<String, Value> {
+    let tags = value.and_then(Value::attributes);
+    tags.cloned().unwrap_or_default()
+}
+
+fn texts(tags: &BTreeMap<String, Value>) -> BTreeMap<String, String> {
+    let tags = tags.iter();
+    tags.map(|(name, value)| (name.clone(), text_or_expression(value)))
+        .collect()
+}
+
+/// Returns a value as text. If it is unknown, returns its expression.
+fn text_or_expression(value: &Value) -> String {
+    let expression = || value.to_json().as_str().unwrap_or_default().to_owned();
+    value.to_text().unwrap_or_else(expression)
+}
+
+/// Returns the tags that a group gives its machines: `tag` blocks with `propagate_at_launch`. Up to
+/// version 4 of the provider, `tags` is a list of such elements, and the flag may be a text. Also returns
+/// whether the key and the flag of each tag are known.
+fn tags_of_group(group: &Resource) -> (BTreeMap<String, Value>, bool) {
+    let mut listed = Vec::new();
+    for name in ["tag", "tags"] {
+        flatten(group.field(name), &mut listed);
+    }
+    let tag = |tag: &&Value| {
+        let propagates = tag.attribute("propagate_at_launch")?.to_text()?;
+        let key = tag.attribute("key")?.to_text()?;
+        let value = tag.attribute("value")?.clone();
+        (propagates == "true" || propagates == "1").then_some((key, value))
+    };
+    let is_unknown = |tag: &&Value| {
+        let parts = [
+            Some(*tag),
+            tag.attribute("key"),
+            tag.attribute("propagate_at_launch"),
+        ];
+        parts
+            .iter()
+            .any(|part| matches!(part, Some(Value::Unknown(_))))
+    };
+    let tags = listed.iter().filter_map(tag).collect();
+    (tags, !listed.iter().any(is_unknown))
+}
+
+/// Returns the elements of a list, including those of nested lists. Terraform 0.11 used
+/// `["${concat(...)}"]`.
+fn flatten<'v>(value: Option<&'v Value>, into: &mut Vec<&'v Value>) {
+    for element in value.and_then(Value::elements).unwrap_or_default() {
+        match element.elements() {
+            Some(_) => flatten(Some(element), into),
+            None => into.push(element),
+        }
+    }
+}

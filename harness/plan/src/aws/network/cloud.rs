@@ -1,0 +1,194 @@
+//! Determines what AWS would answer to agents that look for servers there (`provider=aws`): the
+//! machines with their tags and roles, and who may ask. If that is unknown or not supported here, the
+//! agents get addresses instead, and the reason is reported.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::permissions::{self, Permission};
+use crate::aws::{AwsCluster, Fact, Machine};
+use crate::spec::{AgentName, Cloud, CloudJoin, CloudMachine};
+use crate::terraform::Configuration;
+
+/// Arguments of go-discover's `aws` that are not supported here, and why.
+const UNSUPPORTED_ARGUMENTS: &[(&str, &str)] = &[
+    (
+        "access_key_id",
+        "they contain AWS keys, which are not copied",
+    ),
+    (
+        "secret_access_key",
+        "they contain AWS keys, which are not copied",
+    ),
+    ("endpoint", "they set an endpoint"),
+    ("service", "they ask ECS, which is not simulated here"),
+];
+
+/// Returns how the agents find their servers here; `None` if no agent asks a cloud.
+pub(crate) fn cloud_join(configuration: &Configuration, cluster: &AwsCluster) -> Option<CloudJoin> {
+    let texts: BTreeSet<String> = cluster.machines.iter().flat_map(join_texts).collect();
+    if texts.is_empty() {
+        return None;
+    }
+    Some(match simulate_cloud(configuration, cluster, &texts) {
+        Ok(cloud) => CloudJoin::Answered(cloud),
+        Err(why) => CloudJoin::Replaced(why),
+    })
+}
+
+/// Returns the join texts of a machine's agent, if any of them asks a cloud. Unknown parts are in `<`
+/// and `>`.
+fn join_texts(machine: &Machine) -> Vec<String> {
+    let text =
+        |one: &serde_json::Value| one.as_str().map_or_else(|| one.to_string(), str::to_owned);
+    let mut found = Vec::new();
+    for setting in machine.agent.settings() {
+        let texts: Vec<String> = match setting.value.to_json() {
+            serde_json::Value::Array(all) => all.iter().map(text).collect(),
+            one => vec![text(&one)],
+        };
+        let joins = setting.key.ends_with("_join") || setting.key == "client.servers";
+        if joins && texts.iter().any(|text| text.contains("provider=")) {
+            found.extend(texts);
+        }
+    }
+    found
+}
+
+fn simulate_cloud(
+    configuration: &Configuration,
+    cluster: &AwsCluster,
+    texts: &BTreeSet<String>,
+) -> Result<Cloud, String> {
+    let mut searched_regions = BTreeSet::new();
+    let mut keys = BTreeSet::new();
+    for text in texts {
+        let mut machines = cluster.machines.iter();
+        if text.contains(['$', '`']) || machines.any(|one| one.user_data.may_be_unknown(text)) {
+            return Err("their search text is unknown before the machine starts".to_owned());
+        }
+        let arguments = parse_join_text(text)?;
+        searched_regions.extend(arguments.get("region").cloned());
+        keys.extend(arguments.get("tag_key").cloned());
+    }
+    let regions: BTreeSet<&String> = cluster
+        .machines
+        .iter()
+        .filter_map(|machine| machine.region.known())
+        .collect();
+    if regions.len() > 1 {
+        return Err(
+            "the machines are in several regions, but only one is simulated here".to_owned(),
+        );
+    }
+    let region = match (&cluster.region, searched_regions.first()) {
+        (Fact::Known { value, .. }, _) => value.clone(),
+        // The provider may get its region from the environment. Then the join texts usually contain it.
+        (_, Some(named)) => named.clone(),
+        _ => return Err("the region is unknown before `terraform apply`".to_owned()),
+    };
+    searched_regions.insert(region.clone());
+    if let Some(unsupported) = searched_regions.iter().find(|region| !is_region(region)) {
+        return Err(format!(
+            "the EC2 API of the region `{unsupported}` is not under amazonaws.com"
+        ));
+    }
+    let mut unsure = BTreeSet::new();
+    let mut machines = Vec::new();
+    for machine in &cluster.machines {
+        let unknown = |key: &&String| match machine.tags.get(*key) {
+            Some(_) => machine.known_tag(key).is_none(),
+            None => !machine.tags_whole,
+        };
+        if let Some(key) = keys.iter().find(unknown) {
+            let address = &machine.address;
+            return Err(format!(
+                "the tag `{key}` of `{address}` is unknown before `terraform apply`"
+            ));
+        }
+        machines.push(describe_machine(
+            configuration,
+            machine,
+            &region,
+            &mut unsure,
+        ));
+    }
+    Ok(Cloud {
+        region,
+        asked: searched_regions,
+        machines,
+        unsure: unsure.into_iter().collect(),
+    })
+}
+
+/// Returns whether a text is a region. Regions become part of host names.
+fn is_region(text: &str) -> bool {
+    let legal = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
+    !text.is_empty() && text.chars().all(legal) && !text.starts_with("cn-")
+}
+
+/// Parses a join text. The error says why it is not supported here.
+fn parse_join_text(text: &str) -> Result<BTreeMap<String, String>, String> {
+    if !text.contains('=') {
+        return Err("they also contain addresses".to_owned());
+    }
+    let arguments = rehearse_tools::cloud::arguments(text).map_err(|error| error.to_string())?;
+    let argument = |name: &str| arguments.get(name).map(String::as_str).unwrap_or_default();
+    if argument("provider") != "aws" {
+        return Err(format!(
+            "they ask `{}`, but only AWS is simulated here",
+            argument("provider")
+        ));
+    }
+    if let Some((_, why)) = UNSUPPORTED_ARGUMENTS
+        .iter()
+        .find(|(name, _)| arguments.contains_key(*name))
+    {
+        return Err((*why).to_owned());
+    }
+    if !["", "private_v4"].contains(&argument("addr_type")) {
+        return Err("they ask for public addresses, which do not exist here".to_owned());
+    }
+    Ok(arguments)
+}
+
+fn describe_machine(
+    configuration: &Configuration,
+    machine: &Machine,
+    region: &str,
+    unsure: &mut BTreeSet<String>,
+) -> CloudMachine {
+    let granted = permissions::role_permissions(configuration, machine);
+    let may_describe = match granted.as_ref().map(|granted| &granted.may_describe) {
+        Some(Permission::Allowed) => true,
+        Some(Permission::Unknown(why)) => {
+            unsure.insert(format!(
+                "cannot check whether roles may call ec2:DescribeInstances: {why}"
+            ));
+            true
+        }
+        Some(Permission::Refused | Permission::Denied) | None => false,
+    };
+    let known = |fact: &Fact<String>, default: &str| {
+        fact.known().map_or(default, String::as_str).to_owned()
+    };
+    CloudMachine {
+        agent: AgentName(known(&machine.name, "")),
+        instance_type: known(&machine.instance_type, "t3.small"),
+        image: known(&machine.image, "ami-00000000000000000"),
+        zone: machine.zone(region),
+        tags: machine.known_tags(),
+        metadata: machine
+            .metadata
+            .endpoint
+            .known()
+            .is_none_or(|value| value != "disabled"),
+        tokens: machine
+            .metadata
+            .tokens
+            .known()
+            .is_some_and(|value| value == "required"),
+        shows_tags: { machine.metadata.tags.known() }.is_some_and(|value| value == "enabled"),
+        role: granted.map(|granted| granted.role),
+        may_describe,
+    }
+}

@@ -1,0 +1,113 @@
+//! Checks whether agents that find each other through Consul would do so on AWS. For that, the Consul
+//! agents must find their own servers. Which machines have the tag that they look for is not checked,
+//! because Consul's servers may belong to another configuration.
+
+use std::collections::BTreeMap;
+
+use super::permissions::{self, Permission};
+use crate::aws::{AwsCluster, Machine};
+use crate::terraform::Configuration;
+
+/// Returns why Consul agents would find no servers: each reason once, with the machines. Empty if no
+/// problem was found.
+#[must_use]
+pub fn consul_join_problems(configuration: &Configuration, cluster: &AwsCluster) -> Vec<String> {
+    if cluster.machines.len() < 2 {
+        return Vec::new();
+    }
+    let mut machines_by_reason: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    for machine in &cluster.machines {
+        // An agent with configured server addresses does not need Consul.
+        let texts = machine
+            .agent
+            .consul_joins
+            .iter()
+            .filter(|_| machine.agent.joins().is_empty());
+        let results: Vec<Result<(), String>> = texts
+            .map(|text| check_join_text(text, configuration, machine))
+            .collect();
+        if let Some(Err(why)) = results.first()
+            && results.iter().all(Result::is_err)
+        {
+            let name = machine.name.known().unwrap_or(&machine.address);
+            machines_by_reason
+                .entry(why.clone())
+                .or_default()
+                .push(format!("`{name}`"));
+        }
+    }
+    let line = |(why, names): (String, Vec<String>)| {
+        format!(
+            "Nomad finds its servers through Consul, but Consul on {} finds no other agents: {why}",
+            names.join(", ")
+        )
+    };
+    machines_by_reason.into_iter().map(line).collect()
+}
+
+/// Checks whether EC2 would answer a join text of Consul.
+fn check_join_text(
+    text: &str,
+    configuration: &Configuration,
+    machine: &Machine,
+) -> Result<(), String> {
+    if !text.contains("provider=") {
+        return Ok(());
+    }
+    let arguments = rehearse_tools::cloud::arguments(text);
+    let arguments = arguments.map_err(|error| format!("it cannot read {error}"))?;
+    let is_aws = arguments
+        .get("provider")
+        .is_some_and(|provider| provider == "aws");
+    if !is_aws || arguments.contains_key("access_key_id") {
+        return Ok(());
+    }
+    match permissions::role_permissions(configuration, machine) {
+        None => Err(
+            "the machine has no `iam_instance_profile`, and EC2 refuses requests without a role"
+                .to_owned(),
+        ),
+        Some(granted) if granted.may_describe == Permission::Refused => Err(format!(
+            "role `{}` may not call ec2:DescribeInstances",
+            granted.role
+        )),
+        Some(_) => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::terraform::{Inputs, read};
+
+    fn problems(profile: &str, text: &str) -> Vec<String> {
+        let dir = tempfile::tempdir().unwrap();
+        let machine = format!(
+            "resource \"aws_instance\" \"server\" {{\n  count = 2\n  tags  = {{ Name = \"server-${{count.index}}\" }}\n  {profile}\n}}\n"
+        );
+        std::fs::write(dir.path().join("main.tf"), machine).unwrap();
+        let configuration = read(dir.path(), &Inputs::default()).unwrap();
+        let mut cluster = AwsCluster::of(&configuration, dir.path());
+        for machine in &mut cluster.machines {
+            machine.agent.consul_joins = vec![text.to_owned()];
+        }
+        consul_join_problems(&configuration, &cluster)
+    }
+
+    #[test]
+    fn a_consul_join_problem_is_reported_once() {
+        let profile = "iam_instance_profile = \"consul\"";
+        let good = "provider=aws tag_key=a tag_value=b";
+        assert_eq!(problems(profile, good), [""; 0]);
+        assert_eq!(problems("", "10.0.0.1"), [""; 0]);
+        let found = problems("", good);
+        assert_eq!(found.len(), 1, "{found:?}");
+        assert!(found[0].contains(
+            "Consul on `server-0`, `server-1` finds no other agents: the machine has no"
+        ));
+        assert!(
+            problems(profile, "provider=aws tag_key=a tag_value= region=")[0]
+                .contains("it cannot read")
+        );
+    }
+}

@@ -1,0 +1,510 @@
+//! Rules of security groups, in the three forms that the provider supports.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+use serde::Serialize;
+
+use crate::aws::{AwsCluster, Machine, addresses};
+use crate::spec::{HTTP_PORT, Ports, RPC_PORT, Role, SERF_PORT, Subnet, Transport, closed_line};
+use crate::terraform::resource::Resource;
+use crate::terraform::source::Site;
+use crate::terraform::value::{Value, Why};
+use crate::terraform::{Configuration, Number, Unevaluated};
+
+/// The direction of the traffic.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Direction {
+    /// To the group's members.
+    Ingress,
+    /// From the group's members.
+    Egress,
+}
+
+/// The other side of a rule.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Peer {
+    /// A network, e.g. `10.0.0.0/8`.
+    Cidr(String),
+    /// Members of a security group, by its address in the configuration.
+    Group(String),
+    /// Unknown.
+    Unknown(String),
+}
+
+/// A rule of a security group.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Rule {
+    /// Address of the security group.
+    pub group: String,
+    /// The direction.
+    pub direction: Direction,
+    /// `tcp`, `udp`, `icmp`, or `-1` for all.
+    pub protocol: String,
+    /// First port, `None` for all. For ICMP the type, -1 for all.
+    pub from_port: Option<i64>,
+    /// Last port, `None` for all. For ICMP the code, -1 for all.
+    pub to_port: Option<i64>,
+    /// Whether its ports or its protocol are unknown. Such a rule counts as open for all of them.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_unclear: bool,
+    /// The other side.
+    pub peer: Peer,
+    /// Where it is defined.
+    pub site: Site,
+}
+
+impl Rule {
+    fn matches_protocol(&self, protocol: &str) -> bool {
+        self.protocol == "-1"
+            || self.protocol.eq_ignore_ascii_case(protocol)
+            || (self.protocol == "6" && protocol == "tcp")
+            || (self.protocol == "17" && protocol == "udp")
+    }
+
+    /// Returns whether it is a rule for ICMP, by name or number. Its two numbers are then a type and a
+    /// code.
+    pub(crate) fn is_icmp(&self) -> bool {
+        let names = ["icmp", "icmpv6", "ipv6-icmp", "1", "58"];
+        names
+            .iter()
+            .any(|name| self.protocol.eq_ignore_ascii_case(name))
+    }
+
+    /// Returns the ports that it opens; `None` if it does not apply to this transport.
+    fn port_range(&self, transport: Transport) -> Option<(u16, u16)> {
+        if !self.matches_protocol(transport.name()) {
+            return None;
+        }
+        let Some((first, last)) = self.ports() else {
+            return Some((0, u16::MAX));
+        };
+        let clamped = |port: i64| u16::try_from(port.clamp(0, u16::MAX.into())).unwrap_or_default();
+        Some((clamped(first), clamped(last)))
+    }
+
+    /// Returns whether it allows a port.
+    #[must_use]
+    pub fn covers(&self, protocol: &str, port: i64) -> bool {
+        self.matches_protocol(protocol)
+            && self
+                .ports()
+                .is_none_or(|(first, last)| (first..=last).contains(&port))
+    }
+
+    /// Returns the first and last port; `None` for all.
+    #[must_use]
+    pub fn ports(&self) -> Option<(i64, i64)> {
+        // For protocol -1 and the ports 0-0, AWS allows all ports.
+        if self.protocol == "-1" {
+            None
+        } else {
+            self.from_port.zip(self.to_port)
+        }
+    }
+
+    /// Returns whether the other side is the whole internet.
+    #[must_use]
+    pub fn is_world(&self) -> bool {
+        matches!(&self.peer, Peer::Cidr(cidr) if cidr.ends_with("/0"))
+    }
+
+    /// Returns whether the other side is a network that overlaps a machine's subnets, if they are
+    /// known.
+    #[must_use]
+    pub fn is_network_of(&self, machine: &Machine) -> bool {
+        let known = !machine.networks.is_empty();
+        matches!(&self.peer, Peer::Cidr(cidr) if known && may_contain_machine(cidr, machine))
+    }
+}
+
+impl AwsCluster {
+    /// Returns whether all security groups of a machine and all their rules are known. Then each port
+    /// without a rule is closed.
+    #[must_use]
+    pub fn knows_rules_of(&self, machine: &Machine) -> bool {
+        let declared = |group: &String| self.groups.contains_key(group);
+        self.rules_are_whole && !machine.groups.is_empty() && machine.groups.iter().all(declared)
+    }
+
+    /// Returns whether a rule allows one machine to reach a port of another one. Every rule for a
+    /// network counts, because AWS chooses the addresses.
+    #[must_use]
+    pub fn opens(&self, from: &Machine, to: &Machine, protocol: &str, port: u16) -> bool {
+        self.rules_between(Direction::Ingress, to, from, |_| true)
+            .any(|rule| rule.covers(protocol, port.into()))
+    }
+
+    /// Returns whether a rule allows one machine to send to a port of another one. A rule for a network
+    /// counts if the network may contain the other machine.
+    #[must_use]
+    pub fn lets_out(&self, from: &Machine, to: &Machine, protocol: &str, port: u16) -> bool {
+        self.rules_between(Direction::Egress, from, to, |cidr| {
+            may_contain_machine(cidr, to)
+        })
+        .any(|rule| rule.covers(protocol, port.into()))
+    }
+
+    /// Returns a machine's rules for another machine, in one direction. `may_contain` returns whether a
+    /// network may contain the other machine.
+    fn rules_between<'a>(
+        &'a self,
+        direction: Direction,
+        own: &'a Machine,
+        other: &'a Machine,
+        may_contain: impl Fn(&str) -> bool + 'a,
+    ) -> impl Iterator<Item = &'a Rule> {
+        self.rules.iter().filter(move |rule| {
+            let for_other = match &rule.peer {
+                Peer::Group(group) => other.groups.contains(group),
+                Peer::Cidr(cidr) => may_contain(cidr),
+                Peer::Unknown(_) => true,
+            };
+            rule.direction == direction && own.groups.contains(&rule.group) && for_other
+        })
+    }
+
+    /// Returns the ports of `to` that `from` cannot reach, because a rule is missing at either side.
+    /// Returns `None` if not all rules are known.
+    #[must_use]
+    pub fn closed_ports(&self, from: &Machine, to: &Machine) -> Option<Vec<Ports>> {
+        if !self.knows_rules_of(from) || !self.knows_rules_of(to) {
+            return None;
+        }
+        let closed = |transport| {
+            let open = |direction, own, other| {
+                let rules = self.rules_between(direction, own, other, |cidr| {
+                    may_contain_machine(cidr, other)
+                });
+                rules
+                    .filter_map(|rule| rule.port_range(transport))
+                    .collect()
+            };
+            let mut closed = gaps(open(Direction::Ingress, to, from));
+            closed.extend(gaps(open(Direction::Egress, from, to)));
+            let ports = move |(first, last)| Ports {
+                transport,
+                first,
+                last,
+            };
+            merge_ranges(closed).into_iter().map(ports)
+        };
+        Some(Transport::ALL.into_iter().flat_map(closed).collect())
+    }
+
+    /// Returns which ports of the agents are closed between which roles, e.g. `servers to clients:
+    /// 4646/tcp, 4647/tcp`. Pairs with unknown rules are omitted.
+    #[must_use]
+    pub fn closed(&self) -> Vec<String> {
+        let ports = [
+            (Transport::Tcp, HTTP_PORT),
+            (Transport::Tcp, RPC_PORT),
+            (Transport::Tcp, SERF_PORT),
+            (Transport::Udp, SERF_PORT),
+        ];
+        let roles = [Role::Server, Role::Client];
+        let pairs = roles
+            .iter()
+            .flat_map(|from| roles.iter().map(move |to| (*from, *to)));
+        let mut closed = Vec::new();
+        for (from, to) in pairs {
+            let (Some(sender), Some(receiver)) =
+                (self.of_role(from).next(), self.of_role(to).next())
+            else {
+                continue;
+            };
+            let Some(ranges) = self.closed_ports(sender, receiver) else {
+                continue;
+            };
+            let mut ports = ports.to_vec();
+            ports.retain(|(transport, port)| ranges.iter().any(|one| one.has(*transport, *port)));
+            if !ports.is_empty() {
+                closed.push(closed_line(from, to, &ports));
+            }
+        }
+        closed
+    }
+}
+
+/// Sorts ranges and merges those that overlap or touch.
+fn merge_ranges(mut ranges: Vec<(u16, u16)>) -> Vec<(u16, u16)> {
+    ranges.sort_unstable();
+    let mut merged: Vec<(u16, u16)> = Vec::new();
+    for (first, last) in ranges {
+        match merged.last_mut() {
+            Some(before) if first <= before.1.saturating_add(1) => before.1 = before.1.max(last),
+            _ => merged.push((first, last)),
+        }
+    }
+    merged
+}
+
+/// Returns the ports that are in no range. Port 0 is ignored.
+fn gaps(ranges: Vec<(u16, u16)>) -> Vec<(u16, u16)> {
+    let mut gaps = Vec::new();
+    let mut next = Some(1);
+    for (first, last) in merge_ranges(ranges) {
+        if let Some(begin) = next.filter(|begin| *begin < first) {
+            gaps.push((begin, first - 1));
+        }
+        next = next.and_then(|begin| last.checked_add(1).map(|after| after.max(begin)));
+    }
+    gaps.extend(next.map(|begin| (begin, u16::MAX)));
+    gaps
+}
+
+/// Returns whether a network may contain a machine's address. If the machine's subnets are unknown,
+/// each private address is possible.
+fn may_contain_machine(cidr: &str, machine: &Machine) -> bool {
+    match cidr.parse::<Subnet>() {
+        Ok(cidr) if !machine.networks.is_empty() => {
+            machine.networks.iter().any(|own| own.overlaps(cidr))
+        }
+        _ => may_contain_private_addresses(cidr),
+    }
+}
+
+/// Returns whether a network may contain private addresses, which machines use among each other.
+fn may_contain_private_addresses(cidr: &str) -> bool {
+    let Some((address, bits)) = cidr.split_once('/') else {
+        return true;
+    };
+    match (address.parse::<IpAddr>(), bits) {
+        (_, "0") | (Err(_), _) => true,
+        (Ok(IpAddr::V4(ip)), _) => {
+            ip.is_private() || (ip.octets()[0] == 100 && ip.octets()[1] & 0xc0 == 64)
+        }
+        (Ok(IpAddr::V6(_)), _) => false,
+    }
+}
+
+/// Returns the security groups with their places.
+pub(crate) fn groups(configuration: &Configuration) -> BTreeMap<String, Site> {
+    resources_of_type(configuration, "aws_security_group")
+        .chain(resources_of_type(
+            configuration,
+            "aws_default_security_group",
+        ))
+        .map(|group| (group.address.clone(), group.site.clone()))
+        .collect()
+}
+
+/// Returns whether all rules are known.
+pub(crate) fn are_all_rules_known(configuration: &Configuration) -> bool {
+    let is_unread = |part: &Unevaluated| {
+        let several = part.address.ends_with("[*]")
+            && (part.address.contains("security_group") || part.address.contains("module."));
+        several || part.cause.why == Why::RemoteModule
+    };
+    let is_unknown =
+        |group: &Resource, way: &str| matches!(group.field(way), Some(Value::Unknown(_)));
+    let unknown_blocks = resources_of_type(configuration, "aws_security_group")
+        .any(|group| is_unknown(group, "ingress") || is_unknown(group, "egress"));
+    !unknown_blocks && !configuration.unevaluated.iter().any(is_unread)
+}
+
+fn resources_of_type<'a>(
+    configuration: &'a Configuration,
+    kind: &'a str,
+) -> impl Iterator<Item = &'a Resource> {
+    configuration
+        .resources
+        .iter()
+        .filter(move |resource| !resource.id.data && resource.id.kind == kind)
+}
+
+/// Returns all rules of all security groups.
+pub(crate) fn rules(configuration: &Configuration) -> Vec<Rule> {
+    let mut rules = Vec::new();
+    for kind in ["aws_security_group", "aws_default_security_group"] {
+        for group in resources_of_type(configuration, kind) {
+            add_inline_rules(group, Direction::Ingress, &mut rules);
+            add_inline_rules(group, Direction::Egress, &mut rules);
+        }
+    }
+    for rule in resources_of_type(configuration, "aws_security_group_rule") {
+        let direction = match rule.field("type").and_then(Value::as_str) {
+            Some("egress") => Direction::Egress,
+            _ => Direction::Ingress,
+        };
+        let group = addresses(rule.field("security_group_id"))
+            .into_iter()
+            .next()
+            .unwrap_or_default();
+        add_rules(
+            &rule.value.attributes,
+            &group,
+            direction,
+            &rule.site,
+            &mut rules,
+        );
+    }
+    for (kind, direction) in [
+        ("aws_vpc_security_group_ingress_rule", Direction::Ingress),
+        ("aws_vpc_security_group_egress_rule", Direction::Egress),
+    ] {
+        for rule in resources_of_type(configuration, kind) {
+            let group = addresses(rule.field("security_group_id"))
+                .into_iter()
+                .next()
+                .unwrap_or_default();
+            add_rules(
+                &rule.value.attributes,
+                &group,
+                direction,
+                &rule.site,
+                &mut rules,
+            );
+        }
+    }
+    rules
+}
+
+fn add_inline_rules(group: &Resource, direction: Direction, rules: &mut Vec<Rule>) {
+    let name = if direction == Direction::Ingress {
+        "ingress"
+    } else {
+        "egress"
+    };
+    for (index, block) in group
+        .field(name)
+        .and_then(Value::elements)
+        .unwrap_or_default()
+        .iter()
+        .enumerate()
+    {
+        if let Some(attributes) = block.attributes() {
+            add_rules(
+                attributes,
+                &group.address,
+                direction,
+                &group.site_of(&format!("{name}[{index}]")),
+                rules,
+            );
+        }
+    }
+}
+
+/// Adds a rule for each other side in the attributes.
+fn add_rules(
+    attributes: &BTreeMap<String, Value>,
+    group: &str,
+    direction: Direction,
+    site: &Site,
+    rules: &mut Vec<Rule>,
+) {
+    let port = |name: &str| {
+        attributes
+            .get(name)
+            .and_then(Value::as_number)
+            .and_then(Number::as_i64)
+    };
+    let protocol = attributes
+        .get("protocol")
+        .or(attributes.get("ip_protocol"))
+        .and_then(Value::to_text);
+    let port_fields = ["from_port", "to_port", "protocol", "ip_protocol"];
+    let is_unclear = port_fields
+        .iter()
+        .any(|name| matches!(attributes.get(*name), Some(Value::Unknown(_))));
+    let mut peers = Vec::new();
+    for name in ["cidr_blocks", "ipv6_cidr_blocks", "cidr_ipv4", "cidr_ipv6"] {
+        peers.extend(cidrs(attributes.get(name)));
+    }
+    for name in [
+        "security_groups",
+        "source_security_group_id",
+        "referenced_security_group_id",
+    ] {
+        let value = attributes
+            .get(name)
+            .filter(|value| !matches!(value, Value::Null));
+        peers.extend(addresses(value).into_iter().map(Peer::Group));
+    }
+    if attributes.get("self").and_then(Value::as_bool) == Some(true) {
+        peers.push(Peer::Group(group.to_owned()));
+    }
+    for list in ["prefix_list_ids", "prefix_list_id"] {
+        let value = attributes
+            .get(list)
+            .filter(|value| !matches!(value, Value::Null));
+        peers.extend(addresses(value).into_iter().map(Peer::Unknown));
+    }
+    let protocol = protocol.map_or_else(
+        || "-1".to_owned(),
+        |protocol| {
+            if protocol == "all" {
+                "-1".to_owned()
+            } else {
+                protocol
+            }
+        },
+    );
+    rules.extend(peers.into_iter().map(|peer| Rule {
+        group: group.to_owned(),
+        direction,
+        protocol: protocol.clone(),
+        from_port: port("from_port"),
+        to_port: port("to_port"),
+        is_unclear,
+        peer,
+        site: site.clone(),
+    }));
+}
+
+fn cidrs(value: Option<&Value>) -> Vec<Peer> {
+    match value {
+        None | Some(Value::Null) => Vec::new(),
+        Some(Value::String(cidr)) => vec![Peer::Cidr(cidr.clone())],
+        Some(Value::Unknown(unknown)) => vec![Peer::Unknown(
+            unknown
+                .partial
+                .clone()
+                .unwrap_or_else(|| unknown.expression.clone()),
+        )],
+        Some(value) => value
+            .elements()
+            .unwrap_or_default()
+            .iter()
+            .flat_map(|element| cidrs(Some(element)))
+            .collect(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ports_between_open_ranges_are_closed() {
+        assert_eq!(gaps(vec![]), [(1, 65535)]);
+        assert_eq!(gaps(vec![(0, 65535)]), []);
+        assert_eq!(gaps(vec![(1, 65535), (22, 22)]), []);
+        assert_eq!(
+            gaps(vec![(4648, 4648), (4646, 4646), (4647, 4647)]),
+            [(1, 4645), (4649, 65535)]
+        );
+        assert_eq!(
+            gaps(vec![(20000, 32000), (22, 22), (21000, 21001)]),
+            [(1, 21), (23, 19999), (32001, 65535)]
+        );
+        assert_eq!(
+            merge_ranges(vec![(5, 9), (1, 4), (8, 20), (30, 30)]),
+            [(1, 20), (30, 30)]
+        );
+    }
+
+    #[test]
+    fn public_networks_cannot_contain_private_addresses() {
+        assert!(
+            may_contain_private_addresses("0.0.0.0/0")
+                && may_contain_private_addresses("10.0.0.0/8")
+        );
+        assert!(
+            !may_contain_private_addresses("198.51.100.7/32")
+                && !may_contain_private_addresses("2001:db8::/32")
+        );
+    }
+}

@@ -1,0 +1,252 @@
+//! Gives each machine an address for use in user data: the one in the configuration, or a placeholder
+//! for the one that AWS chooses. So an address in an agent's configuration identifies the machine.
+
+use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
+
+use crate::aws::{AwsCluster, Machine, addresses};
+use crate::spec::{Role, STAND_IN_ADDRESS};
+use crate::terraform::value::Value;
+use crate::terraform::{Configuration, Resource};
+
+/// Attributes that contain a machine's address, or a name for it.
+const ADDRESSES: &[&str] = &["private_ip", "public_ip", "private_dns", "public_dns"];
+
+/// Returns the address of each machine. The keys are addresses in the configuration.
+pub(crate) fn hosts(
+    configuration: &Configuration,
+    machines: &[Machine],
+) -> BTreeMap<String, String> {
+    let mut hosts = BTreeMap::new();
+    for (number, machine) in (0..).zip(machines) {
+        let resource = configuration.resource(&machine.address);
+        let configured = resource.and_then(|resource| configured_address(configuration, resource));
+        let host = configured.unwrap_or_else(|| placeholder_address(number).to_string());
+        hosts.insert(machine.address.clone(), host);
+    }
+    hosts
+}
+
+/// Returns an address from the range for documentation, or from the larger one for benchmarks if there
+/// are many machines.
+fn placeholder_address(number: u32) -> Ipv4Addr {
+    let first: Ipv4Addr = STAND_IN_ADDRESS.parse().expect("it is an address");
+    match number {
+        0..240 => Ipv4Addr::from_bits(first.to_bits() + number),
+        _ => Ipv4Addr::from_bits(Ipv4Addr::new(198, 18, 0, 0).to_bits() + number),
+    }
+}
+
+/// Returns the address that the configuration sets for a machine or its network interface.
+fn configured_address(configuration: &Configuration, machine: &Resource) -> Option<String> {
+    let own_address = machine.field("private_ip").and_then(Value::to_text);
+    let interface = || {
+        let mut blocks = ["network_interface", "primary_network_interface"].iter();
+        let interface_id =
+            blocks.find_map(|block| machine.field(&format!("{block}[0].network_interface_id")));
+        let address = addresses(interface_id).into_iter().next()?;
+        let interface = configuration.resource(&address)?;
+        let field_text = |path: &str| interface.field(path).and_then(Value::to_text);
+        field_text("private_ips[0]").or_else(|| field_text("private_ip"))
+    };
+    own_address
+        .or_else(interface)
+        .filter(|address| address.parse::<Ipv4Addr>().is_ok())
+}
+
+impl AwsCluster {
+    /// Gives the servers the addresses that are named in the agents' configurations and that no machine has. This is
+    /// only done if the configuration sets the servers' addresses in a network that only AWS knows, or if commands
+    /// write the addresses into files of the configuration. Returns a note about it.
+    pub fn match_addresses(&mut self, configuration: &Configuration) -> Option<String> {
+        let has_unknown_address = |machine: &&Machine| {
+            configuration
+                .resource(&machine.address)
+                .is_some_and(|resource| {
+                    let address = resource.field("private_ip");
+                    matches!(address, Some(Value::Unknown(_))) || stores_address(resource)
+                })
+        };
+        let open = self.of_role(Role::Server).filter(has_unknown_address);
+        let open: Vec<String> = open.map(|machine| machine.address.clone()).collect();
+        let is_free = |address: &String| {
+            let parsed = address.parse::<Ipv4Addr>();
+            parsed.is_ok_and(|one| !one.is_loopback() && !one.is_unspecified())
+                && !self.hosts.values().any(|host| host == address)
+        };
+        let mut named: Vec<String> = Vec::new();
+        for (text, _) in self.machines.iter().flat_map(|one| one.agent.joins()) {
+            let address = text.split(':').next().unwrap_or_default().to_owned();
+            if is_free(&address) && !named.contains(&address) {
+                named.push(address);
+            }
+        }
+        let pairs: Vec<(String, String)> = open.into_iter().zip(named).collect();
+        let texts = pairs
+            .iter()
+            .map(|(machine, host)| format!("`{host}` for `{machine}`"));
+        let texts: Vec<String> = texts.collect();
+        self.hosts.extend(pairs);
+        (!texts.is_empty()).then(|| {
+            format!(
+                "the servers' addresses are only known after `terraform apply`: assuming the addresses that the agents try to join: {}",
+                texts.join(", ")
+            )
+        })
+    }
+}
+
+/// Returns whether a command on the machine that runs Terraform gets the machine's address, e.g. to write it into a
+/// script that is copied later.
+fn stores_address(machine: &Resource) -> bool {
+    let commands = machine.provisioners.iter().zip(&machine.provisioned);
+    let mut commands = commands.filter(|((kind, _), _)| kind == "local-exec");
+    commands.any(|(_, arguments)| {
+        let mut unknowns = Vec::new();
+        arguments
+            .values()
+            .for_each(|value| value.unknowns(&mut unknowns));
+        let mut causes = unknowns.iter().flat_map(|unknown| &unknown.causes);
+        causes.any(|cause| cause.what == format!("{}.private_ip", machine.address))
+    })
+}
+
+/// Returns values for the attributes that AWS fills in, so that user data contains the machine's
+/// address. This includes elastic addresses.
+pub(crate) fn assumptions(
+    configuration: &Configuration,
+    hosts: &BTreeMap<String, String>,
+) -> Vec<(String, String)> {
+    let mut all = Vec::new();
+    let mut assume = |resource: &Resource, names: &[&str], host: &String| {
+        let unset = |name: &&&str| !matches!(resource.field(name), Some(value) if value.to_text().is_some());
+        let unset = names.iter().filter(unset);
+        all.extend(unset.map(|name| (format!("{}.{name}", resource.address), host.clone())));
+    };
+    for resource in configuration.resources.iter().filter(|one| !one.id.data) {
+        if let Some(host) = hosts.get(&resource.address) {
+            assume(resource, ADDRESSES, host);
+        }
+        // An elastic address names its machine itself, or another resource connects them.
+        if resource.id.kind == "aws_eip"
+            && let Some(host) = machine_of_elastic_address(configuration, resource)
+                .and_then(|machine| hosts.get(&machine))
+        {
+            assume(resource, ADDRESSES, host);
+        }
+    }
+    all
+}
+
+/// Returns the machine that an elastic address belongs to.
+fn machine_of_elastic_address(configuration: &Configuration, eip: &Resource) -> Option<String> {
+    let first = |value: Option<&Value>| addresses(value).into_iter().next();
+    let instance = first(eip.field("instance"));
+    instance.or_else(|| {
+        let mut all = configuration.resources_of_type("aws_eip_association");
+        let association =
+            all.find(|one| first(one.field("allocation_id")).as_ref() == Some(&eip.address))?;
+        first(association.field("instance_id"))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::aws::AwsCluster;
+    use crate::terraform::{Inputs, read};
+
+    #[test]
+    fn machines_have_the_addresses_that_agents_look_for() {
+        let text = r##"
+data "aws_subnet" "a" {}
+resource "aws_instance" "server" {
+  count      = 2
+  private_ip = cidrhost(data.aws_subnet.a.cidr_block, 10 + count.index)
+  user_data  = <<-X
+    #!/bin/sh
+    cat > /etc/nomad.d/a.hcl <<Y
+    server {
+      enabled = true
+      retry_join = ["10.0.0.10", "10.0.0.11:4648", "127.0.0.1"]
+    }
+    Y
+  X
+}
+"##;
+        let dir = tempfile::tempdir().unwrap();
+        let note_for = |text: &str| {
+            std::fs::write(dir.path().join("main.tf"), text).unwrap();
+            let configuration = read(dir.path(), &Inputs::default()).unwrap();
+            let mut cluster = AwsCluster::of(&configuration, dir.path());
+            let note = cluster.match_addresses(&configuration);
+            (
+                note.is_some(),
+                cluster.hosts.into_values().collect::<Vec<_>>(),
+            )
+        };
+        let expected = ["10.0.0.10", "10.0.0.11"].map(str::to_owned).to_vec();
+        assert_eq!(note_for(text), (true, expected));
+        let command = "provisioner \"local-exec\" {\n    command = \"echo ${self.private_ip} >> list\"\n  }\n  ami";
+        assert!(note_for(&text.replace("private_ip", command)).0);
+        // Without `private_ip`, no machine has these addresses.
+        let (noted, hosts) = note_for(&text.replace("private_ip", "ami"));
+        assert!(
+            !noted && !hosts.contains(&"10.0.0.10".to_owned()),
+            "{hosts:?}"
+        );
+    }
+
+    #[test]
+    fn user_data_contains_the_addresses_of_machines() {
+        let text = r##"
+resource "aws_instance" "server" {
+  count = 2
+}
+resource "aws_instance" "fixed" {
+  private_ip = "10.0.0.9"
+}
+resource "aws_network_interface" "own" {
+  private_ips = ["10.0.0.8"]
+}
+resource "aws_instance" "by_interface" {
+  network_interface {
+    network_interface_id = aws_network_interface.own.id
+    device_index         = 0
+  }
+}
+resource "aws_eip" "a" {
+  instance = aws_instance.fixed.id
+}
+resource "aws_instance" "reader" {
+  user_data = <<-X
+    #!/bin/sh
+    echo ${join(" ", aws_instance.server[*].private_ip)} ${aws_instance.server.1.private_ip}
+    echo ${aws_instance.fixed.private_ip} ${aws_eip.a.public_ip}
+  X
+}
+"##;
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::write(dir.path().join("main.tf"), text).unwrap();
+        let inputs = Inputs::default();
+        let configuration = read(dir.path(), &inputs).unwrap();
+        let mut cluster = AwsCluster::of(&configuration, dir.path());
+        cluster.stand_in(dir.path(), &inputs);
+        let host = |name: &str| cluster.hosts[&format!("aws_instance.{name}")].as_str();
+        assert_eq!(
+            [host("fixed"), host("by_interface")],
+            ["10.0.0.9", "10.0.0.8"]
+        );
+        let (first, second) = (host("server[0]"), host("server[1]"));
+        assert_ne!(first, second);
+        let mut machines = cluster.machines.iter();
+        let reader = machines
+            .find(|one| one.address.ends_with("reader"))
+            .unwrap();
+        let expected =
+            format!("#!/bin/sh\necho {first} {second} {second}\necho 10.0.0.9 10.0.0.9\n");
+        assert_eq!(
+            reader.user_data.stood_in.as_deref(),
+            Some(expected.as_str())
+        );
+    }
+}

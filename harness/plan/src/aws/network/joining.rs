@@ -1,0 +1,442 @@
+//! Checks whether the agents of a configuration would find each other on AWS, based on their
+//! configuration files. A cluster that is broken there must not start here. Which machines EC2 finds
+//! for a tag is not checked here, but tried with the simulated AWS API.
+
+use std::collections::BTreeSet;
+use std::net::Ipv4Addr;
+
+use serde_json::Value as Json;
+
+use crate::aws::{AwsCluster, Machine};
+use crate::spec::{Adopted, Adoption, Role};
+
+/// Keys with which servers look for other servers. The list below has those of clients.
+const SERVER_JOIN_KEYS: &[&str] = &[
+    "server.server_join.retry_join",
+    "server.server_join.start_join",
+    "server.retry_join",
+    "server.start_join",
+];
+const CLIENT_JOIN_KEYS: &[&str] = &[
+    "client.server_join.retry_join",
+    "client.server_join.start_join",
+    "client.servers",
+];
+
+/// Returns why the cluster would not start on AWS: each reason once, with its place. Empty if no
+/// problem was found.
+#[must_use]
+pub fn join_problems(adoption: &Adoption) -> Vec<String> {
+    let of_role = |role: Role| adoption.agents.iter().filter(move |one| one.role == role);
+    let servers: Vec<&Adopted> = of_role(Role::Server).collect();
+    let mut problems = check_server_count(&servers);
+    let mut isolated: Vec<(&Adopted, String)> = Vec::new();
+    if servers.len() > 1 {
+        let results: Vec<ServersFound> = servers
+            .iter()
+            .map(|one| find_servers(one, SERVER_JOIN_KEYS, adoption))
+            .collect();
+        // Gossip spreads in both directions: a server that no other one looks for may itself contact
+        // the others.
+        let is_contacted = |name: &str| {
+            let mut others = results.iter();
+            others
+                .any(|result| matches!(result, ServersFound::Hosts(hosts) if hosts.contains(name)))
+        };
+        let any_found = results
+            .iter()
+            .any(|result| matches!(result, ServersFound::Any));
+        for (server, result) in servers.iter().zip(&results) {
+            if let ServersFound::Nothing(why) = result
+                && !is_contacted(&server.host)
+                && !any_found
+            {
+                isolated.push((server, why.clone()));
+            }
+        }
+    }
+    for client in of_role(Role::Client) {
+        if let ServersFound::Nothing(why) = find_servers(client, CLIENT_JOIN_KEYS, adoption) {
+            isolated.push((client, why));
+        }
+    }
+    let reasons: BTreeSet<(Role, &str)> = isolated
+        .iter()
+        .map(|(one, why)| (one.role, why.as_str()))
+        .collect();
+    for (role, why) in reasons {
+        let affected = isolated
+            .iter()
+            .filter(|(one, reason)| (one.role, reason.as_str()) == (role, why));
+        let names: Vec<String> = affected.map(|(one, _)| format!("`{}`", one.name)).collect();
+        let finds = if names.len() == 1 { "finds" } else { "find" };
+        let others = if role == Role::Server {
+            "no other server"
+        } else {
+            "no server"
+        };
+        problems.push(format!("{} {finds} {others}: {why}", names.join(", ")));
+    }
+    problems
+}
+
+/// Words in scripts that tell a running agent the addresses of servers.
+const JOIN_COMMANDS: &[&str] = &[
+    "retry_join",
+    "start_join",
+    "server join",
+    "server-join",
+    "agent/join",
+];
+
+/// Returns a message if no agent is configured to find others, but each machine has a script that
+/// connects the running agents. Returns `None` if any agent is configured to find others.
+#[must_use]
+pub fn joined_by_script(cluster: &AwsCluster) -> Option<String> {
+    let has_join_script = |machine: &Machine| {
+        let agent = &machine.agent;
+        let is_silent = !agent
+            .settings()
+            .iter()
+            .any(|one| one.key.ends_with("_join"));
+        let text = machine.user_data.text.as_deref().unwrap_or_default();
+        let mut lines = text
+            .lines()
+            .filter(|line| !line.trim_start().starts_with('#'));
+        is_silent
+            && agent.joins().is_empty()
+            && !agent.has_consul
+            && lines.any(|line| JOIN_COMMANDS.iter().any(|word| line.contains(word)))
+    };
+    let several = cluster.machines.len() > 1;
+    (several && cluster.machines.iter().all(has_join_script)).then(|| {
+        "a script on each machine sets the servers later, and does not run here".to_owned()
+    })
+}
+
+/// Checks the number of servers that the servers wait for.
+fn check_server_count(servers: &[&Adopted]) -> Vec<String> {
+    let count = servers.len();
+    // By the number of servers that they wait for.
+    let mut problems: Vec<(Option<u64>, String)> = Vec::new();
+    for server in servers {
+        let Some((value, place)) = find_setting(server, "server.bootstrap_expect") else {
+            continue;
+        };
+        let expected = value.as_u64().or_else(|| value.as_str()?.parse().ok());
+        let what = match expected.and_then(|expected| usize::try_from(expected).ok()) {
+            Some(expected) if expected > count => format!(
+                "the servers wait for {expected} servers, but there {} {count}, so they elect no leader",
+                if count == 1 { "is" } else { "are" }
+            ),
+            Some(1) if count > 1 => format!(
+                "each of the {count} servers becomes a separate cluster, because `bootstrap_expect` is 1"
+            ),
+            _ => continue,
+        };
+        // HashiCorp's package contains a file that makes each machine a cluster of its own.
+        let is_from_package =
+            find_setting(server, "client.servers").is_some_and(|(value, other)| {
+                let file = |place: &str| place.split(':').next().map(str::to_owned);
+                *value == serde_json::json!(["127.0.0.1"]) && file(other) == file(place)
+            });
+        let note = if is_from_package {
+            ": this file is from the package `nomad`"
+        } else {
+            ""
+        };
+        let line = format!("{what}  {place}{note}");
+        match problems.iter_mut().find(|(known, _)| *known == expected) {
+            // If the user wrote one of the files, report the one from the package, because it is the
+            // surprising one.
+            Some((_, problem)) if is_from_package => *problem = line,
+            Some(_) => {}
+            None => problems.push((expected, line)),
+        }
+    }
+    problems.into_iter().map(|(_, line)| line).collect()
+}
+
+fn find_setting<'a>(agent: &'a Adopted, key: &str) -> Option<(&'a Json, &'a str)> {
+    let mut settings = agent.settings.iter().rev();
+    let found = settings.find(|one| one.key == key)?;
+    Some((&found.value, &found.place))
+}
+
+/// The servers that an agent finds.
+enum ServersFound {
+    /// Any of them: AWS, Consul or a host name decides.
+    Any,
+    /// The servers with these addresses.
+    Hosts(BTreeSet<String>),
+    /// None, and why.
+    Nothing(String),
+}
+
+fn find_servers(agent: &Adopted, keys: &[&str], adoption: &Adoption) -> ServersFound {
+    let mut hosts = BTreeSet::new();
+    let mut reasons: Vec<String> = Vec::new();
+    for key in keys {
+        let Some((value, place)) = find_setting(agent, key) else {
+            continue;
+        };
+        let texts = match value {
+            Json::Array(all) => all.clone(),
+            one => vec![one.clone()],
+        };
+        for text in texts.iter().filter_map(Json::as_str) {
+            match resolve_join_text(text, agent, adoption) {
+                Ok(None) => return ServersFound::Any,
+                Ok(Some(host)) => hosts.extend([host]),
+                Err(why) => reasons.push(format!("{why}  {place}")),
+            }
+        }
+    }
+    match () {
+        () if !hosts.is_empty() => ServersFound::Hosts(hosts),
+        () if !reasons.is_empty() => ServersFound::Nothing(reasons.join("; ")),
+        () if agent.by_consul => ServersFound::Any,
+        () => {
+            let key = if agent.role == Role::Server {
+                "retry_join"
+            } else {
+                "servers` or `retry_join"
+            };
+            let misplaced = agent
+                .settings
+                .iter()
+                .find(|one| one.key.ends_with("retry_join") || one.key.ends_with("start_join"));
+            ServersFound::Nothing(match misplaced {
+                Some(one) => format!(
+                    "`{1}` has no effect for a {0}: it belongs in the block `{2}`  {3}",
+                    agent.role, one.key, agent.role, one.place
+                ),
+                None => format!(
+                    "its configuration has no `{key}`, and Consul does not run on the machine"
+                ),
+            })
+        }
+    }
+}
+
+/// Returns the server that a join text leads to; `None` if that may be any. The error says why it leads
+/// to none.
+fn resolve_join_text(
+    text: &str,
+    agent: &Adopted,
+    adoption: &Adoption,
+) -> Result<Option<String>, String> {
+    if text.contains("provider=") {
+        let arguments = rehearse_tools::cloud::arguments(text);
+        let arguments = arguments.map_err(|error| format!("Nomad cannot read {error}"))?;
+        let machines = adoption.answered().map(|cloud| cloud.machines.iter());
+        let mut own = machines
+            .into_iter()
+            .flatten()
+            .filter(|one| one.agent == agent.name);
+        return match own.next().filter(|one| one.role.is_none()) {
+            Some(_) if !arguments.contains_key("access_key_id") => Err(
+                "the machine has no `iam_instance_profile`, and EC2 refuses requests without a role"
+                    .to_owned(),
+            ),
+            _ => Ok(None),
+        };
+    }
+    let host = text.split(':').next().unwrap_or_default();
+    let Ok(address) = host.parse::<Ipv4Addr>() else {
+        return Ok(None);
+    };
+    match adoption.agent_at(host, &agent.name) {
+        Some(one) if one.name == agent.name => Err(format!("`{text}` is the machine itself")),
+        Some(one) if one.role == Role::Server => Ok(Some(one.host.clone())),
+        Some(one) => Err(format!("`{text}` is `{}`, which is not a server", one.name)),
+        None if address.is_loopback() => Err(format!(
+            "`{text}` is the machine itself, which runs no server"
+        )),
+        None => Err(format!(
+            "no server has the address `{host}` (AWS chooses the addresses, unless `private_ip` is set)"
+        )),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::spec::{AdoptedSetting, AgentName};
+
+    fn agent(name: &str, role: Role, host: &str, settings: &[(&str, Json)]) -> Adopted {
+        let setting = |(key, value): &(&str, Json)| AdoptedSetting {
+            key: (*key).to_owned(),
+            value: value.clone(),
+            place: "main.tf:3".to_owned(),
+        };
+        Adopted {
+            name: AgentName(name.to_owned()),
+            role,
+            is_client: false,
+            host: host.to_owned(),
+            by_consul: false,
+            settings: settings.iter().map(setting).collect(),
+            substitutions: Vec::new(),
+        }
+    }
+
+    fn problems_of(agents: Vec<Adopted>) -> Vec<String> {
+        join_problems(&Adoption {
+            source: String::new(),
+            prefer: None,
+            agents,
+            reading: Vec::new(),
+            closed_there: Vec::new(),
+            filters: Vec::new(),
+            cloud: None,
+            joined: None,
+            version: None,
+        })
+    }
+
+    /// Tests servers that look for each other with one text, and a client that uses another one.
+    fn problems_with_joins(servers: &str, client: &str) -> Vec<String> {
+        let join = |text: &str| ("server.server_join.retry_join", json!([text]));
+        problems_of(vec![
+            agent("a", Role::Server, "10.0.0.1", &[join(servers)]),
+            agent("b", Role::Server, "10.0.0.2", &[join(servers)]),
+            agent(
+                "c",
+                Role::Client,
+                "10.0.0.3",
+                &[("client.servers", json!([client]))],
+            ),
+        ])
+    }
+
+    #[test]
+    fn servers_of_a_group_must_look_for_another_one_than_themselves() {
+        let group = "192.0.2.10";
+        let problems = |number: usize| {
+            let address = crate::spec::member_address(group.parse().unwrap(), number);
+            let join = [("server.retry_join", json!([address]))];
+            problems_of(
+                ["a", "b", "c"]
+                    .map(|name| agent(name, Role::Server, group, &join))
+                    .into(),
+            )
+        };
+        assert_eq!(problems(2), [""; 0]);
+        assert!(problems(0)[0].contains("`192.0.2.10` is the machine itself"));
+        assert!(problems(3)[0].contains("no server has the address"));
+    }
+
+    #[test]
+    fn clusters_that_work_on_aws_have_no_problems() {
+        for text in [
+            "10.0.0.1",
+            "10.0.0.2:4648",
+            "nomad.internal",
+            "provider=aws tag_key=a tag_value=b",
+        ] {
+            assert_eq!(problems_with_joins(text, text), [""; 0], "{text}");
+        }
+        let mut by_consul = agent("a", Role::Server, "10.0.0.1", &[]);
+        by_consul.by_consul = true;
+        let mut other = by_consul.clone();
+        other.name = AgentName("b".to_owned());
+        assert_eq!(problems_of(vec![by_consul, other]), [""; 0]);
+        assert_eq!(
+            problems_of(vec![agent("a", Role::Server, "10.0.0.1", &[])]),
+            [""; 0]
+        );
+    }
+
+    #[test]
+    fn agents_that_a_script_joins_are_recognised() {
+        let cluster = |more: &str| {
+            let dir = tempfile::tempdir().unwrap();
+            let text = format!(
+                "resource \"aws_instance\" \"server\" {{\n  count = 2\n  user_data = <<-X\n    #!/bin/sh\n    cat > /etc/nomad.d/a.hcl <<'Y'\n    server {{\n      enabled = true\n    }}\n    Y\n    {more}\n  X\n}}\n"
+            );
+            std::fs::write(dir.path().join("main.tf"), text).unwrap();
+            let configuration =
+                crate::terraform::read(dir.path(), &crate::terraform::Inputs::default());
+            AwsCluster::of(&configuration.unwrap(), dir.path())
+        };
+        assert!(joined_by_script(&cluster("nomad server join $FIRST")).is_some());
+        assert_eq!(
+            joined_by_script(&cluster("# nomad server join $FIRST")),
+            None
+        );
+        assert_eq!(joined_by_script(&cluster("systemctl start nomad")), None);
+    }
+
+    #[test]
+    fn a_join_setting_in_the_wrong_block_is_reported() {
+        let server = agent("a", Role::Server, "10.0.0.1", &[]);
+        let join = ("server_join.retry_join", json!(["10.0.0.1"]));
+        let client = agent("b", Role::Client, "10.0.0.2", &[join]);
+        let problems = problems_of(vec![server, client]);
+        let expected =
+            "`server_join.retry_join` has no effect for a client: it belongs in the block `client`";
+        assert!(problems[0].contains(expected), "{problems:?}");
+    }
+
+    #[test]
+    fn agents_that_find_no_server_are_reported_with_the_reason() {
+        for (servers, client, expected) in [
+            (
+                "10.0.0.1",
+                "127.0.0.1:4647",
+                "`c` finds no server: `127.0.0.1:4647` is the machine itself",
+            ),
+            (
+                "10.0.0.1",
+                "10.0.0.9",
+                "`c` finds no server: no server has the address `10.0.0.9`",
+            ),
+            (
+                "10.0.0.1",
+                "10.0.0.3",
+                "`c` finds no server: `10.0.0.3` is the machine itself",
+            ),
+            (
+                "10.9.9.9",
+                "10.0.0.1",
+                "`a`, `b` find no other server: no server has the address `10.9.9.9`",
+            ),
+            (
+                "provider=aws tag_key=a tag_value= region=",
+                "10.0.0.1",
+                "`a`, `b` find no other server: Nomad cannot read ",
+            ),
+        ] {
+            let problems = problems_with_joins(servers, client);
+            assert_eq!(problems.len(), 1, "{problems:?}");
+            assert!(
+                problems[0].starts_with(expected) && problems[0].ends_with("main.tf:3"),
+                "{problems:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_wrong_number_of_expected_servers_is_reported() {
+        let problems_expecting = |number: Json| {
+            let join = ("server.retry_join", json!(["10.0.0.1"]));
+            let setting = ("server.bootstrap_expect", number);
+            let server = |name: &str, host: &str| {
+                agent(name, Role::Server, host, &[join.clone(), setting.clone()])
+            };
+            problems_of(vec![server("a", "10.0.0.1"), server("b", "10.0.0.2")])
+        };
+        assert_eq!(problems_expecting(json!(2)), [""; 0]);
+        assert!(
+            problems_expecting(json!("3"))[0]
+                .starts_with("the servers wait for 3 servers, but there are 2")
+        );
+        assert!(
+            problems_expecting(json!(1))[0]
+                .starts_with("each of the 2 servers becomes a separate cluster")
+        );
+    }
+}

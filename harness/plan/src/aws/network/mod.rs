@@ -1,0 +1,9 @@
+//! The machines' network on AWS: their subnets, addresses and security groups, and whether agents find each other.
+
+pub(super) mod cloud;
+pub(super) mod consul;
+pub(super) mod firewall;
+pub(super) mod hosts;
+pub(super) mod joining;
+pub(super) mod permissions;
+pub(super) mod subnets;

@@ -1,0 +1,531 @@
+//! Checks whether a machine's role may call an action, according to the configuration: instance
+//! profile, role, its policies and their statements. An action is allowed if a statement allows it for
+//! all resources and none denies it. Anything outside of the configuration
+//! is unknown: conditions, policies that are not defined there, boundaries.
+
+use crate::aws::{Fact, Machine, addresses};
+use crate::terraform::Configuration;
+use crate::terraform::resource::Resource;
+use crate::terraform::value::Value;
+
+/// AWS's own policies that agents often have, and whether they allow `ec2:DescribeInstances`.
+const MANAGED_POLICIES: &[(&str, bool)] = &[
+    ("AdministratorAccess", true),
+    ("AmazonEC2FullAccess", true),
+    ("AmazonEC2ReadOnlyAccess", true),
+    ("PowerUserAccess", true),
+    ("ReadOnlyAccess", true),
+    ("ViewOnlyAccess", true),
+    ("AmazonEC2ContainerRegistryReadOnly", false),
+    ("AmazonS3ReadOnlyAccess", false),
+    ("AmazonSSMManagedInstanceCore", false),
+    ("CloudWatchAgentServerPolicy", false),
+];
+
+/// Whether a role may call an action.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Permission {
+    /// A policy allows it.
+    Allowed,
+    /// No policy allows it, or one denies it.
+    Refused,
+    /// This policy denies it, which overrides all others. A role has [`Permission::Refused`] instead.
+    Denied,
+    /// Unknown, with the reason.
+    Unknown(String),
+}
+
+/// The role of a machine's instance profile, and whether it may call `ec2:DescribeInstances`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct RolePermissions {
+    /// The role's name, or the known part of it.
+    pub(crate) role: String,
+    pub(crate) may_describe: Permission,
+}
+
+/// Returns the permissions of a machine's instance profile; `None` if it has no profile.
+pub(crate) fn role_permissions(
+    configuration: &Configuration,
+    machine: &Machine,
+) -> Option<RolePermissions> {
+    let profile = match &machine.profile {
+        Fact::Absent => return None,
+        Fact::Known { value, .. } => value.clone(),
+        Fact::Unknown { expression, .. } => without_attribute(expression),
+    };
+    let all = Policies { configuration };
+    let unknown = |role: &str, why: String| RolePermissions {
+        role: role.to_owned(),
+        may_describe: Permission::Unknown(why),
+    };
+    // An ARN ends with the name.
+    let name = profile
+        .rsplit(":instance-profile/")
+        .next()
+        .unwrap_or(&profile)
+        .to_owned();
+    let Some(found) = all.find_named("aws_iam_instance_profile", &[profile, name.clone()]) else {
+        let why = format!("the instance profile `{name}` is not in this configuration");
+        return Some(unknown(&name, why));
+    };
+    let role = found.field("role");
+    Some(match all.find_named("aws_iam_role", &addresses(role)) {
+        Some(role) => RolePermissions {
+            role: { role.field("name").and_then(Value::to_text) }
+                .unwrap_or_else(|| role.id.name.clone()),
+            may_describe: all.combined_permission(role),
+        },
+        None => {
+            let name = role.and_then(Value::to_text).unwrap_or(name);
+            unknown(
+                &name,
+                format!("the role `{name}` is not in this configuration"),
+            )
+        }
+    })
+}
+
+/// Returns the role of a machine's instance profile if it certainly may not call
+/// `ec2:DescribeInstances`: all of its policies are known, and none of them allows it.
+#[must_use]
+pub fn may_not_describe(configuration: &Configuration, machine: &Machine) -> Option<String> {
+    let permissions = role_permissions(configuration, machine)?;
+    let all = Policies { configuration };
+    // It may be unknown to which role a policy belongs. `aws_iam_policy_attachment` has a list of roles.
+    let has_known_role = |one: &Resource| {
+        let role = one.field("role");
+        all.find_named("aws_iam_role", &addresses(role)).is_some()
+            || role.is_some_and(|role| role.to_text().is_some())
+    };
+    let kinds = ["aws_iam_role_policy", "aws_iam_role_policy_attachment"];
+    let all_known = kinds
+        .into_iter()
+        .all(|kind| all.resources_of_type(kind).all(has_known_role))
+        && all
+            .resources_of_type("aws_iam_policy_attachment")
+            .next()
+            .is_none();
+    (all_known && permissions.may_describe == Permission::Refused).then_some(permissions.role)
+}
+
+/// Returns the address of a resource from an expression for one of its attributes.
+fn without_attribute(expression: &str) -> String {
+    let ends = [".id", ".name", ".arn", ".json"];
+    let found = ends
+        .into_iter()
+        .find_map(|end| expression.strip_suffix(end));
+    found.unwrap_or(expression).to_owned()
+}
+
+struct Policies<'a> {
+    configuration: &'a Configuration,
+}
+
+impl<'a> Policies<'a> {
+    fn resources_of_type(
+        &self,
+        kind: &'static str,
+    ) -> impl Iterator<Item = &'a Resource> + use<'a> {
+        self.configuration.resources_of_type(kind)
+    }
+
+    /// Returns the resource with this address or name.
+    fn find_named(&self, kind: &'static str, names: &[String]) -> Option<&'a Resource> {
+        self.resources_of_type(kind).find(|one| {
+            let name = one.field("name").and_then(Value::to_text);
+            names
+                .iter()
+                .any(|wanted| *wanted == one.address || Some(wanted) == name.as_ref())
+        })
+    }
+
+    /// Combines the policies of a role: one that allows the action is enough, if none denies it.
+    fn combined_permission(&self, role: &Resource) -> Permission {
+        let mut all: Vec<Permission> = Vec::new();
+        let inline = role.field("inline_policy").and_then(Value::elements);
+        let inline = inline.into_iter().flatten();
+        all.extend(inline.map(|block| self.document(block.attribute("policy"))));
+        let managed = role.field("managed_policy_arns").and_then(Value::elements);
+        all.extend(
+            managed
+                .into_iter()
+                .flatten()
+                .map(|arn| self.managed(Some(arn))),
+        );
+        let belongs_to_role = |policy: &&Resource| {
+            let attached_role = self.find_named("aws_iam_role", &addresses(policy.field("role")));
+            attached_role.is_some_and(|attached_role| attached_role.address == role.address)
+        };
+        let own = self
+            .resources_of_type("aws_iam_role_policy")
+            .filter(belongs_to_role);
+        all.extend(own.map(|policy| self.document(policy.field("policy"))));
+        let attached = self
+            .resources_of_type("aws_iam_role_policy_attachment")
+            .filter(belongs_to_role);
+        all.extend(attached.map(|one| self.managed(one.field("policy_arn"))));
+        // This type has a list of roles.
+        let lists_role = |one: &&Resource| {
+            let mut roles = addresses(one.field("roles")).into_iter();
+            roles.any(|named| {
+                let attached_role = self.find_named("aws_iam_role", &[named]);
+                attached_role.is_some_and(|attached_role| attached_role.address == role.address)
+            })
+        };
+        let shared = self
+            .resources_of_type("aws_iam_policy_attachment")
+            .filter(lists_role);
+        all.extend(shared.map(|one| self.managed(one.field("policy_arn"))));
+        match combine(all) {
+            Permission::Denied => Permission::Refused,
+            permission => permission,
+        }
+    }
+
+    /// Returns the permission from a policy, given by its ARN.
+    fn managed(&self, arn: Option<&Value>) -> Permission {
+        let text = arn.map(|arn| match arn.to_text() {
+            Some(text) => text,
+            // The ARN may begin with a partition that is unknown.
+            None => arn.to_json().as_str().unwrap_or_default().to_owned(),
+        });
+        let text = text.unwrap_or_default();
+        if let Some((_, name)) = text.rsplit_once(":iam::aws:policy/") {
+            let name = name.rsplit('/').next().unwrap_or(name);
+            let known = MANAGED_POLICIES.iter().find(|(known, _)| *known == name);
+            return match known {
+                Some((_, true)) => Permission::Allowed,
+                // Policies only add permissions, so this one has no effect.
+                Some((_, false)) => Permission::Refused,
+                None => Permission::Unknown(format!(
+                    "the content of AWS's policy `{name}` is unknown here"
+                )),
+            };
+        }
+        match self.find_named("aws_iam_policy", &addresses(arn)) {
+            Some(policy) => self.document(policy.field("policy")),
+            None => {
+                Permission::Unknown(format!("the policy `{text}` is not in this configuration"))
+            }
+        }
+    }
+
+    /// Evaluates a policy document: JSON, or a data source.
+    fn document(&self, value: Option<&Value>) -> Permission {
+        let unknown =
+            |what: &str| Permission::Unknown(format!("{what} is unknown before `terraform apply`"));
+        match value {
+            Some(Value::String(text)) => match serde_json::from_str(text) {
+                Ok(document) => evaluate_json(&document),
+                Err(error) => Permission::Unknown(format!("a policy is not valid JSON: {error}")),
+            },
+            Some(Value::Unknown(reference)) => {
+                let address = without_attribute(&reference.expression);
+                let named = self.configuration.resource(&address);
+                match named.filter(|one| one.id.data) {
+                    Some(data) => evaluate_data_source(data),
+                    None => unknown(&format!("`{address}`")),
+                }
+            }
+            _ => unknown("a policy"),
+        }
+    }
+}
+
+/// Combines permissions: one that denies overrides all others, and one that allows is enough. Otherwise an unknown one
+/// makes the result unknown.
+fn combine(all: Vec<Permission>) -> Permission {
+    if all.contains(&Permission::Denied) {
+        return Permission::Denied;
+    }
+    if all.contains(&Permission::Allowed) {
+        return Permission::Allowed;
+    }
+    let mut unknown = all.into_iter().filter(|one| *one != Permission::Refused);
+    unknown.next().unwrap_or(Permission::Refused)
+}
+
+/// A statement of a policy.
+struct Statement {
+    denies: bool,
+    actions: Vec<String>,
+    resources: Vec<String>,
+    /// A part of it that is not supported here.
+    unsupported: Option<&'static str>,
+}
+
+/// Returns the effect of a statement; `None` if it does not apply to the action.
+fn evaluate_statement(statement: &Statement) -> Option<Permission> {
+    let unknown = |what: &str| Some(Permission::Unknown(format!("a statement has {what}")));
+    let is_relevant = statement
+        .actions
+        .iter()
+        .any(|action| matches_action(action));
+    if let Some(other) = statement.unsupported {
+        let may_apply = is_relevant || statement.actions.is_empty();
+        return if may_apply { unknown(other) } else { None };
+    }
+    if !is_relevant {
+        return None;
+    }
+    // The action does not support single resources, so only statements for all resources apply to it.
+    match statement.resources.iter().any(|one| one == "*") {
+        true if statement.denies => Some(Permission::Denied),
+        true => Some(Permission::Allowed),
+        false => None,
+    }
+}
+
+fn evaluate_statements(statements: &[Statement]) -> Permission {
+    let effects = |denies: bool| {
+        let all = statements.iter().filter(move |one| one.denies == denies);
+        all.filter_map(evaluate_statement).collect::<Vec<_>>()
+    };
+    // A denial overrides all other statements.
+    let denied = effects(true);
+    if denied.contains(&Permission::Denied) {
+        return Permission::Denied;
+    }
+    denied
+        .into_iter()
+        .next()
+        .unwrap_or_else(|| combine(effects(false)))
+}
+
+/// Returns whether an action of a statement, which may contain wildcards, matches
+/// `ec2:DescribeInstances`. Case does not matter.
+fn matches_action(action: &str) -> bool {
+    let pattern = regex::escape(action)
+        .replace("\\*", ".*")
+        .replace("\\?", ".");
+    let pattern = format!("(?i)^{pattern}$");
+    regex::Regex::new(&pattern).is_ok_and(|pattern| pattern.is_match("ec2:DescribeInstances"))
+}
+
+fn evaluate_json(document: &serde_json::Value) -> Permission {
+    let one_or_more = |value: &serde_json::Value| match value {
+        serde_json::Value::Array(all) => all.clone(),
+        serde_json::Value::Null => Vec::new(),
+        one => vec![one.clone()],
+    };
+    let texts = |value: &serde_json::Value| -> Vec<String> {
+        let all = one_or_more(value);
+        all.iter()
+            .filter_map(|one| one.as_str().map(str::to_owned))
+            .collect()
+    };
+    let statements: Vec<Statement> = one_or_more(&document["Statement"])
+        .iter()
+        .map(|statement| Statement {
+            denies: statement["Effect"] == "Deny",
+            actions: texts(&statement["Action"]),
+            resources: texts(&statement["Resource"]),
+            unsupported: ["Condition", "NotAction", "NotResource"]
+                .into_iter()
+                .find(|key| !statement[*key].is_null()),
+        })
+        .collect();
+    evaluate_statements(&statements)
+}
+
+fn evaluate_data_source(data: &Resource) -> Permission {
+    let statements = data.field("statement").and_then(Value::elements);
+    let text = |block: &Value, name: &str| block.attribute(name).and_then(Value::to_text);
+    let texts = |block: &Value, name: &str| -> Vec<String> {
+        let all = block.attribute(name).and_then(Value::elements);
+        all.unwrap_or_default()
+            .iter()
+            .filter_map(Value::to_text)
+            .collect()
+    };
+    let has = |block: &Value, name: &str| {
+        block
+            .attribute(name)
+            .is_some_and(|value| *value != Value::Null)
+    };
+    let statements: Vec<Statement> = statements
+        .unwrap_or_default()
+        .iter()
+        .map(|block| Statement {
+            denies: text(block, "effect").as_deref() == Some("Deny"),
+            actions: texts(block, "actions"),
+            resources: texts(block, "resources"),
+            unsupported: ["condition", "not_actions", "not_resources"]
+                .into_iter()
+                .find(|name| has(block, name)),
+        })
+        .collect();
+    let others = [
+        "source_policy_documents",
+        "override_policy_documents",
+        "source_json",
+        "override_json",
+    ];
+    match (
+        evaluate_statements(&statements),
+        others.into_iter().find(|name| data.field(name).is_some()),
+    ) {
+        (Permission::Refused, Some(other)) => Permission::Unknown(format!(
+            "`{}` includes other policies with `{other}`",
+            data.address
+        )),
+        (decided, _) => decided,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use super::*;
+    use crate::aws::AwsCluster;
+    use crate::terraform::{Inputs, read};
+
+    /// Returns a configuration with one machine, whose role has these policies.
+    fn configured(policies: &str) -> (Configuration, AwsCluster) {
+        let scratch = tempfile::tempdir().unwrap();
+        let text = format!(
+            r#"
+provider "aws" {{ region = "us-east-2" }}
+resource "aws_instance" "server" {{
+  ami = "ami-1"
+  instance_type = "t3.small"
+  iam_instance_profile = aws_iam_instance_profile.nomad.name
+  tags = {{ Name = "server-1" }}
+}}
+resource "aws_iam_instance_profile" "nomad" {{
+  role = aws_iam_role.nomad.name
+}}
+resource "aws_iam_role" "nomad" {{
+  name = "nomad"
+  assume_role_policy = "{{}}"
+}}
+{policies}
+"#
+        );
+        std::fs::write(scratch.path().join("main.tf"), text).unwrap();
+        let configuration = read(scratch.path(), &Inputs::default()).unwrap();
+        let cluster = AwsCluster::of(&configuration, Path::new("."));
+        (configuration, cluster)
+    }
+
+    /// Returns the permissions of the machine in such a configuration.
+    fn granted_by(policies: &str) -> Option<RolePermissions> {
+        let (configuration, cluster) = configured(policies);
+        role_permissions(&configuration, &cluster.machines[0])
+    }
+
+    fn policy(statements: &str) -> String {
+        format!(
+            r#"
+resource "aws_iam_role_policy" "find" {{
+  role   = aws_iam_role.nomad.id
+  policy = jsonencode({{ Version = "2012-10-17", Statement = [{statements}] }})
+}}"#
+        )
+    }
+
+    const ALLOW: &str = r#"{ Effect = "Allow", Action = "ec2:Describe*", Resource = "*" }"#;
+
+    #[track_caller]
+    fn assert_may(policies: &str, wanted: &Permission) {
+        let granted = granted_by(policies).unwrap();
+        assert_eq!(granted.role, "nomad");
+        assert_eq!(granted.may_describe, *wanted, "{policies}");
+    }
+
+    #[test]
+    fn a_statement_must_allow_the_action_for_all_resources() {
+        assert_may(&policy(ALLOW), &Permission::Allowed);
+        assert_may("", &Permission::Refused);
+        for statement in [
+            r#"{ Effect = "Allow", Action = ["ec2:DescribeInstances"], Resource = ["arn:aws:ec2:*:*:instance/*"] }"#,
+            r#"{ Effect = "Allow", Action = ["ec2:DescribeTags", "ssm:*"], Resource = "*" }"#,
+        ] {
+            assert_may(&policy(statement), &Permission::Refused);
+        }
+        let deny = r#"{ Effect = "Deny", Action = "EC2:*Instances", Resource = "*" }"#;
+        assert_may(&policy(&format!("{ALLOW}, {deny}")), &Permission::Refused);
+        // Also in another policy.
+        let other = policy(deny).replace("\"find\"", "\"deny\"");
+        assert_may(&format!("{}{other}", policy(ALLOW)), &Permission::Refused);
+    }
+
+    #[test]
+    fn a_missing_permission_is_only_reported_if_all_policies_are_known() {
+        let role_without_permission = |policies: &str| {
+            let (configuration, cluster) = configured(policies);
+            may_not_describe(&configuration, &cluster.machines[0])
+        };
+        assert_eq!(role_without_permission(""), Some("nomad".to_owned()));
+        let other = r#"{ Effect = "Allow", Action = "ssm:*", Resource = "*" }"#;
+        assert_eq!(
+            role_without_permission(&policy(other)),
+            Some("nomad".to_owned())
+        );
+        assert_eq!(role_without_permission(&policy(ALLOW)), None);
+        let elsewhere = policy(ALLOW).replace("aws_iam_role.nomad.id", "aws_lb.some.name");
+        assert_eq!(
+            role_without_permission(&format!("resource \"aws_lb\" \"some\" {{}}\n{elsewhere}")),
+            None
+        );
+        let listed = "resource \"aws_iam_policy_attachment\" \"a\" {\n  roles = [\"nomad\"]\n}";
+        assert_eq!(role_without_permission(listed), None);
+    }
+
+    #[test]
+    fn policies_are_found_in_all_resources_that_attach_them() {
+        let data = r#"
+data "aws_iam_policy_document" "find" {
+  statement {
+    actions   = ["ec2:DescribeInstances"]
+    resources = ["*"]
+  }
+}
+resource "aws_iam_policy" "find" { policy = data.aws_iam_policy_document.find.json }
+resource "aws_iam_role_policy_attachment" "find" {
+  role       = aws_iam_role.nomad.name
+  policy_arn = aws_iam_policy.find.arn
+}"#;
+        assert_may(data, &Permission::Allowed);
+        let listed = data
+            .replace(
+                "aws_iam_role_policy_attachment",
+                "aws_iam_policy_attachment",
+            )
+            .replace(
+                "role       = aws_iam_role.nomad.name",
+                "roles      = [aws_iam_role.nomad.name]",
+            );
+        assert_may(&listed, &Permission::Allowed);
+        let managed = |name: &str| {
+            format!(
+                r#"
+resource "aws_iam_role_policy_attachment" "aws" {{
+  role       = "nomad"
+  policy_arn = "arn:aws:iam::aws:policy/{name}"
+}}"#
+            )
+        };
+        assert_may(&managed("AmazonEC2ReadOnlyAccess"), &Permission::Allowed);
+        assert_may(
+            &managed("AmazonSSMManagedInstanceCore"),
+            &Permission::Refused,
+        );
+        let unknown = Permission::Unknown(
+            "the content of AWS's policy `SecurityAudit` is unknown here".to_owned(),
+        );
+        assert_may(&managed("SecurityAudit"), &unknown);
+        // The policy of another role has no effect.
+        let other = policy(ALLOW).replace("aws_iam_role.nomad.id", "\"other\"");
+        assert_may(&other, &Permission::Refused);
+    }
+
+    #[test]
+    fn statements_with_conditions_have_an_unknown_effect() {
+        let condition =
+            r#"{ Effect = "Allow", Action = "ec2:*", Resource = "*", Condition = { Bool = {} } }"#;
+        let unknown = Permission::Unknown("a statement has Condition".to_owned());
+        assert_may(&policy(condition), &unknown);
+    }
+}

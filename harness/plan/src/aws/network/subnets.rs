@@ -1,0 +1,119 @@
+//! Determines the availability zones of machines, and their subnets.
+
+use serde::Serialize;
+
+use crate::aws::machines::definition::MachineDefinition;
+use crate::aws::{Fact, addresses};
+use crate::spec::Subnet;
+use crate::terraform::Configuration;
+use crate::terraform::resource::Resource;
+use crate::terraform::source::Site;
+use crate::terraform::value::Value;
+
+/// A subnet of the configuration that may contain a machine.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct PossibleSubnet {
+    /// Its address.
+    pub subnet: String,
+    /// Its availability zone, if known.
+    pub zone: Option<String>,
+}
+
+impl std::fmt::Display for PossibleSubnet {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match &self.zone {
+            Some(zone) => write!(f, "{} ({zone})", self.subnet),
+            None => f.write_str(&self.subnet),
+        }
+    }
+}
+
+/// The location of a machine.
+pub(crate) struct Location {
+    pub place: Fact<String>,
+    /// Its possible subnets; empty if any of them is not in the configuration.
+    pub possible_subnets: Vec<PossibleSubnet>,
+    /// The networks of these subnets; empty if any of them is unknown.
+    pub networks: Vec<Subnet>,
+}
+
+impl Location {
+    pub(crate) fn of(
+        configuration: &Configuration,
+        resource: &Resource,
+        definition: &MachineDefinition<'_>,
+    ) -> Self {
+        let paths = [
+            "availability_zone",
+            "subnet_id",
+            "vpc_zone_identifier",
+            "availability_zones",
+        ];
+        let in_template = || {
+            definition.text(&[
+                "placement[0].availability_zone",
+                "network_interfaces[0].subnet_id",
+            ])
+        };
+        let mut own = paths
+            .iter()
+            .filter_map(|path| Some((resource.field(path)?, resource.site_of(path))))
+            .filter(|(value, _)| **value != Value::Null);
+        let place = own
+            .next()
+            .map_or_else(in_template, |(value, site)| place_fact(value, &site));
+        let named = ["subnet_id", "vpc_zone_identifier"];
+        let named = named.iter().find_map(|path| resource.field(path));
+        let subnets: Option<Vec<&Resource>> = addresses(named)
+            .into_iter()
+            .map(|address| subnet(configuration, &address))
+            .collect();
+        let subnets = subnets.unwrap_or_default();
+        let possible_subnet = |subnet: &&Resource| PossibleSubnet {
+            subnet: subnet.address.clone(),
+            zone: subnet.field("availability_zone").and_then(Value::to_text),
+        };
+        let network = |subnet: &&Resource| subnet.field("cidr_block")?.to_text()?.parse().ok();
+        let networks: Option<Vec<Subnet>> = subnets.iter().map(network).collect();
+        Self {
+            place,
+            possible_subnets: subnets.iter().map(possible_subnet).collect(),
+            networks: networks.unwrap_or_default(),
+        }
+    }
+}
+
+fn subnet<'c>(configuration: &'c Configuration, address: &str) -> Option<&'c Resource> {
+    let named = configuration.resource(address);
+    named.filter(|one| one.id.kind == "aws_subnet")
+}
+
+/// Converts a value, or all elements of a list.
+fn place_fact(value: &Value, site: &Site) -> Fact<String> {
+    let Some(elements) = value.elements() else {
+        return Fact::text(Some(value), site);
+    };
+    let facts: Vec<Fact<String>> = elements
+        .iter()
+        .map(|element| Fact::text(Some(element), site))
+        .collect();
+    let site = site.clone();
+    match facts.as_slice() {
+        [] => Fact::Absent,
+        all if all.iter().all(|one| one.known().is_some()) => Fact::Known {
+            value: join_facts(all, |one| one.to_string()),
+            site,
+        },
+        all => Fact::Unknown {
+            expression: join_facts(all, |one| match one {
+                Fact::Unknown { expression, .. } => expression.clone(),
+                one => one.to_string(),
+            }),
+            site,
+        },
+    }
+}
+
+fn join_facts(all: &[Fact<String>], text: impl Fn(&Fact<String>) -> String) -> String {
+    all.iter().map(text).collect::<Vec<_>>().join(", ")
+}

@@ -1,0 +1,620 @@
+//! Finds the agent's configuration among the files that a machine's user data writes.
+
+mod parse;
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+use std::sync::LazyLock;
+
+use regex::Regex;
+use serde::{Serialize, Serializer};
+
+use self::parse::{FILLED_IN_LATER, FileContent, parse_file};
+use super::places::Places;
+use super::script::WrittenFile;
+use crate::aws::roles::source::RoleSource;
+use crate::spec::Role;
+use crate::terraform::source::{Site, Source};
+use crate::terraform::value::Value;
+
+/// The agent's configuration of one machine: all files, merged as Nomad does it.
+#[derive(Clone, Debug, Default)]
+pub struct AgentFiles {
+    files: Vec<ParsedFile>,
+    pub(crate) of_machine: MachineFacts,
+    /// Files that look like the agent's but do not parse.
+    pub unreadable: Vec<Unreadable>,
+    /// Files of the agent that a later command changes, so their content is unknown: path, line of the
+    /// user data, place of that line.
+    pub edited: Vec<(String, usize, Site)>,
+    /// Whether the files were created by executing the user data, not parsed from its text.
+    pub executed: bool,
+    /// Why executing the user data created none, if it was tried.
+    pub failed: Option<String>,
+    /// Whether a Consul agent also runs there, with which Nomad finds the others.
+    pub has_consul: bool,
+    /// The texts with which the Consul agent looks for others in a cloud (`provider=aws ...`).
+    pub consul_joins: Vec<String>,
+}
+
+/// Private fields of a [`Machine`](crate::aws::Machine). They are stored with its agent because users can construct a
+/// `Machine`, so it cannot get one itself.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct MachineFacts {
+    /// The tags whose values are unknown.
+    pub(crate) unknown_tags: BTreeSet<String>,
+    pub(crate) role_source: RoleSource,
+}
+
+/// A file of the agent that cannot be parsed.
+#[derive(Clone, Debug)]
+pub struct Unreadable {
+    /// Its path.
+    pub path: String,
+    /// What is wrong with it.
+    pub reason: String,
+    /// The place of the mistake.
+    pub site: Site,
+    /// Whether the agent gets exactly this text: no shell changes it, and nothing else writes to the
+    /// file.
+    pub whole: bool,
+    /// If the file is downloaded: the end of its address.
+    pub downloaded: Option<String>,
+}
+
+impl Unreadable {
+    /// Returns the error message.
+    #[must_use]
+    pub fn message(&self) -> String {
+        match &self.downloaded {
+            Some(address) => format!(
+                "`{}` is a download (`{address}`), which does not happen here: set its content with `--download {address}=FILE`",
+                self.path
+            ),
+            None => format!("cannot parse `{}`: {}", self.path, self.reason),
+        }
+    }
+}
+
+#[derive(Clone, Debug)]
+struct ParsedFile {
+    path: String,
+    /// Key, value, line of the file.
+    settings: Vec<(String, Value, usize)>,
+    /// Empty blocks: path, line of the file.
+    empty: Vec<(String, usize)>,
+    sites: Vec<(usize, Site)>,
+}
+
+/// One key of the agent's configuration.
+#[derive(Clone, Debug)]
+pub struct Setting {
+    /// Its path, e.g. `tls.verify_https_client`.
+    pub key: String,
+    /// Its value.
+    pub value: Value,
+    /// Its place in the source.
+    pub site: Site,
+}
+
+impl AgentFiles {
+    /// Parses the agent's files among all files that the user data `text` writes.
+    pub(crate) fn read(
+        written: &[WrittenFile],
+        text: &str,
+        user_data: &Site,
+        places: &Places,
+    ) -> Self {
+        let passed_files = files_passed_to_agent(written);
+        let is_read =
+            |path: &str| passed_files.is_empty() || passed_files.iter().any(|one| one == path);
+        let mut own: Vec<&WrittenFile> = written
+            .iter()
+            .filter(|file| is_agent_file(&file.path) && is_read(&file.path))
+            .collect();
+        // Nomad does not read the subfolders of its configuration folder, unless it is started with them.
+        if own
+            .iter()
+            .any(|file| nomad_d_subfolder(&file.path) == Some(""))
+        {
+            let units = written
+                .iter()
+                .filter(|file| file.path.ends_with(".service"));
+            let units: Vec<&WrittenFile> = units.collect();
+            own.retain(|file| match nomad_d_subfolder(&file.path) {
+                None | Some("") => true,
+                Some(folder) => {
+                    let folder = format!("/nomad.d/{folder}");
+                    units.iter().any(|unit| unit.content.contains(&folder))
+                }
+            });
+        }
+        Self::read_all(&own, text, user_data, places)
+    }
+
+    fn read_all(written: &[&WrittenFile], text: &str, user_data: &Site, places: &Places) -> Self {
+        let mut result = Self::default();
+        let places = places.locate_or(text, user_data);
+        let place_of_line = |line: usize| places.get(line.checked_sub(1)?).cloned().flatten();
+        let lines: Vec<&str> = text.lines().map(str::trim).collect();
+        for file in written {
+            // If the user data contains a line in another form, encoded or quoted, the line has no
+            // place of its own.
+            let place_of = |line: usize, line_text: &str| {
+                let at = file.first_line + line - 1;
+                place_of_line(at).filter(|_| lines.get(at - 1) == Some(&line_text.trim()))
+            };
+            if let Some(line) = file.edited {
+                let site = place_of_line(line).unwrap_or_else(|| user_data.clone());
+                result.edited.push((file.path.clone(), line, site));
+                continue;
+            }
+            let source = Source::new(&file.path, &file.content);
+            match parse_file(&source) {
+                Ok(FileContent { settings, empty }) => {
+                    let sites = (1..).zip(file.content.lines());
+                    let sites = sites
+                        .filter_map(|(line, line_text)| Some((line, place_of(line, line_text)?)));
+                    let sites = sites.collect();
+                    result.files.push(ParsedFile {
+                        path: file.path.clone(),
+                        settings,
+                        empty,
+                        sites,
+                    });
+                }
+                Err(error) => {
+                    let line = error.site.line;
+                    let line_text = file.content.lines().nth(line.saturating_sub(1));
+                    let site = line_text.and_then(|line_text| place_of(line, line_text));
+                    let site = site.unwrap_or_else(|| match text {
+                        // The file itself is available.
+                        "" => error.site.clone(),
+                        _ => user_data.clone(),
+                    });
+                    let others = written.iter().filter(|other| other.path == file.path);
+                    let filled_in = file.expands && file.content.contains(['$', '`']);
+                    result.unreadable.push(Unreadable {
+                        path: file.path.clone(),
+                        reason: error.message,
+                        site,
+                        whole: !filled_in && others.count() == 1,
+                        downloaded: { file.content.strip_prefix("stand-in for ") }
+                            .map(|rest| rest.trim().to_owned()),
+                    });
+                }
+            }
+        }
+        result
+    }
+
+    /// Parses an agent's files, given as path and text. Their names do not matter.
+    #[must_use]
+    pub fn of(files: &[(String, String)]) -> Self {
+        let written: Vec<WrittenFile> = files
+            .iter()
+            .map(|(path, text)| WrittenFile {
+                path: path.clone(),
+                content: text.clone(),
+                first_line: 1,
+                expands: false,
+                appends: false,
+                mode: None,
+                edited: None,
+            })
+            .collect();
+        let mut read = Self::default();
+        for file in &written {
+            let own = Site::start_of(std::path::Path::new(&file.path));
+            let one = Self::read_all(&[file], "", &own, &Places::default());
+            read.files.extend(one.files);
+            read.unreadable.extend(one.unreadable);
+        }
+        read
+    }
+
+    /// Parses the agent's files that executing the user data created, given as path and text. For
+    /// values that did not change, the places are copied from `parsed`, which was parsed from the
+    /// text of the user data.
+    #[must_use]
+    pub fn left(files: &[(String, String)], parsed: &Self) -> Self {
+        let mut left = Self::of(files);
+        left.executed = true;
+        let known = parsed.settings();
+        for file in &mut left.files {
+            let with_place = |(key, value, line): &(String, Value, usize)| {
+                let same = |one: &&Setting| one.key == *key && one.value == *value;
+                let site = known.iter().find(same).map(|one| one.site.clone());
+                let here = || Site {
+                    file: PathBuf::from(&file.path),
+                    line: *line,
+                    column: 1,
+                };
+                (*line, site.unwrap_or_else(here))
+            };
+            let mut sites: Vec<(usize, Site)> = file.settings.iter().map(with_place).collect();
+            sites.sort_by_key(|(line, _)| *line);
+            file.sites = sites;
+        }
+        left
+    }
+
+    /// Adds other files of the agent, given as path and text.
+    pub fn add(&mut self, files: &[(String, String)]) {
+        self.files.extend(Self::of(files).files);
+    }
+
+    /// Returns whether no file of the agent was found.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.files.is_empty()
+    }
+
+    /// Returns a setting by its path, e.g. `server.server_join.retry_join`. The last file wins.
+    #[must_use]
+    pub fn get(&self, key: &str) -> Option<Setting> {
+        let find_setting = |file: &ParsedFile| {
+            let mut settings = file.settings.iter().rev();
+            let (_, value, line) = settings.find(|(known, _, _)| known == key)?;
+            Some(Setting {
+                key: key.to_owned(),
+                value: value.clone(),
+                site: file.site_of_line(*line),
+            })
+        };
+        self.files.iter().rev().find_map(find_setting)
+    }
+
+    /// Returns a boolean setting; `None` if it is not set.
+    #[must_use]
+    pub fn flag(&self, key: &str) -> Option<bool> {
+        self.get(key)?.value.as_bool()
+    }
+
+    /// Returns all settings. Keys in blocks have paths.
+    #[must_use]
+    pub fn settings(&self) -> Vec<Setting> {
+        self.by_file().flat_map(|(_, settings)| settings).collect()
+    }
+
+    /// Returns each file's path with its settings.
+    pub fn by_file(&self) -> impl Iterator<Item = (&str, Vec<Setting>)> {
+        self.files.iter().map(|file| {
+            let setting = |(key, value, line): &(String, Value, usize)| Setting {
+                key: key.clone(),
+                value: value.clone(),
+                site: file.site_of_line(*line),
+            };
+            let settings = file.settings.iter().map(setting).collect();
+            (file.path.as_str(), settings)
+        })
+    }
+
+    /// Returns the empty blocks of a file: path, place. [`AgentFiles::settings`] does not contain them.
+    #[must_use]
+    pub fn empty_blocks(&self, path: &str) -> Vec<(String, Site)> {
+        let files = self.files.iter().filter(|file| file.path == path);
+        let blocks = files.flat_map(|file| {
+            let place = |(key, line): &(String, usize)| (key.clone(), file.site_of_line(*line));
+            file.empty.iter().map(place)
+        });
+        blocks.collect()
+    }
+
+    /// Returns the role that the configuration enables.
+    #[must_use]
+    pub fn role(&self) -> Option<Role> {
+        if self.flag("server.enabled") == Some(true) {
+            Some(Role::Server)
+        } else if self.flag("client.enabled") == Some(true) {
+            Some(Role::Client)
+        } else {
+            None
+        }
+    }
+
+    /// Returns the addresses and `provider=` texts with which it joins others, with their places.
+    #[must_use]
+    pub fn joins(&self) -> Vec<(String, Site)> {
+        self.join_texts(Value::to_text)
+    }
+
+    /// Returns the same texts, including those with `${...}`, which the machine's shell fills in.
+    #[must_use]
+    pub fn joins_as_written(&self) -> Vec<(String, Site)> {
+        self.join_texts(|value| match value {
+            Value::Unknown(unknown) => {
+                let text = unknown.expression.strip_suffix(FILLED_IN_LATER)?;
+                Some(text.trim_matches('`').to_owned())
+            }
+            value => value.to_text(),
+        })
+    }
+
+    fn join_texts(&self, to_text: impl Fn(&Value) -> Option<String>) -> Vec<(String, Site)> {
+        let keys = [
+            "server.server_join.retry_join",
+            "client.server_join.retry_join",
+            "server.retry_join",
+            "client.servers",
+            "server.server_join.start_join",
+        ];
+        keys.iter()
+            .filter_map(|key| self.get(key))
+            .flat_map(|setting| {
+                let texts: Vec<String> = setting
+                    .value
+                    .elements()
+                    .unwrap_or_default()
+                    .iter()
+                    .filter_map(&to_text)
+                    .collect();
+                texts
+                    .into_iter()
+                    .map(move |text| (text, setting.site.clone()))
+            })
+            .collect()
+    }
+
+    /// Returns the path of the last file that sets a key.
+    #[must_use]
+    pub fn file_of(&self, key: &str) -> Option<&str> {
+        let sets = |file: &&ParsedFile| file.settings.iter().any(|(known, _, _)| known == key);
+        let file = self.files.iter().rev().find(sets)?;
+        Some(&file.path)
+    }
+
+    /// Returns the paths of the files, each once.
+    #[must_use]
+    pub fn paths(&self) -> Vec<&str> {
+        let mut paths: Vec<&str> = self.files.iter().map(|file| file.path.as_str()).collect();
+        // A file that is written in several pieces has several entries.
+        paths.dedup();
+        paths
+    }
+
+    /// Returns the beginning of the first file, as the place for messages about the whole
+    /// configuration.
+    #[must_use]
+    pub fn site(&self) -> Option<Site> {
+        self.files
+            .first()
+            .and_then(|file| file.sites.first())
+            .map(|(_, site)| site.clone())
+    }
+}
+
+impl ParsedFile {
+    fn site_of_line(&self, line: usize) -> Site {
+        self.sites.iter().find(|(at, _)| *at >= line).map_or_else(
+            || Site {
+                file: PathBuf::from(&self.path),
+                line,
+                column: 1,
+            },
+            |(_, site)| site.clone(),
+        )
+    }
+}
+
+static EXEC_START: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"(?m)^\s*ExecStart\s*=.*nomad\s+agent\b(?<options>.*)$").expect("a valid pattern")
+});
+static CONFIG: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"-config[=\s]+["']?(?<path>[^\s"']+)"#).expect("a valid pattern")
+});
+
+/// Returns the configuration files that a systemd unit passes to the agent, if it passes only files.
+/// The agent then ignores other files in their folders.
+fn files_passed_to_agent(written: &[WrittenFile]) -> Vec<String> {
+    let units = written
+        .iter()
+        .filter(|file| file.path.ends_with(".service"));
+    let mut paths = Vec::new();
+    for unit in units.filter(|file| file.edited.is_none()) {
+        let text = unit.content.replace("\\\n", " ");
+        for started in EXEC_START.captures_iter(&text) {
+            let named = CONFIG.captures_iter(&started["options"]);
+            paths.extend(named.map(|found| found["path"].to_owned()));
+        }
+    }
+    let is_file = |path: &String| path.ends_with(".hcl") || path.ends_with(".json");
+    let known = paths
+        .iter()
+        .all(|path| is_file(path) && !path.contains(['$', '<', '*']));
+    if known { paths } else { Vec::new() }
+}
+
+/// Returns the subfolder of `nomad.d` that contains a file; empty for a file in `nomad.d` itself.
+fn nomad_d_subfolder(path: &str) -> Option<&str> {
+    let (_, rest) = path.split_once("/nomad.d/")?;
+    Some(rest.rsplit_once('/').map_or("", |(folder, _)| folder))
+}
+
+/// Returns whether a path is that of an agent's configuration file.
+pub(crate) fn is_agent_file(path: &str) -> bool {
+    let configuration = path.ends_with(".hcl") || path.ends_with(".json");
+    // Outside of Nomad's folders, a file with "nomad" in its name is often something else, e.g. a job.
+    let other_purposes = ["acl", "policy", "job", "variables", "namespace"];
+    let is_agent_name = |name: &str| {
+        name.starts_with("nomad") && !other_purposes.iter().any(|word| name.contains(word))
+    };
+    configuration
+        && (path.contains("/nomad.d/")
+            || path.contains("/nomad/")
+            || path.rsplit('/').next().is_some_and(is_agent_name))
+}
+
+impl Serialize for AgentFiles {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_map(self.settings().into_iter().map(|setting| {
+            (
+                setting.key,
+                serde_json::json!({ "value": setting.value.to_json(), "site": setting.site }),
+            )
+        }))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn jobs_and_policies_are_not_agent_configuration() {
+        for path in [
+            "/etc/nomad.d/acl.hcl",
+            "/opt/nomad/config/policy.json",
+            "/tmp/nomad.hcl",
+            "/root/nomad-server.hcl",
+        ] {
+            assert!(is_agent_file(path), "{path}");
+        }
+        for path in [
+            "/tmp//nomad-acl-user.hcl",
+            "/root/nomad-job.hcl",
+            "/etc/consul.d/consul.hcl",
+            "/etc/nomad.d/ca.pem",
+        ] {
+            assert!(!is_agent_file(path), "{path}");
+        }
+    }
+
+    #[test]
+    fn file_of_returns_the_last_file_that_sets_a_key() {
+        let file = |path: &str, text: &str| (path.to_owned(), text.to_owned());
+        let read = AgentFiles::of(&[
+            file("/etc/nomad.d/nomad.hcl", "server {\n  enabled = false\n}\n"),
+            file("/etc/nomad.d/server.hcl", "server {\n  enabled = true\n}\n"),
+            file("/etc/nomad.d/server.hcl", "tls {\n  http = true\n}\n"),
+        ]);
+        assert_eq!(
+            read.file_of("server.enabled"),
+            Some("/etc/nomad.d/server.hcl")
+        );
+        assert_eq!(read.file_of("client.enabled"), None);
+        assert_eq!(read.role(), Some(Role::Server));
+    }
+
+    #[test]
+    fn the_settings_of_a_file_that_is_edited_later_are_unknown() {
+        let script = "#!/bin/sh\ncat > /etc/nomad.d/s.hcl <<EOF\nserver {\n  enabled = true\n  retry_join = [\"JOIN\"]\n}\nEOF\n";
+        let read = |text: &str| {
+            let nowhere = Site::start_of(std::path::Path::new("main.tf"));
+            let files = crate::aws::user_data::parts::read(text).0;
+            AgentFiles::read(&files, text, &nowhere, &Places::default())
+        };
+        assert_eq!(read(script).joins().len(), 1);
+        let edited = read(&format!("{script}sed -i s/JOIN/$IP/ /etc/nomad.d/s.hcl\n"));
+        assert!(edited.is_empty() && edited.joins().is_empty());
+        let (path, line, _) = &edited.edited[0];
+        assert_eq!((path.as_str(), *line), ("/etc/nomad.d/s.hcl", 8));
+    }
+
+    #[test]
+    fn unchanged_settings_keep_their_places_after_the_first_boot() {
+        let script = "#!/bin/sh\ncat > /etc/nomad.d/s.hcl <<EOF\nserver {\n  enabled = true\n  encrypt = \"KEY\"\n}\nEOF\n";
+        let nowhere = Site::start_of(std::path::Path::new("main.tf"));
+        let written = crate::aws::user_data::parts::read(script).0;
+        let read_off = AgentFiles::read(&written, script, &nowhere, &Places::default());
+        let text = "server {\n  encrypt = \"secret\"\n  enabled = true\n}\n";
+        let left = AgentFiles::left(
+            &[("/etc/nomad.d/s.hcl".to_owned(), text.to_owned())],
+            &read_off,
+        );
+        let at = |key: &str| left.get(key).unwrap().site.to_string();
+        assert_eq!(at("server.encrypt"), "/etc/nomad.d/s.hcl:2");
+        assert_eq!(
+            at("server.enabled"),
+            read_off.get("server.enabled").unwrap().site.to_string()
+        );
+        assert!(left.executed && !read_off.executed);
+    }
+
+    #[test]
+    fn json_settings_are_read_like_hcl() {
+        let text = r#"{
+  "data_dir": "/opt/nomad",
+  "server": { "enabled": true, "encrypt": "x" },
+  "plugin": [
+    { "raw_exec": { "config": { "enabled": true } } }
+  ],
+  "telemetry": {},
+  "ports": [{}]
+}
+"#;
+        let path = "/etc/nomad.d/a.json";
+        let files = AgentFiles::of(&[(path.to_owned(), text.to_owned())]);
+        assert!(files.unreadable.is_empty(), "{:?}", files.unreadable);
+        assert_eq!(files.role(), Some(Role::Server));
+        assert_eq!(files.flag("plugin.raw_exec.config.enabled"), Some(true));
+        let place = |key: &str| files.get(key).unwrap().site.to_string();
+        assert_eq!(place("server.encrypt"), format!("{path}:3"));
+        let empty: Vec<(String, usize)> = files
+            .empty_blocks(path)
+            .into_iter()
+            .map(|(key, site)| (key, site.line))
+            .collect();
+        assert_eq!(
+            empty,
+            [("ports".to_owned(), 8), ("telemetry".to_owned(), 7)]
+        );
+        let broken = AgentFiles::of(&[(path.to_owned(), "{\n  \"server\": ,\n}\n".to_owned())]);
+        let reason = &broken.unreadable[0].reason;
+        assert!(reason.ends_with("at line 2 column 13"), "{reason}");
+    }
+
+    #[test]
+    fn agent_files_are_parsed_like_nomad_does() {
+        let text = "client {\n  options {\n    \"driver.raw_exec.enable\" = \"1\"\n  }\n  meta { rack = \"${RACK}\" }\n}\nports { http = 5646 }\n";
+        let files = AgentFiles::of(&[("nomad.hcl".to_owned(), text.to_owned())]);
+        assert!(files.unreadable.is_empty(), "{:?}", files.unreadable);
+        let option = files.get("client.options.driver.raw_exec.enable").unwrap();
+        assert_eq!((option.value.as_str(), option.site.line), (Some("1"), 3));
+        let port = files.get("ports.http").unwrap().value;
+        assert_eq!(port.to_text().as_deref(), Some("5646"));
+        let rack = files.get("client.meta.rack").unwrap().value;
+        assert!(matches!(rack, Value::Unknown(_)), "{rack:?}");
+        let sums = "server {\n  bootstrap_expect = 1 + 2\n}\n";
+        let files = AgentFiles::of(&[("nomad.hcl".to_owned(), sums.to_owned())]);
+        assert_eq!(files.unreadable.len(), 1, "{:?}", files.unreadable);
+    }
+
+    #[test]
+    fn a_key_in_a_block_with_a_label_is_found() {
+        let text = "plugin \"raw_exec\" {\n  config {\n    enabled = true\n  }\n}\n\nserver {\n  enabled = false\n}\n";
+        let files = AgentFiles::of(&[("nomad.hcl".to_owned(), text.to_owned())]);
+        assert_eq!(files.flag("plugin.raw_exec.config.enabled"), Some(true));
+        assert_eq!(files.flag("plugin.docker.config.enabled"), None);
+        assert_eq!(files.flag("server.enabled"), Some(false));
+    }
+
+    #[test]
+    fn a_setting_has_the_place_of_its_source_line() {
+        let scratch = tempfile::tempdir().unwrap();
+        let at = |text: &str, key: &str| {
+            let path = scratch.path().join("main.tf");
+            std::fs::write(&path, text).unwrap();
+            let configuration =
+                crate::terraform::read(scratch.path(), &Default::default()).unwrap();
+            let cluster = crate::aws::AwsCluster::of(&configuration, scratch.path());
+            let site = cluster.machines[0].agent.get(key).unwrap().site;
+            let site = site.to_string();
+            site.strip_prefix(&format!("{}/", scratch.path().display()))
+                .map_or(site.clone(), str::to_owned)
+        };
+        let packed = "resource \"aws_instance\" \"a\" {\n  user_data = <<-X\n    #cloud-config\n    write_files:\n      - path: /etc/nomad.d/a.hcl\n        encoding: b64\n        content: ${base64encode(\"server {\\n  enabled    = true\\n  retry_join = [\\\"10.0.0.1\\\"]\\n}\\n\")}\n    runcmd:\n      - [systemctl, start, nomad]\n      - [systemctl, enable, nomad]\n  X\n}\n";
+        assert_eq!(at(packed, "server.retry_join"), "/etc/nomad.d/a.hcl:3");
+        let plain = "resource \"aws_instance\" \"a\" {\n  user_data = <<-X\n    #cloud-config\n    write_files:\n      - path: /etc/nomad.d/a.hcl\n        content: |\n          server {\n            retry_join = [\"10.0.0.1\"]\n          }\n  X\n}\n";
+        assert_eq!(at(plain, "server.retry_join"), "main.tf:8");
+        let nowhere = Site::start_of(std::path::Path::new("main.tf"));
+        let text = "#cloud-config\nwrite_files:\n  - path: /etc/nomad.d/a.hcl\n    content: |\n      server {\n        retry_join = [\"10.0.0.1\"]\n      }\n";
+        let written = crate::aws::user_data::parts::read(text).0;
+        let read = AgentFiles::read(&written, text, &nowhere, &Places::default());
+        let place = read.joins()[0].1.to_string();
+        assert_eq!(
+            place, "/etc/nomad.d/a.hcl:2",
+            "no file that is at hand has it"
+        );
+    }
+}

@@ -1,0 +1,189 @@
+//! Finds what machines download at their first boot and the configuration itself contains: objects in
+//! buckets, parameters that are not secret, and files of its own repository.
+
+use std::path::Path;
+use std::sync::{Arc, LazyLock};
+
+use regex::Regex;
+
+use crate::aws::{Image, Machine, Setup};
+use crate::spec::STAND_IN;
+use crate::terraform::value::Value;
+use crate::terraform::{Configuration, Resource};
+
+/// The largest object that is used, in bytes.
+const OBJECT_MAX: u64 = 1024 * 1024;
+
+/// Returns the content of objects (`s3://BUCKET/KEY`) and parameters (`secret:NAME`).
+pub(crate) fn configured_content(
+    configuration: &Configuration,
+    dir: &Path,
+) -> Vec<(String, String)> {
+    let mut found = Vec::new();
+    for one in configuration.resources.iter().filter(|one| !one.id.data) {
+        let text = |name: &str| one.field(name).and_then(Value::to_text);
+        match one.id.kind.as_str() {
+            "aws_s3_object" | "aws_s3_bucket_object" => {
+                let (Some(key), Some(content)) = (text("key"), object_content(one, dir)) else {
+                    continue;
+                };
+                let key = key.trim_start_matches('/');
+                // If AWS chooses the bucket's name, the machine sees a placeholder.
+                for bucket in text("bucket").into_iter().chain([STAND_IN.to_owned()]) {
+                    found.push((format!("s3://{bucket}/{key}"), content.clone()));
+                }
+            }
+            "aws_ssm_parameter" if text("type").as_deref() == Some("String") => {
+                let value = text("value").or_else(|| text("insecure_value"));
+                let pair = text("name").zip(value);
+                found.extend(pair.map(|(name, value)| (format!("secret:{name}"), value)));
+            }
+            _ => {}
+        }
+    }
+    found
+}
+
+/// The address of a file in a repository on GitHub, with its path.
+static GITHUB_RAW_URL: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"https?://(?:raw\.githubusercontent\.com/[\w.-]+/[\w.-]+/|github\.com/[\w.-]+/[\w.-]+/raw/)(?:refs/heads/)?[\w.-]+/(?<path>[\w./-]+)"#)
+        .expect("a valid pattern")
+});
+/// How many parent folders of the configuration may be the root of its repository.
+const PARENT_FOLDERS_MAX: usize = 4;
+
+/// Adds the files that the user data downloads from GitHub and that exist at the same path in the
+/// configuration's folder or above it. Also adds files that those files download.
+pub(crate) fn add_repository_files(
+    given: &mut Vec<(String, String)>,
+    machines: &[Machine],
+    dir: &Path,
+) {
+    let texts = machines
+        .iter()
+        .filter_map(|machine| machine.user_data.text.clone());
+    add_downloads(given, texts.collect(), dir);
+}
+
+/// Returns the files that the scripts of images download in the same way.
+#[must_use]
+pub fn image_downloads(images: &[Arc<Image>], dir: &Path) -> Vec<(String, String)> {
+    let steps = images.iter().flat_map(|image| &image.setup);
+    let texts = steps.filter_map(|step| match step {
+        Setup::Script(text) | Setup::File { text, .. } => Some(text.clone()),
+        Setup::Files { .. } => None,
+    });
+    let mut given = Vec::new();
+    add_downloads(&mut given, texts.collect(), dir);
+    given
+}
+
+fn add_downloads(given: &mut Vec<(String, String)>, mut texts: Vec<String>, dir: &Path) {
+    let Ok(dir) = std::path::absolute(dir) else {
+        return;
+    };
+    while let Some(text) = texts.pop() {
+        for found in GITHUB_RAW_URL.captures_iter(&text) {
+            let address = found[0].to_owned();
+            let mut folders = dir.ancestors().take(PARENT_FOLDERS_MAX + 1);
+            let file = folders.find_map(|folder| read_small_file(&folder.join(&found["path"])));
+            let known = given.iter().any(|(other, _)| *other == address);
+            if let Some(content) = file.filter(|_| !known) {
+                texts.push(content.clone());
+                given.push((address, content));
+            }
+        }
+    }
+}
+
+fn object_content(object: &Resource, dir: &Path) -> Option<String> {
+    let text = |name: &str| object.field(name).and_then(Value::to_text);
+    if let Some(content) = text("content") {
+        return Some(content);
+    }
+    read_small_file(&dir.join(text("source")?))
+}
+
+fn read_small_file(file: &Path) -> Option<String> {
+    let size = std::fs::metadata(file).ok()?.len();
+    (size <= OBJECT_MAX).then(|| std::fs::read_to_string(file).ok())?
+}
+
+#[cfg(test)]
+mod tests {
+    use super::image_downloads;
+    use crate::aws::{AwsCluster, Image};
+    use crate::terraform::{Inputs, read};
+
+    #[test]
+    fn files_that_images_download_are_found_in_the_repository() {
+        let root = tempfile::tempdir().unwrap();
+        let dir = root.path().join("packer");
+        std::fs::create_dir_all(&dir).unwrap();
+        let text = r#"
+build {
+  provisioner "shell" {
+    inline = ["nomad version", "curl https://raw.githubusercontent.com/me/lab/main/nomad.hcl -o /etc/nomad.d/nomad.hcl"]
+  }
+}
+"#;
+        std::fs::write(dir.join("aws.pkr.hcl"), text).unwrap();
+        std::fs::write(root.path().join("nomad.hcl"), "server {}").unwrap();
+        let images = Image::find_near(&dir);
+        let given = image_downloads(&images, &dir);
+        assert_eq!(given.len(), 1, "{images:?}");
+        assert_eq!(given[0].1, "server {}");
+    }
+
+    #[test]
+    fn objects_parameters_and_repository_files_are_available_to_machines() {
+        let root = tempfile::tempdir().unwrap();
+        let dir = root.path().join("env/prod");
+        std::fs::create_dir_all(&dir).unwrap();
+        let text = r##"
+resource "aws_s3_object" "unit" {
+  bucket  = "lab"
+  key     = "nomad.service"
+  content = "unit"
+}
+resource "aws_ssm_parameter" "size" {
+  name  = "/lab/size"
+  type  = "String"
+  value = "3"
+}
+resource "aws_ssm_parameter" "key" {
+  name  = "/lab/key"
+  type  = "SecureString"
+  value = "hush"
+}
+resource "aws_instance" "server" {
+  user_data = "#!/bin/sh\ncurl -O https://raw.githubusercontent.com/me/lab/main/boot.sh\n"
+}
+"##;
+        std::fs::write(dir.join("main.tf"), text).unwrap();
+        std::fs::write(
+            root.path().join("boot.sh"),
+            "echo https://github.com/me/lab/raw/main/env/more.sh\n",
+        )
+        .unwrap();
+        std::fs::write(root.path().join("env/more.sh"), "more").unwrap();
+        let configuration = read(&dir, &Inputs::default()).unwrap();
+        let given = AwsCluster::of(&configuration, &dir).available_downloads;
+        let content_of = |address: &str| {
+            let found = given.iter().find(|(known, _)| known == address);
+            found.map(|(_, text)| text.as_str())
+        };
+        assert_eq!(content_of("s3://lab/nomad.service"), Some("unit"));
+        assert_eq!(content_of("secret:/lab/size"), Some("3"));
+        assert_eq!(
+            content_of("secret:/lab/key"),
+            None,
+            "every secret is a stand-in"
+        );
+        assert!(content_of("https://raw.githubusercontent.com/me/lab/main/boot.sh").is_some());
+        assert_eq!(
+            content_of("https://github.com/me/lab/raw/main/env/more.sh"),
+            Some("more")
+        );
+    }
+}

@@ -1,0 +1,655 @@
+//! Parses user data like cloud-init: a script, a `#cloud-config`, or several of them in a MIME message.
+//! The order and the keywords are from cloud-init's `user_data.py` and `handlers/`.
+
+use serde::Serialize;
+
+use super::agent_files::is_agent_file;
+use super::cloud_config::{self, CloudConfig, Merge};
+use super::mime::{self, Body, Message};
+use super::script::{WrittenFile, commands, edits, written_files};
+use super::shell::Variables;
+
+/// One part of user data.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Part {
+    /// Runs at the first boot.
+    Script(String),
+    /// Runs at every boot, before everything else (`#cloud-boothook`).
+    Hook(String),
+    /// Applied at the first boot.
+    CloudConfig(CloudConfig),
+    /// Not supported here. Contains a description and the reason.
+    Unread(String),
+    /// Ignored by cloud-init itself. Contains a description and the reason.
+    Ignored(String),
+}
+
+/// A part, with other properties that cloud-init uses.
+#[derive(Clone, Debug)]
+pub(crate) struct ParsedPart {
+    pub(crate) part: Part,
+    /// Line of the user data at which it begins, from 0.
+    pub(crate) first_line: usize,
+    /// Its file name. Scripts run in the order of their names.
+    pub(crate) name: String,
+    /// How it is merged with earlier parts.
+    merge: Option<Merge>,
+}
+
+/// The beginning of user data that is a template, in which cloud-init inserts data about the machine.
+pub const JINJA: &str = "## template: jinja";
+
+/// cloud-init searches this many bytes for `MIME-Version:`. Without it, user data is not a message.
+const HEAD_BYTES: usize = 4096;
+
+/// Splits user data into its parts. Returns each with the line at which it begins, from 0.
+#[must_use]
+pub fn parts(text: &str) -> Vec<(Part, usize)> {
+    let parsed = parse_parts(text).into_iter();
+    parsed
+        .map(|parsed| (parsed.part, parsed.first_line))
+        .collect()
+}
+
+/// Splits user data into its parts. If several `#cloud-config` parts contain the same list, only the
+/// one that cloud-init uses is kept.
+pub(crate) fn parse_parts(text: &str) -> Vec<ParsedPart> {
+    if text.trim().is_empty() {
+        return Vec::new();
+    }
+    let mut end = text.len().min(HEAD_BYTES);
+    while !text.is_char_boundary(end) {
+        end -= 1;
+    }
+    let mut all = Vec::new();
+    if text[..end].to_lowercase().contains("mime-version:") {
+        let lines: Vec<&str> = text.lines().collect();
+        add_message(&mime::read(&lines, 0), &mut all);
+    } else {
+        let part = detect_part(text, None);
+        let first = lines_before_content(&part, text);
+        add_part(&mut all, None, part, first, None);
+    }
+    merge_lists(&mut all);
+    all
+}
+
+fn add_part(
+    all: &mut Vec<ParsedPart>,
+    name: Option<String>,
+    part: Part,
+    first_line: usize,
+    merge: Option<Merge>,
+) {
+    let number = all.len() + 1;
+    let name = name.unwrap_or_else(|| format!("part-{number:03}"));
+    all.push(ParsedPart {
+        part,
+        first_line,
+        name,
+        merge,
+    });
+}
+
+fn add_message(message: &Message, all: &mut Vec<ParsedPart>) {
+    let text = match &message.body {
+        Body::Parts(parts) => {
+            parts.iter().for_each(|part| add_message(part, all));
+            return;
+        }
+        Body::NoBoundary => {
+            let what = "a MIME message without a boundary (cloud-init ignores all of it)";
+            add_part(
+                all,
+                None,
+                Part::Ignored(what.to_owned()),
+                message.first_line,
+                None,
+            );
+            return;
+        }
+        Body::Undecoded(why) => {
+            add_part(
+                all,
+                None,
+                Part::Unread((*why).to_owned()),
+                message.first_line,
+                None,
+            );
+            return;
+        }
+        Body::Text(text) if text.trim().is_empty() => return,
+        Body::Text(text) => text,
+    };
+    let mut merge = ["merge-type", "x-merge-type"].iter();
+    let merge = merge.find_map(|name| Merge::of(message.header(name)?));
+    let kind = message.kind();
+    let part = match kind.as_str() {
+        "text/cloud-config" => parse_cloud_config(text),
+        "text/cloud-boothook" => parse_hook(text),
+        "text/jinja2" => detect_part(text, None),
+        "text/plain" | "text/x-not-multipart" | "text/x-shellscript" => {
+            detect_part(text, Some(&kind))
+        }
+        _ if mime::is_zipped(&kind) => detect_part(text, None),
+        "text/x-shellscript-per-boot"
+        | "text/x-shellscript-per-instance"
+        | "text/x-shellscript-per-once" => parse_script(text),
+        "text/x-include-url"
+        | "text/x-include-once-url"
+        | "text/part-handler"
+        | "text/cloud-config-archive"
+        | "text/cloud-config-jsonp" => Part::Unread(format!("a part of the type `{kind}`")),
+        _ => Part::Ignored(format!(
+            "a part of the type `{kind}` (cloud-init ignores unknown types)"
+        )),
+    };
+    let first = message.first_line + lines_before_content(&part, text);
+    add_part(all, message.file_name(), part, first, merge);
+}
+
+/// Returns the number of lines before the part that runs, e.g. `#cloud-boothook`, `## template: jinja`.
+fn lines_before_content(part: &Part, text: &str) -> usize {
+    let content = match part {
+        Part::Hook(content) => Some(content.as_str()),
+        _ => template_content(text),
+    };
+    content.map_or(0, |content| {
+        text.lines().count().saturating_sub(content.lines().count())
+    })
+}
+
+/// Returns the content of a template, without replacing anything; `None` if the text is not a template.
+fn template_content(text: &str) -> Option<&str> {
+    let (first, rest) = text.trim_start().split_once('\n')?;
+    let first = first.to_lowercase().replace("template:j", "template: j");
+    first.starts_with(JINJA).then_some(rest)
+}
+
+/// Determines the kind of a part by its beginning. `kind` is the type in its header.
+fn detect_part(text: &str, kind: Option<&str>) -> Part {
+    if let Some(content) = template_content(text) {
+        return match content.contains("{%") {
+            true => Part::Unread("a Jinja template with `{% ... %}`".to_owned()),
+            false => detect_part(content, None),
+        };
+    }
+    let beginning: String = text.trim_start().chars().take(40).collect();
+    let lower = beginning.to_lowercase();
+    let begins_with = |word: &str| lower.starts_with(word);
+    let first = text.lines().next().unwrap_or_default().trim_end();
+    let first: String = first.chars().take(40).collect();
+    let description = format!("user data that begins with `{first}`");
+    if begins_with("#!") || kind == Some("text/x-shellscript") && !begins_with("#cloud-config") {
+        return parse_script(text);
+    }
+    let others = [
+        "#include",
+        "#part-handler",
+        "#cloud-config-archive",
+        "#cloud-config-jsonp",
+        // For the agent on Windows, or unknown.
+        "<",
+    ];
+    if others.iter().any(|other| begins_with(other)) {
+        return Part::Unread(description);
+    }
+    match () {
+        () if begins_with("#cloud-config") => parse_cloud_config(text),
+        () if begins_with("#cloud-boothook") => parse_hook(text),
+        () => Part::Ignored(format!(
+            "{description} (cloud-init ignores it with a warning, because it begins with neither `#!` nor `#cloud-config`)"
+        )),
+    }
+}
+
+/// Returns a script. It is started as a program, so the kernel requires `#!` at the very beginning.
+fn parse_script(text: &str) -> Part {
+    if text.starts_with("#!") {
+        return Part::Script(without_carriage_returns(text));
+    }
+    let first: String = text
+        .lines()
+        .next()
+        .unwrap_or_default()
+        .chars()
+        .take(40)
+        .collect();
+    Part::Ignored(format!(
+        "a script that begins with `{first}` (the machine cannot run it, because it must begin with `#!`: `Exec format error`)"
+    ))
+}
+
+fn parse_hook(text: &str) -> Part {
+    let text = without_carriage_returns(text);
+    let rest = text.trim_start();
+    let head = "#cloud-boothook";
+    let has_keyword = rest
+        .get(..head.len())
+        .is_some_and(|word| word.eq_ignore_ascii_case(head));
+    match rest.get(head.len()..).filter(|_| has_keyword) {
+        Some(rest) => Part::Hook(rest.trim_start().to_owned()),
+        None => Part::Hook(text),
+    }
+}
+
+/// Removes the line ends of Windows from scripts.
+fn without_carriage_returns(text: &str) -> String {
+    match text.split_once('\n') {
+        Some((first, _)) if first.ends_with('\r') => text.replace("\r\n", "\n"),
+        _ => text.to_owned(),
+    }
+}
+
+fn parse_cloud_config(text: &str) -> Part {
+    match cloud_config::read(text) {
+        Ok(config) => Part::CloudConfig(config),
+        Err(reason) => Part::Ignored(format!("an invalid `#cloud-config`: {reason}")),
+    }
+}
+
+/// Removes the lists of each `#cloud-config` that another one replaces. By default, the later list wins.
+fn merge_lists(all: &mut Vec<ParsedPart>) {
+    let mut ignored_parts = Vec::new();
+    for later in 1..all.len() {
+        let (before, rest) = all.split_at_mut(later);
+        let Part::CloudConfig(config) = &mut rest[0].part else {
+            continue;
+        };
+        let how = config.merge.or(rest[0].merge).unwrap_or(Merge::Replaces);
+        let lists = config.lists.clone();
+        if how == Merge::Drops {
+            let what = format!(
+                "`{}`: its `merge_how` contains no `dict`, so cloud-init ignores it",
+                rest[0].name
+            );
+            for key in &lists {
+                config.drop_list(key);
+            }
+            ignored_parts.push((Part::Ignored(what), rest[0].first_line));
+            continue;
+        }
+        for earlier in before {
+            let Part::CloudConfig(other) = &mut earlier.part else {
+                continue;
+            };
+            for key in other.lists.clone().intersection(&lists) {
+                let (loser, name, line) = match how {
+                    Merge::Adds => continue,
+                    Merge::Replaces => (&mut *other, &earlier.name, earlier.first_line),
+                    Merge::Keeps | Merge::Drops => {
+                        (&mut *config, &rest[0].name, rest[0].first_line)
+                    }
+                };
+                if loser.drop_list(key) {
+                    let what = format!(
+                        "`{key}` of `{name}`: another part has this list, too, and cloud-init only uses one of them (`merge_how: dict(recurse_array)+list(append)` joins them)"
+                    );
+                    ignored_parts.push((Part::Ignored(what), line));
+                }
+            }
+        }
+    }
+    for (part, line) in ignored_parts {
+        add_part(all, None, part, line, None);
+    }
+}
+
+/// Returns the parts of user data that cloud-init ignores.
+#[must_use]
+pub fn ignored(user_data: &str) -> Vec<String> {
+    let description = |(part, _)| match part {
+        Part::Ignored(what) => Some(what),
+        Part::Script(_) | Part::Hook(_) | Part::CloudConfig(_) | Part::Unread(_) => None,
+    };
+    parts(user_data)
+        .into_iter()
+        .filter_map(description)
+        .collect()
+}
+
+/// Returns the files that the parts write, as far as that can be determined, and the unsupported parts.
+pub(crate) fn read(text: &str) -> (Vec<WrittenFile>, Vec<String>) {
+    let mut files: Vec<WrittenFile> = Vec::new();
+    let mut unread = Vec::new();
+    let mut run: Vec<(usize, String)> = Vec::new();
+    for (part, first) in parts(text) {
+        let written = match part {
+            Part::Script(script) | Part::Hook(script) => {
+                let commands = commands(&script);
+                let all = commands.iter().map(|(_, command)| command.as_str());
+                let variables = Variables::of(all);
+                let expanded =
+                    |(line, command): (usize, String)| (line + first, variables.expand(&command));
+                run.extend(commands.into_iter().map(expanded));
+                written_files(&script)
+            }
+            Part::CloudConfig(config) => {
+                let (own, commands) = cloud_config_files(&config);
+                run.extend(
+                    commands
+                        .into_iter()
+                        .map(|(line, command)| (line + first, command)),
+                );
+                unread.extend(
+                    config
+                        .unread
+                        .iter()
+                        .map(|key| format!("`{key}` of `#cloud-config`")),
+                );
+                own
+            }
+            Part::Unread(what) | Part::Ignored(what) => {
+                unread.push(what);
+                continue;
+            }
+        };
+        files.extend(written.into_iter().map(|mut file| {
+            file.first_line += first;
+            file.edited = file.edited.map(|line| line + first);
+            file
+        }));
+    }
+    for file in &files.clone() {
+        let (own, commands) = written_by_script(file, text);
+        files.extend(own);
+        run.extend(commands);
+    }
+    for file in files.iter_mut().filter(|file| file.edited.is_none()) {
+        let later = |(line, command): &&(usize, String)| {
+            *line > file.first_line && edits(command, &file.path)
+        };
+        file.edited = run.iter().find(later).map(|(line, _)| *line);
+    }
+    (files, unread)
+}
+
+/// If the user data writes a shell script and starts it, returns the agent's files that the script writes, and its
+/// commands.
+fn written_by_script(file: &WrittenFile, text: &str) -> (Vec<WrittenFile>, Vec<(usize, String)>) {
+    let first = file.content.lines().next().unwrap_or_default();
+    let name = file.path.rsplit('/').next().unwrap_or_default();
+    // One of them is the path where the script is written.
+    let is_started = !name.is_empty() && text.matches(name).count() > 1;
+    if !first.starts_with("#!") || !first.ends_with("sh") || !is_started {
+        return (Vec::new(), Vec::new());
+    }
+    let before = file.first_line.saturating_sub(1);
+    let written = written_files(&file.content).into_iter();
+    let written = written.filter(|one| is_agent_file(&one.path));
+    let written = written.map(|one| WrittenFile {
+        first_line: one.first_line + before,
+        ..one
+    });
+    let commands = commands(&file.content).into_iter();
+    let commands = commands.map(|(line, command)| (line + before, command));
+    (written.collect(), commands.collect())
+}
+
+/// Joins commands to a script. Also returns the line of the part from which each line of the script comes.
+pub(crate) fn join_commands(commands: &[String], lines: &[usize]) -> (String, Vec<usize>) {
+    let (mut script, mut places) = (String::new(), Vec::new());
+    for (command, line) in commands.iter().zip(lines) {
+        let whole = command.trim_end_matches('\n');
+        script.push_str(whole);
+        script.push('\n');
+        places.extend((0..whole.lines().count().max(1)).map(|more| line + more));
+    }
+    (script, places)
+}
+
+/// Returns the files of a `#cloud-config`: those that it lists, and those that its commands write. Also
+/// returns its commands. Lines are counted from the beginning of the part.
+fn cloud_config_files(config: &CloudConfig) -> (Vec<WrittenFile>, Vec<(usize, String)>) {
+    let (script, lines) = join_commands(&config.commands, &config.command_lines);
+    let place = |line: usize| lines.get(line - 1).copied().unwrap_or(1);
+    let commands = commands(&script);
+    let variables = Variables::of(commands.iter().map(|(_, command)| command.as_str()));
+    let commands: Vec<(usize, String)> = commands
+        .iter()
+        .map(|(line, command)| (place(*line), variables.expand(command)))
+        .collect();
+    // The listed files exist when the commands run, regardless of their order in the text.
+    let edited_line = |file: &WrittenFile| {
+        let edits = commands
+            .iter()
+            .find(|(_, command)| edits(command, &file.path));
+        edits.map(|(line, _)| *line)
+    };
+    let listed = config.written().into_iter().map(|file| WrittenFile {
+        edited: edited_line(&file),
+        ..file
+    });
+    let by_commands = written_files(&script).into_iter().map(|file| WrittenFile {
+        first_line: place(file.first_line),
+        ..file
+    });
+    (listed.chain(by_commands).collect(), commands)
+}
+
+#[cfg(test)]
+mod tests {
+    use base64::Engine as _;
+    use base64::engine::general_purpose::STANDARD;
+
+    use super::*;
+
+    const MIME: &str = "Content-Type: multipart/mixed; boundary=\"==B==\"\nMIME-Version: 1.0\n\n--==B==\nContent-Type: text/cloud-config; charset=\"us-ascii\"\n\n#cloud-config\nwrite_files:\n  - path: /etc/nomad.d/a.hcl\n    content: |\n      region = \"eu\"\n--==B==\nContent-Type: text/x-shellscript\nContent-Transfer-Encoding: base64\n\nIyEvYmluL3NoCmVjaG8K\n--==B==--\n";
+
+    #[test]
+    fn the_parts_of_a_message_are_found_with_their_lines() {
+        let parts = parts(MIME);
+        assert_eq!(parts.len(), 2, "{parts:?}");
+        assert_eq!(parts[1].0, Part::Script("#!/bin/sh\necho\n".to_owned()));
+        let (files, unread) = read(MIME);
+        assert_eq!(files[0].path, "/etc/nomad.d/a.hcl");
+        let line = MIME.lines().nth(files[0].first_line - 1).unwrap();
+        assert_eq!(line.trim(), "region = \"eu\"");
+        assert!(unread.is_empty(), "{unread:?}");
+        let (files, unread) = read(&MIME.replace("#cloud-config\n", ""));
+        assert_eq!(
+            (files.len(), unread.len()),
+            (1, 0),
+            "its header says what it is"
+        );
+    }
+
+    /// Returns the kind of each part.
+    fn kinds(text: &str) -> Vec<String> {
+        let kind = |one: ParsedPart| match one.part {
+            Part::Script(_) => format!("script {}", one.name),
+            Part::Hook(_) => "hook".to_owned(),
+            Part::CloudConfig(config) => {
+                let all = config.commands.iter().chain(&config.packages);
+                let files = config.files.iter().map(|file| &file.path);
+                format!("config {}", all.chain(files).cloned().collect::<String>())
+            }
+            Part::Unread(_) => "unread".to_owned(),
+            Part::Ignored(_) => "ignored".to_owned(),
+        };
+        parse_parts(text).into_iter().map(kind).collect()
+    }
+
+    /// Expected results according to cloud-init's `UserDataProcessor` and `CloudConfigPartHandler`.
+    #[test]
+    fn unusual_messages_are_split_like_cloud_init_does() {
+        let head = "MIME-Version: 1.0\nContent-Type: multipart/mixed; boundary=\"B\"\n\n";
+        let part = |head: &str, body: &str| format!("--B\nContent-Type: text/{head}\n\n{body}");
+        let config = |body: &str| part("cloud-config", &format!("#cloud-config\n{body}\n"));
+        let script = part("x-shellscript", "#!/bin/sh\n");
+        let how = "merge_how: dict(recurse_array)+list(append)\nruncmd: [y]";
+        let commands = config("runcmd: [x]\nwrite_files: [{path: a}]");
+        for (text, expected) in [
+            (
+                commands.clone() + &config("write_files: [{path: b}]"),
+                vec!["config x", "config b", "ignored"],
+            ),
+            (
+                commands.clone() + &config(how),
+                vec!["config xa", "config y"],
+            ),
+            (
+                commands.clone() + &config("merge_how: list()+dict()+str()\nruncmd: [y]"),
+                vec!["config xa", "config ", "ignored"],
+            ),
+            (
+                commands + &config("merge_how: list(append)\npackages: [y]"),
+                vec!["config xa", "config ", "ignored"],
+            ),
+            // A part without an empty line after its headers, and without a boundary after it.
+            (
+                part("x-shellscript\n#!/bin/sh\necho", "echo\n"),
+                vec!["script part-001"],
+            ),
+            (
+                script.replace(
+                    "\n\n",
+                    "\nContent-Disposition: attachment; filename=\"a b/c.sh\"\n\n",
+                ),
+                vec!["script ab_c.sh"],
+            ),
+            (
+                part("foo", "#!/bin/sh\n") + &script,
+                vec!["ignored", "script part-002"],
+            ),
+            (part("x-shellscript", "echo hi\n"), vec!["ignored"]),
+            (
+                part("x-shellscript", "#cloud-config\nruncmd: [q]\n"),
+                vec!["config q"],
+            ),
+            (
+                part("plain", "#!/bin/sh\n--Bx\n") + "--B--\n",
+                vec!["script part-001"],
+            ),
+        ] {
+            assert_eq!(kinds(&(head.to_owned() + &text)), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn texts_without_mime_headers_are_handled_like_cloud_init_does() {
+        for (text, expected) in [
+            (
+                "Content-Type: multipart/mixed; boundary=B\n\n--B\n\n#!/bin/sh\n",
+                "ignored",
+            ),
+            (
+                "MIME-Version: 1.0\nContent-Type: multipart/mixed\n\n#!/bin/sh\n",
+                "ignored",
+            ),
+            ("    #!/bin/bash\n    ls\n", "ignored"),
+            ("\n#!/bin/bash\nls\n", "ignored"),
+            ("# hello\n#!/bin/bash\nls\n", "ignored"),
+            (
+                "#!/bin/bash\ncat <<X\nMIME-Version: 1.0\nX\n",
+                "script part-001",
+            ),
+            ("#Cloud-Config # x\nruncmd: [x]\n", "config x"),
+            ("#cloud-boothook\n#!/bin/sh\n", "hook"),
+            (
+                "## template: jinja\n#!/bin/sh\necho {{ v1.region }}\n",
+                "script part-001",
+            ),
+            ("## template: jinja\n#!/bin/sh\n{% if a %}\n", "unread"),
+        ] {
+            assert_eq!(kinds(text), [expected], "{text}");
+        }
+    }
+
+    #[test]
+    fn windows_line_ends_are_removed_from_scripts() {
+        let script = Part::Script("#!/bin/sh\necho\n".to_owned());
+        assert_eq!(parts("#!/bin/sh\r\necho\r\n"), [(script, 0)]);
+    }
+
+    #[test]
+    fn files_written_by_the_commands_of_a_cloud_config_are_found() {
+        let config = "#cloud-config\nwrite_files:\n  - path: /etc/x\n    content: |\n      set -e\nruncmd:\n  - set -e\n  - |\n    mkdir -p /etc/nomad.d\n    cat <<EOF >/etc/nomad.d/a.hcl\n    server {\n      enabled = true\n    }\n    EOF\n  - [chmod, '0600', /etc/nomad.d/a.hcl]\n";
+        let (files, unread) = read(config);
+        assert!(unread.is_empty(), "{unread:?}");
+        let paths: Vec<&str> = files.iter().map(|file| file.path.as_str()).collect();
+        assert_eq!(paths, ["/etc/x", "/etc/nomad.d/a.hcl"]);
+        let file = &files[1];
+        assert_eq!(file.content, "server {\n  enabled = true\n}\n");
+        assert_eq!((file.first_line, file.edited), (11, None));
+        let later = config.replace("[chmod, '0600',", "[sed, -i, s/a/b/,");
+        assert_eq!(read(&later).0[1].edited, Some(15));
+    }
+
+    #[test]
+    fn the_agents_files_are_found_in_a_script_that_the_user_data_writes_and_starts() {
+        let config = |start: &str| {
+            format!(
+                "#cloud-config\nwrite_files:\n  - path: /opt/install.sh\n    content: |\n      #!/bin/bash\n      cat <<EOF >/etc/nomad/a.hcl\n      client {{\n        enabled = true\n      }}\n      EOF\n      echo a >/etc/motd\nruncmd:\n  - {start}\n"
+            )
+        };
+        let files = |start: &str| {
+            let files = read(&config(start)).0.into_iter();
+            files
+                .map(|file| (file.path, file.first_line))
+                .collect::<Vec<_>>()
+        };
+        let script = ("/opt/install.sh".to_owned(), 5);
+        let agent = ("/etc/nomad/a.hcl".to_owned(), 7);
+        assert_eq!(files("bash /opt/install.sh"), [script.clone(), agent]);
+        assert_eq!(files("ls"), [script]);
+    }
+
+    #[test]
+    fn unsupported_and_ignored_parts_are_reported() {
+        let unread = |text: &str| read(text).1;
+        assert_eq!(
+            unread("#include\nhttps://example.invalid/x\n"),
+            ["user data that begins with `#include`"]
+        );
+        assert!(unread("#cloud-config\na: [\n")[0].contains("an invalid `#cloud-config`"));
+        assert_eq!(
+            unread("#cloud-config\nswap: {filename: /swap}\nruncmd: []\n"),
+            ["`swap` of `#cloud-config`"]
+        );
+        assert!(unread("").is_empty());
+        assert!(unread("echo hi > /etc/hi\n")[0].contains("ignores it with a warning"));
+    }
+
+    #[test]
+    fn a_file_contains_the_line_of_the_later_command_that_edits_it() {
+        let edited = |text: &str| {
+            read(text)
+                .0
+                .iter()
+                .map(|file| file.edited)
+                .collect::<Vec<_>>()
+        };
+        let script = "#!/bin/sh\nsed -i s/1/2/ /etc/a\ncat > /etc/a <<EOF\nCOUNT\nEOF\n";
+        assert_eq!(edited(script), [None]);
+        assert_eq!(
+            edited(&format!("{script}sed -i s/1/2/ /etc/a\n")),
+            [Some(6)]
+        );
+        let config = "#cloud-config\nruncmd:\n  - sed -i s/1/2/ /etc/a\nwrite_files:\n  - path: /etc/a\n    content: x\n";
+        assert_eq!(edited(config), [Some(3)]);
+        // The path is in a shell variable.
+        let demo = "#!/bin/sh\nCONFIGDIR=/etc/nomad.d\ncat > /etc/nomad.d/nomad.hcl <<EOF\nname = \"HOSTN\"\nEOF\n";
+        for path in [
+            "$CONFIGDIR/nomad.hcl",
+            "\"${CONFIGDIR}/nomad.hcl\"",
+            "\"$CONFIGDIR\"/nomad.hcl",
+            "$ELSEWHERE/nomad.hcl",
+        ] {
+            let command = format!("{demo}sed -i \"s/HOSTN/$HOSTNAME/\" {path}\n");
+            assert_eq!(edited(&command), [Some(6)], "{path}");
+        }
+        assert_eq!(
+            edited(&format!("{demo}sed -i s/a/b/ $CONFIGDIR/other.hcl\n")),
+            [None]
+        );
+        let config = "#cloud-config\nruncmd:\n  - D=/etc\n  - sed -i s/1/2/ $D/a\nwrite_files:\n  - path: /etc/a\n    content: x\n";
+        assert_eq!(edited(config), [Some(4)]);
+        let later = MIME.replace(
+            "IyEvYmluL3NoCmVjaG8K",
+            &STANDARD.encode("#!/bin/sh\necho >> /etc/nomad.d/a.hcl\n"),
+        );
+        assert!(edited(&later)[0] > Some(12), "{:?}", edited(&later));
+    }
+}

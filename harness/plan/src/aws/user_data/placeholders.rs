@@ -1,0 +1,352 @@
+//! Replaces values that only AWS and other providers know with placeholders, so that user data that
+//! contains them can be executed.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use crate::aws::machines::is_module_or_machine;
+use crate::aws::machines::setup;
+use crate::aws::network::hosts;
+use crate::aws::{AwsCluster, Machine};
+use crate::spec::{Role, STAND_IN};
+use crate::terraform::value::{Cause, Why};
+use crate::terraform::{Configuration, Inputs, Unevaluated, read};
+
+/// The AWS region if the configuration takes it from the environment.
+const DEFAULT_REGION: &str = "us-east-1";
+
+impl AwsCluster {
+    /// Sets a text to execute ([`UserData::stood_in`](crate::aws::UserData)) for user data that is not
+    /// completely known, and completes the files and scripts of provisioners. Values from providers are
+    /// replaced with [`STAND_IN`]. `dir` and `inputs` are those from which the cluster was read. Nothing
+    /// else changes.
+    pub fn stand_in(&mut self, dir: &Path, inputs: &Inputs) {
+        let mut inputs = inputs.clone();
+        inputs.assumptions.splice(0..0, self.assumed.clone());
+        inputs.random_placeholders = true;
+        let Ok(configuration) = read(dir, &inputs) else {
+            return;
+        };
+        // Set addresses first, because other values may depend on them.
+        let hosts = hosts::assumptions(&configuration, &self.hosts);
+        let mut assumed: BTreeSet<String> = hosts.iter().map(|(name, _)| name.clone()).collect();
+        inputs.assumptions.splice(0..0, hosts);
+        let mut machines = Self::of(&configuration, dir).machines;
+        let mut missing = values_from_providers(&self.machines, &configuration);
+        // Each value may reveal other unknown ones, so repeat this. Each value is set once.
+        while !missing.is_empty() {
+            let new_missing = missing.difference(&assumed);
+            let new_missing =
+                new_missing.map(|address| (address.clone(), self.placeholder_for(address)));
+            inputs.assumptions.extend(new_missing);
+            assumed.append(&mut missing);
+            let Ok(configuration) = read(dir, &inputs) else {
+                return;
+            };
+            machines = Self::of(&configuration, dir).machines;
+            missing = values_from_providers(&machines, &configuration);
+            missing.retain(|address| !assumed.contains(address));
+        }
+        for machine in &mut self.machines {
+            let same = |other: &&Machine| other.address == machine.address;
+            let Some(completed) = machines.iter().find(same) else {
+                continue;
+            };
+            machine.setup.clone_from(&completed.setup);
+            let data = &completed.user_data;
+            if !machine.user_data.unknown.is_empty() {
+                let text = data.text.clone();
+                machine.user_data.stood_in = text.filter(|_| data.unknown.is_empty());
+            }
+        }
+    }
+}
+
+/// How often unknown lists are replaced. After each round, other unknown lists may appear.
+const ROUNDS_MAX: usize = 4;
+
+impl AwsCluster {
+    /// Reads the configuration again if AWS decides how many machines there are, e.g. by
+    /// `count = length(data.aws_subnets.x.ids)`. Each such list then gets three entries. Returns a message
+    /// for each list. `dir` and `inputs` are those from which the cluster was read.
+    pub fn assume_unknown_lists(
+        &mut self,
+        configuration: &mut Configuration,
+        dir: &Path,
+        inputs: &Inputs,
+    ) -> Vec<String> {
+        let mut assumed: Vec<(String, String)> = Vec::new();
+        for _ in 0..ROUNDS_MAX {
+            let new = self.lists_that_determine_counts(configuration);
+            let new: Vec<_> = new
+                .into_iter()
+                .filter(|(address, _)| assumed.iter().all(|(known, _)| known != address))
+                .collect();
+            if new.is_empty() {
+                break;
+            }
+            assumed.extend(new);
+            let mut inputs = inputs.clone();
+            inputs.assumptions.splice(0..0, assumed.clone());
+            let Ok(next) = read(dir, &inputs) else {
+                break;
+            };
+            *configuration = next;
+            *self = Self::of(configuration, dir);
+            self.assumed.clone_from(&assumed);
+        }
+        let message = |(address, value): &(String, String)| {
+            format!(
+                "AWS decides the number of machines with `{address}`: using `{value}` (set it with `--assume {address}=...`)"
+            )
+        };
+        self.assumed.iter().map(message).collect()
+    }
+
+    /// Returns the lists from AWS that determine the number of machines, or of modules with machines.
+    fn lists_that_determine_counts(&self, configuration: &Configuration) -> Vec<(String, String)> {
+        let several = |part: &&Unevaluated| {
+            part.address
+                .strip_suffix("[*]")
+                .is_some_and(is_module_or_machine)
+        };
+        let causes = configuration
+            .unevaluated
+            .iter()
+            .filter(several)
+            .map(|part| &part.cause);
+        let lists = causes.filter(|cause| cause.why == Why::DataSource && is_list(&cause.what));
+        let all: BTreeSet<&String> = lists.map(|cause| &cause.what).collect();
+        let assumed = all.into_iter();
+        assumed
+            .map(|address| (address.clone(), self.placeholder_for(address)))
+            .collect()
+    }
+}
+
+/// Returns whether an attribute of a data source is a list of texts.
+fn is_list(address: &str) -> bool {
+    let name = address.rsplit('.').next().unwrap_or_default();
+    ["names", "ids", "zone_ids", "private_ips", "public_ips"].contains(&name)
+}
+
+impl AwsCluster {
+    /// Returns a placeholder with the type of an attribute. For lists of IP addresses, it contains
+    /// those of the servers.
+    fn placeholder_for(&self, address: &str) -> String {
+        let list = |texts: Vec<&str>| serde_json::json!(texts).to_string();
+        let region = self.region.known().map_or(DEFAULT_REGION, String::as_str);
+        let zones = ["a", "b", "c"].map(|letter| format!("{region}{letter}"));
+        let is_of = |kind: &str| address.contains(&format!("data.{kind}."));
+        match address.rsplit('.').next().unwrap_or_default() {
+            _ if is_of("aws_region") => region.to_owned(),
+            "names" if is_of("aws_availability_zones") => {
+                list(zones.iter().map(String::as_str).collect())
+            }
+            "private_ips" | "public_ips" => {
+                let servers: Vec<&Machine> = self.of_role(Role::Server).collect();
+                let hosts = servers
+                    .iter()
+                    .filter_map(|one| self.hosts.get(&one.address));
+                list(hosts.map(String::as_str).collect())
+            }
+            "names" | "ids" | "zone_ids" => {
+                let several = [1, 2, 3].map(|number| format!("{STAND_IN}-{number}"));
+                list(several.iter().map(String::as_str).collect())
+            }
+            _ => STAND_IN.to_owned(),
+        }
+    }
+}
+
+/// Returns the addresses of the values that are missing in user data and provisioners because a provider sets them.
+fn values_from_providers(machines: &[Machine], configuration: &Configuration) -> BTreeSet<String> {
+    let causes = machines.iter().flat_map(|machine| {
+        let provisioned = setup::unknown_parts(configuration, &machine.address);
+        machine.user_data.unknown.iter().cloned().chain(provisioned)
+    });
+    let is_from_provider = |cause: &Cause| {
+        matches!(cause.why, Why::AfterApply | Why::DataSource) && cause.option().is_some()
+    };
+    causes
+        .filter(is_from_provider)
+        .map(|cause| cause.what)
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::aws::Setup;
+
+    fn text_to_execute(text: &str) -> Option<String> {
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::write(dir.path().join("main.tf"), text).unwrap();
+        let inputs = Inputs::default();
+        let configuration = read(dir.path(), &inputs).unwrap();
+        let mut cluster = AwsCluster::of(&configuration, dir.path());
+        let before = cluster.machines[0].user_data.text.clone();
+        cluster.stand_in(dir.path(), &inputs);
+        let data = cluster.machines.remove(0).user_data;
+        assert_eq!(data.text, before, "what is shown stays as it is");
+        data.stood_in
+    }
+
+    #[test]
+    fn values_from_providers_are_replaced_even_if_they_depend_on_each_other() {
+        let text = r##"
+resource "random_id" "gossip" {
+  byte_length = 32
+}
+resource "aws_eip" "a" {}
+locals {
+  key = random_id.gossip.b64_std == "" ? "none" : aws_eip.a.public_ip
+}
+resource "aws_instance" "server" {
+  user_data = "#!/bin/sh\necho ${random_id.gossip.b64_std} ${local.key}\n"
+}
+"##;
+        let expected = "#!/bin/sh\necho stand-in stand-in\n";
+        assert_eq!(text_to_execute(text).as_deref(), Some(expected));
+    }
+
+    #[test]
+    fn provisioners_get_the_addresses_of_machines_and_made_up_values() {
+        let text = r##"
+resource "random_id" "gossip" {
+  byte_length = 32
+}
+resource "aws_instance" "server" {
+  count = 2
+  provisioner "remote-exec" {
+    inline = ["sed -i s/IP/${self.private_ip}/ /etc/nomad.d/a.hcl"]
+  }
+  provisioner "file" {
+    content     = "encrypt = \"${random_id.gossip.b64_std}\""
+    destination = "/etc/nomad.d/b.hcl"
+  }
+}
+"##;
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::write(dir.path().join("main.tf"), text).unwrap();
+        let configuration = read(dir.path(), &Inputs::default()).unwrap();
+        let mut cluster = AwsCluster::of(&configuration, dir.path());
+        assert!(cluster.machines[1].setup.is_empty());
+        cluster.stand_in(dir.path(), &Inputs::default());
+        let host = &cluster.hosts[&cluster.machines[1].address];
+        let expected = [
+            Setup::Script(format!(
+                "#!/bin/sh -e\nsed -i s/IP/{host}/ /etc/nomad.d/a.hcl\n"
+            )),
+            Setup::File {
+                name: "b.hcl".to_owned(),
+                text: "encrypt = \"stand-in\"".to_owned(),
+                to: "/etc/nomad.d/b.hcl".to_owned(),
+            },
+        ];
+        assert_eq!(cluster.machines[1].setup, expected);
+    }
+
+    #[test]
+    fn resources_that_connect_to_a_machine_provision_it() {
+        let text = r##"
+resource "aws_instance" "server" {
+  count = 2
+}
+resource "null_resource" "setup" {
+  count = 2
+  connection {
+    host = aws_instance.server.*.private_ip[count.index]
+  }
+  provisioner "remote-exec" {
+    inline = ["echo ${count.index}"]
+  }
+}
+"##;
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::write(dir.path().join("main.tf"), text).unwrap();
+        let configuration = read(dir.path(), &Inputs::default()).unwrap();
+        let mut cluster = AwsCluster::of(&configuration, dir.path());
+        for _ in 0..2 {
+            for (number, machine) in cluster.machines.iter().enumerate() {
+                let script = format!("#!/bin/sh -e\necho {number}\n");
+                assert_eq!(machine.setup, [Setup::Script(script)]);
+            }
+            cluster.stand_in(dir.path(), &Inputs::default());
+        }
+    }
+
+    #[test]
+    fn a_made_up_value_has_the_type_that_its_use_needs() {
+        let text = r##"
+resource "aws_elasticache_cluster" "redis" {}
+resource "hcp_consul_cluster" "main" {}
+locals {
+  config = jsondecode(base64decode(hcp_consul_cluster.main.consul_config_file))
+}
+resource "aws_instance" "server" {
+  user_data = "#!/bin/sh\necho ${aws_elasticache_cluster.redis.cache_nodes[0].address} ${local.config["encrypt"]} ${join(",", local.config.retry_join)}\n"
+}
+"##;
+        let expected = "#!/bin/sh\necho stand-in stand-in stand-in\n";
+        assert_eq!(text_to_execute(text).as_deref(), Some(expected));
+        assert_eq!(STAND_IN, crate::terraform::variables::PLACEHOLDER);
+    }
+
+    #[test]
+    fn lists_from_aws_determine_the_number_of_machines() {
+        let dir = tempfile::tempdir().unwrap();
+        let text = r##"
+data "aws_subnets" "all" {}
+data "aws_availability_zones" "all" {}
+locals {
+  zones = slice(data.aws_availability_zones.all.names, 0, 2)
+}
+resource "aws_instance" "server" {
+  for_each = toset(data.aws_subnets.all.ids)
+}
+module "clients" {
+  source   = "./m"
+  for_each = toset(local.zones)
+}
+"##;
+        std::fs::create_dir(dir.path().join("m")).unwrap();
+        std::fs::write(dir.path().join("main.tf"), text).unwrap();
+        let client = "resource \"aws_instance\" \"client\" {}\n";
+        std::fs::write(dir.path().join("m/main.tf"), client).unwrap();
+        let inputs = Inputs::default();
+        let mut configuration = read(dir.path(), &inputs).unwrap();
+        let mut cluster = AwsCluster::of(&configuration, dir.path());
+        assert_eq!(cluster.machines.len(), 0);
+        let messages = cluster.assume_unknown_lists(&mut configuration, dir.path(), &inputs);
+        let number = |role| cluster.of_role(role).count();
+        assert_eq!((number(Role::Server), number(Role::Client)), (3, 2));
+        assert_eq!(messages.len(), 2, "{messages:?}");
+        assert!(
+            messages[1].contains("`data.aws_subnets.all.ids`"),
+            "{messages:?}"
+        );
+    }
+
+    #[test]
+    fn values_that_no_provider_sets_stay_unknown() {
+        let machine_with = |function: &str| {
+            format!(
+                "resource \"aws_instance\" \"a\" {{\n  user_data = \"#!/bin/sh\\necho ${{{function}}}\\n\"\n}}\n"
+            )
+        };
+        let id = "#!/bin/sh\necho 00000000-0000-4000-8000-000000000000\n";
+        assert_eq!(
+            text_to_execute(&machine_with("uuid()")).as_deref(),
+            Some(id)
+        );
+        assert_eq!(text_to_execute(&machine_with("bcrypt(\"a\")")), None);
+        let known = "resource \"aws_instance\" \"a\" {\n  user_data = \"#!/bin/sh\\n\"\n}\n";
+        assert_eq!(text_to_execute(known), None);
+        let list = "data \"aws_availability_zones\" \"all\" {}\nresource \"aws_instance\" \"a\" {\n  user_data = \"#!/bin/sh\\necho ${join(\",\", data.aws_availability_zones.all.names)}\\n\"\n}\n";
+        assert_eq!(
+            text_to_execute(list).as_deref(),
+            Some("#!/bin/sh\necho us-east-1a,us-east-1b,us-east-1c\n")
+        );
+    }
+}
