@@ -1,24 +1,4 @@
 //! A cluster for `cargo test`: the same code as `rehearse up`, with one handle for each agent.
-//!
-//! ```no_run
-//! use rehearse_cluster::{Cluster, engine::EngineKind};
-//!
-//! # async fn example() -> Result<(), Box<dyn std::error::Error>> {
-//! let cluster = Cluster::builder().engine(EngineKind::Simulator).start().await?;
-//! let leader = cluster.leader().await?;
-//! leader.kill().await?;
-//! let other = cluster.servers().find(|server| server.name() != leader.name());
-//! let nodes = other.expect("there are three").api().nodes().await?;
-//! assert_eq!(nodes.len(), 3);
-//! leader.start().await?;
-//! cluster.tear_down().await?;
-//! # Ok(())
-//! # }
-//! ```
-//!
-//! Such a cluster belongs to the process that made it. If a test crashes, the next `start`,
-//! `rehearse ls` or `rehearse sweep` removes its cluster. Dropping the value removes nothing, because
-//! that would need a Tokio runtime, which may be gone by then.
 
 use std::sync::Arc;
 use std::time::Duration;

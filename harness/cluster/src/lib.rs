@@ -1,24 +1,62 @@
 //! A Nomad cluster on local Docker, secured as in production: for `cargo test` and for `rehearse up`.
 //!
-//! [`Cluster`] is where a test begins.
+//! [`Cluster`] is where a test begins:
+//!
+//! ```no_run
+//! use rehearse_cluster::{Cluster, EngineKind};
+//!
+//! # async fn example() -> Result<(), Box<dyn std::error::Error>> {
+//! let cluster = Cluster::builder().engine(EngineKind::Simulator).start().await?;
+//! let leader = cluster.leader().await?;
+//! leader.kill().await?;
+//! let other = cluster.servers().find(|server| server.name() != leader.name());
+//! let nodes = other.expect("there are three").api().nodes().await?;
+//! assert_eq!(nodes.len(), 3);
+//! leader.start().await?;
+//! cluster.tear_down().await?;
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! Such a cluster belongs to the process that made it. If a test crashes, the next `start`,
+//! `rehearse ls` or `rehearse sweep` removes its cluster. Dropping the value removes nothing, because
+//! that would need a Tokio runtime, which may be gone by then.
 
+#[doc(hidden)]
 pub mod backend;
+#[doc(hidden)]
 pub mod cluster;
 #[cfg(feature = "testcontainers")]
 pub mod dev_agent;
+#[doc(hidden)]
 pub mod docker;
+#[doc(hidden)]
 pub mod doctor;
+#[doc(hidden)]
 pub mod emulation;
+#[doc(hidden)]
 pub mod engine;
+#[doc(hidden)]
 pub mod pki;
+#[doc(hidden)]
 pub mod process;
+#[doc(hidden)]
 pub mod progress;
 
 pub use rehearse_nomad::client as nomad;
 use rehearse_nomad::{advisories, cause_of_end};
+#[doc(hidden)]
 pub use rehearse_nomad::{
     agent_config, causes, environment, escape, files, owner, poll, slowness, spec, target,
     time_scale, tls,
 };
 
-pub use cluster::{Agent, Cluster, ClusterBuilder};
+#[doc(inline)]
+pub use self::{
+    cluster::{Agent, Cluster, ClusterBuilder, StartError},
+    engine::EngineKind,
+    nomad::{Api, ApiError},
+    spec::{AgentName, Arch, Role},
+    target::{AgentState, ControlError},
+    time_scale::TimeScale,
+};
