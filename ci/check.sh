@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Checks the formatting, and runs the lints for Rust and for the shell scripts. Warnings are errors.
+# Checks the formatting, and runs the lints for Rust, the shell scripts and the GitHub workflows. Warnings are errors.
 #
-# A check whose tool is missing is left out with a warning, or fails if REHEARSE_REQUIRE contains `all`. shellcheck is
-# installed from conda-forge if it is not on PATH.
+# A check whose tool is missing is left out with a warning, or fails if REHEARSE_REQUIRE contains `all`. shellcheck and
+# actionlint are installed from conda-forge if they are not on PATH.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . ci/conda.sh
@@ -15,18 +15,24 @@ missing() {
   echo "WARNING: $1" >&2
 }
 
-find_shellcheck() {
+# Prints the path of a program, and installs it if it is not on PATH. $1: its name; $2: its version.
+find_program() {
   local place
-  command -v shellcheck && return 0
-  place=$(conda_install shellcheck-0.11.0 "apt-get install shellcheck" shellcheck=0.11.0) || return
-  echo "$place/bin/shellcheck"
+  command -v "$1" && return 0
+  place=$(conda_install "$1-$2" "install $1 yourself, and put it on PATH" "$1=$2") || return
+  echo "$place/bin/$1"
 }
 
-if shellcheck=$(find_shellcheck); then
+if shellcheck=$(find_program shellcheck 0.11.0); then
   # Left out: notes about `$` in single quotes, `\` in echo, and `tr a-z A-Z`, which these scripts use on purpose.
   "$shellcheck" --external-sources --exclude=SC2016,SC2018,SC2019,SC2028 .ci/run ci/*.sh
 else
   missing "shellcheck is not installed: the shell scripts were not checked"
+fi
+if actionlint=$(find_program actionlint 1.7.12); then
+  "$actionlint" -shellcheck="$shellcheck" -pyflakes= .github/workflows/*.yml
+else
+  missing "actionlint is not installed: the GitHub workflows were not checked"
 fi
 if cargo fmt --version >/dev/null 2>&1; then
   cargo fmt --all --check

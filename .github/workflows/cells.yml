@@ -61,8 +61,7 @@ jobs:
           ENGINE: ${{ matrix.engine }}
           VERSION: ${{ matrix.version || '-' }}
           SCENARIOS: ${{ join(matrix.scenarios, ' ') }}
-        # shellcheck disable=SC2086 # the names contain no spaces, and each must be a separate argument
-        run: ci/cell.sh "$ARCH" "$ENGINE" "$VERSION" $SCENARIOS
+        run: read -ra names <<<"$SCENARIOS" && ci/cell.sh "$ARCH" "$ENGINE" "$VERSION" "${names[@]}"
       - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
