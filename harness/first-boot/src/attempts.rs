@@ -1,5 +1,9 @@
 //! Guesses what a machine's image contains: runs the user data again with more in the image until it works.
 
+use std::collections::BTreeSet;
+use std::fmt;
+use std::sync::Arc;
+
 use rehearse_cluster::docker::DockerEngine;
 use rehearse_plan::aws::Image;
 
@@ -8,6 +12,56 @@ use super::{BootError, Booted, Subject, Terms, scripts, usual};
 
 /// Part of each note about the image that replaces the machine's own.
 pub const RUNS_AS: &str = "so it runs as";
+
+/// Part of the note about a machine whose configuration files come from its image.
+pub const IMAGE_CONFIGURES: &str = "its image configures the agent";
+
+/// What a machine's own image is assumed to contain, because its user data needs it.
+pub(crate) enum ImageGuess {
+    Consul,
+    Nomad,
+    /// The user data installs Nomad, but does not create its folder.
+    NomadFolder,
+    /// These configuration files of the agent, with their usual content.
+    UsualFiles(BTreeSet<String>),
+    /// What this Packer template creates.
+    Template(Arc<Image>),
+}
+
+impl fmt::Display for ImageGuess {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        const WITH_NOMAD: &str = "if the image contained Nomad, its user and its folders";
+        match self {
+            Self::Consul => write!(
+                f,
+                "it does not install Consul, {RUNS_AS} if the image contained Consul and Vault"
+            ),
+            Self::Nomad => write!(f, "it does not install Nomad, {RUNS_AS} {WITH_NOMAD}"),
+            Self::NomadFolder => {
+                write!(
+                    f,
+                    "it does not create Nomad's folder, {RUNS_AS} {WITH_NOMAD}"
+                )
+            }
+            Self::UsualFiles(paths) => {
+                let paths: Vec<String> = paths.iter().map(|path| format!("`{path}`")).collect();
+                write!(
+                    f,
+                    "{IMAGE_CONFIGURES} in {}, {RUNS_AS} if that had the usual content (`--boot-image REFERENCE` runs it in the real image)",
+                    paths.join(", ")
+                )
+            }
+            Self::Template(image) => write!(
+                f,
+                "it needs files of its image, {RUNS_AS} on the image that `{}` creates",
+                image.template.display()
+            ),
+        }
+    }
+}
+
+/// The result of a boot, and what was assumed for it.
+type Attempt = (Booted, Option<ImageGuess>);
 
 /// Programs of images that contain Consul or Vault.
 const CONSUL_PROGRAMS: &[&str] = &["consul", "run-consul", "vault", "run-vault"];
@@ -24,17 +78,33 @@ pub async fn boot(
     subject: &Subject,
     terms: &Terms,
 ) -> Result<Booted, BootError> {
+    let (mut booted, guess) = boot_and_guess(docker, subject, terms).await?;
+    booted.notes.extend(guess.iter().map(ToString::to_string));
+    if let Some(ImageGuess::Template(image)) = guess {
+        let template = image.template.display();
+        let skipped = |kind| format!("the provisioner `{kind}` of `{template}` is not run");
+        booted.notes.extend(image.unread.iter().map(skipped));
+    }
+    Ok(booted)
+}
+
+/// Like [`boot`], but returns what was assumed about the image instead of adding notes about it.
+pub(crate) async fn boot_and_guess(
+    docker: &dyn DockerEngine,
+    subject: &Subject,
+    terms: &Terms,
+) -> Result<Attempt, BootError> {
     let works = |booted: &Booted| {
         !has_no_config(booted) && (booted.is_well() || super::starts_agent(booted))
     };
-    let image = subject.image.as_deref();
+    let image = subject.image.as_ref();
     let mut with_template = None;
     if let Some(image) = image.filter(|image| image.is_needed(&subject.user_data)) {
-        let booted = boot_with_template(docker, subject, terms, image).await?;
-        if works(&booted) {
-            return Ok(booted);
+        let attempt = boot_with_template(docker, subject, terms, image).await?;
+        if works(&attempt.0) {
+            return Ok(attempt);
         }
-        with_template = Some(booted);
+        with_template = Some(attempt);
     }
     let plain = boot_once(docker, subject, terms, ImageContent::Usual).await?;
     // Without `set -e`, a script may succeed although a program is missing. It then creates no configuration.
@@ -42,28 +112,25 @@ pub async fn boot(
     let agent_from_image = subject.is_agent && image.is_some();
     let fails_silently = (mentions_nomad || agent_from_image) && has_no_config(&plain);
     if plain.is_well() && !fails_silently {
-        return Ok(plain);
+        return Ok((plain, None));
     }
     if let Some(image) = image.filter(|_| with_template.is_none()) {
-        let booted = boot_with_template(docker, subject, terms, image).await?;
-        if works(&booted) {
-            return Ok(booted);
+        let attempt = boot_with_template(docker, subject, terms, image).await?;
+        if works(&attempt.0) {
+            return Ok(attempt);
         }
-        with_template = Some(booted);
+        with_template = Some(attempt);
     }
     if scripts::installs_nomad(&subject.user_data) && plain.is_any_missing(CONSUL_PROGRAMS) {
-        let mut booted = boot_once(docker, subject, terms, ImageContent::Consul).await?;
+        let booted = boot_once(docker, subject, terms, ImageContent::Consul).await?;
         if works(&booted) {
-            booted.notes.push(format!(
-                "it does not install Consul, {RUNS_AS} if the image contained Consul and Vault"
-            ));
-            return Ok(booted);
+            return Ok((booted, Some(ImageGuess::Consul)));
         }
     }
     // If something is still missing with the template, the cause is the template or this program, not
     // the user data.
     let with_template =
-        with_template.filter(|booted| !booted.is_well() && !plain.all_missing().is_empty());
+        with_template.filter(|(booted, _)| !booted.is_well() && !plain.all_missing().is_empty());
     let needs_nomad = fails_silently || plain.is_nomad_missing();
     let installs = scripts::installs_nomad(&subject.user_data);
     let is_config_folder = |path: &String| path.trim_end_matches('/') == "/etc/nomad.d";
@@ -72,9 +139,9 @@ pub async fn boot(
             .iter()
             .any(is_config_folder);
     if (!needs_nomad || installs) && !needs_folder {
-        return Ok(with_template.unwrap_or(plain));
+        return Ok(with_template.unwrap_or((plain, None)));
     }
-    let fallback = with_template.or_else(|| plain.is_well().then_some(plain));
+    let fallback = with_template.or_else(|| plain.is_well().then_some((plain, None)));
     boot_with_nomad(docker, subject, terms, fallback).await
 }
 
@@ -88,27 +155,23 @@ async fn boot_with_nomad(
     docker: &dyn DockerEngine,
     subject: &Subject,
     terms: &Terms,
-    fallback: Option<Booted>,
-) -> Result<Booted, BootError> {
-    let mut booted = boot_once(docker, subject, terms, ImageContent::Nomad).await?;
+    fallback: Option<Attempt>,
+) -> Result<Attempt, BootError> {
+    let booted = boot_once(docker, subject, terms, ImageContent::Nomad).await?;
     let missing = usual::missing_files(&booted);
     if !missing.is_empty() {
         let subject = usual::with_files(subject, &missing);
-        let mut booted = boot_once(docker, &subject, terms, ImageContent::Agent).await?;
-        booted.notes.push(usual::note(&missing));
-        return Ok(booted);
+        let booted = boot_once(docker, &subject, terms, ImageContent::Agent).await?;
+        return Ok((booted, Some(ImageGuess::UsualFiles(missing))));
     }
     if let Some(fallback) = fallback.filter(|_| has_no_config(&booted)) {
         return Ok(fallback);
     }
-    let omitted = match scripts::installs_nomad(&subject.user_data) {
-        true => "create Nomad's folder",
-        false => "install Nomad",
+    let guess = match scripts::installs_nomad(&subject.user_data) {
+        true => ImageGuess::NomadFolder,
+        false => ImageGuess::Nomad,
     };
-    booted.notes.push(format!(
-        "it does not {omitted}, {RUNS_AS} if the image contained Nomad, its user and its folders"
-    ));
-    Ok(booted)
+    Ok((booted, Some(guess)))
 }
 
 /// Runs user data on a machine that was prepared by its Packer template.
@@ -116,21 +179,8 @@ async fn boot_with_template(
     docker: &dyn DockerEngine,
     subject: &Subject,
     terms: &Terms,
-    image: &Image,
-) -> Result<Booted, BootError> {
-    let mut booted = boot_once(docker, subject, terms, ImageContent::Template).await?;
-    booted.notes.extend(template_notes(image));
-    Ok(booted)
-}
-
-/// Returns the notes for a machine that was prepared by its Packer template.
-fn template_notes(image: &Image) -> Vec<String> {
-    let template = image.template.display();
-    let note =
-        format!("it needs files of its image, {RUNS_AS} on the image that `{template}` creates");
-    let skipped = image
-        .unread
-        .iter()
-        .map(|kind| format!("the provisioner `{kind}` of `{template}` is not run"));
-    std::iter::once(note).chain(skipped).collect()
+    image: &Arc<Image>,
+) -> Result<Attempt, BootError> {
+    let booted = boot_once(docker, subject, terms, ImageContent::Template).await?;
+    Ok((booted, Some(ImageGuess::Template(image.clone()))))
 }

@@ -10,8 +10,12 @@ mod agent;
 mod attempts;
 mod container;
 mod files;
+#[doc(hidden)]
+pub mod from_terraform;
 mod in_container;
 mod log;
+#[doc(hidden)]
+pub mod machines;
 mod missing;
 mod scripts;
 mod second_run;
@@ -36,13 +40,13 @@ use rehearse_plan::aws::{Image, Secrets, Setup};
 pub use self::agent::{
     agent_files, consul_denies, consul_joins, is_only_installed, starts_agent, starts_agent_of,
 };
-pub use self::attempts::{RUNS_AS, boot};
+pub use self::attempts::{IMAGE_CONFIGURES, RUNS_AS, boot};
 pub use self::files::BootFile;
 pub use self::log::{Call, Kind};
 pub use self::scripts::{installs_nomad, nothing_to_run};
-pub use self::subjects::{subjects, subjects_and_skipped};
+pub use self::subjects::subjects;
 pub use self::text::{ended, outcome, render};
-pub use self::usual::{IMAGE_CONFIGURES, usual_configuration, usual_configuration_of_both};
+pub use self::usual::{usual_configuration, usual_configuration_of_both};
 
 /// Returns the missing programs, users and files that made the user data fail.
 #[must_use]

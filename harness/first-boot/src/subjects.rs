@@ -2,6 +2,7 @@
 //! each machine gets from its metadata service, from EC2, and from the agents of a cluster that is up.
 
 use std::collections::BTreeMap;
+use std::fmt;
 use std::net::Ipv4Addr;
 use std::path::Path;
 
@@ -17,17 +18,22 @@ use super::template;
 #[must_use]
 pub fn subjects(cluster: &AwsCluster, dir: &Path) -> (Vec<(usize, Subject)>, Vec<String>) {
     let (subjects, skipped) = subjects_and_skipped(cluster, dir);
-    let line = |(address, reason)| format!("`{address}`: {reason}");
-    (subjects, skipped.into_iter().map(line).collect())
+    (subjects, skipped.iter().map(Skipped::to_string).collect())
 }
 
-/// The address of a machine whose user data cannot be run, and the reason.
-type Skipped = (String, String);
+/// A machine whose user data cannot be run.
+pub(crate) struct Skipped {
+    pub address: String,
+    reason: String,
+}
 
-/// Like [`subjects`], but keeps the address of each omitted machine apart from the reason.
-#[doc(hidden)]
-#[must_use]
-pub fn subjects_and_skipped(
+impl fmt::Display for Skipped {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "`{}`: {}", self.address, self.reason)
+    }
+}
+
+pub(crate) fn subjects_and_skipped(
     cluster: &AwsCluster,
     dir: &Path,
 ) -> (Vec<(usize, Subject)>, Vec<Skipped>) {
@@ -56,7 +62,10 @@ pub fn subjects_and_skipped(
                     is_stock: machine.is_stock,
                 },
             )),
-            Err(reason) => skipped.push((machine.address.clone(), reason)),
+            Err(reason) => skipped.push(Skipped {
+                address: machine.address.clone(),
+                reason,
+            }),
         }
     }
     (subjects, skipped)

@@ -5,11 +5,7 @@ use std::collections::BTreeSet;
 
 use rehearse_nomad::spec::Role;
 
-use super::attempts::RUNS_AS;
 use super::{Booted, Subject};
-
-/// Part of the note about a machine whose configuration files come from its image.
-pub const IMAGE_CONFIGURES: &str = "its image configures the agent";
 
 /// Returns the agent's configuration files that the user data changes, but that neither the user data nor the image
 /// used here provides. There are none if another file enables the agent.
@@ -32,15 +28,6 @@ pub(super) fn with_files(subject: &Subject, paths: &BTreeSet<String>) -> Subject
         .collect();
     subject.answers.extend(files);
     subject
-}
-
-/// Returns the note about these files.
-pub(super) fn note(paths: &BTreeSet<String>) -> String {
-    let paths: Vec<String> = paths.iter().map(|path| format!("`{path}`")).collect();
-    format!(
-        "{IMAGE_CONFIGURES} in {}, {RUNS_AS} if that had the usual content (`--boot-image REFERENCE` runs it in the real image)",
-        paths.join(", ")
-    )
 }
 
 /// Returns the usual content of a file. The file's name determines the role, or else the machine's name.

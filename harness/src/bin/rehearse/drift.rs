@@ -4,6 +4,7 @@
 use std::path::Path;
 use std::process::ExitCode;
 
+use nomad_harness::boot::from_terraform::{BootResults, assume_roles, take_out_others};
 use nomad_harness::parity::config::{
     self, Agent, Configurations, Difference, Setting, SourcedValue,
 };
@@ -17,10 +18,9 @@ use nomad_harness::{lint, spec};
 
 use super::Context;
 use super::failure::Failure;
-use super::first_boot::{self, BootResults, assume_roles, take_out_others};
 use super::output::{self, Format};
 use super::plan::ValueArgs;
-use super::view::View;
+use super::user_data;
 use rehearse_nomad::exit::Exit;
 
 /// Returns what a comparison of configuration files cannot cover.
@@ -114,13 +114,11 @@ async fn execute_user_data(
     if cluster.record().spec.adoption.is_none() {
         return Ok(Vec::new());
     }
-    values.stand_in(dir, aws)?;
+    values.prepare_user_data(dir, aws)?;
     let docker = context.docker().await?;
-    let view = View::new();
     let mut results = BootResults::read(cluster.folder());
     let summary =
-        first_boot::read_agent_files(aws, dir, &mut results, docker.as_ref(), context, &view)
-            .await?;
+        user_data::read_agent_files(aws, dir, &mut results, docker.as_ref(), context).await?;
     Ok(summary.not_executed)
 }
 

@@ -4,6 +4,7 @@ use std::error::Error;
 use std::process::ExitCode;
 
 use nomad_harness::boot::BootError;
+use nomad_harness::boot::from_terraform::FromError;
 use nomad_harness::causes;
 use nomad_harness::docker::{ConnectError, DockerError};
 use nomad_harness::engine::EngineError;
@@ -37,11 +38,6 @@ impl Failure {
             error: error.into(),
             hint: None,
         }
-    }
-
-    /// The cluster did not come up.
-    pub fn not_up(error: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
-        Self::new(Exit::NotUp, None, error)
     }
 
     /// The command was interrupted, and has removed everything that it created.
@@ -211,6 +207,16 @@ impl From<BootError> for Failure {
             BootError::Docker(error) => error.into(),
             error @ BootError::Archive(_) => Self::environment(error),
         }
+    }
+}
+
+impl From<FromError> for Failure {
+    fn from(error: FromError) -> Self {
+        let code = match error {
+            FromError::Refused { .. } | FromError::NoJoin(_) => Exit::NotUp,
+            _ => Exit::WrongInput,
+        };
+        Self::new(code, error.hint(), error)
     }
 }
 

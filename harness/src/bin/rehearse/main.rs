@@ -17,7 +17,6 @@ mod env;
 mod examples;
 mod exec;
 mod failure;
-mod first_boot;
 mod fleet;
 mod heal;
 mod help;
@@ -52,6 +51,7 @@ mod sweep;
 mod top;
 mod tour;
 mod up;
+mod user_data;
 mod values;
 mod view;
 

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
+use nomad_harness::boot::Terms;
 use nomad_harness::lint::{self, Severity};
 use nomad_harness::scenario::duration_or_seconds;
 use nomad_harness::terraform::Configuration;
@@ -11,8 +12,8 @@ use nomad_harness::terraform::aws::AwsCluster;
 
 use super::Context;
 use super::failure::Failure;
-use super::first_boot::{self, BootOptions};
 use super::output::{self, Format};
+use super::user_data;
 use super::values::read_terraform_output;
 pub use super::values::{SourceArgs, ValueArgs, pairs, terraform_environment, unreadable};
 use rehearse_nomad::exit::Exit;
@@ -62,13 +63,21 @@ pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
         for line in notes {
             output::message(&format!("note: {line}"));
         }
-        source.values.stand_in(&source.dir, &mut cluster)?;
-        let options = BootOptions {
-            image: args.boot_image.as_deref(),
+        source.values.prepare_user_data(&source.dir, &mut cluster)?;
+        let docker = context.docker().await?;
+        let terms = Terms {
             limit: args.timeout,
             again: !args.once,
+            ..user_data::prepare(args.boot_image.as_deref(), docker.as_ref(), context).await?
         };
-        return first_boot::run(&cluster, &source.dir, options, context).await;
+        return user_data::run(
+            &cluster,
+            &source.dir,
+            docker.as_ref(),
+            &terms,
+            context.format,
+        )
+        .await;
     }
     let (configuration, cluster) = args.source.read(false)?;
     report_version(&configuration, &cluster);
@@ -76,7 +85,7 @@ pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
         return against(&cluster, other, context.format);
     }
     if let Some(wanted) = &args.user_data {
-        return user_data(&cluster, wanted);
+        return print_user_data(&cluster, wanted);
     }
     match context.format {
         Format::Json => output::json(&cluster),
@@ -129,7 +138,7 @@ fn against(cluster: &AwsCluster, other: &Path, format: Format) -> Result<ExitCod
     })
 }
 
-fn user_data(cluster: &AwsCluster, wanted: &str) -> Result<ExitCode, Failure> {
+fn print_user_data(cluster: &AwsCluster, wanted: &str) -> Result<ExitCode, Failure> {
     let known = |name: &str, address: &str| name == wanted || address == wanted;
     let machine = cluster.machines.iter().find(|machine| {
         known(

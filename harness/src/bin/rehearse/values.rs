@@ -88,10 +88,20 @@ impl ValueArgs {
 
     /// Fills in made-up values where the user data of a cluster contains values that only AWS knows, so that it can
     /// be executed. `dir` is the folder from which the cluster was read.
-    pub fn stand_in(&self, dir: &Path, cluster: &mut AwsCluster) -> Result<(), Failure> {
-        if dir.is_dir() {
-            cluster.stand_in(dir, &self.inputs(dir, true)?);
+    pub fn prepare_user_data(&self, dir: &Path, cluster: &mut AwsCluster) -> Result<(), Failure> {
+        if let Some(inputs) = self.inputs_for_placeholders(dir)? {
+            cluster.stand_in(dir, &inputs);
         }
+        self.add_downloads(cluster)
+    }
+
+    /// Returns the values with which a folder is read again with placeholders. Terraform's output cannot be.
+    pub fn inputs_for_placeholders(&self, dir: &Path) -> Result<Option<Inputs>, Failure> {
+        dir.is_dir().then(|| self.inputs(dir, true)).transpose()
+    }
+
+    /// Adds the files of `--download`.
+    pub fn add_downloads(&self, cluster: &mut AwsCluster) -> Result<(), Failure> {
         for (address, file) in pairs(&self.downloads)? {
             let text = std::fs::read_to_string(&file);
             let text =

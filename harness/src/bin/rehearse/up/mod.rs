@@ -1,15 +1,17 @@
 //! `rehearse up`.
 
 mod differences;
-mod from_terraform;
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::FutureExt as _;
-use nomad_harness::spec::{Adoption, Role};
+use nomad_harness::boot::from_terraform::{BootResults, Draft, FromOptions};
+use nomad_harness::docker::DockerEngine;
+use nomad_harness::spec::{Adoption, ClusterSpec, Role};
 use nomad_harness::target::docker::{DockerCluster, Options, bring_up};
 use nomad_harness::target::{AgentInfo, EngineInfo, Target as _};
 use serde::Serialize;
@@ -17,14 +19,14 @@ use serde::Serialize;
 use super::cluster_args::ClusterArgs;
 use super::engines::TargetArgs;
 use super::failure::Failure;
-use super::first_boot::BootResults;
 use super::job::{self, JobArgs};
+use super::live::Where;
 use super::names;
 use super::output::{self, Format};
 use super::plan::ValueArgs;
 use super::signals::interrupted;
 use super::view::View;
-use super::{Context, env, ignored_settings};
+use super::{Context, env, ignored_settings, user_data};
 
 /// Start a secured cluster, and wait until it is ready.
 #[derive(clap::Args)]
@@ -89,9 +91,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let (mut spec, request) = args.cluster.read(&args.name)?;
     let mut boot_results = BootResults::new(args.boot_image.clone());
     let docker = match &args.from {
-        Some(from) => Some(
-            from_terraform::fill_spec(&args, from, &mut spec, &mut boot_results, context).await?,
-        ),
+        Some(from) => Some(fill_spec(&args, from, &mut spec, &mut boot_results, context).await?),
         None => None,
     };
     let jobs = args.jobs.read(&mut spec, args.cluster.may_grow())?;
@@ -129,6 +129,37 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let jobs = jobs.start(&cluster).await?;
     report(&cluster, ready_after, &jobs, context.format);
     Ok(job::exit_code(&jobs))
+}
+
+/// Fills the specification with the agents of a Terraform configuration. Returns the engine that ran their user data.
+async fn fill_spec(
+    args: &Args,
+    dir: &Path,
+    spec: &mut ClusterSpec,
+    results: &mut BootResults,
+    context: &Context,
+) -> Result<Arc<dyn DockerEngine>, Failure> {
+    if args.target.target == Some(Where::Process) {
+        let problem = "`--from` runs the machines' user data in a container: it needs Docker";
+        return Err(Failure::input(problem));
+    }
+    let (configuration, aws, notes) = args.values.read_counted(dir, false)?;
+    let options = FromOptions {
+        dir,
+        inputs: args.values.inputs_for_placeholders(dir)?,
+        leave_out: &args.leave_out,
+        only_region: args.only_region.as_deref(),
+        open_ports: args.open_ports,
+        static_join: args.static_join,
+    };
+    let mut draft = Draft::new(configuration, aws, notes, options)?;
+    args.values.add_downloads(draft.machines())?;
+    let docker = context.docker().await?;
+    let booted =
+        user_data::read_agent_files(draft.machines(), dir, results, docker.as_ref(), context)
+            .await?;
+    draft.finish(booted, spec)?;
+    Ok(docker)
 }
 
 fn report(cluster: &DockerCluster, after: Duration, jobs: &[job::Outcome], format: Format) {

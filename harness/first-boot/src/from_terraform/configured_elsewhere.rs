@@ -4,19 +4,19 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use nomad_harness::boot::{installs_nomad, usual_configuration, usual_configuration_of_both};
-use nomad_harness::spec::Role;
-use nomad_harness::terraform::aws::{AwsCluster, Image, Machine, playbook_near, runs_ansible};
+use rehearse_nomad::spec::Role;
+use rehearse_plan::aws::{AwsCluster, Image, Machine, playbook_near, runs_ansible};
 
 use super::no_agent::{NoAgent, NoAgents};
 use super::summary::BootSummary;
+use crate::{installs_nomad, usual_configuration, usual_configuration_of_both};
 
 /// Where the configuration is written.
 const FILE: &str = "/etc/nomad.d/nomad.hcl";
 
 /// Configures the agents whose machines got no configuration, if Ansible or an image that is not here configures them.
 /// `dir` is the folder of the Terraform configuration. Returns the addresses of these machines.
-pub fn configure_others(
+pub(super) fn configure_others(
     cluster: &mut AwsCluster,
     dir: &Path,
     no_agents: &NoAgents,
@@ -184,7 +184,7 @@ fn mentions_nomad(machine: &Machine) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use nomad_harness::terraform::{Inputs, read};
+    use rehearse_terraform::{Inputs, read};
 
     use super::*;
 

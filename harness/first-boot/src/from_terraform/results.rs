@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use nomad_harness::boot::{Subject, Terms};
-use nomad_harness::target::docker::Folder;
+use rehearse_cluster::backend::Folder;
 use serde::{Deserialize, Serialize};
 
-use super::BootedAgent;
+use super::agents::BootedAgent;
+use crate::{Subject, Terms};
 
 /// The agents that were set up, by the fingerprint of their machine's user data.
 #[derive(Default, Serialize, Deserialize)]
@@ -40,12 +40,12 @@ impl BootResults {
     }
 
     /// Returns the result for a machine, if the same user data was executed in the same way.
-    pub fn get(&self, subject: &Subject, terms: &Terms) -> Option<BootedAgent> {
+    pub(super) fn get(&self, subject: &Subject, terms: &Terms) -> Option<BootedAgent> {
         self.agents.get(&subject.fingerprint(terms)).cloned()
     }
 
     /// Adds the result for a machine.
-    pub fn add(&mut self, subject: &Subject, terms: &Terms, agent: &BootedAgent) {
+    pub(super) fn add(&mut self, subject: &Subject, terms: &Terms, agent: &BootedAgent) {
         self.agents
             .insert(subject.fingerprint(terms), agent.clone());
     }
@@ -56,9 +56,8 @@ mod tests {
     use std::path::Path;
     use std::time::Duration;
 
-    use nomad_harness::boot;
-    use nomad_harness::terraform::aws::AwsCluster;
-    use nomad_harness::terraform::{Inputs, read};
+    use rehearse_plan::aws::AwsCluster;
+    use rehearse_terraform::{Inputs, read};
 
     use super::*;
 
@@ -68,7 +67,7 @@ mod tests {
         std::fs::write(scratch.path().join("main.tf"), text).unwrap();
         let configuration = read(scratch.path(), &Inputs::default()).unwrap();
         let cluster = AwsCluster::of(&configuration, scratch.path());
-        boot::subjects(&cluster, Path::new(".")).0.remove(0).1
+        crate::subjects(&cluster, Path::new(".")).0.remove(0).1
     }
 
     #[test]
@@ -87,6 +86,7 @@ mod tests {
             consul_joins: Vec::new(),
             consul_denies: false,
             is_only_installed: false,
+            is_configured_by_image: false,
             notes: Vec::new(),
         };
         let mut results = BootResults::default();

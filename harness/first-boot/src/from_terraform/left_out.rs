@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use nomad_harness::terraform::aws::{AwsCluster, Image, Machine};
+use rehearse_plan::aws::{AwsCluster, Image, Machine};
 
 /// Removes the machines that certainly run no agent, and returns a note for each. A machine without user data may still
 /// get Nomad from its image: it stays if there is a Packer template with Nomad in or near `dir`, and its name or its
@@ -38,7 +38,7 @@ fn may_be_made(machine: &Machine) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use nomad_harness::terraform::{Inputs, read};
+    use rehearse_terraform::{Inputs, read};
 
     use super::*;
 

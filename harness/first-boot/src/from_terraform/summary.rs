@@ -1,36 +1,35 @@
 //! How `rehearse up --from` found the configuration of the agents, and what it prints about that.
 
-use nomad_harness::boot::{self, Subject};
-use nomad_harness::spec::Role;
-use nomad_harness::terraform::aws::{AwsCluster, Machine};
-use nomad_harness::terraform::value::Cause;
+use rehearse_nomad::spec::Role;
+use rehearse_plan::aws::{AwsCluster, Machine};
+use rehearse_terraform::value::Cause;
 
-use super::BootedAgent;
-use crate::failure::Failure;
+use super::agents::BootedAgent;
+use crate::Subject;
+use crate::machines::made_up_note;
 
 /// How the configuration of the agents was found.
 #[derive(Default)]
 pub struct BootSummary {
     /// Number of machines whose user data was executed.
-    pub executed: usize,
+    pub(super) executed: usize,
     /// Machines whose user data was not executed, with the reason.
     pub not_executed: Vec<String>,
     /// Notes about the execution, each with its machine.
-    pub notes: Vec<(String, String)>,
+    pub(super) notes: Vec<(String, String)>,
     /// Values that only AWS knows, and that were made up.
-    pub made_up: Vec<Cause>,
+    pub(super) made_up: Vec<Cause>,
     /// A note about machines whose roles are unknown, so that usual ones are assumed.
-    pub assumed_roles: Option<String>,
+    pub(super) assumed_roles: Option<String>,
     /// Machines whose agents find the servers only through a Consul agent that denies their requests.
-    pub denied: Vec<String>,
+    pub(super) denied: Vec<String>,
     /// Whether an agent gets the servers' addresses from something that does not run here, e.g. its image or Ansible.
-    pub image_joins: bool,
+    pub(super) image_joins: bool,
 }
 
 impl BootSummary {
     /// Returns the summary if no user data can be executed on this machine.
-    pub fn not_executed(failure: &Failure) -> Self {
-        let why = failure.one_line();
+    pub fn not_executed(why: &str) -> Self {
         let why = format!(
             "the agents' configuration was taken from the text of the user data, which could not be executed: {why}"
         );
@@ -41,7 +40,12 @@ impl BootSummary {
     }
 
     /// Gives a machine the agent that its user data has set up.
-    pub fn take_over(&mut self, agent: BootedAgent, machine: &mut Machine, subject: &Subject) {
+    pub(super) fn take_over(
+        &mut self,
+        agent: BootedAgent,
+        machine: &mut Machine,
+        subject: &Subject,
+    ) {
         let name = machine.name.clone();
         machine.booted(&agent.files);
         // A name that AWS chooses does not show which machine it is.
@@ -52,10 +56,8 @@ impl BootSummary {
         }
         machine.agent.has_consul = agent.has_consul;
         machine.agent.consul_joins = agent.consul_joins;
-        let is_by_image = |note: &String| note.contains(boot::IMAGE_CONFIGURES);
-        self.image_joins |= agent.notes.iter().any(is_by_image)
-            && !agent.has_consul
-            && machine.agent.joins().is_empty();
+        self.image_joins |=
+            agent.is_configured_by_image && !agent.has_consul && machine.agent.joins().is_empty();
         if agent.consul_denies && machine.agent.joins().is_empty() {
             self.denied.push(machine.address.clone());
         }
@@ -67,7 +69,7 @@ impl BootSummary {
 
     /// Returns why agents would find no server on AWS because Consul denies their requests. A single server needs no
     /// other one.
-    pub fn denied(&self, cluster: &AwsCluster) -> Option<String> {
+    pub(super) fn denied(&self, cluster: &AwsCluster) -> Option<String> {
         let count = |machine: &Machine| machine.count.known().copied().unwrap_or(1);
         let servers: usize = cluster.of_role(Role::Server).map(count).sum();
         let is_alone = |machine: &&Machine| machine.role == Some(Role::Server) && servers < 2;
@@ -87,7 +89,7 @@ impl BootSummary {
 
     /// Returns why the agents get the servers' addresses here, if they normally get them from something that does not
     /// run here.
-    pub fn joined_by_image(&self) -> Option<String> {
+    pub(super) fn joined_by_image(&self) -> Option<String> {
         self.image_joins.then(|| {
             "the files that configure the agents, e.g. in their images, are not available here"
                 .to_owned()
@@ -95,7 +97,7 @@ impl BootSummary {
     }
 
     /// Returns a line for each fact.
-    pub fn lines(self) -> Vec<String> {
+    pub(super) fn lines(self) -> Vec<String> {
         let mut lines = Vec::new();
         if self.executed > 0 {
             let agents = match self.not_executed.as_slice() {
@@ -115,7 +117,7 @@ impl BootSummary {
 }
 
 /// Merges equal notes about several machines into one line.
-pub fn merge_notes(notes: Vec<(String, String)>) -> Vec<String> {
+pub(super) fn merge_notes(notes: Vec<(String, String)>) -> Vec<String> {
     let mut kinds: Vec<(String, Vec<String>)> = Vec::new();
     for (machine, note) in notes {
         match kinds.iter_mut().find(|(known, _)| *known == note) {
@@ -132,29 +134,4 @@ pub fn merge_notes(notes: Vec<(String, String)>) -> Vec<String> {
         format!("`{}`{more}: {note}", machines[0])
     };
     kinds.into_iter().map(line).collect()
-}
-
-/// Returns a note about values that only AWS knows.
-pub fn made_up_note(made_up: &[Cause]) -> Option<String> {
-    let is_address = |one: &&Cause| !one.what.contains(char::is_whitespace);
-    let (values, files): (Vec<&Cause>, Vec<&Cause>) = made_up.iter().partition(is_address);
-    let quoted: Vec<String> = values.iter().map(|one| format!("`{}`", one.what)).collect();
-    let values = (!values.is_empty()).then(|| {
-        format!(
-            "values that only AWS knows were made up: {} (set them with `--assume ADDRESS=VALUE`)",
-            quoted.join(", ")
-        )
-    });
-    let files: Vec<&str> = files
-        .iter()
-        .map(|one| one.missing_file().unwrap_or(&one.what))
-        .collect();
-    let files = (!files.is_empty()).then(|| {
-        format!(
-            "the content of files that are not here was made up: {}",
-            files.join(", ")
-        )
-    });
-    let notes: Vec<String> = values.into_iter().chain(files).collect();
-    (!notes.is_empty()).then(|| notes.join("; "))
 }

@@ -1,0 +1,262 @@
+//! Executes user data to get the configuration files that it writes for the agents.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use futures::StreamExt as _;
+use rehearse_cluster::docker::DockerEngine;
+use rehearse_nomad::causes;
+use rehearse_plan::aws::{AwsCluster, Machine};
+use serde::{Deserialize, Serialize};
+
+use super::no_agent::{NoAgent, NoAgents};
+use super::summary::{BootSummary, merge_notes};
+use super::{BootResults, configured_elsewhere};
+use crate::attempts::{ImageGuess, boot_and_guess};
+use crate::machines::{PARALLEL, made_up};
+use crate::subjects::{Skipped, subjects_and_skipped};
+use crate::{End, Subject, Terms};
+
+/// Exit code of a script that was killed because it waited too long: 128 + SIGKILL.
+const KILLED: i64 = 137;
+
+/// Executes the user data of every machine that is not in `results`, and uses the agent's configuration files that it
+/// writes. If user data cannot be executed, or fails before it starts the agent, the machine keeps the
+/// configuration that was found in the text of its user data.
+pub async fn read_agent_files(
+    cluster: &mut AwsCluster,
+    dir: &Path,
+    results: &mut BootResults,
+    docker: &dyn DockerEngine,
+    terms: &Terms,
+) -> BootSummary {
+    for machine in &mut cluster.machines {
+        let text = machine.user_data.run.as_deref();
+        machine.agent.has_consul |= text.is_some_and(starts_consul);
+    }
+    let (subjects, mut left_out) = subjects_and_skipped(cluster, dir);
+    let outcomes = boot_agents(docker, &subjects, terms, results).await;
+    let mut summary = BootSummary {
+        made_up: made_up(cluster),
+        ..BootSummary::default()
+    };
+    let mut failed = Vec::new();
+    let mut others = Vec::new();
+    let mut no_agents = NoAgents::new();
+    for ((at, subject), outcome) in subjects.iter().zip(outcomes) {
+        let machine = &mut cluster.machines[*at];
+        let address = machine.address.clone();
+        match outcome.and_then(|agent| agent_of(machine, agent)) {
+            Ok(agent) => summary.take_over(agent, machine, subject),
+            Err(why) => {
+                if runs_no_agent(machine, subject, &why) {
+                    others.push(address.clone());
+                }
+                // If the text contains no configuration either, the error for this machine has the reason.
+                if !machine.agent.paths().is_empty() {
+                    let note = format!(
+                        "its configuration was taken from the text of its user data: {why}"
+                    );
+                    failed.push((address, note));
+                }
+                machine.agent.failed = Some(why.to_string());
+                no_agents.insert(machine.address.clone(), why);
+            }
+        }
+    }
+    let configured = configured_elsewhere::configure_others(cluster, dir, &no_agents, &mut summary);
+    left_out.retain(|one| !configured.contains(&one.address));
+    failed.retain(|(address, _)| !configured.contains(address));
+    others.retain(|address| !configured.contains(address));
+    // If no machine has an agent, the configuration is wrong, so none is left out.
+    if summary.executed > 0 || !configured.is_empty() {
+        let is_other = |address: &String| others.contains(address);
+        failed.retain(|(address, _)| !is_other(address));
+        cluster
+            .machines
+            .retain(|machine| !is_other(&machine.address));
+        let note = "left out: its user data sets up no Nomad agent";
+        let others = others.into_iter();
+        summary
+            .notes
+            .extend(others.map(|address| (address, note.to_owned())));
+    }
+    let left_out = left_out.iter().map(Skipped::to_string);
+    summary.not_executed = left_out.chain(merge_notes(failed)).collect();
+    summary
+}
+
+/// Executes the user data of each machine that is not in `results`, and adds it there.
+async fn boot_agents(
+    docker: &dyn DockerEngine,
+    subjects: &[(usize, Subject)],
+    terms: &Terms,
+    results: &mut BootResults,
+) -> Vec<Result<BootedAgent, NoAgent>> {
+    let known = &*results;
+    let runs = subjects.iter().map(|(_, subject)| async move {
+        match known.get(subject, terms) {
+            Some(agent) => Ok(agent),
+            None => boot_agent(docker, subject, terms).await,
+        }
+    });
+    let outcomes: Vec<_> = futures::stream::iter(runs)
+        .buffered(PARALLEL)
+        .collect()
+        .await;
+    for ((_, subject), outcome) in subjects.iter().zip(&outcomes) {
+        if let Ok(agent) = outcome {
+            results.add(subject, terms, agent);
+        }
+    }
+    outcomes
+}
+
+/// Returns the agent, unless the machine only has Nomad for its command line.
+fn agent_of(machine: &Machine, agent: BootedAgent) -> Result<BootedAgent, NoAgent> {
+    match agent.is_only_installed && machine.may_run_another_program() {
+        true => Err(NoAgent::NoConfiguration {
+            missing: BTreeSet::new(),
+            has_own_image: false,
+        }),
+        false => Ok(agent),
+    }
+}
+
+/// Returns whether a machine runs another program than Nomad, if `why` is the reason why its user data set up no agent.
+fn runs_no_agent(machine: &Machine, subject: &Subject, why: &NoAgent) -> bool {
+    machine.may_run_another_program() && (why.is_silent() || !sets_up_nomad(&subject.user_data))
+}
+
+/// Returns whether user data seems to install, configure or start Nomad. A proxy in front of Nomad only names it.
+fn sets_up_nomad(user_data: &str) -> bool {
+    let ways = [
+        "nomad agent",
+        "/etc/nomad",
+        "systemctl",
+        "service ",
+        "install",
+    ];
+    user_data
+        .lines()
+        .any(|line| line.contains("nomad") && ways.iter().any(|way| line.contains(way)))
+}
+
+/// Returns whether user data that could not be executed starts Consul's agent.
+fn starts_consul(user_data: &str) -> bool {
+    let ways = ["systemctl", "service ", "consul agent", "run-consul"];
+    let mut lines = user_data.lines().map(str::trim_start);
+    let starts = |line: &str| {
+        line.contains("start")
+            || line.contains("enable")
+            || line.contains("agent")
+            || line.contains("run-")
+    };
+    lines.any(|line| {
+        !line.starts_with('#')
+            && line.contains("consul")
+            && starts(line)
+            && ways.iter().any(|way| line.contains(way))
+    })
+}
+
+/// The agent that user data has set up.
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct BootedAgent {
+    /// Its configuration files.
+    pub files: Vec<(String, String)>,
+    /// Whether a Consul agent runs on the same machine.
+    pub has_consul: bool,
+    /// How that Consul agent finds others in the cloud.
+    pub consul_joins: Vec<String>,
+    /// Whether that Consul agent denies the Nomad agent's requests.
+    pub consul_denies: bool,
+    /// Whether Nomad is installed, but neither configured nor started.
+    #[serde(default)]
+    pub is_only_installed: bool,
+    /// Whether it got usual files in place of those of its image.
+    #[serde(default)]
+    pub is_configured_by_image: bool,
+    /// Notes about the execution.
+    pub notes: Vec<String>,
+}
+
+/// Executes the user data of a machine, and returns its agent.
+async fn boot_agent(
+    docker: &dyn DockerEngine,
+    subject: &Subject,
+    terms: &Terms,
+) -> Result<BootedAgent, NoAgent> {
+    if let Some(why) = crate::nothing_to_run(&subject.user_data).filter(|_| subject.is_bare()) {
+        return Err(NoAgent::NothingToRun(why.to_string()));
+    }
+    let (booted, guess) = boot_and_guess(docker, subject, terms)
+        .await
+        .map_err(|error| NoAgent::NotRun(causes::with_causes(&error)))?;
+    let starts = crate::starts_agent(&booted);
+    let files = crate::agent_files(&booted);
+    let ended = crate::outcome(&booted.first);
+    // A failure after the agent was started does not matter: the agent keeps running.
+    if !booted.is_well() && (!starts || files.is_empty()) {
+        return Err(NoAgent::Failed {
+            ended,
+            missing: crate::all_missing(&booted),
+        });
+    }
+    let missing = crate::missing_agent_files(&booted);
+    // What the user data adds to a file of its image is not the whole configuration.
+    let is_part = !missing.is_empty() && !files.iter().any(|(_, text)| text.contains("enabled"));
+    if files.is_empty() || is_part {
+        return Err(NoAgent::NoConfiguration {
+            missing,
+            has_own_image: !subject.is_stock,
+        });
+    }
+    let mut notes: Vec<String> = guess.iter().map(ToString::to_string).collect();
+    match booted.first.end {
+        End::Exited(0) => {}
+        End::Exited(KILLED) => notes.push(
+            "after starting the agent, its user data waited for something that does not exist here"
+                .to_owned(),
+        ),
+        _ => notes.push(format!("after starting the agent, its user data {ended}")),
+    }
+    if !starts && subject.user_data.contains("nomad") {
+        notes.push("its user data does not start the agent: its image must do that".to_owned());
+    }
+    Ok(BootedAgent {
+        files,
+        has_consul: crate::starts_agent_of(&booted, "consul"),
+        consul_joins: crate::consul_joins(&booted),
+        consul_denies: crate::consul_denies(&booted),
+        is_only_installed: crate::is_only_installed(&booted),
+        is_configured_by_image: matches!(guess, Some(ImageGuess::UsualFiles(_))),
+        notes,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn user_data_that_starts_consul_is_recognized() {
+        assert!(starts_consul("#!/bin/sh\nsystemctl enable --now consul\n"));
+        assert!(starts_consul(
+            "nohup consul agent -config-dir /etc/consul.d &\n"
+        ));
+        assert!(!starts_consul(
+            "# systemctl start consul\nsystemctl start nomad\n"
+        ));
+        assert!(!starts_consul("echo 'address = consul.example.com' > a\n"));
+    }
+
+    #[test]
+    fn a_proxy_for_nomad_sets_up_no_agent() {
+        assert!(!sets_up_nomad(
+            "#!/bin/sh\ncertbot --nginx\necho 'upstream nomad_backend' > /etc/nginx/a\n"
+        ));
+        assert!(sets_up_nomad("#!/bin/sh\napt-get install -y nomad\n"));
+        assert!(sets_up_nomad("systemctl enable --now nomad"));
+    }
+}

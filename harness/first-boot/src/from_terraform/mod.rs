@@ -1,0 +1,175 @@
+//! `rehearse up --from`: turns a Terraform configuration into the specification of a local cluster. `steps.rs` has the
+//! steps in their order. Between its two lists, the machines' user data is executed.
+
+mod agents;
+mod configured_elsewhere;
+mod left_out;
+mod no_agent;
+mod results;
+mod steps;
+mod summary;
+
+use std::path::{Path, PathBuf};
+
+use rehearse_nomad::spec::{Adoption, CloudJoin, ClusterSpec, Role, Substitution};
+use rehearse_plan::aws::{
+    AwsCluster, adopt, consul_join_problems, join_problems, joined_by_script,
+};
+use rehearse_plan::lint;
+use rehearse_terraform::{Configuration, Inputs};
+
+pub use self::agents::read_agent_files;
+pub use self::configured_elsewhere::assume_roles;
+pub use self::left_out::take_out_others;
+pub use self::results::BootResults;
+pub use self::summary::BootSummary;
+
+/// The options of `rehearse up --from`.
+pub struct FromOptions<'a> {
+    /// The folder of the configuration, or the file with Terraform's output.
+    pub dir: &'a Path,
+    /// The values with which the folder is read again, with placeholders for what only AWS knows. `None` for a file.
+    pub inputs: Option<Inputs>,
+    pub leave_out: &'a [String],
+    pub only_region: Option<&'a str>,
+    pub open_ports: bool,
+    pub static_join: bool,
+}
+
+/// Why a configuration gives no local cluster.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum FromError {
+    #[error(
+        "this cluster would not start on AWS: Terraform refuses its configuration: {}",
+        reasons.join("\n  and: ")
+    )]
+    Refused { dir: PathBuf, reasons: Vec<String> },
+    /// Its agents would not find each other.
+    #[error("this cluster would not come up on AWS: {}", .0.join("\n  and: "))]
+    NoJoin(Vec<String>),
+    /// An option names a machine or a region that it does not have.
+    #[error("{0}")]
+    WrongOption(String),
+    /// Its machines are no cluster that can be started here.
+    #[error("{}", lines.join("\n  "))]
+    NoCluster { dir: PathBuf, lines: Vec<String> },
+}
+
+impl FromError {
+    /// Returns a command that helps.
+    #[must_use]
+    pub fn hint(&self) -> Option<String> {
+        match self {
+            Self::Refused { dir, .. } | Self::NoCluster { dir, .. } => {
+                Some(format!("rehearse lint {}", dir.display()))
+            }
+            Self::NoJoin(_) => Some(
+                "rehearse up --from DIR --static-join    # uses the servers' addresses instead"
+                    .to_owned(),
+            ),
+            Self::WrongOption(_) => None,
+        }
+    }
+}
+
+/// A configuration on its way to a local cluster.
+pub struct Draft<'a> {
+    options: FromOptions<'a>,
+    configuration: Configuration,
+    aws: AwsCluster,
+    /// What the user must know about how it was read.
+    notes: Vec<String>,
+}
+
+impl<'a> Draft<'a> {
+    /// Takes the steps before user data is executed. `notes` are those from reading the configuration.
+    pub fn new(
+        configuration: Configuration,
+        aws: AwsCluster,
+        notes: Vec<String>,
+        options: FromOptions<'a>,
+    ) -> Result<Self, FromError> {
+        let mut draft = Self {
+            options,
+            configuration,
+            aws,
+            notes,
+        };
+        draft.take(steps::BEFORE_BOOT)?;
+        Ok(draft)
+    }
+
+    /// Returns the machines, for [`read_agent_files`].
+    pub fn machines(&mut self) -> &mut AwsCluster {
+        &mut self.aws
+    }
+
+    /// Takes the steps after user data was executed, and fills the specification with the agents.
+    pub fn finish(mut self, booted: BootSummary, spec: &mut ClusterSpec) -> Result<(), FromError> {
+        let denied = booted.denied(&self.aws);
+        let by_image = booted.joined_by_image();
+        self.notes.extend(booted.lines());
+        self.take(steps::AFTER_BOOT)?;
+        let mut adoption = self.adopt(spec)?;
+        if self.options.open_ports {
+            adoption.filters.clear();
+        }
+        adoption.joined = joined_by_script(&self.aws).or(by_image);
+        if self.options.static_join {
+            join_by_addresses(&mut adoption);
+        } else if adoption.joined.is_none() {
+            let mut problems = join_problems(&adoption);
+            problems.extend(consul_join_problems(&self.configuration, &self.aws));
+            problems.extend(denied);
+            if !problems.is_empty() {
+                return Err(FromError::NoJoin(problems));
+            }
+        }
+        spec.adoption = Some(adoption);
+        Ok(())
+    }
+
+    fn take(&mut self, steps: &[steps::Step]) -> Result<(), FromError> {
+        steps.iter().try_for_each(|step| step(self))
+    }
+
+    /// Returns the agents, and gives the specification their numbers, region and datacenter.
+    fn adopt(&self, spec: &mut ClusterSpec) -> Result<Adoption, FromError> {
+        let dir = self.options.dir;
+        let agents = adopt(&self.configuration, &self.aws, dir).map_err(|error| {
+            let lines = std::iter::once(error.to_string()).chain(self.notes.iter().cloned());
+            FromError::NoCluster {
+                dir: dir.to_owned(),
+                lines: lines.collect(),
+            }
+        })?;
+        let mut adoption = agents.adoption;
+        adoption.reading.clone_from(&self.notes);
+        let version = lint::nomad_version(&self.configuration, &self.aws);
+        adoption.version = version.map(|(version, site)| Substitution {
+            key: "Nomad's version".to_owned(),
+            why: format!(
+                "this machine has another version (use `--nomad-version {version}` for the same one)"
+            ),
+            theirs: Some(version.to_string()),
+            ours: None,
+            place: Some(site.to_string()),
+        });
+        let number = |role: Role| {
+            let of_role = adoption.agents.iter().filter(|one| one.role == role);
+            u16::try_from(of_role.count()).unwrap_or(u16::MAX)
+        };
+        (spec.servers, spec.clients) = (number(Role::Server), number(Role::Client));
+        (spec.region, spec.datacenter) = (agents.region, agents.datacenter);
+        Ok(adoption)
+    }
+}
+
+fn join_by_addresses(adoption: &mut Adoption) {
+    let why = "because of `--static-join`".to_owned();
+    if let Some(CloudJoin::Answered(_)) = adoption.cloud {
+        adoption.cloud = Some(CloudJoin::Replaced(why.clone()));
+    }
+    adoption.joined = Some(why);
+}

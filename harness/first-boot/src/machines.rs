@@ -1,0 +1,199 @@
+//! Runs the user data of all machines of a configuration, for `rehearse plan --run`.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use futures::StreamExt as _;
+use rehearse_cluster::docker::DockerEngine;
+use rehearse_plan::aws::AwsCluster;
+use rehearse_terraform::value::Cause;
+use serde::Serialize;
+
+use crate::{BootError, Booted, Subject, Terms, boot, nothing_to_run, subjects};
+
+/// Number of machines whose user data runs at the same time.
+pub(crate) const PARALLEL: usize = 3;
+
+/// The result for all machines.
+#[derive(Serialize)]
+#[non_exhaustive]
+pub struct BootedMachines {
+    /// The image in which the user data ran.
+    pub image: String,
+    pub booted: Vec<Booted>,
+    /// Machines whose user data was not run, with the reason.
+    pub not_run: Vec<String>,
+    /// Values in the user data that only AWS knows.
+    made_up: Vec<String>,
+    #[serde(skip)]
+    pub made_up_note: Option<String>,
+    /// Whether a script failed, cloud-init would ignore one, or none could run.
+    #[serde(skip)]
+    pub fails: bool,
+}
+
+/// Runs the user data of every machine of the configuration in `dir`. `show` gets the results in their order.
+pub async fn boot_machines(
+    cluster: &AwsCluster,
+    dir: &Path,
+    docker: &dyn DockerEngine,
+    terms: &Terms,
+    show: impl Fn(&Booted),
+) -> Result<BootedMachines, BootError> {
+    let (subjects, mut not_run) = subjects(cluster, dir);
+    let (mut to_run, mut ignored) = (Vec::new(), Vec::new());
+    for subject in merge_equal(subjects) {
+        match nothing_to_run(&subject.user_data).filter(|_| subject.is_bare()) {
+            Some(why) => ignored.push(format!(
+                "`{}`: its user data has nothing to run: {why}",
+                subject.label
+            )),
+            None => to_run.push(subject),
+        }
+    }
+    let runs = to_run.iter().map(|subject| boot(docker, subject, terms));
+    let mut runs = futures::stream::iter(runs).buffered(PARALLEL);
+    let mut booted = Vec::new();
+    while let Some(one) = runs.next().await {
+        let one = one?;
+        show(&one);
+        booted.push(one);
+    }
+    let fails = !ignored.is_empty() || booted.is_empty() || booted.iter().any(Booted::fails);
+    not_run.extend(ignored);
+    let made_up = made_up(cluster);
+    Ok(BootedMachines {
+        image: terms.image.clone(),
+        booted,
+        not_run,
+        made_up_note: made_up_note(&made_up),
+        made_up: made_up.into_iter().map(|cause| cause.what).collect(),
+        fails,
+    })
+}
+
+/// Merges machines with the same user data into one, with all their names.
+fn merge_equal(subjects: Vec<(usize, Subject)>) -> Vec<Subject> {
+    let mut different: Vec<Subject> = Vec::new();
+    for (_, subject) in subjects {
+        let same = |one: &&mut Subject| {
+            (&one.user_data, &one.setup, &one.arch)
+                == (&subject.user_data, &subject.setup, &subject.arch)
+        };
+        let known = different.iter_mut().find(same);
+        match known {
+            Some(known) => known.label = format!("{}, {}", known.label, subject.label),
+            None => different.push(subject),
+        }
+    }
+    different
+}
+
+/// Returns the values in the user data that only AWS knows, and that were made up.
+pub(crate) fn made_up(cluster: &AwsCluster) -> Vec<Cause> {
+    let machines = cluster.machines.iter().map(|machine| &machine.user_data);
+    let stood_in = machines.filter(|data| data.stood_in.is_some());
+    let causes = stood_in.flat_map(|data| &data.unknown);
+    let different: BTreeMap<&str, &Cause> = causes.map(|cause| (&*cause.what, cause)).collect();
+    different.into_values().cloned().collect()
+}
+
+/// Returns a note about values that only AWS knows.
+pub(crate) fn made_up_note(made_up: &[Cause]) -> Option<String> {
+    let is_address = |one: &&Cause| !one.what.contains(char::is_whitespace);
+    let (values, files): (Vec<&Cause>, Vec<&Cause>) = made_up.iter().partition(is_address);
+    let quoted: Vec<String> = values.iter().map(|one| format!("`{}`", one.what)).collect();
+    let values = (!values.is_empty()).then(|| {
+        format!(
+            "values that only AWS knows were made up: {} (set them with `--assume ADDRESS=VALUE`)",
+            quoted.join(", ")
+        )
+    });
+    let files: Vec<&str> = files
+        .iter()
+        .map(|one| one.missing_file().unwrap_or(&one.what))
+        .collect();
+    let files = (!files.is_empty()).then(|| {
+        format!(
+            "the content of files that are not here was made up: {}",
+            files.join(", ")
+        )
+    });
+    let notes: Vec<String> = values.into_iter().chain(files).collect();
+    (!notes.is_empty()).then(|| notes.join("; "))
+}
+
+#[cfg(test)]
+mod tests {
+    use rehearse_terraform::{Inputs, read};
+
+    use super::*;
+
+    #[test]
+    fn machines_with_the_same_name_are_shown_with_their_addresses() {
+        let scratch = tempfile::tempdir().unwrap();
+        let text = r##"
+resource "aws_instance" "server" {
+  count     = 2
+  user_data = "#!/bin/sh\n"
+  tags      = { Name = "server" }
+}
+resource "aws_instance" "client" {
+  user_data = "#!/bin/sh\n"
+  tags      = { Name = "client" }
+}
+"##;
+        std::fs::write(scratch.path().join("main.tf"), text).unwrap();
+        let configuration = read(scratch.path(), &Inputs::default()).unwrap();
+        let (subjects, _) = crate::subjects(
+            &AwsCluster::of(&configuration, scratch.path()),
+            scratch.path(),
+        );
+        let labels: Vec<&str> = subjects
+            .iter()
+            .map(|(_, subject)| subject.label.as_str())
+            .collect();
+        assert_eq!(
+            labels,
+            [
+                "server (aws_instance.server[0])",
+                "server (aws_instance.server[1])",
+                "client"
+            ]
+        );
+    }
+
+    #[test]
+    fn the_same_user_data_runs_once_for_all_its_machines() {
+        let scratch = tempfile::tempdir().unwrap();
+        let text = r##"
+resource "aws_instance" "server" {
+  count     = 2
+  user_data = "#!/bin/sh\n"
+  tags      = { Name = "server-${count.index + 1}" }
+}
+resource "aws_instance" "client" {
+  user_data = "#!/bin/bash\n"
+  tags      = { Name = "client" }
+}
+resource "aws_eip" "a" {}
+resource "aws_instance" "other" {
+  user_data = "${aws_eip.a.id} ${aws_eip.a.public_ip}"
+}
+"##;
+        std::fs::write(scratch.path().join("main.tf"), text).unwrap();
+        let configuration = read(scratch.path(), &Inputs::default()).unwrap();
+        let (subjects, left_out) = crate::subjects(
+            &AwsCluster::of(&configuration, scratch.path()),
+            scratch.path(),
+        );
+        let subjects = merge_equal(subjects);
+        let labels: Vec<&str> = subjects
+            .iter()
+            .map(|subject| subject.label.as_str())
+            .collect();
+        assert_eq!(labels, ["server-1, server-2", "client"]);
+        let all = "`aws_eip.a.id` and `aws_eip.a.public_ip` (known after apply)";
+        assert!(left_out[0].contains(all), "{left_out:?}");
+    }
+}

@@ -1,0 +1,116 @@
+//! Executes user data with progress, until it ends or the user interrupts it: for `plan --run`, `up --from` and
+//! `compare --with`.
+
+use std::path::Path;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use nomad_harness::boot::from_terraform::{self, BootResults, BootSummary};
+use nomad_harness::boot::machines::boot_machines;
+use nomad_harness::boot::{self, Booted, Terms};
+use nomad_harness::docker::{DockerEngine, labels, remove_labelled};
+use nomad_harness::engine;
+use nomad_harness::spec::Arch;
+use nomad_harness::terraform::aws::AwsCluster;
+use rehearse_nomad::exit::Exit;
+
+use crate::context::Context;
+use crate::failure::Failure;
+use crate::output::{self, Format};
+use crate::signals;
+use crate::view::View;
+
+/// Time limit for user data if only the agent's configuration is needed. A script that only waits ends much earlier, so
+/// this is for a busy machine.
+const LIMIT: Duration = Duration::from_secs(90);
+
+/// Prepares the image in which user data runs: the named one, or one that is made here.
+pub async fn prepare(
+    image: Option<&str>,
+    docker: &dyn DockerEngine,
+    context: &Context,
+) -> Result<Terms, Failure> {
+    let arch = Arch::host()
+        .ok_or_else(|| Failure::environment("this machine's architecture is not supported"))?;
+    let (environment, view) = (&context.environment, View::new());
+    Ok(Terms {
+        image: engine::workbench(image, arch, environment, docker, view.progress()).await?,
+        platform: arch.platform(),
+        limit: LIMIT,
+        run: format!("boot-{}", std::process::id()),
+        again: false,
+        started_is_enough: false,
+    })
+}
+
+/// Runs the user data of every machine of the configuration in `dir`, and prints the results.
+pub async fn run(
+    cluster: &AwsCluster,
+    dir: &Path,
+    docker: &dyn DockerEngine,
+    terms: &Terms,
+    format: Format,
+) -> Result<ExitCode, Failure> {
+    let show = |booted: &Booted| {
+        if format == Format::Text {
+            output::lines(&boot::render(booted));
+        }
+    };
+    let runs = boot_machines(cluster, dir, docker, terms, show);
+    let outcome = unless_interrupted(docker, terms, runs).await??;
+    match format {
+        Format::Json => output::json(&outcome),
+        Format::Text => {
+            for reason in &outcome.not_run {
+                output::line(&format!("not run: {reason}"));
+            }
+            if let Some(line) = &outcome.made_up_note {
+                output::line(line);
+            }
+            output::line(&format!(
+                "{} run in `{}`, without network: downloads and secrets are made up",
+                outcome.booted.len(),
+                outcome.image
+            ));
+        }
+    }
+    Ok(match outcome.fails {
+        true => Exit::Failed.into(),
+        false => ExitCode::SUCCESS,
+    })
+}
+
+/// Gives the machines the agents that their user data sets up. Fails only if it is interrupted.
+pub async fn read_agent_files(
+    cluster: &mut AwsCluster,
+    dir: &Path,
+    results: &mut BootResults,
+    docker: &dyn DockerEngine,
+    context: &Context,
+) -> Result<BootSummary, Failure> {
+    let terms = match prepare(results.image.as_deref(), docker, context).await {
+        Ok(terms) => Terms {
+            started_is_enough: true,
+            ..terms
+        },
+        Err(failure) => return Ok(BootSummary::not_executed(&failure.one_line())),
+    };
+    let _spinner = View::new();
+    let read = from_terraform::read_agent_files(cluster, dir, results, docker, &terms);
+    unless_interrupted(docker, &terms, read).await
+}
+
+/// Runs a future that creates containers. After an interrupt, removes them and returns an error.
+async fn unless_interrupted<T>(
+    docker: &dyn DockerEngine,
+    terms: &Terms,
+    work: impl Future<Output = T>,
+) -> Result<T, Failure> {
+    tokio::select! {
+        done = work => Ok(done),
+        () = signals::interrupted() => {
+            remove_labelled(docker, labels::RUN, &terms.run).await?;
+            Err(Failure::interrupted())
+        }
+    }
+}
