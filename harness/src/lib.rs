@@ -2,6 +2,16 @@
 //!
 //! This crate re-exports the crates below `harness/`. `docs/architecture.md` describes each of them.
 
+// What the command does between reading its options and printing.
+#[doc(hidden)]
+pub mod failure;
+#[doc(hidden)]
+pub mod fleet;
+#[doc(hidden)]
+pub mod jobs;
+#[doc(hidden)]
+pub mod runs;
+
 pub mod matrix;
 pub mod settings;
 

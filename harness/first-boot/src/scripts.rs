@@ -1,5 +1,6 @@
 //! Prepares user data for the container: scripts in the order in which the machine runs them.
 
+use rehearse_nomad::escape;
 use rehearse_plan::aws::parts::{Part, parts};
 use rehearse_plan::aws::{Setup, steps};
 
@@ -122,13 +123,15 @@ impl BootScripts {
     fn add_setup(&mut self, setup: &Setup) {
         let number = self.parts.len();
         let folder = format!("/rehearse/put/{number}");
-        let quoted = |text: &str| format!("'{}'", text.replace('\'', "'\\''"));
         let script = match setup {
             Setup::Script(text) => text.clone(),
             Setup::File { name, text, to } => {
                 let files = vec![(name.clone(), text.clone())];
                 self.files.push(Upload { number, files });
-                let (to, from) = (quoted(to), quoted(&format!("{folder}/{name}")));
+                let (to, from) = (
+                    escape::shell(to),
+                    escape::shell(&format!("{folder}/{name}")),
+                );
                 format!(
                     "#!/bin/sh\nto={to}\n{EXPAND_HOME}case $to in */) mkdir -p \"$to\" ;; *) mkdir -p \"$(dirname \"$to\")\" ;; esac\ncp {from} \"$to\"\n"
                 )
@@ -136,7 +139,7 @@ impl BootScripts {
             Setup::Files { files, to } => {
                 let files = files.clone();
                 self.files.push(Upload { number, files });
-                let to = quoted(to);
+                let to = escape::shell(to);
                 format!(
                     "#!/bin/sh\nto={to}\n{EXPAND_HOME}mkdir -p \"$to\"\ncp -r {folder}/. \"$to\"\n"
                 )

@@ -5,11 +5,11 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use nomad_harness::engine::{EngineKind, EngineRequest};
-use nomad_harness::scenario::{self, Scenario};
+use nomad_harness::failure::Failure;
+use nomad_harness::runs::ClusterTemplate;
+use nomad_harness::scenario;
 use nomad_harness::spec::{AgentName, Arch, ClusterSpec, DataSize, Pull, Role};
 use nomad_harness::time_scale::TimeScale;
-
-use super::failure::Failure;
 
 /// Options that describe a new cluster.
 #[derive(clap::Args)]
@@ -98,102 +98,7 @@ pub struct ClusterArgs {
     set: Vec<String>,
 }
 
-/// The size of a cluster, and other properties that a scenario can require.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Size {
-    /// Number of servers in each region.
-    pub servers: u16,
-    /// Number of clients in each region.
-    pub clients: u16,
-    /// Regions that a scenario requires. Empty for those of the command line.
-    pub regions: Vec<String>,
-    /// How many times faster the timers run. Only for simulated agents.
-    pub time_scale: TimeScale,
-    /// Size limit for the data of each agent, if there is one.
-    pub data_size: Option<DataSize>,
-    /// For agents that are plain processes: give each a separate network, disk and limits, so that all faults work.
-    pub all_faults: bool,
-}
-
-impl Default for Size {
-    fn default() -> Self {
-        Self {
-            servers: 3,
-            clients: 3,
-            regions: Vec::new(),
-            time_scale: TimeScale::default(),
-            data_size: None,
-            all_faults: false,
-        }
-    }
-}
-
-impl Size {
-    pub fn agents(&self) -> u64 {
-        let regions = u64::try_from(self.regions.len()).unwrap_or(u64::MAX);
-        regions.max(1) * (u64::from(self.servers) + u64::from(self.clients))
-    }
-}
-
 impl ClusterArgs {
-    /// Returns the size of a cluster for a scenario. Options on the command line win over what the scenario needs.
-    pub fn size_for(&self, scenario: &Scenario) -> Size {
-        let max_time_scale = scenario.max_time_scale.unwrap_or(self.time_scale);
-        let size = self.size_of(
-            scenario.servers,
-            scenario.clients,
-            self.time_scale.min(max_time_scale),
-        );
-        let size = Size {
-            data_size: size.data_size.or_else(|| scenario.data_size()),
-            ..size
-        };
-        if scenario.regions.is_empty() || self.region.len() > 1 {
-            return size;
-        }
-        let needed = u16::try_from(scenario.clients).unwrap_or(u16::MAX);
-        Size {
-            // Only as many as needed, because every region gets them.
-            clients: self.clients.unwrap_or(needed),
-            regions: scenario.regions.clone(),
-            ..size
-        }
-    }
-
-    fn size_of(&self, servers: usize, clients: usize, time_scale: TimeScale) -> Size {
-        let default = Size::default();
-        let needed = if servers > 3 { 5 } else { default.servers };
-        let clients = u16::try_from(clients).unwrap_or(u16::MAX);
-        Size {
-            servers: self.servers.unwrap_or(needed),
-            clients: self.clients.unwrap_or_else(|| default.clients.max(clients)),
-            regions: default.regions,
-            time_scale,
-            data_size: self.data_size,
-            all_faults: false,
-        }
-    }
-
-    /// Returns the size of a cluster that is not created for a scenario.
-    pub fn size_for_all(&self) -> Size {
-        self.size_of(0, 0, self.time_scale)
-    }
-
-    /// Returns whether the cluster may get more clients, because their number was not set.
-    pub fn may_grow(&self) -> bool {
-        self.clients.is_none()
-    }
-
-    /// Returns the requested time scale.
-    pub fn time_scale(&self) -> TimeScale {
-        self.time_scale
-    }
-
-    /// Returns whether the options require simulated agents.
-    pub fn is_simulated(&self) -> bool {
-        self.engine == EngineKind::Simulator
-    }
-
     /// Returns an error if the options are invalid, before anything starts.
     pub fn check(&self) -> Result<(), Failure> {
         let (spec, _) = self.read("check")?;
@@ -204,15 +109,17 @@ impl ClusterArgs {
 
     /// Converts the options to a specification of the cluster and of the Nomad program.
     pub fn read(&self, name: &str) -> Result<(ClusterSpec, EngineRequest), Failure> {
-        self.read_of_size(name, &self.size_for_all())
+        let template = self.template()?;
+        Ok(template.cluster(name, &template.size_for_all()))
     }
 
-    /// Like [`ClusterArgs::read`], for a cluster of this size.
-    pub fn read_of_size(
-        &self,
-        name: &str,
-        size: &Size,
-    ) -> Result<(ClusterSpec, EngineRequest), Failure> {
+    /// Returns whether the cluster may get more clients, because their number was not set.
+    pub fn may_grow(&self) -> bool {
+        self.clients.is_none()
+    }
+
+    /// Converts the options to a description of new clusters.
+    pub fn template(&self) -> Result<ClusterTemplate, Failure> {
         let mut binaries = BTreeMap::new();
         for text in &self.nomad_binary {
             let (arch, path) = match text.split_once('=') {
@@ -229,20 +136,13 @@ impl ClusterArgs {
             }
             (None, _) => host()?,
         };
-        let mut spec = ClusterSpec::new(name, arch);
-        spec.servers = size.servers;
-        spec.clients = size.clients;
-        let regions = match size.regions.as_slice() {
-            [] => &self.region,
-            required => required,
-        };
-        let mut regions = regions.iter().cloned();
+        let mut spec = ClusterSpec::new("", arch);
+        let mut regions = self.region.iter().cloned();
         spec.region = regions.next().unwrap_or_default();
         spec.further_regions = regions.collect();
-        spec.data_size = size.data_size;
-        spec.all_faults = size.all_faults;
+        spec.data_size = self.data_size;
         spec.pull = self.pull;
-        self.read_archs(&mut spec)?;
+        self.read_agent_archs(&mut spec)?;
         spec.datacenter.clone_from(&self.datacenter);
         for text in &self.set {
             let (key, value) = text
@@ -262,26 +162,28 @@ impl ClusterArgs {
             releases: self.releases.clone(),
             release_key: self.release_key.clone(),
             license: self.license.clone(),
-            time_scale: size.time_scale,
+            time_scale: self.time_scale,
             plant: self.plant.clone(),
             upgrade_to: self.upgrade_to.clone(),
         };
-        Ok((spec, request))
-    }
-}
-
-impl ClusterArgs {
-    /// Sets the architectures of roles, then those of single agents.
-    fn read_archs(&self, spec: &mut ClusterSpec) -> Result<(), Failure> {
         let roles = [
             (Role::Server, self.server_arch),
             (Role::Client, self.client_arch),
         ];
-        for (role, arch) in roles {
-            if let Some(arch) = arch {
-                spec.set_role_arch(role, arch);
-            }
-        }
+        let role_archs = roles
+            .into_iter()
+            .filter_map(|(role, arch)| Some((role, arch?)));
+        Ok(ClusterTemplate {
+            servers: self.servers,
+            clients: self.clients,
+            role_archs: role_archs.collect(),
+            spec,
+            request,
+            timeout: self.timeout,
+        })
+    }
+
+    fn read_agent_archs(&self, spec: &mut ClusterSpec) -> Result<(), Failure> {
         for text in &self.agent_arch {
             let (agent, arch) = text.split_once('=').ok_or_else(|| {
                 Failure::input(format!(

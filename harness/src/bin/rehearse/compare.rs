@@ -4,14 +4,14 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use nomad_harness::causes::with_causes;
+use nomad_harness::failure::Failure;
 use nomad_harness::parity::{self, Side, SideError, Tolerances};
 use nomad_harness::runner;
 
-use super::Context;
 use super::drift;
-use super::failure::Failure;
 use super::output::{self, Format};
 use super::plan::ValueArgs;
+use crate::context::Context;
 
 /// Compare runs: verdicts, order of events, measurements, and the agents' configuration.
 ///

@@ -6,12 +6,12 @@ use std::process::ExitCode;
 
 use clap::{Arg, Command, CommandFactory as _};
 use clap_complete::Shell;
+use nomad_harness::failure::Failure;
 use nomad_harness::scenario;
 use nomad_harness::settings::CLUSTER;
 
-use super::Context;
-use super::failure::Failure;
 use super::{names, output};
+use crate::context::Context;
 
 /// Print completions for your shell: `rehearse completions bash > /etc/bash_completion.d/rehearse`.
 ///

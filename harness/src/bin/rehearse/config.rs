@@ -5,12 +5,12 @@ use std::process::ExitCode;
 
 use clap::Subcommand;
 use nomad_harness::escape;
+use nomad_harness::failure::Failure;
 use serde_json::json;
 
-use super::Context;
-use super::failure::Failure;
 use super::output::{self, Format};
 use super::settings::{FILE, Origin, Shown};
+use crate::context::Context;
 
 /// Show the options set in `rehearse.hcl` and in the environment.
 ///

@@ -5,24 +5,23 @@ use std::sync::Arc;
 
 use nomad_harness::conformance::{self, Case, Kept, Outcome, Score, Unfinished};
 use nomad_harness::docker::DockerEngine;
+use nomad_harness::failure::Failure;
 use nomad_harness::progress::Progress;
 use nomad_harness::runner::Interrupt;
 use nomad_harness::target::docker::{
     DockerCluster, Options as UpOptions, UpError, bring_up, tear_down,
 };
 use nomad_harness::target::{AgentState, Target as _};
+use rehearse_nomad::exit::Exit;
 use semver::Version;
 use serde::Serialize;
 
-use super::Context;
 use super::cluster_args::ClusterArgs;
 use super::engines::TargetArgs;
-use super::failure::Failure;
 use super::output::{self, Format};
-use super::runs;
 use super::signals;
 use super::view::View;
-use rehearse_nomad::exit::Exit;
+use crate::context::Context;
 
 /// Check whether a cluster behaves like Nomad, with more than 450 laws about its API and scheduling.
 ///
@@ -68,7 +67,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         let cluster = context.open(name).await?;
         let _lock = context.root().lock(name)?;
         // The cluster is kept, so after an interrupt the running checks must clean up.
-        let interrupt = runs::interrupt();
+        let interrupt = signals::interrupt();
         let end = check(&args, context, &cluster, &cases, interrupt).await?;
         return Ok(end.show(context.format));
     }

@@ -6,11 +6,15 @@ use clap::ArgMatches;
 use clap::parser::ValueSource;
 use nomad_harness::docker::{self, Docker};
 use nomad_harness::environment::Environment;
+use nomad_harness::failure::Failure;
+use nomad_harness::runner::UndoScope;
+use nomad_harness::runs::ClusterSource;
 use nomad_harness::target::docker::{
     DockerCluster, FolderError, Health, LifecycleError, StateRoot, check, list,
 };
 
-use crate::failure::Failure;
+use crate::cluster_args::ClusterArgs;
+use crate::live::Where;
 use crate::names::{self, ParsedNames, Selection};
 use crate::output::Format;
 use crate::{leftovers, settings};
@@ -173,6 +177,31 @@ impl Context {
         let mut cluster = DockerCluster::open(name, &self.root(), docker).await?;
         cluster.keep_journal();
         Ok(cluster)
+    }
+
+    /// Returns the cluster `on`, or the description of the clusters to create. Fails if the options make no sense.
+    pub async fn cluster_source(
+        &self,
+        on: Option<String>,
+        cluster: &ClusterArgs,
+        target: Option<Where>,
+    ) -> Result<ClusterSource, Failure> {
+        if let Some(name) = on {
+            let cluster = self.open_complete(&name).await?;
+            // Two runs at the same time would blame the cluster for each other's faults.
+            let lock = self.root().lock(&name)?;
+            leftovers::undo(&cluster, UndoScope::All).await?;
+            return Ok(ClusterSource::Existing {
+                name,
+                engine: cluster.docker().clone(),
+                _lock: lock,
+            });
+        }
+        cluster.check()?;
+        Ok(ClusterSource::New {
+            engine: self.engine(target).await?,
+            template: Box::new(cluster.template()?),
+        })
     }
 
     /// Opens a cluster by name, or the only existing one if none was named.

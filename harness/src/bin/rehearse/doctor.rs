@@ -5,12 +5,12 @@ use std::process::ExitCode;
 
 use nomad_harness::docker::remove_labelled;
 use nomad_harness::doctor::{self, Finding, Level};
+use nomad_harness::failure::Failure;
+use rehearse_nomad::exit::Exit;
 
-use super::Context;
-use super::failure::Failure;
 use super::output::{self, Format, wrap};
 use super::signals::interrupted;
-use rehearse_nomad::exit::Exit;
+use crate::context::Context;
 
 /// Width of the table.
 const COLUMNS: usize = 80;

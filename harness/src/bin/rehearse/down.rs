@@ -2,13 +2,13 @@
 
 use std::process::ExitCode;
 
+use nomad_harness::failure::Failure;
 use nomad_harness::target::docker::tear_down;
 
-use super::Context;
-use super::failure::Failure;
 use super::names;
 use super::output::{self, Format};
 use super::view::View;
+use crate::context::Context;
 
 /// Remove a cluster: containers, network, volumes, keys and tokens.
 #[derive(clap::Args)]

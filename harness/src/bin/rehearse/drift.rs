@@ -5,6 +5,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use nomad_harness::boot::from_terraform::{BootResults, assume_roles, take_out_others};
+use nomad_harness::failure::Failure;
 use nomad_harness::parity::config::{
     self, Agent, Configurations, Difference, Setting, SourcedValue,
 };
@@ -15,13 +16,12 @@ use nomad_harness::target::docker::DockerCluster;
 use nomad_harness::terraform::Configuration;
 use nomad_harness::terraform::aws::{AgentFiles, AwsCluster};
 use nomad_harness::{lint, spec};
+use rehearse_nomad::exit::Exit;
 
-use super::Context;
-use super::failure::Failure;
 use super::output::{self, Format};
 use super::plan::ValueArgs;
 use super::user_data;
-use rehearse_nomad::exit::Exit;
+use crate::context::Context;
 
 /// Returns what a comparison of configuration files cannot cover.
 fn not_covered(cluster: &DockerCluster) -> Vec<String> {

@@ -5,12 +5,13 @@ use std::sync::Arc;
 use clap::ArgMatches;
 use clap::parser::ValueSource;
 use nomad_harness::docker::{self, DockerEngine};
+use nomad_harness::failure::Failure;
 use nomad_harness::process::{self, Processes};
 use nomad_harness::target::docker::FolderError;
 
-use super::failure::Failure;
 use super::live::Where;
-use super::{Context, output};
+use super::output;
+use crate::context::Context;
 
 /// The option that chooses where a new cluster runs.
 #[derive(clap::Args)]

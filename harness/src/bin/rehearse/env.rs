@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use clap::ValueEnum;
-use nomad_harness::spec::Role;
+use nomad_harness::failure::Failure;
+use nomad_harness::jobs::launch::running_server;
 use nomad_harness::target::docker::DockerCluster;
-use nomad_harness::target::{AgentInfo, AgentState, Target as _};
+use nomad_harness::target::{AgentInfo, Target as _};
 
-use super::Context;
-use super::failure::Failure;
 use super::names;
 use super::output::{self, Format};
+use crate::context::Context;
 
 /// Print the environment variables with which `nomad`, `curl`, Terraform and `rehearse` itself use
 /// the cluster.
@@ -69,16 +69,6 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         }
     }
     Ok(ExitCode::SUCCESS)
-}
-
-/// Returns the first running server, or the first server if none is running.
-pub async fn running_server(cluster: &DockerCluster) -> AgentInfo {
-    for agent in cluster.agents().iter().filter(|a| a.role == Role::Server) {
-        if matches!(cluster.state(&agent.name).await, Ok(AgentState::Running)) {
-            return agent.clone();
-        }
-    }
-    cluster.agents()[0].clone()
 }
 
 /// Returns the variables that Nomad's command line and its API clients read.

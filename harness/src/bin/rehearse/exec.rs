@@ -5,11 +5,11 @@ use std::process::ExitCode;
 
 use futures::StreamExt as _;
 use nomad_harness::docker::Output;
+use nomad_harness::failure::Failure;
 
-use super::Context;
-use super::failure::Failure;
 use super::names;
 use super::output;
+use crate::context::Context;
 
 /// Run a command in an agent's container.
 ///

@@ -4,17 +4,17 @@ use std::process::ExitCode;
 
 use nomad_harness::aws::{Instance, InstanceState};
 use nomad_harness::causes::with_causes;
+use nomad_harness::failure::Failure;
 use nomad_harness::fault::Fault;
 use nomad_harness::runner::{self, UndoScope, Undone};
 use nomad_harness::step::journal::Change;
 use nomad_harness::target::aws::{Done, Entry, LiveCluster, Machines, discover};
+use rehearse_nomad::exit::Exit;
 
-use super::Context;
-use super::failure::Failure;
 use super::live::{AttachArgs, Attached, Where};
 use super::names;
 use super::output::{self, Format};
-use rehearse_nomad::exit::Exit;
+use crate::context::Context;
 
 /// Undo what a killed run left on a cluster: faults and jobs.
 ///

@@ -2,12 +2,12 @@
 //! and the next run undo them.
 
 use nomad_harness::causes::with_causes;
+use nomad_harness::failure::Failure;
 use nomad_harness::runner::{self, UndoScope, Undone};
 use nomad_harness::step::journal::{Change, changes_of_dead_runs};
 use nomad_harness::target::Target;
 use nomad_harness::target::docker::Folder;
 
-use super::failure::Failure;
 use super::output;
 
 /// Warns about faults and jobs that killed runs left on a cluster, and names the command that undoes them.

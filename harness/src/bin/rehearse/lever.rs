@@ -3,13 +3,13 @@
 use std::process::ExitCode;
 
 use clap::ValueEnum;
+use nomad_harness::failure::Failure;
 use nomad_harness::spec::AgentName;
 use nomad_harness::target::aws::{LeverError, Machines};
 
-use super::Context;
-use super::failure::Failure;
 use super::live::{AttachArgs, Where};
 use super::output::{self, Format};
+use crate::context::Context;
 
 /// Stop, kill or isolate one machine of a live AWS cluster.
 ///

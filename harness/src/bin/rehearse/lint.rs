@@ -4,14 +4,14 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::ValueEnum;
+use nomad_harness::failure::Failure;
 use nomad_harness::lint::{self, Finding, JobFile, Severity};
+use rehearse_nomad::exit::Exit;
 
-use super::Context;
-use super::failure::Failure;
 use super::output::{self, Format};
 use super::plan::SourceArgs;
 use super::values::report_missing;
-use rehearse_nomad::exit::Exit;
+use crate::context::Context;
 
 /// Find mistakes in a Terraform configuration for AWS and in its jobs.
 ///

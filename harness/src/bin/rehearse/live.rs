@@ -8,24 +8,26 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use clap::ValueEnum;
-use nomad_harness::aws::{Aws, AwsError, Patience};
+use nomad_harness::aws::{Aws, Patience};
 use nomad_harness::causes::with_causes;
+use nomad_harness::failure::Failure;
 use nomad_harness::fault::Fault;
 use nomad_harness::report::Verdict;
 use nomad_harness::runner;
+use nomad_harness::runs::{Reporter, ScenarioRun};
 use nomad_harness::scenario::Scenario;
 use nomad_harness::target::aws::{
-    AccessError, Attachment, AttachmentError, Discovery, Done, Entry, Journal, JournalError,
-    LeverError, LiveCluster, Machines, Waits, capabilities, discover,
+    Attachment, Discovery, Done, Entry, Journal, LiveCluster, Machines, Waits, capabilities,
+    discover,
 };
 use nomad_harness::target::{Capability, ControlError, Target as _};
 use nomad_harness::terraform::workspace;
 
-use super::Context;
-use super::failure::Failure;
 use super::output::{self, Format};
-use super::runs::{self, Reporter, ScenarioRun};
+use super::signals;
+use super::terminal::{self, StepArgs, Terminal};
 use super::values::data_dir;
+use crate::context::Context;
 
 /// Where a cluster runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -173,7 +175,7 @@ pub async fn run(
     runs: Vec<ScenarioRun>,
     reports: &Path,
     keep_failed: bool,
-    steps: runs::StepArgs,
+    steps: StepArgs,
     context: &Context,
 ) -> Result<ExitCode, Failure> {
     let attached = args.discover(context).await?;
@@ -196,21 +198,21 @@ pub async fn run(
         .hint("rehearse heal --target aws --attach FILE --yes"));
     }
     let cluster = LiveCluster::new(machines, &attached.discovery)?;
-    let reporter = Reporter::open(reports, context.format, false, &runs).showing(steps);
-    let interrupt = runs::interrupt();
+    let reporter = Reporter::open(reports, &runs, Terminal::new(context.format, steps));
+    let interrupt = signals::interrupt();
     let mut left: Vec<String> = Vec::new();
     for (number, run) in runs.into_iter().enumerate() {
         if interrupt.is_raised() || !left.is_empty() {
             left.push(run.scenario.name);
             continue;
         }
-        let folder = run.folder(reports, context)?;
+        let folder = run.folder(reports, &context.repeat_options)?;
         let options = runner::Options {
             seed: run.seed,
             folder: Some(folder),
             keep_failed,
             interrupt: interrupt.clone(),
-            listener: reporter.listener(&run.scenario.name, &cluster),
+            listener: reporter.printer().listener(&run.scenario.name, &cluster),
             until: None,
             notes: Vec::new(),
         };
@@ -235,7 +237,7 @@ pub async fn run(
             "some faults have not been undone: rehearse heal --target aws --attach FILE --yes",
         );
     }
-    reporter.finish(Ok(left))
+    terminal::finish(reporter, Ok(left), context.format)
 }
 
 /// Undoes one entry of the heal journal.
@@ -264,51 +266,4 @@ fn description(scenario: &Scenario, available: &BTreeSet<Capability>) -> String 
         false => ": skipped, the cluster does not support all of these faults",
     };
     format!("run `{}` ({all}{skipped})", scenario.name)
-}
-
-impl From<AttachmentError> for Failure {
-    fn from(error: AttachmentError) -> Self {
-        with_hint(Self::input, error.hint(), error)
-    }
-}
-
-impl From<AwsError> for Failure {
-    fn from(error: AwsError) -> Self {
-        with_hint(Self::environment, error.hint(), error)
-    }
-}
-
-impl From<JournalError> for Failure {
-    fn from(error: JournalError) -> Self {
-        match error {
-            JournalError::Busy { .. } => Self::input(error),
-            error => Self::environment(error),
-        }
-    }
-}
-
-impl From<AccessError> for Failure {
-    fn from(error: AccessError) -> Self {
-        with_hint(Self::input, error.hint(), error)
-    }
-}
-
-impl From<LeverError> for Failure {
-    fn from(error: LeverError) -> Self {
-        let hint = error.hint();
-        match error {
-            LeverError::Refused(_) | LeverError::NoAgent { .. } => {
-                with_hint(Self::input, hint, error)
-            }
-            LeverError::Journal(error) => error.into(),
-            error => with_hint(Self::environment, hint, error),
-        }
-    }
-}
-
-fn with_hint<E>(kind: impl Fn(E) -> Failure, hint: Option<String>, error: E) -> Failure {
-    match hint {
-        Some(hint) => kind(error).hint(hint),
-        None => kind(error),
-    }
 }

@@ -3,11 +3,11 @@
 use std::process::ExitCode;
 
 use futures::StreamExt as _;
+use nomad_harness::failure::Failure;
 
-use super::Context;
-use super::failure::Failure;
 use super::names;
 use super::output;
+use crate::context::Context;
 
 /// Print the logs of agents.
 #[derive(clap::Args)]

@@ -2,14 +2,14 @@
 
 use std::process::ExitCode;
 
+use nomad_harness::failure::Failure;
 use nomad_harness::target::docker::{
     ClusterSummary, Health, LifecycleError, StateRoot, list, recreate_hint,
 };
 
-use super::Context;
-use super::failure::Failure;
 use super::leftovers;
 use super::output::{self, Format};
+use crate::context::Context;
 
 /// List your clusters.
 #[derive(clap::Args)]

@@ -16,11 +16,9 @@ mod engines;
 mod env;
 mod examples;
 mod exec;
-mod failure;
 mod fleet;
 mod heal;
 mod help;
-mod ignored_settings;
 mod job;
 mod leftovers;
 mod lever;
@@ -38,7 +36,6 @@ mod plan;
 mod repeat;
 mod report;
 mod run;
-mod runs;
 mod scenario;
 mod settings;
 mod shrink;
@@ -48,6 +45,7 @@ mod start;
 mod status;
 mod stop;
 mod sweep;
+mod terminal;
 mod top;
 mod tour;
 mod up;
@@ -61,12 +59,12 @@ use std::process::ExitCode;
 use clap::parser::ValueSource;
 use clap::{FromArgMatches as _, Parser, Subcommand};
 use nomad_harness::environment::Environment;
+use nomad_harness::failure::Failure;
 use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
 
 use context::{ClusterTyped, Context};
-use failure::Failure;
 use output::Format;
 
 /// Test how a HashiCorp Nomad cluster handles failures, on local Docker, before you deploy it to
@@ -176,14 +174,14 @@ fn main() -> ExitCode {
     let format_typed = matches.value_source("format") == Some(ValueSource::CommandLine);
     if format_typed && cli.format == Format::Json && cli.command.is_text_only() {
         let problem = "this command prints only text: it does not support `--format json`";
-        return Failure::input(problem).report();
+        return output::failure(&Failure::input(problem));
     }
     if let Err(failure) = engines::check_typed(&matches) {
-        return failure.report();
+        return output::failure(&failure);
     }
     let settings = match settings {
         Ok(settings) => settings,
-        Err(error) => return Failure::input(error).report(),
+        Err(error) => return output::failure(&Failure::input(error)),
     };
     if cli.quiet {
         output::set_quiet();
@@ -191,7 +189,7 @@ fn main() -> ExitCode {
     log_libraries();
     let runtime = match tokio::runtime::Runtime::new() {
         Ok(runtime) => runtime,
-        Err(error) => return Failure::environment(error).report(),
+        Err(error) => return output::failure(&Failure::environment(error)),
     };
     let context = Context {
         environment: Environment {
@@ -209,12 +207,12 @@ fn main() -> ExitCode {
     runtime.shutdown_background();
     match outcome {
         Ok(code) => match output::write_error() {
-            Some(error) => {
-                Failure::environment(format!("cannot write to standard output: {error}")).report()
-            }
+            Some(error) => output::failure(&Failure::environment(format!(
+                "cannot write to standard output: {error}"
+            ))),
             None => code,
         },
-        Err(failure) => failure.report(),
+        Err(failure) => output::failure(&failure),
     }
 }
 

@@ -3,7 +3,8 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use super::failure::Failure;
+use nomad_harness::failure::Failure;
+
 use super::output;
 
 /// Write manual pages to a folder: `rehearse.1`, and one for each command.

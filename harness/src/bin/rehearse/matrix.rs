@@ -4,13 +4,13 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::ValueEnum;
+use nomad_harness::failure::Failure;
 use nomad_harness::matrix::{self, Cell, Occasion};
 use nomad_harness::scenario;
 use serde_json::json;
 
-use super::Context;
-use super::failure::Failure;
 use super::output::{self, Format};
+use crate::context::Context;
 
 /// Show the combinations that CI tests: architectures, Nomad versions, engines and scenarios.
 #[derive(clap::Args)]

@@ -3,9 +3,8 @@
 
 use std::sync::OnceLock;
 
+use nomad_harness::failure::Failure;
 use nomad_harness::settings::CLUSTER;
-
-use super::failure::Failure;
 
 /// The built-in default name of a cluster.
 pub const DEFAULT: &str = "default";

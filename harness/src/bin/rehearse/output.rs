@@ -7,6 +7,7 @@
 use std::fs::File;
 use std::io::{ErrorKind, IsTerminal as _, Write as _};
 use std::os::fd::AsFd as _;
+use std::process::ExitCode;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{LazyLock, OnceLock};
 use std::time::Duration;
@@ -14,6 +15,7 @@ use std::time::Duration;
 use clap::ValueEnum;
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 use nomad_harness::escape;
+use nomad_harness::failure::Failure;
 use serde::Serialize;
 
 use super::paint;
@@ -131,6 +133,12 @@ pub fn progress(line: &str) {
 /// Like [`message`], for several lines.
 pub fn messages(lines: &str) {
     print_message(&paint::err(escape::lines(lines)));
+}
+
+/// Prints an error with its causes and its hint, and returns its exit code.
+pub fn failure(failure: &Failure) -> ExitCode {
+    messages(failure.text().trim_end());
+    failure.code().into()
 }
 
 /// Prints bytes unchanged. Returns false if the pipe was closed.

@@ -4,13 +4,13 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Subcommand;
+use nomad_harness::failure::Failure;
 use nomad_harness::pki::{self, CreateError, Report, RotateError, TfvarsError};
+use rehearse_nomad::exit::Exit;
 use time::OffsetDateTime;
 
-use super::Context;
-use super::failure::Failure;
 use super::output::{self, Format};
-use rehearse_nomad::exit::Exit;
+use crate::context::Context;
 
 /// Create and check the certificates and the gossip key of a cluster on AWS.
 #[derive(clap::Args)]

@@ -5,17 +5,17 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use nomad_harness::boot::Terms;
+use nomad_harness::failure::Failure;
 use nomad_harness::lint::{self, Severity};
 use nomad_harness::scenario::duration_or_seconds;
 use nomad_harness::terraform::Configuration;
 use nomad_harness::terraform::aws::AwsCluster;
 
-use super::Context;
-use super::failure::Failure;
 use super::output::{self, Format};
 use super::user_data;
 use super::values::read_terraform_output;
 pub use super::values::{SourceArgs, ValueArgs, pairs, terraform_environment, unreadable};
+use crate::context::Context;
 use rehearse_nomad::exit::Exit;
 
 /// Show what a Terraform configuration would create on AWS. Needs no Terraform, account or network.

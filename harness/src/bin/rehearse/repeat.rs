@@ -2,6 +2,7 @@
 //! line, the environment or `rehearse.hcl`.
 
 use clap::{ArgAction, ArgMatches, Command, CommandFactory as _};
+use nomad_harness::escape;
 
 use super::fleet;
 
@@ -32,7 +33,7 @@ pub fn typed_options(matches: &ArgMatches, without: &[&str]) -> Vec<String> {
 
 /// Joins words to a command line, quoted for a shell.
 pub fn joined(words: &[String]) -> String {
-    let words: Vec<String> = words.iter().map(|word| quoted(word)).collect();
+    let words: Vec<String> = words.iter().map(|word| escape::shell(word)).collect();
     words.join(" ")
 }
 
@@ -48,7 +49,7 @@ pub fn options(matches: &ArgMatches) -> String {
     let words = changed_options(run, matches, &[&WITHOUT, &fleet::OPTIONS[..]].concat());
     words
         .iter()
-        .map(|word| format!(" {}", quoted(word)))
+        .map(|word| format!(" {}", escape::shell(word)))
         .collect()
 }
 
@@ -76,20 +77,6 @@ fn changed_options(command: &Command, matches: &ArgMatches, without: &[&str]) ->
     words
 }
 
-/// Returns the command that repeats a run of a scenario.
-pub fn command(scenario: &str, seed: u64, options: &str) -> String {
-    format!("rehearse run {} --seed {seed}{options}", quoted(scenario))
-}
-
-/// Quotes a word for a shell, if needed.
-fn quoted(word: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "_-./:=,+@%".contains(c);
-    if !word.is_empty() && word.chars().all(is_plain) {
-        return word.to_owned();
-    }
-    format!("'{}'", word.replace('\'', r"'\''"))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -106,11 +93,7 @@ mod tests {
         let more = [
             "run", "a", "--var", "a=b c", "--set", "x=1", "--set", "y=it's",
         ];
-        assert_eq!(of(&more), " --var 'a=b c' --set x=1 --set 'y=it'\\''s'");
+        assert_eq!(of(&more), r#" --var 'a=b c' --set x=1 --set "y=it's""#);
         assert_eq!(of(&["soak", "--for", "1m", "--on", "mine"]), " --on mine");
-        assert_eq!(
-            command("my own.hcl", 7, " --on mine"),
-            "rehearse run 'my own.hcl' --seed 7 --on mine"
-        );
     }
 }

@@ -4,17 +4,21 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use nomad_harness::escape;
+use nomad_harness::failure::Failure;
+use nomad_harness::fleet::Spread;
+use nomad_harness::jobs::Watched;
+use nomad_harness::runs::{self, Reporter, RunOptions, ScenarioRun, repeat_command};
 use nomad_harness::scenario::built_in;
 
 use super::cluster_args::ClusterArgs;
-use super::failure::Failure;
-use super::fleet::{self, FleetArgs, Spread};
-use super::job::{WatchArgs, Watched};
+use super::fleet::{self, FleetArgs};
+use super::job::WatchArgs;
 use super::live::{self, AttachArgs, Where};
 use super::output;
-use super::runs::{self, Reporter, RunOptions, ScenarioRun};
 use super::scenario::{self, Which};
-use super::{Context, repeat};
+use super::signals;
+use super::terminal::{StepArgs, Terminal};
+use crate::context::Context;
 
 /// Run scenarios, on new clusters or on yours.
 ///
@@ -59,7 +63,7 @@ pub struct Args {
     #[arg(long, value_name = "DIR", default_value = "target/rehearsals")]
     report: PathBuf,
     #[command(flatten)]
-    steps: runs::StepArgs,
+    steps: StepArgs,
     #[command(flatten)]
     watched: WatchArgs,
     #[command(flatten)]
@@ -128,10 +132,13 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
             scenarios.len()
         ));
     }
-    let reporter =
-        Reporter::open(&args.report, context.format, args.jobs > 1, &runs).showing(args.steps);
+    let terminal = Terminal {
+        mixed: args.jobs > 1,
+        ..Terminal::new(context.format, args.steps)
+    };
+    let reporter = Reporter::open(&args.report, &runs, terminal);
     let outcome = run_here(args, runs, watched.as_ref(), &reporter, context).await;
-    fleet.finish(reporter, outcome)
+    fleet.finish(reporter, outcome, context.format)
 }
 
 /// Refuses options that cannot be combined. `live` is whether the cluster is on AWS.
@@ -180,11 +187,11 @@ async fn spread(
         command,
         runs,
         reports: &args.report,
-        submit: args.attach.yes,
-        are_soaks: false,
-        repeat_command: &|run| repeat::command(&run.argument, run.seed, &context.repeat_options),
+        repeat_command: &|run| repeat_command(&run.argument, run.seed, &context.repeat_options),
     };
-    args.fleet.run(spread, context).await
+    args.fleet
+        .run(&spread, args.attach.yes, |_| {}, context)
+        .await
 }
 
 /// Runs the scenarios on clusters on this machine.
@@ -195,14 +202,17 @@ async fn run_here(
     reporter: &Reporter,
     context: &Context,
 ) -> Result<Vec<String>, Failure> {
-    let clusters = runs::cluster_source(args.on, args.cluster, args.target, context).await?;
+    let clusters = context
+        .cluster_source(args.on, &args.cluster, args.target)
+        .await?;
     let options = RunOptions {
-        context,
+        environment: &context.environment,
+        repeat_options: &context.repeat_options,
         clusters: &clusters,
         reporter,
         reports: &args.report,
         keep_failed: args.keep_failed,
-        interrupt: runs::interrupt(),
+        interrupt: signals::interrupt(),
         jobs: usize::from(args.jobs),
         restart_engine_with: args.restart_engine_with.as_deref(),
         until: None,

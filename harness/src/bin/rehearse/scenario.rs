@@ -6,13 +6,13 @@ use std::process::ExitCode;
 
 use clap::Subcommand;
 use nomad_harness::escape;
+use nomad_harness::failure::Failure;
 use nomad_harness::scenario::{self, LibraryError, Problem, Scenario, Script};
 use nomad_harness::step::Step;
-
-use super::Context;
-use super::failure::Failure;
-use super::output::{self, Format};
 use rehearse_nomad::exit::Exit;
+
+use super::output::{self, Format};
+use crate::context::Context;
 
 /// The folder of the user's own scenarios.
 const FOLDER: &str = "scenarios";

@@ -4,16 +4,18 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
+use nomad_harness::failure::Failure;
 use nomad_harness::report::Report;
 use nomad_harness::runner::write_whole;
+use nomad_harness::runs::{self, ClusterSource, Reporter, RunOptions, ScenarioRun, repeat_command};
 use nomad_harness::scenario::{self, ENDING};
 use nomad_harness::shrink::{self, Steps};
-
-use super::failure::Failure;
-use super::output::{self, Format};
-use super::runs::{self, ClusterSource, Reporter, RunOptions, ScenarioRun};
-use super::{Context, repeat};
 use rehearse_nomad::exit::Exit;
+
+use super::output::{self, Format};
+use super::signals;
+use super::terminal::{StepArgs, Terminal};
+use crate::context::Context;
 
 /// How often the whole scenario is run first, to see whether it always fails.
 const FIRST_RUNS: u32 = 3;
@@ -122,7 +124,7 @@ fn save_small(
     let small = small_file(&failing.file.display().to_string(), reports);
     let text = named_after(&small, &steps.script_with(kept));
     write_whole(&small, &text).map_err(Failure::environment)?;
-    let command = repeat::command(
+    let command = repeat_command(
         &small.display().to_string(),
         failing.seed,
         &context.repeat_options,
@@ -318,10 +320,15 @@ impl Trials<'_> {
             scenario,
             seed: self.seed,
         }];
-        let reporter = Reporter::open(&self.folder, Format::Json, false, &runs);
-        let interrupt = runs::interrupt();
+        let reporter = Reporter::open(
+            &self.folder,
+            &runs,
+            Terminal::new(Format::Json, StepArgs::default()),
+        );
+        let interrupt = signals::interrupt();
         let options = RunOptions {
-            context: self.context,
+            environment: &self.context.environment,
+            repeat_options: &self.context.repeat_options,
             clusters: self.clusters,
             reporter: &reporter,
             reports: &self.folder,

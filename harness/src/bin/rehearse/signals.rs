@@ -1,5 +1,17 @@
 //! Signals that end a command.
 
+use nomad_harness::runner::Interrupt;
+
+/// Returns an interrupt that is raised when this process gets SIGINT, SIGTERM or SIGHUP.
+pub fn interrupt() -> Interrupt {
+    let (interrupter, interrupt) = Interrupt::new();
+    tokio::spawn(async move {
+        interrupted().await;
+        interrupter.interrupt();
+    });
+    interrupt
+}
+
 /// Returns when the process gets SIGINT, SIGTERM or SIGHUP.
 pub async fn interrupted() {
     use tokio::signal::unix::{SignalKind, signal};

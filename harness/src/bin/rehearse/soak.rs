@@ -5,17 +5,20 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
+use nomad_harness::failure::Failure;
+use nomad_harness::fleet::Spread;
+use nomad_harness::runs::{self, Reporter, RunOptions, ScenarioRun, repeat_command};
 use nomad_harness::scenario::{self, ENDING, Script};
 use nomad_harness::soak::{self, Plan};
 use nomad_harness::{escape, grammar, runner};
 
 use super::cluster_args::ClusterArgs;
 use super::engines::TargetArgs;
-use super::failure::Failure;
-use super::fleet::{self, FleetArgs, Spread};
+use super::fleet::{self, FleetArgs};
 use super::output;
-use super::runs::{self, Reporter, RunOptions, ScenarioRun};
-use super::{Context, repeat, shrink};
+use super::terminal::{StepArgs, Terminal};
+use super::{shrink, signals};
+use crate::context::Context;
 
 /// Inject random faults into a busy cluster, and check that Nomad keeps its guarantees.
 ///
@@ -53,7 +56,7 @@ pub struct Args {
     #[arg(long, value_name = "DIR", default_value = "target/rehearsals")]
     report: PathBuf,
     #[command(flatten)]
-    steps: runs::StepArgs,
+    steps: StepArgs,
     #[command(flatten)]
     target: TargetArgs,
     #[command(flatten)]
@@ -68,8 +71,9 @@ pub struct Args {
 /// Runs the command.
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     if let Some(result) = &args.shrink {
-        let clusters =
-            runs::cluster_source(args.on, args.cluster, args.target.target, context).await?;
+        let clusters = context
+            .cluster_source(args.on, &args.cluster, args.target.target)
+            .await?;
         return shrink::run(result, &clusters, &args.report, context).await;
     }
     let first = args.seed.unwrap_or_else(runs::random_seed);
@@ -91,9 +95,13 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     }
     let runs = args.fleet.part_of(runs);
     save_schedules(&scripts, &runs, &args.report)?;
-    let reporter = Reporter::open(&args.report, context.format, false, &runs).showing(args.steps);
+    let reporter = Reporter::open(
+        &args.report,
+        &runs,
+        Terminal::new(context.format, args.steps),
+    );
     for run in &runs {
-        let again = repeat::command(&run.argument, run.seed, &context.repeat_options);
+        let again = repeat_command(&run.argument, run.seed, &context.repeat_options);
         reporter.message(&format!(
             "schedule: {} (to repeat it: {again})",
             run.argument
@@ -102,7 +110,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let fleet = args.fleet.clone();
     let outcome = run_here(args, runs, &reporter, context).await;
     shrink::offer(&reporter);
-    fleet.finish(reporter, outcome)
+    fleet.finish(reporter, outcome, context.format)
 }
 
 /// Returns a run for each generated scenario. Their files are written beside the reports.
@@ -149,11 +157,11 @@ async fn spread(
         ),
         runs,
         reports: &args.report,
-        submit: args.yes,
-        are_soaks: true,
         repeat_command: &|run| fleet::soak_command(run.seed, &context.worker_options),
     };
-    args.fleet.run(spread, context).await
+    args.fleet
+        .run(&spread, args.yes, shrink::offer, context)
+        .await
 }
 
 /// Runs the soaks on a cluster on this machine.
@@ -163,14 +171,17 @@ async fn run_here(
     reporter: &Reporter,
     context: &Context,
 ) -> Result<Vec<String>, Failure> {
-    let clusters = runs::cluster_source(args.on, args.cluster, args.target.target, context).await?;
+    let clusters = context
+        .cluster_source(args.on, &args.cluster, args.target.target)
+        .await?;
     let options = RunOptions {
-        context,
+        environment: &context.environment,
+        repeat_options: &context.repeat_options,
         clusters: &clusters,
         reporter,
         reports: &args.report,
         keep_failed: args.keep_failed,
-        interrupt: runs::interrupt(),
+        interrupt: signals::interrupt(),
         jobs: 1,
         restart_engine_with: None,
         until: args.lasting,

@@ -3,18 +3,18 @@
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
+use nomad_harness::failure::Failure;
 use nomad_harness::runner::UndoScope;
 use nomad_harness::scenario::duration_or_seconds;
 use nomad_harness::spec::AgentName;
 use nomad_harness::target::docker::DockerCluster;
 use nomad_harness::target::{AgentState, Target as _};
 
-use super::Context;
-use super::failure::Failure;
 use super::output::{self, Format};
 use super::stop::list;
 use super::view::View;
 use super::{leftovers, names};
+use crate::context::Context;
 
 /// Default time limit for a cluster with this machine's architecture to be ready.
 const TIMEOUT: Duration = Duration::from_secs(120);

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::process::ExitCode;
 use std::time::Duration;
 
+use nomad_harness::failure::Failure;
 use nomad_harness::nomad::types::{AutopilotHealth, Members, NodeStub, RaftConfiguration};
 use nomad_harness::nomad::{Api, ApiError, Query};
 use nomad_harness::spec::Role;
@@ -11,10 +12,9 @@ use nomad_harness::target::docker::DockerCluster;
 use nomad_harness::target::{AgentState, Target as _};
 use serde::Serialize;
 
-use super::Context;
-use super::failure::Failure;
 use super::names;
 use super::output::{self, Format};
+use crate::context::Context;
 
 /// How long a request may take. Nomad delays some replies by 5 s while there is no leader.
 const ANSWER_MAX: Duration = Duration::from_secs(7);
@@ -115,7 +115,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         Format::Text => output::text(&status.text()),
     }
     if let Some(broken) = broken {
-        broken.print();
+        output::failure(&broken);
     }
     Ok(ExitCode::SUCCESS)
 }

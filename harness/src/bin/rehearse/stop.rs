@@ -2,12 +2,12 @@
 
 use std::process::ExitCode;
 
+use nomad_harness::failure::Failure;
 use nomad_harness::target::docker::FolderError;
 
-use super::Context;
-use super::failure::Failure;
 use super::names;
 use super::output::{self, Format};
+use crate::context::Context;
 
 /// Stop a cluster, or some of its agents. `start` starts them again with the same addresses and
 /// data.

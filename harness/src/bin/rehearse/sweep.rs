@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::process::ExitCode;
 
 use nomad_harness::docker::{DockerEngine, Trouble, labels};
+use nomad_harness::failure::Failure;
 use nomad_harness::target::docker::{StateRoot, Sweep, SweepError, sweep};
 
-use super::Context;
-use super::failure::Failure;
 use super::output::{self, Format};
+use crate::context::Context;
 
 /// Remove what killed runs left behind: containers, networks, volumes, folders.
 #[derive(clap::Args)]
@@ -53,7 +53,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         return Ok(ExitCode::SUCCESS);
     };
     for failure in stays {
-        failure.print();
+        output::failure(&failure);
     }
     Err(last)
 }

@@ -5,11 +5,12 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use clap::FromArgMatches as _;
+use nomad_harness::failure::Failure;
+use rehearse_nomad::exit::Exit;
 
 use super::engines::TargetArgs;
-use super::failure::Failure;
-use super::{Context, dispatch, output, signals};
-use rehearse_nomad::exit::Exit;
+use super::{dispatch, output, signals};
+use crate::context::Context;
 
 /// Default name of the tour's cluster.
 const NAME: &str = "tour";

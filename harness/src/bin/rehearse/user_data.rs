@@ -10,12 +10,12 @@ use nomad_harness::boot::machines::boot_machines;
 use nomad_harness::boot::{self, Booted, Terms};
 use nomad_harness::docker::{DockerEngine, labels, remove_labelled};
 use nomad_harness::engine;
+use nomad_harness::failure::Failure;
 use nomad_harness::spec::Arch;
 use nomad_harness::terraform::aws::AwsCluster;
 use rehearse_nomad::exit::Exit;
 
 use crate::context::Context;
-use crate::failure::Failure;
 use crate::output::{self, Format};
 use crate::signals;
 use crate::view::View;

@@ -7,13 +7,13 @@ use std::path::{Path, PathBuf};
 
 use clap::builder::{PathBufValueParser, TypedValueParser};
 use clap::parser::ValueSource;
+use nomad_harness::failure::Failure;
 use nomad_harness::terraform::aws::{AwsCluster, affects_output};
 use nomad_harness::terraform::value::Value;
 use nomad_harness::terraform::{
     self, Configuration, Inputs, ReadError, VariableError, VariableOption,
 };
 
-use super::failure::Failure;
 use super::output;
 
 /// The option that sets a variable, as messages name it.

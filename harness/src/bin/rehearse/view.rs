@@ -40,6 +40,12 @@ impl View {
     }
 }
 
+impl AsRef<Progress> for View {
+    fn as_ref(&self) -> &Progress {
+        &self.progress
+    }
+}
+
 impl Drop for View {
     fn drop(&mut self) {
         if let Some(bar) = &self.bar {

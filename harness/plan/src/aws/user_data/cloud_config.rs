@@ -289,7 +289,8 @@ fn packages(value: &Node) -> Vec<String> {
     found
 }
 
-/// Quotes a word for a shell, if necessary.
+/// Quotes a word for a shell, if necessary. Always with single quotes, unlike `shlex`: the readers of scripts in this
+/// crate take a text with double quotes for one that the shell expands.
 pub(crate) fn shell_quote(word: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || "-_./=:,+@%".contains(c);
     if !word.is_empty() && word.chars().all(plain) {

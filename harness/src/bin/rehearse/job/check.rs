@@ -6,16 +6,16 @@ use std::process::ExitCode;
 use nomad_harness::advisories;
 use nomad_harness::causes::with_causes;
 use nomad_harness::escape;
+use nomad_harness::failure::Failure;
 use nomad_harness::job_check::{self, About, Checked, Ground, Severity};
 use nomad_harness::terraform::aws::AwsCluster;
 use nomad_harness::terraform::{self, Inputs};
+use rehearse_nomad::exit::Exit;
 use semver::Version;
 
-use crate::Context;
-use crate::failure::Failure;
+use crate::context::Context;
 use crate::output::{self, Format};
 use crate::plan::{pairs, terraform_environment, unreadable};
-use rehearse_nomad::exit::Exit;
 
 /// Find mistakes in job files: syntax, fields, versions, drivers, ports.
 ///

@@ -6,13 +6,14 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use futures::future::try_join_all;
 use nomad_harness::escape;
+use nomad_harness::failure::Failure;
 use nomad_harness::nomad::types::AllocStub;
 use nomad_harness::nomad::{Api, ApiError, Stream, cause};
 
 use super::run::api;
 use super::status::failed;
-use crate::failure::Failure;
-use crate::{Context, names, output};
+use crate::context::Context;
+use crate::{names, output};
 
 /// Print what a job's tasks have written to standard output and standard error.
 ///

@@ -1,27 +1,21 @@
 //! `rehearse job`.
 
 mod check;
-mod files;
-mod launch;
 mod logs;
-mod progress;
+mod options;
 mod promote;
 mod run;
 mod status;
-mod up_jobs;
 mod variables;
-mod watched;
 
 use std::process::ExitCode;
 
 use clap::Subcommand;
+use nomad_harness::failure::Failure;
 
-use super::Context;
-use super::failure::Failure;
+use crate::context::Context;
 
-pub use status::PURGE_WITHIN;
-pub use up_jobs::{JobArgs, Outcome, exit_code, print};
-pub use watched::{WatchArgs, Watched};
+pub use options::{JobArgs, WatchArgs};
 
 /// Check job files, run them on a cluster, and watch them.
 ///

@@ -3,12 +3,13 @@
 use std::process::ExitCode;
 
 use nomad_harness::escape;
+use nomad_harness::failure::Failure;
 
 use super::run::api;
 use super::status::failed;
-use crate::failure::Failure;
+use crate::context::Context;
+use crate::names;
 use crate::output::{self, Format};
-use crate::{Context, names};
 
 /// Promote the canaries of a job's deployment, so that the other instances are updated.
 #[derive(clap::Args)]

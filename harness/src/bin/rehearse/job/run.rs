@@ -4,18 +4,18 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
+use nomad_harness::failure::Failure;
+use nomad_harness::jobs::Ending;
+use nomad_harness::jobs::launch::{self, Given, Site, running_server};
 use nomad_harness::nomad::Api;
 use nomad_harness::scenario::duration_or_seconds;
-use nomad_harness::stand_in::ClusterFeatures;
 use nomad_harness::target::Target as _;
 use nomad_harness::target::docker::DockerCluster;
-
-use super::launch::{self, Given, Site};
-use super::progress::Ending;
-use crate::failure::Failure;
-use crate::names;
-use crate::{Context, env, output};
 use rehearse_nomad::exit::Exit;
+
+use crate::context::Context;
+use crate::names;
+use crate::output;
 
 /// Run a job, and show what happens to it.
 ///
@@ -51,23 +51,9 @@ pub struct Args {
 /// Opens a cluster, and returns the API of a running server.
 pub async fn api(name: &str, context: &Context) -> Result<(DockerCluster, Api), Failure> {
     let cluster = context.open_any(name.to_owned()).await?;
-    let server = env::running_server(&cluster).await;
+    let server = running_server(&cluster).await;
     let api = cluster.api(&server.name);
     Ok((cluster, api))
-}
-
-/// Asks a cluster what it offers to jobs. `timeout` is the limit for each request: large jobs take long to parse.
-pub async fn site(cluster: &DockerCluster, timeout: Duration) -> Result<Site<'_>, Failure> {
-    let server = env::running_server(cluster).await;
-    let api = cluster.api(&server.name).timeout(timeout);
-    let offer = ClusterFeatures::look(&api).await.map_err(|error| {
-        Failure::environment(error).hint(format!("rehearse status {}", cluster.name()))
-    })?;
-    Ok(Site {
-        target: cluster,
-        api,
-        offer,
-    })
 }
 
 /// Runs the command.
@@ -82,7 +68,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         output::message(&format!("warning: {}", broken.one_line()));
     }
     let cluster = context.open(&name).await?;
-    let site = site(&cluster, args.timeout).await?;
+    let site = Site::look(&cluster, args.timeout, &output::progress).await?;
     launch::provide_given(&site, &given.variables).await?;
     let mut fitted = launch::fitted(&site, &args.file, &given).await?;
     launch::provide(&site, &mut fitted, &given).await?;

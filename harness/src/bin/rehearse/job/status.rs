@@ -3,13 +3,14 @@
 use std::process::ExitCode;
 
 use nomad_harness::escape;
+use nomad_harness::failure::Failure;
+use nomad_harness::jobs::PURGE_WITHIN;
 use nomad_harness::nomad::types::{AllocStub, Deployment, Job};
 use nomad_harness::nomad::{Api, ApiError, Query, cause};
 use serde::Serialize;
 
 use super::run::api;
-use crate::Context;
-use crate::failure::Failure;
+use crate::context::Context;
 use crate::names;
 use crate::output::{self, Format};
 use crate::status::{JobStub, jobs_table};
@@ -84,9 +85,6 @@ async fn list(api: &Api, format: Format) -> Result<ExitCode, Failure> {
     }
     Ok(ExitCode::SUCCESS)
 }
-
-/// How long the scheduler may take to see that a job was stopped, before it is purged.
-pub const PURGE_WITHIN: std::time::Duration = std::time::Duration::from_secs(60);
 
 /// Runs `rehearse job stop`.
 pub async fn stop(args: StopArgs, context: &Context) -> Result<ExitCode, Failure> {

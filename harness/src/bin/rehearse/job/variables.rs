@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 
 use agent::jobspec::{Values, ValuesFile};
+use nomad_harness::failure::Failure;
 use nomad_harness::job_check;
+use nomad_harness::jobs::wrong;
 use nomad_harness::stand_in::Variables;
-
-use crate::failure::Failure;
 
 /// Prefix of environment variables that set a variable of a job.
 const PREFIX: &str = "NOMAD_VAR_";
@@ -77,21 +77,6 @@ pub fn nomad_variables(texts: &[String]) -> Result<Variables, Failure> {
         items.insert(key.to_owned(), value.to_owned());
     }
     Ok(variables)
-}
-
-/// Returns an error with all problems of a file, each with its position.
-pub fn wrong(file: &str, errors: &[agent::jobspec::JobspecError]) -> Failure {
-    let lines = errors.iter().map(|error| match &error.kind {
-        agent::jobspec::Problem::Undeclared { name, file: None } => {
-            format!("{file}: `--var {name}=...`: the job does not declare this variable")
-        }
-        agent::jobspec::Problem::Undeclared {
-            name,
-            file: Some(values),
-        } => format!("{file}: `{values}` sets `{name}`: the job does not declare this variable"),
-        _ => format!("{file}:{}:{}: {}", error.line, error.column, error.message),
-    });
-    Failure::input(lines.collect::<Vec<_>>().join("\nerror: "))
 }
 
 #[cfg(test)]

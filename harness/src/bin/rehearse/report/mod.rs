@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use std::process::{ExitCode, Stdio};
 
 use clap::Subcommand;
+use nomad_harness::failure::Failure;
 use nomad_harness::runner::PAGE;
 
-use super::failure::Failure;
 use super::output;
 
 /// The default folder for the reports of `run` and `soak`.

@@ -11,9 +11,9 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response, StatusCode};
 use hyper_util::rt::TokioIo;
+use nomad_harness::failure::Failure;
 use tokio::net::TcpListener;
 
-use crate::failure::Failure;
 use crate::output;
 use crate::signals;
 

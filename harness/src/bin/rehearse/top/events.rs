@@ -4,13 +4,12 @@ use std::collections::VecDeque;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use nomad_harness::jobs::launch::running_server;
 use nomad_harness::nomad::Exchange;
 use nomad_harness::poll;
 use nomad_harness::target::Target as _;
 use nomad_harness::target::docker::DockerCluster;
 use serde_json::Value;
-
-use crate::env;
 
 /// Number of lines to keep: more than fit on a terminal.
 const KEPT: usize = 200;
@@ -63,7 +62,7 @@ impl RecentEvents {
 /// Follows the event stream of a running server. Reconnects forever.
 pub async fn follow(cluster: &DockerCluster, events: &Mutex<RecentEvents>) {
     loop {
-        let server = env::running_server(cluster).await;
+        let server = running_server(cluster).await;
         let api = cluster.api(&server.name).timeout(STREAM_FOR);
         let index = events.lock().expect("no panic while it is locked").index + 1;
         let request = Exchange::new("GET", &format!("event/stream?topic=*&index={index}"));

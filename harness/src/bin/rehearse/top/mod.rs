@@ -17,12 +17,12 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use crossterm::event::{self, Event, KeyCode, KeyEventKind, KeyModifiers};
+use nomad_harness::failure::Failure;
 use nomad_harness::target::docker::DockerCluster;
 
-use super::Context;
-use super::failure::Failure;
 use super::names;
 use super::{output, signals};
+use crate::context::Context;
 use events::RecentEvents;
 use screen::Screen;
 

@@ -11,6 +11,9 @@ use std::time::{Duration, Instant};
 use futures::FutureExt as _;
 use nomad_harness::boot::from_terraform::{BootResults, Draft, FromOptions};
 use nomad_harness::docker::DockerEngine;
+use nomad_harness::failure::Failure;
+use nomad_harness::jobs::{self, Outcome};
+use nomad_harness::runs::ignored_settings;
 use nomad_harness::spec::{Adoption, ClusterSpec, Role};
 use nomad_harness::target::docker::{DockerCluster, Options, bring_up};
 use nomad_harness::target::{AgentInfo, EngineInfo, Target as _};
@@ -18,15 +21,15 @@ use serde::Serialize;
 
 use super::cluster_args::ClusterArgs;
 use super::engines::TargetArgs;
-use super::failure::Failure;
-use super::job::{self, JobArgs};
+use super::job::JobArgs;
 use super::live::Where;
 use super::names;
 use super::output::{self, Format};
 use super::plan::ValueArgs;
 use super::signals::interrupted;
 use super::view::View;
-use super::{Context, env, ignored_settings, user_data};
+use super::{env, user_data};
+use crate::context::Context;
 
 /// Start a secured cluster, and wait until it is ready.
 #[derive(clap::Args)]
@@ -82,7 +85,7 @@ struct Up<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     adoption: Option<&'a Adoption>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
-    jobs: &'a [job::Outcome],
+    jobs: &'a [Outcome],
 }
 
 /// Runs the command.
@@ -126,9 +129,9 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     for warning in ignored_settings::warnings(&cluster).await {
         output::message(&format!("warning: {warning}"));
     }
-    let jobs = jobs.start(&cluster).await?;
+    let jobs = jobs.start(&cluster, &output::progress).await?;
     report(&cluster, ready_after, &jobs, context.format);
-    Ok(job::exit_code(&jobs))
+    Ok(jobs::exit_code(&jobs).into())
 }
 
 /// Fills the specification with the agents of a Terraform configuration. Returns the engine that ran their user data.
@@ -162,7 +165,7 @@ async fn fill_spec(
     Ok(docker)
 }
 
-fn report(cluster: &DockerCluster, after: Duration, jobs: &[job::Outcome], format: Format) {
+fn report(cluster: &DockerCluster, after: Duration, jobs: &[Outcome], format: Format) {
     let variables = env::variables(cluster, &cluster.agents()[0]);
     if format == Format::Json {
         output::json(&Up {
@@ -181,7 +184,9 @@ fn report(cluster: &DockerCluster, after: Duration, jobs: &[job::Outcome], forma
     if let Some(adoption) = &cluster.record().spec.adoption {
         output::lines(&differences::text(adoption));
     }
-    job::print(jobs);
+    for job in jobs {
+        output::lines(&job.text());
+    }
     let name = cluster.name();
     let argument = if name == names::default_cluster() {
         String::new()

@@ -3,17 +3,16 @@
 
 use std::sync::Arc;
 
-use nomad_harness::docker::DockerEngine;
-use nomad_harness::engine::EngineRequest;
-use nomad_harness::spec::ClusterSpec;
-use nomad_harness::target::Target as _;
-use nomad_harness::target::docker::{DockerCluster, Lock, Options, UpError, bring_up, tear_down};
-
+use super::Size;
 use super::workers::{ClusterSource, RunOptions};
-use crate::cluster_args::Size;
+use crate::docker::DockerEngine;
+use crate::engine::EngineRequest;
 use crate::failure::Failure;
-use crate::output;
-use crate::view::View;
+use crate::spec::ClusterSpec;
+use crate::target::Target as _;
+use crate::target::docker::{
+    DockerCluster, Lock, Options, StateRoot, UpError, bring_up, tear_down,
+};
 
 pub struct ClusterSlot<'o> {
     options: &'o RunOptions<'o>,
@@ -41,6 +40,10 @@ impl<'o> ClusterSlot<'o> {
         }
     }
 
+    fn root(&self) -> StateRoot {
+        StateRoot::new(&self.options.environment.state_root)
+    }
+
     /// Returns the size for which the current cluster was created.
     pub fn size(&self) -> Option<&Size> {
         self.cluster.as_ref().map(|(size, _)| size)
@@ -54,8 +57,8 @@ impl<'o> ClusterSlot<'o> {
         if self.cluster.is_none() {
             let mut cluster = match self.options.clusters {
                 ClusterSource::Existing { name, .. } => {
-                    let opened = self.options.context.open(name).await;
-                    opened.map_err(NoCluster::Failed)?
+                    let opened = DockerCluster::open(name, &self.root(), self.docker.clone()).await;
+                    opened.map_err(|error| NoCluster::Failed(error.into()))?
                 }
                 ClusterSource::New { .. } => self.create(size).await?,
             };
@@ -72,7 +75,7 @@ impl<'o> ClusterSlot<'o> {
             let name = cluster.name().to_owned();
             self.cluster = Some((size.clone(), cluster));
             if let ClusterSource::New { .. } = self.options.clusters {
-                let lock = self.options.context.root().lock(&name);
+                let lock = self.root().lock(&name);
                 self.lock = Some(lock.map_err(|error| NoCluster::Failed(error.into()))?);
             }
         }
@@ -82,25 +85,24 @@ impl<'o> ClusterSlot<'o> {
     /// Creates a cluster. If the Nomad program cannot federate regions, the cluster gets only one: scenarios that
     /// need several are then skipped with a reason.
     async fn create(&self, size: &Size) -> Result<DockerCluster, NoCluster> {
-        let ClusterSource::New { args, .. } = self.options.clusters else {
+        let ClusterSource::New { template, .. } = self.options.clusters else {
             unreachable!("an existing cluster is not created");
         };
         let name = format!("run-{:08x}", rand::random::<u32>());
-        let read = args.read_of_size(&name, size);
-        let (mut spec, request) = read.map_err(NoCluster::Failed)?;
+        let (mut spec, request) = template.cluster(&name, size);
         if let Some(watched) = self.options.watched {
-            let adapted = watched.adapt_cluster(&mut spec, args.may_grow());
+            let adapted = watched.adapt_cluster(&mut spec, template.may_grow());
             adapted.map_err(NoCluster::Failed)?;
         }
         if let Some(processes) = self.docker.processes()
-            && args.size_for_all().data_size.is_none()
+            && template.size_for_all().data_size.is_none()
             && processes.lacks_namespaces().await.is_some()
         {
             // Scenarios that need it are skipped with a reason.
             spec.data_size = None;
         }
         let options = Options {
-            timeout: args.timeout,
+            timeout: template.timeout,
             keep: self.options.keep_failed,
             // `sweep` must not remove a kept cluster after this process has ended.
             ephemeral: !self.options.keep_failed,
@@ -124,15 +126,15 @@ impl<'o> ClusterSlot<'o> {
         request: &EngineRequest,
         options: &Options,
     ) -> Result<DockerCluster, UpError> {
-        let view = View::new();
+        let view = self.options.reporter.printer().view();
         let interrupt = self.options.interrupt.clone();
         bring_up(
             spec,
             request,
             options,
-            &self.options.context.environment,
+            self.options.environment,
             self.docker.clone(),
-            view.progress(),
+            (*view).as_ref(),
             Box::pin(async move { interrupt.raised().await }),
         )
         .await
@@ -147,9 +149,9 @@ impl<'o> ClusterSlot<'o> {
             drop(cluster);
             // `tear_down` takes the lock itself.
             self.lock = None;
-            let view = View::new();
-            let root = self.options.context.root();
-            tear_down(&name, self.docker.as_ref(), &root, view.progress()).await?;
+            let view = self.options.reporter.printer().view();
+            let root = self.root();
+            tear_down(&name, self.docker.as_ref(), &root, (*view).as_ref()).await?;
         }
         Ok(())
     }
@@ -159,7 +161,7 @@ impl<'o> ClusterSlot<'o> {
         match &self.cluster {
             Some((_, cluster)) if kept => {
                 let name = cluster.name();
-                output::message(&format!(
+                self.options.reporter.message(&format!(
                     "kept: cluster `{name}` (rehearse status {name}; rehearse down {name})"
                 ));
                 Ok(())

@@ -1,25 +1,21 @@
-//! Collects the reports of all runs. Prints what happens on the terminal, and writes the summary page and the files
-//! for CI servers. The files are written before the first run and updated after each, so that they are right even if
-//! the command is killed.
+//! Collects the reports of all runs. Writes the summary page and the files for CI servers. They are written before
+//! the first run and updated after each, so that they are right even if the command is killed.
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use nomad_harness::escape;
-use nomad_harness::report::{self, Report, Verdict};
-use nomad_harness::runner::{self, PAGE};
-use nomad_harness::target::Target;
-use nomad_harness::timeline::{Listener, Recorder};
-
-use super::{ScenarioRun, StepArgs};
-use crate::failure::Failure;
-use crate::output::{self, Format};
 use rehearse_nomad::exit::Exit;
+
+use super::{Printer, ScenarioRun};
+use crate::escape;
+use crate::failure::Failure;
+use crate::report::{self, Report, Verdict};
+use crate::runner::{self, PAGE};
+use crate::timeline::Recorder;
 
 /// Returns the text of a file about all runs.
 type Text = fn(&Reporter, &[Report]) -> String;
@@ -49,10 +45,7 @@ pub fn clear(folder: &Path) -> Result<(), Failure> {
 /// Collects the reports, and writes them.
 pub struct Reporter {
     folder: PathBuf,
-    format: Format,
-    /// Whether several runs print at the same time, so that each line must begin with its scenario.
-    mixed: bool,
-    steps: StepArgs,
+    printer: Box<dyn Printer>,
     /// All planned runs.
     planned: Vec<ScenarioRun>,
     /// When the command started, as RFC 3339.
@@ -63,18 +56,28 @@ pub struct Reporter {
     written: Mutex<Option<(Instant, Duration)>>,
 }
 
+/// The results of all runs.
+pub struct Summary {
+    /// One for every planned run.
+    pub reports: Vec<Report>,
+    /// The summary page, or why the files could not be written.
+    pub page: Result<PathBuf, runner::FolderError>,
+    pub exit: Exit,
+    /// The exit code for a worker of a fleet. It succeeds even if runs failed: Nomad must not repeat them on another
+    /// node.
+    pub worker_exit: Exit,
+}
+
 /// After the files were written, wait at least this many times as long before the next update: with hundreds of runs
 /// they are large.
 const PAUSE_FACTOR: u32 = 20;
 
 impl Reporter {
     /// Creates the reporter, and writes files that list all planned runs as not run.
-    pub fn open(folder: &Path, format: Format, mixed: bool, planned: &[ScenarioRun]) -> Self {
+    pub fn open(folder: &Path, planned: &[ScenarioRun], printer: impl Printer + 'static) -> Self {
         let reporter = Self {
             folder: folder.to_owned(),
-            format,
-            mixed,
-            steps: StepArgs::default(),
+            printer: Box::new(printer),
             planned: planned.to_vec(),
             started_at: Recorder::new(None).started_at(),
             reports: Mutex::default(),
@@ -84,26 +87,21 @@ impl Reporter {
         reporter
     }
 
-    /// Sets how much a terminal shows of each run.
-    pub fn showing(self, steps: StepArgs) -> Self {
-        Self { steps, ..self }
+    pub fn printer(&self) -> &dyn Printer {
+        self.printer.as_ref()
     }
 
-    /// Prints a message that is not about a single run.
+    /// Shows a message that is not about a single run.
     pub fn message(&self, line: &str) {
-        output::message(line);
-    }
-
-    /// Returns a listener that prints the events of a run.
-    pub fn listener(&self, scenario: &str, cluster: &dyn Target) -> Option<Listener> {
-        (self.format == Format::Text).then(|| self.steps.listener(scenario, cluster, self.mixed))
+        self.printer.message(line);
     }
 
     /// Adds the report of a run.
     pub fn add(&self, number: usize, report: Report) {
         if report.evidence.is_none() {
             self.message("this report could not be written to a folder:");
-            output::messages(&escape::json(&report::to_json(&report)));
+            let json = escape::json(&report::to_json(&report));
+            json.lines().for_each(|line| self.message(line));
         }
         self.lock().insert(number, report);
         self.update_files();
@@ -131,7 +129,7 @@ impl Reporter {
         }
         let start = Instant::now();
         if let Err(error) = self.write(&self.all_reports(None)) {
-            let problem = nomad_harness::causes::with_causes(&error);
+            let problem = crate::causes::with_causes(&error);
             self.message(&format!("warning: {problem}"));
         }
         *written = Some((Instant::now(), start.elapsed()));
@@ -154,59 +152,29 @@ impl Reporter {
             .collect()
     }
 
-    /// Prints the summary, writes the files, and returns the exit code. `outcome` has the names of the scenarios that
-    /// were not run, or the error that ended the command.
-    pub fn finish(self, outcome: Result<Vec<String>, Failure>) -> Result<ExitCode, Failure> {
-        let left = match &outcome {
-            Ok(left) => left.clone(),
-            Err(_) => Vec::new(),
-        };
+    /// Writes the files for the last time. `outcome` has the names of the scenarios that were not run, or the error
+    /// that ended the command.
+    pub fn finish(self, outcome: &Result<Vec<String>, Failure>) -> Summary {
+        let left = outcome.as_deref().unwrap_or_default();
         if !left.is_empty() {
-            self.message(&format!("not run: {}", counted(&left)));
+            self.message(&format!("not run: {}", counted(left)));
         }
         let failure = outcome.as_ref().err().map(Failure::one_line);
-        let code = self.close(left.is_empty(), failure.as_deref());
-        outcome.map(|_| code)
-    }
-
-    /// Like [`Self::finish`], for a worker of a fleet. It succeeds even if runs failed: Nomad must not repeat them on
-    /// another node.
-    pub fn finish_worker(self, outcome: Result<Vec<String>, Failure>) -> Result<ExitCode, Failure> {
-        let left = outcome?;
-        let missing = self
-            .all_reports(None)
-            .iter()
-            .any(|report| !report.not_run && report.evidence.is_none());
-        let complete = left.is_empty() && !missing;
-        self.close(left.is_empty(), None);
-        Ok(match complete {
-            true => ExitCode::SUCCESS,
-            false => Exit::MachineProblem.into(),
-        })
-    }
-
-    /// Prints the summary and writes the files for the last time. Returns the exit code.
-    fn close(self, complete: bool, failure: Option<&str>) -> ExitCode {
-        let reports = self.all_reports(failure);
-        let written = self.write(&reports);
-        let nothing_ran = reports.iter().all(|report| report.not_run);
-        match self.format {
-            Format::Json => output::json(&reports),
-            Format::Text if nothing_ran => {}
-            Format::Text => output::text(&report::summary(&reports)),
-        }
-        if let Err(error) = &written {
-            let problem = nomad_harness::causes::with_causes(error);
-            self.message(&format!("error: {problem}"));
-            self.message("  hint: rehearse run --report DIR");
-        } else if !nothing_ran {
-            let page = self.folder.join("index.html");
-            output::progress(&format!("page: {}", page.display()));
-        }
-        output::add_to_build_summary(&report::to_markdown(&reports));
+        let reports = self.all_reports(failure.as_deref());
+        let page = self
+            .write(&reports)
+            .map(|()| self.folder.join("index.html"));
         let is_written = |report: &Report| report.not_run || report.evidence.is_some();
-        let all_written = written.is_ok() && reports.iter().all(is_written);
-        super::exit_code(&reports, complete, all_written)
+        let each_written = reports.iter().all(is_written);
+        Summary {
+            exit: super::exit_code(&reports, left.is_empty(), each_written && page.is_ok()),
+            worker_exit: match left.is_empty() && each_written {
+                true => Exit::Passed,
+                false => Exit::MachineProblem,
+            },
+            reports,
+            page,
+        }
     }
 
     fn write(&self, reports: &[Report]) -> Result<(), runner::FolderError> {

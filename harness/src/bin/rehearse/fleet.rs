@@ -1,27 +1,16 @@
-//! `--fleet`: distributes many runs over the user's own Nomad cluster, with one batch job.
-//!
-//! Worker `i` of `n` takes every `n`-th run, beginning with number `i`. It writes its reports to the folder of its
-//! allocation, where the command that submitted the job collects them. If a node dies, Nomad starts its worker on
-//! another node, which repeats the worker's runs. The first report of each run counts.
+//! The options of `--fleet`, which distributes many runs over the user's own Nomad cluster.
 
-mod cluster;
-mod collect;
-mod job;
-mod share;
-
-use std::path::Path;
 use std::process::ExitCode;
 
 use clap::ArgMatches;
-use nomad_harness::escape;
+use nomad_harness::failure::Failure;
+use nomad_harness::fleet::{Fleet, FleetOptions, Share, Spread};
+use nomad_harness::runs::{Reporter, ScenarioRun};
 
-use super::failure::Failure;
 use super::output::{self, Format};
-use super::runs::{Reporter, ScenarioRun};
-use super::{Context, repeat, shrink};
-use cluster::Site;
-use job::FleetJob;
-pub use share::Share;
+use super::terminal::{self, StepArgs, Terminal};
+use super::{repeat, signals};
+use crate::context::Context;
 
 /// The heading of these options in the help.
 pub const HEADING: &str = "On your own Nomad cluster";
@@ -89,70 +78,40 @@ pub fn options_for_workers(matches: &ArgMatches) -> Vec<String> {
     repeat::typed_options(matches, &[&OPTIONS[..], &NOT_FOR_WORKERS].concat())
 }
 
-/// The runs to distribute.
-pub struct Spread<'s> {
-    /// The command that workers run, with its arguments. It must result in the same runs in the same order.
-    pub command: Vec<String>,
-    /// All runs.
-    pub runs: Vec<ScenarioRun>,
-    /// Folder for the reports.
-    pub reports: &'s Path,
-    /// Submit the job, instead of only printing it.
-    pub submit: bool,
-    /// The runs are soaks, whose failures can be shrunk.
-    pub are_soaks: bool,
-    /// Returns the command that repeats one run on this machine.
-    pub repeat_command: &'s dyn Fn(&ScenarioRun) -> String,
-}
-
 impl FleetArgs {
-    /// Prints the batch job, or submits it and collects the reports.
-    pub async fn run(&self, spread: Spread<'_>, context: &Context) -> Result<ExitCode, Failure> {
-        let (namespace, node_pool) = (
-            required(self.namespace.as_ref(), "namespace")?,
-            required(self.node_pool.as_ref(), "node-pool")?,
-        );
-        let program = required(self.program.as_ref(), "program")?;
-        cluster::refuse_production("namespace", namespace)?;
-        cluster::refuse_production("node pool", node_pool)?;
-        let site = Site::look(namespace, node_pool).await?;
-        let job = FleetJob {
-            id: job::id(&spread.command, &spread.runs),
-            namespace,
-            node_pool,
-            workers: self.workers.unwrap_or_else(|| {
-                let nodes = site.as_ref().map_or(1, |site| site.nodes);
-                u32::try_from(nodes.min(spread.runs.len())).unwrap_or(u32::MAX)
-            }),
-            driver: site
-                .as_ref()
-                .map_or(job::Driver::RawExec, |site| site.driver),
-            program: program.parse().map_err(Failure::input)?,
-            command: &spread.command,
-            runs: spread.runs.len(),
-            rest: None,
+    /// Prints the batch job, or submits it and collects the reports. `before_summary` may print more about them.
+    pub async fn run(
+        &self,
+        spread: &Spread<'_>,
+        submit: bool,
+        before_summary: fn(&Reporter),
+        context: &Context,
+    ) -> Result<ExitCode, Failure> {
+        let options = FleetOptions {
+            namespace: required(self.namespace.as_ref(), "namespace")?,
+            node_pool: required(self.node_pool.as_ref(), "node-pool")?,
+            program: required(self.program.as_ref(), "program")?,
+            workers: self.workers,
         };
-        let text = job.text().map_err(Failure::input)?;
-        if !spread.submit {
+        let variables = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
+        let fleet = Fleet::plan(spread, &options, &variables).await?;
+        let text = fleet.job_file()?;
+        if !submit {
             match context.format {
-                Format::Json => output::json(&serde_json::json!({ "id": job.id, "job": text })),
+                Format::Json => {
+                    output::json(&serde_json::json!({ "id": fleet.job_id(), "job": text }))
+                }
                 Format::Text => output::lines(&text),
             }
             output::message("dry run: add `--yes` to submit this job and collect the reports");
             return Ok(ExitCode::SUCCESS);
         }
-        let Some(site) = site else {
-            return Err(Failure::input(
-                "`--yes` needs the address of your Nomad cluster in `NOMAD_ADDR`",
-            )
-            .hint("export NOMAD_ADDR=https://HOST:4646    # and NOMAD_TOKEN, NOMAD_CACERT"));
-        };
-        let reporter = Reporter::open(spread.reports, context.format, false, &spread.runs);
-        let outcome = collect::submit_and_collect(&site.api, job, &spread, &reporter).await;
-        if spread.are_soaks {
-            shrink::offer(&reporter);
-        }
-        reporter.finish(outcome)
+        fleet.check_cluster()?;
+        let terminal = Terminal::new(context.format, StepArgs::default());
+        let reporter = Reporter::open(spread.reports, &spread.runs, terminal);
+        let outcome = fleet.run(&reporter, signals::interrupt()).await;
+        before_summary(&reporter);
+        terminal::finish(reporter, outcome, context.format)
     }
 
     /// Returns the runs of this worker, or all runs if this is not a worker.
@@ -169,11 +128,14 @@ impl FleetArgs {
         &self,
         reporter: Reporter,
         outcome: Result<Vec<String>, Failure>,
+        format: Format,
     ) -> Result<ExitCode, Failure> {
-        match self.share {
-            Some(_) => reporter.finish_worker(outcome),
-            None => reporter.finish(outcome),
+        if self.share.is_none() {
+            return terminal::finish(reporter, outcome, format);
         }
+        let summary = reporter.finish(&Ok(outcome?));
+        terminal::print_summary(&summary, format);
+        Ok(summary.worker_exit.into())
     }
 }
 
@@ -184,11 +146,6 @@ fn required<'a>(value: Option<&'a String>, option: &str) -> Result<&'a str, Fail
         let problem = format!("`--fleet` needs `--{option}`");
         Failure::input(problem).hint("docs/fleet.md")
     })
-}
-
-/// Returns the name of a run for messages.
-fn label(run: &ScenarioRun) -> String {
-    escape::line(&format!("`{}`, seed {}", run.scenario.name, run.seed))
 }
 
 /// Returns the command of the workers: the options that are passed on, and these numbers.

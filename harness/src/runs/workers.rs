@@ -6,18 +6,17 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use futures::future::join_all;
-use nomad_harness::docker::DockerEngine;
-use nomad_harness::docker::probe::EngineReport;
-use nomad_harness::process;
-use nomad_harness::runner::{self, Interrupt};
-use nomad_harness::target::docker::Lock;
 
 use super::cluster_slot::{ClusterSlot, NoCluster};
-use super::{Reporter, ScenarioRun, passed};
-use crate::cluster_args::{ClusterArgs, Size};
+use super::{ClusterTemplate, Reporter, ScenarioRun, Size, ignored_settings, passed};
+use crate::docker::DockerEngine;
+use crate::docker::probe::EngineReport;
+use crate::environment::Environment;
 use crate::failure::Failure;
-use crate::job::Watched;
-use crate::{Context, ignored_settings};
+use crate::jobs::Watched;
+use crate::process;
+use crate::runner::{self, Interrupt};
+use crate::target::docker::Lock;
 
 /// Memory that one agent needs, in MiB: twice the measured use.
 const SIMULATED_AGENT: u64 = 40;
@@ -31,6 +30,7 @@ pub enum ClusterSource {
     Existing {
         /// Its name.
         name: String,
+        engine: Arc<dyn DockerEngine>,
         /// Prevents other commands from removing the cluster or running scenarios on it.
         _lock: Lock,
     },
@@ -38,14 +38,15 @@ pub enum ClusterSource {
     New {
         /// The engine that runs them.
         engine: Arc<dyn DockerEngine>,
-        /// Their options.
-        args: Box<ClusterArgs>,
+        template: Box<ClusterTemplate>,
     },
 }
 
 /// How to run the scenarios.
 pub struct RunOptions<'o> {
-    pub context: &'o Context,
+    pub environment: &'o Environment,
+    /// The options for [`repeat_command`](super::repeat_command).
+    pub repeat_options: &'o str,
     pub clusters: &'o ClusterSource,
     pub reporter: &'o Reporter,
     pub reports: &'o std::path::Path,
@@ -90,10 +91,8 @@ pub async fn run_all(
     options: &RunOptions<'_>,
     runs: Vec<ScenarioRun>,
 ) -> Result<Vec<String>, Failure> {
-    let docker = match options.clusters {
-        ClusterSource::Existing { name, .. } => options.context.engine_of(name).await?,
-        ClusterSource::New { engine, .. } => engine.clone(),
-    };
+    let (ClusterSource::Existing { engine: docker, .. }
+    | ClusterSource::New { engine: docker, .. }) = options.clusters;
     let queued: VecDeque<_> = runs
         .into_iter()
         .enumerate()
@@ -101,10 +100,10 @@ pub async fn run_all(
         .collect();
     let jobs = match options.clusters {
         ClusterSource::Existing { .. } => 1,
-        ClusterSource::New { args, .. } => {
+        ClusterSource::New { template, .. } => {
             let machine = docker.report().await?;
             let largest = queued.iter().map(|(_, size, _)| size.agents()).max();
-            let most = max_clusters(&machine, largest.unwrap_or(0), args.is_simulated());
+            let most = max_clusters(&machine, largest.unwrap_or(0), template.is_simulated());
             let jobs = options.jobs.min(most).min(queued.len()).max(1);
             if most < options.jobs.min(queued.len()) {
                 options.reporter.message(&format!(
@@ -177,7 +176,7 @@ async fn run_one(
     slot: &mut ClusterSlot<'_>,
     (number, size, run): (usize, Size, ScenarioRun),
 ) -> Result<bool, Failure> {
-    let folder = run.folder(options.reports, options.context)?;
+    let folder = run.folder(options.reports, options.repeat_options)?;
     let cluster = match slot.cluster(&size).await {
         Ok(cluster) => cluster,
         Err(NoCluster::Interrupted) => {
@@ -192,7 +191,8 @@ async fn run_one(
     notes.extend(options.clusters.notes_on(&size, &run));
     let mut scenario = run.scenario.clone();
     if let Some(watched) = options.watched {
-        let (with_jobs, changes) = watched.put_into(&scenario, cluster).await?;
+        let progress = |line: &str| options.reporter.printer().progress(line);
+        let (with_jobs, changes) = watched.put_into(&scenario, cluster, &progress).await?;
         scenario = with_jobs;
         notes.extend(changes);
     }
@@ -201,7 +201,10 @@ async fn run_one(
         folder: Some(folder),
         keep_failed: options.keep_failed,
         interrupt: options.interrupt.clone(),
-        listener: options.reporter.listener(&run.scenario.name, cluster),
+        listener: options
+            .reporter
+            .printer()
+            .listener(&run.scenario.name, cluster),
         until: options.until,
         notes,
     };
@@ -229,10 +232,10 @@ impl ClusterSource {
     /// Returns a note for the report if a scenario does not run with the requested time scale.
     fn notes_on(&self, size: &Size, run: &ScenarioRun) -> Option<String> {
         match self {
-            Self::New { args, .. } if size.time_scale < args.time_scale() => Some(format!(
+            Self::New { template, .. } if size.time_scale < template.time_scale() => Some(format!(
                 "time scale {} instead of {}: the most that `{}` supports",
                 size.time_scale,
-                args.time_scale(),
+                template.time_scale(),
                 run.scenario.name
             )),
             Self::Existing { .. } | Self::New { .. } => None,
@@ -242,14 +245,14 @@ impl ClusterSource {
     fn size_for(&self, run: &ScenarioRun) -> Size {
         match self {
             Self::Existing { .. } => Size::default(),
-            Self::New { args, engine } => Size {
+            Self::New { template, engine } => Size {
                 all_faults: engine.processes().is_some()
                     && run
                         .scenario
                         .needs()
                         .into_iter()
                         .any(process::needs_namespaces),
-                ..args.size_for(&run.scenario)
+                ..template.size_for(&run.scenario)
             },
         }
     }
@@ -271,7 +274,7 @@ fn max_clusters(machine: &EngineReport, agents: u64, simulated: bool) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use nomad_harness::scenario::Scenario;
+    use crate::scenario::Scenario;
 
     #[test]
     fn the_number_of_clusters_depends_on_memory_and_processors() {

@@ -5,20 +5,19 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use nomad_harness::escape;
-use nomad_harness::nomad::types::{AllocStub, Job};
-use nomad_harness::nomad::{Api, ApiError, Stream};
-use nomad_harness::poll;
-use nomad_harness::report::{self, Report, Verdict};
-use nomad_harness::runner::{Interrupt, PAGE, write_whole};
-use nomad_harness::timeline::Timeline;
-
 use super::job::{self, FleetJob, REPORTS};
 use super::share::Rest;
 use super::{Spread, label};
+use crate::escape;
 use crate::failure::Failure;
-use crate::job::PURGE_WITHIN;
-use crate::runs::{self, Reporter, ScenarioRun};
+use crate::jobs::PURGE_WITHIN;
+use crate::nomad::types::{AllocStub, Job};
+use crate::nomad::{Api, ApiError, Stream};
+use crate::poll;
+use crate::report::{self, Report, Verdict};
+use crate::runner::{Interrupt, PAGE, write_whole};
+use crate::runs::{Reporter, ScenarioRun};
+use crate::timeline::Timeline;
 
 /// How often to look for new reports.
 const INTERVAL: Duration = Duration::from_secs(2);
@@ -34,6 +33,7 @@ pub async fn submit_and_collect(
     mut job: FleetJob<'_>,
     spread: &Spread<'_>,
     reporter: &Reporter,
+    interrupt: Interrupt,
 ) -> Result<Vec<String>, Failure> {
     let mut submitted = submit(api, &job, reporter).await?;
     let folder = folder_name(&submitted.job);
@@ -41,7 +41,7 @@ pub async fn submit_and_collect(
         api,
         spread,
         reporter,
-        interrupt: runs::interrupt(),
+        interrupt,
         folder: spread.reports.join(&folder),
         seen: BTreeSet::new(),
         left: (0..spread.runs.len()).collect(),

@@ -1,36 +1,20 @@
 //! `rehearse up --job`: runs the user's own jobs on the new cluster, all at the same time.
 
 use std::path::Path;
-use std::process::ExitCode;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use futures::stream::{self, StreamExt as _};
-use nomad_harness::escape;
-use nomad_harness::scenario::duration_or_seconds;
-use nomad_harness::spec::ClusterSpec;
-use nomad_harness::stand_in::{AdaptedJob, Difference};
-use nomad_harness::target::docker::DockerCluster;
+use rehearse_nomad::exit::Exit;
 use serde::Serialize;
 
-use super::files::{FileArgs, Files, PARALLEL};
+use super::files::{Files, PARALLEL};
 use super::launch::{self, Site};
 use super::progress::Ending;
-use super::run;
+use crate::escape;
 use crate::failure::Failure;
-use crate::output;
-use rehearse_nomad::exit::Exit;
-
-/// Options for the user's own jobs.
-#[derive(clap::Args)]
-pub struct JobArgs {
-    #[command(flatten)]
-    files: FileArgs,
-    /// How long to wait for each job, e.g. `90s` or `5m`, in addition to the time for which it must be
-    /// healthy according to its file.
-    #[arg(long, alias = "job-within", requires = "job_files", value_name = "TIME", default_value = "120s", value_parser = duration_or_seconds)]
-    job_timeout: Duration,
-}
+use crate::stand_in::{AdaptedJob, Difference};
+use crate::target::docker::DockerCluster;
 
 /// The result for a job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -66,29 +50,22 @@ pub struct Outcome {
 
 /// The jobs to run, once there is a cluster.
 pub struct Jobs {
-    files: Files,
-    within: Duration,
-}
-
-impl JobArgs {
-    /// Finds the files, and adapts the specification of the cluster to them.
-    pub fn read(&self, spec: &mut ClusterSpec, may_grow: bool) -> Result<Jobs, Failure> {
-        let files = self.files.read()?;
-        files.adapt_cluster(spec, may_grow)?;
-        Ok(Jobs {
-            files,
-            within: self.job_timeout,
-        })
-    }
+    pub files: Files,
+    /// How long to wait for each.
+    pub within: Duration,
 }
 
 impl Jobs {
     /// Runs the jobs on the cluster, and waits for each result.
-    pub async fn start(self, cluster: &DockerCluster) -> Result<Vec<Outcome>, Failure> {
+    pub async fn start(
+        self,
+        cluster: &DockerCluster,
+        progress: &(dyn Fn(&str) + Sync),
+    ) -> Result<Vec<Outcome>, Failure> {
         if self.files.paths.is_empty() {
             return Ok(Vec::new());
         }
-        let site = run::site(cluster, self.within).await?;
+        let site = Site::look(cluster, self.within, progress).await?;
         self.files.provide(&site).await?;
         let jobs = self.files.fitted(&site).await;
         let jobs = stream::iter(self.files.paths.iter().zip(jobs));
@@ -195,20 +172,12 @@ impl Outcome {
     }
 }
 
-/// Prints the results.
-pub fn print(outcomes: &[Outcome]) {
-    for outcome in outcomes {
-        output::lines(&outcome.text());
-    }
-}
-
 /// Returns the exit code of a successful `up`, which depends on its jobs.
-pub fn exit_code(outcomes: &[Outcome]) -> ExitCode {
+pub fn exit_code(outcomes: &[Outcome]) -> Exit {
     let any = |state: State| outcomes.iter().any(|outcome| outcome.state == state);
-    let code = match (any(State::Failed), any(State::NotSettled)) {
+    match (any(State::Failed), any(State::NotSettled)) {
         (true, _) => Exit::Failed,
         (false, true) => Exit::Inconclusive,
         (false, false) => Exit::Passed,
-    };
-    ExitCode::from(code)
+    }
 }

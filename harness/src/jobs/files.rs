@@ -1,41 +1,18 @@
-//! The option `--job`: the user's own job files.
+//! The user's own job files.
 
 use std::path::{Path, PathBuf};
 
 use agent::jobspec::Values;
 use futures::stream::{self, StreamExt as _};
-use nomad_harness::job_check;
-use nomad_harness::spec::ClusterSpec;
-use nomad_harness::stand_in::{self, AdaptedJob, Shape};
 
 use super::launch::{self, Given, Site};
-use super::variables;
 use crate::failure::Failure;
+use crate::job_check;
+use crate::spec::ClusterSpec;
+use crate::stand_in::{self, AdaptedJob, Shape};
 
 /// Maximum number of jobs that are read or followed at the same time: each needs a connection to a server.
 pub const PARALLEL: usize = 32;
-
-/// Options that name the user's own job files.
-#[derive(clap::Args)]
-pub struct FileArgs {
-    /// Run this job file on the cluster: a path, or a pattern such as `jobs/*.nomad.hcl`. May be
-    /// repeated. A stand-in replaces what the cluster does not offer, and each change is printed.
-    #[arg(long = "job", value_name = "PATTERN")]
-    pub job_files: Vec<String>,
-    /// Set a variable of the job files. May be repeated.
-    #[arg(long, requires = "job_files", value_name = "NAME=VALUE")]
-    job_var: Vec<String>,
-    /// File with values of the job files' variables. May be repeated.
-    #[arg(long, requires = "job_files", value_name = "FILE")]
-    job_var_file: Vec<PathBuf>,
-    /// Set a key of a Nomad variable that the jobs' templates or programs read. May be repeated.
-    /// Values that templates need but that are not set are made up.
-    #[arg(long, requires = "job_files", value_name = "PATH:KEY=VALUE")]
-    nomad_var: Vec<String>,
-    /// Refuse jobs that would need a stand-in.
-    #[arg(long, requires = "job_files")]
-    real_only: bool,
-}
 
 /// Job files, and the values of their variables.
 pub struct Files {
@@ -44,26 +21,13 @@ pub struct Files {
     given: Given,
 }
 
-impl FileArgs {
-    /// Finds the files.
-    pub fn read(&self) -> Result<Files, Failure> {
-        self.find(&self.job_files)
-    }
-
-    /// Finds the files that match these patterns.
-    pub fn find(&self, patterns: &[String]) -> Result<Files, Failure> {
-        Ok(Files {
-            paths: files(patterns)?,
-            given: Given {
-                values: variables::values(&self.job_var, &self.job_var_file)?,
-                variables: variables::nomad_variables(&self.nomad_var)?,
-                real_only: self.real_only,
-            },
-        })
-    }
-}
-
 impl Files {
+    /// Finds the files that match these patterns.
+    pub fn find(patterns: &[String], given: Given) -> Result<Self, Failure> {
+        let paths = files(patterns)?;
+        Ok(Self { paths, given })
+    }
+
     /// Adapts the specification of a cluster to the jobs, e.g. its datacenter. Options on the command line win.
     pub fn adapt_cluster(&self, spec: &mut ClusterSpec, may_grow: bool) -> Result<(), Failure> {
         let texts = self.paths.iter().map(|path| job_check::read(path));

@@ -1,17 +1,17 @@
-//! The error type of all commands: prints the error with its causes and a hint, and chooses the exit code.
+//! The error type of all commands: an error with its causes, a hint, and the exit code.
 
 use std::error::Error;
-use std::process::ExitCode;
 
-use nomad_harness::boot::BootError;
-use nomad_harness::boot::from_terraform::FromError;
-use nomad_harness::causes;
-use nomad_harness::docker::{ConnectError, DockerError};
-use nomad_harness::engine::EngineError;
-use nomad_harness::target::docker::{FolderError, LifecycleError, OpenError, SweepError, UpError};
-
-use super::output;
 use rehearse_nomad::exit::Exit;
+
+use crate::aws::AwsError;
+use crate::boot::BootError;
+use crate::boot::from_terraform::FromError;
+use crate::causes;
+use crate::docker::{ConnectError, DockerError};
+use crate::engine::EngineError;
+use crate::target::aws::{AccessError, AttachmentError, JournalError, LeverError};
+use crate::target::docker::{FolderError, LifecycleError, OpenError, SweepError, UpError};
 
 /// An error that ends a command.
 #[derive(Debug)]
@@ -61,18 +61,12 @@ impl Failure {
         text.replace('\n', "; ")
     }
 
-    /// Prints the error, its causes and the hint.
-    pub fn print(&self) {
-        output::messages(self.text().trim_end());
+    pub fn code(&self) -> Exit {
+        self.code
     }
 
-    /// Prints the error and returns the exit code.
-    pub fn report(&self) -> ExitCode {
-        self.print();
-        ExitCode::from(self.code)
-    }
-
-    fn text(&self) -> String {
+    /// Returns the error, its causes and the hint, each on its own line.
+    pub fn text(&self) -> String {
         let mut text = format!("error: {}\n", self.error);
         let mut printed = self.error.to_string();
         let mut cause = self.error.source();
@@ -105,7 +99,7 @@ impl Failure {
 }
 
 fn engine_code(error: &EngineError) -> Exit {
-    use nomad_harness::engine::ReleaseError;
+    use crate::engine::ReleaseError;
     match error {
         EngineError::License(_)
         | EngineError::NoSuchFile { .. }
@@ -229,6 +223,46 @@ impl From<EngineError> for Failure {
 impl From<SweepError> for Failure {
     fn from(error: SweepError) -> Self {
         Self::new(Exit::MachineProblem, error.hint(), error)
+    }
+}
+
+impl From<AttachmentError> for Failure {
+    fn from(error: AttachmentError) -> Self {
+        Self::new(Exit::WrongInput, error.hint(), error)
+    }
+}
+
+impl From<AwsError> for Failure {
+    fn from(error: AwsError) -> Self {
+        Self::new(Exit::MachineProblem, error.hint(), error)
+    }
+}
+
+impl From<JournalError> for Failure {
+    fn from(error: JournalError) -> Self {
+        match error {
+            JournalError::Busy { .. } => Self::input(error),
+            error => Self::environment(error),
+        }
+    }
+}
+
+impl From<AccessError> for Failure {
+    fn from(error: AccessError) -> Self {
+        Self::new(Exit::WrongInput, error.hint(), error)
+    }
+}
+
+impl From<LeverError> for Failure {
+    fn from(error: LeverError) -> Self {
+        let hint = error.hint();
+        match error {
+            LeverError::Refused(_) | LeverError::NoAgent { .. } => {
+                Self::new(Exit::WrongInput, hint, error)
+            }
+            LeverError::Journal(error) => error.into(),
+            error => Self::new(Exit::MachineProblem, hint, error),
+        }
     }
 }
 

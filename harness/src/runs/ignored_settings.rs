@@ -1,9 +1,9 @@
 //! Warns about `--set` options that simulated agents ignore: the user expects that they have an effect.
 
-use nomad_harness::agent_config;
-use nomad_harness::spec::Role;
-use nomad_harness::target::Target as _;
-use nomad_harness::target::docker::DockerCluster;
+use crate::agent_config;
+use crate::spec::Role;
+use crate::target::Target as _;
+use crate::target::docker::DockerCluster;
 
 /// Returns a warning for each ignored setting. Empty if the agents are real Nomad, or do not answer.
 pub async fn warnings(cluster: &DockerCluster) -> Vec<String> {

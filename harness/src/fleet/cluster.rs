@@ -1,15 +1,16 @@
 //! The user's own Nomad cluster: connects to it, and finds the nodes that can run workers.
 
-use std::env;
 use std::net::ToSocketAddrs as _;
 
-use nomad_harness::escape;
-use nomad_harness::nomad::types::{NodeStub, Token};
-use nomad_harness::nomad::{Api, ApiConfig, Place};
-use nomad_harness::target::aws::names_production;
-
 use super::job::Driver;
+use crate::escape;
 use crate::failure::Failure;
+use crate::nomad::types::{NodeStub, Token};
+use crate::nomad::{Api, ApiConfig, Place};
+use crate::target::aws::names_production;
+
+/// Returns the value of an environment variable, unless it is missing or empty.
+pub type Variables<'v> = &'v dyn Fn(&str) -> Option<String>;
 
 /// The cluster and its nodes.
 pub struct Site {
@@ -22,11 +23,15 @@ pub struct Site {
 
 impl Site {
     /// Connects to the cluster in `NOMAD_ADDR`. Returns `None` if the variable is not set.
-    pub async fn look(namespace: &str, node_pool: &str) -> Result<Option<Self>, Failure> {
+    pub async fn look(
+        namespace: &str,
+        node_pool: &str,
+        variable: Variables<'_>,
+    ) -> Result<Option<Self>, Failure> {
         let Some(address) = variable("NOMAD_ADDR") else {
             return Ok(None);
         };
-        let api = api(&address)?.in_namespace(namespace);
+        let api = api(&address, variable)?.in_namespace(namespace);
         let nodes = api.nodes().await.map_err(|error| {
             Failure::environment(error)
                 .hint("nomad node status    # the same variables must work for it")
@@ -86,12 +91,8 @@ pub fn refuse_production(what: &str, name: &str) -> Result<(), Failure> {
     }
 }
 
-fn variable(name: &str) -> Option<String> {
-    env::var(name).ok().filter(|value| !value.is_empty())
-}
-
 /// Creates an API client from the variables that `nomad` reads.
-fn api(address: &str) -> Result<Api, Failure> {
+fn api(address: &str, variable: Variables<'_>) -> Result<Api, Failure> {
     let file = |name: &str| match variable(name) {
         None => Ok(String::new()),
         Some(path) => std::fs::read_to_string(&path)

@@ -7,23 +7,19 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use agent::jobspec::{self, Values};
-use nomad_harness::docker::Login;
-use nomad_harness::escape;
-use nomad_harness::job_check;
-use nomad_harness::nomad::types::{Job, JobRegistered};
-use nomad_harness::nomad::{Api, ApiError, Exchange};
-use nomad_harness::poll::{self, Look, PollError};
-use nomad_harness::spec::{Pull, Role};
-use nomad_harness::stand_in::{
-    self, AdaptedJob, ClusterFeatures, Image, ParsedJob, Prepared, Variables,
-};
-use nomad_harness::target::Target as _;
-use nomad_harness::target::docker::DockerCluster;
 
 use super::progress::{Ending, JobProgress};
-use super::variables;
+use crate::docker::Login;
+use crate::escape;
 use crate::failure::Failure;
-use crate::output;
+use crate::job_check;
+use crate::nomad::types::{Job, JobRegistered};
+use crate::nomad::{Api, ApiError, Exchange};
+use crate::poll::{self, Look, PollError};
+use crate::spec::{Pull, Role};
+use crate::stand_in::{self, AdaptedJob, ClusterFeatures, Image, ParsedJob, Prepared, Variables};
+use crate::target::docker::DockerCluster;
+use crate::target::{AgentInfo, AgentState, Target as _};
 
 /// How long to retry a registration. A new cluster may lose its leader for a moment when many jobs are registered at
 /// the same time.
@@ -43,6 +39,39 @@ pub struct Site<'c> {
     pub api: Api,
     /// The drivers and services that it offers.
     pub offer: ClusterFeatures,
+    /// Gets a line about each long wait, e.g. for an image.
+    progress: &'c (dyn Fn(&str) + Sync),
+}
+
+impl<'c> Site<'c> {
+    /// Asks a cluster what it offers to jobs. `timeout` is the limit for each request: large jobs take long to parse.
+    pub async fn look(
+        cluster: &'c DockerCluster,
+        timeout: Duration,
+        progress: &'c (dyn Fn(&str) + Sync),
+    ) -> Result<Self, Failure> {
+        let server = running_server(cluster).await;
+        let api = cluster.api(&server.name).timeout(timeout);
+        let offer = ClusterFeatures::look(&api).await.map_err(|error| {
+            Failure::environment(error).hint(format!("rehearse status {}", cluster.name()))
+        })?;
+        Ok(Self {
+            target: cluster,
+            api,
+            offer,
+            progress,
+        })
+    }
+}
+
+/// Returns the first running server, or the first server if none is running.
+pub async fn running_server(cluster: &DockerCluster) -> AgentInfo {
+    for agent in cluster.agents().iter().filter(|a| a.role == Role::Server) {
+        if matches!(cluster.state(&agent.name).await, Ok(AgentState::Running)) {
+            return agent.clone();
+        }
+    }
+    cluster.agents()[0].clone()
 }
 
 /// A registered job.
@@ -81,7 +110,7 @@ impl Given {
 pub async fn fitted(site: &Site<'_>, file: &Path, given: &Given) -> Result<AdaptedJob, Failure> {
     let name = file.display().to_string();
     let text = job_check::read(file).map_err(Failure::input)?;
-    let wrong = |errors: Vec<jobspec::JobspecError>| variables::wrong(&name, &errors);
+    let wrong = |errors: Vec<jobspec::JobspecError>| super::wrong(&name, &errors);
     let Prepared {
         text,
         values,
@@ -174,13 +203,13 @@ async fn missing_images(site: &Site<'_>, images: Vec<Image>) -> BTreeMap<String,
             user: login.user,
             secret: login.password,
         });
-        output::progress(&format!("pulling `{name}`"));
+        (site.progress)(&format!("pulling `{name}`"));
         let last_message = Mutex::new(Instant::now());
         let progress = |received: u64, total: u64| {
             let mut last = last_message.lock().expect("no panic while it is locked");
             if last.elapsed() >= PULL_MESSAGE_EVERY {
                 *last = Instant::now();
-                output::progress(&format!(
+                (site.progress)(&format!(
                     "pulling `{name}`: {} of {} MB",
                     received / MB,
                     total / MB
@@ -353,7 +382,7 @@ mod tests {
 
     #[test]
     fn only_a_refused_job_is_an_error_of_its_file() {
-        use nomad_harness::nomad::Call;
+        use crate::nomad::Call;
         let call = || Call {
             method: "POST",
             path: "/v1/jobs/parse".to_owned(),

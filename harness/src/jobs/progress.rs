@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use nomad_harness::nomad::cause;
-use nomad_harness::nomad::types::{AllocStub, Deployment, Evaluation, Job, JobRegistered};
 use serde_json::Value;
+
+use crate::nomad::cause;
+use crate::nomad::types::{AllocStub, Deployment, Evaluation, Job, JobRegistered};
 
 /// The result for a job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -343,7 +344,7 @@ fn placement_failure(why: &Value) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use nomad_harness::nomad::types::{TaskGroup, UpdateStrategy};
+    use crate::nomad::types::{TaskGroup, UpdateStrategy};
     use serde_json::json;
 
     fn progress(job_type: &str) -> JobProgress {

@@ -1,27 +1,38 @@
 //! Runs scenarios, for `run`, `soak` and `tour`: workers take the scenarios from a queue and run them on clusters,
-//! and the reporter prints and writes the results.
+//! and the reporter collects and writes the results.
 
 mod cluster_slot;
+pub mod ignored_settings;
 mod reporter;
-mod steps;
+mod template;
 mod workers;
 
-use std::process::ExitCode;
-
-use nomad_harness::report::{self, Report, Verdict};
-use nomad_harness::runner::{Folder, Interrupt, UndoScope};
-use nomad_harness::scenario::Scenario;
-
-use super::cluster_args::ClusterArgs;
-use super::failure::Failure;
-use super::live::Where;
-use super::{Context, leftovers, repeat, signals};
-
 use rehearse_nomad::exit::Exit;
-use reporter::FILES;
-pub use reporter::Reporter;
-pub use steps::StepArgs;
-pub use workers::{ClusterSource, RunOptions, run_all};
+
+use self::reporter::FILES;
+pub use self::reporter::{Reporter, Summary};
+pub use self::template::{ClusterTemplate, Size};
+pub use self::workers::{ClusterSource, RunOptions, run_all};
+use crate::escape;
+use crate::failure::Failure;
+use crate::progress::Progress;
+use crate::report::{self, Report, Verdict};
+use crate::runner::Folder;
+use crate::scenario::Scenario;
+use crate::target::Target;
+use crate::timeline::Listener;
+
+/// Shows the user what happens.
+pub trait Printer: Sync {
+    /// Shows a line that matters.
+    fn message(&self, line: &str);
+    /// Shows a line about a wait, which may be left out.
+    fn progress(&self, line: &str);
+    /// Shows how a cluster is created or removed, until the result is dropped.
+    fn view(&self) -> Box<dyn AsRef<Progress>>;
+    /// Returns what shows the events of a run, if they are shown.
+    fn listener(&self, scenario: &str, cluster: &dyn Target) -> Option<Listener>;
+}
 
 /// One run of a scenario.
 #[derive(Clone, Debug)]
@@ -35,23 +46,18 @@ pub struct ScenarioRun {
 }
 
 impl ScenarioRun {
-    /// Creates the folder for the run's report.
-    pub fn folder(&self, reports: &std::path::Path, context: &Context) -> Result<Folder, Failure> {
+    /// Creates the folder for the run's report. `options` are those for [`repeat_command`].
+    pub fn folder(&self, reports: &std::path::Path, options: &str) -> Result<Folder, Failure> {
         let folder = Folder::create(reports, &self.scenario.name)
             .map_err(|error| Failure::environment(error).hint("rehearse run --report DIR"))?;
-        let command = repeat::command(&self.argument, self.seed, &context.repeat_options);
-        Ok(folder.with_repeat_command(command))
+        Ok(folder.with_repeat_command(repeat_command(&self.argument, self.seed, options)))
     }
 }
 
-/// Returns an interrupt that is raised when this process gets SIGINT, SIGTERM or SIGHUP.
-pub fn interrupt() -> Interrupt {
-    let (interrupter, interrupt) = Interrupt::new();
-    tokio::spawn(async move {
-        signals::interrupted().await;
-        interrupter.interrupt();
-    });
-    interrupt
+/// Returns the command that repeats a run of a scenario. Each word of `options` is quoted, and follows a blank.
+pub fn repeat_command(scenario: &str, seed: u64, options: &str) -> String {
+    let scenario = escape::shell(scenario);
+    format!("rehearse run {scenario} --seed {seed}{options}")
 }
 
 /// Checks that reports can be written to the folder, and removes the summary files of an earlier command.
@@ -73,27 +79,6 @@ pub fn prepare_folder(folder: &std::path::Path) -> Result<(), Failure> {
     reporter::clear(folder)
 }
 
-/// Returns the cluster to use, or the description of the clusters to create. Fails if the options make no sense.
-pub async fn cluster_source(
-    on: Option<String>,
-    cluster: ClusterArgs,
-    target: Option<Where>,
-    context: &Context,
-) -> Result<ClusterSource, Failure> {
-    if let Some(name) = on {
-        let cluster = context.open_complete(&name).await?;
-        // Two runs at the same time would blame the cluster for each other's faults.
-        let lock = context.root().lock(&name)?;
-        leftovers::undo(&cluster, UndoScope::All).await?;
-        return Ok(ClusterSource::Existing { name, _lock: lock });
-    }
-    cluster.check()?;
-    Ok(ClusterSource::New {
-        engine: context.engine(target).await?,
-        args: Box::new(cluster),
-    })
-}
-
 /// Returns a random seed that is short enough to type.
 pub fn random_seed() -> u64 {
     u64::from(rand::random::<u32>())
@@ -106,8 +91,8 @@ fn passed(report: &Report) -> bool {
 
 /// Returns the exit code of several runs. If runs are missing, success becomes inconclusive; if reports could not be
 /// written, success becomes a problem of this machine.
-fn exit_code(reports: &[Report], complete: bool, written: bool) -> ExitCode {
-    code(report::combined_verdict(reports), complete, written).into()
+fn exit_code(reports: &[Report], complete: bool, written: bool) -> Exit {
+    code(report::combined_verdict(reports), complete, written)
 }
 
 fn code(verdict: Verdict, complete: bool, written: bool) -> Exit {
@@ -126,10 +111,16 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_command_that_repeats_a_run_quotes_its_file() {
+        assert_eq!(
+            repeat_command("my own.hcl", 7, " --on mine"),
+            "rehearse run 'my own.hcl' --seed 7 --on mine"
+        );
+    }
+
+    #[test]
     fn missing_runs_or_reports_are_not_a_success() {
-        // `ExitCode` has no `PartialEq`, but its debug text can be compared.
-        let shown = |complete, written| format!("{:?}", exit_code(&[], complete, written));
-        assert_eq!(shown(true, true), format!("{:?}", ExitCode::from(31)));
+        assert_eq!(exit_code(&[], true, true), Exit::Inconclusive);
         assert_eq!(code(Verdict::Passed, true, true), Exit::Passed);
         assert_eq!(code(Verdict::Passed, false, true), Exit::Inconclusive);
         assert_eq!(code(Verdict::Passed, true, false), Exit::MachineProblem);

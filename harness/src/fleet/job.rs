@@ -212,7 +212,7 @@ fn quoted(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use nomad_harness::job_check::{self, Ground};
+    use crate::job_check::{self, Ground};
 
     use super::*;
 

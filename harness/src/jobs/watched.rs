@@ -2,32 +2,19 @@
 
 use std::path::PathBuf;
 
-use nomad_harness::escape;
-use nomad_harness::nomad::ApiError;
-use nomad_harness::own_job::{self, OwnJob};
-use nomad_harness::scenario::Scenario;
-use nomad_harness::spec::{ClusterSpec, Role};
-use nomad_harness::target::Target as _;
-use nomad_harness::target::docker::DockerCluster;
-
-use super::files::{FileArgs, Files};
-use super::launch::Site;
-use super::run;
+use super::files::Files;
+use super::launch::{Given, Site};
+use crate::escape;
 use crate::failure::Failure;
+use crate::nomad::ApiError;
+use crate::own_job::{self, OwnJob};
+use crate::scenario::Scenario;
+use crate::spec::{ClusterSpec, Role};
+use crate::target::Target as _;
+use crate::target::docker::DockerCluster;
 
 /// How long a server may take to parse a large job.
 const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(60);
-
-/// Options for jobs that scenarios watch.
-#[derive(clap::Args)]
-pub struct WatchArgs {
-    #[command(flatten)]
-    files: FileArgs,
-    /// The next version of the job, for scenarios that update it [default: the same job with another
-    /// `meta`].
-    #[arg(long, requires = "job_files", value_name = "FILE")]
-    new_version: Option<PathBuf>,
-}
 
 /// Jobs that scenarios watch.
 pub struct Watched {
@@ -37,28 +24,27 @@ pub struct Watched {
     new_version: Option<PathBuf>,
 }
 
-impl WatchArgs {
+impl Watched {
     /// Finds the files. For an existing cluster, a name without a file is the ID of a job that runs there.
-    pub fn read(&self, existing_cluster: bool) -> Result<Option<Watched>, Failure> {
-        if self.files.job_files.is_empty() {
-            return Ok(None);
-        }
-        let all = self.files.job_files.iter().cloned();
+    pub fn find(
+        names: &[String],
+        given: Given,
+        new_version: Option<PathBuf>,
+        existing_cluster: bool,
+    ) -> Result<Self, Failure> {
         let is_id = |name: &String| {
             existing_cluster
                 && !name.contains(['*', '?', '/'])
                 && !std::path::Path::new(name).exists()
         };
-        let (ids, patterns): (Vec<String>, Vec<String>) = all.partition(is_id);
-        Ok(Some(Watched {
-            files: self.files.find(&patterns)?,
+        let (ids, patterns): (Vec<String>, Vec<String>) = names.iter().cloned().partition(is_id);
+        Ok(Self {
+            files: Files::find(&patterns, given)?,
             ids,
-            new_version: self.new_version.clone(),
-        }))
+            new_version,
+        })
     }
-}
 
-impl Watched {
     /// Adapts the specification of a new cluster to the jobs.
     pub fn adapt_cluster(&self, spec: &mut ClusterSpec, may_grow: bool) -> Result<(), Failure> {
         self.files.adapt_cluster(spec, may_grow)
@@ -69,8 +55,9 @@ impl Watched {
         &self,
         scenario: &Scenario,
         cluster: &DockerCluster,
+        progress: &(dyn Fn(&str) + Sync),
     ) -> Result<(Scenario, Vec<String>), Failure> {
-        let site = run::site(cluster, TIMEOUT).await?;
+        let site = Site::look(cluster, TIMEOUT, progress).await?;
         self.files.provide(&site).await?;
         let clients = cluster.agents().iter();
         let clients = clients.filter(|agent| agent.role == Role::Client).count();

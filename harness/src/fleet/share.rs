@@ -74,7 +74,7 @@ impl Share {
 
 #[cfg(test)]
 mod tests {
-    use nomad_harness::scenario::Scenario;
+    use crate::scenario::Scenario;
 
     use super::*;
 

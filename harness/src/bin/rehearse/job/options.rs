@@ -1,0 +1,90 @@
+//! The options that name the user's own jobs, for `up` and `run`.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use nomad_harness::failure::Failure;
+use nomad_harness::jobs::launch::Given;
+use nomad_harness::jobs::{Files, Jobs, Watched};
+use nomad_harness::scenario::duration_or_seconds;
+use nomad_harness::spec::ClusterSpec;
+
+use super::variables;
+
+/// Options that name the user's own job files.
+#[derive(clap::Args)]
+struct FileArgs {
+    /// Run this job file on the cluster: a path, or a pattern such as `jobs/*.nomad.hcl`. May be
+    /// repeated. A stand-in replaces what the cluster does not offer, and each change is printed.
+    #[arg(long = "job", value_name = "PATTERN")]
+    job_files: Vec<String>,
+    /// Set a variable of the job files. May be repeated.
+    #[arg(long, requires = "job_files", value_name = "NAME=VALUE")]
+    job_var: Vec<String>,
+    /// File with values of the job files' variables. May be repeated.
+    #[arg(long, requires = "job_files", value_name = "FILE")]
+    job_var_file: Vec<PathBuf>,
+    /// Set a key of a Nomad variable that the jobs' templates or programs read. May be repeated.
+    /// Values that templates need but that are not set are made up.
+    #[arg(long, requires = "job_files", value_name = "PATH:KEY=VALUE")]
+    nomad_var: Vec<String>,
+    /// Refuse jobs that would need a stand-in.
+    #[arg(long, requires = "job_files")]
+    real_only: bool,
+}
+
+impl FileArgs {
+    fn given(&self) -> Result<Given, Failure> {
+        Ok(Given {
+            values: variables::values(&self.job_var, &self.job_var_file)?,
+            variables: variables::nomad_variables(&self.nomad_var)?,
+            real_only: self.real_only,
+        })
+    }
+}
+
+/// Options for the user's own jobs.
+#[derive(clap::Args)]
+pub struct JobArgs {
+    #[command(flatten)]
+    files: FileArgs,
+    /// How long to wait for each job, e.g. `90s` or `5m`, in addition to the time for which it must be
+    /// healthy according to its file.
+    #[arg(long, alias = "job-within", requires = "job_files", value_name = "TIME", default_value = "120s", value_parser = duration_or_seconds)]
+    job_timeout: Duration,
+}
+
+impl JobArgs {
+    /// Finds the files, and adapts the specification of the cluster to them.
+    pub fn read(&self, spec: &mut ClusterSpec, may_grow: bool) -> Result<Jobs, Failure> {
+        let files = Files::find(&self.files.job_files, self.files.given()?)?;
+        files.adapt_cluster(spec, may_grow)?;
+        Ok(Jobs {
+            files,
+            within: self.job_timeout,
+        })
+    }
+}
+
+/// Options for jobs that scenarios watch.
+#[derive(clap::Args)]
+pub struct WatchArgs {
+    #[command(flatten)]
+    files: FileArgs,
+    /// The next version of the job, for scenarios that update it [default: the same job with another
+    /// `meta`].
+    #[arg(long, requires = "job_files", value_name = "FILE")]
+    new_version: Option<PathBuf>,
+}
+
+impl WatchArgs {
+    /// Finds the jobs, if any were named.
+    pub fn read(&self, existing_cluster: bool) -> Result<Option<Watched>, Failure> {
+        let names = &self.files.job_files;
+        if names.is_empty() {
+            return Ok(None);
+        }
+        let (given, new_version) = (self.files.given()?, self.new_version.clone());
+        Watched::find(names, given, new_version, existing_cluster).map(Some)
+    }
+}

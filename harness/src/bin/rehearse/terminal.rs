@@ -1,0 +1,114 @@
+//! Prints what happens during runs, and their summary. A terminal gets one live line for each running scenario, and
+//! keeps only faults and failures. Logs get every step.
+
+use std::process::ExitCode;
+
+use clap::builder::FalseyValueParser;
+use nomad_harness::failure::Failure;
+use nomad_harness::progress::Progress;
+use nomad_harness::runs::{Printer, Reporter, Summary};
+use nomad_harness::target::Target;
+use nomad_harness::timeline::{Kind, Listener};
+use nomad_harness::{causes, escape, report};
+
+use crate::output::{self, Format};
+use crate::view::View;
+
+/// How much a terminal shows.
+#[derive(Clone, Copy, Default, clap::Args)]
+pub struct StepArgs {
+    /// Print every step, also on a terminal.
+    #[arg(long, short, value_parser = FalseyValueParser::new())]
+    verbose: bool,
+}
+
+/// Prints runs.
+pub struct Terminal {
+    pub format: Format,
+    /// Whether several runs print at the same time, so that each line must begin with its scenario.
+    pub mixed: bool,
+    pub steps: StepArgs,
+}
+
+impl Terminal {
+    /// Returns the printer for runs that follow each other.
+    pub fn new(format: Format, steps: StepArgs) -> Self {
+        Self {
+            format,
+            mixed: false,
+            steps,
+        }
+    }
+}
+
+impl Printer for Terminal {
+    fn message(&self, line: &str) {
+        output::message(line);
+    }
+
+    fn progress(&self, line: &str) {
+        output::progress(line);
+    }
+
+    fn view(&self) -> Box<dyn AsRef<Progress>> {
+        Box::new(View::new())
+    }
+
+    fn listener(&self, scenario: &str, cluster: &dyn Target) -> Option<Listener> {
+        if self.format != Format::Text {
+            return None;
+        }
+        let (engine, agents) = (cluster.engine().clone(), cluster.agents().to_vec());
+        let live = (!self.steps.verbose).then(output::live_line).flatten();
+        let prefix = match self.mixed || live.is_some() {
+            true => escape::line(&format!("{scenario:<20} ")),
+            false => String::new(),
+        };
+        Some(Box::new(move |event| {
+            let Some(line) = report::live_line(&engine, &agents, event) else {
+                return;
+            };
+            let line = format!("{prefix}{line}");
+            match (&live, event.kind) {
+                (Some(live), Kind::RunStarted | Kind::StepStarted) => live.set_message(line),
+                (Some(_), Kind::StepPassed | Kind::LeaderSeen | Kind::Workload | Kind::Note) => {}
+                (Some(live), Kind::RunEnded) => {
+                    live.finish_and_clear();
+                    output::progress(&line);
+                }
+                _ => output::progress(&line),
+            }
+        }))
+    }
+}
+
+/// Prints the results of all runs.
+pub fn print_summary(summary: &Summary, format: Format) {
+    let reports = &summary.reports;
+    let nothing_ran = reports.iter().all(|report| report.not_run);
+    match format {
+        Format::Json => output::json(reports),
+        Format::Text if nothing_ran => {}
+        Format::Text => output::text(&report::summary(reports)),
+    }
+    match &summary.page {
+        Err(error) => {
+            output::message(&format!("error: {}", causes::with_causes(error)));
+            output::message("  hint: rehearse run --report DIR");
+        }
+        Ok(_) if nothing_ran => {}
+        Ok(page) => output::progress(&format!("page: {}", page.display())),
+    }
+    output::add_to_build_summary(&report::to_markdown(reports));
+}
+
+/// Writes the last reports, prints their summary, and returns the exit code.
+pub fn finish(
+    reporter: Reporter,
+    outcome: Result<Vec<String>, Failure>,
+    format: Format,
+) -> Result<ExitCode, Failure> {
+    let summary = reporter.finish(&outcome);
+    print_summary(&summary, format);
+    outcome.map(|_| summary.exit.into())
+}

@@ -1,0 +1,111 @@
+//! `--fleet`: distributes many runs over the user's own Nomad cluster, with one batch job.
+//!
+//! Worker `i` of `n` takes every `n`-th run, beginning with number `i`. It writes its reports to the folder of its
+//! allocation, where the command that submitted the job collects them. If a node dies, Nomad starts its worker on
+//! another node, which repeats the worker's runs. The first report of each run counts.
+
+mod cluster;
+mod collect;
+mod job;
+mod share;
+
+use std::path::Path;
+
+use self::cluster::{Site, Variables, refuse_production};
+use self::job::{Driver, FleetJob};
+pub use self::share::Share;
+use crate::escape;
+use crate::failure::Failure;
+use crate::runner::Interrupt;
+use crate::runs::{Reporter, ScenarioRun};
+
+/// Where the workers run.
+pub struct FleetOptions<'o> {
+    pub namespace: &'o str,
+    pub node_pool: &'o str,
+    /// The path of `rehearse` on the nodes, or its address.
+    pub program: &'o str,
+    /// By default, one for each node of the pool.
+    pub workers: Option<u32>,
+}
+
+/// The runs to distribute.
+pub struct Spread<'s> {
+    /// The command that workers run, with its arguments. It must result in the same runs in the same order.
+    pub command: Vec<String>,
+    /// All runs.
+    pub runs: Vec<ScenarioRun>,
+    /// Folder for the reports.
+    pub reports: &'s Path,
+    /// Returns the command that repeats one run on this machine.
+    pub repeat_command: &'s dyn Fn(&ScenarioRun) -> String,
+}
+
+/// A batch job for these runs, and the cluster for it.
+pub struct Fleet<'f> {
+    spread: &'f Spread<'f>,
+    job: FleetJob<'f>,
+    site: Option<Site>,
+}
+
+impl<'f> Fleet<'f> {
+    /// Writes the job. If `variables`, the environment, has `NOMAD_ADDR`, the job fits the nodes of that cluster.
+    pub async fn plan(
+        spread: &'f Spread<'f>,
+        options: &FleetOptions<'f>,
+        variables: Variables<'_>,
+    ) -> Result<Self, Failure> {
+        let (namespace, node_pool) = (options.namespace, options.node_pool);
+        refuse_production("namespace", namespace)?;
+        refuse_production("node pool", node_pool)?;
+        let site = Site::look(namespace, node_pool, variables).await?;
+        let job = FleetJob {
+            id: job::id(&spread.command, &spread.runs),
+            namespace,
+            node_pool,
+            workers: options.workers.unwrap_or_else(|| {
+                let nodes = site.as_ref().map_or(1, |site| site.nodes);
+                u32::try_from(nodes.min(spread.runs.len())).unwrap_or(u32::MAX)
+            }),
+            driver: site.as_ref().map_or(Driver::RawExec, |site| site.driver),
+            program: options.program.parse().map_err(Failure::input)?,
+            command: &spread.command,
+            runs: spread.runs.len(),
+            rest: None,
+        };
+        Ok(Self { spread, job, site })
+    }
+
+    pub fn job_id(&self) -> &str {
+        &self.job.id
+    }
+
+    pub fn job_file(&self) -> Result<String, Failure> {
+        self.job.text().map_err(Failure::input)
+    }
+
+    /// Fails if there is no cluster for the job.
+    pub fn check_cluster(&self) -> Result<(), Failure> {
+        self.site.as_ref().map(drop).ok_or_else(no_cluster)
+    }
+
+    /// Submits the job, and collects the reports. Returns the names of the runs without a report.
+    pub async fn run(
+        self,
+        reporter: &Reporter,
+        interrupt: Interrupt,
+    ) -> Result<Vec<String>, Failure> {
+        let site = self.site.ok_or_else(no_cluster)?;
+        collect::submit_and_collect(&site.api, self.job, self.spread, reporter, interrupt).await
+    }
+}
+
+fn no_cluster() -> Failure {
+    Failure::input("`--yes` needs the address of your Nomad cluster in `NOMAD_ADDR`")
+        .hint("export NOMAD_ADDR=https://HOST:4646    # and NOMAD_TOKEN, NOMAD_CACERT")
+}
+
+/// Returns the name of a run for messages.
+fn label(run: &ScenarioRun) -> String {
+    escape::line(&format!("`{}`, seed {}", run.scenario.name, run.seed))
+}

@@ -1,0 +1,35 @@
+//! Runs the user's own job files on a local cluster: for `up --job`, `run --job` and `job run`.
+
+mod files;
+pub mod launch;
+mod progress;
+mod start;
+mod watched;
+
+use std::time::Duration;
+
+use agent::jobspec::{JobspecError, Problem};
+
+pub use self::files::Files;
+pub use self::progress::Ending;
+pub use self::start::{Jobs, Outcome, exit_code};
+pub use self::watched::Watched;
+use crate::failure::Failure;
+
+/// How long the scheduler may take to see that a job was stopped, before it is purged.
+pub const PURGE_WITHIN: Duration = Duration::from_secs(60);
+
+/// Returns an error with all problems of a file, each with its position.
+pub fn wrong(file: &str, errors: &[JobspecError]) -> Failure {
+    let lines = errors.iter().map(|error| match &error.kind {
+        Problem::Undeclared { name, file: None } => {
+            format!("{file}: `--var {name}=...`: the job does not declare this variable")
+        }
+        Problem::Undeclared {
+            name,
+            file: Some(values),
+        } => format!("{file}: `{values}` sets `{name}`: the job does not declare this variable"),
+        _ => format!("{file}:{}:{}: {}", error.line, error.column, error.message),
+    });
+    Failure::input(lines.collect::<Vec<_>>().join("\nerror: "))
+}

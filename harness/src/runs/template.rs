@@ -1,0 +1,138 @@
+//! Describes new clusters. What the user has left open depends on the scenario.
+
+use std::time::Duration;
+
+use crate::engine::{EngineKind, EngineRequest};
+use crate::scenario::Scenario;
+use crate::spec::{Arch, ClusterSpec, DataSize, Role};
+use crate::time_scale::TimeScale;
+
+/// What the user has chosen for new clusters.
+pub struct ClusterTemplate {
+    pub servers: Option<u16>,
+    pub clients: Option<u16>,
+    /// Architectures of whole roles. Those of single agents win.
+    pub role_archs: Vec<(Role, Arch)>,
+    /// Everything but the name and the numbers of agents.
+    pub spec: ClusterSpec,
+    pub request: EngineRequest,
+    /// How long a cluster may take to be ready.
+    pub timeout: Option<Duration>,
+}
+
+/// The size of a cluster, and other properties that a scenario can require.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Size {
+    /// Number of servers in each region.
+    pub servers: u16,
+    /// Number of clients in each region.
+    pub clients: u16,
+    /// Regions that a scenario requires. Empty for those of the command line.
+    pub regions: Vec<String>,
+    /// How many times faster the timers run. Only for simulated agents.
+    pub time_scale: TimeScale,
+    /// Size limit for the data of each agent, if there is one.
+    pub data_size: Option<DataSize>,
+    /// For agents that are plain processes: give each a separate network, disk and limits, so that all faults work.
+    pub all_faults: bool,
+}
+
+impl Default for Size {
+    fn default() -> Self {
+        Self {
+            servers: 3,
+            clients: 3,
+            regions: Vec::new(),
+            time_scale: TimeScale::default(),
+            data_size: None,
+            all_faults: false,
+        }
+    }
+}
+
+impl Size {
+    pub fn agents(&self) -> u64 {
+        let regions = u64::try_from(self.regions.len()).unwrap_or(u64::MAX);
+        regions.max(1) * (u64::from(self.servers) + u64::from(self.clients))
+    }
+}
+
+impl ClusterTemplate {
+    /// Returns the size of a cluster for a scenario. Options on the command line win over what the scenario needs.
+    pub fn size_for(&self, scenario: &Scenario) -> Size {
+        let max_time_scale = scenario.max_time_scale.unwrap_or(self.request.time_scale);
+        let size = self.size_of(
+            scenario.servers,
+            scenario.clients,
+            self.request.time_scale.min(max_time_scale),
+        );
+        let size = Size {
+            data_size: size.data_size.or_else(|| scenario.data_size()),
+            ..size
+        };
+        if scenario.regions.is_empty() || !self.spec.further_regions.is_empty() {
+            return size;
+        }
+        let needed = u16::try_from(scenario.clients).unwrap_or(u16::MAX);
+        Size {
+            // Only as many as needed, because every region gets them.
+            clients: self.clients.unwrap_or(needed),
+            regions: scenario.regions.clone(),
+            ..size
+        }
+    }
+
+    fn size_of(&self, servers: usize, clients: usize, time_scale: TimeScale) -> Size {
+        let default = Size::default();
+        let needed = if servers > 3 { 5 } else { default.servers };
+        let clients = u16::try_from(clients).unwrap_or(u16::MAX);
+        Size {
+            servers: self.servers.unwrap_or(needed),
+            clients: self.clients.unwrap_or_else(|| default.clients.max(clients)),
+            regions: default.regions,
+            time_scale,
+            data_size: self.spec.data_size,
+            all_faults: false,
+        }
+    }
+
+    /// Returns the size of a cluster that is not created for a scenario.
+    pub fn size_for_all(&self) -> Size {
+        self.size_of(0, 0, self.request.time_scale)
+    }
+
+    /// Returns whether the cluster may get more clients, because their number was not set.
+    pub fn may_grow(&self) -> bool {
+        self.clients.is_none()
+    }
+
+    /// Returns the requested time scale.
+    pub fn time_scale(&self) -> TimeScale {
+        self.request.time_scale
+    }
+
+    /// Returns whether the options require simulated agents.
+    pub fn is_simulated(&self) -> bool {
+        self.request.kind == EngineKind::Simulator
+    }
+
+    /// Returns the specification of a cluster of this size, and of its Nomad program.
+    pub fn cluster(&self, name: &str, size: &Size) -> (ClusterSpec, EngineRequest) {
+        let mut spec = self.spec.clone();
+        name.clone_into(&mut spec.name);
+        (spec.servers, spec.clients) = (size.servers, size.clients);
+        if let Some((first, further)) = size.regions.split_first() {
+            (spec.region, spec.further_regions) = (first.clone(), further.to_vec());
+        }
+        (spec.data_size, spec.all_faults) = (size.data_size, size.all_faults);
+        for (role, arch) in &self.role_archs {
+            spec.set_role_arch(*role, *arch);
+        }
+        spec.agent_archs.extend(self.spec.agent_archs.clone());
+        let request = EngineRequest {
+            time_scale: size.time_scale,
+            ..self.request.clone()
+        };
+        (spec, request)
+    }
+}
