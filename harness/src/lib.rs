@@ -46,6 +46,10 @@ pub use rehearse_nomad::{
 };
 pub use rehearse_plan::{job_check, lint};
 pub use rehearse_scenario::{
-    fault, grammar, own_job, parity, pick, probe, report, runner, scenario, shrink, soak, stand_in,
+    adapt, fault, grammar, own_job, parity, pick, probe, report, runner, scenario, shrink, soak,
     step, workload,
 };
+
+/// The former name of [`adapt`].
+#[doc(hidden)]
+pub use self::adapt as stand_in;

@@ -169,7 +169,7 @@ const fn job(name: &'static str, text: fn(usize) -> String) -> Kind {
         name,
         text,
         read: |text| {
-            let ground = job_check::Ground::default();
+            let ground = job_check::CheckOptions::default();
             let checked = job_check::check("j.nomad.hcl", text, &ground);
             assert!(!checked.is_refused(), "{:?}", checked.findings);
         },

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use nomad_harness::job_check::{self, Ground};
+use nomad_harness::job_check::{self, CheckOptions};
 use nomad_harness::scenario;
 use nomad_harness::terraform::aws::AwsCluster;
 use nomad_harness::terraform::{self, Inputs};
@@ -39,7 +39,7 @@ fn stated(text: &str) -> Option<Version> {
 #[test]
 fn every_job_is_valid_and_states_the_first_version_that_accepts_it() {
     for (name, text) in jobs() {
-        let checked = job_check::check(&name, &text, &Ground::default());
+        let checked = job_check::check(&name, &text, &CheckOptions::default());
         assert!(!checked.is_refused(), "{:?}", checked.findings);
         assert_eq!(checked.until, None, "{name}");
         assert_eq!(stated(&text), Some(checked.from), "{name}");
@@ -91,7 +91,7 @@ fn the_variants_of_a_job_differ_only_in_their_driver() {
         ("docker", "whoami-docker"),
         ("java", "whoami-java"),
     ] {
-        let checked = job_check::check(name, text(name), &Ground::default());
+        let checked = job_check::check(name, text(name), &CheckOptions::default());
         assert_eq!(checked.drivers, [driver]);
         assert_eq!(
             without_driver(text(name)),
@@ -113,9 +113,9 @@ fn a_driver_that_is_not_installed_on_aws_is_reported() {
     let missing = |driver: &str, aws: &AwsCluster| {
         let file = format!("whoami-{driver}.nomad.hcl");
         let text = std::fs::read_to_string(folder().join(&file)).expect("a job is text");
-        let ground = Ground {
+        let ground = CheckOptions {
             aws: Some(aws),
-            ..Ground::default()
+            ..CheckOptions::default()
         };
         let findings = job_check::check(&file, &text, &ground).findings;
         let shown = format!("the clients' user data does not install what `{driver}` needs");

@@ -8,7 +8,7 @@ use rehearse_cluster::docker::DockerEngine;
 use rehearse_plan::aws::Image;
 
 use super::container::{ImageContent, boot_once};
-use super::{BootError, Booted, Subject, Terms, scripts, usual};
+use super::{BootError, BootOptions, Booted, Subject, scripts, usual};
 
 /// Part of each note about the image that replaces the machine's own.
 pub const RUNS_AS: &str = "so it runs as";
@@ -76,7 +76,7 @@ const CONSUL_PROGRAMS: &[&str] = &["consul", "run-consul", "vault", "run-vault"]
 pub async fn boot(
     docker: &dyn DockerEngine,
     subject: &Subject,
-    terms: &Terms,
+    terms: &BootOptions,
 ) -> Result<Booted, BootError> {
     let (mut booted, guess) = boot_and_guess(docker, subject, terms).await?;
     booted.notes.extend(guess.iter().map(ToString::to_string));
@@ -92,7 +92,7 @@ pub async fn boot(
 pub(crate) async fn boot_and_guess(
     docker: &dyn DockerEngine,
     subject: &Subject,
-    terms: &Terms,
+    terms: &BootOptions,
 ) -> Result<Attempt, BootError> {
     let works = |booted: &Booted| {
         !has_no_config(booted) && (booted.is_well() || super::starts_agent(booted))
@@ -154,7 +154,7 @@ fn has_no_config(booted: &Booted) -> bool {
 async fn boot_with_nomad(
     docker: &dyn DockerEngine,
     subject: &Subject,
-    terms: &Terms,
+    terms: &BootOptions,
     fallback: Option<Attempt>,
 ) -> Result<Attempt, BootError> {
     let booted = boot_once(docker, subject, terms, ImageContent::Nomad).await?;
@@ -178,7 +178,7 @@ async fn boot_with_nomad(
 async fn boot_with_template(
     docker: &dyn DockerEngine,
     subject: &Subject,
-    terms: &Terms,
+    terms: &BootOptions,
     image: &Arc<Image>,
 ) -> Result<Attempt, BootError> {
     let booted = boot_once(docker, subject, terms, ImageContent::Template).await?;

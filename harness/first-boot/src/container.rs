@@ -12,13 +12,13 @@ use super::log;
 use super::missing;
 use super::scripts::{self, BootScripts, for_container, from_container};
 use super::second_run::compare_runs;
-use super::stand_ins::{REPLACED, SHIM, WRAPPED};
+use super::shims::{REPLACED, SHIM, WRAPPED};
 use super::trace::{self, Failure, LastLine};
-use super::{Again, BootError, Booted, End, Run, Subject, Terms, WentOn};
+use super::{Again, BootError, BootOptions, Booted, End, Run, Subject, WentOn};
 use rehearse_cluster::docker::archive::{self, Member};
 use rehearse_cluster::docker::{ContainerPlan, DockerEngine, DockerError, Trouble, labels};
 
-/// The search path for programs. The stand-ins come first.
+/// The search path for programs. The shims come first.
 const PATH: &str =
     "PATH=/rehearse/shims:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 /// The number of output lines that are kept.
@@ -45,7 +45,7 @@ pub(super) enum ImageContent {
 pub(super) async fn boot_once(
     docker: &dyn DockerEngine,
     subject: &Subject,
-    terms: &Terms,
+    terms: &BootOptions,
     image_content: ImageContent,
 ) -> Result<Booted, BootError> {
     let image = subject
@@ -91,7 +91,7 @@ struct Container<'a> {
     docker: &'a dyn DockerEngine,
     id: &'a str,
     scripts: &'a BootScripts,
-    terms: &'a Terms,
+    terms: &'a BootOptions,
     image_content: ImageContent,
     /// The archive with the files of the last run. It is empty if the run was killed before writing it.
     results: Mutex<Vec<u8>>,
@@ -390,7 +390,7 @@ impl Container<'_> {
     async fn changed_files(&self, names: &Names) -> Result<Vec<BootFile>, BootError> {
         let changed = self.docker.changes(self.id).await?;
         let mut found = Vec::new();
-        for root in files::roots(&changed, &stand_in_paths()) {
+        for root in files::roots(&changed, &shim_paths()) {
             let tar = match self.docker.download(self.id, &root).await {
                 Ok(tar) => tar,
                 // Broken links and sockets cannot be downloaded.
@@ -403,8 +403,8 @@ impl Container<'_> {
     }
 }
 
-/// Returns the paths of the stand-ins and their folders, which exist before the first run.
-fn stand_in_paths() -> BTreeSet<String> {
+/// Returns the paths of the shims and their folders, which exist before the first run.
+fn shim_paths() -> BTreeSet<String> {
     let folders = ["/usr/bin", "/usr/sbin"];
     let links = folders
         .iter()

@@ -38,7 +38,7 @@ pub struct BootFile {
     /// Its text; `None` if it is large or not text.
     #[serde(skip)]
     pub text: Option<String>,
-    /// Whether it is a stand-in for a program.
+    /// Whether it is a shim for a program.
     pub program: bool,
 }
 
@@ -159,7 +159,7 @@ pub(super) fn unpack(root: &str, tar: &[u8], names: &Names) -> std::io::Result<V
             owner,
             bytes,
             sha256: hex::encode(digest),
-            program: text.as_deref() == Some(super::stand_ins::SHIM),
+            program: text.as_deref() == Some(super::shims::SHIM),
             text,
         });
     }

@@ -1,10 +1,10 @@
-//! Simulates a machine's first boot: runs its user data in a container without network. Stand-ins
+//! Simulates a machine's first boot: runs its user data in a container without network. Shims
 //! replace package managers, services, downloads and AWS. The result is what the machine would have:
 //! files with modes and owners, and a list of what would have been installed and started.
 //!
 //! The user data is executed because a script's text does not show which branches run, what `$(...)` returns,
 //! or who owns a file. This does not show whether a package or an address exists, whether AWS allows a
-//! request, or how long anything takes. The agent does not run. Its stand-in answers like a healthy agent.
+//! request, or how long anything takes. The agent does not run. Its shim answers like a healthy agent.
 
 mod agent;
 mod attempts;
@@ -19,7 +19,7 @@ pub mod machines;
 mod missing;
 mod scripts;
 mod second_run;
-mod stand_ins;
+mod shims;
 mod subjects;
 mod template;
 mod text;
@@ -48,6 +48,10 @@ pub use self::subjects::subjects;
 pub use self::text::{ended, outcome, render};
 pub use self::usual::{usual_configuration, usual_configuration_of_both};
 
+/// The former name of [`BootOptions`].
+#[doc(hidden)]
+pub use self::BootOptions as Terms;
+
 /// Returns the missing programs, users and files that made the user data fail.
 #[must_use]
 pub fn all_missing(booted: &Booted) -> BTreeSet<String> {
@@ -70,7 +74,7 @@ pub fn missing_agent_files(booted: &Booted) -> BTreeSet<String> {
 
 /// Options for running user data.
 #[derive(Clone, Debug)]
-pub struct Terms {
+pub struct BootOptions {
     /// The image to use instead of the machine's.
     pub image: String,
     /// Its platform, e.g. `linux/amd64`.
@@ -104,7 +108,7 @@ pub struct Subject {
     pub region: String,
     /// Its availability zone.
     pub zone: String,
-    /// The answers of the stand-ins, by their path below `/rehearse`.
+    /// The answers of the shims, by their path below `/rehearse`.
     pub answers: BTreeMap<String, String>,
     /// Other changes to the machine, e.g. by provisioners.
     pub setup: Vec<Setup>,
@@ -119,8 +123,8 @@ pub struct Subject {
 impl Subject {
     /// Returns a hash that only changes if the result of running the machine's user data could change.
     #[must_use]
-    pub fn fingerprint(&self, terms: &Terms) -> String {
-        let Terms {
+    pub fn fingerprint(&self, terms: &BootOptions) -> String {
+        let BootOptions {
             image,
             limit,
             started_is_enough,
@@ -291,7 +295,7 @@ impl Booted {
     fn add_missing_notes(&mut self) {
         let notes = self.all_missing().into_iter().map(|name| {
             let remark = match name.contains('/') && !name.starts_with('/') {
-                true => "nor in the stand-ins for downloads",
+                true => "nor in the placeholders for downloads",
                 false => "which may have it",
             };
             format!(

@@ -1,4 +1,4 @@
-//! Reads the log of the stand-ins. It contains each call of a program that would have changed the
+//! Reads the log of the shims. It contains each call of a program that would have changed the
 //! machine or used the network, with its arguments.
 
 use serde::Serialize;
@@ -36,7 +36,7 @@ pub enum Kind {
     Machine,
 }
 
-/// A call of a program that a stand-in replaced.
+/// A call of a program that a shim replaced.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Call {
     /// The number of the run, from 1.

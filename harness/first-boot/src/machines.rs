@@ -9,7 +9,7 @@ use rehearse_plan::aws::AwsCluster;
 use rehearse_terraform::value::Cause;
 use serde::Serialize;
 
-use crate::{BootError, Booted, Subject, Terms, boot, nothing_to_run, subjects};
+use crate::{BootError, BootOptions, Booted, Subject, boot, nothing_to_run, subjects};
 
 /// Number of machines whose user data runs at the same time.
 pub(crate) const PARALLEL: usize = 3;
@@ -37,7 +37,7 @@ pub async fn boot_machines(
     cluster: &AwsCluster,
     dir: &Path,
     docker: &dyn DockerEngine,
-    terms: &Terms,
+    terms: &BootOptions,
     show: impl Fn(&Booted),
 ) -> Result<BootedMachines, BootError> {
     let (subjects, mut not_run) = subjects(cluster, dir);

@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-/// The messages that bash and `sh` print for a missing program. With `sudo`, the stand-in starts it with `exec`.
+/// The messages that bash and `sh` print for a missing program. With `sudo`, the shim starts it with `exec`.
 static MISSING_PROGRAM: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"(?:^|: )(?<bash>[\w./+-]+): command not found|^\S+: (?:line )?\d+: (?:exec: )?(?<sh>[\w./+-]+): not found$")
         .expect("a valid pattern")

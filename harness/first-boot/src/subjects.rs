@@ -6,7 +6,7 @@ use std::fmt;
 use std::net::Ipv4Addr;
 use std::path::Path;
 
-use rehearse_nomad::spec::{Arch, Role, STAND_IN_ADDRESS, STAND_IN_INSTANCE, member_address};
+use rehearse_nomad::spec::{Arch, PLACEHOLDER_ADDRESS, PLACEHOLDER_INSTANCE, Role, member_address};
 use rehearse_plan::aws::{AwsCluster, Image, Machine, image_downloads};
 use rehearse_tools::cloud::Machine as CloudMachine;
 
@@ -195,7 +195,7 @@ impl<'a> Answers<'a> {
 
     fn host(&self, machine: &Machine) -> Ipv4Addr {
         let host = self.cluster.hosts.get(&machine.address);
-        let host = host.map_or(STAND_IN_ADDRESS, String::as_str);
+        let host = host.map_or(PLACEHOLDER_ADDRESS, String::as_str);
         host.parse().unwrap_or(Ipv4Addr::LOCALHOST)
     }
 
@@ -241,7 +241,7 @@ impl<'a> Answers<'a> {
         for (path, text) in metadata {
             answers.insert(
                 format!("metadata/{path}"),
-                text.replace(&id, STAND_IN_INSTANCE),
+                text.replace(&id, PLACEHOLDER_INSTANCE),
             );
         }
         if cloud_machine.tokens {

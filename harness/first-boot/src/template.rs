@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use regex::{Captures, Regex};
-use rehearse_nomad::spec::STAND_IN;
+use rehearse_nomad::spec::PLACEHOLDER;
 use rehearse_plan::aws::parts::JINJA;
 
 /// A variable of cloud-init: `{{ v1.region }}`, `{{ ds.meta_data.local_ipv4 }}`. Others may belong to
@@ -51,10 +51,10 @@ pub(super) fn expand(text: &str, answers: &BTreeMap<String, String>) -> String {
         };
         let metadata = path.map(|path| answers.get(&format!("metadata/meta-data/{path}")));
         match (metadata, known(DEFAULTS)) {
-            (Some(value), _) => value.cloned().unwrap_or_else(|| STAND_IN.to_owned()),
+            (Some(value), _) => value.cloned().unwrap_or_else(|| PLACEHOLDER.to_owned()),
             (None, Some(default)) => default.to_owned(),
             (None, None) if found.name("bare").is_some() => found[0].to_owned(),
-            (None, None) => STAND_IN.to_owned(),
+            (None, None) => PLACEHOLDER.to_owned(),
         }
     };
     VARIABLE.replace_all(text, replace).into_owned()

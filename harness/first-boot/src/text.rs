@@ -73,7 +73,7 @@ fn write_files(booted: &Booted, text: &mut Lines) -> std::fmt::Result {
     writeln!(text, "  {title}")?;
     for file in &booted.files {
         let description = if file.program {
-            "stand-in for a program".to_owned()
+            "simulated program".to_owned()
         } else {
             format!("{} bytes", file.bytes)
         };

@@ -234,7 +234,7 @@ fn is_running_since_before(alloc: &AllocStub, time: SystemTime) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::client::{ApiConfig, Place};
+    use crate::client::{ApiConfig, SharedAddress};
     use crate::spec::Arch;
 
     #[test]
@@ -277,7 +277,7 @@ mod tests {
 
     #[test]
     fn a_machine_in_a_cloud_is_reached_at_its_current_address() {
-        let place = Place::new(([203, 0, 113, 5], 4646).into());
+        let place = SharedAddress::new(([203, 0, 113, 5], 4646).into());
         let config = ApiConfig {
             addr: "http://client.global.nomad:4646".to_owned(),
             ca_pem: String::new(),

@@ -2,6 +2,7 @@
 //!
 //! Clusters are used through the trait [`target::Target`], so the same scenario runs on Docker and on AWS.
 
+pub mod adapt;
 pub mod fault;
 pub mod grammar;
 pub mod own_job;
@@ -13,7 +14,6 @@ pub mod runner;
 pub mod scenario;
 pub mod shrink;
 pub mod soak;
-pub mod stand_in;
 pub mod step;
 pub mod workload;
 
@@ -25,3 +25,7 @@ use rehearse_nomad::{
     agent_config, cause_of_end, causes, directory, escape, exit, journal, measure, owner, poll,
     slowness, spec, spelling, spent, target, time_scale, timeline,
 };
+
+/// The former name of [`adapt`].
+#[doc(hidden)]
+pub use self::adapt as stand_in;

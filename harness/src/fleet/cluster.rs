@@ -6,7 +6,7 @@ use super::job::Driver;
 use crate::escape;
 use crate::failure::Failure;
 use crate::nomad::types::{NodeStub, Token};
-use crate::nomad::{Api, ApiConfig, Place};
+use crate::nomad::{Api, ApiConfig, SharedAddress};
 use crate::target::aws::names_production;
 
 /// Returns the value of an environment variable, unless it is missing or empty.
@@ -126,7 +126,7 @@ fn api(address: &str, variable: Variables<'_>) -> Result<Api, Failure> {
 }
 
 /// Resolves an address, for a server whose certificate has another name.
-fn place(address: &str) -> Result<(Place, u16), Failure> {
+fn place(address: &str) -> Result<(SharedAddress, u16), Failure> {
     let host = address
         .split("://")
         .nth(1)
@@ -138,7 +138,7 @@ fn place(address: &str) -> Result<(Place, u16), Failure> {
             "`NOMAD_ADDR={address}`: expected `https://HOST:PORT`"
         ))
     })?;
-    Ok((Place::new(found), found.port()))
+    Ok((SharedAddress::new(found), found.port()))
 }
 
 #[cfg(test)]

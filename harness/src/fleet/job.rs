@@ -212,7 +212,7 @@ fn quoted(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use crate::job_check::{self, Ground};
+    use crate::job_check::{self, CheckOptions};
 
     use super::*;
 
@@ -252,7 +252,7 @@ mod tests {
             (Driver::Docker, program.as_str()),
         ] {
             let text = text(driver, program).unwrap();
-            let checked = job_check::check("fleet", &text, &Ground::default());
+            let checked = job_check::check("fleet", &text, &CheckOptions::default());
             assert!(!checked.is_refused(), "{text}\n{:#?}", checked.findings);
             assert!(text.contains(r#""a=\"$${b}\"","#), "{text}");
             assert!(text.contains(r#""${NOMAD_ALLOC_INDEX}/4","#), "{text}");
@@ -264,7 +264,7 @@ mod tests {
     fn the_job_for_the_rest_names_the_runs_and_the_folder_of_the_others() {
         let rest = (Rest([7, 9].into()), "rehearse-soak-1-500-17".to_owned());
         let text = text_of(Driver::RawExec, "/rehearse", Some(rest)).unwrap();
-        let checked = job_check::check("fleet", &text, &Ground::default());
+        let checked = job_check::check("fleet", &text, &CheckOptions::default());
         assert!(!checked.is_refused(), "{text}\n{:#?}", checked.findings);
         assert!(text.starts_with("# 2 runs"), "{text}");
         assert!(text.contains(r#""${NOMAD_ALLOC_INDEX}/4:7,9","#), "{text}");

@@ -6,10 +6,10 @@ use agent::jobspec::Values;
 use futures::stream::{self, StreamExt as _};
 
 use super::launch::{self, Given, Site};
+use crate::adapt::{self, AdaptedJob, Shape};
 use crate::failure::Failure;
 use crate::job_check;
 use crate::spec::ClusterSpec;
-use crate::stand_in::{self, AdaptedJob, Shape};
 
 /// Maximum number of jobs that are read or followed at the same time: each needs a connection to a server.
 pub const PARALLEL: usize = 32;
@@ -41,34 +41,34 @@ impl Files {
     }
 
     /// Reads the files, and adapts the jobs to the cluster and to each other.
-    pub async fn fitted(&self, site: &Site<'_>) -> Vec<Result<AdaptedJob, Failure>> {
-        let read = stream::iter(&self.paths).map(|path| self.fitted_alone(site, path));
+    pub async fn adapted(&self, site: &Site<'_>) -> Vec<Result<AdaptedJob, Failure>> {
+        let read = stream::iter(&self.paths).map(|path| self.adapted_alone(site, path));
         let mut jobs: Vec<_> = read.buffered(PARALLEL).collect().await;
         let read = self.paths.iter().zip(&mut jobs);
         let mut read: Vec<(String, &mut AdaptedJob)> = read
             .filter_map(|(path, job)| Some((path.display().to_string(), job.as_mut().ok()?)))
             .collect();
-        stand_in::fit_together(&mut read, &site.offer);
+        adapt::fit_together(&mut read, &site.offer);
         jobs
     }
 
     /// Reads a file, and adapts the job to the cluster.
-    async fn fitted_alone(&self, site: &Site<'_>, path: &Path) -> Result<AdaptedJob, Failure> {
+    async fn adapted_alone(&self, site: &Site<'_>, path: &Path) -> Result<AdaptedJob, Failure> {
         let text = job_check::read(path).map_err(Failure::input)?;
         let given = Given {
             values: self.values_of(&text),
             ..self.given.clone()
         };
-        launch::fitted(site, path, &given).await
+        launch::adapted(site, path, &given).await
     }
 
-    /// Like [`Self::fitted`], for a file that is not one of these, e.g. the next version of a job.
-    pub async fn fitted_other(&self, site: &Site<'_>, path: &Path) -> Result<AdaptedJob, Failure> {
-        let mut fitted = self.fitted_alone(site, path).await?;
+    /// Like [`Self::adapted`], for a file that is not one of these, e.g. the next version of a job.
+    pub async fn adapted_other(&self, site: &Site<'_>, path: &Path) -> Result<AdaptedJob, Failure> {
+        let mut adapted = self.adapted_alone(site, path).await?;
         let name = path.display().to_string();
-        stand_in::fit_together(&mut [(name, &mut fitted)], &site.offer);
-        self.provide_for(site, path, &mut fitted).await?;
-        Ok(fitted)
+        adapt::fit_together(&mut [(name, &mut adapted)], &site.offer);
+        self.provide_for(site, path, &mut adapted).await?;
+        Ok(adapted)
     }
 
     /// Creates the Nomad variables that a job needs. With `--real-only`, refuses a job that differs from its file.
@@ -76,10 +76,10 @@ impl Files {
         &self,
         site: &Site<'_>,
         path: &Path,
-        fitted: &mut AdaptedJob,
+        adapted: &mut AdaptedJob,
     ) -> Result<(), Failure> {
-        self.given.check(&path.display().to_string(), fitted)?;
-        launch::provide(site, fitted, &self.given).await
+        self.given.check(&path.display().to_string(), adapted)?;
+        launch::provide(site, adapted, &self.given).await
     }
 
     /// Creates the Nomad variables that were given.
@@ -89,7 +89,7 @@ impl Files {
 
     /// Returns the values for one file: only those of variables that it declares.
     fn values_of(&self, text: &str) -> Values {
-        self.given.values.for_variables(&stand_in::variables(text))
+        self.given.values.for_variables(&adapt::variables(text))
     }
 }
 

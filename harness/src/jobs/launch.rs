@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use agent::jobspec::{self, Values};
 
 use super::progress::{Ending, JobProgress};
+use crate::adapt::{self, AdaptedJob, ClusterFeatures, Image, ParsedJob, Prepared, Variables};
 use crate::docker::Login;
 use crate::escape;
 use crate::failure::Failure;
@@ -17,7 +18,6 @@ use crate::nomad::types::{Job, JobRegistered};
 use crate::nomad::{Api, ApiError, Exchange};
 use crate::poll::{self, Look, PollError};
 use crate::spec::{Pull, Role};
-use crate::stand_in::{self, AdaptedJob, ClusterFeatures, Image, ParsedJob, Prepared, Variables};
 use crate::target::docker::DockerCluster;
 use crate::target::{AgentInfo, AgentState, Target as _};
 
@@ -93,11 +93,11 @@ pub struct Given {
 
 impl Given {
     /// With `real_only`, returns an error if the job differs from its file.
-    pub fn check(&self, file: &str, fitted: &AdaptedJob) -> Result<(), Failure> {
-        if !self.real_only || fitted.differences.is_empty() {
+    pub fn check(&self, file: &str, adapted: &AdaptedJob) -> Result<(), Failure> {
+        if !self.real_only || adapted.differences.is_empty() {
             return Ok(());
         }
-        let changes = fitted.differences.iter().map(|one| format!("\n  {one}"));
+        let changes = adapted.differences.iter().map(|one| format!("\n  {one}"));
         let changes: String = changes.collect();
         Err(Failure::input(format!(
             "{file}: the cluster does not offer everything that the job needs, and `--real-only` allows no \
@@ -107,7 +107,7 @@ impl Given {
 }
 
 /// Reads a job file, and adapts the job to the cluster.
-pub async fn fitted(site: &Site<'_>, file: &Path, given: &Given) -> Result<AdaptedJob, Failure> {
+pub async fn adapted(site: &Site<'_>, file: &Path, given: &Given) -> Result<AdaptedJob, Failure> {
     let name = file.display().to_string();
     let text = job_check::read(file).map_err(Failure::input)?;
     let wrong = |errors: Vec<jobspec::JobspecError>| super::wrong(&name, &errors);
@@ -116,11 +116,11 @@ pub async fn fitted(site: &Site<'_>, file: &Path, given: &Given) -> Result<Adapt
         values,
         job,
         differences,
-    } = stand_in::prepare(&text, &given.values);
+    } = adapt::prepare(&text, &given.values);
     let draft = if let Some(job) = job {
         ParsedJob::of(job)
     } else if site.target.engine().simulated {
-        stand_in::read(&text, &values).map_err(wrong)?
+        adapt::read(&text, &values).map_err(wrong)?
     } else {
         let whole = jobspec::complete(&text, &values).map_err(wrong)?;
         let job = site.api.parse_job(&whole).await;
@@ -137,23 +137,23 @@ pub async fn fitted(site: &Site<'_>, file: &Path, given: &Given) -> Result<Adapt
         offer.no_containers = site.target.record().no_containers.clone();
     }
     offer.no_downloads = site.target.record().spec.pull == Pull::Never;
-    let mut fitted = draft.fit(&offer);
-    fitted.differences.splice(0..0, differences);
-    given.check(&name, &fitted)?;
-    Ok(fitted)
+    let mut adapted = draft.fit(&offer);
+    adapted.differences.splice(0..0, differences);
+    given.check(&name, &adapted)?;
+    Ok(adapted)
 }
 
 /// Creates the variables that a job's templates need.
 pub async fn provide(
     site: &Site<'_>,
-    fitted: &mut AdaptedJob,
+    adapted: &mut AdaptedJob,
     given: &Given,
 ) -> Result<(), Failure> {
-    let name = fitted.job["ID"].as_str().unwrap_or_default().to_owned();
-    let whole = tokio::sync::Mutex::new(fitted);
+    let name = adapted.job["ID"].as_str().unwrap_or_default().to_owned();
+    let whole = tokio::sync::Mutex::new(adapted);
     let provided = poll::eventually(REGISTER_WITHIN, RETRY_AFTER, &name, || async {
-        let mut fitted = whole.lock().await;
-        settled(stand_in::create_variables(&site.api, &mut fitted, &given.variables).await)
+        let mut adapted = whole.lock().await;
+        settled(adapt::create_variables(&site.api, &mut adapted, &given.variables).await)
     });
     failed(site, provided.await)
 }
@@ -162,7 +162,7 @@ pub async fn provide(
 pub async fn provide_given(site: &Site<'_>, variables: &Variables) -> Result<(), Failure> {
     let what = "Nomad variables";
     let provided = poll::eventually(REGISTER_WITHIN, RETRY_AFTER, what, || async {
-        settled(stand_in::create_given_variables(&site.api, variables).await)
+        settled(adapt::create_given_variables(&site.api, variables).await)
     });
     failed(site, provided.await)
 }
@@ -247,14 +247,14 @@ async fn missing_programs(site: &Site<'_>, programs: BTreeSet<String>) -> BTreeS
 pub async fn register(
     site: &Site<'_>,
     file: &Path,
-    fitted: &AdaptedJob,
+    adapted: &AdaptedJob,
 ) -> Result<Launched, Failure> {
     let name = file.display().to_string();
-    let id = fitted.job["ID"].as_str().unwrap_or_default();
+    let id = adapted.job["ID"].as_str().unwrap_or_default();
     // A retry is harmless: registering the same job twice creates only one version.
     let registered = poll::eventually(REGISTER_WITHIN, RETRY_AFTER, &name, || async {
         let registered = async {
-            let reply = site.api.register(&fitted.job).await?;
+            let reply = site.api.register(&adapted.job).await?;
             let job = site.api.job(id).await?;
             Ok(Launched { job, reply })
         };

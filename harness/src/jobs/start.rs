@@ -11,9 +11,9 @@ use serde::Serialize;
 use super::files::{Files, PARALLEL};
 use super::launch::{self, Site};
 use super::progress::Ending;
+use crate::adapt::{AdaptedJob, Difference};
 use crate::escape;
 use crate::failure::Failure;
-use crate::stand_in::{AdaptedJob, Difference};
 use crate::target::docker::DockerCluster;
 
 /// The result for a job.
@@ -67,7 +67,7 @@ impl Jobs {
         }
         let site = Site::look(cluster, self.within, progress).await?;
         self.files.provide(&site).await?;
-        let jobs = self.files.fitted(&site).await;
+        let jobs = self.files.adapted(&site).await;
         let jobs = stream::iter(self.files.paths.iter().zip(jobs));
         let outcomes = jobs.map(|(file, job)| self.run_file(&site, file, job));
         Ok(outcomes.buffered(PARALLEL).collect().await)
@@ -103,22 +103,22 @@ impl Jobs {
         &self,
         site: &Site<'_>,
         file: &Path,
-        mut fitted: AdaptedJob,
+        mut adapted: AdaptedJob,
         outcome: &mut Outcome,
     ) -> Result<(), Failure> {
-        self.files.provide_for(site, file, &mut fitted).await?;
-        outcome.job = fitted.job["ID"].as_str().map(str::to_owned);
-        outcome.stand_ins.clone_from(&fitted.stand_ins);
-        outcome.differences.clone_from(&fitted.differences);
+        self.files.provide_for(site, file, &mut adapted).await?;
+        outcome.job = adapted.job["ID"].as_str().map(str::to_owned);
+        outcome.stand_ins.clone_from(&adapted.stand_ins);
+        outcome.differences.clone_from(&adapted.differences);
         let start = Instant::now();
-        let launched = launch::register(site, file, &fitted).await?;
+        let launched = launch::register(site, file, &adapted).await?;
         if launched.reply.eval_id.is_empty() {
             outcome.state = State::Registered;
             return Ok(());
         }
         let last_line = Mutex::new(None);
         let keep = |line: &str| *lock(&last_line) = Some(line.to_owned());
-        let within = self.within + healthy_time(&fitted.job);
+        let within = self.within + healthy_time(&adapted.job);
         let ending = launch::follow(site, &launched, within, keep).await;
         outcome.after_ms = start.elapsed().as_millis();
         let (state, reason) = match ending {

@@ -63,22 +63,22 @@ impl Watched {
         let clients = clients.filter(|agent| agent.role == Role::Client).count();
         let next = match &self.new_version {
             // It takes the place of one of them.
-            Some(path) => Some(self.files.fitted_other(&site, path).await?.job),
+            Some(path) => Some(self.files.adapted_other(&site, path).await?.job),
             None => None,
         };
         let next_of = |id: &str| next.clone().filter(|next| next["ID"] == id);
         let (mut jobs, mut notes) = (Vec::new(), Vec::new());
-        let fitted = self.files.fitted(&site).await;
-        for (path, fitted) in self.files.paths.iter().zip(fitted) {
-            let mut fitted = fitted?;
-            self.files.provide_for(&site, path, &mut fitted).await?;
-            let id = fitted.job["ID"].as_str().unwrap_or_default().to_owned();
-            let changes = fitted.differences.iter();
+        let adapted = self.files.adapted(&site).await;
+        for (path, adapted) in self.files.paths.iter().zip(adapted) {
+            let mut adapted = adapted?;
+            self.files.provide_for(&site, path, &mut adapted).await?;
+            let id = adapted.job["ID"].as_str().unwrap_or_default().to_owned();
+            let changes = adapted.differences.iter();
             notes.extend(
                 changes.map(|one| escape::line(&format!("job `{id}`, changed here: {one}"))),
             );
             let next = next_of(&id);
-            jobs.push(OwnJob::new(fitted.job, next, &fitted.stand_ins, clients));
+            jobs.push(OwnJob::new(adapted.job, next, &adapted.stand_ins, clients));
         }
         for id in &self.ids {
             jobs.push(OwnJob::new(

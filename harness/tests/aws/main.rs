@@ -2,11 +2,11 @@
 //! moto does not have: Systems Manager, and errors.
 
 mod discovery;
+mod fake_aws;
 mod moto;
 #[path = "../needs/mod.rs"]
 mod needs;
 mod slow_ec2;
-mod stand_in;
 #[path = "../../../images/tools/src/test_ports.rs"]
 mod test_ports;
 
@@ -15,9 +15,9 @@ use std::time::Duration;
 
 use nomad_harness::poll::{self, Look};
 
+use fake_aws::FakeAws;
 use moto::Moto;
 use slow_ec2::SlowEc2;
-use stand_in::StandIn;
 
 crate::tests! {
     without_yes_the_actions_are_shown_and_nothing_is_changed: [Moto],
@@ -252,7 +252,7 @@ async fn a_wrong_region_gives_a_clear_error() {
 
 async fn scripts_are_in_the_journal_before_they_run_and_stay_there_if_refused() {
     let moto = Moto::start().await;
-    let ssm = StandIn::systems_manager(&moto.ids, Some(moto.journal())).await;
+    let ssm = FakeAws::systems_manager(&moto.ids, Some(moto.journal())).await;
     let moto = moto.with_ssm(&ssm);
     moto.run_ok(&["lever", "isolate", "server-3", "--yes"])
         .await;
@@ -300,7 +300,7 @@ async fn scripts_are_in_the_journal_before_they_run_and_stay_there_if_refused() 
 async fn an_action_that_the_dry_run_refuses_is_also_refused_with_yes() {
     let moto = Moto::start().await;
     // Systems Manager accepts scripts for all machines, but does not list one of them.
-    let ssm = StandIn::systems_manager(&moto.ids[1..], None).await;
+    let ssm = FakeAws::systems_manager(&moto.ids[1..], None).await;
     let moto = moto.with_ssm(&ssm);
     let absent = "Systems Manager cannot reach `server-1`";
     for action in ["isolate", "pause", "kill"] {
@@ -329,7 +329,7 @@ async fn an_action_that_the_dry_run_refuses_is_also_refused_with_yes() {
 
 async fn heal_undoes_a_fault_whose_process_was_killed_while_making_it() {
     let moto = Moto::start().await;
-    let ssm = StandIn::systems_manager(&moto.ids, None).await;
+    let ssm = FakeAws::systems_manager(&moto.ids, None).await;
     let moto = moto.with_ssm(&ssm);
     ssm.hang(true);
     let mut process = moto
@@ -361,7 +361,7 @@ async fn heal_undoes_a_fault_whose_process_was_killed_while_making_it() {
 
 async fn a_script_that_fails_on_the_machine_is_reported_with_its_output() {
     let moto = Moto::start().await;
-    let ssm = StandIn::systems_manager(&moto.ids, None).await;
+    let ssm = FakeAws::systems_manager(&moto.ids, None).await;
     let moto = moto.with_ssm(&ssm);
     ssm.fail(5, "Unit nomad.service not loaded.");
     let (code, _, err) = moto.run(&["lever", "pause", "server-1", "--yes"]).await;
@@ -377,7 +377,7 @@ async fn expired_and_missing_credentials_give_an_error_with_a_hint() {
     let outputs = moto::outputs(&["i-1".to_owned(), "i-2".to_owned()], &[], "us-east-2");
     let file = folder.path().join("cluster.json");
     std::fs::write(&file, outputs.to_string()).unwrap();
-    let fake = StandIn::refusing(
+    let fake = FakeAws::refusing(
         "ExpiredToken",
         "The security token included in the request is expired",
     )

@@ -9,9 +9,9 @@ use nomad_harness::target::aws::Journal;
 use serde_json::{Value, json};
 use tokio::process::{Child, Command};
 
+use crate::fake_aws::FakeAws;
 use crate::needs::find;
 use crate::slow_ec2::SlowEc2;
-use crate::stand_in::StandIn;
 use crate::test_ports::free_port;
 
 /// A running moto server with the machines. It is stopped when the value is dropped.
@@ -114,14 +114,14 @@ impl Moto {
     }
 
     /// Sends requests for Systems Manager to this simulated service.
-    pub fn with_ssm(mut self, stand_in: &StandIn) -> Self {
-        self.ssm = Some(stand_in.address());
+    pub fn with_ssm(mut self, fake: &FakeAws) -> Self {
+        self.ssm = Some(fake.address());
         self
     }
 
     /// Sends requests for EC2 to this simulated service.
-    pub fn with_ec2(mut self, stand_in: &SlowEc2) -> Self {
-        self.ec2 = Some(stand_in.address.clone());
+    pub fn with_ec2(mut self, fake: &SlowEc2) -> Self {
+        self.ec2 = Some(fake.address.clone());
         self
     }
 
@@ -177,9 +177,9 @@ impl Moto {
             .args(["--target", "aws", "--attach"])
             .arg(self.file())
             .env("AWS_ENDPOINT_URL", &self.endpoint);
-        let stand_ins = [("EC2", &self.ec2), ("SSM", &self.ssm)];
-        for (service, stand_in) in stand_ins {
-            if let Some(address) = stand_in {
+        let fakes = [("EC2", &self.ec2), ("SSM", &self.ssm)];
+        for (service, fake) in fakes {
+            if let Some(address) = fake {
                 command.env(format!("AWS_ENDPOINT_URL_{service}"), address);
             }
         }

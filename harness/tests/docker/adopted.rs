@@ -339,7 +339,7 @@ async fn with_a_wrong_join_tag_agents_do_not_find_each_other() {
     );
     let (code, text) = up_changed(&sandbox, "lost", edit, SHORT).await;
     assert_eq!(code, 20, "{text}");
-    let message = "the local stand-in for EC2 answered `server-1`: no machine of eu-central-1 has tag:rehearse-join=other and \
+    let message = "the simulated EC2 answered `server-1`: no machine of eu-central-1 has tag:rehearse-join=other and \
                 instance-state-name=running";
     assert!(text.contains(message), "{text}");
     sandbox.assert_nothing_left("lost").await;

@@ -10,7 +10,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use nomad_harness::job_check::{self, Ground};
+use nomad_harness::job_check::{self, CheckOptions};
 use nomad_harness::parity::{Side, Tolerances, compare};
 use nomad_harness::terraform::aws::{AgentFiles, AwsCluster};
 use nomad_harness::terraform::{self, Inputs};
@@ -91,7 +91,11 @@ fn read_scenario(text: &str, folder: &Path) {
 }
 
 fn read_job(text: &str, _: &Path) {
-    drop(job_check::check("x.nomad.hcl", text, &Ground::default()));
+    drop(job_check::check(
+        "x.nomad.hcl",
+        text,
+        &CheckOptions::default(),
+    ));
     drop(agent::jobspec::parse(text, &BTreeMap::new()));
 }
 

@@ -1,7 +1,7 @@
 //! Clear messages for the most common mistakes in HCL. The parser only reports what it expected.
 
 /// The position of the parser's error.
-pub(super) struct Place<'a> {
+pub(super) struct ErrorPosition<'a> {
     pub(super) text: &'a str,
     pub(super) offset: usize,
     /// Whether it is in a text, outside of `${...}` and `%{...}`.
@@ -12,7 +12,7 @@ pub(super) struct Place<'a> {
     pub(super) bracket: Option<(usize, char)>,
 }
 
-impl<'a> Place<'a> {
+impl<'a> ErrorPosition<'a> {
     /// Returns the rest of the line, without leading blanks.
     fn next(&self) -> &'a str {
         let rest = self.text[self.offset..].split('\n').next();
@@ -36,7 +36,7 @@ impl<'a> Place<'a> {
 }
 
 /// Returns what to change, if it is a common mistake.
-pub(super) fn explain(place: &Place<'_>) -> Option<String> {
+pub(super) fn explain(place: &ErrorPosition<'_>) -> Option<String> {
     let (next, before) = (place.next(), place.before());
     let first = next.chars().next();
     if place.in_text {
@@ -88,7 +88,7 @@ fn name_at(line: &str) -> &str {
 }
 
 /// Returns the message for an argument that a block sets twice, with the line of the earlier one.
-pub(super) fn set_twice(place: &Place<'_>) -> Option<String> {
+pub(super) fn set_twice(place: &ErrorPosition<'_>) -> Option<String> {
     let begin = place.bracket.map(|(begin, _)| begin);
     let (at, _) = earlier(place.text, place.offset, begin)?;
     let line = place.text[..at].matches('\n').count() + 1;

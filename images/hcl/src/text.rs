@@ -170,7 +170,7 @@ fn explained(text: &str, error: SyntaxError) -> (SyntaxError, Mistake) {
     let mut scan = Scan::of(before);
     scan.scan();
     let code = scan.around();
-    let place = slips::Place {
+    let place = slips::ErrorPosition {
         text,
         offset,
         in_text: !matches!(scan.frames.last(), Some(Frame::Code(_))),

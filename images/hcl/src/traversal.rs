@@ -56,7 +56,7 @@ pub(super) fn traverse(traversal: &Traversal, origin: &Origin, scope: &Scope<'_>
         Some(TraversalOperator::GetAttr(name)) => Some(name.value().as_str()),
         _ => None,
     };
-    let place = Place {
+    let place = Reference {
         origin,
         scope,
         site: &site,
@@ -81,7 +81,7 @@ pub(super) fn traverse(traversal: &Traversal, origin: &Origin, scope: &Scope<'_>
 }
 
 /// The position of a reference, and its scope.
-struct Place<'a> {
+struct Reference<'a> {
     origin: &'a Origin,
     scope: &'a Scope<'a>,
     site: &'a Site,
@@ -100,7 +100,7 @@ fn follow(
     from: &Value,
     operators: &[&TraversalOperator],
     mut written: String,
-    place: &Place<'_>,
+    place: &Reference<'_>,
 ) -> Evaluated {
     let mut value = Cow::Borrowed(from);
     let mut remaining = operators;
@@ -150,7 +150,7 @@ fn follow(
 }
 
 /// Up to Terraform 0.11, a resource with `count` without an index meant its first instance.
-fn first_of(value: &Value, written: &str, place: &Place<'_>) -> Option<Value> {
+fn first_of(value: &Value, written: &str, place: &Reference<'_>) -> Option<Value> {
     let names = place.scope.names.filter(|names| names.is_outdated())?;
     let Value::Tuple(instances) = value else {
         return None;
@@ -178,7 +178,7 @@ fn splat(
     value: &Value,
     rest: &[&TraversalOperator],
     written: &str,
-    place: &Place<'_>,
+    place: &Reference<'_>,
 ) -> Evaluated {
     let elements = match value {
         Value::Unknown(unknown) => {
@@ -235,7 +235,7 @@ fn with_workspace(
     mut error: EvalError,
     value: &Value,
     key: &Value,
-    place: &Place<'_>,
+    place: &Reference<'_>,
 ) -> EvalError {
     let selected = place.scope.names.and_then(|names| names.workspace());
     let first = match value {

@@ -170,7 +170,7 @@ impl Consensus for Solo {
 
 /// Simulated failures of a server that receives a request.
 #[derive(Clone, Copy, Debug)]
-pub enum Trouble {
+pub enum RelayFailure {
     /// It never answers.
     Silence,
     /// It dies while it processes the request.
@@ -194,7 +194,7 @@ pub fn peer(n: u8) -> Peer {
 pub struct Relay {
     pub asked: Mutex<Vec<(SocketAddr, String, HeaderMap)>>,
     /// The failures of the next requests, in this order.
-    pub troubles: Mutex<Vec<Trouble>>,
+    pub troubles: Mutex<Vec<RelayFailure>>,
     /// Headers of the response; `None` if no server can be reached.
     pub answer: Mutex<Option<HeaderMap>>,
 }
@@ -214,8 +214,8 @@ impl Forward for Relay {
             (!troubles.is_empty()).then(|| troubles.remove(0))
         };
         match trouble {
-            Some(Trouble::Silence) => return std::future::pending().await,
-            Some(Trouble::Death) => return Err(ForwardError("EOF".to_owned())),
+            Some(RelayFailure::Silence) => return std::future::pending().await,
+            Some(RelayFailure::Death) => return Err(ForwardError("EOF".to_owned())),
             None => {}
         }
         let Some(headers) = self.answer.lock().unwrap().clone() else {

@@ -14,7 +14,7 @@ use super::DockerCluster;
 use super::certificates::PaperError;
 use super::plan::FilesError;
 use crate::agent_config::{self, CONFIG_DIR, CONFIG_FILE, DATA_DIR, Secrets};
-use crate::docker::{DockerError, EngineSaid, Trouble};
+use crate::docker::{DockerError, DockerErrorKind, EngineSaid};
 use crate::spec::{AgentName, AgentPlan, RPC_PORT, Role, other_address};
 
 /// What this process has changed since the cluster was created.
@@ -141,7 +141,7 @@ impl DockerCluster {
             *ec2 = Some(started.map_err(|problem| DockerError {
                 action: "simulate EC2 for",
                 object: self.record.spec.name.clone(),
-                trouble: Trouble::Other,
+                trouble: DockerErrorKind::Other,
                 source: EngineSaid(format!("{problem}: {}", problem.source)),
             })?);
         }

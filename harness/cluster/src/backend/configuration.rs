@@ -4,7 +4,7 @@ use std::io::Read as _;
 
 use super::DockerCluster;
 use crate::agent_config::{CONFIG_DIR, CONFIG_FILE};
-use crate::docker::{DockerError, EngineSaid, Trouble};
+use crate::docker::{DockerError, DockerErrorKind, EngineSaid};
 use crate::spec::AgentName;
 
 impl DockerCluster {
@@ -39,7 +39,7 @@ impl DockerCluster {
             _ => Err(DockerError {
                 action: "read a file in",
                 object: container.to_owned(),
-                trouble: Trouble::Other,
+                trouble: DockerErrorKind::Other,
                 source: EngineSaid(format!("`{path}` is empty or not text")),
             }),
         }

@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 use super::DockerCluster;
 use super::tool::read_log;
-use crate::docker::{ContainerState, DockerError, Trouble};
+use crate::docker::{ContainerState, DockerError, DockerErrorKind};
 use crate::engine::AGENT_USER;
 use crate::nomad::Api;
 use crate::poll::rest;
@@ -93,7 +93,7 @@ impl DockerCluster {
                     AgentState::Exited { code, oom_killed }
                 }
             }),
-            Err(error) if error.trouble == Trouble::NotFound => Ok(AgentState::Gone),
+            Err(error) if error.trouble == DockerErrorKind::NotFound => Ok(AgentState::Gone),
             Err(error) => Err(error),
         }
     }
@@ -223,7 +223,8 @@ impl Target for DockerCluster {
         loop {
             match self.docker.pause_container(self.container(agent)).await {
                 Err(error)
-                    if error.trouble == Trouble::NotFrozen && started.elapsed() < FREEZE_WITHIN =>
+                    if error.trouble == DockerErrorKind::NotFrozen
+                        && started.elapsed() < FREEZE_WITHIN =>
                 {
                     rest(FREEZE_INTERVAL).await;
                 }

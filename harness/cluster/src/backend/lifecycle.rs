@@ -13,7 +13,7 @@ use super::sweep::{self, Health, SweepError, Swept};
 use super::tool::{ToolError, last_lines};
 use crate::cause_of_end::{LINES_READ, since_last_start};
 use crate::causes::with_causes;
-use crate::docker::{ContainerState, DockerEngine, DockerError, Trouble, labels};
+use crate::docker::{ContainerState, DockerEngine, DockerError, DockerErrorKind, labels};
 use crate::emulation::{self, NotWorking, ProbeError};
 use crate::nomad::ApiError;
 use crate::poll::{Look, eventually};
@@ -186,7 +186,7 @@ impl LifecycleError {
             // again.
             Self::Agent {
                 source, cluster, ..
-            } if source.trouble == Trouble::NotFound => Some(recreate_hint(cluster)),
+            } if source.trouble == DockerErrorKind::NotFound => Some(recreate_hint(cluster)),
             Self::DataGone { cluster } | Self::Broken { name: cluster, .. } => {
                 Some(recreate_hint(cluster))
             }

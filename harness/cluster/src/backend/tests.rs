@@ -12,7 +12,7 @@ use super::*;
 use crate::causes::with_causes;
 use crate::docker::fake::{FakeContainer, FakeDocker, NOMAD_IMAGE};
 use crate::docker::{
-    ContainerPlan, DockerEngine as _, Labels, NetworkFacts, NetworkPlan, Trouble, labels,
+    ContainerPlan, DockerEngine as _, DockerErrorKind, Labels, NetworkFacts, NetworkPlan, labels,
 };
 use crate::engine::{EngineKind, EngineRequest, Next, Program};
 use crate::environment::Environment;
@@ -172,7 +172,7 @@ async fn failures_of(spec: &ClusterSpec, new_engine: impl Fn() -> TestEngine) ->
         let engine = new_engine();
         engine
             .docker
-            .with(|state| state.fails = Some((number, Trouble::Other)));
+            .with(|state| state.fails = Some((number, DockerErrorKind::Other)));
         let outcome = engine.up(spec).await;
         let call = engine.docker.with(|state| state.calls.get(number).cloned());
         let Some(call) = call else { break };

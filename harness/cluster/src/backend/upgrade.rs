@@ -9,7 +9,7 @@ use super::folder::{AgentRecord, FolderError};
 use super::plan::{self, Common, FilesError};
 use super::tool::ToolError;
 use crate::agent_config::Secrets;
-use crate::docker::{DockerError, EngineSaid, Trouble, labels};
+use crate::docker::{DockerError, DockerErrorKind, EngineSaid, labels};
 use crate::engine::Next;
 use crate::nomad::Token;
 use crate::spec::AgentName;
@@ -131,7 +131,7 @@ impl DockerCluster {
         own.map(|network| network.id).ok_or_else(|| DockerError {
             action: "find the network of",
             object: self.record.spec.name.clone(),
-            trouble: Trouble::NotFound,
+            trouble: DockerErrorKind::NotFound,
             source: EngineSaid("no network has the label of the cluster".to_owned()),
         })
     }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use sha2::{Digest as _, Sha256};
 
 use super::live::Docker;
-use super::{DockerError, Trouble};
+use super::{DockerError, DockerErrorKind};
 use crate::environment::Environment;
 
 /// The oldest supported API: earlier engines ignore the platform of a container (Docker Engine 20.10).
@@ -201,7 +201,7 @@ async fn is_podman(client: &bollard::Docker) -> bool {
 
 fn unreachable(address: &str, origin: Origin, error: &DockerError) -> ConnectError {
     match error.trouble {
-        Trouble::Permission => ConnectError::Permission {
+        DockerErrorKind::Permission => ConnectError::Permission {
             address: address.to_owned(),
         },
         _ => ConnectError::Unreachable {

@@ -4,7 +4,7 @@ use crate::escape;
 
 /// The kind of an error, so that callers can handle it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Trouble {
+pub enum DockerErrorKind {
     /// The engine does not answer.
     Unreachable,
     /// This user is not allowed to use the engine.
@@ -41,7 +41,7 @@ pub struct DockerError {
     /// The object of the action.
     pub object: String,
     /// The kind of error.
-    pub trouble: Trouble,
+    pub trouble: DockerErrorKind,
     /// The engine's message.
     #[source]
     pub source: EngineSaid,
@@ -57,14 +57,16 @@ impl DockerError {
     #[must_use]
     pub fn hint(&self) -> Option<String> {
         let hint = match self.trouble {
-            Trouble::Unreachable => "rehearse doctor",
-            Trouble::Permission => "sudo usermod -aG docker $USER    # then log in again",
-            Trouble::DiskFull => "docker system df && rehearse sweep --images",
-            Trouble::NotPermitted => "rehearse doctor    # shows what containers can do here",
-            Trouble::NoInit => {
+            DockerErrorKind::Unreachable => "rehearse doctor",
+            DockerErrorKind::Permission => "sudo usermod -aG docker $USER    # then log in again",
+            DockerErrorKind::DiskFull => "docker system df && rehearse sweep --images",
+            DockerErrorKind::NotPermitted => {
+                "rehearse doctor    # shows what containers can do here"
+            }
+            DockerErrorKind::NoInit => {
                 "sudo apt-get install catatonit    # Podman needs it to start containers"
             }
-            Trouble::NotFrozen => {
+            DockerErrorKind::NotFrozen => {
                 "rehearse doctor    # shows the cgroup version: with 1, processes that wait for the disk cannot be frozen"
             }
             _ => return None,

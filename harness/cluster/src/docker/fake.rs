@@ -12,8 +12,8 @@ use tokio::sync::broadcast;
 
 use super::{
     Attachment, ContainerFacts, ContainerPlan, ContainerState, Death, DockerEngine, DockerError,
-    EngineFacts, EngineSaid, ImageFacts, LabelFilter, Labels, LayerPlan, Limits, NetworkFacts,
-    NetworkPlan, Output, Running, Trouble, VolumeFacts, labels,
+    DockerErrorKind, EngineFacts, EngineSaid, ImageFacts, LabelFilter, Labels, LayerPlan, Limits,
+    NetworkFacts, NetworkPlan, Output, Running, VolumeFacts, labels,
 };
 use crate::spec::Subnet;
 
@@ -37,7 +37,7 @@ pub(crate) struct State {
     /// All calls, e.g. `create container rehearse-demo-server-1`.
     pub(crate) calls: Vec<String>,
     /// The number of the call that fails, from 0, and the kind of error.
-    pub(crate) fails: Option<(usize, Trouble)>,
+    pub(crate) fails: Option<(usize, DockerErrorKind)>,
     /// How many calls changed something. Removals are not counted.
     pub(crate) counted: usize,
     /// Subnets that the engine refuses although no network in its list uses them.
@@ -191,12 +191,17 @@ impl FakeDocker {
             let found = Self::id_of(state, id).and_then(|id| state.containers.get_mut(&id));
             found
                 .map(change)
-                .ok_or_else(|| refused(action, id, Trouble::NotFound, "No such container"))
+                .ok_or_else(|| refused(action, id, DockerErrorKind::NotFound, "No such container"))
         })
     }
 }
 
-fn refused(action: &'static str, object: &str, trouble: Trouble, reason: &str) -> DockerError {
+fn refused(
+    action: &'static str,
+    object: &str,
+    trouble: DockerErrorKind,
+    reason: &str,
+) -> DockerError {
     DockerError {
         action,
         object: object.to_owned(),
@@ -238,7 +243,12 @@ impl DockerEngine for FakeDocker {
         });
         if refuses {
             let reason = "connection refused";
-            return Err(refused("ask", "engine", Trouble::Unreachable, reason));
+            return Err(refused(
+                "ask",
+                "engine",
+                DockerErrorKind::Unreachable,
+                reason,
+            ));
         }
         Ok(EngineFacts {
             id: "fake".to_owned(),
@@ -306,7 +316,7 @@ impl DockerEngine for FakeDocker {
         Err(refused(
             "pull image",
             reference,
-            Trouble::NotFound,
+            DockerErrorKind::NotFound,
             "no such image",
         ))
     }
@@ -334,7 +344,7 @@ impl DockerEngine for FakeDocker {
                 return Err(refused(
                     "create network",
                     &plan.name,
-                    Trouble::SubnetTaken,
+                    DockerErrorKind::SubnetTaken,
                     reason,
                 ));
             }
@@ -355,7 +365,12 @@ impl DockerEngine for FakeDocker {
             });
             if used || state.stuck_networks.iter().any(|stuck| stuck == id) {
                 let reason = "network has active endpoints";
-                return Err(refused("remove network", id, Trouble::Conflict, reason));
+                return Err(refused(
+                    "remove network",
+                    id,
+                    DockerErrorKind::Conflict,
+                    reason,
+                ));
             }
             state.networks.retain(|network| network.id != id);
             Ok(())
@@ -386,7 +401,12 @@ impl DockerEngine for FakeDocker {
             let mounts =
                 |container: &FakeContainer| container.plan.volumes.iter().any(|v| v.name == name);
             if state.containers.values().any(mounts) {
-                return Err(refused("remove volume", name, Trouble::Conflict, "in use"));
+                return Err(refused(
+                    "remove volume",
+                    name,
+                    DockerErrorKind::Conflict,
+                    "in use",
+                ));
             }
             state.volumes.retain(|volume| volume.name != name);
             Ok(())
@@ -417,7 +437,7 @@ impl DockerEngine for FakeDocker {
                 return Err(refused(
                     "create container",
                     &plan.name,
-                    Trouble::Conflict,
+                    DockerErrorKind::Conflict,
                     reason,
                 ));
             }
@@ -479,7 +499,12 @@ impl DockerEngine for FakeDocker {
         });
         if taken {
             let reason = "port is already allocated";
-            return Err(refused("start container", id, Trouble::PortTaken, reason));
+            return Err(refused(
+                "start container",
+                id,
+                DockerErrorKind::PortTaken,
+                reason,
+            ));
         }
         let name = self.change("start container", id, |c| {
             c.state = ContainerState::Running;
@@ -536,7 +561,12 @@ impl DockerEngine for FakeDocker {
         });
         if refuses {
             let reason = "unable to freeze";
-            return Err(refused("pause container", id, Trouble::NotFrozen, reason));
+            return Err(refused(
+                "pause container",
+                id,
+                DockerErrorKind::NotFrozen,
+                reason,
+            ));
         }
         self.change("pause container", id, |c| c.state = ContainerState::Paused)
     }

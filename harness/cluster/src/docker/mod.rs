@@ -25,13 +25,17 @@ use futures::stream::BoxStream;
 
 use crate::spec::Subnet;
 
-pub use self::error::{DockerError, EngineSaid, Trouble};
+pub use self::error::{DockerError, DockerErrorKind, EngineSaid};
 
 pub use connect::{ConnectError, Origin, connect, is_named};
 pub use live::Docker;
 pub use login::Login;
 pub(crate) use subnets::{PREFIX as NETWORK_BITS, free_loopback};
 pub use subnets::{SubnetTaken, Surroundings, free_subnets};
+
+/// The former name of [`DockerErrorKind`].
+#[doc(hidden)]
+pub use self::DockerErrorKind as Trouble;
 
 /// Labels of a Docker object.
 pub type Labels = BTreeMap<String, String>;

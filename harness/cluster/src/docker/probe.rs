@@ -10,7 +10,11 @@ use bollard::query_parameters as query;
 use futures::StreamExt as _;
 
 use super::live::{Docker, wrap};
-use super::{ContainerPlan, DockerEngine as _, DockerError, Labels, Output, Trouble};
+use super::{ContainerPlan, DockerEngine as _, DockerError, DockerErrorKind, Labels, Output};
+
+/// The former name of [`TestProgram`].
+#[doc(hidden)]
+pub use self::TestProgram as Specimen;
 
 /// How long one test may take. It runs a tiny program that prints one line.
 const TRIAL_MAX: Duration = Duration::from_secs(30);
@@ -65,7 +69,7 @@ pub enum Trial {
 
 /// The program for a test.
 #[derive(Clone, Debug)]
-pub struct Specimen {
+pub struct TestProgram {
     /// Its image, which must be in the engine's store.
     pub image: String,
     /// `linux/amd64`.
@@ -111,7 +115,7 @@ impl Docker {
     /// If the engine fails. If it refuses the container, this is not an error but a result.
     pub async fn try_container(
         &self,
-        specimen: &Specimen,
+        specimen: &TestProgram,
         name: &str,
         privilege: Privilege,
     ) -> Result<Trial, DockerError> {
@@ -130,7 +134,7 @@ impl Docker {
 
     async fn create_trial(
         &self,
-        specimen: &Specimen,
+        specimen: &TestProgram,
         name: &str,
         privilege: Privilege,
     ) -> Result<String, DockerError> {
@@ -189,7 +193,7 @@ impl Docker {
 /// Separates an engine that refuses a container from one that does not answer.
 fn refused(error: DockerError) -> Result<Trial, DockerError> {
     match error.trouble {
-        Trouble::Unreachable | Trouble::Permission => Err(error),
+        DockerErrorKind::Unreachable | DockerErrorKind::Permission => Err(error),
         _ => Ok(Trial::Refused(error.source.to_string())),
     }
 }

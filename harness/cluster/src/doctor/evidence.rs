@@ -7,7 +7,7 @@ use semver::Version;
 
 use crate::docker::EngineFacts;
 use crate::docker::probe::EngineReport;
-use crate::emulation::{NotWorking, Place, Working};
+use crate::emulation::{EngineHost, NotWorking, Working};
 use crate::spec::Arch;
 
 /// Everything that was seen.
@@ -44,7 +44,7 @@ pub struct EngineEvidence {
     /// For each other architecture: the result of running a program, or why it was not tried.
     pub emulation: Vec<(Arch, Result<Emulation, NoEngine>)>,
     /// Who provides its emulators.
-    pub place: Place,
+    pub place: EngineHost,
     /// Free bytes where the engine keeps its data; `None` if that is not on this machine.
     pub disk_free: Option<u64>,
 }

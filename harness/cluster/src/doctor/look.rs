@@ -13,11 +13,11 @@ use super::evidence::{
     Registration, Trial,
 };
 use crate::causes::with_causes;
-use crate::docker::probe::{self, Privilege, Specimen};
+use crate::docker::probe::{self, Privilege, TestProgram};
 use crate::docker::{
     self, Docker, DockerEngine as _, DockerError, Labels, Surroundings, labels, remove_labelled,
 };
-use crate::emulation::{self, Place, ProbeError};
+use crate::emulation::{self, EngineHost, ProbeError};
 use crate::engine::release::{self, ReleaseSource};
 use crate::engine::{EngineKind, EngineRequest, provide};
 use crate::environment::Environment;
@@ -69,7 +69,7 @@ async fn look_at_engine(environment: &Environment, run: &str) -> Result<EngineEv
     );
     let swept = remove_labelled(&docker, LABEL, run).await;
     swept.map_err(no_engine)?;
-    let place = Place::find(&report.system, facts.local, environment.github_actions);
+    let place = EngineHost::find(&report.system, facts.local, environment.github_actions);
     let disk_free = facts
         .local
         .then(|| free_bytes(Path::new(&report.root)))
@@ -126,7 +126,7 @@ async fn look_at_containers(
             reason: with_causes(&error),
             hint: error.hint(),
         })?;
-    let test = Specimen {
+    let test = TestProgram {
         image: program.image,
         platform: arch.platform(),
         command: vec![program.command[0].clone(), "grants".to_owned()],

@@ -14,4 +14,8 @@ pub use probe::{ProbeError, probe};
 pub use rehearse_nomad::emulation::{End, Fault, NotWorking, Rates, Working, fault_in_log, judge};
 #[expect(deprecated, reason = "the old name stays available")]
 pub use repair::mend;
-pub use repair::{Place, repair_command};
+pub use repair::{EngineHost, repair_command};
+
+/// The former name of [`EngineHost`].
+#[doc(hidden)]
+pub use self::EngineHost as Place;

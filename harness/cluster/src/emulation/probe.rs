@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures::TryStreamExt as _;
 
-use super::{End, NotWorking, Place, Working, judge, repair_command};
+use super::{End, EngineHost, NotWorking, Working, judge, repair_command};
 use crate::docker::archive::{Content, ImageRecipe};
 use crate::docker::{ContainerPlan, DockerEngine, DockerError, Labels, labels};
 use crate::spec::Arch;
@@ -37,7 +37,7 @@ pub enum ProbeError {
 impl ProbeError {
     /// Returns the command that repairs it.
     #[must_use]
-    pub fn hint(&self, place: Place) -> Option<String> {
+    pub fn hint(&self, place: EngineHost) -> Option<String> {
         match self {
             Self::NotWorking(why) => Some(repair_command(&why.fault, why.arch, place)),
             Self::Docker(error) => error.hint(),

@@ -13,7 +13,7 @@ const BINFMT_IMAGE: &str = "tonistiigi/binfmt:qemu-v10.2.3-68";
 
 /// Where containers run, as far as it decides how to repair emulation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Place {
+pub enum EngineHost {
     /// Docker Desktop: emulators are its own.
     DockerDesktop,
     /// A job of GitHub Actions.
@@ -24,7 +24,7 @@ pub enum Place {
     Elsewhere,
 }
 
-impl Place {
+impl EngineHost {
     /// Finds out where containers run: `system` is the engine's name for its machine (empty if it was
     /// not asked), `local` whether the engine runs on this machine, `github_actions` whether this is a
     /// job of GitHub Actions.
@@ -46,21 +46,21 @@ impl Place {
 /// Returns the command to type (or, for GitHub Actions, the line to write in the workflow) that repairs
 /// the fault. A comment after `#` explains it.
 #[must_use]
-pub fn repair_command(fault: &Fault, arch: Arch, place: Place) -> String {
+pub fn repair_command(fault: &Fault, arch: Arch, place: EngineHost) -> String {
     if let Fault::OtherArch { .. } = fault {
         return format!(
             "docker image rm -f $(docker image ls -q {REPOSITORY})    # a foreign one has {arch}'s name"
         );
     }
     match place {
-        Place::DebianSources => format!("sudo ci/qemu.sh {arch}"),
-        Place::GithubActions => format!(
+        EngineHost::DebianSources => format!("sudo ci/qemu.sh {arch}"),
+        EngineHost::GithubActions => format!(
             "uses: docker/setup-qemu-action    # with: {{ image: {BINFMT_IMAGE}, platforms: {arch} }}"
         ),
-        Place::DockerDesktop if *fault != Fault::NotRegistered => {
+        EngineHost::DockerDesktop if *fault != Fault::NotRegistered => {
             "docker desktop update    # its emulators come with it".to_owned()
         }
-        Place::DockerDesktop | Place::Elsewhere => {
+        EngineHost::DockerDesktop | EngineHost::Elsewhere => {
             let binfmt = format!("docker run --privileged --rm {BINFMT_IMAGE}");
             let install = format!("{binfmt} --install {arch}");
             match fault {
@@ -75,7 +75,7 @@ pub fn repair_command(fault: &Fault, arch: Arch, place: Place) -> String {
 /// The old name of [`repair_command`].
 #[deprecated(note = "use `repair_command`")]
 #[must_use]
-pub fn mend(fault: &Fault, arch: Arch, place: Place) -> String {
+pub fn mend(fault: &Fault, arch: Arch, place: EngineHost) -> String {
     repair_command(fault, arch, place)
 }
 
@@ -92,11 +92,11 @@ fn emulator(arch: Arch) -> &'static str {
 mod tests {
     use super::*;
 
-    const PLACES: [Place; 4] = [
-        Place::DockerDesktop,
-        Place::GithubActions,
-        Place::DebianSources,
-        Place::Elsewhere,
+    const PLACES: [EngineHost; 4] = [
+        EngineHost::DockerDesktop,
+        EngineHost::GithubActions,
+        EngineHost::DebianSources,
+        EngineHost::Elsewhere,
     ];
 
     #[test]
@@ -121,11 +121,11 @@ mod tests {
 
     #[test]
     fn a_broken_emulator_is_removed_before_a_good_one_is_installed() {
-        let command = repair_command(&Fault::Netlink, Arch::S390x, Place::Elsewhere);
+        let command = repair_command(&Fault::Netlink, Arch::S390x, EngineHost::Elsewhere);
         let (first, second) = command.split_once(" && ").expect("two commands");
         assert!(first.ends_with("--uninstall qemu-s390x"), "{command}");
         assert!(second.ends_with("--install s390x"), "{command}");
-        let command = repair_command(&Fault::NotRegistered, Arch::Arm64, Place::Elsewhere);
+        let command = repair_command(&Fault::NotRegistered, Arch::Arm64, EngineHost::Elsewhere);
         assert!(command.ends_with("--install arm64"), "{command}");
         assert!(!command.contains("--uninstall"), "{command}");
     }

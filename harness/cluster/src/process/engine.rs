@@ -15,24 +15,29 @@ use nix::sys::signal::Signal;
 use rehearse_tools::processes::{AgentProcess, CLUSTER, KEPT, groups};
 use tokio::sync::broadcast;
 
+use super::folders::AgentFolders;
 use super::freeze::freeze;
 use super::limits::Groups;
-use super::place::Place;
 use super::store::{self, NETWORK, Network, Plan};
 use super::{ID, Processes, failed, io_error, namespaces, run};
 use crate::agent_config::CONFIG_FILE;
 use crate::docker::probe::EngineReport;
 use crate::docker::{
-    ContainerFacts, ContainerPlan, ContainerState, Death, DockerEngine, DockerError, EngineFacts,
-    ImageFacts, LabelFilter, Labels, LayerPlan, Limits, NetworkFacts, NetworkPlan, Output, Running,
-    Trouble, VolumeFacts, labels,
+    ContainerFacts, ContainerPlan, ContainerState, Death, DockerEngine, DockerError,
+    DockerErrorKind, EngineFacts, ImageFacts, LabelFilter, Labels, LayerPlan, Limits, NetworkFacts,
+    NetworkPlan, Output, Running, VolumeFacts, labels,
 };
 use crate::spec::{RPC_PORT, Subnet};
 
 /// The error for images, limits and other things that only containers have.
 fn containers_only<T>(action: &'static str, object: &str) -> Result<T, DockerError> {
     let reason = "the agents run as processes, and this needs containers (`--target docker`)";
-    Err(failed(action, object, Trouble::NotPermitted, reason))
+    Err(failed(
+        action,
+        object,
+        DockerErrorKind::NotPermitted,
+        reason,
+    ))
 }
 
 fn matches(tags: &Labels, filter: LabelFilter<'_>) -> bool {
@@ -62,7 +67,7 @@ fn is_taken(subnet: Subnet) -> bool {
 
 /// Unpacks a tar archive into an agent's folders. Paths in the configuration are translated from those
 /// of a container.
-fn unpack(place: &Place, tar: &[u8]) -> std::io::Result<()> {
+fn unpack(place: &AgentFolders, tar: &[u8]) -> std::io::Result<()> {
     let mut archive = tar::Archive::new(tar);
     for entry in archive.entries()? {
         let mut entry = entry?;
@@ -96,7 +101,7 @@ fn unpack(place: &Place, tar: &[u8]) -> std::io::Result<()> {
 }
 
 /// Packs a file into a tar archive, with the content that it would have in a container.
-fn pack(place: &Place, inside: &str) -> std::io::Result<Bytes> {
+fn pack(place: &AgentFolders, inside: &str) -> std::io::Result<Bytes> {
     let here = place.file(inside).ok_or(std::io::ErrorKind::NotFound)?;
     let mut content = std::fs::read(&here)?;
     if here.ends_with(CONFIG_FILE) {
@@ -209,7 +214,12 @@ impl DockerEngine for Processes {
         let mut known = known.iter().flat_map(|network| &network.subnets);
         if known.any(|subnet| subnet.overlaps(plan.subnet)) || is_taken(plan.subnet) {
             let reason = format!("another cluster uses {}", plan.subnet);
-            return Err(failed(ACTION, &plan.name, Trouble::SubnetTaken, reason));
+            return Err(failed(
+                ACTION,
+                &plan.name,
+                DockerErrorKind::SubnetTaken,
+                reason,
+            ));
         }
         let run = self.run_folder(&plan.labels);
         let make = || {
@@ -293,7 +303,12 @@ impl DockerEngine for Processes {
     async fn create_container(&self, plan: &ContainerPlan) -> Result<String, DockerError> {
         if self.agent("find", &plan.name).is_ok() {
             let reason = format!("the name `{}` is in use", plan.name);
-            return Err(failed("make", &plan.name, Trouble::Conflict, reason));
+            return Err(failed(
+                "make",
+                &plan.name,
+                DockerErrorKind::Conflict,
+                reason,
+            ));
         }
         let kept = Plan::from(plan);
         let run = self.run_folder(&plan.labels);
@@ -304,7 +319,7 @@ impl DockerEngine for Processes {
             return Err(failed(
                 "change the network of",
                 agent,
-                Trouble::NotPermitted,
+                DockerErrorKind::NotPermitted,
                 reason,
             ));
         }
@@ -326,7 +341,7 @@ impl DockerEngine for Processes {
 
     async fn upload(&self, id: &str, tar: Bytes) -> Result<(), DockerError> {
         let (folder, plan) = self.agent("write files of", id)?;
-        unpack(&Place::new(&folder, &plan), &tar).map_err(io_error("write files of", id))
+        unpack(&AgentFolders::new(&folder, &plan), &tar).map_err(io_error("write files of", id))
     }
 
     async fn changes(&self, id: &str) -> Result<Vec<String>, DockerError> {
@@ -335,7 +350,7 @@ impl DockerEngine for Processes {
 
     async fn download(&self, id: &str, path: &str) -> Result<Bytes, DockerError> {
         let (folder, plan) = self.agent("read files of", id)?;
-        pack(&Place::new(&folder, &plan), path).map_err(io_error("read files of", id))
+        pack(&AgentFolders::new(&folder, &plan), path).map_err(io_error("read files of", id))
     }
 
     async fn start_container(&self, id: &str) -> Result<(), DockerError> {
@@ -358,7 +373,7 @@ impl DockerEngine for Processes {
         let (folder, _) = self.agent("signal", id)?;
         let signal: Signal = format!("SIG{signal}")
             .parse()
-            .map_err(|errno| failed("signal", id, Trouble::Other, errno))?;
+            .map_err(|errno| failed("signal", id, DockerErrorKind::Other, errno))?;
         let sent = AgentProcess::new(folder).signal(signal);
         sent.map_err(io_error("signal", id))
     }
@@ -434,7 +449,14 @@ impl DockerEngine for Processes {
     async fn exec_code(&self, exec: &str) -> Result<i64, DockerError> {
         let codes = self.codes.lock().unwrap_or_else(PoisonError::into_inner);
         let code = codes.get(exec).copied();
-        code.ok_or_else(|| failed("look at", exec, Trouble::NotFound, "it has not ended"))
+        code.ok_or_else(|| {
+            failed(
+                "look at",
+                exec,
+                DockerErrorKind::NotFound,
+                "it has not ended",
+            )
+        })
     }
 
     fn deaths(&self, filter: LabelFilter<'_>) -> BoxStream<'static, Death> {

@@ -8,10 +8,10 @@
 //! them and the system allows it.
 
 mod engine;
+mod folders;
 mod freeze;
 mod limits;
 mod namespaces;
-mod place;
 mod run;
 mod store;
 
@@ -21,7 +21,9 @@ use std::sync::{Arc, Mutex};
 
 use tokio::sync::broadcast;
 
-use crate::docker::{self, ConnectError, Death, DockerEngine, DockerError, EngineSaid, Trouble};
+use crate::docker::{
+    self, ConnectError, Death, DockerEngine, DockerError, DockerErrorKind, EngineSaid,
+};
 use crate::environment::Environment;
 use crate::spec::{Arch, ClusterSpec};
 use crate::target::Capability;
@@ -172,7 +174,7 @@ impl Processes {
 fn failed(
     action: &'static str,
     object: &str,
-    trouble: Trouble,
+    trouble: DockerErrorKind,
     reason: impl ToString,
 ) -> DockerError {
     DockerError {
@@ -191,9 +193,9 @@ fn io_error<'a>(
     use std::io::ErrorKind;
     move |error| {
         let trouble = match error.kind() {
-            ErrorKind::NotFound => Trouble::NotFound,
-            ErrorKind::StorageFull => Trouble::DiskFull,
-            _ => Trouble::Other,
+            ErrorKind::NotFound => DockerErrorKind::NotFound,
+            ErrorKind::StorageFull => DockerErrorKind::DiskFull,
+            _ => DockerErrorKind::Other,
         };
         failed(action, object, trouble, error)
     }

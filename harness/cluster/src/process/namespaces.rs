@@ -9,7 +9,7 @@ use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
 
 use super::{Processes, failed, io_error, limits, store};
-use crate::docker::{DockerError, Trouble};
+use crate::docker::{DockerError, DockerErrorKind};
 use crate::spec::Subnet;
 
 /// Returns the folder of the process that keeps the namespaces of a run open.
@@ -56,14 +56,14 @@ impl Processes {
         // Wait for it, so that it does not become a zombie.
         tokio::spawn(async move { process.wait().await });
         if line.trim() != STARTED {
-            return Err(failed(ACTION, &name, Trouble::Other, line.trim()));
+            return Err(failed(ACTION, &name, DockerErrorKind::Other, line.trim()));
         }
         let [_, second, third, _] = subnet.gateway().octets();
         let interface = format!("rehearse-{second:02x}{third:02x}");
         let address = format!("{}/{}", subnet.gateway(), subnet.prefix());
         let folder = folder.display().to_string();
         let linked = run_tool(&program, &["link", &folder, &interface, &address]).await;
-        linked.map_err(|error| failed(ACTION, &name, Trouble::Other, error))?;
+        linked.map_err(|error| failed(ACTION, &name, DockerErrorKind::Other, error))?;
         // Everything else works without control groups. If they are missing, setting a limit reports
         // it.
         drop(make_groups(run, &name));
@@ -89,8 +89,14 @@ impl Processes {
         let mut words = vec!["mount", &holder, &bytes];
         words.extend(paths.iter().map(String::as_str));
         let mounted = run_tool(&run.join("bin/rehearse-agent"), &words).await;
-        mounted
-            .map_err(|error| failed("create a disk for", &paths.join(" "), Trouble::Other, error))
+        mounted.map_err(|error| {
+            failed(
+                "create a disk for",
+                &paths.join(" "),
+                DockerErrorKind::Other,
+                error,
+            )
+        })
     }
 }
 

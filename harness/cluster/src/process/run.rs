@@ -14,11 +14,11 @@ use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
 use tokio::process::{Child, Command};
 use tokio::sync::mpsc;
 
+use super::folders::AgentFolders;
 use super::limits::Groups;
-use super::place::Place;
 use super::store::Plan;
 use super::{Processes, failed, io_error};
-use crate::docker::{ContainerState, Death, DockerError, Output, Running, Trouble};
+use crate::docker::{ContainerState, Death, DockerError, DockerErrorKind, Output, Running};
 use crate::engine::{BUILT_IN, NOMAD};
 use crate::poll;
 
@@ -82,7 +82,7 @@ impl Processes {
         self.program.as_deref().ok_or_else(|| {
             let reason =
                 "the program `rehearse` is not this process, not beside it, and not on `PATH`";
-            failed("find", "rehearse", Trouble::NotFound, reason)
+            failed("find", "rehearse", DockerErrorKind::NotFound, reason)
         })
     }
 
@@ -124,7 +124,7 @@ impl Processes {
         if matches!(held.state(), State::Running | State::Frozen) {
             return Ok(());
         }
-        let place = Place::new(folder, plan);
+        let place = AgentFolders::new(folder, plan);
         let mut command = Command::new(place.word(BUILT_IN));
         command.arg("supervise");
         if let Some(address) = plan.address {
@@ -153,7 +153,12 @@ impl Processes {
         read.map_err(io_error(ACTION, &plan.name))?;
         if line.trim() != STARTED {
             drop(supervisor.wait().await);
-            return Err(failed(ACTION, &plan.name, Trouble::Other, line.trim()));
+            return Err(failed(
+                ACTION,
+                &plan.name,
+                DockerErrorKind::Other,
+                line.trim(),
+            ));
         }
         self.report_end(supervisor, held, plan.clone());
         Ok(())
@@ -181,9 +186,14 @@ impl Processes {
         plan: &Plan,
         words: &[String],
     ) -> Result<Running, DockerError> {
-        let place = Place::new(folder, plan);
+        let place = AgentFolders::new(folder, plan);
         let Some(program) = words.first() else {
-            return Err(failed("run", "", Trouble::Other, "there is no command"));
+            return Err(failed(
+                "run",
+                "",
+                DockerErrorKind::Other,
+                "there is no command",
+            ));
         };
         let mut all: Vec<String> = words.iter().map(|word| place.word(word)).collect();
         if plan.address.is_some() {

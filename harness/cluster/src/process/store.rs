@@ -23,7 +23,9 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::{Processes, io_error, namespaces};
-use crate::docker::{Attachment, ContainerPlan, DockerError, Labels, NetworkPlan, Trouble, labels};
+use crate::docker::{
+    Attachment, ContainerPlan, DockerError, DockerErrorKind, Labels, NetworkPlan, labels,
+};
 use crate::spec::Subnet;
 
 /// An agent, or a tool that runs beside one.
@@ -128,7 +130,9 @@ impl Processes {
             let plan = read(&folder.join(PLAN))?;
             Some((folder, plan))
         });
-        found.ok_or_else(|| super::failed(action, name, Trouble::NotFound, "no such process"))
+        found.ok_or_else(|| {
+            super::failed(action, name, DockerErrorKind::NotFound, "no such process")
+        })
     }
 
     /// Creates an agent's folders.

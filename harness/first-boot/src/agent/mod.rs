@@ -59,7 +59,7 @@ pub fn starts_agent(booted: &Booted) -> bool {
     starts_agent_of(booted, "nomad")
 }
 
-/// The configuration file of HashiCorp's package, as `stand-in/packages.sh` writes it.
+/// The configuration file of HashiCorp's package, as `shims/packages.sh` writes it.
 const PACKAGE_CONFIGURATION: &str = r#"data_dir  = "/opt/nomad/data"
 bind_addr = "0.0.0.0"
 

@@ -15,7 +15,7 @@ use super::{BootResults, configured_elsewhere};
 use crate::attempts::{ImageGuess, boot_and_guess};
 use crate::machines::{PARALLEL, made_up};
 use crate::subjects::{Skipped, subjects_and_skipped};
-use crate::{End, Subject, Terms};
+use crate::{BootOptions, End, Subject};
 
 /// Exit code of a script that was killed because it waited too long: 128 + SIGKILL.
 const KILLED: i64 = 137;
@@ -28,7 +28,7 @@ pub async fn read_agent_files(
     dir: &Path,
     results: &mut BootResults,
     docker: &dyn DockerEngine,
-    terms: &Terms,
+    terms: &BootOptions,
 ) -> BootSummary {
     for machine in &mut cluster.machines {
         let text = machine.user_data.run.as_deref();
@@ -90,7 +90,7 @@ pub async fn read_agent_files(
 async fn boot_agents(
     docker: &dyn DockerEngine,
     subjects: &[(usize, Subject)],
-    terms: &Terms,
+    terms: &BootOptions,
     results: &mut BootResults,
 ) -> Vec<Result<BootedAgent, NoAgent>> {
     let known = &*results;
@@ -185,7 +185,7 @@ pub(super) struct BootedAgent {
 async fn boot_agent(
     docker: &dyn DockerEngine,
     subject: &Subject,
-    terms: &Terms,
+    terms: &BootOptions,
 ) -> Result<BootedAgent, NoAgent> {
     if let Some(why) = crate::nothing_to_run(&subject.user_data).filter(|_| subject.is_bare()) {
         return Err(NoAgent::NothingToRun(why.to_string()));

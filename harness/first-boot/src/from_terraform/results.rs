@@ -7,7 +7,7 @@ use rehearse_cluster::backend::Folder;
 use serde::{Deserialize, Serialize};
 
 use super::agents::BootedAgent;
-use crate::{Subject, Terms};
+use crate::{BootOptions, Subject};
 
 /// The agents that were set up, by the fingerprint of their machine's user data.
 #[derive(Default, Serialize, Deserialize)]
@@ -40,12 +40,12 @@ impl BootResults {
     }
 
     /// Returns the result for a machine, if the same user data was executed in the same way.
-    pub(super) fn get(&self, subject: &Subject, terms: &Terms) -> Option<BootedAgent> {
+    pub(super) fn get(&self, subject: &Subject, terms: &BootOptions) -> Option<BootedAgent> {
         self.agents.get(&subject.fingerprint(terms)).cloned()
     }
 
     /// Adds the result for a machine.
-    pub(super) fn add(&mut self, subject: &Subject, terms: &Terms, agent: &BootedAgent) {
+    pub(super) fn add(&mut self, subject: &Subject, terms: &BootOptions, agent: &BootedAgent) {
         self.agents
             .insert(subject.fingerprint(terms), agent.clone());
     }
@@ -72,7 +72,7 @@ mod tests {
 
     #[test]
     fn only_the_same_user_data_in_the_same_image_has_a_result() {
-        let terms = |image: &str| Terms {
+        let terms = |image: &str| BootOptions {
             image: image.to_owned(),
             platform: "linux/amd64".to_owned(),
             limit: Duration::from_secs(20),
@@ -93,7 +93,7 @@ mod tests {
         results.add(&subject("#!/bin/sh\necho 1\n"), &terms("a"), &agent);
         let stored = serde_json::to_string(&results).unwrap();
         let results: BootResults = serde_json::from_str(&stored).unwrap();
-        let other_run = Terms {
+        let other_run = BootOptions {
             run: "boot-2".to_owned(),
             ..terms("a")
         };

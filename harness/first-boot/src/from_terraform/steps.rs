@@ -106,7 +106,7 @@ fn note_outdated_syntax(draft: &mut Draft<'_>) -> Result<(), FromError> {
 /// User data can only be executed with a value for everything, also for what only AWS knows.
 fn fill_in_placeholders(draft: &mut Draft<'_>) -> Result<(), FromError> {
     if let Some(inputs) = &draft.options.inputs {
-        draft.aws.stand_in(draft.options.dir, inputs);
+        draft.aws.fill_in_placeholders(draft.options.dir, inputs);
     }
     Ok(())
 }

@@ -23,7 +23,7 @@ use std::time::{Duration, Instant};
 use async_trait::async_trait;
 
 use crate::aws::{Instance, InstanceState};
-use crate::nomad::{Api, ApiConfig, ApiError, Place, Token};
+use crate::nomad::{Api, ApiConfig, ApiError, SharedAddress, Token};
 use crate::poll::{self, Look};
 use crate::spec::{AgentName, Arch, HTTP_PORT, Role};
 use crate::target::{
@@ -103,7 +103,7 @@ pub struct LiveCluster {
     engine: EngineInfo,
     agents: Vec<AgentInfo>,
     apis: BTreeMap<AgentName, Api>,
-    places: BTreeMap<AgentName, Place>,
+    places: BTreeMap<AgentName, SharedAddress>,
     capabilities: BTreeSet<Capability>,
     without_ssm: Option<String>,
     looked: tokio::sync::Mutex<Option<(Instant, BTreeMap<String, Instance>)>>,
@@ -136,7 +136,7 @@ impl LiveCluster {
                 agent: agent.name.clone(),
                 state: instance.map_or("missing".to_owned(), |one| one.state.to_string()),
             })?;
-            let place = Place::new(address(public));
+            let place = SharedAddress::new(address(public));
             let api = Api::at(access.config(agent.role), place.clone())?;
             let arch = instance.and_then(|one| one.architecture.parse().ok());
             agents.push(AgentInfo {

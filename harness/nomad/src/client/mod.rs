@@ -18,9 +18,13 @@ mod query;
 mod trust;
 pub mod types;
 
-pub use api::{Api, ApiConfig, ApiError, Call, Place};
+pub use api::{Api, ApiConfig, ApiError, Call, SharedAddress};
 pub use calls::{SERVER_HOLD, segment};
 pub use exchange::{Answer, Exchange};
 pub use outputs::{AllocFile, Stream};
 pub use query::{Query, Reply};
 pub use types::Token;
+
+/// The former name of [`SharedAddress`].
+#[doc(hidden)]
+pub use self::SharedAddress as Place;

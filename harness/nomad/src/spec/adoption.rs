@@ -9,11 +9,11 @@ use super::{AgentName, Role, Subnet};
 
 /// The address that the fake metadata service returns during a rehearsed first boot. It is from the
 /// range for documentation.
-pub const STAND_IN_ADDRESS: &str = "192.0.2.10";
+pub const PLACEHOLDER_ADDRESS: &str = "192.0.2.10";
 /// The instance ID that it returns.
-pub const STAND_IN_INSTANCE: &str = "i-00000000000000000";
+pub const PLACEHOLDER_INSTANCE: &str = "i-00000000000000000";
 /// A part of all texts that replace secrets and downloads.
-pub const STAND_IN: &str = "stand-in";
+pub const PLACEHOLDER: &str = "stand-in";
 
 /// Returns the address that user data sees for a machine of an autoscaling group. The user data runs once for the whole
 /// group, as its machine 0, which has the address `group`. The others have lower addresses, so a script that takes the

@@ -15,9 +15,9 @@ use serde::{Deserialize, Serialize};
 
 pub use self::addresses::{SERVER_HOST_FIRST, other_address};
 pub use self::adoption::{
-    Adopted, AdoptedSetting, Adoption, Cloud, CloudJoin, CloudMachine, Filter, Ports, STAND_IN,
-    STAND_IN_ADDRESS, STAND_IN_INSTANCE, Substitution, Transport, closed_line, is_closed,
-    member_address,
+    Adopted, AdoptedSetting, Adoption, Cloud, CloudJoin, CloudMachine, Filter, PLACEHOLDER,
+    PLACEHOLDER_ADDRESS, PLACEHOLDER_INSTANCE, Ports, Substitution, Transport, closed_line,
+    is_closed, member_address,
 };
 pub use self::agent::{AgentName, AgentPlan, Role};
 pub use self::arch::{Arch, ArchError};
@@ -27,6 +27,18 @@ pub use self::pull::{Pull, PullError};
 pub use self::subnet::parse_network;
 pub use self::subnet::{Subnet, SubnetError};
 pub use self::validation::{SpecError, SpecProblem};
+
+/// The former name of [`PLACEHOLDER`].
+#[doc(hidden)]
+pub use self::PLACEHOLDER as STAND_IN;
+
+/// The former name of [`PLACEHOLDER_ADDRESS`].
+#[doc(hidden)]
+pub use self::PLACEHOLDER_ADDRESS as STAND_IN_ADDRESS;
+
+/// The former name of [`PLACEHOLDER_INSTANCE`].
+#[doc(hidden)]
+pub use self::PLACEHOLDER_INSTANCE as STAND_IN_INSTANCE;
 
 /// Port of the HTTP API (`nomad/config.go`: 4646).
 pub const HTTP_PORT: u16 = 4646;

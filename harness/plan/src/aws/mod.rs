@@ -2,6 +2,7 @@
 //! disks, and which of them can reach each other. Each fact contains its place in the configuration.
 
 mod adopt;
+mod comparison;
 mod fact;
 mod machines;
 mod needed;
@@ -12,7 +13,6 @@ mod secrets;
 mod tests;
 mod text;
 mod user_data;
-mod witness;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::io::Read as _;
@@ -26,6 +26,7 @@ use crate::terraform::value::{Value, Why};
 use crate::terraform::{Basis, Configuration, Remark, Unevaluated, without_keys};
 
 pub use self::adopt::{AdoptError, Agents, adopt};
+pub use self::comparison::MachineComparison;
 pub use self::fact::Fact;
 pub use self::machines::ansible::{playbook_near, runs_ansible};
 pub use self::machines::packer::Image;
@@ -47,7 +48,10 @@ pub use self::user_data::script::WrittenFile;
 pub(crate) use self::user_data::shell::expanded_commands;
 pub use self::user_data::steps::{Step, steps};
 pub use self::user_data::{cloud_config, parts};
-pub use self::witness::Witness;
+
+/// The former name of [`MachineComparison`].
+#[doc(hidden)]
+pub use self::MachineComparison as Witness;
 
 /// The cluster of a configuration.
 #[derive(Debug, Serialize)]

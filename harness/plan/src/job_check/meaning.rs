@@ -9,7 +9,7 @@ use rehearse_jobspec::nearest;
 use rehearse_jobspec::types::{Job, JobType};
 use semver::Version;
 
-use super::{About, FindingLog, Ground, REHEARSED_DRIVERS, Severity};
+use super::{About, CheckOptions, FindingLog, REHEARSED_DRIVERS, Severity};
 use crate::spelling::suggest;
 
 /// Known drivers: Nomad's own, and plugins with similar names. They never count as misspelled.
@@ -38,7 +38,12 @@ pub(super) fn drivers(job: &Job) -> Vec<String> {
 }
 
 /// Checks a whole file.
-pub(super) fn check_values(body: &Body, job: &Job, ground: &Ground<'_>, log: &mut FindingLog<'_>) {
+pub(super) fn check_values(
+    body: &Body,
+    job: &Job,
+    ground: &CheckOptions<'_>,
+    log: &mut FindingLog<'_>,
+) {
     for block in body.get_blocks("job") {
         check_job(block, job, log);
         for group in block.body.get_blocks("group") {
@@ -104,7 +109,7 @@ fn check_job(block: &Block, job: &Job, log: &mut FindingLog<'_>) {
     }
 }
 
-fn check_group(group: &Block, ground: &Ground<'_>, log: &mut FindingLog<'_>) {
+fn check_group(group: &Block, ground: &CheckOptions<'_>, log: &mut FindingLog<'_>) {
     let ignoring = Version::new(1, 10, 0);
     for name in IGNORED_FROM_1_10 {
         if group.body.has_attribute(name) && log.version.is_some_and(|v| *v >= ignoring) {
@@ -140,7 +145,7 @@ fn check_services(block: &Block, log: &mut FindingLog<'_>) {
     }
 }
 
-fn check_task(task: &Block, ground: &Ground<'_>, log: &mut FindingLog<'_>) {
+fn check_task(task: &Block, ground: &CheckOptions<'_>, log: &mut FindingLog<'_>) {
     if let Some(driver) = text(task, "driver") {
         check_driver(driver, value_position(task, "driver"), ground, log);
         check_driver_options(task, driver, log);
@@ -210,7 +215,7 @@ fn check_driver_options(task: &Block, driver: &str, log: &mut FindingLog<'_>) {
 }
 
 /// Checks whether any node supports the driver.
-fn check_driver(driver: &str, at: usize, ground: &Ground<'_>, log: &mut FindingLog<'_>) {
+fn check_driver(driver: &str, at: usize, ground: &CheckOptions<'_>, log: &mut FindingLog<'_>) {
     match &ground.drivers {
         Some(offered) if !offered.iter().any(|name| name == driver) => {
             let known = offered.join("`, `");

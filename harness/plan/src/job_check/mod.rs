@@ -30,6 +30,14 @@ use crate::{advisories, escape};
 pub use self::file::{FileError, SIZE_MAX, read};
 pub(crate) use self::json::is_job as is_json_job;
 
+/// The former name of [`CheckOptions`].
+#[doc(hidden)]
+pub use self::CheckOptions as Ground;
+
+/// The former name of [`Position`].
+#[doc(hidden)]
+pub use self::Position as Place;
+
 /// The oldest version that is supported.
 pub const OLDEST: Version = Version::new(1, 1, 0);
 
@@ -73,7 +81,7 @@ pub enum About {
 
 /// A place in a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-pub struct Place {
+pub struct Position {
     /// Line, from 1.
     pub line: usize,
     /// Column, from 1.
@@ -87,7 +95,7 @@ pub struct Finding {
     pub file: String,
     /// The place in the file; `None` if it has none.
     #[serde(flatten)]
-    pub place: Option<Place>,
+    pub place: Option<Position>,
     /// How serious it is.
     pub severity: Severity,
     /// The message.
@@ -111,7 +119,7 @@ impl fmt::Display for Finding {
             ..
         } = self;
         let text = match place {
-            Some(Place { line, column }) => {
+            Some(Position { line, column }) => {
                 format!("{severity}: {file}:{line}:{column}: {message}")
             }
             None => format!("{severity}: {file}: {message}"),
@@ -122,7 +130,7 @@ impl fmt::Display for Finding {
 
 /// The environment for which a job is checked.
 #[derive(Debug, Default)]
-pub struct Ground<'a> {
+pub struct CheckOptions<'a> {
     /// The version of Nomad, if known.
     pub version: Option<Version>,
     /// The drivers of the nodes; `None` for a local cluster, on which a missing driver is only a note.
@@ -172,7 +180,7 @@ struct FindingLog<'a> {
 }
 
 impl<'a> FindingLog<'a> {
-    fn new(file: &'a str, text: &'a str, ground: &'a Ground<'_>) -> Self {
+    fn new(file: &'a str, text: &'a str, ground: &'a CheckOptions<'_>) -> Self {
         let line_ends = text.match_indices('\n').map(|(at, _)| at + 1);
         Self {
             file,
@@ -217,7 +225,7 @@ impl<'a> FindingLog<'a> {
         let before = self.text.get(line_start..offset).unwrap_or_default();
         self.findings.push(Finding {
             file: self.file.to_owned(),
-            place: Some(Place {
+            place: Some(Position {
                 line,
                 column: before.chars().count() + 1,
             }),
@@ -265,14 +273,14 @@ impl<'a> FindingLog<'a> {
 
 /// Checks a file in HCL, or in JSON as for `nomad job run -json`.
 #[must_use]
-pub fn check(file: &str, text: &str, ground: &Ground<'_>) -> Checked {
+pub fn check(file: &str, text: &str, ground: &CheckOptions<'_>) -> Checked {
     check_with(file, text, ground, &Values::default())
 }
 
 /// Checks a file. Values of its variables may also come from the environment and from files. Those in
 /// `ground` are arguments and take precedence.
 #[must_use]
-pub fn check_with(file: &str, text: &str, ground: &Ground<'_>, values: &Values) -> Checked {
+pub fn check_with(file: &str, text: &str, ground: &CheckOptions<'_>, values: &Values) -> Checked {
     let mut values = values.clone();
     values.arguments.extend(ground.variables.clone());
     let mut log = FindingLog::new(file, rehearse_jobspec::without_mark(text), ground);
@@ -311,7 +319,7 @@ fn parse(log: &mut FindingLog<'_>) -> Option<Body> {
         let (line, column) = (error.line, error.column);
         log.findings.push(Finding {
             file: log.file.to_owned(),
-            place: Some(Place { line, column }),
+            place: Some(Position { line, column }),
             severity: Severity::Error,
             message: error.message,
             about: About::Names,
@@ -323,7 +331,7 @@ fn parse(log: &mut FindingLog<'_>) -> Option<Body> {
 /// Checks the parsed text of the log. Returns the job, as far as it was understood.
 fn check_body(
     body: &Body,
-    ground: &Ground<'_>,
+    ground: &CheckOptions<'_>,
     values: &Values,
     log: &mut FindingLog<'_>,
 ) -> Option<Job> {
@@ -350,7 +358,7 @@ fn check_body(
 /// Converts the problems that the parser found.
 fn add_parser_problems(problems: &[JobspecError], body: &Body, log: &mut FindingLog<'_>) {
     for problem in problems {
-        let mut place = Some(Place {
+        let mut place = Some(Position {
             line: problem.line,
             column: problem.column,
         });

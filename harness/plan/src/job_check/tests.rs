@@ -2,11 +2,11 @@
 
 use super::*;
 
-fn checked(text: &str, ground: &Ground<'_>) -> Checked {
+fn checked(text: &str, ground: &CheckOptions<'_>) -> Checked {
     check("a.nomad.hcl", text, ground)
 }
 
-fn messages_of(text: &str, ground: &Ground<'_>) -> Vec<String> {
+fn messages_of(text: &str, ground: &CheckOptions<'_>) -> Vec<String> {
     let findings = checked(text, ground).findings;
     findings.iter().map(ToString::to_string).collect()
 }
@@ -32,7 +32,7 @@ fn with(part: &str) -> String {
 
 #[test]
 fn a_good_file_has_no_findings() {
-    let checked = checked(PLAIN, &Ground::default());
+    let checked = checked(PLAIN, &CheckOptions::default());
     assert_eq!(checked.findings, []);
     assert_eq!(checked.from, OLDEST);
     assert_eq!(checked.drivers, ["raw_exec"]);
@@ -41,7 +41,7 @@ fn a_good_file_has_no_findings() {
 
 #[test]
 fn misspelled_names_are_reported_with_their_place() {
-    let ground = Ground::default();
+    let ground = CheckOptions::default();
     let text = PLAIN.replace("command", "comand");
     assert_eq!(
         messages_of(&text, &ground)[..2],
@@ -60,7 +60,7 @@ fn misspelled_names_are_reported_with_their_place() {
 
 #[test]
 fn unsimulated_functions_are_notes_and_unknown_functions_are_errors() {
-    let ground = Ground::default();
+    let ground = CheckOptions::default();
     let text = format!(
         "locals {{\n  v = bcrypt(\"a\")\n}}\n{}",
         with("meta {\n  x = log(8, 2)\n  y = local.v\n}")
@@ -80,7 +80,7 @@ fn unsimulated_functions_are_notes_and_unknown_functions_are_errors() {
 
 #[test]
 fn a_task_that_does_not_say_what_to_run_is_reported() {
-    let ground = Ground::default();
+    let ground = CheckOptions::default();
     let without = PLAIN.replace("        command = \"/bin/true\"\n", "");
     assert_eq!(
         messages_of(&without, &ground),
@@ -119,7 +119,7 @@ fn a_task_that_does_not_say_what_to_run_is_reported() {
 
 #[test]
 fn a_syntax_error_has_its_place() {
-    let messages = messages_of("job \"a\" {\n  type = \n}\n", &Ground::default());
+    let messages = messages_of("job \"a\" {\n  type = \n}\n", &CheckOptions::default());
     assert!(
         messages[0].starts_with("error: a.nomad.hcl:2:"),
         "{messages:?}"
@@ -135,9 +135,9 @@ fn fields_are_accepted_from_their_first_version_on() {
         (disconnect, Version::new(1, 8, 0), Version::new(1, 7, 7)),
     ] {
         let text = with(part);
-        let at = |version: &Version| Ground {
+        let at = |version: &Version| CheckOptions {
             version: Some(version.clone()),
-            ..Ground::default()
+            ..CheckOptions::default()
         };
         let checked = checked(&text, &at(&first));
         assert!(!checked.is_refused(), "{:?}", checked.findings);
@@ -154,9 +154,9 @@ fn fields_are_accepted_from_their_first_version_on() {
 #[test]
 fn removed_fields_are_rejected_after_their_last_version() {
     let text = PLAIN.replace("  datacenters", "  vault_token = \"x\"\n  datacenters");
-    let ground = Ground {
+    let ground = CheckOptions {
         version: Some(Version::new(1, 10, 0)),
-        ..Ground::default()
+        ..CheckOptions::default()
     };
     let messages = messages_of(&text, &ground);
     let wanted = "`vault_token` in `job` is not supported after Nomad 1.9.7, but this is 1.10.0";
@@ -171,18 +171,18 @@ fn a_driver_that_no_node_offers_is_reported() {
     let text = PLAIN.replace("raw_exec", "docker");
     let text = text.replace("command", "image");
     let bare = PLAIN.replace("raw_exec", "exec");
-    let note = messages_of(&bare, &Ground::default());
+    let note = messages_of(&bare, &CheckOptions::default());
     assert!(note[0].starts_with("note: a.nomad.hcl:6:16: "), "{note:?}");
     for (driver, has_suggestion) in [("rawexec", true), ("exec2", false), ("containerd", false)] {
-        let messages = messages_of(&PLAIN.replace("raw_exec", driver), &Ground::default());
+        let messages = messages_of(&PLAIN.replace("raw_exec", driver), &CheckOptions::default());
         let is_suggested = messages
             .iter()
             .any(|line| line.contains("did you mean `raw_exec`?"));
         assert_eq!(is_suggested, has_suggestion, "{driver}: {messages:?}");
     }
-    let ground = Ground {
+    let ground = CheckOptions {
         drivers: Some(vec!["exec".to_owned(), "java".to_owned()]),
-        ..Ground::default()
+        ..CheckOptions::default()
     };
     assert_eq!(
         messages_of(&text, &ground),
@@ -193,7 +193,7 @@ fn a_driver_that_no_node_offers_is_reported() {
 #[test]
 fn errors_of_servers_are_reported() {
     let text = PLAIN.replace("  group", "  priority = 1000\n\n  group");
-    let messages = messages_of(&text, &Ground::default());
+    let messages = messages_of(&text, &CheckOptions::default());
     let wanted = "error: a.nomad.hcl:4:14: job priority must be between [1, 100]";
     assert!(messages.iter().any(|line| line == wanted), "{messages:?}");
 }
@@ -206,7 +206,7 @@ fn errors_of_servers_are_reported_at_the_right_group_or_task() {
         "# a comment\n{}{second}",
         PLAIN.trim_end().trim_end_matches('}')
     );
-    let messages = messages_of(&text, &Ground::default());
+    let messages = messages_of(&text, &CheckOptions::default());
     let starts = [
         "error: a.nomad.hcl:15:13: Task group count can't be negative",
         "error: a.nomad.hcl:21:15: minimum CPU value is 1; got 0",
@@ -216,7 +216,7 @@ fn errors_of_servers_are_reported_at_the_right_group_or_task() {
     }
     // If two have the same name, the second is reported.
     let text = text.replace("\"h\"", "\"g\"");
-    let messages = super::check("a.nomad.hcl", &text, &Ground::default()).findings;
+    let messages = super::check("a.nomad.hcl", &text, &CheckOptions::default()).findings;
     let messages: Vec<String> = messages.iter().map(ToString::to_string).collect();
     let wanted = "error: a.nomad.hcl:14:3: Job task group 2 redefines 'g' from group 1";
     assert!(messages.iter().any(|line| line == wanted), "{messages:#?}");
@@ -227,7 +227,7 @@ fn errors_of_servers_are_split_and_reported_at_their_fields() {
     let update = "update {\n  canary = -1\n  stagger = \"0s\"\n}";
     let text = with(update).replace("  datacenters", "  priority = 500\n  datacenters");
     assert_eq!(
-        messages_of(&text, &Ground::default()),
+        messages_of(&text, &CheckOptions::default()),
         [
             "error: a.nomad.hcl:2:14: job priority must be between [1, 100]",
             "error: a.nomad.hcl:7:12: Canary count can not be less than zero: -1 < 0",
@@ -240,7 +240,7 @@ fn errors_of_servers_are_split_and_reported_at_their_fields() {
     );
     let text = PLAIN.replace("  datacenters", &format!("{both}\n  datacenters"));
     assert_eq!(
-        messages_of(&text, &Ground::default()),
+        messages_of(&text, &CheckOptions::default()),
         [
             "error: a.nomad.hcl:3:12: Canary count can not be less than zero: -1 < 0",
             "error: a.nomad.hcl:4:13: Stagger must be greater than zero: 0s",
@@ -249,7 +249,7 @@ fn errors_of_servers_are_split_and_reported_at_their_fields() {
         ]
     );
     let service = "service {\n  name = \"a\"\n  provider = \"nomad\"\n}\nservice {\n  name = \"b.c\"\n  provider = \"nomad\"\n}";
-    let messages = messages_of(&with(service), &Ground::default());
+    let messages = messages_of(&with(service), &CheckOptions::default());
     let wanted = "error: a.nomad.hcl:9:1: Task group service validation failed: Service[1] b.c validation failed: Service name must be";
     assert!(
         messages.iter().any(|line| line.starts_with(wanted)),
@@ -264,7 +264,7 @@ fn in_task(part: &str) -> String {
 
 /// Returns only the errors, without the file's name.
 fn errors(text: &str) -> Vec<String> {
-    let messages = messages_of(text, &Ground::default());
+    let messages = messages_of(text, &CheckOptions::default());
     let errors = messages
         .into_iter()
         .filter(|line| line.starts_with("error"));
@@ -335,7 +335,7 @@ fn blocks_that_simulated_agents_ignore_are_checked() {
 fn valid_blocks_that_simulated_agents_ignore_have_no_errors() {
     let dropped = messages_of(
         &with("volume \"a\" {\n type = \"nfs\"\n}"),
-        &Ground::default(),
+        &CheckOptions::default(),
     );
     let wanted = "warning: a.nomad.hcl:6:9: Nomad silently ignores a volume of type \"nfs\"";
     assert!(
@@ -371,7 +371,7 @@ fn valid_blocks_that_simulated_agents_ignore_have_no_errors() {
 fn variables_are_declared_once_and_with_exact_types() {
     let declared = |what: &str| {
         let text = format!("variable \"x\" {{\n  {what}\n  default = null\n}}\n{PLAIN}");
-        messages_of(&text, &Ground::default())
+        messages_of(&text, &CheckOptions::default())
     };
     for good in [
         "string",
@@ -408,7 +408,7 @@ fn variables_are_declared_once_and_with_exact_types() {
         "variable \"x\" {{\n  default = 1\n}}\nvariable \"x\" {{\n  default = 2\n}}\n{PLAIN}"
     );
     assert_eq!(
-        super::check("a", &twice, &Ground::default()).findings[0].to_string(),
+        super::check("a", &twice, &CheckOptions::default()).findings[0].to_string(),
         "error: a:4:1: variable `x` is declared twice"
     );
 }
@@ -416,9 +416,9 @@ fn variables_are_declared_once_and_with_exact_types() {
 #[test]
 fn a_value_for_an_undeclared_variable_is_reported_with_a_suggestion() {
     let text = format!("variable \"count\" {{\n  default = 1\n}}\n\n{PLAIN}");
-    let given = |name: &str| Ground {
+    let given = |name: &str| CheckOptions {
         variables: BTreeMap::from([(name.to_owned(), "2".to_owned())]),
-        ..Ground::default()
+        ..CheckOptions::default()
     };
     assert_eq!(
         messages_of(&text, &given("cuont")),
@@ -428,28 +428,28 @@ fn a_value_for_an_undeclared_variable_is_reported_with_a_suggestion() {
     );
     let json = serde_json::to_value(checked(&text, &given("cuont"))).unwrap();
     assert_eq!(json["findings"][0].get("line"), None, "{json}");
-    let json = serde_json::to_value(checked("job {", &Ground::default())).unwrap();
+    let json = serde_json::to_value(checked("job {", &CheckOptions::default())).unwrap();
     assert_eq!(json["findings"][0]["line"], 1, "{json}");
 }
 
 #[test]
 fn only_similar_names_are_suggested() {
-    let messages = messages_of(&with("bogus {\n}"), &Ground::default());
+    let messages = messages_of(&with("bogus {\n}"), &CheckOptions::default());
     assert_eq!(
         messages,
         ["error: a.nomad.hcl:5:1: unknown `bogus` in `group`"]
     );
     let text = PLAIN.replace("config {", "bogus {\n      }\n      config {");
-    let messages = super::check("a", &text, &Ground::default()).findings;
+    let messages = super::check("a", &text, &CheckOptions::default()).findings;
     let messages: Vec<&str> = messages.iter().map(|one| one.message.as_str()).collect();
     assert_eq!(messages, ["unknown `bogus` in `task`"]);
 }
 
 #[test]
 fn versions_that_are_too_old_are_rejected() {
-    let ground = Ground {
+    let ground = CheckOptions {
         version: Some(Version::new(1, 0, 0)),
-        ..Ground::default()
+        ..CheckOptions::default()
     };
     let checked = check("job", PLAIN, &ground);
     assert!(checked.is_refused());
@@ -462,7 +462,7 @@ fn versions_that_are_too_old_are_rejected() {
 fn a_byte_order_mark_is_ignored() {
     let text = include_str!("../../../../jobs/whoami.nomad.hcl");
     let marked = format!("\u{feff}{text}");
-    let checked = check("job", &marked, &Ground::default());
+    let checked = check("job", &marked, &CheckOptions::default());
     assert_eq!(
         checked.job.as_deref(),
         Some("whoami"),
@@ -474,7 +474,7 @@ fn a_byte_order_mark_is_ignored() {
 #[test]
 fn unknown_blocks_and_drivers_are_reported_once() {
     let text = "job \"x\" {\n  group \"g\" {\n    task \"t\" {\n      driver = \"bogus\"\n      confg {}\n    }\n  }\n}\n";
-    let checked = check("job", text, &Ground::default());
+    let checked = check("job", text, &CheckOptions::default());
     let messages: Vec<String> = checked.findings.iter().map(ToString::to_string).collect();
     let count_with = |word: &str| messages.iter().filter(|one| one.contains(word)).count();
     assert_eq!(count_with("`confg`"), 1, "{messages:?}");
@@ -503,14 +503,14 @@ fn valid_jobs_are_accepted() {
             "volume \"v\" {\n type = \"csi\"\n source = \"v\"\n attachment_mode = \"file-system\"\n access_mode = \"single-node-writer\"\n }",
         ),
     ] {
-        let checked = checked(&text, &Ground::default());
+        let checked = checked(&text, &CheckOptions::default());
         assert!(!checked.is_refused(), "{text}\n{:#?}", checked.findings);
     }
 }
 
 #[test]
 fn invalid_jobs_are_rejected() {
-    let ground = Ground::default();
+    let ground = CheckOptions::default();
     for (text, words) in [
         (
             with(
@@ -541,9 +541,9 @@ fn invalid_jobs_are_rejected() {
 fn rules_only_apply_to_the_versions_that_have_them() {
     let text = PLAIN.replace("      config", "      kill_timeout = \"15m\"\n      config");
     for (version, refused) in [((1, 1, 2), false), ((1, 8, 3), true)] {
-        let ground = Ground {
+        let ground = CheckOptions {
             version: Some(Version::new(version.0, version.1, version.2)),
-            ..Ground::default()
+            ..CheckOptions::default()
         };
         assert_eq!(checked(&text, &ground).is_refused(), refused, "{version:?}");
     }
@@ -559,7 +559,7 @@ fn new_blocks_determine_the_first_version() {
         (secret, Version::new(1, 11, 0)),
     ] {
         let text = PLAIN.replace("  datacenters", &format!("{part}\n  datacenters"));
-        let checked = checked(&text, &Ground::default());
+        let checked = checked(&text, &CheckOptions::default());
         assert!(!checked.is_refused(), "{:#?}", checked.findings);
         assert_eq!(checked.from, first);
     }
@@ -569,7 +569,7 @@ fn new_blocks_determine_the_first_version() {
 #[test]
 fn latin_1_is_accepted_and_reported_with_its_line() {
     let text = PLAIN.replace("  group", "  # caf\u{fffd}\n  group");
-    let messages = messages_of(&text, &Ground::default());
+    let messages = messages_of(&text, &CheckOptions::default());
     assert_eq!(messages.len(), 1, "{messages:?}");
     let wanted = "warning: a.nomad.hcl:4:8: this is not UTF-8 (perhaps Latin-1)";
     assert!(messages[0].starts_with(wanted), "{messages:?}");
@@ -588,7 +588,7 @@ fn a_job_that_is_too_large_gets_one_error_before_it_is_built() {
         "count = length(setproduct(range(1000), range(1000), range(1000)))".to_owned(),
         "count = try(length(setproduct(range(1000), range(1000), range(1000))), 1)".to_owned(),
     ] {
-        let messages = messages_of(&with(&part), &Ground::default());
+        let messages = messages_of(&with(&part), &CheckOptions::default());
         let errors: Vec<_> = messages
             .iter()
             .filter(|one| one.starts_with("error"))
@@ -610,7 +610,7 @@ fn a_key_with_a_dot_needs_quotes_or_parentheses() {
             .replace("raw_exec", "docker")
             .replace("command", &labels);
         let text = format!("{job}locals {{\n a = \"x\"\n l = [\"x\"]\n}}\n");
-        messages_of(&text, &Ground::default())
+        messages_of(&text, &CheckOptions::default())
     };
     assert_eq!(
         messages("port.80"),
@@ -639,7 +639,7 @@ fn a_label_that_no_port_has_is_a_warning() {
             format!("network {{\nmode = \"{mode}\"\nport \"http\" {{}}\nport \"a-b\" {{}}\n}}");
         let text = with(&network).replace("raw_exec", "docker");
         let text = text.replace("command =", &format!("{config}\nimage ="));
-        let mut messages = messages_of(&text, &Ground::default());
+        let mut messages = messages_of(&text, &CheckOptions::default());
         messages.retain(|one| !one.starts_with("note"));
         messages
     };
@@ -677,10 +677,10 @@ fn a_label_that_no_port_has_is_a_warning() {
     }
 }
 
-fn for_version(version: &str) -> Ground<'static> {
-    Ground {
+fn for_version(version: &str) -> CheckOptions<'static> {
+    CheckOptions {
         version: Some(version.parse().unwrap()),
-        ..Ground::default()
+        ..CheckOptions::default()
     }
 }
 
@@ -688,7 +688,7 @@ fn for_version(version: &str) -> Ground<'static> {
 fn inexact_types_of_variables_need_nomad_2_1() {
     for kind in ["object({ n = optional(number, 1) })", "map(any)"] {
         let text = format!("variable \"a\" {{\ntype = {kind}\ndefault = {{}}\n}}\n{PLAIN}");
-        let found = checked(&text, &Ground::default());
+        let found = checked(&text, &CheckOptions::default());
         assert_eq!(
             (found.findings, found.from),
             (vec![], Version::new(2, 1, 0))
@@ -702,7 +702,7 @@ fn inexact_types_of_variables_need_nomad_2_1() {
     }
     // Only attributes of objects can be optional.
     let text = format!("variable \"a\" {{\ntype = optional(number)\ndefault = 1\n}}\n{PLAIN}");
-    assert!(checked(&text, &Ground::default()).is_refused());
+    assert!(checked(&text, &CheckOptions::default()).is_refused());
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::subject::{FoundVersion, Subject};
 use super::{Effect, Hit, Rule, Severity};
-use crate::job_check::{self, About, FileError, Ground, Place};
+use crate::job_check::{self, About, CheckOptions, FileError, Position};
 use crate::terraform::Configuration;
 use crate::terraform::aws::AwsCluster;
 use crate::terraform::source::Site;
@@ -149,10 +149,10 @@ pub(super) fn findings(
 ) -> Vec<job_check::Finding> {
     // Older versions are not supported.
     let version = version.map(|found_version| found_version.version.clone());
-    let ground = Ground {
+    let ground = CheckOptions {
         version: version.filter(|version| *version >= job_check::OLDEST),
         aws: Some(cluster),
-        ..Ground::default()
+        ..CheckOptions::default()
     };
     let mut findings = Vec::new();
     for job in jobs {
@@ -161,7 +161,7 @@ pub(super) fn findings(
             let message = "it is a template, not a complete job file".to_owned();
             findings.push(job_check::Finding {
                 file,
-                place: Some(Place { line: 1, column: 1 }),
+                place: Some(Position { line: 1, column: 1 }),
                 severity: job_check::Severity::Note,
                 message,
                 about: About::Values,

@@ -12,6 +12,10 @@ use crate::nomad::ApiError;
 use crate::nomad::types::AllocStub;
 use crate::poll::Look;
 
+/// The former name of [`AllocAddress`].
+#[doc(hidden)]
+pub use self::AllocAddress as Place;
+
 /// The syntax in scripts.
 pub const WORD: Word<Condition> = Word {
     name: "service",
@@ -107,7 +111,7 @@ async fn check_instance(
 
 /// The address of an allocation, and how its health is determined.
 #[derive(Clone, Copy, Debug)]
-pub struct Place {
+pub struct AllocAddress {
     /// Address and port; `None` if it has no such port.
     pub at: Option<(Ipv4Addr, u16)>,
     /// Whether it belongs to a deployment, which determines its health. An allocation that only replaces a
@@ -119,11 +123,11 @@ pub struct Place {
 ///
 /// # Errors
 /// If no server answers, or the API returns an error.
-pub async fn place(agents: &Directory, alloc: &str, port: &str) -> Result<Place, ApiError> {
+pub async fn place(agents: &Directory, alloc: &str, port: &str) -> Result<AllocAddress, ApiError> {
     let whole = agents
         .ask(|api| async move { api.stale().timeout(ANSWER_WITHIN).allocation(alloc).await })
         .await?;
-    Ok(Place {
+    Ok(AllocAddress {
         at: whole.endpoint(port),
         in_deployment: !whole.deployment_id.is_empty(),
     })

@@ -5,10 +5,10 @@ use std::time::Duration;
 use futures::stream::{self, StreamExt as _};
 use serde_json::Value;
 
+use crate::adapt;
 use crate::directory::Directory;
 use crate::nomad::ApiError;
 use crate::poll::{self, Look, PollError};
-use crate::stand_in;
 use crate::step::Scene;
 use crate::workload::WRITER_JOB_PREFIX;
 
@@ -126,7 +126,7 @@ async fn remove_job(agents: &Directory, job: &str) -> Result<Option<String>, Str
     if purged.is_ok() {
         let registered_job = &registered_job;
         let removal =
-            agents.ask(|api| async move { stand_in::remove_variables(&api, registered_job).await });
+            agents.ask(|api| async move { adapt::remove_variables(&api, registered_job).await });
         if let Err(error) = removal.await {
             return Ok(Some(format!(
                 "variables of `{job}` were not removed: {error}"

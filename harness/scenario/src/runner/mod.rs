@@ -31,7 +31,7 @@ use crate::report::{AgentReport, Report, StepReport, Verdict};
 use crate::scenario::Scenario;
 use crate::spent;
 use crate::step::journal::Journal;
-use crate::step::{Ledger, Place, Scene, Step, StepError, heal_all};
+use crate::step::{Ledger, Scene, Step, StepError, StepPosition, heal_all};
 use crate::target::Target;
 use crate::timeline::{Kind, Listener, Recorder, millis};
 
@@ -391,7 +391,7 @@ async fn run_steps<'t>(
             continue;
         }
         let (started, started_ms) = (Instant::now(), millis(scene.recorder.elapsed()));
-        let outcome = step.play(scene, Place::new(number, total)).await;
+        let outcome = step.play(scene, StepPosition::new(number, total)).await;
         let (verdict, seen, result) = match outcome {
             Ok(seen) => (Verdict::Passed, seen, None),
             Err(error) => {

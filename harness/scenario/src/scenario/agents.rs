@@ -6,7 +6,7 @@ use hcl_edit::Span as _;
 use hcl_edit::expr::{Expression, FuncCall};
 use serde_json::Value as Json;
 
-use super::reader::{Place, Reader};
+use super::reader::{Reader, Span};
 use super::value::kind_of;
 use crate::grammar::{Arg, Args, Type, Value, Word, suggest};
 use crate::pick::{BY_NAME, PICKS, Pick};
@@ -35,7 +35,7 @@ impl Reader<'_> {
         read
     }
 
-    fn find_pick(&mut self, word: &str, place: Place) -> Option<&'static Word<Pick>> {
+    fn find_pick(&mut self, word: &str, place: Span) -> Option<&'static Word<Pick>> {
         let found = PICKS.iter().find(|known| known.name == word);
         if found.is_none() {
             let hint = suggest(word, PICKS.iter().map(|known| known.name));
@@ -44,7 +44,7 @@ impl Reader<'_> {
         found
     }
 
-    fn parse_pick_word(&mut self, word: &str, place: Place) -> Option<Value> {
+    fn parse_pick_word(&mut self, word: &str, place: Span) -> Option<Value> {
         let known = self.find_pick(word, place.clone())?;
         if let Some(arg) = known.args.first() {
             let example = match arg.of {
@@ -130,7 +130,7 @@ impl Reader<'_> {
 
     /// Parses a text. In quotes, it is the name of an agent; in a variable, it can also be a word like
     /// `leader`.
-    fn parse_agent_text(&mut self, text: &str, quoted: bool, place: Place) -> Option<Value> {
+    fn parse_agent_text(&mut self, text: &str, quoted: bool, place: Span) -> Option<Value> {
         if PICKS.iter().any(|known| known.name == text) {
             if quoted {
                 let message = format!("`{text}` is a word, not a name: write it without quotes");
@@ -142,7 +142,7 @@ impl Reader<'_> {
         self.parse_agent_names(&[Json::from(text)], place)
     }
 
-    fn parse_agent_names(&mut self, names: &[Json], place: Place) -> Option<Value> {
+    fn parse_agent_names(&mut self, names: &[Json], place: Span) -> Option<Value> {
         let mut texts = BTreeMap::new();
         if names.is_empty() {
             self.add_problem(place.clone(), "an empty list chooses no agents");

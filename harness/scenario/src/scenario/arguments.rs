@@ -9,7 +9,7 @@ use hcl_edit::structure::{Attribute, Block};
 use serde_json::Value as Json;
 
 use super::duration;
-use super::reader::{Place, Reader};
+use super::reader::{Reader, Span};
 use super::value::kind_of;
 use crate::grammar::{Arg, Args, Need, Type, Value, suggest};
 use crate::step::check_path;
@@ -111,7 +111,7 @@ impl Reader<'_> {
         &mut self,
         arg: &Arg,
         value: &Json,
-        place: Place,
+        place: Span,
         context: &BlockContext,
     ) -> Result<Value, String> {
         let other = || {
@@ -230,7 +230,7 @@ impl Reader<'_> {
         Err(format!("job `{job}` has no {what} `{word}`{hint}"))
     }
 
-    fn add_measure(&mut self, name: &str, _: Place) -> Result<(), String> {
+    fn add_measure(&mut self, name: &str, _: Span) -> Result<(), String> {
         if !name.ends_with("_ms") {
             return Err(format!(
                 "`{name}` is a time in milliseconds, so its name must end in `_ms` (did you mean `{name}_ms`?)"

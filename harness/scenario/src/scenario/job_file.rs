@@ -14,7 +14,7 @@ use serde_json::{Map, Value as Json};
 
 use super::library;
 use super::problem::Problem;
-use super::reader::{Place, Reader};
+use super::reader::{Reader, Span};
 use super::value::{kind_of, root_and_name};
 use crate::grammar::{JobText, suggest};
 use crate::step::Step;
@@ -76,7 +76,7 @@ impl Reader<'_> {
         None
     }
 
-    fn read_job_file(&mut self, path: &str, place: Place) -> Option<(String, String, String)> {
+    fn read_job_file(&mut self, path: &str, place: Span) -> Option<(String, String, String)> {
         let Some(folder) = self.folder else {
             self.add_problem(place, "a built-in scenario can only use built-in jobs");
             return None;
@@ -141,7 +141,7 @@ impl Reader<'_> {
     pub(super) fn set_job_variables(
         &mut self,
         job: JobFile,
-        given: Option<(Map<String, Json>, Place)>,
+        given: Option<(Map<String, Json>, Span)>,
     ) -> Option<JobText> {
         let (given, place) = given.unwrap_or_default();
         let names: Vec<_> = job

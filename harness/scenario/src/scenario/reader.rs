@@ -16,7 +16,7 @@ use super::problem::Problem;
 use crate::fault::Fault;
 
 /// A position in the text.
-pub(super) type Place = Option<Range<usize>>;
+pub(super) type Span = Option<Range<usize>>;
 
 /// A script that is being parsed.
 pub(super) struct Reader<'a> {
@@ -59,7 +59,7 @@ pub(super) struct Reader<'a> {
 
 /// A running workload.
 pub(super) struct Started {
-    pub(super) place: Place,
+    pub(super) place: Span,
     pub(super) takes: Vec<String>,
 }
 
@@ -90,13 +90,13 @@ impl<'a> Reader<'a> {
     }
 
     /// Adds a problem.
-    pub(super) fn add_problem(&mut self, place: Place, message: impl Into<String>) {
+    pub(super) fn add_problem(&mut self, place: Span, message: impl Into<String>) {
         let problem = Problem::at(self.file, self.text, place, message);
         self.problems.push(problem);
     }
 
     /// Returns the single label that a block must have.
-    pub(super) fn parse_label(&mut self, block: &Block, what: &str) -> Option<(String, Place)> {
+    pub(super) fn parse_label(&mut self, block: &Block, what: &str) -> Option<(String, Span)> {
         let name = block.ident.as_str();
         match block.labels.as_slice() {
             [label] => Some((label.as_str().to_owned(), label.span())),

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::duration;
-use super::reader::{Place, Reader};
+use super::reader::{Reader, Span};
 use super::value::kind_of;
 use crate::grammar::suggest;
 
@@ -110,7 +110,7 @@ impl Reader<'_> {
         fallback
     }
 
-    fn check_type(&mut self, name: &str, of: &str, value: &Json, place: Place) -> bool {
+    fn check_type(&mut self, name: &str, of: &str, value: &Json, place: Span) -> bool {
         let why = match (of, value) {
             ("string", Json::String(_)) | ("number", Json::Number(_)) | ("bool", Json::Bool(_)) => {
                 return true;

@@ -1,6 +1,6 @@
 //! Runs steps for one agent after the other, e.g. for a rolling upgrade.
 
-use super::{Choice, Form, Label, Place, Scene, Step, StepError};
+use super::{Choice, Form, Label, Scene, Step, StepError, StepPosition};
 use crate::grammar::{Arg, Type};
 use crate::pick::Pick;
 
@@ -35,7 +35,7 @@ pub(super) async fn run(
     scene: &Scene<'_>,
     agents: &Pick,
     steps: &[Step],
-    place: &Place,
+    place: &StepPosition,
 ) -> Result<String, StepError> {
     let picked = scene.pick(agents).await?;
     for (turn, agent) in picked.iter().enumerate() {

@@ -66,7 +66,7 @@ pub use heal::heal_all;
 pub use json_path::check_path;
 pub use ledger::{Injection, Ledger};
 pub use options::StepOptions;
-pub use play::Place;
+pub use play::StepPosition;
 pub use region::measure_in;
 pub use scene::{Cut, Left, Scene};
 
@@ -482,6 +482,10 @@ steps! {
         None => write!(f, "{inner}, as fast as they finish"),
     };
 }
+
+/// The former name of [`StepPosition`].
+#[doc(hidden)]
+pub use self::StepPosition as Place;
 
 /// Writes a description of the steps inside a step.
 fn write_steps(f: &mut fmt::Formatter<'_>, head: &str, steps: &[Step]) -> fmt::Result {

@@ -2,7 +2,7 @@
 
 use futures::future::join_all;
 
-use super::{Choice, Form, Label, Place, Scene, Step, StepError};
+use super::{Choice, Form, Label, Scene, Step, StepError, StepPosition};
 
 pub(super) const FORM: Form = Form {
     name: "parallel",
@@ -27,7 +27,7 @@ pub(super) const FORM: Form = Form {
 pub(super) async fn run(
     scene: &Scene<'_>,
     steps: &[Step],
-    place: &Place,
+    place: &StepPosition,
 ) -> Result<String, StepError> {
     let playing = steps
         .iter()

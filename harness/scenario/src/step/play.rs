@@ -9,12 +9,12 @@ use crate::timeline::Kind;
 
 /// The position of a step in a scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Place {
+pub struct StepPosition {
     path: String,
     total: Option<usize>,
 }
 
-impl Place {
+impl StepPosition {
     /// Returns the position of a scenario's step. `number` starts at 1.
     #[must_use]
     pub fn new(number: usize, total: usize) -> Self {
@@ -33,7 +33,7 @@ impl Place {
     }
 }
 
-impl std::fmt::Display for Place {
+impl std::fmt::Display for StepPosition {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self.total {
             Some(total) => write!(f, "step {} of {total}", self.path),
@@ -50,7 +50,7 @@ impl Step {
     pub fn play<'a>(
         &'a self,
         scene: &'a Scene<'_>,
-        place: Place,
+        place: StepPosition,
     ) -> BoxFuture<'a, Result<String, StepError>> {
         async move {
             let recorder = &scene.recorder;

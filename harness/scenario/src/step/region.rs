@@ -1,7 +1,7 @@
 //! Runs steps in one of the cluster's regions: they only choose and ask agents of that region. All other
 //! steps run in the first region.
 
-use super::{Choice, Form, Label, Place, Scene, Step, StepError};
+use super::{Choice, Form, Label, Scene, Step, StepError, StepPosition};
 
 pub(super) const FORM: Form = Form {
     name: "region",
@@ -39,7 +39,7 @@ pub(super) async fn run(
     scene: &Scene<'_>,
     region: &str,
     steps: &[Step],
-    place: &Place,
+    place: &StepPosition,
 ) -> Result<String, StepError> {
     let there = scene.in_region(region);
     for (number, step) in steps.iter().enumerate() {

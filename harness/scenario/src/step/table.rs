@@ -43,7 +43,7 @@ macro_rules! steps {
 
         impl Step {
             /// Runs the step. Returns what was observed at the end.
-            async fn run(&self, $scene: &Scene<'_>, $place: &Place) -> Result<String, StepError> {
+            async fn run(&self, $scene: &Scene<'_>, $place: &StepPosition) -> Result<String, StepError> {
                 match self {
                     $(Self::$name $({ $($field,)+ })? $(($whole))? => $does,)+
                 }

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
-use nomad_harness::boot::Terms;
+use nomad_harness::boot::BootOptions;
 use nomad_harness::failure::Failure;
 use nomad_harness::lint::{self, Severity};
 use nomad_harness::scenario::duration_or_seconds;
@@ -65,7 +65,7 @@ pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
         }
         source.values.prepare_user_data(&source.dir, &mut cluster)?;
         let docker = context.docker().await?;
-        let terms = Terms {
+        let terms = BootOptions {
             limit: args.timeout,
             again: !args.once,
             ..user_data::prepare(args.boot_image.as_deref(), docker.as_ref(), context).await?

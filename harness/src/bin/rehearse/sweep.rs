@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::process::ExitCode;
 
-use nomad_harness::docker::{DockerEngine, Trouble, labels};
+use nomad_harness::docker::{DockerEngine, DockerErrorKind, labels};
 use nomad_harness::failure::Failure;
 use nomad_harness::target::docker::{StateRoot, Sweep, SweepError, sweep};
 
@@ -90,7 +90,7 @@ async fn sweep_images(docker: &dyn DockerEngine, root: &StateRoot) -> Result<Vec
             match docker.remove_image(&tag).await {
                 Ok(()) => removed.push(tag),
                 // A container uses it.
-                Err(error) if error.trouble == Trouble::Conflict => {}
+                Err(error) if error.trouble == DockerErrorKind::Conflict => {}
                 Err(error) => return Err(error.into()),
             }
         }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use nomad_harness::boot::from_terraform::{self, BootResults, BootSummary};
 use nomad_harness::boot::machines::boot_machines;
-use nomad_harness::boot::{self, Booted, Terms};
+use nomad_harness::boot::{self, BootOptions, Booted};
 use nomad_harness::docker::{DockerEngine, labels, remove_labelled};
 use nomad_harness::engine;
 use nomad_harness::failure::Failure;
@@ -29,11 +29,11 @@ pub async fn prepare(
     image: Option<&str>,
     docker: &dyn DockerEngine,
     context: &Context,
-) -> Result<Terms, Failure> {
+) -> Result<BootOptions, Failure> {
     let arch = Arch::host()
         .ok_or_else(|| Failure::environment("this machine's architecture is not supported"))?;
     let (environment, view) = (&context.environment, View::new());
-    Ok(Terms {
+    Ok(BootOptions {
         image: engine::workbench(image, arch, environment, docker, view.progress()).await?,
         platform: arch.platform(),
         limit: LIMIT,
@@ -48,7 +48,7 @@ pub async fn run(
     cluster: &AwsCluster,
     dir: &Path,
     docker: &dyn DockerEngine,
-    terms: &Terms,
+    terms: &BootOptions,
     format: Format,
 ) -> Result<ExitCode, Failure> {
     let show = |booted: &Booted| {
@@ -89,7 +89,7 @@ pub async fn read_agent_files(
     context: &Context,
 ) -> Result<BootSummary, Failure> {
     let terms = match prepare(results.image.as_deref(), docker, context).await {
-        Ok(terms) => Terms {
+        Ok(terms) => BootOptions {
             started_is_enough: true,
             ..terms
         },
@@ -103,7 +103,7 @@ pub async fn read_agent_files(
 /// Runs a future that creates containers. After an interrupt, removes them and returns an error.
 async fn unless_interrupted<T>(
     docker: &dyn DockerEngine,
-    terms: &Terms,
+    terms: &BootOptions,
     work: impl Future<Output = T>,
 ) -> Result<T, Failure> {
     tokio::select! {

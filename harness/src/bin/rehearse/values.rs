@@ -90,7 +90,7 @@ impl ValueArgs {
     /// be executed. `dir` is the folder from which the cluster was read.
     pub fn prepare_user_data(&self, dir: &Path, cluster: &mut AwsCluster) -> Result<(), Failure> {
         if let Some(inputs) = self.inputs_for_placeholders(dir)? {
-            cluster.stand_in(dir, &inputs);
+            cluster.fill_in_placeholders(dir, &inputs);
         }
         self.add_downloads(cluster)
     }

@@ -362,10 +362,10 @@ impl Drop for Client {
 }
 
 #[cfg(test)]
-mod asked;
-#[cfg(test)]
 mod hooks;
 #[cfg(test)]
-pub(crate) mod tests;
+mod job_tests;
 #[cfg(test)]
-mod whole;
+mod request_tests;
+#[cfg(test)]
+pub(crate) mod tests;

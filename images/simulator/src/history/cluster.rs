@@ -24,7 +24,7 @@ const KEY: &str = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
 const SERVERS: usize = 3;
 
 /// The servers that were leader in each term.
-type Terms = Arc<Mutex<BTreeMap<u64, Vec<usize>>>>;
+type LeadersByTerm = Arc<Mutex<BTreeMap<u64, Vec<usize>>>>;
 
 /// The servers of a history.
 pub(super) struct TestCluster {
@@ -34,7 +34,7 @@ pub(super) struct TestCluster {
     network: [u8; 3],
     plant: Option<Plant>,
     servers: Vec<Option<Running>>,
-    terms: Terms,
+    terms: LeadersByTerm,
 }
 
 /// A server that runs on its own thread.
@@ -59,7 +59,7 @@ impl TestCluster {
             network: [127, byte(place), byte(place / 250)],
             plant,
             servers: (0..SERVERS).map(|_| None).collect(),
-            terms: Terms::default(),
+            terms: LeadersByTerm::default(),
         };
         for server in 0..SERVERS {
             cluster.start_again(server).await;

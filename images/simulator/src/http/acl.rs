@@ -12,7 +12,7 @@ use uuid::Uuid;
 
 use super::call::{self, Call};
 use super::context::Context;
-use super::listing::{Listing, Place};
+use super::listing::{Listing, PageToken};
 use super::reply::{self, ApiError, Reply};
 use super::submitted_job::is_empty;
 use super::{roles, shape, write};
@@ -94,7 +94,9 @@ async fn tokens(call: Call) -> Reply {
     let tokens = state.acl_tokens.values();
     let listed = tokens.filter(|token| token.accessor_id.starts_with(&call.prefix));
     let listing = Listing {
-        place: |token: &Arc<AclToken>| Place::by_age(&call, token.create_index, &token.accessor_id),
+        place: |token: &Arc<AclToken>| {
+            PageToken::by_age(&call, token.create_index, &token.accessor_id)
+        },
         fields: |token: &Arc<AclToken>| shape::token_stub(&state, token),
         stub: |token: &Arc<AclToken>| shape::token_stub(&state, token),
     };
@@ -331,7 +333,7 @@ async fn policies(call: Call) -> Reply {
         })
     };
     let listing = Listing {
-        place: |policy: &Arc<AclPolicy>| Place::Named(policy.name.clone()),
+        place: |policy: &Arc<AclPolicy>| PageToken::Named(policy.name.clone()),
         fields: |policy: &Arc<AclPolicy>| json!(policy),
         stub,
     };

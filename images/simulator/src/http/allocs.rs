@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::call::Call;
 use super::context::Context;
-use super::listing::{Listing, Place};
+use super::listing::{Listing, PageToken};
 use super::nodes::check_prefix;
 use super::reply::{ApiError, Reply};
 use super::{job_writes, shape, write};
@@ -36,7 +36,7 @@ async fn list(call: Call) -> Reply {
         .filter(|alloc| call.lists(&alloc.namespace, "read-job"))
         .filter(|alloc| alloc.id.starts_with(&call.prefix));
     let listing = Listing {
-        place: |alloc: &Arc<Allocation>| Place::by_age(&call, alloc.create_index, &alloc.id),
+        place: |alloc: &Arc<Allocation>| PageToken::by_age(&call, alloc.create_index, &alloc.id),
         fields: |alloc: &Arc<Allocation>| shape::alloc_fields(alloc),
         stub: |alloc: &Arc<Allocation>| shape::alloc_stub(alloc, resources, task_states),
     };

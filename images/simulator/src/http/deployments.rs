@@ -11,7 +11,7 @@ use serde_json::json;
 
 use super::call::{self, Call};
 use super::context::Context;
-use super::listing::{Listing, Place};
+use super::listing::{Listing, PageToken};
 use super::nodes::check_prefix;
 use super::reply::{ApiError, Reply};
 use super::{shape, write};
@@ -40,7 +40,7 @@ async fn list(call: Call) -> Reply {
         .values()
         .filter(|d| call.lists(&d.namespace, "read-job") && d.id.starts_with(&call.prefix));
     let listing = Listing {
-        place: |d: &Arc<Deployment>| Place::by_age(&call, d.create_index, &d.id),
+        place: |d: &Arc<Deployment>| PageToken::by_age(&call, d.create_index, &d.id),
         fields: |d: &Arc<Deployment>| shape::deployment(d),
         stub: |d: &Arc<Deployment>| shape::deployment(d),
     };

@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::call::Call;
 use super::context::Context;
-use super::listing::{Listing, Place, filtered};
+use super::listing::{Listing, PageToken, filtered};
 use super::nodes::check_prefix;
 use super::reply::{ApiError, Reply};
 use super::shape;
@@ -43,7 +43,7 @@ async fn list(call: Call) -> Reply {
     check_prefix(&call.prefix)?;
     let (state, index) = call.block(|state| state.index_of(Table::Evals)).await;
     let listing = Listing {
-        place: |eval: &Arc<Evaluation>| Place::by_age(&call, eval.create_index, &eval.id),
+        place: |eval: &Arc<Evaluation>| PageToken::by_age(&call, eval.create_index, &eval.id),
         fields: |eval: &Arc<Evaluation>| shape::eval_fields(eval),
         stub: |eval: &Arc<Evaluation>| shape::eval(eval),
     };

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use super::call::{self, Call};
 use super::context::Context;
-use super::listing::{Listing, Place};
+use super::listing::{Listing, PageToken};
 use super::reply::{ApiError, Reply};
 use super::{job_writes, shape, submitted_job, warnings, write};
 use crate::job_diff::JobDiff;
@@ -158,7 +158,7 @@ async fn list(call: Call) -> Reply {
         .filter(|job| call.lists(&job.namespace, "list-jobs"))
         .filter(|job| job.id.starts_with(&call.prefix));
     let listing = Listing {
-        place: |job: &Arc<Job>| Place::Named(format!("{}.{}", job.namespace, job.id)),
+        place: |job: &Arc<Job>| PageToken::Named(format!("{}.{}", job.namespace, job.id)),
         fields: |job: &Arc<Job>| shape::job(job),
         stub: |job: &Arc<Job>| shape::job_stub(&state, job, meta),
     };

@@ -14,14 +14,14 @@ use super::reply::{ApiError, Reply};
 
 /// The position of an object in its list. Its text is the token of the page.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Place {
+pub enum PageToken {
     /// By name or ID, after the namespace if there is one.
     Named(String),
     /// By age: index of creation, then ID.
     Made(u64, String),
 }
 
-impl Place {
+impl PageToken {
     /// Returns a position by ID if the request has a prefix; otherwise by age.
     pub fn by_age(call: &Call, create_index: u64, id: &str) -> Self {
         if call.prefix.is_empty() {
@@ -43,7 +43,7 @@ impl Place {
     }
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for PageToken {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Named(name) => f.write_str(name),
@@ -66,7 +66,7 @@ impl<P, F, S> Listing<P, F, S> {
     /// Returns the reply: one page of the objects that match the filter.
     pub fn reply<T>(self, call: &Call, index: u64, objects: Vec<T>) -> Reply
     where
-        P: Fn(&T) -> Place,
+        P: Fn(&T) -> PageToken,
         F: Fn(&T) -> Value,
         S: Fn(&T) -> Value,
     {
@@ -84,7 +84,7 @@ impl<P, F, S> Listing<P, F, S> {
 
     fn page<T>(&self, call: &Call, objects: Vec<T>) -> Result<Page<T>, ApiError>
     where
-        P: Fn(&T) -> Place,
+        P: Fn(&T) -> PageToken,
         F: Fn(&T) -> Value,
     {
         let wanted = filtered(call, objects, &self.fields)?.into_iter();
@@ -140,7 +140,7 @@ pub fn filtered<T>(
 
 struct Page<T> {
     objects: Vec<T>,
-    next: Option<Place>,
+    next: Option<PageToken>,
 }
 
 /// Returns the request's filter, if it has one.

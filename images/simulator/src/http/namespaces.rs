@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::call::{self, Call};
 use super::context::Context;
-use super::listing::{Listing, Place};
+use super::listing::{Listing, PageToken};
 use super::reply::{ApiError, Reply};
 use super::submitted_job::is_empty;
 use super::write;
@@ -54,7 +54,7 @@ async fn list(call: Call) -> Reply {
     let seen =
         |one: &Arc<Namespace>| one.name.starts_with(&call.prefix) && call.acl.sees(&one.name);
     let listing = Listing {
-        place: |one: &Arc<Namespace>| Place::Named(one.name.clone()),
+        place: |one: &Arc<Namespace>| PageToken::Named(one.name.clone()),
         fields: |one: &Arc<Namespace>| shape(one),
         stub: |one: &Arc<Namespace>| shape(one),
     };

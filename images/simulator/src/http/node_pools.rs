@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::call::Call;
 use super::context::Context;
-use super::listing::{Listing, Place};
+use super::listing::{Listing, PageToken};
 use super::reply::Reply;
 use super::shape;
 use super::unsupported_objects::not_simulated;
@@ -55,7 +55,7 @@ async fn list(call: Call) -> Reply {
     let (state, index) = call.block(|state| state.index_of(Table::Nodes)).await;
     let names = names(&state).into_iter();
     let listing = Listing {
-        place: |name: &&str| Place::Named((*name).to_owned()),
+        place: |name: &&str| PageToken::Named((*name).to_owned()),
         fields: |name: &&str| pool(name),
         stub: |name: &&str| pool(name),
     };
@@ -79,7 +79,7 @@ async fn nodes(call: Call, Path(name): Path<String>) -> Reply {
     let nodes = state.nodes.values();
     let found = nodes.filter(|node| name == "all" || node.node_pool == name);
     let listing = Listing {
-        place: |node: &Arc<Node>| Place::Named(node.id.clone()),
+        place: |node: &Arc<Node>| PageToken::Named(node.id.clone()),
         fields: |node: &Arc<Node>| shape::node(node),
         stub: |node: &Arc<Node>| shape::node_stub(node, resources),
     };
@@ -95,7 +95,7 @@ async fn jobs(call: Call, Path(name): Path<String>) -> Reply {
         .filter(|job| call.lists(&job.namespace, "list-jobs"))
         .filter(|job| job.node_pool == name);
     let listing = Listing {
-        place: |job: &Arc<Job>| Place::Named(format!("{}.{}", job.namespace, job.id)),
+        place: |job: &Arc<Job>| PageToken::Named(format!("{}.{}", job.namespace, job.id)),
         fields: |job: &Arc<Job>| shape::job(job),
         stub: |job: &Arc<Job>| shape::job_stub(&state, job, call.flag("meta")),
     };

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::call::{self, Call};
 use super::context::Context;
-use super::listing::{Listing, Place};
+use super::listing::{Listing, PageToken};
 use super::reply::{ApiError, Reply};
 use super::{shape, write};
 use crate::acl::Level;
@@ -48,7 +48,7 @@ async fn list(call: Call) -> Reply {
     let nodes = state.nodes.values();
     let listed = nodes.filter(|node| node.id.starts_with(&call.prefix));
     let listing = Listing {
-        place: |node: &Arc<Node>| Place::Named(node.id.clone()),
+        place: |node: &Arc<Node>| PageToken::Named(node.id.clone()),
         fields: |node: &Arc<Node>| shape::node(node),
         stub,
     };

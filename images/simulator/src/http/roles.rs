@@ -13,7 +13,7 @@ use serde_json::json;
 use super::acl::{enabled, management, new_id};
 use super::call::{self, Call};
 use super::context::Context;
-use super::listing::{Listing, Place};
+use super::listing::{Listing, PageToken};
 use super::reply::{ApiError, Reply};
 use super::write;
 use crate::state::{Command, State, Table, multierror};
@@ -47,7 +47,7 @@ async fn list(call: Call) -> Reply {
     let stored = state.acl_roles.values();
     let seen = stored.filter(|role| role.id.starts_with(&call.prefix) && may_see(&call, &role.id));
     let listing = Listing {
-        place: |role: &Arc<AclRole>| Place::Named(role.id.clone()),
+        place: |role: &Arc<AclRole>| PageToken::Named(role.id.clone()),
         fields: |role: &Arc<AclRole>| json!(role),
         stub: |role: &Arc<AclRole>| json!(role),
     };

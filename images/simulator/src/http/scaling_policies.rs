@@ -13,7 +13,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::call::Call;
 use super::context::Context;
-use super::listing::{Listing, Place};
+use super::listing::{Listing, PageToken};
 use super::reply::{ApiError, Reply};
 use crate::state::{State, Table};
 use crate::types::{Job, Scaling};
@@ -105,7 +105,7 @@ async fn list(call: Call) -> Reply {
             && policy.id.starts_with(&call.prefix)
     };
     let listing = Listing {
-        place: |policy: &Policy| Place::Named(policy.id.clone()),
+        place: |policy: &Policy| PageToken::Named(policy.id.clone()),
         fields: Policy::details,
         stub: Policy::stub,
     };

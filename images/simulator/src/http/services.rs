@@ -11,7 +11,7 @@ use serde_json::json;
 
 use super::call::Call;
 use super::context::Context;
-use super::listing::{Listing, Place};
+use super::listing::{Listing, PageToken};
 use super::reply::{ApiError, Reply};
 use crate::state::{Command, Table};
 use crate::types::ServiceInstance;
@@ -55,7 +55,7 @@ async fn read(call: Call, Path(name): Path<String>) -> Reply {
     let services = state.services.values();
     let found = services.filter(|s| s.service_name == name && s.namespace == call.namespace);
     let listing = Listing {
-        place: |s: &Arc<ServiceInstance>| Place::Named(s.id.clone()),
+        place: |s: &Arc<ServiceInstance>| PageToken::Named(s.id.clone()),
         fields: |s: &Arc<ServiceInstance>| json!(s),
         stub: |s: &Arc<ServiceInstance>| json!(s),
     };

@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 
 use super::call::{self, Call};
 use super::context::Context;
-use super::listing::{Listing, Place};
+use super::listing::{Listing, PageToken};
 use super::reply::{self, ApiError, Reply};
 use super::write;
 use crate::clock;
@@ -64,7 +64,7 @@ async fn list(call: Call) -> Reply {
                 .variable(&variable.namespace, &variable.path, "list")
     });
     let listing = Listing {
-        place: |v: &Arc<Variable>| Place::Named(format!("{}.{}", v.namespace, v.path)),
+        place: |v: &Arc<Variable>| PageToken::Named(format!("{}.{}", v.namespace, v.path)),
         fields: |v: &Arc<Variable>| metadata(v),
         stub: |v: &Arc<Variable>| metadata(v),
     };

@@ -297,6 +297,6 @@ fn closed_text(closed: &[String]) -> String {
 const EC2_ANSWERS_MAX: usize = 8;
 
 fn ec2_text(answers: &[String]) -> String {
-    let line = |one: &String| format!("\n  the local stand-in for EC2 answered {one}");
+    let line = |one: &String| format!("\n  the simulated EC2 answered {one}");
     answers.iter().take(EC2_ANSWERS_MAX).map(line).collect()
 }

@@ -13,7 +13,8 @@ use crate::agent_config;
 use crate::backend::folder::{AgentRecord, Phase, Record, ToolImage};
 use crate::backend::{plan, proxy};
 use crate::docker::{
-    EngineFacts, NetworkPlan, SubnetTaken, Surroundings, Trouble, free_loopback, free_subnets,
+    DockerErrorKind, EngineFacts, NetworkPlan, SubnetTaken, Surroundings, free_loopback,
+    free_subnets,
 };
 use crate::engine::{License, Next, Program};
 use crate::owner::{Owner, now_secs};
@@ -119,7 +120,9 @@ impl Attempt<'_> {
                     };
                     return Ok((network, planned));
                 }
-                Err(error) if error.trouble == Trouble::SubnetTaken => refusal = Some(error),
+                Err(error) if error.trouble == DockerErrorKind::SubnetTaken => {
+                    refusal = Some(error)
+                }
                 Err(error) => return Err(error.into()),
             }
         }

@@ -61,12 +61,12 @@ pub async fn bring_up(
     interrupt: BoxFuture<'_, ()>,
 ) -> Result<DockerCluster, UpError> {
     spec.validate()?;
-    let fitted;
+    let adapted;
     let mut spec = spec;
     if let Some(processes) = docker.processes() {
         let fits = processes.fit(spec).await;
-        fitted = fits.map_err(|what| EngineError::NeedsContainers { what })?;
-        spec = &fitted;
+        adapted = fits.map_err(|what| EngineError::NeedsContainers { what })?;
+        spec = &adapted;
         progress.tell(Event::Note(process::TASKS.to_owned()));
     }
     let root = StateRoot::new(&environment.state_root);

@@ -10,7 +10,7 @@ use crate::backend::folder::ToolImage;
 use crate::backend::plan;
 use crate::backend::sweep::{self, InTheWay};
 use crate::docker::{EngineFacts, labels};
-use crate::emulation::{self, Place, Rates};
+use crate::emulation::{self, EngineHost, Rates};
 use crate::engine::{self, EngineError, EngineKind, EngineRequest, Next, Program};
 use crate::progress::{Event, Progress};
 use crate::slowness::Slowness;
@@ -195,7 +195,7 @@ impl Attempt<'_> {
     async fn probe(&self, arch: Arch, facts: &EngineFacts) -> Result<Rates, UpError> {
         let mut own = self.common.labels.clone();
         own.insert(labels::ROLE.to_owned(), labels::TOOL.to_owned());
-        let place = Place::find("", facts.local, self.environment.github_actions);
+        let place = EngineHost::find("", facts.local, self.environment.github_actions);
         let working = emulation::probe(self.docker.as_ref(), arch, &own).await;
         working
             .map(|working| working.rates)

@@ -8,7 +8,7 @@ use super::{Attempt, UpError};
 use crate::agent_config::Secrets;
 use crate::backend::folder::{AgentRecord, Phase, Record};
 use crate::backend::{DockerCluster, OpenOrFolder, order, plan, proxy, responder};
-use crate::docker::{DockerError, Trouble};
+use crate::docker::{DockerError, DockerErrorKind};
 use crate::engine::License;
 use crate::nomad::Token;
 use crate::progress::Event;
@@ -196,7 +196,7 @@ impl Attempt<'_> {
                     });
                     return Ok(agent.api_port);
                 }
-                Err(error) if error.trouble == Trouble::PortTaken && tries_left > 0 => {
+                Err(error) if error.trouble == DockerErrorKind::PortTaken && tries_left > 0 => {
                     self.docker.remove_container(&id).await?;
                     agent.api_port = plan::free_ports(1).first().copied().unwrap_or(0);
                 }
@@ -211,7 +211,7 @@ impl Attempt<'_> {
 
     /// If the name of a container is taken, another user has a cluster of this name.
     fn name_taken(&self, error: DockerError) -> UpError {
-        if error.trouble == Trouble::Conflict {
+        if error.trouble == DockerErrorKind::Conflict {
             UpError::NameTaken {
                 name: self.spec.name.clone(),
                 state: error.source.to_string(),

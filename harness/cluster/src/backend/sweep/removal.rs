@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use super::{RETRY_INTERVAL, ROUNDS_MAX, Run, SweepError, collect};
 use crate::backend::folder;
-use crate::docker::{DockerEngine, DockerError, Trouble, labels};
+use crate::docker::{DockerEngine, DockerError, DockerErrorKind, labels};
 use crate::poll;
 
 /// How many times it is tried if only networks are left. They are either held by a container, or not at
@@ -109,7 +109,7 @@ async fn remove_once(docker: &dyn DockerEngine, run: &Run) -> Result<(), DockerE
 fn first_error(outcomes: Vec<Result<(), DockerError>>) -> Result<(), DockerError> {
     // If two processes remove the same object, one gets an error. The next check shows whether the
     // object is gone.
-    let harmless = |error: &DockerError| error.trouble == Trouble::Conflict;
+    let harmless = |error: &DockerError| error.trouble == DockerErrorKind::Conflict;
     let failed = outcomes.into_iter().filter_map(Result::err);
     failed.filter(|error| !harmless(error)).try_for_each(Err)
 }

@@ -2,7 +2,7 @@
 
 use bollard::errors::Error;
 
-use crate::docker::{DockerError, EngineSaid, Trouble};
+use crate::docker::{DockerError, DockerErrorKind, EngineSaid};
 
 /// Adds the action, the object and the kind of problem to an error.
 pub(in crate::docker) fn wrap(action: &'static str, object: &str, error: Error) -> DockerError {
@@ -30,65 +30,65 @@ fn innermost(error: &Error) -> String {
     cause.to_string()
 }
 
-fn classify(error: &Error, message: &str) -> Trouble {
+fn classify(error: &Error, message: &str) -> DockerErrorKind {
     let message = message.to_lowercase();
     let has = |words: &[&str]| words.iter().any(|word| message.contains(word));
     // The text is checked first: engines send all of these with status 500, some versions with 400 or
     // 409.
     if has(&["no space left on device"]) {
-        return Trouble::DiskFull;
+        return DockerErrorKind::DiskFull;
     }
     if has(&["pool overlaps", "address space", "conflicts with network"]) {
-        return Trouble::SubnetTaken;
+        return DockerErrorKind::SubnetTaken;
     }
     if has(&[
         "port is already allocated",
         "address already in use",
         "ports are not available",
     ]) {
-        return Trouble::PortTaken;
+        return DockerErrorKind::PortTaken;
     }
     if has(&[
         "found but",
         "does not match the specified platform",
         "no matching manifest",
     ]) {
-        return Trouble::OtherPlatform;
+        return DockerErrorKind::OtherPlatform;
     }
     // Sent with status 403, although it is not about permissions.
     if has(&["has active endpoints"]) {
-        return Trouble::Conflict;
+        return DockerErrorKind::Conflict;
     }
     if has(&["unable to apply caps", "operation not permitted"]) {
-        return Trouble::NotPermitted;
+        return DockerErrorKind::NotPermitted;
     }
     if has(&["container-init binary not found"]) {
-        return Trouble::NoInit;
+        return DockerErrorKind::NoInit;
     }
     if has(&["unable to freeze"]) {
-        return Trouble::NotFrozen;
+        return DockerErrorKind::NotFrozen;
     }
     match error {
         Error::DockerResponseServerError { status_code, .. } => match status_code {
-            404 => Trouble::NotFound,
-            409 => Trouble::Conflict,
-            403 => Trouble::Permission,
-            _ => Trouble::Other,
+            404 => DockerErrorKind::NotFound,
+            409 => DockerErrorKind::Conflict,
+            403 => DockerErrorKind::Permission,
+            _ => DockerErrorKind::Other,
         },
-        Error::SocketNotFoundError(_) => Trouble::Unreachable,
+        Error::SocketNotFoundError(_) => DockerErrorKind::Unreachable,
         other => system_trouble(other),
     }
 }
 
 /// Looks for an error of the operating system in the chain of causes.
-fn system_trouble(error: &Error) -> Trouble {
+fn system_trouble(error: &Error) -> DockerErrorKind {
     let mut cause: Option<&dyn std::error::Error> = Some(error);
     while let Some(current) = cause {
         if let Some(system) = current.downcast_ref::<std::io::Error>() {
             return match system.kind() {
-                std::io::ErrorKind::PermissionDenied => Trouble::Permission,
-                std::io::ErrorKind::StorageFull => Trouble::DiskFull,
-                _ => Trouble::Unreachable,
+                std::io::ErrorKind::PermissionDenied => DockerErrorKind::Permission,
+                std::io::ErrorKind::StorageFull => DockerErrorKind::DiskFull,
+                _ => DockerErrorKind::Unreachable,
             };
         }
         cause = current.source();
@@ -96,15 +96,15 @@ fn system_trouble(error: &Error) -> Trouble {
     match error {
         Error::HyperResponseError { .. }
         | Error::HyperLegacyError { .. }
-        | Error::RequestTimeoutError => Trouble::Unreachable,
-        _ => Trouble::Other,
+        | Error::RequestTimeoutError => DockerErrorKind::Unreachable,
+        _ => DockerErrorKind::Other,
     }
 }
 
 /// Turns "not found" into success, for removals.
 pub(super) fn ignore_not_found(outcome: Result<(), DockerError>) -> Result<(), DockerError> {
     match outcome {
-        Err(error) if error.trouble == Trouble::NotFound => Ok(()),
+        Err(error) if error.trouble == DockerErrorKind::NotFound => Ok(()),
         other => other,
     }
 }
@@ -116,21 +116,33 @@ mod tests {
     #[test]
     fn the_kind_of_error_is_found_in_the_engines_message() {
         for (status_code, message, expected) in [
-            (500, "write /x: no space left on device", Trouble::DiskFull),
-            (500, "Pool overlaps with other one", Trouble::SubnetTaken),
+            (
+                500,
+                "write /x: no space left on device",
+                DockerErrorKind::DiskFull,
+            ),
+            (
+                500,
+                "Pool overlaps with other one",
+                DockerErrorKind::SubnetTaken,
+            ),
             (
                 500,
                 "Cannot pause container 85: OCI runtime pause failed: unable to freeze: unknown",
-                Trouble::NotFrozen,
+                DockerErrorKind::NotFrozen,
             ),
             (
                 500,
                 "container create: container-init binary not found on the host: stat /usr/libexec/podman/catatonit",
-                Trouble::NoInit,
+                DockerErrorKind::NoInit,
             ),
-            (403, "network x has active endpoints", Trouble::Conflict),
-            (404, "No such container: x", Trouble::NotFound),
-            (500, "whatever", Trouble::Other),
+            (
+                403,
+                "network x has active endpoints",
+                DockerErrorKind::Conflict,
+            ),
+            (404, "No such container: x", DockerErrorKind::NotFound),
+            (500, "whatever", DockerErrorKind::Other),
         ] {
             let message = message.to_owned();
             let error = Error::DockerResponseServerError {

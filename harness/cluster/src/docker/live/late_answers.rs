@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use bollard::errors::Error;
 use futures::stream::{self, BoxStream, StreamExt as _};
 
-use crate::docker::{DockerError, EngineSaid, Output, Trouble};
+use crate::docker::{DockerError, DockerErrorKind, EngineSaid, Output};
 use crate::poll;
 
 /// How long an engine may send nothing while a log is read to its current end.
@@ -39,7 +39,7 @@ pub(super) fn with_silence_limit(
     let silent = move |_| DockerError {
         action: "read the log of container",
         object: id.clone(),
-        trouble: Trouble::Unreachable,
+        trouble: DockerErrorKind::Unreachable,
         source: EngineSaid(format!("received nothing for {SILENCE_MAX:?}")),
     };
     let pieces = stream::unfold(Some((log, silent)), |open| async {
@@ -85,7 +85,7 @@ mod tests {
         let read: Vec<_> = with_silence_limit(stuck, "c".to_owned()).collect().await;
         assert_eq!(read.len(), 2);
         let error = read[1].as_ref().unwrap_err();
-        assert_eq!(error.trouble, Trouble::Unreachable);
+        assert_eq!(error.trouble, DockerErrorKind::Unreachable);
         assert!(error.to_string().contains("log of container"), "{error}");
     }
 }

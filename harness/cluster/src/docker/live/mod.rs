@@ -22,9 +22,9 @@ use self::error::ignore_not_found;
 use self::late_answers::{retry_unknown_state, with_silence_limit};
 use super::login::{self, Login};
 use super::{
-    ContainerFacts, ContainerPlan, Death, DockerEngine, DockerError, EngineFacts, EngineSaid,
-    ImageFacts, LabelFilter, Labels, LayerPlan, NetworkFacts, NetworkPlan, Output, Running,
-    Trouble, VolumeFacts,
+    ContainerFacts, ContainerPlan, Death, DockerEngine, DockerError, DockerErrorKind, EngineFacts,
+    EngineSaid, ImageFacts, LabelFilter, Labels, LayerPlan, NetworkFacts, NetworkPlan, Output,
+    Running, VolumeFacts,
 };
 use crate::spec::Subnet;
 
@@ -182,7 +182,7 @@ impl DockerEngine for Docker {
                 }))
             }
             Err(error) => match wrap("inspect image", reference, error) {
-                error if error.trouble == Trouble::NotFound => Ok(None),
+                error if error.trouble == DockerErrorKind::NotFound => Ok(None),
                 error => Err(error),
             },
         }
@@ -543,7 +543,7 @@ impl DockerEngine for Docker {
             return Err(DockerError {
                 action: "read the memory of container",
                 object: id.to_owned(),
-                trouble: Trouble::Other,
+                trouble: DockerErrorKind::Other,
                 source: EngineSaid("the engine does not report it".to_owned()),
             });
         };
@@ -599,7 +599,7 @@ impl DockerEngine for Docker {
             None => Err(DockerError {
                 action: "wait for container",
                 object: id.to_owned(),
-                trouble: Trouble::Unreachable,
+                trouble: DockerErrorKind::Unreachable,
                 source: EngineSaid("the engine closed the connection".to_owned()),
             }),
         }

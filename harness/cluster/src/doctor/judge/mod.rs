@@ -7,7 +7,7 @@ use super::evidence::{
     Registration, Trial,
 };
 use super::{Finding, Level};
-use crate::emulation::{Fault, Place, repair_command};
+use crate::emulation::{EngineHost, Fault, repair_command};
 use crate::spec::Arch;
 
 const MIB: u64 = 1 << 20;
@@ -382,7 +382,7 @@ fn judge_emulation(
     arch: Arch,
     tried: &Result<Emulation, NoEngine>,
     entry: Option<&Registration>,
-    place: Place,
+    place: EngineHost,
 ) -> Finding {
     let subject = arch.to_string();
     let why = match tried {

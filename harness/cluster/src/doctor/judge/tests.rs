@@ -68,7 +68,7 @@ fn healthy() -> Evidence {
                     },
                 })),
             )],
-            place: Place::Elsewhere,
+            place: EngineHost::Elsewhere,
             disk_free: Some(50 * GIB),
         }),
         host: HostEvidence {

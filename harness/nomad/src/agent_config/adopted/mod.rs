@@ -12,7 +12,7 @@ use super::{
     HTTP_CONNECTIONS_MAX, TLS_DIR,
 };
 use crate::spec::{
-    Adopted, AgentPlan, CloudJoin, ClusterSpec, RPC_PORT, Role, SERF_PORT, STAND_IN_INSTANCE,
+    Adopted, AgentPlan, CloudJoin, ClusterSpec, PLACEHOLDER_INSTANCE, RPC_PORT, Role, SERF_PORT,
     Substitution,
 };
 
@@ -360,7 +360,7 @@ impl Changes<'_> {
             let own = quote(agent.name.as_str());
             let ours = replace_addresses(&theirs, spec, plan, agent);
             let (ours, why) = if setting.key == "name" && theirs != own {
-                let why = match theirs.contains(STAND_IN_INSTANCE) {
+                let why = match theirs.contains(PLACEHOLDER_INSTANCE) {
                     true => "on AWS this is the machine's ID",
                     false => "the container's name, which identifies the agent here",
                 };

@@ -13,10 +13,10 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 /// The address of an agent that can change, while the name in its certificate stays. All clones share
 /// the same address.
 #[derive(Clone, Debug)]
-pub struct Place(Arc<Mutex<SocketAddr>>);
+pub struct SharedAddress(Arc<Mutex<SocketAddr>>);
 
-impl Place {
-    /// Creates a place with this address.
+impl SharedAddress {
+    /// Starts with this address.
     #[must_use]
     pub fn new(address: SocketAddr) -> Self {
         Self(Arc::new(Mutex::new(address)))
@@ -34,7 +34,7 @@ impl Place {
     }
 }
 
-impl reqwest::dns::Resolve for Place {
+impl reqwest::dns::Resolve for SharedAddress {
     /// Resolves every name to the current address.
     fn resolve(&self, _: reqwest::dns::Name) -> reqwest::dns::Resolving {
         let addresses: reqwest::dns::Addrs = Box::new(std::iter::once(self.address()));
@@ -64,7 +64,7 @@ pub(super) fn client(
     addr: &str,
     ca_pem: &str,
     shown: Option<(&str, &str)>,
-    place: Option<&Place>,
+    place: Option<&SharedAddress>,
 ) -> Result<reqwest::Client, ApiError> {
     let (cert_pem, key_pem) = shown.unwrap_or_default();
     let tls = if addr.starts_with("https://") {

@@ -24,7 +24,7 @@ use super::exchange::{Answer, Exchange};
 use super::query::{Query, Reply};
 use super::types::Token;
 
-pub use self::connection::Place;
+pub use self::connection::SharedAddress;
 pub use self::error::{ApiError, Call};
 
 /// Default timeout for a call. Nomad itself holds a call for up to 5 s while there is no leader
@@ -64,7 +64,7 @@ pub struct Api {
     addr: Arc<str>,
     token: Option<Token>,
     /// The agent's current address, if the name in its URL is only for the certificate.
-    place: Option<Place>,
+    place: Option<SharedAddress>,
     /// Options for all calls of this client, in addition to those of each query.
     pub(super) defaults: Query,
     /// The path of the built-in program for jobs, if it differs from the path in containers.
@@ -94,11 +94,11 @@ impl Api {
     ///
     /// # Errors
     /// `BadAddress`, `BadPem`, `Client`.
-    pub fn at(config: ApiConfig, place: Place) -> Result<Self, ApiError> {
+    pub fn at(config: ApiConfig, place: SharedAddress) -> Result<Self, ApiError> {
         Self::create(config, Some(place))
     }
 
-    fn create(config: ApiConfig, place: Option<Place>) -> Result<Self, ApiError> {
+    fn create(config: ApiConfig, place: Option<SharedAddress>) -> Result<Self, ApiError> {
         let addr = config.addr.trim_end_matches('/').to_owned();
         if !addr.starts_with("https://") && !addr.starts_with("http://") {
             return Err(ApiError::BadAddress { addr });
@@ -237,7 +237,7 @@ impl Api {
     /// Returns the address at which the agent is reached, if it differs from the one in the cluster.
     #[must_use]
     pub fn place(&self) -> Option<SocketAddr> {
-        self.place.as_ref().map(Place::address)
+        self.place.as_ref().map(SharedAddress::address)
     }
 
     /// Returns the token for the calls.

@@ -302,7 +302,7 @@ async fn an_agent_with_a_new_address_is_reached_with_its_old_name() {
         let router = axum::Router::new().fallback(answer);
         tokio::spawn(async move { axum::serve(listener, router).await });
     }
-    let place = Place::new(([127, 0, 0, 1], port).into());
+    let place = SharedAddress::new(([127, 0, 0, 1], port).into());
     let config = ApiConfig {
         addr: format!("http://server.global.nomad:{port}"),
         ca_pem: String::new(),

@@ -23,7 +23,7 @@ use super::network::subnets::PossibleSubnet;
 use super::roles::enabled_role;
 use super::user_data::agent_files::AgentFiles;
 use super::user_data::script::WrittenFile;
-use crate::spec::{Arch, Role, STAND_IN_INSTANCE, Subnet};
+use crate::spec::{Arch, PLACEHOLDER_INSTANCE, Role, Subnet};
 use crate::terraform::source::Site;
 use crate::terraform::value::Cause;
 
@@ -164,7 +164,7 @@ pub struct UserData {
     pub sha1: Option<String>,
     /// Why some or all of it is unknown.
     pub unknown: Vec<Cause>,
-    /// The text to execute if parts are unknown. See [`AwsCluster::stand_in`](super::AwsCluster).
+    /// The text to execute if parts are unknown. See [`AwsCluster::fill_in_placeholders`](super::AwsCluster).
     #[serde(skip)]
     pub stood_in: Option<String>,
     /// Whether it is plain text, but AWS accepts only base64.
@@ -281,7 +281,7 @@ impl Machine {
             configured_name.and_then(|setting| Some((setting.value.to_text()?, setting.site)));
         // A name that AWS chooses is still unknown.
         if let Some((value, site)) =
-            configured_name.filter(|(name, _)| !name.contains(STAND_IN_INSTANCE))
+            configured_name.filter(|(name, _)| !name.contains(PLACEHOLDER_INSTANCE))
         {
             self.name = Fact::Known { value, site };
         }

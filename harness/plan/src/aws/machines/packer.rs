@@ -11,7 +11,7 @@ use serde_json::Value as Json;
 use super::packer_hcl;
 use super::setup::{self, Setup};
 use crate::aws::Machine;
-use crate::spec::STAND_IN;
+use crate::spec::PLACEHOLDER;
 use crate::terraform::value::Value;
 
 /// The number of folders that are searched for a template.
@@ -271,7 +271,7 @@ fn missing_file(kind: &str, arguments: &BTreeMap<String, Value>) -> Option<Setup
         .filter(|name| name.contains('.'))?;
     Some(Setup::File {
         name: name.to_owned(),
-        text: format!("{STAND_IN} for {name}\n"),
+        text: format!("{PLACEHOLDER} for {name}\n"),
         to: text("destination")?,
     })
 }

@@ -10,7 +10,7 @@ use hcl_edit::structure::{Attribute, Block, Body};
 use regex::{Captures, Regex};
 
 use super::packer::Image;
-use crate::spec::STAND_IN;
+use crate::spec::PLACEHOLDER;
 use crate::terraform::value::Value;
 use crate::terraform::{Inputs, read};
 
@@ -64,7 +64,7 @@ fn without_own_functions(text: &str) -> String {
     });
     let value = |call: &Captures<'_>| match &call[1] {
         "env" => "\"\"".to_owned(),
-        _ => format!("{STAND_IN:?}"),
+        _ => format!("{PLACEHOLDER:?}"),
     };
     CALL.replace_all(text, value).into_owned()
 }

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use super::setup::{Setup, provisioners};
 use crate::aws::AwsCluster;
-use crate::spec::STAND_IN;
+use crate::spec::PLACEHOLDER;
 use crate::terraform::value::{Cause, Value, Why};
 use crate::terraform::{Configuration, detail, is_private_file};
 
@@ -22,7 +22,7 @@ pub(crate) fn created_file(
     if dir.join(&source).exists() {
         return None;
     }
-    let private = || is_private_file(&source).then(|| format!("{STAND_IN} for {source}\n"));
+    let private = || is_private_file(&source).then(|| format!("{PLACEHOLDER} for {source}\n"));
     let text = content(configuration, &source).or_else(private)?;
     let name = source.rsplit('/').next().unwrap_or_default().to_owned();
     Some(Setup::File { name, text, to })

@@ -16,7 +16,7 @@ use crate::aws::user_data::agent_files::{AgentFiles, MachineFacts};
 use crate::aws::user_data::places::Places;
 use crate::aws::user_data::{USER_DATA, user_data};
 use crate::aws::{Secrets, arch_of};
-use crate::spec::{Arch, STAND_IN};
+use crate::spec::{Arch, PLACEHOLDER};
 use crate::terraform::resource::Resource;
 use crate::terraform::source::Site;
 use crate::terraform::value::{Cause, Value, Why};
@@ -177,7 +177,7 @@ pub(super) fn scaling_group(resource: &Resource) -> Option<String> {
             .to_text()
             .filter(|text| !text.is_empty())
     };
-    text("name").or_else(|| Some(text("name_prefix")? + STAND_IN))
+    text("name").or_else(|| Some(text("name_prefix")? + PLACEHOLDER))
 }
 
 /// Returns the region of a resource, which version 6 of the provider supports, or that of its provider.

@@ -1,7 +1,7 @@
 use super::*;
 use crate::aws::AwsCluster;
 use crate::aws::roles::role_in;
-use crate::spec::STAND_IN;
+use crate::spec::PLACEHOLDER;
 use crate::terraform::value::Why;
 use crate::terraform::{Inputs, read};
 
@@ -841,7 +841,7 @@ fn a_machine_knows_the_name_of_its_scaling_group() {
     };
     assert_eq!(group("name = \"servers\"").as_deref(), Some("servers"));
     let completed = group("name_prefix = \"servers-\"");
-    assert_eq!(completed, Some(format!("servers-{STAND_IN}")));
+    assert_eq!(completed, Some(format!("servers-{PLACEHOLDER}")));
     assert_eq!(group("name = aws_eip.a.id"), None);
 }
 

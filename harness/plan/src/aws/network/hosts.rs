@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 use crate::aws::{AwsCluster, Machine, addresses};
-use crate::spec::{Role, STAND_IN_ADDRESS};
+use crate::spec::{PLACEHOLDER_ADDRESS, Role};
 use crate::terraform::value::Value;
 use crate::terraform::{Configuration, Resource};
 
@@ -30,7 +30,7 @@ pub(crate) fn hosts(
 /// Returns an address from the range for documentation, or from the larger one for benchmarks if there
 /// are many machines.
 fn placeholder_address(number: u32) -> Ipv4Addr {
-    let first: Ipv4Addr = STAND_IN_ADDRESS.parse().expect("it is an address");
+    let first: Ipv4Addr = PLACEHOLDER_ADDRESS.parse().expect("it is an address");
     match number {
         0..240 => Ipv4Addr::from_bits(first.to_bits() + number),
         _ => Ipv4Addr::from_bits(Ipv4Addr::new(198, 18, 0, 0).to_bits() + number),
@@ -230,7 +230,7 @@ resource "aws_instance" "reader" {
         let inputs = Inputs::default();
         let configuration = read(dir.path(), &inputs).unwrap();
         let mut cluster = AwsCluster::of(&configuration, dir.path());
-        cluster.stand_in(dir.path(), &inputs);
+        cluster.fill_in_placeholders(dir.path(), &inputs);
         let host = |name: &str| cluster.hosts[&format!("aws_instance.{name}")].as_str();
         assert_eq!(
             [host("fixed"), host("by_interface")],

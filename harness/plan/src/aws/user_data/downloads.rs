@@ -7,7 +7,7 @@ use std::sync::{Arc, LazyLock};
 use regex::Regex;
 
 use crate::aws::{Image, Machine, Setup};
-use crate::spec::STAND_IN;
+use crate::spec::PLACEHOLDER;
 use crate::terraform::value::Value;
 use crate::terraform::{Configuration, Resource};
 
@@ -29,7 +29,7 @@ pub(crate) fn configured_content(
                 };
                 let key = key.trim_start_matches('/');
                 // If AWS chooses the bucket's name, the machine sees a placeholder.
-                for bucket in text("bucket").into_iter().chain([STAND_IN.to_owned()]) {
+                for bucket in text("bucket").into_iter().chain([PLACEHOLDER.to_owned()]) {
                     found.push((format!("s3://{bucket}/{key}"), content.clone()));
                 }
             }
@@ -178,7 +178,7 @@ resource "aws_instance" "server" {
         assert_eq!(
             content_of("secret:/lab/key"),
             None,
-            "every secret is a stand-in"
+            "every secret is a placeholder"
         );
         assert!(content_of("https://raw.githubusercontent.com/me/lab/main/boot.sh").is_some());
         assert_eq!(

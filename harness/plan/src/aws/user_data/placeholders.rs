@@ -8,7 +8,7 @@ use crate::aws::machines::is_module_or_machine;
 use crate::aws::machines::setup;
 use crate::aws::network::hosts;
 use crate::aws::{AwsCluster, Machine};
-use crate::spec::{Role, STAND_IN};
+use crate::spec::{PLACEHOLDER, Role};
 use crate::terraform::value::{Cause, Why};
 use crate::terraform::{Configuration, Inputs, Unevaluated, read};
 
@@ -16,11 +16,17 @@ use crate::terraform::{Configuration, Inputs, Unevaluated, read};
 const DEFAULT_REGION: &str = "us-east-1";
 
 impl AwsCluster {
+    /// The former name of [`fill_in_placeholders`](Self::fill_in_placeholders).
+    #[doc(hidden)]
+    pub fn stand_in(&mut self, dir: &Path, inputs: &Inputs) {
+        self.fill_in_placeholders(dir, inputs);
+    }
+
     /// Sets a text to execute ([`UserData::stood_in`](crate::aws::UserData)) for user data that is not
     /// completely known, and completes the files and scripts of provisioners. Values from providers are
-    /// replaced with [`STAND_IN`]. `dir` and `inputs` are those from which the cluster was read. Nothing
+    /// replaced with [`PLACEHOLDER`]. `dir` and `inputs` are those from which the cluster was read. Nothing
     /// else changes.
-    pub fn stand_in(&mut self, dir: &Path, inputs: &Inputs) {
+    pub fn fill_in_placeholders(&mut self, dir: &Path, inputs: &Inputs) {
         let mut inputs = inputs.clone();
         inputs.assumptions.splice(0..0, self.assumed.clone());
         inputs.random_placeholders = true;
@@ -151,10 +157,10 @@ impl AwsCluster {
                 list(hosts.map(String::as_str).collect())
             }
             "names" | "ids" | "zone_ids" => {
-                let several = [1, 2, 3].map(|number| format!("{STAND_IN}-{number}"));
+                let several = [1, 2, 3].map(|number| format!("{PLACEHOLDER}-{number}"));
                 list(several.iter().map(String::as_str).collect())
             }
-            _ => STAND_IN.to_owned(),
+            _ => PLACEHOLDER.to_owned(),
         }
     }
 }
@@ -186,7 +192,7 @@ mod tests {
         let configuration = read(dir.path(), &inputs).unwrap();
         let mut cluster = AwsCluster::of(&configuration, dir.path());
         let before = cluster.machines[0].user_data.text.clone();
-        cluster.stand_in(dir.path(), &inputs);
+        cluster.fill_in_placeholders(dir.path(), &inputs);
         let data = cluster.machines.remove(0).user_data;
         assert_eq!(data.text, before, "what is shown stays as it is");
         data.stood_in
@@ -232,7 +238,7 @@ resource "aws_instance" "server" {
         let configuration = read(dir.path(), &Inputs::default()).unwrap();
         let mut cluster = AwsCluster::of(&configuration, dir.path());
         assert!(cluster.machines[1].setup.is_empty());
-        cluster.stand_in(dir.path(), &Inputs::default());
+        cluster.fill_in_placeholders(dir.path(), &Inputs::default());
         let host = &cluster.hosts[&cluster.machines[1].address];
         let expected = [
             Setup::Script(format!(
@@ -272,7 +278,7 @@ resource "null_resource" "setup" {
                 let script = format!("#!/bin/sh -e\necho {number}\n");
                 assert_eq!(machine.setup, [Setup::Script(script)]);
             }
-            cluster.stand_in(dir.path(), &Inputs::default());
+            cluster.fill_in_placeholders(dir.path(), &Inputs::default());
         }
     }
 
@@ -290,7 +296,7 @@ resource "aws_instance" "server" {
 "##;
         let expected = "#!/bin/sh\necho stand-in stand-in stand-in\n";
         assert_eq!(text_to_execute(text).as_deref(), Some(expected));
-        assert_eq!(STAND_IN, crate::terraform::variables::PLACEHOLDER);
+        assert_eq!(PLACEHOLDER, crate::terraform::variables::PLACEHOLDER);
     }
 
     #[test]

@@ -19,7 +19,7 @@ use semver::Version;
 use self::names::{Meaning, Name};
 use self::node::{Node, quoted};
 use super::versions::version;
-use super::{About, FindingLog, Ground, Severity, check_body, parse};
+use super::{About, CheckOptions, FindingLog, Severity, check_body, parse};
 
 /// Returns whether a text is a job in the API's format, not any other JSON.
 pub(crate) fn is_job(text: &str) -> bool {
@@ -39,7 +39,11 @@ fn is_hcl(whole: Node<'_>) -> bool {
 }
 
 /// Checks the log's text. Returns the job, as far as it was understood.
-pub(super) fn check(ground: &Ground<'_>, values: &Values, log: &mut FindingLog<'_>) -> Option<Job> {
+pub(super) fn check(
+    ground: &CheckOptions<'_>,
+    values: &Values,
+    log: &mut FindingLog<'_>,
+) -> Option<Job> {
     let Some(whole) = Node::first(log.text) else {
         // This reports the error in the JSON.
         parse(log);

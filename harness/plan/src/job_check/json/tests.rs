@@ -13,9 +13,9 @@ const JOB: &str = r#"{
 }"#;
 
 fn checked(text: &str, version: Option<&str>) -> Checked {
-    let ground = Ground {
+    let ground = CheckOptions {
         version: version.map(|text| text.parse().unwrap()),
-        ..Ground::default()
+        ..CheckOptions::default()
     };
     check("a.json", text, &ground)
 }

@@ -1,6 +1,6 @@
 //! Tests each rule with a file that violates it, and with a similar one that does not.
 
-use super::super::{Checked, Ground, check};
+use super::super::{CheckOptions, Checked, check};
 use super::*;
 
 const JOB: &str = r#"job "a" {
@@ -19,9 +19,9 @@ const JOB: &str = r#"job "a" {
 "#;
 
 fn checked(text: &str, version: Option<Version>) -> Checked {
-    let ground = Ground {
+    let ground = CheckOptions {
         version,
-        ..Ground::default()
+        ..CheckOptions::default()
     };
     check("a.nomad.hcl", text, &ground)
 }

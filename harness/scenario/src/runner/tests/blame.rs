@@ -44,11 +44,11 @@ async fn load_explains(steps: &[Step]) -> bool {
     let scene = Scene::new(&target, Recorder::new(None), Ledger::default(), 1);
     let (last, before) = steps.split_last().expect("there is a step");
     for step in before {
-        step.play(&scene, Place::new(1, 2))
+        step.play(&scene, StepPosition::new(1, 2))
             .await
             .expect("it passes");
     }
-    match last.play(&scene, Place::new(2, 2)).await {
+    match last.play(&scene, StepPosition::new(2, 2)).await {
         Err(StepError::Failed { timed, .. }) => timed,
         other => panic!("`{last}` did not fail: {other:?}"),
     }

@@ -7,7 +7,7 @@ use crate::fault::{FAULTS, Fault};
 use crate::grammar::{Arg, Args, Word, suggest};
 use crate::pick::{self, Pick};
 use crate::probe::PROBES;
-use crate::scenario::reader::{Place, Reader, Started};
+use crate::scenario::reader::{Reader, Span, Started};
 use crate::spec::{AgentName, Role};
 use crate::step::{Choice, FORMS, Form, Label, Object, Statement, Step, measure_in};
 use crate::workload::WORKLOADS;
@@ -65,7 +65,7 @@ impl Reader<'_> {
         self.problems.is_empty().then(|| (form.build)(statement))
     }
 
-    fn parse_object_label(&mut self, form: &Form, block: &Block) -> Option<(String, Place)> {
+    fn parse_object_label(&mut self, form: &Form, block: &Block) -> Option<(String, Span)> {
         match form.label {
             Label::None => {
                 self.refuse_label(block);
@@ -86,7 +86,7 @@ impl Reader<'_> {
         block: &Block,
         known: &mut Vec<&'static Arg>,
         text: &str,
-        place: Place,
+        place: Span,
     ) -> Option<(Option<Object>, Args)> {
         match form.label {
             Label::Probe => {
@@ -150,7 +150,7 @@ impl Reader<'_> {
         what: &str,
         table: &'static [Word<T>],
         text: &str,
-        place: Place,
+        place: Span,
     ) -> Option<&'static Word<T>> {
         let found = table.iter().find(|word| word.name == text);
         if found.is_none() {
@@ -160,7 +160,7 @@ impl Reader<'_> {
         found
     }
 
-    fn check_measure(&mut self, name: &str, place: Place) {
+    fn check_measure(&mut self, name: &str, place: Span) {
         if self.measures.contains(name) || self.workload_unknown {
             return;
         }

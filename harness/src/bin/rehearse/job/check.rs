@@ -7,7 +7,7 @@ use nomad_harness::advisories;
 use nomad_harness::causes::with_causes;
 use nomad_harness::escape;
 use nomad_harness::failure::Failure;
-use nomad_harness::job_check::{self, About, Checked, Ground, Severity};
+use nomad_harness::job_check::{self, About, CheckOptions, Checked, Severity};
 use nomad_harness::terraform::aws::AwsCluster;
 use nomad_harness::terraform::{self, Inputs};
 use rehearse_nomad::exit::Exit;
@@ -56,11 +56,11 @@ pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
         .as_deref()
         .map(|dir| read_aws(dir, args))
         .transpose()?;
-    let ground = Ground {
+    let ground = CheckOptions {
         version: args.nomad_version.clone(),
         drivers: args.drivers.clone(),
         aws: aws.as_ref(),
-        ..Ground::default()
+        ..CheckOptions::default()
     };
     let values = args.variables.values()?;
     // These warnings are about the version, so they are printed once, not for each file. For a version that is

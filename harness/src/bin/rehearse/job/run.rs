@@ -70,12 +70,12 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let cluster = context.open(&name).await?;
     let site = Site::look(&cluster, args.timeout, &output::progress).await?;
     launch::provide_given(&site, &given.variables).await?;
-    let mut fitted = launch::fitted(&site, &args.file, &given).await?;
-    launch::provide(&site, &mut fitted, &given).await?;
-    for difference in &fitted.differences {
+    let mut adapted = launch::adapted(&site, &args.file, &given).await?;
+    launch::provide(&site, &mut adapted, &given).await?;
+    for difference in &adapted.differences {
         output::line(&format!("changed here: {difference}"));
     }
-    let launched = launch::register(&site, &args.file, &fitted).await?;
+    let launched = launch::register(&site, &args.file, &adapted).await?;
     let (id, version) = (&launched.job.id, launched.job.version);
     output::line(&format!("job `{id}`: version {version}"));
     let warnings = launch::warnings(&launched.reply);
@@ -89,8 +89,8 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let followed = launch::follow(&site, &launched, args.timeout, output::line).await;
     let code = match followed.map(|(ending, _)| ending) {
         Ok(Ending::Succeeded) => {
-            if !fitted.stand_ins.is_empty() {
-                let tasks = fitted.stand_ins.join("`, `");
+            if !adapted.stand_ins.is_empty() {
+                let tasks = adapted.stand_ins.join("`, `");
                 output::line(&format!(
                     "warning: `{tasks}` ran as stand-ins: this does not test their own programs"
                 ));

@@ -97,7 +97,7 @@ pub async fn stop(args: StopArgs, context: &Context) -> Result<ExitCode, Failure
     };
     stopped.map_err(Failure::environment)?;
     if args.purge {
-        let taken = nomad_harness::stand_in::remove_variables(&api, &job).await;
+        let taken = nomad_harness::adapt::remove_variables(&api, &job).await;
         taken.map_err(Failure::environment)?;
     }
     output::line(&format!("job `{}`: stopped", args.job));

@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 
 use agent::jobspec::{Values, ValuesFile};
+use nomad_harness::adapt::Variables;
 use nomad_harness::failure::Failure;
 use nomad_harness::job_check;
 use nomad_harness::jobs::wrong;
-use nomad_harness::stand_in::Variables;
 
 /// Prefix of environment variables that set a variable of a job.
 const PREFIX: &str = "NOMAD_VAR_";

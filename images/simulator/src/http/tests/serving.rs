@@ -10,7 +10,7 @@ use tower::ServiceExt;
 
 use super::with_job;
 use crate::http::{ClientContext, Forwarded, HOP_HEADER, NOT_LEADER_HEADER, client_router};
-use crate::solo::{OTHER, OWN, Relay, Server, Trouble, service};
+use crate::solo::{OTHER, OWN, Relay, RelayFailure, Server, service};
 
 #[tokio::test]
 async fn followers_forward_writes_and_consistent_reads_to_the_leader() {
@@ -190,7 +190,12 @@ async fn client_agents_use_the_next_server_if_one_cannot_be_reached() {
 async fn a_read_is_sent_to_the_new_leader_if_the_old_one_is_silent() {
     let (server, _) = with_job().await;
     server.solo.elect(Some(OTHER));
-    server.relay.troubles.lock().unwrap().push(Trouble::Silence);
+    server
+        .relay
+        .troubles
+        .lock()
+        .unwrap()
+        .push(RelayFailure::Silence);
     let election = async {
         // Longer than requests wait if there is no leader.
         crate::clock::sleep(std::time::Duration::from_secs(20)).await;
@@ -207,10 +212,20 @@ async fn reads_are_repeated_if_the_leader_dies_but_writes_are_not() {
     let server = Server::leading();
     server.solo.elect(Some(OTHER));
     *server.relay.answer.lock().unwrap() = Some(HeaderMap::new());
-    server.relay.troubles.lock().unwrap().push(Trouble::Death);
+    server
+        .relay
+        .troubles
+        .lock()
+        .unwrap()
+        .push(RelayFailure::Death);
     assert_eq!(server.get("/v1/jobs").await.text, "\"relayed\"");
     assert_eq!(server.relay.asked.lock().unwrap().len(), 2);
-    server.relay.troubles.lock().unwrap().push(Trouble::Death);
+    server
+        .relay
+        .troubles
+        .lock()
+        .unwrap()
+        .push(RelayFailure::Death);
     let reply = server.put("/v1/jobs", &json!({ "Job": service(1) })).await;
     assert_eq!(reply.refusal(), (500, "rpc error: EOF"));
     assert_eq!(server.relay.asked.lock().unwrap().len(), 3);

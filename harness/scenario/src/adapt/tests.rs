@@ -40,20 +40,24 @@ fn features() -> ClusterFeatures {
     }
 }
 
-fn fitted(text: &str) -> AdaptedJob {
+fn adapted(text: &str) -> AdaptedJob {
     let read = read(text, &Values::default());
     let draft = read.unwrap_or_else(|errors| panic!("{errors:?}"));
     draft.fit(&features())
 }
 
 /// Returns the errors for which the servers would refuse a job.
-fn refusals(fitted: &AdaptedJob) -> Vec<String> {
-    let job: types::Job = serde_json::from_value(fitted.job.clone()).expect("a job");
+fn refusals(adapted: &AdaptedJob) -> Vec<String> {
+    let job: types::Job = serde_json::from_value(adapted.job.clone()).expect("a job");
     jobspec::validate(&job)
 }
 
-fn difference_texts(fitted: &AdaptedJob) -> Vec<String> {
-    fitted.differences.iter().map(ToString::to_string).collect()
+fn difference_texts(adapted: &AdaptedJob) -> Vec<String> {
+    adapted
+        .differences
+        .iter()
+        .map(ToString::to_string)
+        .collect()
 }
 
 #[test]
@@ -121,23 +125,23 @@ job "web" {
 
 #[test]
 fn variables_in_an_image_name_are_not_passed_to_the_workload() {
-    let fitted = fitted(&WEB.replace("nginx:1.25", "nginx:${version}"));
-    let task = &fitted.job["TaskGroups"][0]["Tasks"][0];
+    let adapted = adapted(&WEB.replace("nginx:1.25", "nginx:${version}"));
+    let task = &adapted.job["TaskGroups"][0]["Tasks"][0];
     assert_eq!(task["Config"]["args"][2], "nginx:version");
 }
 
 #[test]
 fn a_docker_job_with_consul_is_replaced_and_all_differences_are_listed() {
-    let fitted = fitted(WEB);
-    assert_eq!(refusals(&fitted), Vec::<String>::new());
-    let group = &fitted.job["TaskGroups"][0];
+    let adapted = adapted(WEB);
+    assert_eq!(refusals(&adapted), Vec::<String>::new());
+    let group = &adapted.job["TaskGroups"][0];
     let task = &group["Tasks"][0];
     assert_eq!(task["Driver"], "raw_exec");
     let args = json!(["stand-in", "-version", "nginx:1.25", "-ports", "http,admin"]);
     assert_eq!(task["Config"]["args"], args);
     assert_eq!(group["Services"][0]["Provider"], "nomad");
-    assert_eq!(fitted.stand_ins, ["app.server"]);
-    let difference_texts = difference_texts(&fitted);
+    assert_eq!(adapted.stand_ins, ["app.server"]);
+    let difference_texts = difference_texts(&adapted);
     for (at, expected) in [
         "`app.server`: `nginx:1.25`: no client has the driver `docker`",
         "`app`: network mode `bridge`",
@@ -160,20 +164,20 @@ fn a_docker_job_with_consul_is_replaced_and_all_differences_are_listed() {
 
 #[test]
 fn a_job_that_the_cluster_can_run_is_not_changed() {
-    let fitted = fitted(
+    let adapted = adapted(
         "job \"a\" {\n group \"g\" {\n network {\n port \"http\" {}\n }\n service {\n provider = \"nomad\"\n port = \
          \"http\"\n }\n task \"t\" {\n driver = \"raw_exec\"\n config {\n command = \"/bin/a\"\n }\n }\n }\n}",
     );
-    assert_eq!(difference_texts(&fitted), Vec::<String>::new());
+    assert_eq!(difference_texts(&adapted), Vec::<String>::new());
     assert_eq!(
-        fitted.job["TaskGroups"][0]["Tasks"][0]["Config"],
+        adapted.job["TaskGroups"][0]["Tasks"][0]["Config"],
         json!({ "command": "/bin/a" })
     );
 }
 
 #[test]
 fn requirements_that_no_client_satisfies_are_removed() {
-    let fitted = fitted(
+    let adapted = adapted(
         r#"
 job "db" {
   region      = "eu"
@@ -207,8 +211,8 @@ job "db" {
   }
 }"#,
     );
-    assert_eq!(refusals(&fitted), Vec::<String>::new());
-    let job = &fitted.job;
+    assert_eq!(refusals(&adapted), Vec::<String>::new());
+    let job = &adapted.job;
     assert_eq!(
         (&job["Region"], &job["Datacenters"]),
         (&json!("global"), &json!(["dc1"]))
@@ -220,18 +224,18 @@ job "db" {
     assert_eq!(group["Tasks"][0]["Resources"]["CPU"], 2000);
     assert_eq!(group["Tasks"][0]["Resources"]["MemoryMB"], 2048);
     assert_eq!(
-        fitted.differences.len(),
+        adapted.differences.len(),
         8,
         "{:#?}",
-        difference_texts(&fitted)
+        difference_texts(&adapted)
     );
-    let storage = difference_texts(&fitted)
+    let storage = difference_texts(&adapted)
         .into_iter()
         .find(|one| one.contains("storage"));
     assert!(
         storage.is_some_and(|one| one.ends_with("(line 9)")),
         "{:#?}",
-        difference_texts(&fitted)
+        difference_texts(&adapted)
     );
 }
 
@@ -246,22 +250,22 @@ fn requirements_must_be_satisfied_by_the_same_client() {
     {
         (node.datacenter, node.node_class) = (datacenter.to_owned(), class.to_owned());
     }
-    let fitted = |class: &str| {
+    let adapted = |class: &str| {
         let text = format!(
             "job \"j\" {{\n datacenters = [\"a\"]\n constraint {{\n attribute = \"${{node.class}}\"\n value = \"{class}\"\n }}\n \
              group \"g\" {{\n count = 3\n constraint {{\n distinct_hosts = true\n }}\n task \"t\" {{\n driver = \"docker\"\n }}\n }}\n}}"
         );
-        let fitted = read(&text, &Values::default())
+        let adapted = read(&text, &Values::default())
             .expect("it is right")
             .fit(&features);
         (
-            fitted.job["Constraints"].as_array().map_or(0, Vec::len),
-            fitted.job["TaskGroups"][0]["Count"].clone(),
+            adapted.job["Constraints"].as_array().map_or(0, Vec::len),
+            adapted.job["TaskGroups"][0]["Count"].clone(),
         )
     };
-    assert_eq!(fitted("x"), (1, json!(1)));
+    assert_eq!(adapted("x"), (1, json!(1)));
     assert_eq!(
-        fitted("z"),
+        adapted("z"),
         (0, json!(2)),
         "the only such client is elsewhere"
     );
@@ -275,16 +279,16 @@ fn a_job_without_a_pool_runs_in_any_pool_if_the_default_is_empty() {
             node.node_pool = pool.to_owned();
         }
         let text = "job \"a\" {\n group \"g\" {\n task \"t\" {\n driver = \"raw_exec\"\n config {\n command = \"a\"\n }\n }\n }\n}";
-        let fitted = read(text, &Values::default())
+        let adapted = read(text, &Values::default())
             .expect("it is right")
             .fit(&features);
-        assert_eq!(fitted.job["NodePool"], expected, "{pool}");
+        assert_eq!(adapted.job["NodePool"], expected, "{pool}");
     }
 }
 
 #[test]
 fn ports_of_tasks_are_moved_to_their_group() {
-    let fitted = fitted(
+    let adapted = adapted(
         r#"
 job "old" {
   group "g" {
@@ -325,8 +329,8 @@ job "old" {
   }
 }"#,
     );
-    assert_eq!(refusals(&fitted), Vec::<String>::new());
-    let group = &fitted.job["TaskGroups"][0];
+    assert_eq!(refusals(&adapted), Vec::<String>::new());
+    let group = &adapted.job["TaskGroups"][0];
     let network = &group["Networks"][0];
     assert_eq!(network["DynamicPorts"][0]["Label"], "http");
     assert_eq!(network["ReservedPorts"][0]["Label"], "b-http");
@@ -349,11 +353,11 @@ fn replaced_tasks_end_if_their_own_program_would() {
         ("service", PRESTART, "", false),
         ("batch", PRESTART, "", true),
     ] {
-        let fitted = fitted(&format!(
+        let adapted = adapted(&format!(
             "job \"a\" {{\n type = \"{kind}\"\n group \"g\" {{\n network {{\n port \"http\" {{}}\n }}\n task \"t\" {{\n \
              driver = \"java\"\n config {{\n jar_path = \"a.jar\"\n }}\n {lifecycle}\n }}\n {other}\n }}\n}}"
         ));
-        let args = fitted.job["TaskGroups"][0]["Tasks"][0]["Config"]["args"].to_string();
+        let args = adapted.job["TaskGroups"][0]["Tasks"][0]["Config"]["args"].to_string();
         let case = format!("{kind} {lifecycle} {other}: {args}");
         assert_eq!(args.contains("-exits"), ends, "{case}");
         let is_first_to_stay = lifecycle != PRESTART || other.is_empty();
@@ -479,23 +483,23 @@ fn a_program_is_only_replaced_if_clients_do_not_have_it() {
         ("raw_exec", "$${NOMAD_TASK_DIR}/consul", "", false),
         ("raw_exec", "local/run.sh", script, true),
     ] {
-        let fitted = fitted(&file(driver, command, more));
+        let adapted = adapted(&file(driver, command, more));
         assert_eq!(
-            fitted.stand_ins.is_empty(),
+            adapted.stand_ins.is_empty(),
             runs,
             "{driver} {command}: {:#?}",
-            difference_texts(&fitted)
+            difference_texts(&adapted)
         );
         assert_eq!(
-            fitted.job["TaskGroups"][0]["Tasks"][0]["Driver"],
+            adapted.job["TaskGroups"][0]["Tasks"][0]["Driver"],
             "raw_exec"
         );
         let expected = usize::from(driver == "exec" || !runs);
         assert_eq!(
-            fitted.differences.len(),
+            adapted.differences.len(),
             expected,
             "{:#?}",
-            difference_texts(&fitted)
+            difference_texts(&adapted)
         );
     }
 }
@@ -506,7 +510,7 @@ fn missing_volumes_are_replaced() {
     let volume = |kind: &str, source: &str| json!({ "Type": kind, "Source": source });
     let mounts = json!([{ "Volume": "a", "Destination": "/a" }, { "Volume": "b", "Destination": "/b" }, { "Volume": "c", "Destination": "/c" }]);
     let volumes = json!({ "a": volume("host", "shared"), "b": volume("host", "other"), "c": volume("csi", "disk") });
-    let fitted = |driver: &str, config: Value| {
+    let adapted = |driver: &str, config: Value| {
         let task =
             json!({ "Name": "t", "Driver": driver, "Config": config, "VolumeMounts": mounts });
         let group = json!({ "Name": "g", "Volumes": volumes, "Tasks": [task] });
@@ -516,7 +520,7 @@ fn missing_volumes_are_replaced() {
         }
         ParsedJob::of(json!({ "ID": "j", "TaskGroups": [group] })).fit(&features)
     };
-    let container = fitted("docker", json!({ "image": "nginx" }));
+    let container = adapted("docker", json!({ "image": "nginx" }));
     let group = &container.job["TaskGroups"][0];
     assert_eq!(group["Volumes"], json!({ "a": volume("host", "shared") }));
     assert_eq!(group["Tasks"][0]["VolumeMounts"], json!([mounts[0]]));
@@ -531,7 +535,7 @@ fn missing_volumes_are_replaced() {
         ]
     );
     // A program without a container would need the volume in the client's own file system.
-    let process = fitted("raw_exec", json!({ "command": "/bin/a" }));
+    let process = adapted("raw_exec", json!({ "command": "/bin/a" }));
     assert_eq!(process.stand_ins, ["g.t"]);
     assert!(
         difference_texts(&process)[0].contains("do not have its volume `b`"),
@@ -644,8 +648,8 @@ fn a_stand_in_does_not_listen_on_the_port_of_a_container() {
           }
         }"#;
     let draft = read(text, &Values::default()).expect("it is right");
-    let fitted = draft.fit(&features_with_containers());
-    let args = &fitted.job["TaskGroups"][0]["Tasks"][0]["Config"]["args"];
+    let adapted = draft.fit(&features_with_containers());
+    let args = &adapted.job["TaskGroups"][0]["Tasks"][0]["Config"]["args"];
     assert_eq!(args[4], "own", "{args}");
 }
 
@@ -679,14 +683,14 @@ fn checks_that_ignore_warnings_still_fail() {
         "path     = \"/health\"",
         "path = \"/health\"\n on_update = \"ignore_warnings\"",
     );
-    let fitted = fitted(&text);
-    let check = &fitted.job["TaskGroups"][0]["Services"][0]["Checks"][0];
+    let adapted = adapted(&text);
+    let check = &adapted.job["TaskGroups"][0]["Services"][0]["Checks"][0];
     assert_eq!(check["OnUpdate"], "require_healthy");
 }
 
 #[test]
 fn a_check_of_a_port_of_connect_uses_the_port_of_the_service() {
-    let fitted = fitted(
+    let adapted = adapted(
         r#"
 job "mesh" {
   group "gateway" {
@@ -713,9 +717,9 @@ job "mesh" {
 }
 "#,
     );
-    let check = &fitted.job["TaskGroups"][0]["Services"][0]["Checks"][0];
+    let check = &adapted.job["TaskGroups"][0]["Services"][0]["Checks"][0];
     assert_eq!(text(check, "PortLabel"), "");
-    let differences = difference_texts(&fitted).join("\n");
+    let differences = difference_texts(&adapted).join("\n");
     assert!(
         differences.contains("`connect-mesh-mesh-lan` uses the service's own port"),
         "{differences}"
@@ -753,19 +757,19 @@ fn disk_space_cores_and_regions_that_a_local_cluster_lacks_are_replaced() {
     let disk = json!({ "EphemeralDisk": { "SizeMB": 32_768 } });
     let program =
         json!({ "Driver": "raw_exec", "Config": { "command": "sleep" }, "Resources": with_cores });
-    let fitted = parsed_by_nomad(disk, program);
-    let group = &fitted.job["TaskGroups"][0];
+    let adapted = parsed_by_nomad(disk, program);
+    let group = &adapted.job["TaskGroups"][0];
     assert_eq!(group["EphemeralDisk"]["SizeMB"], 300);
     let resources = &group["Tasks"][0]["Resources"];
     assert_eq!(
         (&resources["CPU"], &resources["Cores"]),
         (&json!(2000), &Value::Null)
     );
-    assert!(fitted.job["Multiregion"].is_null());
-    assert_eq!(fitted.differences.len(), 3, "{:#?}", fitted.differences);
+    assert!(adapted.job["Multiregion"].is_null());
+    assert_eq!(adapted.differences.len(), 3, "{:#?}", adapted.differences);
     // A stand-in needs no cores.
     let java = json!({ "Driver": "java", "Config": {}, "Resources": with_cores });
-    let fitted = parsed_by_nomad(json!({}), java);
-    let resources = &fitted.job["TaskGroups"][0]["Tasks"][0]["Resources"];
+    let adapted = parsed_by_nomad(json!({}), java);
+    let resources = &adapted.job["TaskGroups"][0]["Tasks"][0]["Resources"];
     assert_eq!(resources["CPU"], 100);
 }

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Stand-in for programs that would change the machine or use the network. It logs each call, and responds as if the
+# Shim for programs that would change the machine or use the network. It logs each call, and responds as if the
 # program had succeeded. The name by which it is called selects the program that it replaces.
 #
 # A "downloaded" file contains only `stand-in for` and the end of its URL, so it can be recognized even after it is
@@ -51,15 +51,15 @@ become() {
   [ $2 = no ] || cd "$home"
 }
 
-# is_stand_in FILE: whether a file is a stand-in for a program, or was "downloaded".
-is_stand_in() {
-  [ -f "$1" ] && head -c 60 "$1" 2> /dev/null | grep -qE '^(# S|s)tand-in for '
+# is_made_up FILE: whether a file is a shim for a program, or was "downloaded".
+is_made_up() {
+  [ -f "$1" ] && head -c 60 "$1" 2> /dev/null | grep -qE '^(# Shim|stand-in) for '
 }
 
-# real WORDS...: runs the image's own program instead of this stand-in.
+# real WORDS...: runs the image's own program instead of this shim.
 real() {
   for folder in /usr/local/sbin /usr/local/bin /usr/sbin /usr/bin /sbin /bin; do
-    if [ -x "$folder/$me" ] && ! is_stand_in "$folder/$me"; then
+    if [ -x "$folder/$me" ] && ! is_made_up "$folder/$me"; then
       exec "$folder/$me" "$@"
     fi
   done
@@ -209,7 +209,7 @@ log_missing() {
   done
 }
 
-# print_if_made_up FILE: prints a file if a stand-in made up its content. Fails otherwise.
+# print_if_made_up FILE: prints a file if a shim made up its content. Fails otherwise.
 print_if_made_up() {
   case $(head -c 9 "$1" | tr -d '"') in stand-in*) cat "$1" ;; *) return 1 ;; esac
 }

@@ -10,8 +10,8 @@ use serde_json::json;
 use tokio::task::JoinHandle;
 use tower::ServiceExt as _;
 
+use super::job_tests::InProcessServers;
 use super::tests::config;
-use super::whole::InProcessServers;
 use super::*;
 use crate::http::{ClientContext, Settings, client_router, own_router};
 use crate::rpc::{Callee, Kind, Listener, Pool};

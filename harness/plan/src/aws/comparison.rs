@@ -9,7 +9,7 @@ use super::{AwsCluster, Fact, Machine, UserData};
 
 /// The result of the comparison.
 #[derive(Debug, Default, Serialize)]
-pub struct Witness {
+pub struct MachineComparison {
     /// Number of machines that are completely equal.
     pub alike: usize,
     /// Number of machines that are equal where they could be compared, but have parts that are unknown.
@@ -24,8 +24,8 @@ impl AwsCluster {
     /// Compares the cluster with another description of it. If a value is unknown on one side, it is
     /// neither equal nor a difference.
     #[must_use]
-    pub fn against(&self, other: &Self) -> Witness {
-        let mut witness = Witness::default();
+    pub fn against(&self, other: &Self) -> MachineComparison {
+        let mut witness = MachineComparison::default();
         for machine in &self.machines {
             let twin = other
                 .machines
@@ -89,7 +89,7 @@ impl<T: std::fmt::Display> From<&Fact<T>> for Side {
     }
 }
 
-impl Witness {
+impl MachineComparison {
     fn compare(&mut self, machine: &Machine, twin: &Machine) {
         // Compressed text was decompressed on both sides. Its digest would be that of the compressed data.
         let texts = [machine, twin].map(|one| {

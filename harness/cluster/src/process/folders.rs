@@ -9,7 +9,7 @@ use crate::agent_config::{CONFIG_DIR, HOME_DIR};
 use crate::engine::{BUILT_IN, NOMAD};
 
 /// The folders of one agent.
-pub(super) struct Place {
+pub(super) struct AgentFolders {
     /// Path in a container and path on this machine, the longest first.
     pairs: Vec<(String, PathBuf)>,
     /// If the volumes have their own disks: the path at which this process sees them, and the folder of
@@ -17,7 +17,7 @@ pub(super) struct Place {
     disks: Option<(PathBuf, PathBuf)>,
 }
 
-impl Place {
+impl AgentFolders {
     pub(super) fn new(folder: &Path, plan: &Plan) -> Self {
         let volumes_folder = folder.with_file_name("volumes");
         let disks = plan.disk.and_then(|_| namespaces::disks(folder.parent()?));
@@ -77,7 +77,7 @@ impl Place {
         )
     }
 
-    /// The opposite of [`Place::here`].
+    /// The opposite of [`AgentFolders::here`].
     pub(super) fn inside(&self, configuration: &str) -> String {
         let pairs = self.pairs.iter();
         replaced(
@@ -114,12 +114,12 @@ fn replaced(text: &str, pairs: impl Iterator<Item = (String, String)>) -> String
 mod tests {
     use super::*;
 
-    fn place() -> Place {
+    fn place() -> AgentFolders {
         let plan = Plan {
             volumes: vec![("data-1".to_owned(), "/opt/nomad/data".to_owned())],
             ..Plan::default()
         };
-        Place::new(Path::new("/s/run/a"), &plan)
+        AgentFolders::new(Path::new("/s/run/a"), &plan)
     }
 
     #[test]
@@ -155,7 +155,7 @@ mod tests {
 
     #[test]
     fn a_path_is_translated_only_once() {
-        let place = Place::new(Path::new("/opt/nomad/state/run/a"), &Plan::default());
+        let place = AgentFolders::new(Path::new("/opt/nomad/state/run/a"), &Plan::default());
         let here = place.here("data_dir = \"/opt/nomad/x\"\nca = \"/etc/nomad.d\"\n");
         assert_eq!(
             here,

@@ -359,8 +359,8 @@ case $me in
     source='' last=''
     for word in "$@"; do source=$last last=$word; done
     [ ! -d "$last" ] || last=${last%/}/${source##*/}
-    # A stand-in does not exist on the real machine.
-    is_mounted "$last" || is_stand_in "$last" || real "$@"
+    # A shim does not exist on the real machine.
+    is_mounted "$last" || is_made_up "$last" || real "$@"
     log_call machine "$@"
     ;;
   rm)

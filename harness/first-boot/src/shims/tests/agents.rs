@@ -1,6 +1,6 @@
-//! Tests the stand-ins for Nomad, Consul and Vault.
+//! Tests the shims for Nomad, Consul and Vault.
 
-use super::with_stand_ins;
+use super::with_shims;
 
 #[test]
 fn agent_commands_print_the_requested_format() {
@@ -25,7 +25,7 @@ fn agent_commands_print_the_requested_format() {
             "stand-in for /n\n",
         ),
     ] {
-        assert_eq!(with_stand_ins(script), expected, "{script}");
+        assert_eq!(with_shims(script), expected, "{script}");
     }
 }
 
@@ -59,7 +59,7 @@ fn tokens_and_secrets_are_found_where_scripts_look_for_them() {
         ),
         ("echo '{\"a\":2}' > f; jq .a f", "2\n"),
     ] {
-        assert_eq!(with_stand_ins(script), expected, "{script}");
+        assert_eq!(with_shims(script), expected, "{script}");
     }
 }
 
@@ -84,7 +84,7 @@ fn certificates_have_the_same_file_names_as_real_ones() {
             "1\n",
         ),
     ] {
-        assert_eq!(with_stand_ins(script), expected, "{script}");
+        assert_eq!(with_shims(script), expected, "{script}");
     }
 }
 
@@ -113,7 +113,7 @@ fn an_agent_reports_its_datacenter_and_its_state() {
             "0.0.0\n",
         ),
     ] {
-        let output = with_stand_ins(&format!("{setup}{script}"));
+        let output = with_shims(&format!("{setup}{script}"));
         assert_eq!(output, expected, "{script}");
     }
 }
@@ -125,14 +125,14 @@ fn every_server_responds_at_its_own_address() {
         "curl -sk https://10.0.0.8:4646/v1/status/leader",
         "curl -s http://server-2:4646/v1/status/leader",
     ] {
-        let output = with_stand_ins(&format!("{setup}{script}"));
+        let output = with_shims(&format!("{setup}{script}"));
         assert_eq!(output, "\"10.0.0.7:4647\"", "{script}");
     }
     let identity = "curl -sfX POST https://10.0.0.8:4646/v1/acl/identity/client-introduction-token | jq -er .JWT";
-    let token = with_stand_ins(&format!("{setup}{identity}"));
+    let token = with_shims(&format!("{setup}{identity}"));
     assert!(token.starts_with("stand-in for "), "{token}");
     let healthy = "curl -sk https://10.0.0.8:4646/v1/agent/health | grep -c '\"ok\"'";
-    assert_eq!(with_stand_ins(&format!("{setup}{healthy}")), "1\n");
+    assert_eq!(with_shims(&format!("{setup}{healthy}")), "1\n");
 }
 
 #[test]
@@ -151,7 +151,7 @@ fn consul_answers_as_if_the_servers_of_this_configuration_had_joined() {
     ] {
         let request =
             format!("curl -s http://127.0.0.1:8500/v1/{path} | grep -o '{found}' | wc -l");
-        let output = with_stand_ins(&format!("{setup}{request}"));
+        let output = with_shims(&format!("{setup}{request}"));
         assert_eq!(output.trim(), count.to_string(), "{path}: {found}");
     }
 }
@@ -170,7 +170,7 @@ fn consul_dns_names_resolve_to_the_servers() {
         ("host server.example || echo unknown", "unknown\n"),
     ] {
         let setup = "echo server-2 10.0.0.8 >> ../rehearse/servers\n";
-        let output = with_stand_ins(&format!("{setup}{script}"));
+        let output = with_shims(&format!("{setup}{script}"));
         assert_eq!(output, expected, "{script}");
     }
 }
@@ -182,10 +182,10 @@ fn starting_the_vault_agent_creates_its_files() {
         "vault agent -config a.hcl",
         "mkdir -p ../etc/vault.d; cp a.hcl ../etc/vault.d/; systemctl start vault-agent",
     ] {
-        let output = with_stand_ins(&format!("{sink}{script}; grep -c stand-in token"));
+        let output = with_shims(&format!("{sink}{script}; grep -c stand-in token"));
         assert_eq!(output, "1\n", "{script}");
     }
-    let field = with_stand_ins("vault kv get -field=key secret/a");
+    let field = with_shims("vault kv get -field=key secret/a");
     assert_eq!(field, "stand-in for a token\n");
 }
 
@@ -194,7 +194,7 @@ fn hashi_up_writes_the_configuration_of_this_machines_agent() {
     let written = |options: &str| {
         let script =
             format!("hashi-up nomad install {options}\ncat ../etc/nomad.d/nomad.hcl || true");
-        with_stand_ins(&script).replace('\n', " ")
+        with_shims(&script).replace('\n', " ")
     };
     let server = written("--local --server --bootstrap-expect 3 --retry-join a --retry-join=b");
     let expected = "server { enabled = true bootstrap_expect = 3 server_join { retry_join = [\"a\", \"b\", ] } }";

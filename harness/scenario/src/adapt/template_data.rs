@@ -246,7 +246,7 @@ fn replace_vault(task: &mut Value, features: &ClusterFeatures, place: &str, note
 mod tests {
     use super::*;
 
-    fn fitted(templates: &[&str]) -> (Value, Vec<String>, Variables) {
+    fn adapted(templates: &[&str]) -> (Value, Vec<String>, Variables) {
         let template = |text: &&str| json!({ "EmbeddedTmpl": text, "DestPath": "local/a" });
         let templates: Vec<Value> = templates.iter().map(template).collect();
         let mut task = json!({ "Name": "t", "Vault": { "Env": true }, "Templates": templates });
@@ -287,7 +287,7 @@ mod tests {
             ),
             ("{{ env \"A\" }}", "{{ env \"A\" }}"),
         ] {
-            let (task, _, _) = fitted(&[text]);
+            let (task, _, _) = adapted(&[text]);
             assert_eq!(task["Templates"][0]["EmbeddedTmpl"], expected);
         }
     }
@@ -311,7 +311,7 @@ mod tests {
 
     #[test]
     fn variables_of_templates_are_collected_with_their_keys() {
-        let (task, notes_as_text, variables) = fitted(&[
+        let (task, notes_as_text, variables) = adapted(&[
             "{{ with nomadVar \"nomad/jobs/web\" }}{{ .user }}{{ .password.Value }}{{ end }}",
             "{{ with nomadVar (print \"nomad/jobs/\" (env \"NOMAD_JOB_ID\") \"/x\") }}{{ range .Tuples }}{{ .K }}{{ end }}{{ end }}",
         ]);

@@ -142,10 +142,10 @@ mod tests {
             own_image: Some("own:1".to_owned()),
             ..ClusterFeatures::default()
         };
-        let mut fitted = group.clone();
-        fit(&mut fitted, &[], &features, &mut Notes::default());
-        let [proxy, app] = list(&fitted, "Tasks") else {
-            panic!("one more task: {fitted:#}");
+        let mut adapted = group.clone();
+        fit(&mut adapted, &[], &features, &mut Notes::default());
+        let [proxy, app] = list(&adapted, "Tasks") else {
+            panic!("one more task: {adapted:#}");
         };
         assert_eq!(
             app["Env"]["NOMAD_UPSTREAM_ADDR_count_api"],

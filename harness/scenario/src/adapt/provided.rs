@@ -20,11 +20,11 @@ const PLACEHOLDER_KEY: &str = "EXAMPLE";
 /// [`ApiError`].
 pub async fn create_variables(
     api: &Api,
-    fitted: &mut AdaptedJob,
+    adapted: &mut AdaptedJob,
     given: &Variables,
 ) -> Result<(), ApiError> {
     let mut created = Vec::new();
-    for (path, items) in &fitted.variables {
+    for (path, items) in &adapted.variables {
         let given_items: Vec<_> = given.get(path).into_iter().flatten().collect();
         let with_given = |items: &Value| {
             let mut items = items.clone();
@@ -55,18 +55,18 @@ pub async fn create_variables(
     if created.is_empty() {
         return Ok(());
     }
-    let id = text(&fitted.job, "ID").to_owned();
+    let id = text(&adapted.job, "ID").to_owned();
     let others: Vec<&String> = created
         .iter()
-        .filter(|path| !is_readable_by_default(path, &fitted.job))
+        .filter(|path| !is_readable_by_default(path, &adapted.job))
         .collect();
     if !others.is_empty() {
         create_policy(api, &id, &others).await?;
     }
-    if !fitted.job["Meta"].is_object() {
-        fitted.job["Meta"] = json!({});
+    if !adapted.job["Meta"].is_object() {
+        adapted.job["Meta"] = json!({});
     }
-    fitted.job["Meta"][CREATED_VARIABLES] = json!(created.join(","));
+    adapted.job["Meta"][CREATED_VARIABLES] = json!(created.join(","));
     Ok(())
 }
 

@@ -20,12 +20,12 @@ struct Role {
 
 /// A simulated service on this machine.
 #[derive(Clone)]
-pub struct StandIn {
+pub struct FakeAws {
     port: u16,
     role: Arc<Mutex<Role>>,
 }
 
-impl StandIn {
+impl FakeAws {
     /// Simulates Systems Manager for these machines. It reports every script as run, and keeps the content of the
     /// journal at that time.
     pub async fn systems_manager(ids: &[String], journal: Option<PathBuf>) -> Self {

@@ -1,13 +1,13 @@
-//! The stand-ins for programs that would change the machine or use the network.
+//! The shims for programs that would change the machine or use the network.
 
 /// The script that replaces all these programs.
 pub(super) const SHIM: &str = concat!(
-    include_str!("../stand-in/base.sh"),
-    include_str!("../stand-in/packages.sh"),
-    include_str!("../stand-in/fetch.sh"),
-    include_str!("../stand-in/cloud.sh"),
-    include_str!("../stand-in/agents.sh"),
-    include_str!("../stand-in/main.sh"),
+    include_str!("base.sh"),
+    include_str!("packages.sh"),
+    include_str!("fetch.sh"),
+    include_str!("cloud.sh"),
+    include_str!("agents.sh"),
+    include_str!("main.sh"),
 );
 
 /// Programs that are always replaced, even if they are called by their path.
@@ -242,7 +242,7 @@ pub(super) const REPLACED: &[&str] = &[
     // Replaces a downloaded script that a shell would run.
     "stand-in",
 ];
-/// Programs that are wrapped. If the call is harmless, the stand-in runs the image's own program.
+/// Programs that are wrapped. If the call is harmless, the shim runs the image's own program.
 pub(super) const WRAPPED: &[&str] = &[
     "sleep",
     "file",

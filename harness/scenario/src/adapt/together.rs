@@ -15,19 +15,19 @@ use crate::spec::{HTTP_PORT, RPC_PORT, SERF_PORT};
 pub fn fit_together(jobs: &mut [(String, &mut AdaptedJob)], features: &ClusterFeatures) {
     let mut together = JobsOnCluster::default();
     let mut notes = Vec::new();
-    for (file, fitted) in &mut *jobs {
+    for (file, adapted) in &mut *jobs {
         let mut own = Notes::default();
-        together.make_id_unique(fitted, file, &mut own);
+        together.make_id_unique(adapted, file, &mut own);
         notes.push(own);
     }
     // Programs in the client's network cannot get other ports, so they come first.
     for fixed in [true, false] {
-        for ((_, fitted), notes) in jobs.iter_mut().zip(&mut notes) {
-            together.reserve_ports_of_job(fitted, fixed, features, notes);
+        for ((_, adapted), notes) in jobs.iter_mut().zip(&mut notes) {
+            together.reserve_ports_of_job(adapted, fixed, features, notes);
         }
     }
-    for ((_, fitted), notes) in jobs.iter_mut().zip(notes) {
-        fitted.differences.extend(notes.0);
+    for ((_, adapted), notes) in jobs.iter_mut().zip(notes) {
+        adapted.differences.extend(notes.0);
     }
 }
 
@@ -46,15 +46,15 @@ impl JobsOnCluster {
     /// otherwise, only for the others.
     fn reserve_ports_of_job(
         &mut self,
-        fitted: &mut AdaptedJob,
+        adapted: &mut AdaptedJob,
         fixed: bool,
         features: &ClusterFeatures,
         notes: &mut Notes,
     ) {
-        let is_system = text(&fitted.job, "Type") == "system";
-        let job = fitted.job.clone();
-        for group in list_mut(&mut fitted.job, "TaskGroups") {
-            let port_use = PortUse::of(group, &fitted.stand_ins);
+        let is_system = text(&adapted.job, "Type") == "system";
+        let job = adapted.job.clone();
+        for group in list_mut(&mut adapted.job, "TaskGroups") {
+            let port_use = PortUse::of(group, &adapted.stand_ins);
             if (port_use == PortUse::ClientNetwork) != fixed {
                 continue;
             }
@@ -70,8 +70,8 @@ impl JobsOnCluster {
     }
 
     /// Changes the ID of a job if it is already used.
-    fn make_id_unique(&mut self, fitted: &mut AdaptedJob, file: &str, notes: &mut Notes) {
-        let own = text(&fitted.job, "ID").to_owned();
+    fn make_id_unique(&mut self, adapted: &mut AdaptedJob, file: &str, notes: &mut Notes) {
+        let own = text(&adapted.job, "ID").to_owned();
         let mut id = own.clone();
         let mut number = 2;
         while self.files.contains_key(&id) {
@@ -83,8 +83,8 @@ impl JobsOnCluster {
                 "",
                 format!("job `{own}` is also in `{other}`, so this one is called `{id}`"),
             );
-            fitted.job["ID"] = json!(id);
-            fitted.job["Name"] = json!(id);
+            adapted.job["ID"] = json!(id);
+            adapted.job["Name"] = json!(id);
         }
         self.files.insert(id, file.to_owned());
     }
@@ -241,15 +241,15 @@ mod tests {
     }
 
     /// Returns a job's ID, the number of its fixed ports, the ports in its own network, and its number of differences.
-    fn seen(fitted: &AdaptedJob) -> (String, usize, Vec<Value>, usize) {
-        let network = &fitted.job["TaskGroups"][0]["Networks"][0];
+    fn seen(adapted: &AdaptedJob) -> (String, usize, Vec<Value>, usize) {
+        let network = &adapted.job["TaskGroups"][0]["Networks"][0];
         let to = list(network, "DynamicPorts").iter();
-        let id = text(&fitted.job, "ID").to_owned();
+        let id = text(&adapted.job, "ID").to_owned();
         (
             id,
             list(network, "ReservedPorts").len(),
             to.map(|port| port["To"].clone()).collect(),
-            fitted.differences.len(),
+            adapted.differences.len(),
         )
     }
 
@@ -265,13 +265,13 @@ mod tests {
     #[test]
     fn a_program_with_a_fixed_port_keeps_it_or_gets_its_own_network() {
         let with = |driver: &str, network_mode: &str| {
-            let mut fitted = job("web", 2, &[80]);
-            let task = &mut fitted.job["TaskGroups"][0]["Tasks"][0];
+            let mut adapted = job("web", 2, &[80]);
+            let task = &mut adapted.job["TaskGroups"][0]["Tasks"][0];
             *task = json!({ "Name": "t", "Driver": driver, "Config": { "network_mode": network_mode } });
-            fitted
+            adapted
         };
         let config =
-            |fitted: &AdaptedJob| fitted.job["TaskGroups"][0]["Tasks"][0]["Config"].clone();
+            |adapted: &AdaptedJob| adapted.job["TaskGroups"][0]["Tasks"][0]["Config"].clone();
         let jobs = together(vec![with("docker", "host"), with("docker", "host")]);
         assert_eq!(seen(&jobs[0]), ("web".to_owned(), 1, vec![], 0));
         assert_eq!(config(&jobs[0]), json!({ "network_mode": "host" }));

@@ -1,6 +1,6 @@
-//! Tests the stand-ins for AWS: metadata, groups of machines and secrets.
+//! Tests the shims for AWS: metadata, groups of machines and secrets.
 
-use super::with_stand_ins;
+use super::with_shims;
 
 #[test]
 fn the_metadata_commands_print_the_values_of_the_metadata_service() {
@@ -13,7 +13,7 @@ fn the_metadata_commands_print_the_values_of_the_metadata_service() {
         ("ec2metadata --availability-zone", "eu-central-1b\n"),
         ("ec2metadata --instance-id", "i-1\n"),
     ] {
-        assert_eq!(with_stand_ins(script), expected, "{script}");
+        assert_eq!(with_shims(script), expected, "{script}");
     }
 }
 
@@ -28,7 +28,7 @@ fn made_up_secrets_can_be_decoded() {
         ("echo a | base64 | base64 -d", "a\n"),
     ] {
         assert_eq!(
-            with_stand_ins(&script.replace("SECRET", secret)),
+            with_shims(&script.replace("SECRET", secret)),
             expected,
             "{script}"
         );
@@ -58,7 +58,7 @@ fn other_aws_commands_print_their_usual_format() {
             "stand-in for /a\n",
         ),
     ] {
-        assert_eq!(with_stand_ins(script), expected, "{script}");
+        assert_eq!(with_shims(script), expected, "{script}");
     }
 }
 
@@ -104,7 +104,7 @@ fn groups_and_machines_are_printed_in_the_format_of_the_aws_cli() {
     ] {
         let script = script.replace("GROUPS", groups);
         assert_eq!(
-            with_stand_ins(&format!("{setup}{script}")),
+            with_shims(&format!("{setup}{script}")),
             expected,
             "{script}"
         );
@@ -113,7 +113,7 @@ fn groups_and_machines_are_printed_in_the_format_of_the_aws_cli() {
 
 #[test]
 fn cloud_init_answers_queries() {
-    let output = with_stand_ins(
+    let output = with_shims(
         "cloud-init status --wait; cloud-init query region; cloud-init query -f '{{ ds.meta_data.local_ipv4 }}'; cloud-init query v1.instance_id",
     );
     assert_eq!(output, "status: done\neu-central-1\n10.0.0.7\ni-1\n");
@@ -136,6 +136,6 @@ fn machines_are_found_by_any_of_their_ids_and_by_patterns_for_tags() {
         let script = format!(
             "{machines}aws ec2 describe-instances {options} --query '*.PrivateIpAddress' --output text"
         );
-        assert_eq!(with_stand_ins(&script), expected, "{options}");
+        assert_eq!(with_shims(&script), expected, "{options}");
     }
 }

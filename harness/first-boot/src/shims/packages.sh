@@ -27,7 +27,7 @@ has_file_argument() {
   return 1
 }
 
-# program NAME FOLDER: adds a stand-in for a program.
+# program NAME FOLDER: adds a shim for a program.
 program() {
   mkdir -p "$2"
   cp $dir/shim "$2/$1"

@@ -198,9 +198,9 @@ impl ParsedJob {
     /// Adapts it to a cluster.
     #[must_use]
     pub fn fit(self, features: &ClusterFeatures) -> AdaptedJob {
-        let mut fitted = fit(self.job, self.lines, features);
+        let mut adapted = fit(self.job, self.lines, features);
         if features.is_simulated()
-            && let Ok(mut job) = serde_json::from_value::<types::Job>(fitted.job.clone())
+            && let Ok(mut job) = serde_json::from_value::<types::Job>(adapted.job.clone())
         {
             // Simulated agents know these, but refuse them.
             job.all_at_once = false;
@@ -213,16 +213,16 @@ impl ParsedJob {
                 config.retain(|key, _| !RAW_EXEC_NOT_SIMULATED.contains(&key.as_str()));
             }
             // This removes everything that simulated agents do not know.
-            fitted.job = json!(job);
+            adapted.job = json!(job);
         }
         if let Some((source, ignored_parts)) = self.ignored_parts
             && let Ok(body) = hcl_text::parse_job(&source)
         {
             let ignored_notes =
-                left_out::list_ignored_parts(&source, &body, &ignored_parts, &fitted.stand_ins);
-            fitted.differences.extend(ignored_notes);
+                left_out::list_ignored_parts(&source, &body, &ignored_parts, &adapted.stand_ins);
+            adapted.differences.extend(ignored_notes);
         }
-        fitted
+        adapted
     }
 }
 

@@ -1,4 +1,4 @@
-//! Runs scripts with the stand-ins, as a first boot does, but without a container.
+//! Runs scripts with the shims, as a first boot does, but without a container.
 
 mod agents;
 mod cloud;
@@ -78,8 +78,8 @@ const NAMES: &[&str] = &[
     "zcat",
 ];
 
-/// Runs a script with the stand-ins first in the search path, but without a container. Returns its output.
-fn with_stand_ins(script: &str) -> String {
+/// Runs a script with the shims first in the search path, but without a container. Returns its output.
+fn with_shims(script: &str) -> String {
     let scratch = tempfile::tempdir().unwrap();
     let root = scratch.path().display().to_string();
     let shim = SHIM
@@ -102,7 +102,7 @@ fn with_stand_ins(script: &str) -> String {
          echo eu-central-1b > $meta/placement/availability-zone\n\
          cd work\nPATH={root}/shims:/usr/bin:/bin\n{script}\n"
     );
-    // The stand-ins leave temporary files, which disappear with their container.
+    // The shims leave temporary files, which disappear with their container.
     let temporary = tempfile::tempdir().unwrap();
     let output = std::process::Command::new("sh")
         .args(["-c", &full_script])
@@ -130,9 +130,9 @@ fn all_network_commands_print_the_same_address() {
         "mkdir ../rehearse/parts; echo 'grep \"inet addr\"' > ../rehearse/parts/0\n\
          ifconfig eth0 | grep 'inet addr:' | cut -d: -f2 | awk '{print $1}'",
     ] {
-        assert_eq!(with_stand_ins(script), "10.0.0.7\n", "{script}");
+        assert_eq!(with_shims(script), "10.0.0.7\n", "{script}");
     }
-    let output = with_stand_ins("ip addr show eth0; ip route | cut -d' ' -f5");
+    let output = with_shims("ip addr show eth0; ip route | cut -d' ' -f5");
     assert!(
         output.starts_with("2: eth0:") && output.ends_with("ens5\n"),
         "{output}"
@@ -147,16 +147,12 @@ fn nvme_devices_report_the_device_name_of_their_volume() {
         "nvme id-ctrl --raw-binary /dev/nvme1n1 | cut -c3073-3104 | tr -d ' ' | cut -d/ -f3",
         "ebsnvme-id -b /dev/nvme0n1 || echo sdf",
     ] {
-        assert_eq!(
-            with_stand_ins(&format!("{setup}{script}")),
-            "sdf\n",
-            "{script}"
-        );
+        assert_eq!(with_shims(&format!("{setup}{script}")), "sdf\n", "{script}");
     }
 }
 
 #[test]
-fn a_link_may_have_the_same_name_as_a_stand_in() {
+fn a_link_may_have_the_same_name_as_a_shim() {
     let link = "mkdir bin; cp ../rehearse/shim bin/docker-compose; echo a > docker-compose\n";
     for script in [
         "ln -s $PWD/docker-compose bin/docker-compose",
@@ -164,7 +160,7 @@ fn a_link_may_have_the_same_name_as_a_stand_in() {
         // Nothing is read from a pipe.
         "mkfifo pipe; ln -sf $PWD/docker-compose pipe",
     ] {
-        let output = with_stand_ins(&format!("{link}{script}; echo ok"));
+        let output = with_shims(&format!("{link}{script}; echo ok"));
         assert_eq!(output, "ok\n", "{script}");
     }
 }
@@ -174,7 +170,7 @@ fn cfssl_creates_certificate_files() {
     let script = "cfssl print-defaults csr | cfssl gencert -initca - | cfssljson -bare ca\n\
                   echo '{}' | cfssl gencert -ca=ca.pem - | cfssljson -bare server; ls";
     let expected = "ca-key.pem\nca.csr\nca.pem\nserver-key.pem\nserver.csr\nserver.pem\n";
-    assert_eq!(with_stand_ins(script), expected);
+    assert_eq!(with_shims(script), expected);
 }
 
 #[test]
@@ -192,7 +188,7 @@ fn the_host_name_can_be_read_and_changed() {
         ("hostnamectl --static", "ip-10-0-0-7\n"),
     ] {
         assert_eq!(
-            with_stand_ins(&format!("{setup}{script}")),
+            with_shims(&format!("{setup}{script}")),
             expected,
             "{script}"
         );
@@ -220,7 +216,7 @@ fn account_commands_follow_their_options() {
         ("groupadd a; useradd a 2> /dev/null || echo $?", "9\n"),
         ("groupadd a; groupadd a 2> /dev/null || echo $?", "9\n"),
     ] {
-        let output = with_stand_ins(&format!("{setup}{script}{users}"));
+        let output = with_shims(&format!("{setup}{script}{users}"));
         assert_eq!(output, expected, "{script}");
     }
 }
@@ -234,11 +230,11 @@ fn enabling_a_service_does_not_start_it() {
         ("systemctl enable --now nomad.service", "active\nenabled\n"),
         ("systemctl start nomad", "active\ndisabled\n"),
     ] {
-        let output = with_stand_ins(&format!("{script}; {state}"));
+        let output = with_shims(&format!("{script}; {state}"));
         assert_eq!(output, expected, "{script}");
     }
     let list = "systemctl list-units --all apt-daily.service";
-    let output = with_stand_ins(&format!("{list}; systemctl start apt-daily; {list}"));
+    let output = with_shims(&format!("{list}; systemctl start apt-daily; {list}"));
     let expected =
         "apt-daily.service loaded inactive dead\napt-daily.service loaded active running\n";
     assert_eq!(output, expected);
@@ -260,11 +256,10 @@ fn files_that_docker_mounts_are_changed_in_place() {
         ("ln -sf /run/x $file", "a\n"),
         ("mv $file $file.orig; cat $file.orig", "a\n"),
     ] {
-        let output = with_stand_ins(&format!("{setup}{script}; cat same"));
+        let output = with_shims(&format!("{setup}{script}; cat same"));
         assert_eq!(output, expected, "{script}");
     }
-    let others =
-        with_stand_ins("echo a > b; sed -i s/a/c/ b; mv b d; ln -s d e; cat e; rm -f d e; ls");
+    let others = with_shims("echo a > b; sed -i s/a/c/ b; mv b d; ln -s d e; cat e; rm -f d e; ls");
     assert_eq!(others, "c\n");
 }
 
@@ -273,12 +268,12 @@ fn no_lock_is_held() {
     let waits = "while ! flock -n /var/lib/dpkg/lock -c true; do sleep 1; done
                      while fuser /var/lib/dpkg/lock || lsof /var/lib/dpkg/lock; do sleep 1; done
                      flock -w 5 9; flock /tmp/x echo done";
-    assert_eq!(with_stand_ins(waits), "done\n");
+    assert_eq!(with_shims(waits), "done\n");
 }
 
 #[test]
 fn docker_login_creates_a_file_in_the_home_folder() {
-    let output = with_stand_ins(
+    let output = with_shims(
         "export HOME=$PWD; echo a | docker login --username b --password-stdin; cat .docker/config.json",
     );
     assert_eq!(output, "{\"auths\":{}}\n");
@@ -293,25 +288,25 @@ fn zcat_egrep_gunzip_and_start_work() {
         ("gunzip x.gz; cat x", "a1\nb2\n"),
         ("start nomad; systemctl is-active nomad", "active\n"),
     ] {
-        assert_eq!(with_stand_ins(&format!("{packed}{script}")), expected);
+        assert_eq!(with_shims(&format!("{packed}{script}")), expected);
     }
 }
 
 #[test]
 fn logger_reads_all_of_its_input() {
-    let output = with_stand_ins(
+    let output = with_shims(
         "head -c 200000 /dev/zero | tee copy | logger -t user-data -s; wc -c < ../rehearse/journal",
     );
     assert_eq!(output.trim(), "200000");
 }
 
 #[test]
-fn made_up_values_contain_the_stand_in_marker() {
+fn made_up_values_contain_the_placeholder() {
     for answer in ["stand-in-token", "stand-in for %s", "stand-in for $1"] {
-        assert!(SHIM.contains(answer) && answer.contains(rehearse_nomad::spec::STAND_IN));
+        assert!(SHIM.contains(answer) && answer.contains(rehearse_nomad::spec::PLACEHOLDER));
     }
     assert!(
-        !SHIM.contains(rehearse_nomad::spec::STAND_IN_INSTANCE),
+        !SHIM.contains(rehearse_nomad::spec::PLACEHOLDER_INSTANCE),
         "the instance ID must come from the metadata"
     );
 }

@@ -1,6 +1,6 @@
 //! Tests downloads, archives and installers.
 
-use super::with_stand_ins;
+use super::with_shims;
 use crate::log::{self, Kind};
 
 #[test]
@@ -53,7 +53,7 @@ fn the_url_determines_the_content_of_an_archive_even_if_it_is_renamed() {
         ),
     ] {
         let script = script.replace("URL", URL);
-        let output = with_stand_ins(&format!("{script}\nbin/nomad version"));
+        let output = with_shims(&format!("{script}\nbin/nomad version"));
         assert_eq!(output, format!("Nomad v{version}\n"), "{script}");
     }
 }
@@ -62,19 +62,18 @@ fn the_url_determines_the_content_of_an_archive_even_if_it_is_renamed() {
 fn an_archive_may_contain_a_folder_with_its_own_name() {
     let get =
         "curl -O https://x.invalid/v1.8.0/node_exporter-1.8.0.linux-amd64.tar.gz; tar xzf node*.gz";
-    let nested = with_stand_ins(&format!("{get}; ls node_exporter-1.8.0.linux-amd64"));
+    let nested = with_shims(&format!("{get}; ls node_exporter-1.8.0.linux-amd64"));
     assert_eq!(nested, "node_exporter\n");
     // Only wget decodes a URL.
-    let decoded = with_stand_ins(
-        "wget -q https://x.invalid/a%2Bb.zip; curl -sO https://x.invalid/a%2Bb.zip; ls",
-    );
+    let decoded =
+        with_shims("wget -q https://x.invalid/a%2Bb.zip; curl -sO https://x.invalid/a%2Bb.zip; ls");
     assert_eq!(decoded, "a%2Bb.zip\na+b.zip\n");
-    let flat = with_stand_ins(&format!("{get} --strip-components=1; ls -d node_exporter*"));
+    let flat = with_shims(&format!("{get} --strip-components=1; ls -d node_exporter*"));
     assert_eq!(
         flat,
         "node_exporter\nnode_exporter-1.8.0.linux-amd64.tar.gz\n"
     );
-    let patterns = with_stand_ins(
+    let patterns = with_shims(
         "mkdir to; curl -O https://x.invalid/rkt-v1.0.tar.gz; tar xzf rkt-v1.0.tar.gz; mv rkt-v1.0/*.aci to; ls to | wc -l",
     );
     assert_eq!(patterns.trim(), "1");
@@ -89,24 +88,24 @@ fn real_files_and_programs_are_not_replaced() {
         "cat a.tar | tar -x",
         "cat a.tar | tar -xf -",
     ] {
-        assert_eq!(with_stand_ins(&format!("{tar}{command}; cat a")), "a\n");
+        assert_eq!(with_shims(&format!("{tar}{command}; cat a")), "a\n");
     }
-    let license = with_stand_ins("mkdir a; cp $PWD/a/nomad.hclic b; cat b");
+    let license = with_shims("mkdir a; cp $PWD/a/nomad.hclic b; cat b");
     assert_eq!(license, "stand-in for a license\n");
     // A program of the image is kept, even if another version of it is downloaded.
     let program = "mkdir bin; printf '#!/bin/sh\\necho real\\n' > bin/jq; chmod +x bin/jq\n\
                    curl -so $PWD/bin/jq https://x.invalid/jq-linux64; bin/jq";
-    assert_eq!(with_stand_ins(program), "real\n");
+    assert_eq!(with_shims(program), "real\n");
     // Uploading a file to a bucket does not change it.
     let upload = "echo a > a; aws s3 cp a s3://b/a > /dev/null; cat a";
-    assert_eq!(with_stand_ins(upload), "a\n");
+    assert_eq!(with_shims(upload), "a\n");
     let installer = "curl -so awscliv2.zip https://awscli.amazonaws.com/awscli-exe-linux-x86_64.zip\n\
                      unzip -q awscliv2.zip; ./aws/install --update; [ -x ../usr/local/bin/aws ]";
-    assert_eq!(with_stand_ins(installer), "");
+    assert_eq!(with_shims(installer), "");
     let checked = "curl -fsSLO https://x.invalid/nomad_1.11.3_SHA256SUMS; head -c 8 *SUMS > /dev/null\n\
                    curl -fsSLo nomad_1.11.3_linux_amd64.zip https://x.invalid/nomad_1.11.3_linux_amd64.zip\n\
                    grep linux_amd64 *SUMS | sha256sum -c > /dev/null";
-    assert_eq!(with_stand_ins(checked), "");
+    assert_eq!(with_shims(checked), "");
 }
 
 #[test]
@@ -117,7 +116,7 @@ fn running_a_downloaded_installer_is_only_logged() {
         "curl -fsSL https://get.docker.com -o get-docker.sh; sudo sh get-docker.sh",
         "wget -qO- https://get.docker.com | sh",
     ] {
-        let output = with_stand_ins(&format!("{script}; cat ../rehearse/log"));
+        let output = with_shims(&format!("{script}; cat ../rehearse/log"));
         let calls = log::read(&output);
         let last = calls.last().unwrap();
         assert_eq!(
@@ -126,9 +125,9 @@ fn running_a_downloaded_installer_is_only_logged() {
             "{script}: {output}"
         );
     }
-    let runs = with_stand_ins("curl https://get.docker.com | sh; systemctl is-active docker");
+    let runs = with_shims("curl https://get.docker.com | sh; systemctl is-active docker");
     assert_eq!(runs, "active\n");
-    let output = with_stand_ins("curl https://x.invalid/setup.sh | sh; cat ../rehearse/log");
+    let output = with_shims("curl https://x.invalid/setup.sh | sh; cat ../rehearse/log");
     let calls = log::read(&output);
     assert_eq!(
         calls.last().unwrap().line(),
@@ -160,7 +159,7 @@ fn a_script_can_check_whether_a_url_exists() {
             "https://x.invalid/releases/tag/v0.0.0",
         ),
     ] {
-        let output = with_stand_ins(&script.replace("URL", "https://x.invalid/a.zip"));
+        let output = with_shims(&script.replace("URL", "https://x.invalid/a.zip"));
         assert_eq!(output, expected, "{script}");
     }
 }
@@ -168,7 +167,7 @@ fn a_script_can_check_whether_a_url_exists() {
 #[test]
 fn wget_does_not_overwrite_an_existing_file() {
     let twice = |options: &str| {
-        with_stand_ins(&format!(
+        with_shims(&format!(
             "for i in 1 2; do wget {options} https://x.invalid/a.zip; done; ls"
         ))
     };
@@ -184,5 +183,5 @@ fn a_cloned_repository_has_the_folders_that_scripts_use() {
     let script = format!(
         "mkdir ../rehearse/parts; echo '{commands}' > ../rehearse/parts/0\n{commands}\nbasename $PWD"
     );
-    assert_eq!(with_stand_ins(&script), "server\n");
+    assert_eq!(with_shims(&script), "server\n");
 }

@@ -1,6 +1,6 @@
-//! Tests what the stand-ins report about the system: its name, packages, services and disks.
+//! Tests what the shims report about the system: its name, packages, services and disks.
 
-use super::with_stand_ins;
+use super::with_shims;
 
 #[test]
 fn the_distribution_is_printed_in_the_requested_format() {
@@ -15,7 +15,7 @@ fn the_distribution_is_printed_in_the_requested_format() {
         ("lsb_release -a | grep -c :", "4\n"),
         ("rpm -E %rhel", "24\n"),
     ] {
-        let output = with_stand_ins(&format!("{setup}{script}"));
+        let output = with_shims(&format!("{setup}{script}"));
         assert_eq!(output, expected, "{script}");
     }
 }
@@ -34,7 +34,7 @@ fn only_package_queries_fail() {
         ),
         ("rpm -q a || dpkg -s a || echo none", "none\n"),
     ] {
-        assert_eq!(with_stand_ins(script), expected, "{script}");
+        assert_eq!(with_shims(script), expected, "{script}");
     }
 }
 
@@ -70,7 +70,7 @@ fn services_are_listed_with_their_files() {
             "inactive\n",
         ),
     ] {
-        let output = with_stand_ins(&format!("{setup}{script}"));
+        let output = with_shims(&format!("{setup}{script}"));
         assert_eq!(output, expected, "{script}");
     }
 }
@@ -94,7 +94,7 @@ fn a_disk_is_empty_until_it_is_formatted() {
             "1\n",
         ),
     ] {
-        assert_eq!(with_stand_ins(script), expected, "{script}");
+        assert_eq!(with_shims(script), expected, "{script}");
     }
 }
 
@@ -116,7 +116,7 @@ fn mountpoint_reflects_mount_and_umount() {
             "no\n",
         ),
     ] {
-        assert_eq!(with_stand_ins(script), expected, "{script}");
+        assert_eq!(with_shims(script), expected, "{script}");
     }
 }
 
@@ -131,21 +131,20 @@ fn wrapper_programs_run_their_command() {
         "echo 'echo a' | newgrp docker",
         "newgrp docker < /dev/null; echo a",
     ] {
-        assert_eq!(with_stand_ins(script), "a\n", "{script}");
+        assert_eq!(with_shims(script), "a\n", "{script}");
     }
 }
 
 #[test]
 fn docker_prints_the_gateway_of_its_network() {
-    let output = with_stand_ins(
-        "docker network inspect bridge --format '{{(index .IPAM.Config 0).Gateway}}'",
-    );
+    let output =
+        with_shims("docker network inspect bridge --format '{{(index .IPAM.Config 0).Gateway}}'");
     assert_eq!(output, "172.17.0.1\n");
 }
 
 #[test]
 fn ssh_keygen_creates_the_key_files() {
-    let output = with_stand_ins("ssh-keygen -q -t rsa -N '' -f key; ls; ssh-keygen -y -f key");
+    let output = with_shims("ssh-keygen -q -t rsa -N '' -f key; ls; ssh-keygen -y -f key");
     assert_eq!(output, "key\nkey.pub\nssh-rsa stand-in\n");
 }
 
@@ -167,7 +166,7 @@ fn commands_of_other_users_run_in_their_home_folder() {
             "a\nb\n",
         ),
     ] {
-        let output = with_stand_ins(&format!("{setup}{script}"));
+        let output = with_shims(&format!("{setup}{script}"));
         assert_eq!(output, expected, "{script}");
     }
 }

@@ -17,7 +17,7 @@ const MAX_CLIENTS: u16 = 6;
 
 /// Clients of one kind, on which some jobs want to run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Place {
+pub struct ClientGroup {
     /// Their datacenter, if the jobs require one.
     pub datacenter: Option<String>,
     /// Their settings: node pool, class and metadata.
@@ -30,7 +30,7 @@ pub struct Place {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Shape {
     /// The kinds of clients that are needed, beginning with the one that most groups need.
-    pub places: Vec<Place>,
+    pub places: Vec<ClientGroup>,
     /// Settings of all agents.
     pub settings: BTreeMap<String, String>,
 }
@@ -89,7 +89,7 @@ impl Shape {
     }
 
     /// Distributes clients over the kinds of places: first one for each, then as many as each needs, then evenly.
-    fn place_of_each_client(&self, clients: u16) -> Vec<&Place> {
+    fn place_of_each_client(&self, clients: u16) -> Vec<&ClientGroup> {
         let mut counts = vec![0; self.places.len()];
         let mut next = || {
             let lacks_some = |at: &usize| counts[*at] == 0;
@@ -152,8 +152,8 @@ const CLIENT_MHZ: u64 = crate::agent_config::CLIENT_COMPUTE_MHZ as u64;
 const CLIENT_MIB: u64 = crate::agent_config::CLIENT_MEMORY_MB as u64;
 
 /// Returns the kinds of clients that jobs need. Requirements that do not contradict each other are combined.
-fn required_places(jobs: &[Job]) -> Vec<Place> {
-    let mut found: Vec<(Place, usize)> = Vec::new();
+fn required_places(jobs: &[Job]) -> Vec<ClientGroup> {
+    let mut found: Vec<(ClientGroup, usize)> = Vec::new();
     for job in jobs {
         let datacenters: Vec<&str> = job
             .datacenters
@@ -173,9 +173,9 @@ fn required_places(jobs: &[Job]) -> Vec<Place> {
                     *count += 1;
                 }
                 None => {
-                    let mut place = Place {
+                    let mut place = ClientGroup {
                         clients: separate_clients(job, group),
-                        ..Place::default()
+                        ..ClientGroup::default()
                     };
                     place.add_requirements(&datacenters, settings);
                     found.push((place, 1));
@@ -199,7 +199,7 @@ fn separate_clients(job: &Job, group: &TaskGroup) -> u16 {
     }
 }
 
-impl Place {
+impl ClientGroup {
     fn is_compatible_with(
         &self,
         datacenters: &[&str],
