@@ -13,6 +13,7 @@ pub mod labels;
 mod live;
 mod login;
 pub mod probe;
+pub(crate) mod processes;
 mod request;
 mod subnets;
 
@@ -321,7 +322,7 @@ pub type LabelFilter<'a> = &'a [(&'a str, Option<&'a str>)];
 #[async_trait]
 pub trait DockerEngine: Send + Sync {
     /// Returns the engine that runs agents as plain processes, if it is that one.
-    fn processes(&self) -> Option<&crate::process::Processes> {
+    fn processes(&self) -> Option<&processes::Processes> {
         None
     }
 

@@ -15,18 +15,17 @@ mod namespaces;
 mod run;
 mod store;
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use tokio::sync::broadcast;
 
-use crate::docker::{
-    self, ConnectError, Death, DockerEngine, DockerError, DockerErrorKind, EngineSaid,
-};
+use crate::docker::{self, ConnectError, DockerEngine, DockerError, DockerErrorKind, EngineSaid};
 use crate::environment::Environment;
 use crate::spec::{Arch, ClusterSpec};
 use crate::target::Capability;
+
+pub use crate::docker::processes::Processes;
 
 /// The ID of this engine in a cluster's record, in place of a Docker engine's ID.
 pub const ID: &str = "processes";
@@ -38,17 +37,6 @@ pub const DIFFERENCE: &str = "the agents run as processes of this machine, witho
 /// Reported before jobs can run.
 pub const TASKS: &str = "jobs run as processes of your user. They get their own environment, home folder and temporary \
     folder, but can read and change your files: run only jobs that you trust";
-
-/// The engine.
-pub struct Processes {
-    /// The folder with its state.
-    root: PathBuf,
-    /// The built-in program, if it was found.
-    program: Option<PathBuf>,
-    deaths: broadcast::Sender<Death>,
-    /// Exit codes of the commands that ran beside agents.
-    codes: Arc<Mutex<BTreeMap<String, i64>>>,
-}
 
 impl Processes {
     /// Returns the engine of this machine.

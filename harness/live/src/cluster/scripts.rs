@@ -120,7 +120,7 @@ pub(super) fn logs(lines: usize) -> String {
 pub(super) fn exec(words: &[String]) -> String {
     let quoted: Vec<String> = words
         .iter()
-        .map(|word| format!("'{}'", word.replace('\'', r"'\''")))
+        .map(|word| rehearse_nomad::escape::shell(word))
         .collect();
     format!("exec {} 2>&1\n", quoted.join(" "))
 }

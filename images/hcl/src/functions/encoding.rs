@@ -15,9 +15,21 @@ use crate::number::Number;
 use crate::source::Site;
 use crate::value::{Unknown, Value, Why};
 
-/// Why a number such as 1 / 3 has no text.
-const REPEATING: &str =
-    "a number with infinitely many decimals, which Terraform rounds to 512 bits";
+/// Why a value has no text in JSON.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum NoJson {
+    /// Such as 1 / 3.
+    #[error("a number with infinitely many decimals, which Terraform rounds to 512 bits")]
+    Repeating,
+    #[error("a value that is not known")]
+    Unknown,
+}
+
+impl From<NoJson> for String {
+    fn from(why: NoJson) -> Self {
+        why.to_string()
+    }
+}
 
 pub(super) const TABLE: &[Entry] = &[
     ("base64decode", Needs::Everything, |args| {
@@ -57,7 +69,7 @@ pub(super) const TABLE: &[Entry] = &[
     }),
     ("jsonencode", Needs::Everything, |args| {
         match json(args.get(0)?) {
-            Err(why) if why == REPEATING => Ok(args.unsupported(REPEATING)),
+            Err(why @ NoJson::Repeating) => Ok(args.unsupported(&why.to_string())),
             text => Ok(Value::String(text?)),
         }
     }),
@@ -103,8 +115,8 @@ pub(super) fn is_zipped(text: &str) -> bool {
 
 /// Formats a value like Terraform's `jsonencode`: without spaces, with sorted keys, and with escaped
 /// HTML characters.
-pub(super) fn json(value: &Value) -> Result<String, String> {
-    let list = |elements: &[Value]| -> Result<String, String> {
+pub(super) fn json(value: &Value) -> Result<String, NoJson> {
+    let list = |elements: &[Value]| -> Result<String, NoJson> {
         Ok(format!(
             "[{}]",
             elements
@@ -117,7 +129,7 @@ pub(super) fn json(value: &Value) -> Result<String, String> {
     match value {
         Value::Null => Ok("null".to_owned()),
         Value::Bool(value) => Ok(value.to_string()),
-        Value::Number(number) => number.decimal().ok_or_else(|| REPEATING.to_owned()),
+        Value::Number(number) => number.decimal().ok_or(NoJson::Repeating),
         Value::String(text) => Ok(json_text(text)),
         Value::Tuple(elements) | Value::List(elements) | Value::Set(elements) => list(elements),
         Value::Object(attributes) | Value::Map(attributes) => {
@@ -126,10 +138,10 @@ pub(super) fn json(value: &Value) -> Result<String, String> {
                 .map(|(name, value)| Ok(format!("{}:{}", json_text(name), json(value)?)));
             Ok(format!(
                 "{{{}}}",
-                members.collect::<Result<Vec<_>, String>>()?.join(",")
+                members.collect::<Result<Vec<_>, NoJson>>()?.join(",")
             ))
         }
-        Value::Resource(_) | Value::Unknown(_) => Err("a value that is not known".to_owned()),
+        Value::Resource(_) | Value::Unknown(_) => Err(NoJson::Unknown),
     }
 }
 

@@ -166,7 +166,7 @@ pub fn read(text: &str) -> Result<CloudConfig, String> {
                     (config.commands, config.command_lines) = (commands, lines);
                 }
                 Ok((commands, lines)) => (config.early, config.early_lines) = (commands, lines),
-                Err(why) => config.refused.push(format!("`{key}`: {why}")),
+                Err(why) => config.refused.push(about_list(key) + &why),
             },
             "packages" => config.packages = packages(value),
             "merge_how" | "merge_type" => config.merge = Merge::from_node(value),
@@ -300,7 +300,18 @@ pub(crate) fn shell_quote(word: &str) -> String {
     }
 }
 
+/// Returns the start of an entry of [`CloudConfig::refused`], which is released as a list of texts.
+fn about_list(key: &str) -> String {
+    format!("`{key}`: ")
+}
+
 impl CloudConfig {
+    /// Returns why cloud-init rejects the list of commands `key`, if it does.
+    pub(crate) fn refusal_of(&self, key: &str) -> Option<&String> {
+        let start = about_list(key);
+        self.refused.iter().find(|why| why.starts_with(&start))
+    }
+
     /// Removes a list, because another part replaces it. Returns whether it contained anything.
     pub(crate) fn drop_list(&mut self, key: &str) -> bool {
         self.lists.remove(key);

@@ -39,11 +39,9 @@ pub fn steps(user_data: &str) -> Vec<Step> {
             let (text, lines) = script_of(config);
             step.text.push_str(&text);
             step.lines.extend(lines.iter().map(|line| line + first));
-            for why in &config.refused {
-                if why.starts_with(&format!("`{name}`")) {
-                    let message = shell_quote(&format!("cloud-init does not run {why}"));
-                    step.add(&format!("echo {message} >&2; exit 1"), 0);
-                }
+            if let Some(why) = config.refusal_of(name) {
+                let message = shell_quote(&format!("cloud-init does not run {why}"));
+                step.add(&format!("echo {message} >&2; exit 1"), 0);
             }
         }
         step

@@ -235,7 +235,11 @@ fn validate_transparent_proxy(
     }
     for range in block.texts("exclude_outbound_cidrs").unwrap_or_default() {
         let message = format!("`{range}` is not an address range, expected one like `10.0.0.0/8`");
-        verdict.refuse_if(!is_cidr(&range), block.at, message);
+        verdict.refuse_if(
+            crate::spec::parse_network(&range).is_none(),
+            block.at,
+            message,
+        );
     }
     let ports = networks.iter().flat_map(|one| one.blocks("port"));
     let fixed = ports.filter(|port| port.int("static", 0) != Some(0));
@@ -247,10 +251,6 @@ fn validate_transparent_proxy(
         );
         verdict.refuse_if(!is_known, block.at, message);
     }
-}
-
-fn is_cidr(text: &str) -> bool {
-    crate::spec::parse_network(text).is_some()
 }
 
 fn validate_gateway(

@@ -9,11 +9,11 @@ use std::sync::LazyLock;
 use regex::Regex;
 use serde::{Serialize, Serializer};
 
-use self::parse::{FILLED_IN_LATER, FileContent, parse_file};
+use self::parse::{FileContent, as_written, parse_file};
 use super::places::Places;
 use super::script::WrittenFile;
 use crate::aws::roles::source::RoleSource;
-use crate::spec::Role;
+use crate::spec::{PLACEHOLDER, Role};
 use crate::terraform::source::{Site, Source};
 use crate::terraform::value::Value;
 
@@ -179,7 +179,7 @@ impl AgentFiles {
                         reason: error.message,
                         site,
                         whole: !filled_in && others.count() == 1,
-                        downloaded: { file.content.strip_prefix("stand-in for ") }
+                        downloaded: { file.content.strip_prefix(&format!("{PLACEHOLDER} for ")) }
                             .map(|rest| rest.trim().to_owned()),
                     });
                 }
@@ -323,10 +323,7 @@ impl AgentFiles {
     #[must_use]
     pub fn joins_as_written(&self) -> Vec<(String, Site)> {
         self.join_texts(|value| match value {
-            Value::Unknown(unknown) => {
-                let text = unknown.expression.strip_suffix(FILLED_IN_LATER)?;
-                Some(text.trim_matches('`').to_owned())
-            }
+            Value::Unknown(unknown) => as_written(unknown).map(str::to_owned),
             value => value.to_text(),
         })
     }

@@ -63,7 +63,14 @@ fn add_block_settings(
 }
 
 /// The end of the text about a value that the machine's shell fills in.
-pub(super) const FILLED_IN_LATER: &str = " is filled in when the machine boots";
+/// `Unknown` is released and cannot get a field for this, so only this file writes and finds the phrase.
+const FILLED_IN_LATER: &str = " is filled in when the machine boots";
+
+/// If the machine's shell fills in the value, returns it as it is written.
+pub(super) fn as_written(unknown: &Unknown) -> Option<&str> {
+    let quoted = unknown.expression.strip_suffix(FILLED_IN_LATER)?;
+    Some(quoted.trim_matches('`'))
+}
 
 /// Converts a value. Text that the shell of the boot script replaces is unknown.
 fn convert_value(value: &hcl::Value, site: &Site) -> Value {
