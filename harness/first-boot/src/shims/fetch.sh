@@ -78,7 +78,7 @@ known_file() {
   done < $dir/given/index
 }
 
-# site_response URL: prints the response of a website: a shim, or a text in the format that scripts parse.
+# site_response URL: prints the response of a website: a placeholder, or a text in the format that scripts parse.
 site_response() {
   case $1 in
     *//checkpoint-api.hashicorp.com/*) printf '{"product":"%s","current_version":"0.0.0"}' "$(url_basename "$1")" ;;

@@ -82,8 +82,8 @@ fn all(state: &ClusterState, width: usize, height: usize) -> Vec<Line> {
         lines.resize(end, Line::default());
     }
     lines.resize(height, Line::default());
-    let adapted = lines.into_iter().map(|line| line.adapted(width, " "));
-    adapted.collect()
+    let fitted = lines.into_iter().map(|line| line.fitted(width, " "));
+    fitted.collect()
 }
 
 /// Returns the heights of the sections for agents, allocations, deployments and events. If there is little room,
@@ -166,7 +166,7 @@ fn allocations_shown(state: &ClusterState) -> usize {
 }
 
 fn title_line(title: &str, area: Area) -> Line {
-    Line::new(title, plain().bold()).adapted(area.width, "─")
+    Line::new(title, plain().bold()).fitted(area.width, "─")
 }
 
 fn plain() -> ContentStyle {
@@ -201,9 +201,7 @@ fn section(
             // The last column gets the remaining width.
             line = match index + 1 == shown.len() {
                 true => line.followed_by(cell),
-                false => line
-                    .followed_by(cell.adapted(width, " "))
-                    .with(" ", plain()),
+                false => line.followed_by(cell.fitted(width, " ")).with(" ", plain()),
             };
         }
         line

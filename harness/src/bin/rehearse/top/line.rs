@@ -28,8 +28,8 @@ impl Line {
     }
 
     /// Cuts the line, or adds `filler` (one column wide), so that it has exactly `width` columns.
-    pub fn adapted(self, width: usize, filler: &str) -> Self {
-        let mut adapted = Self::default();
+    pub fn fitted(self, width: usize, filler: &str) -> Self {
+        let mut fitted = Self::default();
         let mut left = width;
         for piece in &self.0 {
             let text = piece.content();
@@ -40,19 +40,19 @@ impl Line {
                 }
                 None => true,
             });
-            adapted = adapted.with(&text[..end.unwrap_or(text.len())], *piece.style());
+            fitted = fitted.with(&text[..end.unwrap_or(text.len())], *piece.style());
             if end.is_some() {
                 break;
             }
         }
-        adapted.with(&filler.repeat(left), ContentStyle::new())
+        fitted.with(&filler.repeat(left), ContentStyle::new())
     }
 
     /// Returns a line of `width` columns that ends with `right`, which hides what was there.
     pub fn with_right(self, right: Self, width: usize) -> Self {
         let right_width = right.text().chars().map(columns).sum();
-        let left = self.adapted(width.saturating_sub(right_width), " ");
-        left.followed_by(right).adapted(width, " ")
+        let left = self.fitted(width.saturating_sub(right_width), " ");
+        left.followed_by(right).fitted(width, " ")
     }
 
     /// Returns the text without styles.
@@ -82,13 +82,8 @@ mod tests {
 
     #[test]
     fn wide_characters_take_two_columns() {
-        let adapted = |width| {
-            line("a日")
-                .followed_by(line("b"))
-                .adapted(width, ".")
-                .text()
-        };
-        assert_eq!([2, 3, 4, 5].map(adapted), ["a.", "a日", "a日b", "a日b."]);
+        let fitted = |width| line("a日").followed_by(line("b")).fitted(width, ".").text();
+        assert_eq!([2, 3, 4, 5].map(fitted), ["a.", "a日", "a日b", "a日b."]);
     }
 
     #[test]
