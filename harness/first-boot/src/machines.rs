@@ -129,9 +129,16 @@ mod tests {
 
     use super::*;
 
+    fn subjects_of(text: &str) -> (Vec<(usize, Subject)>, Vec<String>) {
+        let scratch = tempfile::tempdir().unwrap();
+        let dir = scratch.path();
+        std::fs::write(dir.join("main.tf"), text).unwrap();
+        let configuration = read(dir, &Inputs::default()).unwrap();
+        subjects(&AwsCluster::of(&configuration, dir), dir)
+    }
+
     #[test]
     fn machines_with_the_same_name_are_shown_with_their_addresses() {
-        let scratch = tempfile::tempdir().unwrap();
         let text = r##"
 resource "aws_instance" "server" {
   count     = 2
@@ -143,12 +150,7 @@ resource "aws_instance" "client" {
   tags      = { Name = "client" }
 }
 "##;
-        std::fs::write(scratch.path().join("main.tf"), text).unwrap();
-        let configuration = read(scratch.path(), &Inputs::default()).unwrap();
-        let (subjects, _) = crate::subjects(
-            &AwsCluster::of(&configuration, scratch.path()),
-            scratch.path(),
-        );
+        let (subjects, _) = subjects_of(text);
         let labels: Vec<&str> = subjects
             .iter()
             .map(|(_, subject)| subject.label.as_str())
@@ -165,7 +167,6 @@ resource "aws_instance" "client" {
 
     #[test]
     fn the_same_user_data_runs_once_for_all_its_machines() {
-        let scratch = tempfile::tempdir().unwrap();
         let text = r##"
 resource "aws_instance" "server" {
   count     = 2
@@ -181,12 +182,7 @@ resource "aws_instance" "other" {
   user_data = "${aws_eip.a.id} ${aws_eip.a.public_ip}"
 }
 "##;
-        std::fs::write(scratch.path().join("main.tf"), text).unwrap();
-        let configuration = read(scratch.path(), &Inputs::default()).unwrap();
-        let (subjects, left_out) = crate::subjects(
-            &AwsCluster::of(&configuration, scratch.path()),
-            scratch.path(),
-        );
+        let (subjects, left_out) = subjects_of(text);
         let subjects = merge_equal(subjects);
         let labels: Vec<&str> = subjects
             .iter()

@@ -99,23 +99,19 @@ pub struct ClusterArgs {
 }
 
 impl ClusterArgs {
-    /// Returns an error if the options are invalid, before anything starts.
-    pub fn check(&self) -> Result<(), Failure> {
-        let (spec, _) = self.read("check")?;
+    /// Like [`Self::template`], but fails if no cluster can be created with these options.
+    pub fn checked_template(&self) -> Result<ClusterTemplate, Failure> {
+        let template = self.template()?;
+        let (spec, _) = template.cluster("check", &template.size_for_all());
         spec.validate()
             .map_err(nomad_harness::target::docker::UpError::Spec)?;
-        Ok(())
+        Ok(template)
     }
 
     /// Converts the options to a specification of the cluster and of the Nomad program.
     pub fn read(&self, name: &str) -> Result<(ClusterSpec, EngineRequest), Failure> {
         let template = self.template()?;
         Ok(template.cluster(name, &template.size_for_all()))
-    }
-
-    /// Returns whether the cluster may get more clients, because their number was not set.
-    pub fn may_grow(&self) -> bool {
-        self.clients.is_none()
     }
 
     /// Converts the options to a description of new clusters.

@@ -197,10 +197,10 @@ impl Context {
                 _lock: lock,
             });
         }
-        cluster.check()?;
+        let template = Box::new(cluster.checked_template()?);
         Ok(ClusterSource::New {
             engine: self.engine(target).await?,
-            template: Box::new(cluster.template()?),
+            template,
         })
     }
 

@@ -305,6 +305,12 @@ fn about_list(key: &str) -> String {
     format!("`{key}`: ")
 }
 
+/// Returns the command that fails in place of a list that cloud-init rejects.
+pub(super) fn refusing_command(why: &str) -> String {
+    let message = shell_quote(&format!("cloud-init does not run {why}"));
+    format!("echo {message} >&2; exit 1")
+}
+
 impl CloudConfig {
     /// Returns why cloud-init rejects the list of commands `key`, if it does.
     pub(crate) fn refusal_of(&self, key: &str) -> Option<&String> {
@@ -366,10 +372,9 @@ impl CloudConfig {
             .flat_map(CloudFile::lines)
             .for_each(&mut line);
         self.commands.iter().cloned().for_each(&mut line);
-        for why in &self.refused {
-            let message = shell_quote(&format!("cloud-init does not run {why}"));
-            line(format!("echo {message} >&2; exit 1"));
-        }
+        self.refused
+            .iter()
+            .for_each(|why| line(refusing_command(why)));
         script
     }
 

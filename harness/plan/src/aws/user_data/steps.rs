@@ -2,7 +2,7 @@
 //! packages and deferred files. After that it runs all scripts, including `runcmd`, in the order of
 //! their file names. If one fails, the others still run.
 
-use super::cloud_config::{CloudConfig, CloudFile, shell_quote};
+use super::cloud_config::{CloudConfig, CloudFile, refusing_command, shell_quote};
 use super::parts::{ParsedPart, Part, join_commands, parse_parts};
 
 /// A script that cloud-init runs.
@@ -40,8 +40,7 @@ pub fn steps(user_data: &str) -> Vec<Step> {
             step.text.push_str(&text);
             step.lines.extend(lines.iter().map(|line| line + first));
             if let Some(why) = config.refusal_of(name) {
-                let message = shell_quote(&format!("cloud-init does not run {why}"));
-                step.add(&format!("echo {message} >&2; exit 1"), 0);
+                step.add(&refusing_command(why), 0);
             }
         }
         step

@@ -101,7 +101,7 @@ fn refused(entry: &Setting) -> Option<String> {
     let args = args.chain(values.map(|value| format!("--{}={value}", entry.key)));
     // A parse error was already reported by the definition of the command line.
     let parsed = ClusterOptions::try_parse_from(args).ok()?;
-    Some(parsed.cluster.check().err()?.one_line())
+    Some(parsed.cluster.checked_template().err()?.one_line())
 }
 
 /// A command line with only the options of a cluster.

@@ -91,13 +91,14 @@ struct Up<'a> {
 /// Runs the command.
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let start = Instant::now();
-    let (mut spec, request) = args.cluster.read(&args.name)?;
+    let template = args.cluster.template()?;
+    let (mut spec, request) = template.cluster(&args.name, &template.size_for_all());
     let mut boot_results = BootResults::new(args.boot_image.clone());
     let docker = match &args.from {
         Some(from) => Some(fill_spec(&args, from, &mut spec, &mut boot_results, context).await?),
         None => None,
     };
-    let jobs = args.jobs.read(&mut spec, args.cluster.may_grow())?;
+    let jobs = args.jobs.read(&mut spec, template.may_grow())?;
     // Finds invalid options before Docker is asked.
     spec.validate()
         .map_err(nomad_harness::target::docker::UpError::Spec)?;
