@@ -7,11 +7,13 @@ use rehearse_nomad::exit::Exit;
 use crate::aws::AwsError;
 use crate::boot::BootError;
 use crate::boot::from_terraform::FromError;
-use crate::causes;
 use crate::docker::{ConnectError, DockerError};
 use crate::engine::EngineError;
+use crate::excerpt::Excerpts;
+use crate::scenario::Problem;
 use crate::target::aws::{AccessError, AttachmentError, JournalError, LeverError};
 use crate::target::docker::{FolderError, LifecycleError, OpenError, SweepError, UpError};
+use crate::{causes, escape};
 
 /// An error that ends a command.
 #[derive(Debug)]
@@ -21,23 +23,42 @@ pub struct Failure {
     hint: Option<String>,
 }
 
+/// Problems in a user's files, each with an excerpt of the file, if it has one.
+#[derive(Debug, thiserror::Error)]
+#[error("{}", .0.iter().map(|(message, _)| message.as_str()).collect::<Vec<_>>().join("\n"))]
+struct InFiles(Vec<(String, Option<String>)>);
+
 impl Failure {
     /// A problem of this machine: Docker, disk, network.
     pub fn environment(error: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
-        Self {
-            code: Exit::MachineProblem,
-            error: error.into(),
-            hint: None,
-        }
+        Self::new(Exit::MachineProblem, None, error)
     }
 
     /// Wrong command line, or invalid input.
     pub fn input(error: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
-        Self {
-            code: Exit::WrongInput,
-            error: error.into(),
-            hint: None,
-        }
+        Self::new(Exit::WrongInput, None, error)
+    }
+
+    /// Problems in a user's files: messages, each with its [excerpt](crate::excerpt). Only [`Self::text`] has the
+    /// excerpts, so reports do not.
+    pub fn in_files(problems: impl IntoIterator<Item = (String, Option<String>)>) -> Self {
+        Self::input(InFiles(problems.into_iter().collect()))
+    }
+
+    /// Like [`Self::in_files`]. `text_of` returns the text of a file that was already read.
+    pub fn of_problems<'t>(
+        problems: &[Problem],
+        text_of: impl Fn(&str) -> Option<&'t str>,
+    ) -> Self {
+        let mut excerpts = Excerpts::default();
+        Self::in_files(problems.iter().map(|problem| {
+            let (line, column) = (problem.line, problem.column);
+            let excerpt = match text_of(&problem.file) {
+                Some(text) => excerpts.of_text(text, line, column),
+                None => excerpts.of_file(problem.file.as_ref(), line, column),
+            };
+            (escape::line(&problem.to_string()), excerpt)
+        }))
     }
 
     /// The command was interrupted, and has removed everything that it created.
@@ -67,7 +88,15 @@ impl Failure {
 
     /// Returns the error, its causes and the hint, each on its own line.
     pub fn text(&self) -> String {
-        let mut text = format!("error: {}\n", self.error);
+        let mut text = match self.error.downcast_ref() {
+            Some(InFiles(problems)) => {
+                let lines = problems.iter().flat_map(|(message, excerpt)| {
+                    [Some(format!("error: {message}")), excerpt.clone()]
+                });
+                lines.flatten().map(|line| line + "\n").collect()
+            }
+            None => format!("error: {}\n", self.error),
+        };
         let mut printed = self.error.to_string();
         let mut cause = self.error.source();
         while let Some(current) = cause {

@@ -1,8 +1,10 @@
 //! Tests how a HashiCorp Nomad cluster handles failures, on local Docker, before it is deployed to AWS.
 //!
-//! This crate re-exports the crates below `harness/`. `docs/architecture.md` describes each of them.
+//! Begin with [`Cluster`] for a test of your own, or with [`scenario`] and [`runner`] to run scenarios.
 
 // What the command does between reading its options and printing.
+#[doc(hidden)]
+pub mod excerpt;
 #[doc(hidden)]
 pub mod failure;
 #[doc(hidden)]
@@ -12,44 +14,42 @@ pub mod jobs;
 #[doc(hidden)]
 pub mod runs;
 
+#[doc(hidden)]
 pub mod matrix;
+#[doc(hidden)]
 pub mod settings;
 
 pub mod target {
     //! Running clusters, local or on AWS, and the operations that they support.
 
+    #[doc(hidden)]
     pub use rehearse_cluster::backend as docker;
     pub use rehearse_live::cluster as aws;
     pub use rehearse_nomad::target::*;
 }
 
+#[doc(hidden)]
 pub mod terraform {
-    //! Reads a Terraform configuration and the AWS cluster that it describes.
-
     pub use rehearse_plan::aws;
     pub use rehearse_terraform::*;
 }
 
 #[cfg(feature = "testcontainers")]
 pub use rehearse_cluster::dev_agent;
-pub use rehearse_cluster::{
-    Agent, Cluster, ClusterBuilder, cluster, docker, doctor, emulation, engine, owner, pki,
-    process, progress,
-};
+pub use rehearse_cluster::{Agent, Cluster, ClusterBuilder};
 pub use rehearse_conformance as conformance;
-pub use rehearse_first_boot as boot;
-pub use rehearse_live::aws;
 pub use rehearse_nomad::client as nomad;
-pub use rehearse_nomad::{
-    advisories, agent_config, causes, directory, environment, escape, files, measure, poll,
-    slowness, spec, spent, time_scale, timeline, tls,
-};
-pub use rehearse_plan::{job_check, lint};
-pub use rehearse_scenario::{
-    adapt, fault, grammar, own_job, parity, pick, probe, report, runner, scenario, shrink, soak,
-    step, workload,
-};
+pub use rehearse_nomad::{directory, measure, poll, spec, time_scale, timeline};
+pub use rehearse_scenario::{fault, pick, probe, report, runner, scenario, step, workload};
 
-/// The former name of [`adapt`].
 #[doc(hidden)]
-pub use self::adapt as stand_in;
+pub use {
+    rehearse_cluster::{cluster, docker, doctor, emulation, engine, owner, pki, process, progress},
+    rehearse_first_boot as boot,
+    rehearse_live::aws,
+    rehearse_nomad::{
+        advisories, agent_config, causes, environment, escape, files, slowness, spent, tls,
+    },
+    rehearse_plan::{job_check, lint},
+    rehearse_scenario::{adapt, adapt as stand_in, grammar, own_job, parity, shrink, soak},
+};

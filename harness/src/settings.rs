@@ -8,7 +8,7 @@
 use std::fmt;
 use std::ops::Range;
 
-use agent::hcl_text::{self, SyntaxError};
+use agent::hcl_text;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, Command};
 use hcl_edit::Span as _;
@@ -16,6 +16,7 @@ use hcl_edit::expr::Expression;
 use hcl_edit::structure::{Attribute, Body, Structure};
 
 use crate::grammar::suggest;
+use crate::scenario::Problem;
 
 /// Prefix of all environment variables that set an option.
 pub const PREFIX: &str = "REHEARSE_";
@@ -104,15 +105,19 @@ pub fn read(
     command: &Command,
     refused: &dyn Fn(&Setting) -> Option<String>,
 ) -> Result<Vec<Setting>, SettingsError> {
-    let body = hcl_text::parse_body(text).map_err(|error| {
-        let SyntaxError {
-            line,
-            column,
-            message,
-            ..
-        } = error;
-        SettingsError(vec![format!("{file}:{line}:{column}: {message}")])
-    })?;
+    read_with_positions(file, text, command, refused)
+        .map_err(|problems| SettingsError(problems.iter().map(ToString::to_string).collect()))
+}
+
+/// Like [`read`], with the line and the column of each problem as numbers.
+#[doc(hidden)]
+pub fn read_with_positions(
+    file: &str,
+    text: &str,
+    command: &Command,
+    refused: &dyn Fn(&Setting) -> Option<String>,
+) -> Result<Vec<Setting>, Vec<Problem>> {
+    let body = hcl_text::parse_body(text).map_err(|error| vec![Problem::syntax(file, error)])?;
     let mut reader = Reader {
         file,
         text,
@@ -125,7 +130,7 @@ pub fn read(
     if reader.problems.is_empty() {
         Ok(reader.settings)
     } else {
-        Err(SettingsError(reader.problems))
+        Err(reader.problems)
     }
 }
 
@@ -135,24 +140,20 @@ struct Reader<'a> {
     root: &'a Command,
     refused: &'a dyn Fn(&Setting) -> Option<String>,
     settings: Vec<Setting>,
-    problems: Vec<String>,
+    problems: Vec<Problem>,
 }
 
 impl Reader<'_> {
     fn place(&self, span: Option<Range<usize>>) -> String {
-        let before = &self.text[..span.map_or(0, |span| span.start).min(self.text.len())];
-        let last = before.rfind('\n').map_or(0, |at| at + 1);
-        let line = before.matches('\n').count() + 1;
-        format!(
-            "{}:{line}:{}",
-            self.file,
-            before[last..].chars().count() + 1
-        )
+        let Problem {
+            file, line, column, ..
+        } = Problem::at(self.file, self.text, span, "");
+        format!("{file}:{line}:{column}")
     }
 
     fn problem(&mut self, span: Option<Range<usize>>, message: impl fmt::Display) {
-        let place = self.place(span);
-        self.problems.push(format!("{place}: {message}"));
+        let problem = Problem::at(self.file, self.text, span, message.to_string());
+        self.problems.push(problem);
     }
 
     fn body(&mut self, body: &Body, command: &Command, path: &[String]) {

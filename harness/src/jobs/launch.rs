@@ -109,14 +109,14 @@ impl Given {
 /// Reads a job file, and adapts the job to the cluster.
 pub async fn adapted(site: &Site<'_>, file: &Path, given: &Given) -> Result<AdaptedJob, Failure> {
     let name = file.display().to_string();
-    let text = job_check::read(file).map_err(Failure::input)?;
-    let wrong = |errors: Vec<jobspec::JobspecError>| super::wrong(&name, &errors);
+    let written = job_check::read(file).map_err(Failure::input)?;
+    let wrong = |errors: Vec<jobspec::JobspecError>| super::wrong(&name, Some(&written), &errors);
     let Prepared {
         text,
         values,
         job,
         differences,
-    } = adapt::prepare(&text, &given.values);
+    } = adapt::prepare(&written, &given.values);
     let draft = if let Some(job) = job {
         ParsedJob::of(job)
     } else if site.target.engine().simulated {

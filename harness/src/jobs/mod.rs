@@ -14,22 +14,31 @@ pub use self::files::Files;
 pub use self::progress::Ending;
 pub use self::start::{Jobs, Outcome, exit_code};
 pub use self::watched::Watched;
+use crate::excerpt::Excerpts;
 use crate::failure::Failure;
 
 /// How long the scheduler may take to see that a job was stopped, before it is purged.
 pub const PURGE_WITHIN: Duration = Duration::from_secs(60);
 
-/// Returns an error with all problems of a file, each with its position.
-pub fn wrong(file: &str, errors: &[JobspecError]) -> Failure {
-    let lines = errors.iter().map(|error| match &error.kind {
+/// Returns an error with all problems of a file, each with its position. Give no `text` for a file with values: they
+/// may be secrets.
+pub fn wrong(file: &str, text: Option<&str>, errors: &[JobspecError]) -> Failure {
+    const UNDECLARED: &str = "the job does not declare this variable";
+    let mut excerpts = Excerpts::default();
+    Failure::in_files(errors.iter().map(|error| match &error.kind {
         Problem::Undeclared { name, file: None } => {
-            format!("{file}: `--var {name}=...`: the job does not declare this variable")
+            (format!("{file}: `--var {name}=...`: {UNDECLARED}"), None)
         }
         Problem::Undeclared {
             name,
             file: Some(values),
-        } => format!("{file}: `{values}` sets `{name}`: the job does not declare this variable"),
-        _ => format!("{file}:{}:{}: {}", error.line, error.column, error.message),
-    });
-    Failure::input(lines.collect::<Vec<_>>().join("\nerror: "))
+        } => (
+            format!("{file}: `{values}` sets `{name}`: {UNDECLARED}"),
+            None,
+        ),
+        _ => (
+            format!("{file}:{}:{}: {}", error.line, error.column, error.message),
+            text.and_then(|text| excerpts.of_text(text, error.line, error.column)),
+        ),
+    }))
 }

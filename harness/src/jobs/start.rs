@@ -33,7 +33,6 @@ pub enum State {
 /// The result for a job file.
 #[derive(Clone, Debug, Serialize)]
 pub struct Outcome {
-    /// The file.
     pub file: String,
     /// The job's ID, if its file could be read.
     pub job: Option<String>,

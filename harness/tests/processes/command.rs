@@ -13,6 +13,7 @@ crate::tests! {
     processes_do_not_replace_a_docker_engine_that_the_user_named: [],
     a_scenario_with_an_error_is_refused_and_not_shrunk: [],
     a_terminal_keeps_only_the_faults_of_a_run_unless_it_is_verbose: [],
+    errors_show_the_line_of_each_kind_of_file_but_no_secret: [],
 }
 
 /// Returns the path of a sample job.
@@ -203,4 +204,48 @@ async fn a_terminal_keeps_only_the_faults_of_a_run_unless_it_is_verbose() {
     assert!(has(&kept, "step 1 of 2"), "{kept:#?}");
     let (_, _, log) = sandbox.run(&["run", "brief.scenario.hcl"]).await;
     assert!(log.contains("step 1 of 2"), "{log}");
+}
+
+async fn errors_show_the_line_of_each_kind_of_file_but_no_secret() {
+    let scenario = "scenario \"a\" {\n  description = \"a\"\n  inject \"kil\" {}\n}\n";
+    for (file, text, command, shown) in [
+        (
+            "a.scenario.hcl",
+            scenario,
+            "run a.scenario.hcl",
+            "3 |   inject \"kil\" {}\n    |          ^^^^^\n",
+        ),
+        (
+            "a.hcl",
+            "job \"a\" {\n  typ = 1\n}\n",
+            "job check a.hcl",
+            "2 |   typ = 1\n    |   ^^^\n",
+        ),
+        (
+            "main.tf",
+            "locals {\n  a = = 1\n}\n",
+            "lint",
+            "2 |   a = = 1\n    |       ^\n",
+        ),
+        (
+            "rehearse.hcl",
+            "engin = 1\n",
+            "ls",
+            "1 | engin = 1\n    | ^^^^^\n",
+        ),
+        (
+            "main.tf",
+            "locals {\n  password = \"hunter2\" x\n}\n",
+            "lint",
+            "error: main.tf:2:",
+        ),
+    ] {
+        let sandbox = Sandbox::new();
+        std::fs::write(sandbox.folder.path().join(file), text).unwrap();
+        let (code, out, err) = sandbox.run(&command.split(' ').collect::<Vec<_>>()).await;
+        let printed = out + &err;
+        assert_eq!(code, 2, "{printed}");
+        assert!(printed.contains(shown), "{printed}");
+        assert!(!printed.contains("hunter2"), "{printed}");
+    }
 }

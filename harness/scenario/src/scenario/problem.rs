@@ -22,7 +22,8 @@ pub struct Problem {
 
 impl Problem {
     /// Creates a problem at the beginning of a span of the text.
-    pub(super) fn at(
+    #[doc(hidden)]
+    pub fn at(
         file: &str,
         text: &str,
         span: Option<Range<usize>>,
@@ -40,7 +41,9 @@ impl Problem {
     }
 
     /// Converts an error of the HCL parser.
-    pub(super) fn syntax(file: &str, error: SyntaxError) -> Self {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn syntax(file: &str, error: SyntaxError) -> Self {
         Self {
             file: file.to_owned(),
             line: error.line,

@@ -181,7 +181,7 @@ fn main() -> ExitCode {
     }
     let settings = match settings {
         Ok(settings) => settings,
-        Err(error) => return output::failure(&Failure::input(error)),
+        Err(failure) => return output::failure(&failure),
     };
     if cli.quiet {
         output::set_quiet();

@@ -110,8 +110,11 @@ impl Which {
             }
         }
         if !problems.is_empty() {
-            let lines: Vec<_> = problems.iter().map(ToString::to_string).collect();
-            return Err(Failure::input(escape::joined(&lines))
+            let text_of = |file: &str| {
+                let script = scripts.iter().find(|script| script.file == file);
+                script.map(|script| script.text.as_str())
+            };
+            return Err(Failure::of_problems(&problems, text_of)
                 .hint("rehearse scenario new NAME    # writes an example that works"));
         }
         self.refuse_unknown(&scenarios)?;
@@ -321,7 +324,8 @@ fn format_files(files: Vec<PathBuf>, check: bool) -> Result<ExitCode, Failure> {
         let shown = path.display().to_string();
         let failed = |error| Failure::input(format!("`{shown}`: {error}"));
         let text = std::fs::read_to_string(&path).map_err(failed)?;
-        let formatted = scenario::format(&shown, &text).map_err(Failure::input)?;
+        let formatted = scenario::format(&shown, &text)
+            .map_err(|error| Failure::of_problems(&error.problems, |_| Some(&text)))?;
         if formatted == text {
             continue;
         }

@@ -7,8 +7,13 @@ use std::path::{Path, PathBuf};
 
 use clap::builder::{PathBufValueParser, TypedValueParser};
 use clap::parser::ValueSource;
+use nomad_harness::causes::with_causes;
+use nomad_harness::escape;
+use nomad_harness::excerpt::Excerpts;
 use nomad_harness::failure::Failure;
 use nomad_harness::terraform::aws::{AwsCluster, affects_output};
+use nomad_harness::terraform::definition::DefinitionError;
+use nomad_harness::terraform::source::Site;
 use nomad_harness::terraform::value::Value;
 use nomad_harness::terraform::{
     self, Configuration, Inputs, ReadError, VariableError, VariableOption,
@@ -361,12 +366,26 @@ pub fn read_terraform_output(path: &Path) -> Result<Configuration, Failure> {
 /// Returns the error for a configuration that cannot be read, with one line for each problem. `option` is the name of
 /// the option that sets a variable in the current command.
 pub fn unreadable(error: &ReadError, option: &str) -> Failure {
-    let text = match error {
-        ReadError::Definition(error) => nomad_harness::causes::with_causes(error),
-        _ => error.to_string(),
+    let mut excerpts = Excerpts::default();
+    let mut at = |site: &Site| excerpts.of_file(&site.file, site.line, site.column);
+    // Errors about variables have no excerpt: their files contain values, which may be secrets.
+    let problems: Vec<(String, Option<String>)> = match error {
+        ReadError::Definition(DefinitionError::Syntax(errors)) => errors
+            .iter()
+            .map(|one| (one.to_string(), at(&one.site)))
+            .collect(),
+        ReadError::Refused(errors) => errors
+            .iter()
+            .map(|one| (one.to_string(), at(&one.site)))
+            .collect(),
+        ReadError::Variables(errors) => errors.iter().map(|one| (one.to_string(), None)).collect(),
+        ReadError::Definition(error) => vec![(with_causes(error), None)],
+        ReadError::Assumption(error) => vec![(error.to_string(), None)],
     };
-    let problems = text.replace(VAR, option);
-    let failure = Failure::input(problems.replace('\n', "\nerror: "));
+    let problems = problems.into_iter();
+    let failure = Failure::in_files(
+        problems.map(|(text, excerpt)| (escape::line(&text.replace(VAR, option)), excerpt)),
+    );
     match error {
         ReadError::Variables(_) | ReadError::Refused(_) => {
             failure.hint(format!("{option} NAME=VALUE, or {option}-file FILE"))

@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use nomad_harness::advisories;
 use nomad_harness::causes::with_causes;
 use nomad_harness::escape;
+use nomad_harness::excerpt::Excerpts;
 use nomad_harness::failure::Failure;
 use nomad_harness::job_check::{self, About, CheckOptions, Checked, Severity};
 use nomad_harness::terraform::aws::AwsCluster;
@@ -56,7 +57,7 @@ pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
         .as_deref()
         .map(|dir| read_aws(dir, args))
         .transpose()?;
-    let ground = CheckOptions {
+    let options = CheckOptions {
         version: args.nomad_version.clone(),
         drivers: args.drivers.clone(),
         aws: aws.as_ref(),
@@ -71,20 +72,25 @@ pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
         output::message(&format!("warning: {caution}"));
     }
     let mut checked = Vec::new();
+    let mut shown = Vec::new();
     let mut unread = Vec::new();
     for file in &args.files {
         let name = file.display().to_string();
         match job_check::read(file) {
-            Ok(text) => checked.push(job_check::check_with(&name, &text, &ground, &values)),
-            Err(error) => unread.push(with_causes(&error)),
+            Ok(text) => {
+                let one = job_check::check_with(&name, &text, &options, &values);
+                shown.push(format!("{}{}", findings(&one, &text), result(&one)));
+                checked.push(one);
+            }
+            Err(error) => unread.push((with_causes(&error), None)),
         }
     }
     if !unread.is_empty() {
-        return Err(Failure::input(unread.join("\nerror: ")));
+        return Err(Failure::in_files(unread));
     }
     match context.format {
         Format::Json => output::json(&checked),
-        Format::Text => checked.iter().for_each(|one| output::text(&text(one))),
+        Format::Text => shown.iter().for_each(|one| output::text(one)),
     }
     let refused = checked.iter().any(Checked::is_refused);
     Ok(if refused {
@@ -107,19 +113,31 @@ fn read_aws(dir: &Path, args: &Args) -> Result<AwsCluster, Failure> {
     Ok(AwsCluster::of(&configuration, dir))
 }
 
-/// Returns the findings, and a last line with the result.
-fn text(checked: &Checked) -> String {
-    let mut lines: Vec<String> = checked.findings.iter().map(ToString::to_string).collect();
+/// Returns a line for each finding, and an excerpt of the file for each error.
+fn findings(checked: &Checked, text: &str) -> String {
+    let mut excerpts = Excerpts::default();
+    let lines = checked.findings.iter().flat_map(|finding| {
+        let place = finding
+            .place
+            .as_ref()
+            .filter(|_| finding.severity == Severity::Error);
+        let excerpt = place.and_then(|place| excerpts.of_text(text, place.line, place.column));
+        [Some(escape::line(&finding.to_string())), excerpt]
+    });
+    lines.flatten().map(|line| line + "\n").collect()
+}
+
+/// Returns the last line for a file.
+fn result(checked: &Checked) -> String {
     let Some(job) = checked.job.as_deref() else {
         let mut errors = checked
             .findings
             .iter()
             .filter(|one| one.severity == Severity::Error);
-        lines.push(match errors.all(|one| one.about == About::Rehearsal) {
+        return escape::line(&match errors.all(|one| one.about == About::Rehearsal) {
             true => format!("not checked: {}", checked.file),
             false => format!("refused: {}: not a valid job file", checked.file),
         });
-        return escape::joined(&lines);
     };
     let verdict = if checked.is_refused() {
         "refused"
@@ -136,6 +154,5 @@ fn text(checked: &Checked) -> String {
         checked.from,
         checked.drivers.join(", ")
     );
-    lines.push(summary);
-    escape::joined(&lines)
+    escape::line(&summary)
 }

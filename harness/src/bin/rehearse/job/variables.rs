@@ -53,7 +53,7 @@ fn files(paths: &[PathBuf]) -> Result<Vec<ValuesFile>, Failure> {
     let files = paths.iter().map(|path| {
         let name = path.display().to_string();
         let text = job_check::read(path).map_err(Failure::input)?;
-        ValuesFile::read(&name, &text).map_err(|errors| wrong(&name, &errors))
+        ValuesFile::read(&name, &text).map_err(|errors| wrong(&name, None, &errors))
     });
     files.collect()
 }

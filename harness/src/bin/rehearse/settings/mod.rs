@@ -9,8 +9,9 @@ mod file;
 use std::path::{Path, PathBuf};
 
 use clap::{Arg, ArgAction, Command, CommandFactory as _, Parser as _};
+use nomad_harness::failure::Failure;
 use nomad_harness::grammar::nearest;
-pub use nomad_harness::settings::SettingsError;
+use nomad_harness::settings::SettingsError;
 use nomad_harness::settings::{self, CLUSTER, PREFIX, Setting, key_of, variable};
 
 use super::cluster_args::ClusterArgs;
@@ -54,7 +55,7 @@ impl std::fmt::Display for Origin {
 /// Reads the project's file. Returns the definition of the command line, with defaults from the file and the
 /// environment, and the content of the file. Errors in the file are returned separately, so that `--help` works
 /// anyway.
-pub fn command_line(folder: &Path) -> (Command, Result<Settings, SettingsError>) {
+pub fn command_line(folder: &Path) -> (Command, Result<Settings, Failure>) {
     let found = find(folder).and_then(|found| {
         found
             .map(|path| file::text(&path).map(|text| (path, text)))
@@ -70,11 +71,12 @@ pub fn command_line(folder: &Path) -> (Command, Result<Settings, SettingsError>)
         names::set_default_cluster(name);
     }
     let command = help::command();
-    let settings = found.and_then(|found| match found {
+    let settings = found.map_err(Failure::input).and_then(|found| match found {
         None => Ok(Settings::default()),
         Some((path, text)) => {
             let file = path.display().to_string();
-            let entries = settings::read(&file, &text, &command, &refused)?;
+            let entries = settings::read_with_positions(&file, &text, &command, &refused)
+                .map_err(|problems| Failure::of_problems(&problems, |_| Some(&text)))?;
             Ok(Settings {
                 file: Some(path),
                 entries,
