@@ -43,6 +43,8 @@ fn functions_of_job_files_have_the_same_results_as_in_nomad() {
         (r#"strlen("héllo")"#, "5"),
         (r#"convert("1", number)"#, "1"),
         (r#"cidrhost("10.0.0.0/8", 2)"#, r#""10.0.0.2""#),
+        // Terraform reads leading zeros as decimal.
+        (r#"cidrhost("010.001.0.0/16", 2)"#, r#""10.1.0.2""#),
         // These functions have the same names as in Terraform, but different results.
         (r#"reverse("ab")"#, r#""ba""#),
         (r#"index(["a", "b"], 1)"#, r#""b""#),
