@@ -169,8 +169,8 @@ const fn job(name: &'static str, text: fn(usize) -> String) -> Kind {
         name,
         text,
         read: |text| {
-            let ground = job_check::CheckOptions::default();
-            let checked = job_check::check("j.nomad.hcl", text, &ground);
+            let options = job_check::CheckOptions::default();
+            let checked = job_check::check("j.nomad.hcl", text, &options);
             assert!(!checked.is_refused(), "{:?}", checked.findings);
         },
     }

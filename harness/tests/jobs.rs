@@ -113,11 +113,11 @@ fn a_driver_that_is_not_installed_on_aws_is_reported() {
     let missing = |driver: &str, aws: &AwsCluster| {
         let file = format!("whoami-{driver}.nomad.hcl");
         let text = std::fs::read_to_string(folder().join(&file)).expect("a job is text");
-        let ground = CheckOptions {
+        let options = CheckOptions {
             aws: Some(aws),
             ..CheckOptions::default()
         };
-        let findings = job_check::check(&file, &text, &ground).findings;
+        let findings = job_check::check(&file, &text, &options).findings;
         let shown = format!("the clients' user data does not install what `{driver}` needs");
         findings.iter().any(|one| one.message.starts_with(&shown))
     };

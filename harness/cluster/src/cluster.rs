@@ -279,12 +279,10 @@ impl Cluster {
         self.inner.agents().iter().map(agent)
     }
 
-    /// Returns the servers.
     pub fn servers(&self) -> impl Iterator<Item = Agent<'_>> {
         self.agents().filter(|agent| agent.role() == Role::Server)
     }
 
-    /// Returns the clients.
     pub fn clients(&self) -> impl Iterator<Item = Agent<'_>> {
         self.agents().filter(|agent| agent.role() == Role::Client)
     }
@@ -338,13 +336,11 @@ pub struct Agent<'a> {
 }
 
 impl Agent<'_> {
-    /// Returns its name.
     #[must_use]
     pub fn name(&self) -> &AgentName {
         &self.info.name
     }
 
-    /// Returns its role.
     #[must_use]
     pub fn role(&self) -> Role {
         self.info.role

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use crate::spec::AgentName;
 
-/// One event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
     /// The agents' program was chosen.
@@ -26,16 +25,12 @@ pub enum Event {
     },
     /// An image is being loaded into the engine.
     Image {
-        /// Its name.
         name: String,
         /// Its size in bytes, if it was made on this machine.
         bytes: Option<u64>,
     },
     /// An agent's container runs.
-    Started {
-        /// The agent.
-        agent: AgentName,
-    },
+    Started { agent: AgentName },
     /// A condition for readiness is not met yet.
     Waiting {
         /// Its name.
@@ -53,10 +48,7 @@ pub enum Event {
     /// A leftover was removed, or there is a warning.
     Note(String),
     /// The cluster is being removed.
-    TearingDown {
-        /// The cluster.
-        cluster: String,
-    },
+    TearingDown { cluster: String },
 }
 
 /// Passes events to a listener.

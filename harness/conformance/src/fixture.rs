@@ -30,7 +30,6 @@ pub struct Fixture {
     pub(super) authority: String,
     /// The clients' datacenter.
     pub(super) datacenter: String,
-    /// The region.
     pub(super) region: String,
     name: String,
     patience: u32,

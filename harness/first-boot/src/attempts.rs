@@ -66,7 +66,7 @@ type Attempt = (Booted, Option<ImageGuess>);
 /// Programs of images that contain Consul or Vault.
 const CONSUL_PROGRAMS: &[&str] = &["consul", "run-consul", "vault", "run-vault"];
 
-/// Runs a machine's user data. Runs it a second time if `terms` requires that and the first run
+/// Runs a machine's user data. Runs it a second time if `options` requires that and the first run
 /// succeeded. If the user data needs something that it does not install, the machine's image must
 /// contain it. Then it runs again with the machine's Packer template, or with Nomad installed.
 ///
@@ -76,9 +76,9 @@ const CONSUL_PROGRAMS: &[&str] = &["consul", "run-consul", "vault", "run-vault"]
 pub async fn boot(
     docker: &dyn DockerEngine,
     subject: &Subject,
-    terms: &BootOptions,
+    options: &BootOptions,
 ) -> Result<Booted, BootError> {
-    let (mut booted, guess) = boot_and_guess(docker, subject, terms).await?;
+    let (mut booted, guess) = boot_and_guess(docker, subject, options).await?;
     booted.notes.extend(guess.iter().map(ToString::to_string));
     if let Some(ImageGuess::Template(image)) = guess {
         let template = image.template.display();
@@ -92,7 +92,7 @@ pub async fn boot(
 pub(crate) async fn boot_and_guess(
     docker: &dyn DockerEngine,
     subject: &Subject,
-    terms: &BootOptions,
+    options: &BootOptions,
 ) -> Result<Attempt, BootError> {
     let works = |booted: &Booted| {
         !has_no_config(booted) && (booted.is_well() || super::starts_agent(booted))
@@ -100,13 +100,13 @@ pub(crate) async fn boot_and_guess(
     let image = subject.image.as_ref();
     let mut with_template = None;
     if let Some(image) = image.filter(|image| image.is_needed(&subject.user_data)) {
-        let attempt = boot_with_template(docker, subject, terms, image).await?;
+        let attempt = boot_with_template(docker, subject, options, image).await?;
         if works(&attempt.0) {
             return Ok(attempt);
         }
         with_template = Some(attempt);
     }
-    let plain = boot_once(docker, subject, terms, ImageContent::Usual).await?;
+    let plain = boot_once(docker, subject, options, ImageContent::Usual).await?;
     // Without `set -e`, a script may succeed although a program is missing. It then creates no configuration.
     let mentions_nomad = subject.user_data.contains("nomad") || subject.user_data.is_empty();
     let agent_from_image = subject.is_agent && image.is_some();
@@ -115,14 +115,14 @@ pub(crate) async fn boot_and_guess(
         return Ok((plain, None));
     }
     if let Some(image) = image.filter(|_| with_template.is_none()) {
-        let attempt = boot_with_template(docker, subject, terms, image).await?;
+        let attempt = boot_with_template(docker, subject, options, image).await?;
         if works(&attempt.0) {
             return Ok(attempt);
         }
         with_template = Some(attempt);
     }
     if scripts::installs_nomad(&subject.user_data) && plain.is_any_missing(CONSUL_PROGRAMS) {
-        let booted = boot_once(docker, subject, terms, ImageContent::Consul).await?;
+        let booted = boot_once(docker, subject, options, ImageContent::Consul).await?;
         if works(&booted) {
             return Ok((booted, Some(ImageGuess::Consul)));
         }
@@ -142,7 +142,7 @@ pub(crate) async fn boot_and_guess(
         return Ok(with_template.unwrap_or((plain, None)));
     }
     let fallback = with_template.or_else(|| plain.is_well().then_some((plain, None)));
-    boot_with_nomad(docker, subject, terms, fallback).await
+    boot_with_nomad(docker, subject, options, fallback).await
 }
 
 fn has_no_config(booted: &Booted) -> bool {
@@ -154,14 +154,14 @@ fn has_no_config(booted: &Booted) -> bool {
 async fn boot_with_nomad(
     docker: &dyn DockerEngine,
     subject: &Subject,
-    terms: &BootOptions,
+    options: &BootOptions,
     fallback: Option<Attempt>,
 ) -> Result<Attempt, BootError> {
-    let booted = boot_once(docker, subject, terms, ImageContent::Nomad).await?;
+    let booted = boot_once(docker, subject, options, ImageContent::Nomad).await?;
     let missing = usual::missing_files(&booted);
     if !missing.is_empty() {
         let subject = usual::with_files(subject, &missing);
-        let booted = boot_once(docker, &subject, terms, ImageContent::Agent).await?;
+        let booted = boot_once(docker, &subject, options, ImageContent::Agent).await?;
         return Ok((booted, Some(ImageGuess::UsualFiles(missing))));
     }
     if let Some(fallback) = fallback.filter(|_| has_no_config(&booted)) {
@@ -178,9 +178,9 @@ async fn boot_with_nomad(
 async fn boot_with_template(
     docker: &dyn DockerEngine,
     subject: &Subject,
-    terms: &BootOptions,
+    options: &BootOptions,
     image: &Arc<Image>,
 ) -> Result<Attempt, BootError> {
-    let booted = boot_once(docker, subject, terms, ImageContent::Template).await?;
+    let booted = boot_once(docker, subject, options, ImageContent::Template).await?;
     Ok((booted, Some(ImageGuess::Template(image.clone()))))
 }

@@ -45,7 +45,7 @@ pub(super) enum ImageContent {
 pub(super) async fn boot_once(
     docker: &dyn DockerEngine,
     subject: &Subject,
-    terms: &BootOptions,
+    options: &BootOptions,
     image_content: ImageContent,
 ) -> Result<Booted, BootError> {
     let image = subject
@@ -60,11 +60,11 @@ pub(super) async fn boot_once(
         env: vec![PATH.to_owned()],
         user: "0".to_owned(),
         hostname: subject.hostname(),
-        labels: labels::of_tool(&terms.run),
+        labels: labels::of_tool(&options.run),
         ..ContainerPlan::alone(
             format!("rehearse-boot-{}", &unique[..12]),
-            terms.image.clone(),
-            terms.platform.clone(),
+            options.image.clone(),
+            options.platform.clone(),
             command,
         )
     };
@@ -73,7 +73,7 @@ pub(super) async fn boot_once(
         docker,
         id: &id,
         scripts: &boot_scripts,
-        terms,
+        options,
         image_content,
         results: Mutex::default(),
     };
@@ -91,7 +91,7 @@ struct Container<'a> {
     docker: &'a dyn DockerEngine,
     id: &'a str,
     scripts: &'a BootScripts,
-    terms: &'a BootOptions,
+    options: &'a BootOptions,
     image_content: ImageContent,
     /// The archive with the files of the last run. It is empty if the run was killed before writing it.
     results: Mutex<Vec<u8>>,
@@ -104,7 +104,7 @@ impl Container<'_> {
             .await?;
         let first = self.run().await?;
         let files = self.files().await?;
-        let again = if self.terms.again && first.end == End::Exited(0) {
+        let again = if self.options.again && first.end == End::Exited(0) {
             let second = self.run().await?;
             if second.end == End::Exited(0) {
                 let after = self.files().await?;
@@ -145,7 +145,7 @@ impl Container<'_> {
             text("services/.keep", 0o644, ""),
             text("enabled/.keep", 0o644, ""),
         ];
-        if self.terms.started_is_enough {
+        if self.options.started_is_enough {
             uploads.push(text("started-is-enough", 0o644, ""));
             // These runs are for the agent's configuration, and the image may contain a part of it.
             uploads.push(text("collect-image-config", 0o644, ""));
@@ -195,16 +195,17 @@ impl Container<'_> {
     async fn run(&self) -> Result<Run, DockerError> {
         let started = Instant::now();
         self.docker.start_container(self.id).await?;
-        let end = match tokio::time::timeout(self.terms.limit, self.docker.wait_container(self.id))
-            .await
-        {
-            Ok(code) => End::Exited(code?),
-            Err(_) => {
-                self.docker.kill_container(self.id).await?;
-                self.docker.wait_container(self.id).await?;
-                End::OverTime(self.terms.limit.as_secs())
-            }
-        };
+        let end =
+            match tokio::time::timeout(self.options.limit, self.docker.wait_container(self.id))
+                .await
+            {
+                Ok(code) => End::Exited(code?),
+                Err(_) => {
+                    self.docker.kill_container(self.id).await?;
+                    self.docker.wait_container(self.id).await?;
+                    End::OverTime(self.options.limit.as_secs())
+                }
+            };
         let results = self.download("/rehearse/results.tar").await?;
         *self.lock_results() = results;
         let endless_waits = self.read_state("endless").await?;

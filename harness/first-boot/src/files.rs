@@ -25,7 +25,6 @@ const IGNORED: &[&str] = &[
 /// A file that the user data wrote.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct BootFile {
-    /// Its path.
     pub path: String,
     /// Its mode, e.g. `0640`.
     pub mode: String,

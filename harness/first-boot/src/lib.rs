@@ -6,15 +6,15 @@
 //! or who owns a file. This does not show whether a package or an address exists, whether AWS allows a
 //! request, or how long anything takes. The agent does not run. Its shim answers like a healthy agent.
 
+#![doc(hidden)]
+
 mod agent;
 mod attempts;
 mod container;
 mod files;
-#[doc(hidden)]
 pub mod from_terraform;
 mod in_container;
 mod log;
-#[doc(hidden)]
 pub mod machines;
 mod missing;
 mod scripts;
@@ -94,11 +94,9 @@ pub struct BootOptions {
 /// A machine whose user data can be run.
 #[derive(Clone, Debug)]
 pub struct Subject {
-    /// Its name.
     pub name: String,
     /// Its name in the output. It is longer than `name` if other machines have the same name.
     pub label: String,
-    /// Its user data.
     pub user_data: String,
     /// Values that must not be printed.
     pub secrets: Secrets,
@@ -123,13 +121,13 @@ pub struct Subject {
 impl Subject {
     /// Returns a hash that only changes if the result of running the machine's user data could change.
     #[must_use]
-    pub fn fingerprint(&self, terms: &BootOptions) -> String {
+    pub fn fingerprint(&self, options: &BootOptions) -> String {
         let BootOptions {
             image,
             limit,
             started_is_enough,
             ..
-        } = terms;
+        } = options;
         let all = format!("{self:?} {image} {limit:?} {started_is_enough}");
         let digest = Sha256::digest(all);
         hex::encode(digest)
@@ -169,7 +167,6 @@ pub enum BootError {
 pub struct Booted {
     /// The machine's name.
     pub machine: String,
-    /// The first run.
     pub first: Run,
     /// The result of the second run.
     pub again: Again,
@@ -237,7 +234,6 @@ pub enum Again {
         /// Services that it restarts.
         restarts: Vec<String>,
     },
-    /// It fails.
     Fails(Run),
     /// The first run failed, or a second one was not requested.
     NotTried,

@@ -43,7 +43,6 @@ pub struct Call {
     pub run: usize,
     /// Its purpose.
     pub kind: Kind,
-    /// The program.
     pub program: String,
     /// Its arguments.
     pub words: Vec<String>,

@@ -37,7 +37,7 @@ pub async fn boot_machines(
     cluster: &AwsCluster,
     dir: &Path,
     docker: &dyn DockerEngine,
-    terms: &BootOptions,
+    options: &BootOptions,
     show: impl Fn(&Booted),
 ) -> Result<BootedMachines, BootError> {
     let (subjects, mut not_run) = subjects(cluster, dir);
@@ -51,7 +51,7 @@ pub async fn boot_machines(
             None => to_run.push(subject),
         }
     }
-    let runs = to_run.iter().map(|subject| boot(docker, subject, terms));
+    let runs = to_run.iter().map(|subject| boot(docker, subject, options));
     let mut runs = futures::stream::iter(runs).buffered(PARALLEL);
     let mut booted = Vec::new();
     while let Some(one) = runs.next().await {
@@ -63,7 +63,7 @@ pub async fn boot_machines(
     not_run.extend(ignored);
     let made_up = made_up(cluster);
     Ok(BootedMachines {
-        image: terms.image.clone(),
+        image: options.image.clone(),
         booted,
         not_run,
         made_up_note: made_up_note(&made_up),

@@ -1,6 +1,7 @@
 //! Runs scenarios on a live cluster on AWS: a small client for AWS, and the cluster as a
 //! [`target::Target`].
 
+#[doc(hidden)]
 pub mod aws;
 pub mod cluster;
 

@@ -9,7 +9,6 @@ use std::path::PathBuf;
 /// The environment variables that are used here.
 #[derive(Clone, Debug, Default)]
 pub struct Environment {
-    /// `$HOME`.
     pub home: Option<PathBuf>,
     /// Folder with the state of all clusters: `$XDG_STATE_HOME/rehearse`, `~/.local/state/rehearse`.
     pub state_root: PathBuf,
@@ -17,20 +16,16 @@ pub struct Environment {
     pub cache_root: PathBuf,
     /// `$XDG_RUNTIME_DIR`.
     pub runtime_dir: Option<PathBuf>,
-    /// `$PATH`.
     pub path: Option<OsString>,
     /// `$REHEARSE_AGENT`: the program for containers. Default: this program.
     pub agent: Option<PathBuf>,
     /// Whether this process is `rehearse`, which can also run in containers. Its file may have any
     /// name.
     pub is_program: bool,
-    /// `$DOCKER_HOST`.
     pub docker_host: Option<String>,
-    /// `$DOCKER_CONTEXT`.
     pub docker_context: Option<String>,
     /// Whether `$DOCKER_TLS_VERIFY` is set.
     pub docker_tls: bool,
-    /// `$DOCKER_CONFIG`, `~/.docker`.
     pub docker_config: Option<PathBuf>,
     /// `$NOMAD_LICENSE_PATH`: the file with a licence for Nomad Enterprise.
     pub license_path: Option<PathBuf>,

@@ -50,7 +50,6 @@ pub enum JournalError {
     /// The system refused an operation.
     #[error("cannot {action} the heal journal `{}`", .path.display())]
     Disk {
-        /// The action.
         action: &'static str,
         /// The file.
         path: PathBuf,

@@ -13,7 +13,6 @@ pub use crate::spelling::{nearest, suggest};
 
 /// A word of the language: a probe, a workload, or a way to choose agents.
 pub struct Word<T: 'static> {
-    /// Its name.
     pub name: &'static str,
     /// What it means, in one sentence.
     pub about: &'static str,
@@ -35,7 +34,6 @@ pub struct Number {
 
 /// An argument.
 pub struct Arg {
-    /// Its name.
     pub name: &'static str,
     /// The type of its value.
     pub of: Type,
@@ -72,7 +70,6 @@ impl Arg {
 /// Whether an argument is required.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Need {
-    /// It is required.
     Required,
     /// It is optional. Its `about` describes the default.
     Optional,
@@ -87,7 +84,6 @@ pub enum Type {
     Count,
     /// An integer, at least 1.
     Rate,
-    /// A text.
     Text,
     /// `true` or `false`.
     Flag,
@@ -167,7 +163,6 @@ pub struct JobText {
 /// The value of an argument.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Value {
-    /// For `Duration`.
     Duration(Duration),
     /// For `Count` and `Rate`.
     Count(u64),
@@ -175,7 +170,6 @@ pub enum Value {
     Number(f64),
     /// For all types that are written as a word or a text.
     Text(String),
-    /// For `Flag`.
     Flag(bool),
     /// For `JobFile`.
     Job(JobText),
@@ -183,11 +177,8 @@ pub enum Value {
     Word(&'static str, Args),
     /// For `Texts`, and for the names of agents.
     Texts(BTreeMap<String, String>),
-    /// For `Words`.
     Words(Vec<String>),
-    /// For `Json`.
     Json(Json),
-    /// For `Paths`.
     Paths(BTreeMap<String, Json>),
 }
 

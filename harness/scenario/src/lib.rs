@@ -2,17 +2,23 @@
 //!
 //! Clusters are used through the trait [`target::Target`], so the same scenario runs on Docker and on AWS.
 
+#[doc(hidden)]
 pub mod adapt;
 pub mod fault;
+#[doc(hidden)]
 pub mod grammar;
+#[doc(hidden)]
 pub mod own_job;
+#[doc(hidden)]
 pub mod parity;
 pub mod pick;
 pub mod probe;
 pub mod report;
 pub mod runner;
 pub mod scenario;
+#[doc(hidden)]
 pub mod shrink;
+#[doc(hidden)]
 pub mod soak;
 pub mod step;
 pub mod workload;

@@ -18,7 +18,6 @@ pub struct Steps {
     all: Vec<ScriptStep>,
 }
 
-/// A step of a script.
 #[derive(Clone, Debug)]
 struct ScriptStep {
     /// Its position in the text, including the comments before it.

@@ -57,7 +57,6 @@ impl FromStr for Program {
     }
 }
 
-/// A fleet's job.
 pub struct FleetJob<'f> {
     pub id: String,
     pub namespace: &'f str,

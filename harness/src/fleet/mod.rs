@@ -33,7 +33,6 @@ pub struct FleetOptions<'o> {
 pub struct Spread<'s> {
     /// The command that workers run, with its arguments. It must result in the same runs in the same order.
     pub command: Vec<String>,
-    /// All runs.
     pub runs: Vec<ScenarioRun>,
     /// Folder for the reports.
     pub reports: &'s Path,

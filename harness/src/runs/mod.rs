@@ -34,10 +34,8 @@ pub trait Printer: Sync {
     fn listener(&self, scenario: &str, cluster: &dyn Target) -> Option<Listener>;
 }
 
-/// One run of a scenario.
 #[derive(Clone, Debug)]
 pub struct ScenarioRun {
-    /// The scenario.
     pub scenario: Scenario,
     /// The argument that names it on the command line.
     pub argument: String,

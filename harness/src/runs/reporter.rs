@@ -46,7 +46,6 @@ pub fn clear(folder: &Path) -> Result<(), Failure> {
 pub struct Reporter {
     folder: PathBuf,
     printer: Box<dyn Printer>,
-    /// All planned runs.
     planned: Vec<ScenarioRun>,
     /// When the command started, as RFC 3339.
     started_at: String,

@@ -28,7 +28,6 @@ const MEMORY_SHARE: u64 = 75;
 pub enum ClusterSource {
     /// An existing cluster, which is kept.
     Existing {
-        /// Its name.
         name: String,
         engine: Arc<dyn DockerEngine>,
         /// Prevents other commands from removing the cluster or running scenarios on it.

@@ -89,7 +89,6 @@ pub struct Definition {
     pub sources: Vec<Arc<Source>>,
     /// `variable` blocks.
     pub variables: BTreeMap<String, Declared<Block>>,
-    /// `locals`.
     pub locals: BTreeMap<String, Declared<Expression>>,
     /// `resource`, `data` and `ephemeral` blocks.
     pub resources: BTreeMap<ResourceId, Declared<Block>>,

@@ -7,6 +7,8 @@
 //!
 //! Not supported: `moved` and `import` (they do not change the result).
 
+#![doc(hidden)]
+
 mod address;
 mod assumptions;
 mod collector;
@@ -70,7 +72,6 @@ pub enum Basis {
     Test,
 }
 
-/// A configuration.
 #[derive(Debug)]
 pub struct Configuration {
     /// The input from which it was read.
@@ -184,7 +185,6 @@ impl Unevaluated {
 /// A warning or error that Terraform would also report.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Remark {
-    /// The message.
     pub message: String,
     /// The place.
     pub site: Site,

@@ -61,9 +61,7 @@ impl std::fmt::Display for Key {
 pub struct Lifecycle {
     /// `ignore_changes`. `all` is stored as the only element.
     pub ignore_changes: Vec<String>,
-    /// `create_before_destroy`.
     pub create_before_destroy: bool,
-    /// `prevent_destroy`.
     pub prevent_destroy: bool,
     /// Preconditions that are not met: message and place.
     pub failed: Vec<(String, Site)>,

@@ -45,7 +45,6 @@ pub enum StateError {
     None {
         /// The folder.
         dir: PathBuf,
-        /// The workspace.
         workspace: String,
         /// The expected path of its state.
         file: PathBuf,

@@ -16,7 +16,6 @@ use nomad_harness::terraform::aws::{AgentFiles, AwsCluster};
 use nomad_harness::terraform::{self, Inputs};
 use nomad_harness::{lint, matrix, scenario, settings};
 
-/// A parser.
 pub struct Parser {
     /// The name, also of its fuzz target.
     pub name: &'static str,

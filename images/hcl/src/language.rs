@@ -1,6 +1,5 @@
 //! The differences between the languages that use HCL: their functions, and their templates.
 
-/// A language.
 #[derive(Debug)]
 pub struct Language {
     /// The names of its functions. `name=other` is computed by the function `other` in the table.

@@ -4,9 +4,9 @@
 //!
 //! If a value depends on something unknown, it is unknown for the same reason. Nothing is guessed.
 
-#[doc(hidden)]
+#![doc(hidden)]
+
 pub mod detail;
-#[doc(hidden)]
 pub mod duplicates;
 pub mod duration;
 pub mod eval;

@@ -85,7 +85,6 @@ pub struct SyntaxError {
 pub struct Source {
     /// The path of the file.
     pub path: PathBuf,
-    /// Its text.
     pub text: String,
 }
 
@@ -301,7 +300,6 @@ fn without_number_at(text: &str, offset: usize) -> Option<String> {
 /// An expression with its position.
 #[derive(Clone, Debug)]
 pub struct Code {
-    /// The expression.
     pub expr: Expression,
     /// The origin to which its spans are relative.
     pub origin: Origin,

@@ -29,7 +29,6 @@ pub enum Node {
     Value(Box<Code>),
     /// `%{ if condition }`
     If {
-        /// The condition.
         condition: Box<Code>,
         /// The content if the condition is true.
         then: Vec<Node>,
@@ -42,7 +41,6 @@ pub enum Node {
         key: Option<String>,
         /// The name of the value.
         value: String,
-        /// The collection.
         collection: Box<Code>,
         /// The content for each element.
         body: Vec<Node>,

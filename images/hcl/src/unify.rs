@@ -8,24 +8,15 @@ use super::eval::{EvalError, Scope, eval, fault};
 use super::source::Origin;
 use super::value::Value;
 
-/// A type, as in `type = ...`.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Type {
-    /// `any`
     Any,
-    /// `string`
     String,
-    /// `number`
     Number,
-    /// `bool`
     Bool,
-    /// `list(..)`
     List(Box<Type>),
-    /// `set(..)`
     Set(Box<Type>),
-    /// `map(..)`
     Map(Box<Type>),
-    /// `tuple([..])`
     Tuple(Vec<Type>),
     /// `object({..})`: the types, whether they are optional, and their defaults.
     Object(BTreeMap<String, Field>),
@@ -34,7 +25,6 @@ pub enum Type {
 /// An attribute of an object type.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Field {
-    /// The type.
     pub kind: Type,
     /// Whether it is `optional(..)`.
     pub optional: bool,

@@ -9,14 +9,11 @@ use serde::{Deserialize, Serialize};
 use super::number::Number;
 use super::source::Site;
 
-/// A value.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Value {
-    /// `null`
     Null,
     /// `true`, `false`
     Bool(bool),
-    /// A number.
     Number(Number),
     /// Text.
     String(String),

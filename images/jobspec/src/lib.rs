@@ -2,6 +2,8 @@
 //!
 //! Checks of job files on the host and the simulated agent both use it. It contains no network code.
 
+#![doc(hidden)]
+
 pub mod clock;
 pub mod config;
 pub mod constraint;

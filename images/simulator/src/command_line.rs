@@ -18,7 +18,6 @@ Usage: nomad agent [options]
 
 const CONFIG_HELP: &str = "Usage: nomad config validate <path> [<path> ...]\n";
 
-/// `agent ...`.
 pub(crate) fn run_agent(args: &[String]) -> ExitCode {
     let mut paths = Vec::new();
     let mut args = args.iter();

@@ -58,21 +58,14 @@ pub struct Member {
 pub enum PeerChange {
     /// Adds a server as a non-voter, which gets the log.
     Add {
-        /// Its ID.
         id: String,
         /// Its RPC address.
         address: SocketAddr,
     },
     /// Makes a server with the log a voter.
-    Promote {
-        /// Its ID.
-        id: String,
-    },
+    Promote { id: String },
     /// Removes a voter or non-voter from the cluster.
-    Remove {
-        /// Its ID.
-        id: String,
-    },
+    Remove { id: String },
 }
 
 /// A request to read or change the gossip keys of a server.

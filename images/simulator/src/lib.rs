@@ -4,6 +4,8 @@
 //! The modules correspond to the parts of Nomad. Only `state` changes the state, by applying log
 //! entries. `scheduler` and `deployments` are pure functions of a snapshot.
 
+#![doc(hidden)]
+
 pub mod acl;
 mod agent;
 pub mod client;

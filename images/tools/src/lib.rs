@@ -3,21 +3,19 @@
 //!
 //! The crate `agent` puts them into one program.
 
+#![doc(hidden)]
+
 pub mod cloud;
-#[doc(hidden)]
 pub mod connection;
 pub mod docker;
 pub mod grants;
 mod netlink;
 pub mod plant;
-#[doc(hidden)]
 pub mod proc;
 pub mod processes;
 pub mod selftest;
 pub mod stand_in;
-#[doc(hidden)]
 pub mod stream;
-#[doc(hidden)]
 pub mod task;
 #[cfg(test)]
 mod test_ports;

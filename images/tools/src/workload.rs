@@ -42,7 +42,6 @@ SIGTERM or SIGINT: finishes the requests that it has begun, and exits with 0.
 /// The reply to `/`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Whoami {
-    /// `-version`.
     pub version: String,
     /// Job ID.
     pub job: String,

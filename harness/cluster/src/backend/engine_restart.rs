@@ -30,7 +30,6 @@ pub enum RestartError {
     /// The command could not be started.
     #[error("cannot run `{command}`")]
     Run {
-        /// The command.
         command: String,
         /// The cause.
         #[source]
@@ -38,27 +37,16 @@ pub enum RestartError {
     },
     /// The command failed.
     #[error("`{command}` failed with {status}: run it yourself to see its output")]
-    Failed {
-        /// The command.
-        command: String,
-        /// Its exit status.
-        status: ExitStatus,
-    },
+    Failed { command: String, status: ExitStatus },
     /// The command did not end.
     #[error("`{command}` did not end within {} s and was killed", COMMAND_WITHIN.as_secs())]
-    Endless {
-        /// The command.
-        command: String,
-    },
+    Endless { command: String },
     /// The engine did not end.
     #[error(
         "`{command}` succeeded, but the engine did not stop within {} s: does the command restart this engine?",
         ENDS_WITHIN.as_secs()
     )]
-    WentOn {
-        /// The command.
-        command: String,
-    },
+    WentOn { command: String },
     /// The engine did not answer again.
     #[error(transparent)]
     Silent(#[from] PollError),

@@ -32,30 +32,20 @@ const LOOK_AGAIN: Duration = Duration::from_millis(20);
 pub enum LifecycleError {
     /// There is no such cluster.
     #[error("there is no cluster `{name}`")]
-    Absent {
-        /// The name.
-        name: String,
-    },
+    Absent { name: String },
     /// It was created by another user, or with another folder for the state.
     #[error("the keys of cluster `{name}` are in `{}`: it was created by another user, or with another `XDG_STATE_HOME`", .folder.display())]
     Elsewhere {
-        /// The name.
         name: String,
         /// The folder with its keys.
         folder: PathBuf,
     },
     /// Its agents run on another engine than the current one.
     #[error("cluster `{name}` is on another Docker engine")]
-    OtherEngine {
-        /// The name.
-        name: String,
-        /// Its folder.
-        folder: PathBuf,
-    },
+    OtherEngine { name: String, folder: PathBuf },
     /// The cluster has no agent with this name.
     #[error("cluster `{cluster}` has no agent `{agent}` (it has {known})")]
     NoAgent {
-        /// The cluster.
         cluster: String,
         /// The name that was given.
         agent: String,
@@ -65,25 +55,17 @@ pub enum LifecycleError {
     /// Parts of it were removed, but not by `rehearse`.
     #[error("cluster `{name}` is broken: {missing}")]
     Broken {
-        /// The name.
         name: String,
         /// What is missing, e.g. `its network is gone`.
         missing: String,
     },
     /// A `rehearse up` is working on it.
     #[error("cluster `{name}` is {state}")]
-    InUse {
-        /// The name.
-        name: String,
-        /// Its state.
-        state: String,
-    },
+    InUse { name: String, state: String },
     /// An agent could not be stopped or started.
     #[error("cannot {action} {agent} of cluster `{cluster}`")]
     Agent {
-        /// The action.
         action: &'static str,
-        /// The cluster.
         cluster: String,
         /// The agent, with its architecture if it is emulated.
         agent: String,
@@ -94,10 +76,7 @@ pub enum LifecycleError {
     /// The agents' data were in memory (`--data-size`) and were lost when Docker or the machine
     /// stopped.
     #[error("the data of cluster `{cluster}` were in memory (`--data-size`) and are lost")]
-    DataGone {
-        /// The cluster.
-        cluster: String,
-    },
+    DataGone { cluster: String },
     /// An agent ended after its start.
     #[error(
         "{called} of cluster `{cluster}` ended with exit code {code}{} after it was started{}{}",
@@ -109,9 +88,7 @@ pub enum LifecycleError {
         }
     )]
     Ended {
-        /// The cluster.
         cluster: String,
-        /// The agent.
         agent: AgentName,
         /// The agent, with its architecture if it is emulated.
         called: String,

@@ -75,22 +75,13 @@ pub enum OpenError {
     Folder(#[from] FolderError),
     /// It never became ready, or its removal was interrupted.
     #[error("cluster `{name}` was only partly created or partly removed")]
-    HalfMade {
-        /// Its name.
-        name: String,
-    },
+    HalfMade { name: String },
     /// It runs on another Docker engine.
     #[error("cluster `{name}` runs on another Docker engine (its ID is `{engine}`)")]
-    OtherDocker {
-        /// Its name.
-        name: String,
-        /// The engine.
-        engine: String,
-    },
+    OtherDocker { name: String, engine: String },
     /// Its certificates cannot be used.
     #[error("the certificates of cluster `{name}` cannot be used")]
     Api {
-        /// Its name.
         name: String,
         /// The cause.
         #[source]

@@ -24,17 +24,13 @@ pub enum ToolError {
     Docker(#[from] DockerError),
     /// The image does not contain the built-in program.
     #[error("image `{image}` does not contain `{BUILT_IN}`, which is needed for this")]
-    NoTool {
-        /// The image.
-        image: String,
-    },
+    NoTool { image: String },
     /// The agents' data were in memory and are lost.
     #[error("the agents' data were in memory and are lost")]
     DataGone,
     /// The tool reported an error.
     #[error("`{command}` failed with exit code {code}: {said}")]
     Failed {
-        /// The command.
         command: String,
         /// Its exit code.
         code: i64,

@@ -26,10 +26,7 @@ pub enum UpgradeError {
     NoVersion,
     /// The image for the upgrade was removed.
     #[error("image `{image}` for the upgrade was removed: `rehearse up` creates it again")]
-    NoImage {
-        /// The image.
-        image: String,
-    },
+    NoImage { image: String },
     /// Its files could not be created.
     #[error(transparent)]
     Files(#[from] FilesError),

@@ -24,7 +24,6 @@ const CHUNKS_WAITING_MAX: usize = 4;
 /// Where the content of a file comes from.
 #[derive(Clone, Debug)]
 pub enum Content {
-    /// This text.
     Text(String),
     /// Bytes that are included in this program.
     Bytes(&'static [u8]),
@@ -55,7 +54,6 @@ pub struct ImageRecipe {
     pub arch: Arch,
     /// Environment of its processes, `KEY=VALUE`.
     pub env: Vec<String>,
-    /// Its labels.
     pub labels: Labels,
     /// The image below it, by ID; `None` for an image from scratch.
     pub base: Option<String>,
@@ -413,7 +411,6 @@ pub struct Member {
 }
 
 impl Member {
-    /// Returns a file.
     #[must_use]
     pub fn file(path: impl Into<String>, mode: u32, text: &str) -> Self {
         Self {

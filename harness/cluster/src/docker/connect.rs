@@ -44,7 +44,6 @@ pub enum ConnectError {
     /// There is no answer.
     #[error("cannot reach a Docker engine at `{address}`: {reason}")]
     Unreachable {
-        /// The address.
         address: String,
         /// The error of the system.
         reason: String,
@@ -53,26 +52,19 @@ pub enum ConnectError {
     },
     /// This user may not use the socket.
     #[error("no permission to talk to the Docker engine at `{address}`")]
-    Permission {
-        /// The address.
-        address: String,
-    },
+    Permission { address: String },
     /// This kind of address is not supported.
     #[error(
         "Docker address `{address}` is not supported: expected unix://, or tcp:// without TLS \
              (`DOCKER_TLS_VERIFY`, or a context's certificates, request it)"
     )]
-    Scheme {
-        /// The address.
-        address: String,
-    },
+    Scheme { address: String },
     /// The engine is too old.
     #[error(
         "the Docker engine at `{address}` supports API {found}, expected {}.{} or newer \
          (Docker Engine 20.10)", API_MIN.0, API_MIN.1
     )]
     TooOld {
-        /// The address.
         address: String,
         /// The engine's API version.
         found: String,

@@ -40,7 +40,6 @@ pub struct DockerError {
     pub action: &'static str,
     /// The object of the action.
     pub object: String,
-    /// The kind of error.
     pub trouble: DockerErrorKind,
     /// The engine's message.
     #[source]

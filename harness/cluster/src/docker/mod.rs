@@ -68,7 +68,6 @@ pub struct ImageFacts {
     pub tags: Vec<String>,
     /// Environment of its processes, `KEY=VALUE`; empty for images from a list.
     pub env: Vec<String>,
-    /// Its labels.
     pub labels: Labels,
 }
 
@@ -83,7 +82,6 @@ pub struct LayerPlan {
     pub platform: String,
     /// Environment of its processes in addition to the base's, `KEY=VALUE`.
     pub env: Vec<String>,
-    /// Its labels.
     pub labels: Labels,
     /// Labels of the container that it is made from, which is never started.
     pub tool: Labels,
@@ -92,13 +90,11 @@ pub struct LayerPlan {
 /// A network to create.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NetworkPlan {
-    /// Its name.
     pub name: String,
     /// Its addresses.
     pub subnet: Subnet,
     /// The range for containers that do not ask for a fixed address.
     pub any: Option<Subnet>,
-    /// Its labels.
     pub labels: Labels,
 }
 
@@ -107,20 +103,16 @@ pub struct NetworkPlan {
 pub struct NetworkFacts {
     /// Its ID, because names may not be unique.
     pub id: String,
-    /// Its name.
     pub name: String,
     /// Its IPv4 addresses.
     pub subnets: Vec<Subnet>,
-    /// Its labels.
     pub labels: Labels,
 }
 
 /// An existing volume.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VolumeFacts {
-    /// Its name.
     pub name: String,
-    /// Its labels.
     pub labels: Labels,
 }
 
@@ -133,7 +125,6 @@ pub enum Attachment {
     Network {
         /// The network's ID.
         id: String,
-        /// The address.
         address: Ipv4Addr,
         /// A second address, from 169.254.0.0/16. Containers with such an address can reach each other
         /// by it.
@@ -149,11 +140,9 @@ pub enum Attachment {
 /// A volume that is created with its container.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VolumePlan {
-    /// Its name.
     pub name: String,
     /// Its path in the container.
     pub path: String,
-    /// Its labels.
     pub labels: Labels,
     /// Its size in bytes, for a volume in memory. It loses its data when no running container uses it.
     /// `None` for a volume on the engine's disk without a limit.
@@ -174,7 +163,6 @@ pub struct PublishedPort {
 pub struct ContainerPlan {
     /// Its name, unique on the engine.
     pub name: String,
-    /// Its image.
     pub image: String,
     /// `linux/amd64`. Always set, because some engines print a warning or fail without it.
     pub platform: String,
@@ -186,15 +174,11 @@ pub struct ContainerPlan {
     pub user: String,
     /// Host name; empty if the network is shared.
     pub hostname: String,
-    /// Its labels.
     pub labels: Labels,
-    /// Its network.
     pub network: Attachment,
     /// Names and their addresses for `/etc/hosts`.
     pub hosts: Vec<(String, Ipv4Addr)>,
-    /// Its volumes.
     pub volumes: Vec<VolumePlan>,
-    /// Its published ports.
     pub ports: Vec<PublishedPort>,
     /// Whether process 1 is Docker's own init, which reaps orphans.
     pub init: bool,
@@ -233,7 +217,6 @@ impl ContainerPlan {
     }
 }
 
-/// The state of a container.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ContainerState {
     /// Created, but never started.
@@ -254,11 +237,8 @@ pub enum ContainerState {
 /// Facts about a container.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ContainerFacts {
-    /// Its ID.
     pub id: String,
-    /// Its name.
     pub name: String,
-    /// Its labels.
     pub labels: Labels,
     /// Its state. In a list, the exit code is unknown (-1).
     pub state: ContainerState,
@@ -370,7 +350,6 @@ pub trait DockerEngine: Send + Sync {
     /// Removes a tag, and the image with its last tag. This fails while a container uses it.
     async fn remove_image(&self, reference: &str) -> Result<(), DockerError>;
 
-    /// Returns all networks.
     async fn networks(&self) -> Result<Vec<NetworkFacts>, DockerError>;
     /// Creates a bridge network and returns its ID.
     async fn create_network(&self, plan: &NetworkPlan) -> Result<String, DockerError>;
@@ -387,7 +366,6 @@ pub trait DockerEngine: Send + Sync {
     /// Returns the containers with these labels, including those that have ended.
     async fn containers(&self, filter: LabelFilter<'_>)
     -> Result<Vec<ContainerFacts>, DockerError>;
-    /// Returns one container.
     async fn container(&self, id: &str) -> Result<ContainerFacts, DockerError>;
     /// Creates a container and its volumes, and returns its ID.
     async fn create_container(&self, plan: &ContainerPlan) -> Result<String, DockerError>;
@@ -397,7 +375,6 @@ pub trait DockerEngine: Send + Sync {
     async fn changes(&self, id: &str) -> Result<Vec<String>, DockerError>;
     /// Returns a tar archive of a file or folder. Its names begin with the last part of the path.
     async fn download(&self, id: &str, path: &str) -> Result<Bytes, DockerError>;
-    /// Starts a container.
     async fn start_container(&self, id: &str) -> Result<(), DockerError>;
     /// Ends a container's process with SIGTERM, and with SIGKILL after `grace_secs`.
     async fn stop_container(&self, id: &str, grace_secs: u32) -> Result<(), DockerError>;

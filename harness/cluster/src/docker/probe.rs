@@ -67,7 +67,6 @@ pub enum Trial {
     Hung(Duration),
 }
 
-/// The program for a test.
 #[derive(Clone, Debug)]
 pub struct TestProgram {
     /// Its image, which must be in the engine's store.

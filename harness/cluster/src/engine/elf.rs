@@ -27,7 +27,6 @@ pub enum ElfError {
     /// A library was not found.
     #[error("its library `{library}` is not on this machine (looked in {looked})")]
     Missing {
-        /// The library.
         library: String,
         /// The folders.
         looked: String,

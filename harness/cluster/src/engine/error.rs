@@ -14,10 +14,7 @@ use crate::spec::Arch;
 pub enum EngineError {
     /// The option changes Nomad's timers or rules.
     #[error("`{option}` works only with simulated agents, not with real Nomad")]
-    SimulatorOnly {
-        /// The option.
-        option: String,
-    },
+    SimulatorOnly { option: String },
     /// An Enterprise build without a valid licence.
     #[error(transparent)]
     License(#[from] LicenseError),
@@ -94,9 +91,7 @@ pub enum EngineError {
     OtherVersion {
         /// The file or the image.
         subject: String,
-        /// Its version.
         found: Version,
-        /// The expected version.
         expected: Version,
     },
     /// No image was given.
@@ -126,7 +121,6 @@ pub enum EngineError {
     /// The release is not available.
     #[error("cannot get the release of Nomad {version} for {arch}")]
     Release {
-        /// The version.
         version: Version,
         /// The architecture.
         arch: Arch,

@@ -21,7 +21,6 @@ const REMEMBERED_MAX: usize = 64;
 /// What is remembered about an image that was made here.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct ImageRecord {
-    /// Its name.
     pub(super) name: String,
     /// The version of Nomad in it, if it was checked.
     pub(super) version: Option<Version>,

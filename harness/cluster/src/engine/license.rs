@@ -15,7 +15,6 @@ use crate::environment::Environment;
 pub struct License(String);
 
 impl License {
-    /// Returns the text.
     #[must_use]
     pub fn text(&self) -> &str {
         &self.0
@@ -33,10 +32,7 @@ impl fmt::Debug for License {
 pub enum LicenseError {
     /// The version is an Enterprise build, and no licence was given.
     #[error("Nomad {version} is an Enterprise build: its servers do not run without a licence")]
-    Missing {
-        /// The version.
-        version: Version,
-    },
+    Missing { version: Version },
     /// The file cannot be read.
     #[error("the licence `{path}` cannot be read")]
     Unreadable {

@@ -103,7 +103,6 @@ pub struct UnknownEngine {
 /// The requested engine and its options.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct EngineRequest {
-    /// The engine.
     pub kind: EngineKind,
     /// The version of Nomad: the release to use, or the expected version of a binary.
     pub version: Option<Version>,

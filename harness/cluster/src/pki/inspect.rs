@@ -35,11 +35,8 @@ pub struct Report {
 /// A certificate, with the fields that matter to Nomad.
 #[derive(Clone, Debug, Serialize)]
 pub struct Certificate {
-    /// Its file.
     pub file: PathBuf,
-    /// Subject.
     pub subject: String,
-    /// Issuer.
     pub issuer: String,
     /// Names and addresses that it is valid for.
     pub names: Vec<String>,
@@ -58,7 +55,6 @@ pub struct Certificate {
 pub struct Finding {
     /// Whether agents would refuse the file; otherwise it is a warning.
     pub fatal: bool,
-    /// The file.
     pub file: PathBuf,
     /// What is wrong.
     pub message: String,

@@ -33,7 +33,6 @@ pub enum RotateError {
     Region {
         /// The folder.
         dir: PathBuf,
-        /// The region.
         region: String,
         /// The file that was expected.
         file: PathBuf,

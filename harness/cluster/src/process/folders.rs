@@ -8,7 +8,6 @@ use super::store::Plan;
 use crate::agent_config::{CONFIG_DIR, HOME_DIR};
 use crate::engine::{BUILT_IN, NOMAD};
 
-/// The folders of one agent.
 pub(super) struct AgentFolders {
     /// Path in a container and path on this machine, the longest first.
     pairs: Vec<(String, PathBuf)>,

@@ -28,14 +28,14 @@ pub async fn read_agent_files(
     dir: &Path,
     results: &mut BootResults,
     docker: &dyn DockerEngine,
-    terms: &BootOptions,
+    options: &BootOptions,
 ) -> BootSummary {
     for machine in &mut cluster.machines {
         let text = machine.user_data.run.as_deref();
         machine.agent.has_consul |= text.is_some_and(starts_consul);
     }
     let (subjects, mut left_out) = subjects_and_skipped(cluster, dir);
-    let outcomes = boot_agents(docker, &subjects, terms, results).await;
+    let outcomes = boot_agents(docker, &subjects, options, results).await;
     let mut summary = BootSummary {
         made_up: made_up(cluster),
         ..BootSummary::default()
@@ -90,14 +90,14 @@ pub async fn read_agent_files(
 async fn boot_agents(
     docker: &dyn DockerEngine,
     subjects: &[(usize, Subject)],
-    terms: &BootOptions,
+    options: &BootOptions,
     results: &mut BootResults,
 ) -> Vec<Result<BootedAgent, NoAgent>> {
     let known = &*results;
     let runs = subjects.iter().map(|(_, subject)| async move {
-        match known.get(subject, terms) {
+        match known.get(subject, options) {
             Some(agent) => Ok(agent),
-            None => boot_agent(docker, subject, terms).await,
+            None => boot_agent(docker, subject, options).await,
         }
     });
     let outcomes: Vec<_> = futures::stream::iter(runs)
@@ -106,7 +106,7 @@ async fn boot_agents(
         .await;
     for ((_, subject), outcome) in subjects.iter().zip(&outcomes) {
         if let Ok(agent) = outcome {
-            results.add(subject, terms, agent);
+            results.add(subject, options, agent);
         }
     }
     outcomes
@@ -185,12 +185,12 @@ pub(super) struct BootedAgent {
 async fn boot_agent(
     docker: &dyn DockerEngine,
     subject: &Subject,
-    terms: &BootOptions,
+    options: &BootOptions,
 ) -> Result<BootedAgent, NoAgent> {
     if let Some(why) = crate::nothing_to_run(&subject.user_data).filter(|_| subject.is_bare()) {
         return Err(NoAgent::NothingToRun(why.to_string()));
     }
-    let (booted, guess) = boot_and_guess(docker, subject, terms)
+    let (booted, guess) = boot_and_guess(docker, subject, options)
         .await
         .map_err(|error| NoAgent::NotRun(causes::with_causes(&error)))?;
     let starts = crate::starts_agent(&booted);

@@ -40,14 +40,14 @@ impl BootResults {
     }
 
     /// Returns the result for a machine, if the same user data was executed in the same way.
-    pub(super) fn get(&self, subject: &Subject, terms: &BootOptions) -> Option<BootedAgent> {
-        self.agents.get(&subject.fingerprint(terms)).cloned()
+    pub(super) fn get(&self, subject: &Subject, options: &BootOptions) -> Option<BootedAgent> {
+        self.agents.get(&subject.fingerprint(options)).cloned()
     }
 
     /// Adds the result for a machine.
-    pub(super) fn add(&mut self, subject: &Subject, terms: &BootOptions, agent: &BootedAgent) {
+    pub(super) fn add(&mut self, subject: &Subject, options: &BootOptions, agent: &BootedAgent) {
         self.agents
-            .insert(subject.fingerprint(terms), agent.clone());
+            .insert(subject.fingerprint(options), agent.clone());
     }
 }
 
@@ -72,7 +72,7 @@ mod tests {
 
     #[test]
     fn only_the_same_user_data_in_the_same_image_has_a_result() {
-        let terms = |image: &str| BootOptions {
+        let options = |image: &str| BootOptions {
             image: image.to_owned(),
             platform: "linux/amd64".to_owned(),
             limit: Duration::from_secs(20),
@@ -90,23 +90,23 @@ mod tests {
             notes: Vec::new(),
         };
         let mut results = BootResults::default();
-        results.add(&subject("#!/bin/sh\necho 1\n"), &terms("a"), &agent);
+        results.add(&subject("#!/bin/sh\necho 1\n"), &options("a"), &agent);
         let stored = serde_json::to_string(&results).unwrap();
         let results: BootResults = serde_json::from_str(&stored).unwrap();
         let other_run = BootOptions {
             run: "boot-2".to_owned(),
-            ..terms("a")
+            ..options("a")
         };
         let found = results.get(&subject("#!/bin/sh\necho 1\n"), &other_run);
         assert_eq!(found.unwrap().files, agent.files);
         assert!(
             results
-                .get(&subject("#!/bin/sh\necho 2\n"), &terms("a"))
+                .get(&subject("#!/bin/sh\necho 2\n"), &options("a"))
                 .is_none()
         );
         assert!(
             results
-                .get(&subject("#!/bin/sh\necho 1\n"), &terms("b"))
+                .get(&subject("#!/bin/sh\necho 1\n"), &options("b"))
                 .is_none()
         );
     }

@@ -57,7 +57,6 @@ pub enum CredentialsError {
     NoProfile {
         /// The name of the profile.
         profile: String,
-        /// The files.
         files: String,
     },
     /// The profile uses a method that only AWS's own tools support.
@@ -72,10 +71,7 @@ pub enum CredentialsError {
     },
     /// The environment sets an identity whose credentials only AWS's own tools can get.
     #[error("`{variable}` sets the identity, which needs the command `aws`: it is not on PATH")]
-    Identity {
-        /// The variable.
-        variable: &'static str,
-    },
+    Identity { variable: &'static str },
     /// The command `aws` returned no credentials.
     #[error("`aws configure export-credentials` returned no credentials: {reason}")]
     Command {
@@ -93,7 +89,6 @@ pub enum CredentialsError {
         "`credential_process` of the AWS profile `{profile}` returned no credentials: {reason}"
     )]
     Process {
-        /// The profile.
         profile: String,
         /// The cause.
         reason: String,

@@ -13,9 +13,7 @@ use super::{Aws, AwsError, Service};
 pub enum InstanceState {
     /// It is starting.
     Pending,
-    /// It is running.
     Running,
-    /// It is stopping.
     Stopping,
     /// It is stopped and can be started again.
     Stopped,
@@ -43,7 +41,6 @@ impl fmt::Display for InstanceState {
 pub struct Instance {
     /// `i-...`.
     pub id: String,
-    /// Its state.
     pub state: InstanceState,
     /// Its private address; `None` after it was terminated.
     pub private_ip: Option<Ipv4Addr>,
@@ -51,11 +48,8 @@ pub struct Instance {
     pub public_ip: Option<Ipv4Addr>,
     /// `x86_64` or `arm64`.
     pub architecture: String,
-    /// Its type.
     pub instance_type: String,
-    /// Its zone.
     pub zone: String,
-    /// Its tags.
     pub tags: BTreeMap<String, String>,
 }
 

@@ -19,7 +19,6 @@ pub enum AwsError {
     /// There was no answer.
     #[error("`{action}`: no answer from {endpoint} after {tries} attempts: {reason}")]
     Unreachable {
-        /// The action.
         action: String,
         /// The address.
         endpoint: String,
@@ -31,11 +30,8 @@ pub enum AwsError {
     /// AWS returned an error.
     #[error("AWS refused `{action}` in `{region}`: {message} ({code}, HTTP {status}{})", attempts(*.tries))]
     Refused {
-        /// The service.
         service: Service,
-        /// The action.
         action: String,
-        /// The region.
         region: String,
         /// HTTP status.
         status: u16,
@@ -49,7 +45,6 @@ pub enum AwsError {
     /// The reply does not have the documented format.
     #[error("cannot parse the reply to `{action}`: {reason}")]
     Unreadable {
-        /// The action.
         action: String,
         /// The cause.
         reason: String,

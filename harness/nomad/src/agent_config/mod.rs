@@ -71,16 +71,11 @@ const VERSION_MIN: Version = Version::new(1, 1, 0);
 pub enum ConfigError {
     /// No version of Nomad has this key.
     #[error("unknown agent configuration key `{key}`{}", did_you_mean(key))]
-    UnknownKey {
-        /// The key.
-        key: String,
-    },
+    UnknownKey { key: String },
     /// This version does not support the key, and would refuse to start.
     #[error("agent configuration key `{key}` {} Nomad {version}", range(*.first, *.last))]
     NotInVersion {
-        /// The key.
         key: String,
-        /// The version.
         version: Version,
         /// The first version that supports it.
         first: Option<(u64, u64, u64)>,
@@ -90,32 +85,22 @@ pub enum ConfigError {
     /// The key is a block, not a value.
     #[error("agent configuration key `{key}` is a block (expected one of {known})")]
     Block {
-        /// The key.
         key: String,
         /// Some keys in the block.
         known: String,
     },
     /// The cluster depends on the value of this key.
     #[error("agent configuration key `{key}` is set by rehearse and cannot be changed")]
-    Reserved {
-        /// The key.
-        key: String,
-    },
+    Reserved { key: String },
     /// The cluster's folder does not contain the agent's original configuration.
     #[error(
         "the configuration of `{agent}` is missing: this cluster was created by an earlier version of rehearse \
             (run `rehearse down`, then `rehearse up --from` again)"
     )]
-    NotKept {
-        /// The agent.
-        agent: String,
-    },
+    NotKept { agent: String },
     /// The version is older than those in the table of keys.
     #[error("Nomad {version} is too old: expected {VERSION_MIN} or newer")]
-    TooOld {
-        /// The version.
-        version: Version,
-    },
+    TooOld { version: Version },
 }
 
 /// Keys that are always set by `rehearse`. With other values the cluster would not start, or could not

@@ -45,7 +45,6 @@ pub struct TlsError {
 pub enum LeafKind {
     /// A server, which may use Raft.
     Server,
-    /// A client.
     Client,
     /// The command line and this harness. The certificate contains only names.
     Cli,
@@ -81,7 +80,6 @@ pub fn leaf_files(region: &str, kind: LeafKind) -> (String, String) {
 /// A certificate and its private key, as PEM files. The key is SEC 1 (`EC PRIVATE KEY`).
 #[derive(Clone)]
 pub struct Pair {
-    /// The certificate.
     pub certificate: String,
     /// The private key. It is a secret.
     pub key: String,

@@ -9,9 +9,7 @@ use crate::terraform::value::Value;
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case", tag = "state")]
 pub enum Fact<T> {
-    /// It is known.
     Known {
-        /// The value.
         value: T,
         /// Where it is set.
         site: Site,

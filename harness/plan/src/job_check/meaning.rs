@@ -41,16 +41,16 @@ pub(super) fn drivers(job: &Job) -> Vec<String> {
 pub(super) fn check_values(
     body: &Body,
     job: &Job,
-    ground: &CheckOptions<'_>,
+    options: &CheckOptions<'_>,
     log: &mut FindingLog<'_>,
 ) {
     for block in body.get_blocks("job") {
         check_job(block, job, log);
         for group in block.body.get_blocks("group") {
-            check_group(group, ground, log);
+            check_group(group, options, log);
         }
         for task in block.body.get_blocks("task") {
-            check_task(task, ground, log);
+            check_task(task, options, log);
         }
     }
 }
@@ -109,7 +109,7 @@ fn check_job(block: &Block, job: &Job, log: &mut FindingLog<'_>) {
     }
 }
 
-fn check_group(group: &Block, ground: &CheckOptions<'_>, log: &mut FindingLog<'_>) {
+fn check_group(group: &Block, options: &CheckOptions<'_>, log: &mut FindingLog<'_>) {
     let ignoring = Version::new(1, 10, 0);
     for name in IGNORED_FROM_1_10 {
         if group.body.has_attribute(name) && log.version.is_some_and(|v| *v >= ignoring) {
@@ -125,7 +125,7 @@ fn check_group(group: &Block, ground: &CheckOptions<'_>, log: &mut FindingLog<'_
     check_services(group, log);
     for task in group.body.get_blocks("task") {
         check_services(task, log);
-        check_task(task, ground, log);
+        check_task(task, options, log);
     }
 }
 
@@ -145,9 +145,9 @@ fn check_services(block: &Block, log: &mut FindingLog<'_>) {
     }
 }
 
-fn check_task(task: &Block, ground: &CheckOptions<'_>, log: &mut FindingLog<'_>) {
+fn check_task(task: &Block, options: &CheckOptions<'_>, log: &mut FindingLog<'_>) {
     if let Some(driver) = text(task, "driver") {
-        check_driver(driver, value_position(task, "driver"), ground, log);
+        check_driver(driver, value_position(task, "driver"), options, log);
         check_driver_options(task, driver, log);
     }
     for template in task.body.get_blocks("template") {
@@ -215,8 +215,8 @@ fn check_driver_options(task: &Block, driver: &str, log: &mut FindingLog<'_>) {
 }
 
 /// Checks whether any node supports the driver.
-fn check_driver(driver: &str, at: usize, ground: &CheckOptions<'_>, log: &mut FindingLog<'_>) {
-    match &ground.drivers {
+fn check_driver(driver: &str, at: usize, options: &CheckOptions<'_>, log: &mut FindingLog<'_>) {
+    match &options.drivers {
         Some(offered) if !offered.iter().any(|name| name == driver) => {
             let known = offered.join("`, `");
             log.error(

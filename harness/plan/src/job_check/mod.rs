@@ -98,7 +98,6 @@ pub struct Finding {
     pub place: Option<Position>,
     /// How serious it is.
     pub severity: Severity,
-    /// The message.
     pub message: String,
     /// Its subject.
     #[serde(skip)]
@@ -180,13 +179,13 @@ struct FindingLog<'a> {
 }
 
 impl<'a> FindingLog<'a> {
-    fn new(file: &'a str, text: &'a str, ground: &'a CheckOptions<'_>) -> Self {
+    fn new(file: &'a str, text: &'a str, options: &'a CheckOptions<'_>) -> Self {
         let line_ends = text.match_indices('\n').map(|(at, _)| at + 1);
         Self {
             file,
             text,
             line_starts: std::iter::once(0).chain(line_ends).collect(),
-            version: ground.version.as_ref(),
+            version: options.version.as_ref(),
             from: OLDEST,
             until: None,
             findings: Vec::new(),
@@ -273,17 +272,17 @@ impl<'a> FindingLog<'a> {
 
 /// Checks a file in HCL, or in JSON as for `nomad job run -json`.
 #[must_use]
-pub fn check(file: &str, text: &str, ground: &CheckOptions<'_>) -> Checked {
-    check_with(file, text, ground, &Values::default())
+pub fn check(file: &str, text: &str, options: &CheckOptions<'_>) -> Checked {
+    check_with(file, text, options, &Values::default())
 }
 
 /// Checks a file. Values of its variables may also come from the environment and from files. Those in
-/// `ground` are arguments and take precedence.
+/// `options` are arguments and take precedence.
 #[must_use]
-pub fn check_with(file: &str, text: &str, ground: &CheckOptions<'_>, values: &Values) -> Checked {
+pub fn check_with(file: &str, text: &str, options: &CheckOptions<'_>, values: &Values) -> Checked {
     let mut values = values.clone();
-    values.arguments.extend(ground.variables.clone());
-    let mut log = FindingLog::new(file, rehearse_jobspec::without_mark(text), ground);
+    values.arguments.extend(options.variables.clone());
+    let mut log = FindingLog::new(file, rehearse_jobspec::without_mark(text), options);
     if let Some(version) = log.version.filter(|version| **version < OLDEST) {
         let message = format!("cannot check for Nomad {version}: use {OLDEST} or later");
         log.error(0, About::Version, message);
@@ -293,10 +292,10 @@ pub fn check_with(file: &str, text: &str, ground: &CheckOptions<'_>, values: &Va
         log.report(at, Severity::Warning, About::Names, message);
     }
     let job = match hcl_text::is_json(log.text) {
-        true => json::check(ground, &values, &mut log),
+        true => json::check(options, &values, &mut log),
         false => parse(&mut log).and_then(|body| {
             versions::record_versions(&body, &mut log);
-            check_body(&body, ground, &values, &mut log)
+            check_body(&body, options, &values, &mut log)
         }),
     };
     log.note_newer_version();
@@ -331,7 +330,7 @@ fn parse(log: &mut FindingLog<'_>) -> Option<Body> {
 /// Checks the parsed text of the log. Returns the job, as far as it was understood.
 fn check_body(
     body: &Body,
-    ground: &CheckOptions<'_>,
+    options: &CheckOptions<'_>,
     values: &Values,
     log: &mut FindingLog<'_>,
 ) -> Option<Job> {
@@ -347,8 +346,8 @@ fn check_body(
         port_labels::check(&written, log);
     }
     if let Some(job) = &job {
-        meaning::check_values(body, job, ground, log);
-        if let Some(aws) = ground.aws {
+        meaning::check_values(body, job, options, log);
+        if let Some(aws) = options.aws {
             reach::check_against_clients(body, job, aws, log);
         }
     }

@@ -2,12 +2,12 @@
 
 use super::*;
 
-fn checked(text: &str, ground: &CheckOptions<'_>) -> Checked {
-    check("a.nomad.hcl", text, ground)
+fn checked(text: &str, options: &CheckOptions<'_>) -> Checked {
+    check("a.nomad.hcl", text, options)
 }
 
-fn messages_of(text: &str, ground: &CheckOptions<'_>) -> Vec<String> {
-    let findings = checked(text, ground).findings;
+fn messages_of(text: &str, options: &CheckOptions<'_>) -> Vec<String> {
+    let findings = checked(text, options).findings;
     findings.iter().map(ToString::to_string).collect()
 }
 
@@ -41,10 +41,10 @@ fn a_good_file_has_no_findings() {
 
 #[test]
 fn misspelled_names_are_reported_with_their_place() {
-    let ground = CheckOptions::default();
+    let options = CheckOptions::default();
     let text = PLAIN.replace("command", "comand");
     assert_eq!(
-        messages_of(&text, &ground)[..2],
+        messages_of(&text, &options)[..2],
         [
             "warning: a.nomad.hcl:8:7: `raw_exec` needs `command` in `config`: Nomad accepts the job, but the task fails",
             "warning: a.nomad.hcl:9:9: `raw_exec` has no option `comand` (did you mean `command`?): Nomad accepts the job, but the task fails",
@@ -52,7 +52,7 @@ fn misspelled_names_are_reported_with_their_place() {
     );
     // Also in a block that the simulator ignores.
     let text = with("service {\n  check {\n    intervall = \"1s\"\n  }\n}");
-    let messages = messages_of(&text, &ground);
+    let messages = messages_of(&text, &options);
     let wanted =
         "error: a.nomad.hcl:7:5: unknown `intervall` in `check` (did you mean `interval`?)";
     assert!(messages.iter().any(|line| line == wanted), "{messages:?}");
@@ -60,30 +60,30 @@ fn misspelled_names_are_reported_with_their_place() {
 
 #[test]
 fn unsimulated_functions_are_notes_and_unknown_functions_are_errors() {
-    let ground = CheckOptions::default();
+    let options = CheckOptions::default();
     let text = format!(
         "locals {{\n  v = bcrypt(\"a\")\n}}\n{}",
         with("meta {\n  x = log(8, 2)\n  y = local.v\n}")
     );
     assert_eq!(
-        messages_of(&text, &ground),
+        messages_of(&text, &options),
         [
             "note: a.nomad.hcl:2:7: function `bcrypt` is not simulated: Nomad accepts it, but simulated agents do not",
             "note: a.nomad.hcl:9:7: function `log` is not simulated: Nomad accepts it, but simulated agents do not",
             "note: a.nomad.hcl:10:7: what makes `local.v` is not simulated: Nomad accepts it, but simulated agents do not",
         ]
     );
-    let messages = messages_of(&text.replace("log(", "lgo("), &ground);
+    let messages = messages_of(&text.replace("log(", "lgo("), &options);
     let wanted = "error: a.nomad.hcl:9:7: unknown function `lgo`";
     assert!(messages.iter().any(|line| line == wanted), "{messages:?}");
 }
 
 #[test]
 fn a_task_that_does_not_say_what_to_run_is_reported() {
-    let ground = CheckOptions::default();
+    let options = CheckOptions::default();
     let without = PLAIN.replace("        command = \"/bin/true\"\n", "");
     assert_eq!(
-        messages_of(&without, &ground),
+        messages_of(&without, &options),
         [
             "warning: a.nomad.hcl:8:7: `raw_exec` needs `command` in `config`: Nomad accepts the job, but the task fails"
         ]
@@ -93,7 +93,7 @@ fn a_task_that_does_not_say_what_to_run_is_reported() {
         let dynamic =
             format!("dynamic \"{dynamic_block}\" {{\n for_each = []\n content {{\n }}\n }}\n");
         let text = without.replace("      config", &format!("{dynamic}      config"));
-        let messages = messages_of(&text, &ground);
+        let messages = messages_of(&text, &options);
         assert_eq!(
             !messages.is_empty(),
             warned,
@@ -109,7 +109,7 @@ fn a_task_that_does_not_say_what_to_run_is_reported() {
         ("a-plugin", "anything", true),
     ] {
         let text = PLAIN.replace("raw_exec", driver).replace("command", key);
-        let messages = messages_of(&text, &ground);
+        let messages = messages_of(&text, &options);
         let warned = messages
             .iter()
             .any(|line| line.contains(" in `config`: Nomad accepts"));
@@ -154,11 +154,11 @@ fn fields_are_accepted_from_their_first_version_on() {
 #[test]
 fn removed_fields_are_rejected_after_their_last_version() {
     let text = PLAIN.replace("  datacenters", "  vault_token = \"x\"\n  datacenters");
-    let ground = CheckOptions {
+    let options = CheckOptions {
         version: Some(Version::new(1, 10, 0)),
         ..CheckOptions::default()
     };
-    let messages = messages_of(&text, &ground);
+    let messages = messages_of(&text, &options);
     let wanted = "`vault_token` in `job` is not supported after Nomad 1.9.7, but this is 1.10.0";
     assert!(
         messages.iter().any(|line| line.contains(wanted)),
@@ -180,12 +180,12 @@ fn a_driver_that_no_node_offers_is_reported() {
             .any(|line| line.contains("did you mean `raw_exec`?"));
         assert_eq!(is_suggested, has_suggestion, "{driver}: {messages:?}");
     }
-    let ground = CheckOptions {
+    let options = CheckOptions {
         drivers: Some(vec!["exec".to_owned(), "java".to_owned()]),
         ..CheckOptions::default()
     };
     assert_eq!(
-        messages_of(&text, &ground),
+        messages_of(&text, &options),
         ["error: a.nomad.hcl:6:16: no node offers driver `docker` (offered: `exec`, `java`)"]
     );
 }
@@ -447,11 +447,11 @@ fn only_similar_names_are_suggested() {
 
 #[test]
 fn versions_that_are_too_old_are_rejected() {
-    let ground = CheckOptions {
+    let options = CheckOptions {
         version: Some(Version::new(1, 0, 0)),
         ..CheckOptions::default()
     };
-    let checked = check("job", PLAIN, &ground);
+    let checked = check("job", PLAIN, &options);
     assert!(checked.is_refused());
     let message = checked.findings[0].to_string();
     let expected = "error: job:1:1: cannot check for Nomad 1.0.0: use 1.1.0 or later";
@@ -510,7 +510,7 @@ fn valid_jobs_are_accepted() {
 
 #[test]
 fn invalid_jobs_are_rejected() {
-    let ground = CheckOptions::default();
+    let options = CheckOptions::default();
     for (text, words) in [
         (
             with(
@@ -529,7 +529,7 @@ fn invalid_jobs_are_rejected() {
             "unknown function `tostring`",
         ),
     ] {
-        let messages = messages_of(&text, &ground);
+        let messages = messages_of(&text, &options);
         assert!(
             messages.iter().any(|line| line.contains(words)),
             "{words}: {messages:#?}"
@@ -541,11 +541,15 @@ fn invalid_jobs_are_rejected() {
 fn rules_only_apply_to_the_versions_that_have_them() {
     let text = PLAIN.replace("      config", "      kill_timeout = \"15m\"\n      config");
     for (version, refused) in [((1, 1, 2), false), ((1, 8, 3), true)] {
-        let ground = CheckOptions {
+        let options = CheckOptions {
             version: Some(Version::new(version.0, version.1, version.2)),
             ..CheckOptions::default()
         };
-        assert_eq!(checked(&text, &ground).is_refused(), refused, "{version:?}");
+        assert_eq!(
+            checked(&text, &options).is_refused(),
+            refused,
+            "{version:?}"
+        );
     }
 }
 

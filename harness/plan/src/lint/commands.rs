@@ -5,7 +5,6 @@ use crate::terraform::aws::{Machine, expanded_commands, parts};
 /// A script that a machine's user data runs: a shell script, or the commands of a `#cloud-config`,
 /// which cloud-init combines into one script.
 pub(super) struct Script {
-    /// Its text.
     pub text: String,
     /// Whether it is a complete script, not a list of commands.
     pub is_whole: bool,

@@ -75,10 +75,8 @@ pub(super) const RULES: &[Rule] = &[
     },
 ];
 
-/// A job file.
 #[derive(Clone, Debug)]
 pub struct JobFile {
-    /// Its path.
     pub path: PathBuf,
     /// Its content.
     pub text: String,
@@ -149,7 +147,7 @@ pub(super) fn findings(
 ) -> Vec<job_check::Finding> {
     // Older versions are not supported.
     let version = version.map(|found_version| found_version.version.clone());
-    let ground = CheckOptions {
+    let options = CheckOptions {
         version: version.filter(|version| *version >= job_check::OLDEST),
         aws: Some(cluster),
         ..CheckOptions::default()
@@ -168,7 +166,7 @@ pub(super) fn findings(
             });
             continue;
         }
-        let mut found = job_check::check(&file, &job.text, &ground).findings;
+        let mut found = job_check::check(&file, &job.text, &options).findings;
         // Other findings may be caused by the missing value.
         if found.iter().any(|finding| finding.about == About::Variable) {
             found.retain(|finding| finding.about != About::Values);

@@ -68,7 +68,6 @@ pub enum Effect {
     Unjudged,
 }
 
-/// A rule.
 pub struct Rule {
     /// Its name, which findings and `rehearse:ignore` use.
     pub id: &'static str,
@@ -121,7 +120,6 @@ pub struct Finding {
     /// The place in a file. For a value from an option or the environment, this is the declaration of the variable.
     #[serde(skip)]
     pub in_file: Option<Site>,
-    /// The message.
     pub message: String,
     /// Why it matters.
     pub why: &'static str,
@@ -147,7 +145,6 @@ const RULE_TABLES: &[&[Rule]] = &[
     unknown::RULES,
 ];
 
-/// Returns all rules.
 pub fn rules() -> impl Iterator<Item = &'static Rule> {
     RULE_TABLES.iter().flat_map(|family| family.iter())
 }

@@ -49,7 +49,6 @@ pub(super) const NETWORK_TASK: &str = "rehearse-network";
 /// Credentials for an image.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Login {
-    /// The user.
     pub user: String,
     /// The password. It is only sent to the registry.
     pub password: String,
@@ -323,7 +322,6 @@ fn replace_volumes(config: &mut Value, place: &str, notes: &mut Notes) {
 /// How many of a group's tasks are containers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ContainerShare {
-    /// None.
     None,
     /// The only task of the group.
     Alone,

@@ -20,7 +20,6 @@ pub(super) fn text<'v>(value: &'v Value, name: &str) -> &'v str {
     value[name].as_str().unwrap_or_default()
 }
 
-/// Removes fields.
 pub(super) fn remove_fields(value: &mut Value, names: &[&str]) {
     if let Value::Object(fields) = value {
         for name in names {

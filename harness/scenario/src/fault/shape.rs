@@ -6,7 +6,6 @@ use super::{FaultAction, FaultInfo};
 use crate::spec::AgentName;
 use crate::target::{Capability, ControlError, Line, Target};
 
-/// A bad connection.
 pub(super) struct BadConnection {
     name: &'static str,
     about: &'static str,

@@ -20,7 +20,6 @@ const DEFAULT_KILL_TIMEOUT_NANOS: u64 = 5_000_000_000;
 pub struct OwnService {
     /// Its name; if no service is registered for the port, the name of the port.
     pub name: String,
-    /// The job.
     pub job: String,
     /// The label of its port.
     pub port: String,
@@ -46,7 +45,6 @@ impl OwnService {
 /// A job that a scenario must watch.
 #[derive(Clone, Debug, PartialEq)]
 pub struct OwnJob {
-    /// Its ID.
     pub id: String,
     job: Value,
     next: Value,

@@ -15,9 +15,7 @@ use crate::spec::Role;
 /// An agent's configuration.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Agent {
-    /// Its name.
     pub name: String,
-    /// Its role.
     pub role: Role,
     /// Its settings. If a key is set twice, the last value counts.
     pub settings: Vec<Setting>,
@@ -28,7 +26,6 @@ pub struct Agent {
 pub struct Setting {
     /// Its path, separated by dots.
     pub key: String,
-    /// Its value.
     pub value: Json,
     /// The file and line that set it.
     pub place: Option<String>,

@@ -39,7 +39,6 @@ pub struct Comparison {
     pub timers: Vec<TimerRow>,
 }
 
-/// A side.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct SideReport {
     /// Its path.
@@ -66,7 +65,6 @@ pub struct ScenarioRow {
 /// A measurement on all sides.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct MeasureRow {
-    /// Its name.
     pub name: String,
     /// Its value on each side.
     pub values: Vec<Option<f64>>,

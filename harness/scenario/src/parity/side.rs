@@ -21,7 +21,6 @@ pub struct Side {
 /// A run that was read from files.
 #[derive(Clone, Debug)]
 pub struct Run {
-    /// Its report.
     pub report: Report,
     /// Its timeline; `None` if there is no such file.
     pub timeline: Option<Timeline>,
@@ -33,7 +32,6 @@ pub enum SideError {
     /// A file or folder cannot be read.
     #[error("cannot read `{}`", path.display())]
     Read {
-        /// The path.
         path: PathBuf,
         /// The cause.
         #[source]
@@ -42,7 +40,6 @@ pub enum SideError {
     /// The file is not a report.
     #[error("`{}` is not the report of a run: line {}, column {}: {source}", path.display(), source.line(), source.column())]
     Json {
-        /// The path.
         path: PathBuf,
         /// The cause.
         #[source]
@@ -51,17 +48,13 @@ pub enum SideError {
     /// The report was written by a newer version of the program.
     #[error("`{}` has schema {found}; this program reads {SCHEMA}", path.display())]
     Schema {
-        /// The path.
         path: PathBuf,
         /// The version of its format.
         found: u32,
     },
     /// There is no report.
     #[error("no report of a run in `{}` (expected `result.json`, or folders that contain one)", path.display())]
-    Empty {
-        /// The path.
-        path: PathBuf,
-    },
+    Empty { path: PathBuf },
 }
 
 impl Side {

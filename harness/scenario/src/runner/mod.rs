@@ -82,7 +82,6 @@ impl Options {
     }
 }
 
-/// The result of the steps.
 enum StepsResult {
     Passed,
     Failed { why: String, timed: bool },

@@ -29,7 +29,6 @@ pub(super) enum EarlyEnd {
     Interrupted,
     /// An agent's process ended unexpectedly.
     Died {
-        /// The agent.
         agent: AgentName,
         /// How it ended, with the cause from its log.
         how: String,

@@ -83,7 +83,6 @@ impl Reader<'_> {
         args
     }
 
-    /// Parses one argument.
     fn parse_argument(
         &mut self,
         arg: &Arg,

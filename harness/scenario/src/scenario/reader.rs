@@ -89,7 +89,6 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Adds a problem.
     pub(super) fn add_problem(&mut self, place: Span, message: impl Into<String>) {
         let problem = Problem::at(self.file, self.text, place, message);
         self.problems.push(problem);

@@ -10,7 +10,6 @@ use crate::pick::Pick;
 use crate::spec::AgentName;
 use crate::timeline::Kind;
 
-/// Its name in the timeline.
 const TIMELINE_NAME: &str = "readdress";
 
 pub(super) const FORM: Form = Form {

@@ -5,7 +5,6 @@ use super::readdress::while_stopped;
 use super::{Choice, Form, Label, Scene, Step, StepError};
 use crate::spec::AgentName;
 
-/// Its name in the timeline.
 const TIMELINE_NAME: &str = "recover peers";
 
 pub(super) const FORM: Form = Form {

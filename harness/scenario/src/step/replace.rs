@@ -5,7 +5,6 @@ use super::{Choice, Form, Label, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
 use crate::pick::Pick;
 
-/// Its name in the timeline.
 const TIMELINE_NAME: &str = "replace";
 
 pub(super) const FORM: Form = Form {

@@ -10,7 +10,6 @@ use crate::pick::Pick;
 use crate::target::AgentState;
 use crate::timeline::Kind;
 
-/// Its name in the timeline.
 const TIMELINE_NAME: &str = "upgrade";
 
 pub(super) const FORM: Form = Form {

@@ -16,7 +16,6 @@ const INTERVAL: Duration = Duration::from_millis(100);
 /// How long one server may take to answer before the next one is asked.
 const ANSWER_WITHIN: Duration = Duration::from_millis(500);
 
-/// An instance.
 #[derive(Clone, Debug)]
 pub(super) struct Instance {
     pub(super) alloc: String,

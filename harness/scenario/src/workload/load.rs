@@ -76,7 +76,6 @@ pub(crate) fn provides_measure(name: &str) -> bool {
     WORD.takes.iter().any(|number| number.name == name)
 }
 
-/// The options of a load.
 pub(super) struct LoadOptions {
     /// Its name in the report.
     pub(super) name: String,

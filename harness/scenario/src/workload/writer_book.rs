@@ -11,7 +11,6 @@ use crate::nomad::types::Job;
 /// The key of the counter in the job's metadata.
 pub(super) const COUNTER: &str = "counter";
 
-/// The writes to one job.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct JobWrites {
     /// The job's name.

@@ -65,7 +65,7 @@ pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
         }
         source.values.prepare_user_data(&source.dir, &mut cluster)?;
         let docker = context.docker().await?;
-        let terms = BootOptions {
+        let options = BootOptions {
             limit: args.timeout,
             again: !args.once,
             ..user_data::prepare(args.boot_image.as_deref(), docker.as_ref(), context).await?
@@ -74,7 +74,7 @@ pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
             &cluster,
             &source.dir,
             docker.as_ref(),
-            &terms,
+            &options,
             context.format,
         )
         .await;

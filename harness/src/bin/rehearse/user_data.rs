@@ -48,7 +48,7 @@ pub async fn run(
     cluster: &AwsCluster,
     dir: &Path,
     docker: &dyn DockerEngine,
-    terms: &BootOptions,
+    options: &BootOptions,
     format: Format,
 ) -> Result<ExitCode, Failure> {
     let show = |booted: &Booted| {
@@ -56,8 +56,8 @@ pub async fn run(
             output::lines(&boot::render(booted));
         }
     };
-    let runs = boot_machines(cluster, dir, docker, terms, show);
-    let outcome = unless_interrupted(docker, terms, runs).await??;
+    let runs = boot_machines(cluster, dir, docker, options, show);
+    let outcome = unless_interrupted(docker, options, runs).await??;
     match format {
         Format::Json => output::json(&outcome),
         Format::Text => {
@@ -88,28 +88,28 @@ pub async fn read_agent_files(
     docker: &dyn DockerEngine,
     context: &Context,
 ) -> Result<BootSummary, Failure> {
-    let terms = match prepare(results.image.as_deref(), docker, context).await {
-        Ok(terms) => BootOptions {
+    let options = match prepare(results.image.as_deref(), docker, context).await {
+        Ok(options) => BootOptions {
             started_is_enough: true,
-            ..terms
+            ..options
         },
         Err(failure) => return Ok(BootSummary::not_executed(&failure.one_line())),
     };
     let _spinner = View::new();
-    let read = from_terraform::read_agent_files(cluster, dir, results, docker, &terms);
-    unless_interrupted(docker, &terms, read).await
+    let read = from_terraform::read_agent_files(cluster, dir, results, docker, &options);
+    unless_interrupted(docker, &options, read).await
 }
 
 /// Runs a future that creates containers. After an interrupt, removes them and returns an error.
 async fn unless_interrupted<T>(
     docker: &dyn DockerEngine,
-    terms: &BootOptions,
+    options: &BootOptions,
     work: impl Future<Output = T>,
 ) -> Result<T, Failure> {
     tokio::select! {
         done = work => Ok(done),
         () = signals::interrupted() => {
-            remove_labelled(docker, labels::RUN, &terms.run).await?;
+            remove_labelled(docker, labels::RUN, &options.run).await?;
             Err(Failure::interrupted())
         }
     }

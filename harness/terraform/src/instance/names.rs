@@ -260,7 +260,6 @@ impl ModuleInstance {
         Ok((Found::Shared(cached), taken))
     }
 
-    /// Returns the outputs of a module.
     fn module_outputs(&self, name: String, site: &Site) -> Result<Rc<Value>, EvalError> {
         let children = match self.module(&name, site) {
             Err(error) if self.modules.is_busy(&name) => {

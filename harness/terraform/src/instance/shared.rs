@@ -35,7 +35,6 @@ pub(crate) struct SharedState {
     pub workspace: String,
     /// Whether functions with random results return placeholders.
     pub random_placeholders: bool,
-    /// Downloaded modules.
     pub downloaded_modules: DownloadedModules,
     /// How many instances exist already.
     pub instance_count: limits::InstanceCounter,

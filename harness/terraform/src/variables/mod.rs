@@ -71,17 +71,14 @@ pub struct Variable {
     pub kind: Type,
 }
 
-/// An error in a variable.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum VariableError {
     /// It has neither a value nor a default.
     #[error("{}: variable `{name}` has no value{}{}", site.exact(), expected.as_ref().map_or_else(String::new, |kind| format!(": expected `{kind}`")), description.as_ref().map_or_else(String::new, |text| format!(" ({text})")))]
     Missing {
-        /// Its name.
         name: String,
         /// Its declared type.
         expected: Option<String>,
-        /// Its description.
         description: Option<String>,
         /// Its declaration.
         site: Site,
@@ -89,7 +86,6 @@ pub enum VariableError {
     /// Its value has the wrong type.
     #[error("{}: variable `{name}`: {message}", site.exact())]
     Type {
-        /// Its name.
         name: String,
         /// The expected type and the actual one.
         message: String,
@@ -99,7 +95,6 @@ pub enum VariableError {
     /// One of its own conditions is not met.
     #[error("{}: variable `{name}`: {message}", site.exact())]
     Invalid {
-        /// Its name.
         name: String,
         /// The error message from the configuration.
         message: String,
@@ -109,7 +104,6 @@ pub enum VariableError {
     /// An option sets a variable that is not declared. Terraform rejects this too.
     #[error("{}: no variable `{name}` is declared{}", site.exact(), nearest.as_ref().map_or_else(String::new, |near| format!(" (did you mean `{near}`?)")))]
     Undeclared {
-        /// Its name.
         name: String,
         /// A declared variable with a similar name.
         nearest: Option<String>,
@@ -134,7 +128,6 @@ pub enum VariableError {
 pub struct Given {
     /// Values by name.
     pub variables: BTreeMap<String, Variable>,
-    /// All errors.
     pub errors: Vec<VariableError>,
     /// Values in files for variables that are not declared. As in Terraform, they have no effect.
     pub undeclared: Vec<(String, Site)>,

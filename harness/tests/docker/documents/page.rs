@@ -44,7 +44,6 @@ pub const REASONS: &[&str] = &[
 pub struct Step {
     /// Line in the document, from 1.
     pub line: usize,
-    /// The command.
     pub command: String,
     /// The output in the document, if it shows any.
     pub shown: Option<Vec<String>>,

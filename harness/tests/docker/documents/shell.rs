@@ -23,7 +23,6 @@ pwd > "$2/folder"
 exit $code
 "#;
 
-/// A shell.
 pub struct Shell {
     /// The folder in which the commands start.
     pub work: PathBuf,

@@ -182,7 +182,6 @@ impl std::ops::Deref for Found<'_> {
 }
 
 impl Found<'_> {
-    /// Returns the value.
     #[must_use]
     pub fn into_value(self) -> Value {
         match self {

@@ -39,7 +39,6 @@ pub enum Value {
 /// Keys and values in the order of the file. Each key is unique.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Block {
-    /// The items.
     pub items: Vec<Item>,
 }
 
@@ -48,7 +47,6 @@ pub struct Block {
 pub struct Item {
     /// The key, without quotes.
     pub key: String,
-    /// Its value.
     pub value: Value,
     /// The position of the key that sets the value.
     pub at: Position,
@@ -104,9 +102,7 @@ impl Block {
 /// A syntax error with its position.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SyntaxError {
-    /// The position.
     pub at: Position,
-    /// The problem.
     pub problem: String,
 }
 

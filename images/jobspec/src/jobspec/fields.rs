@@ -27,7 +27,6 @@ pub struct Field {
 pub enum Form {
     /// `name = value`.
     Attribute {
-        /// The type of its value.
         value: Type,
         /// Whether null means that it is not set.
         nullable: bool,

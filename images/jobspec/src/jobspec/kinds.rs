@@ -6,7 +6,6 @@ use hcl_edit::expr::{Expression, ObjectKey};
 use super::types;
 use super::values::text_of;
 
-/// The type of a variable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum VariableType {
     /// The type of a variable whose default is null.

@@ -62,7 +62,6 @@ pub struct JobspecError {
     pub line: usize,
     /// Column, from 1.
     pub column: usize,
-    /// The message.
     pub message: String,
     /// The kind of the error.
     pub kind: Problem,

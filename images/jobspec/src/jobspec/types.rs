@@ -13,11 +13,9 @@ pub enum Type {
     Any,
     /// Anything. It is checked when the variables are read.
     CheckedElsewhere,
-    /// A text.
     Text,
     /// `true` or `false`.
     Bool,
-    /// A number.
     Number,
     /// An integer between these two values, inclusive.
     Integer(i128, i128),

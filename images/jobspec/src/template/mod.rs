@@ -74,7 +74,6 @@ pub type Answers = BTreeMap<Question, Option<Json>>;
 /// The result of rendering a template.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// Its text.
     Text(String),
     /// Data that the template needs first.
     NeedsData(BTreeSet<Question>),

@@ -18,7 +18,6 @@ const PLACEHOLDER_KEY: &str = "EXAMPLE";
 /// A call of a function that requests external data.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Call {
-    /// The function.
     pub function: String,
     /// Its arguments, as far as they are known. Values that only a client knows are empty.
     pub arguments: Vec<String>,

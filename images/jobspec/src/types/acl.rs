@@ -4,7 +4,6 @@ use serde::{Deserialize, Serialize};
 
 use super::Nanos;
 
-/// The type of a token.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum TokenType {

@@ -13,7 +13,6 @@ use crate::types::{Allocation, Hook, JobType, Nanos, Task, TaskState, TaskStateK
 pub(super) enum Verdict {
     /// Unknown yet.
     Undecided,
-    /// Healthy.
     Healthy,
     /// Unhealthy. Contains the reason for each task, in Nomad's words.
     Unhealthy(BTreeMap<String, String>),

@@ -56,17 +56,11 @@ pub struct ClientConfig {
     pub data_dir: PathBuf,
     /// Node name.
     pub name: String,
-    /// Region.
     pub region: String,
-    /// Datacenter.
     pub datacenter: String,
-    /// `node_class`.
     pub node_class: String,
-    /// `node_pool`.
     pub node_pool: String,
-    /// `meta`.
     pub meta: BTreeMap<String, String>,
-    /// `options`.
     pub options: BTreeMap<String, String>,
     /// MHz (`cpu_total_compute`); `None` for the machine's own value.
     pub cpu_total: Option<i64>,
@@ -255,7 +249,6 @@ impl Client {
         })
     }
 
-    /// Returns the node's ID.
     #[must_use]
     pub fn node_id(&self) -> &str {
         &self.identity.node_id

@@ -79,7 +79,6 @@ impl FakeServers {
         self.set_alloc(alloc);
     }
 
-    /// Sets data for templates.
     pub(super) fn set_template_data(
         &self,
         question: template::Question,

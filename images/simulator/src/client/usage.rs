@@ -34,7 +34,6 @@ fn uptime() -> f64 {
     first.and_then(|t| t.parse().ok()).unwrap_or(0.0)
 }
 
-/// Returns all processes of a group.
 fn processes_in_group(group: i32) -> Vec<(i32, ProcessStat)> {
     let mut found = ProcessStat::all();
     found.retain(|(_, stat)| stat.group == group && stat.state != 'Z');

@@ -28,7 +28,6 @@ use crate::rpc::TlsSettings;
 pub struct Addresses {
     /// The HTTP API.
     pub http: SocketAddr,
-    /// RPC.
     pub rpc: SocketAddr,
     /// Gossip.
     pub serf: SocketAddr,
@@ -39,9 +38,7 @@ pub struct Addresses {
 pub struct AgentConfig {
     /// `name`; the default is the name of the host.
     pub name: String,
-    /// `region`.
     pub region: String,
-    /// `datacenter`.
     pub datacenter: String,
     /// `data_dir`, an absolute path.
     pub data_dir: PathBuf,
@@ -49,13 +46,11 @@ pub struct AgentConfig {
     pub log_level: String,
     /// The addresses on which the agent listens.
     pub bind: Addresses,
-    /// The addresses that it advertises.
     pub advertise: Addresses,
     /// The `server` block, if it is enabled.
     pub server: Option<ServerOptions>,
     /// The `client` block, if it is enabled.
     pub client: Option<ClientOptions>,
-    /// `acl { enabled }`.
     pub acl_enabled: bool,
     /// The `tls` block.
     pub tls: TlsSettings,
@@ -80,19 +75,12 @@ pub struct ServerOptions {
     pub encrypt: Option<Vec<u8>>,
     /// The servers to join, as in the file.
     pub join: Vec<String>,
-    /// `raft_multiplier`.
     pub raft_multiplier: u32,
-    /// `raft_snapshot_threshold`.
     pub raft_snapshot_threshold: u64,
-    /// `raft_trailing_logs`.
     pub raft_trailing_logs: u64,
-    /// `heartbeat_grace`.
     pub heartbeat_grace: Duration,
-    /// `min_heartbeat_ttl`.
     pub min_heartbeat_ttl: Duration,
-    /// `max_heartbeats_per_second`.
     pub max_heartbeats_per_second: f64,
-    /// `failover_heartbeat_ttl`.
     pub failover_heartbeat_ttl: Duration,
     /// `default_scheduler_config` in the JSON of the API.
     pub scheduler: Option<serde_json::Value>,
@@ -103,23 +91,16 @@ pub struct ServerOptions {
 pub struct ClientOptions {
     /// The servers as in the file: `servers`, then those of `server_join`.
     pub servers: Vec<String>,
-    /// `node_class`.
     pub node_class: String,
-    /// `node_pool`.
     pub node_pool: String,
-    /// `meta`.
     pub meta: BTreeMap<String, String>,
-    /// `options`.
     pub options: BTreeMap<String, String>,
-    /// `network_interface`.
     pub network_interface: Option<String>,
     /// The processor capacity in MHz.
     pub cpu_total_compute: Option<u64>,
     /// The memory in MiB.
     pub memory_total_mb: Option<u64>,
-    /// `min_dynamic_port`.
     pub min_dynamic_port: u16,
-    /// `max_dynamic_port`.
     pub max_dynamic_port: u16,
 }
 

@@ -13,7 +13,6 @@ use raw_exec::Exit;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum TaskHandle {
-    /// A process.
     Process(raw_exec::ProcessHandle),
     /// A container. It also provides the exit code.
     Container(docker::ContainerHandle),
@@ -30,7 +29,6 @@ impl TaskHandle {
     }
 }
 
-/// A running task.
 pub enum RunningTask {
     /// Of `raw_exec`.
     Process(raw_exec::Process),

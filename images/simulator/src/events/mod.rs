@@ -95,7 +95,6 @@ impl Subject {
     }
 }
 
-/// An event.
 #[derive(Clone, Debug)]
 pub struct Event {
     /// Nomad's name of the event: `JobRegistered`, ...

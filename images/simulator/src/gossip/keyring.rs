@@ -23,7 +23,6 @@ pub enum KeyringError {
     File {
         /// The file.
         path: PathBuf,
-        /// The problem.
         problem: String,
     },
 }

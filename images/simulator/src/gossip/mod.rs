@@ -47,9 +47,7 @@ pub struct GossipSettings {
     pub advertise: SocketAddr,
     /// `server-1.global`.
     pub name: String,
-    /// The region.
     pub region: String,
-    /// The datacenter.
     pub datacenter: String,
     /// The server's ID.
     pub id: Uuid,
@@ -73,7 +71,6 @@ pub enum GossipError {
     /// It cannot listen on the address.
     #[error("cannot listen on `{address}` for gossip")]
     Bind {
-        /// The address.
         address: SocketAddr,
         /// The cause.
         #[source]

@@ -8,7 +8,6 @@ use tokio::time::Instant;
 
 use crate::consensus::{KeyRequest, Membership};
 
-/// A request.
 #[derive(Debug)]
 pub(super) enum Request {
     Join {

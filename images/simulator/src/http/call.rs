@@ -43,7 +43,6 @@ pub struct Call {
     pub acl: Acl,
     /// `namespace`; `default` if it is missing, `*` for all.
     pub namespace: String,
-    /// `prefix`.
     pub prefix: String,
     parameters: HashMap<String, String>,
     index: u64,

@@ -56,9 +56,7 @@ pub trait Forward: Send + Sync + 'static {
 pub struct AgentInfo {
     /// The name of the agent, without region (`server-1`).
     pub name: String,
-    /// The region.
     pub region: String,
-    /// The datacenter.
     pub datacenter: String,
     /// The version that the agent reports.
     pub version: String,
@@ -80,15 +78,10 @@ pub struct AgentInfo {
 /// where they are used.
 #[derive(Clone, Debug)]
 pub struct Settings {
-    /// `acl { enabled }`.
     pub acl_enabled: bool,
-    /// `min_heartbeat_ttl`.
     pub min_heartbeat_ttl: Duration,
-    /// `heartbeat_grace`.
     pub heartbeat_grace: Duration,
-    /// `max_heartbeats_per_second`.
     pub max_heartbeats_per_second: f64,
-    /// `failover_heartbeat_ttl`.
     pub failover_heartbeat_ttl: Duration,
     /// How long a request waits for a leader (Nomad's `RPCHoldTimeout`).
     pub rpc_hold: Duration,
@@ -137,7 +130,6 @@ pub struct Context {
     pub consensus: Arc<dyn Consensus>,
     /// Sends requests to other servers.
     pub forward: Arc<dyn Forward>,
-    /// This agent.
     pub agent: Arc<AgentInfo>,
     /// Timers and other settings.
     pub settings: Arc<Settings>,
@@ -203,11 +195,8 @@ pub struct ClientContext {
     pub servers: Arc<dyn Fn() -> Vec<SocketAddr> + Send + Sync>,
     /// Sends requests to servers.
     pub forward: Arc<dyn Forward>,
-    /// This agent.
     pub agent: Arc<AgentInfo>,
-    /// The client.
     pub client: Arc<Client>,
-    /// `acl { enabled }`.
     pub acl_enabled: bool,
 }
 

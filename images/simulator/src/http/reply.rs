@@ -80,7 +80,6 @@ impl ApiError {
         }
     }
 
-    /// Returns the status.
     pub fn status(&self) -> StatusCode {
         self.status
     }

@@ -204,7 +204,6 @@ pub fn default_scheduler_config() -> Value {
     config
 }
 
-/// Returns a new root key.
 #[must_use]
 pub fn new_root_key() -> RootKey {
     let now = clock::now();

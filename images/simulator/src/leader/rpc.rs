@@ -45,9 +45,7 @@ pub struct RegisterRequest {
 /// The body of `/client/heartbeat`. The reply is a [`HeartbeatReply`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct HeartbeatRequest {
-    /// The node's ID.
     pub node_id: String,
-    /// Its secret.
     pub secret_id: String,
     /// The status that the client reports.
     pub status: NodeStatus,
@@ -56,9 +54,7 @@ pub struct HeartbeatRequest {
 /// The body of `/client/allocs`. The reply is an [`AllocsReply`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct AllocsRequest {
-    /// The node's ID.
     pub node_id: String,
-    /// Its secret.
     pub secret_id: String,
     /// The last index that the client has seen; 0 for an immediate reply.
     pub index: u64,
@@ -71,16 +67,13 @@ pub struct AllocsRequest {
 pub struct AllocsReply {
     /// The highest `alloc_modify_index` of these allocations, at least 1.
     pub index: u64,
-    /// The allocations.
     pub allocs: Vec<Arc<Allocation>>,
 }
 
 /// The body of `/client/update`. The reply is empty.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct UpdateRequest {
-    /// The node's ID.
     pub node_id: String,
-    /// Its secret.
     pub secret_id: String,
     /// The changed allocations. Those of other nodes are ignored.
     pub allocs: Vec<Allocation>,
@@ -89,9 +82,7 @@ pub struct UpdateRequest {
 /// Body of `/client/template`. The reply is the answer to the question, or null.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct TemplateRequest {
-    /// Node.
     pub node_id: String,
-    /// Its secret.
     pub secret_id: String,
     /// The namespace of the job.
     pub namespace: String,

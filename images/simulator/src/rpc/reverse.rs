@@ -183,7 +183,6 @@ pub struct Callee {
     pub pool: Pool,
     /// The current addresses of the servers.
     pub servers: Arc<dyn Fn() -> Vec<SocketAddr> + Send + Sync>,
-    /// The node's ID.
     pub node_id: String,
     /// The node's secret.
     pub secret_id: String,

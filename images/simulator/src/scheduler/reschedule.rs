@@ -19,7 +19,6 @@ const MAX_EVENTS: usize = 20;
 pub(super) enum Due {
     /// Never: it did not fail, or its policy allows no further attempt.
     Never,
-    /// Now.
     Now,
     /// At this time ([`Nanos`] since the epoch).
     At(Nanos),

@@ -24,7 +24,6 @@ pub(super) struct Rollout {
     older: Option<Deployment>,
     /// The deployment that this run creates.
     new: Option<Deployment>,
-    /// The template for a new deployment.
     template: Deployment,
     /// Deployments that end because the job changed or was stopped. Found at the start.
     pub(super) ended: Vec<(String, DeploymentStatus, String)>,

@@ -55,7 +55,6 @@ pub enum ServerError {
     DataDir {
         /// The file or folder.
         path: PathBuf,
-        /// The problem.
         problem: String,
     },
 }
@@ -63,7 +62,6 @@ pub enum ServerError {
 /// A running server.
 #[derive(Debug)]
 pub struct Server {
-    /// Its replica.
     pub replica: Replica,
     _gossip: Gossip,
     _tasks: JoinSet<()>,

@@ -34,7 +34,6 @@ pub struct Plan {
 pub enum DrainChange {
     /// It starts, or is changed.
     Set {
-        /// The strategy.
         strategy: DrainStrategy,
         /// The token of the request; empty without ACLs.
         accessor_id: String,

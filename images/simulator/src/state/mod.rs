@@ -117,14 +117,12 @@ impl State {
         format!("{namespace}\u{0}{id}")
     }
 
-    /// Returns a namespace.
     #[must_use]
     pub fn namespace(&self, name: &str) -> Option<Arc<Namespace>> {
         let stored = self.namespaces.get(name).cloned();
         stored.or_else(|| (name == "default").then(|| Arc::new(Namespace::of_the_start())))
     }
 
-    /// Returns all namespaces.
     #[must_use]
     pub fn all_namespaces(&self) -> Vec<Arc<Namespace>> {
         let mut all = self.namespaces.clone();

@@ -65,11 +65,9 @@ pub fn gives_up() -> bool {
 pub struct Cloud {
     /// The machines' region. Other regions are empty.
     pub region: String,
-    /// The machines.
     pub machines: Vec<Machine>,
 }
 
-/// One machine.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Machine {
     /// Its agent's name.
@@ -86,7 +84,6 @@ pub struct Machine {
     pub zone: String,
     /// `x86_64` or `arm64`.
     pub architecture: String,
-    /// Its tags.
     pub tags: BTreeMap<String, String>,
     /// Whether its metadata service is enabled (`http_endpoint`).
     pub metadata: bool,

@@ -37,9 +37,7 @@ pub struct AwsRequest {
     pub method: Method,
     /// Path and query.
     pub uri: Uri,
-    /// Its headers.
     pub headers: HeaderMap,
-    /// Its body.
     pub body: Bytes,
 }
 
@@ -70,11 +68,9 @@ impl AwsRequest {
 /// A response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Answer {
-    /// The status.
     pub status: StatusCode,
     /// The type of the text.
     pub content_type: &'static str,
-    /// The text.
     pub text: String,
     /// An additional header.
     pub extra: Option<(&'static str, String)>,

@@ -15,7 +15,6 @@ const ALGORITHM: &str = "AWS4-HMAC-SHA256";
 pub struct Keys<'a> {
     /// The access key's ID.
     pub id: &'a str,
-    /// The secret.
     pub secret: &'a str,
     /// The session's token, for temporary keys.
     pub token: Option<&'a str>,
@@ -34,7 +33,6 @@ pub struct Request<'a> {
     pub query: &'a str,
     /// Headers except host, date and token. Names are in lower case.
     pub headers: &'a [(&'static str, String)],
-    /// The body.
     pub body: &'a [u8],
 }
 

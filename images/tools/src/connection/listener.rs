@@ -54,7 +54,6 @@ impl Kind {
 #[derive(Debug, thiserror::Error)]
 #[error("cannot listen on `{address}` for {kind:?}")]
 pub struct ListenerError {
-    /// The address.
     pub address: SocketAddr,
     /// The service.
     pub kind: Kind,

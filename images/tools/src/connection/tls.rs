@@ -62,7 +62,6 @@ pub enum TlsError {
         key: &'static str,
         /// The file.
         path: PathBuf,
-        /// The problem.
         problem: String,
     },
     /// The certificate does not match the key, or the authority is not valid.
@@ -127,7 +126,6 @@ impl Tls {
         Ok(())
     }
 
-    /// Returns the settings.
     #[must_use]
     pub fn settings(&self) -> &TlsSettings {
         &self.settings

@@ -26,7 +26,6 @@ pub enum EngineError {
     /// The engine refused the request.
     #[error("{message}")]
     Refused {
-        /// The status code.
         status: StatusCode,
         /// The engine's message.
         message: String,

@@ -44,7 +44,6 @@ pub(super) enum Command {
     Open {
         /// The container.
         id: String,
-        /// The ports.
         ports: Vec<Port>,
     },
     /// Sets the container's address, so that its ports are forwarded.

@@ -47,13 +47,11 @@ impl Plant {
         row.expect("all defects are in the table")
     }
 
-    /// Returns its name.
     #[must_use]
     pub fn name(self) -> &'static str {
         self.row().name
     }
 
-    /// Returns its effect.
     #[must_use]
     pub fn effect(self) -> &'static str {
         self.row().effect

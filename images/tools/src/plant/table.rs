@@ -35,7 +35,6 @@ pub enum Plant {
     DrainLeavesOne,
     /// Blocked evaluations are never processed again.
     BlockedForEver,
-    /// Constraints are ignored.
     ConstraintsIgnored,
     /// Several allocations on a node can get the same static port.
     PortGivenTwice,

@@ -49,9 +49,7 @@ pub const STARTED: &str = "started";
 pub enum State {
     /// It was never started.
     Created,
-    /// It is running.
     Running,
-    /// It is frozen.
     Frozen,
     /// It has ended with this exit code; 128 + signal if it was ended by a signal.
     Ended(i32),
@@ -78,7 +76,6 @@ impl AgentProcess {
         self.folder.join("log")
     }
 
-    /// Returns its state.
     #[must_use]
     pub fn state(&self) -> State {
         if self.is_locked(FlockArg::LockSharedNonblock) {

@@ -63,7 +63,6 @@ pub(super) enum AfterError {
     /// The command cannot be started.
     #[error("cannot run `{command}`: {source}")]
     Run {
-        /// The command.
         command: String,
         /// The cause.
         source: std::io::Error,

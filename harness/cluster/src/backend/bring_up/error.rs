@@ -25,7 +25,6 @@ pub enum UpError {
     /// Simulated agents support only one region.
     #[error("{engine} cannot federate the regions `{}`: use real Nomad", regions.join("`, `"))]
     NoFederation {
-        /// The engine.
         engine: String,
         /// The requested regions.
         regions: Vec<String>,
@@ -36,7 +35,6 @@ pub enum UpError {
     /// There is already a cluster with this name.
     #[error("cluster `{name}` already exists ({state})")]
     NameTaken {
-        /// The name.
         name: String,
         /// The state of that cluster, or the Docker engine's message.
         state: String,
@@ -44,7 +42,6 @@ pub enum UpError {
     /// There is already a cluster with this name, and parts of it are missing.
     #[error("cluster `{name}` already exists, but it is broken: {missing}")]
     Broken {
-        /// The name.
         name: String,
         /// What is missing, e.g. `its network is gone`.
         missing: String,
@@ -104,9 +101,7 @@ pub enum UpError {
         end_text(.agent, *.code, .log)
     )]
     Died {
-        /// The cluster.
         cluster: String,
-        /// The agent.
         agent: AgentName,
         /// The agent, with its architecture if it is emulated.
         called: String,
@@ -123,7 +118,6 @@ pub enum UpError {
         ec2_text(.told)
     )]
     NotReady {
-        /// The cluster.
         cluster: String,
         /// The unmet conditions.
         unready: Unready,
@@ -142,10 +136,7 @@ pub enum UpError {
     #[error(
         "interrupted while cluster `{cluster}` was starting; everything that was created was removed"
     )]
-    Interrupted {
-        /// The cluster.
-        cluster: String,
-    },
+    Interrupted { cluster: String },
 }
 
 impl UpError {

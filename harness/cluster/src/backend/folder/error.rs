@@ -8,14 +8,10 @@ use std::path::{Path, PathBuf};
 pub enum FolderError {
     /// There is no cluster with this name.
     #[error("there is no cluster `{name}`")]
-    Absent {
-        /// The name.
-        name: String,
-    },
+    Absent { name: String },
     /// Another process creates, removes or tests the cluster.
     #[error("cluster `{name}` is in use by another process{}", pid_text(*.pid))]
     Busy {
-        /// The name.
         name: String,
         /// The ID of the process, if it is known.
         pid: Option<u32>,
@@ -31,7 +27,6 @@ pub enum FolderError {
     /// The system refused an operation.
     #[error("cannot {action} `{}`", .path.display())]
     Disk {
-        /// The action.
         action: &'static str,
         /// The file or folder.
         path: PathBuf,

@@ -94,7 +94,6 @@ impl Folder {
         &self.name
     }
 
-    /// Returns its path.
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.path

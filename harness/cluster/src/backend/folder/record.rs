@@ -34,7 +34,6 @@ pub struct AgentRecord {
     pub container: String,
     /// Port on 127.0.0.1 of its HTTP API.
     pub api_port: u16,
-    /// Its image.
     pub image: String,
     /// Whether it runs in an emulator.
     pub emulated: bool,
@@ -89,7 +88,6 @@ pub struct Record {
     pub spec: ClusterSpec,
     /// The agents' program.
     pub engine: EngineInfo,
-    /// Its version.
     pub version: Version,
     /// What its agents can be upgraded to; `None` if no upgrade was requested.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -144,6 +144,5 @@ pub struct CliFiles {
     pub ca: PathBuf,
     /// The command line's certificate.
     pub certificate: PathBuf,
-    /// Its key.
     pub key: PathBuf,
 }

@@ -54,7 +54,6 @@ impl fmt::Display for Health {
 /// A cluster in a list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ClusterSummary {
-    /// Its name.
     pub name: String,
     /// Its state.
     #[serde(flatten)]
@@ -63,7 +62,6 @@ pub struct ClusterSummary {
     pub engine: Option<String>,
     /// Number of agents.
     pub agents: usize,
-    /// Its folder.
     pub folder: Option<PathBuf>,
 }
 

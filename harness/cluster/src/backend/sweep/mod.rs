@@ -39,9 +39,7 @@ pub enum SweepError {
     /// Objects cannot be removed, or appear again.
     #[error("could not remove run `{run}` of cluster `{cluster}` in {tries} tries: {left} is left")]
     Stays {
-        /// The run.
         run: String,
-        /// The cluster.
         cluster: String,
         /// The number of attempts.
         tries: usize,
@@ -223,7 +221,6 @@ async fn sweep_folder(
 
 /// What prevents the creation of a cluster.
 pub(super) enum InTheWay {
-    /// Nothing.
     Nothing,
     /// There is a cluster with this name, in this state.
     Cluster(String),

@@ -117,9 +117,7 @@ fn first_error(outcomes: Vec<Result<(), DockerError>>) -> Result<(), DockerError
 /// What was removed from one run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Swept {
-    /// The cluster.
     pub cluster: String,
-    /// The run.
     pub run: String,
     /// Number of containers.
     pub containers: usize,

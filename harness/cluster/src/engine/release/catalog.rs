@@ -66,7 +66,6 @@ pub enum Unavailable {
     Withdrawn {
         /// The requested version.
         version: Version,
-        /// The reason.
         reason: &'static str,
         /// The version that fixed it.
         instead: Version,

@@ -34,7 +34,6 @@ pub enum DownloadError {
     Status {
         /// The address.
         url: String,
-        /// The status.
         status: StatusCode,
     },
     /// The server did not answer.
@@ -76,7 +75,6 @@ pub enum DownloadError {
     TooLarge {
         /// The address.
         url: String,
-        /// The limit.
         limit: u64,
     },
     /// The file could not be written.

@@ -185,7 +185,6 @@ pub enum ReleaseError {
     /// The cache cannot be used.
     #[error("cannot {action} `{}`", .path.display())]
     Disk {
-        /// The action.
         action: &'static str,
         /// The file or folder.
         path: PathBuf,

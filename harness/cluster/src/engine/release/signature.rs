@@ -82,7 +82,6 @@ pub enum SignatureError {
         subkey: String,
         /// The primary key's fingerprint.
         pinned: String,
-        /// The reason.
         reason: &'static str,
     },
     /// The file was changed after it was signed.

@@ -29,7 +29,6 @@ impl fmt::Debug for Token {
     }
 }
 
-/// An ACL token.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct AclToken {

@@ -81,7 +81,6 @@ pub struct TaskState {
     pub events: Vec<TaskEvent>,
 }
 
-/// An event of a task.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct TaskEvent {

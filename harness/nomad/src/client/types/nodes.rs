@@ -67,7 +67,6 @@ pub struct Node {
     pub modify_index: u64,
 }
 
-/// An event of a node.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct NodeEvent {

@@ -30,7 +30,6 @@ use crate::terraform::{Configuration, without_keys};
 #[derive(Debug, thiserror::Error)]
 #[error("{}", .problems.join("\nerror: "))]
 pub struct AdoptError {
-    /// The problems.
     pub problems: Vec<String>,
 }
 

@@ -53,7 +53,6 @@ pub struct Machine {
     pub other_types: Vec<String>,
     /// Architecture, if it is the same for all types.
     pub arch: Option<Arch>,
-    /// Image.
     pub image: Fact<String>,
     /// Whether the image certainly contains only an operating system.
     #[serde(skip)]
@@ -85,7 +84,6 @@ pub struct Machine {
     pub groups: Vec<String>,
     /// Options of the instance metadata service.
     pub metadata: Metadata,
-    /// Disks.
     pub disks: Vec<Disk>,
     /// Where its disks must be configured: in its own block, or in the launch template.
     #[serde(skip)]
@@ -95,7 +93,6 @@ pub struct Machine {
     pub launch_template: Option<String>,
     /// Instance profile.
     pub profile: Fact<String>,
-    /// User data.
     pub user_data: UserData,
     /// Other changes to the machine, e.g. by provisioners.
     #[serde(skip)]
@@ -131,12 +128,10 @@ pub struct Metadata {
     pub site: Site,
 }
 
-/// A disk.
 #[derive(Clone, Debug, Serialize)]
 pub struct Disk {
     /// `root` or its device name.
     pub device: String,
-    /// Size.
     pub size_gib: Fact<usize>,
     /// Whether it is encrypted.
     pub encrypted: Fact<bool>,
@@ -147,7 +142,6 @@ pub struct Disk {
     pub site: Site,
 }
 
-/// User data.
 #[derive(Clone, Debug, Serialize)]
 pub struct UserData {
     /// The text, with `<expression>` for unknown parts; `None` if there is none.
@@ -317,7 +311,6 @@ pub enum Rollout {
     Ignored,
     /// All machines are stopped, changed and started again, but do not run the new user data.
     InPlace,
-    /// All are replaced at once.
     ReplacedAtOnce,
     /// The group replaces them a few at a time.
     Refreshed,

@@ -30,7 +30,6 @@ pub enum Peer {
     Cidr(String),
     /// Members of a security group, by its address in the configuration.
     Group(String),
-    /// Unknown.
     Unknown(String),
 }
 
@@ -39,7 +38,6 @@ pub enum Peer {
 pub struct Rule {
     /// Address of the security group.
     pub group: String,
-    /// The direction.
     pub direction: Direction,
     /// `tcp`, `udp`, `icmp`, or `-1` for all.
     pub protocol: String,

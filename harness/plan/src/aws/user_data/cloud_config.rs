@@ -104,9 +104,7 @@ impl Merge {
 /// A file of `write_files`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct CloudFile {
-    /// Its path.
     pub path: String,
-    /// Its content.
     pub content: String,
     /// Its mode as four octal digits.
     pub mode: String,

@@ -10,7 +10,6 @@ use super::parts::{ParsedPart, Part, join_commands, parse_parts};
 pub struct Step {
     /// Its name: `part-001`, `runcmd`, `write_files`.
     pub name: String,
-    /// Its text.
     pub text: String,
     /// For each line of the script, the line of the user data, from 1; 0 if it does not come from there.
     pub lines: Vec<usize>,

@@ -40,7 +40,7 @@ fn is_hcl(whole: Node<'_>) -> bool {
 
 /// Checks the log's text. Returns the job, as far as it was understood.
 pub(super) fn check(
-    ground: &CheckOptions<'_>,
+    options: &CheckOptions<'_>,
     values: &Values,
     log: &mut FindingLog<'_>,
 ) -> Option<Job> {
@@ -81,9 +81,9 @@ pub(super) fn check(
     if !is_complete {
         return None;
     }
-    let mut inner = FindingLog::new(log.file, &text, ground);
+    let mut inner = FindingLog::new(log.file, &text, options);
     inner.from = log.from.clone();
-    let job = parse(&mut inner).and_then(|body| check_body(&body, ground, values, &mut inner));
+    let job = parse(&mut inner).and_then(|body| check_body(&body, options, values, &mut inner));
     log.from = inner.from;
     for finding in inner.findings {
         match finding.place.and_then(|place| sources.get(place.line - 1)) {

@@ -13,11 +13,11 @@ const JOB: &str = r#"{
 }"#;
 
 fn checked(text: &str, version: Option<&str>) -> Checked {
-    let ground = CheckOptions {
+    let options = CheckOptions {
         version: version.map(|text| text.parse().unwrap()),
         ..CheckOptions::default()
     };
-    check("a.json", text, &ground)
+    check("a.json", text, &options)
 }
 
 fn messages(text: &str, version: Option<&str>) -> Vec<String> {

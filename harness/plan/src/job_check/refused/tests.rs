@@ -19,11 +19,11 @@ const JOB: &str = r#"job "a" {
 "#;
 
 fn checked(text: &str, version: Option<Version>) -> Checked {
-    let ground = CheckOptions {
+    let options = CheckOptions {
         version,
         ..CheckOptions::default()
     };
-    check("a.nomad.hcl", text, &ground)
+    check("a.nomad.hcl", text, &options)
 }
 
 fn errors(text: &str, version: Option<Version>) -> Vec<String> {

@@ -17,7 +17,6 @@ use crate::types::Nanos;
 pub struct JobFileBlock {
     /// Its type, e.g. `job`, `group`; empty for the file.
     pub name: String,
-    /// Its labels.
     pub labels: Vec<String>,
     /// Its byte offset.
     pub at: usize,

@@ -11,7 +11,6 @@ const PORT_MAX: i64 = 65_535;
 /// A port of a network, as written in the job.
 #[derive(Clone, Copy, Debug)]
 pub struct Port<'a> {
-    /// Its label.
     pub label: &'a str,
     /// The port on the node; 0 if Nomad chooses it.
     pub value: i64,

@@ -15,7 +15,6 @@ pub use self::policies::{
     UpdateStrategy,
 };
 
-/// The type of a job.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum JobType {
@@ -30,7 +29,6 @@ pub enum JobType {
     Sysbatch,
 }
 
-/// The status of a job.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum JobStatus {

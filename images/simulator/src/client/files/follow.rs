@@ -24,7 +24,6 @@ pub enum Origin {
     /// The beginning.
     #[default]
     Start,
-    /// The end.
     End,
 }
 
@@ -37,7 +36,6 @@ pub enum Piece {
         file: String,
         /// The position after the bytes.
         offset: u64,
-        /// The bytes.
         data: Bytes,
     },
     /// Nomad's events `file truncated` and `file deleted`.

@@ -47,9 +47,7 @@ pub(super) enum Message {
 /// The state of an allocation on this node.
 #[derive(Clone, Debug, Default)]
 pub struct View {
-    /// Its namespace.
     pub namespace: String,
-    /// Its tasks.
     pub tasks: BTreeMap<String, TaskState>,
     /// The first process of each running task. Its ID is also that of the process group.
     pub processes: BTreeMap<String, i32>,

@@ -59,7 +59,6 @@ const DOCKER: &str = "docker";
 pub(super) enum TaskCommand {
     /// Stop. If the reason is not obvious, it is added as an event.
     Kill {
-        /// The reason.
         reason: Option<TaskEvent>,
         /// The group's delay before it stops, which is scaled.
         delay: Duration,
@@ -105,7 +104,6 @@ enum Wakeup {
     CheckTemplates,
 }
 
-/// The runner of a task.
 pub(super) struct TaskRunner {
     pub(super) name: String,
     pub(super) context: Arc<AllocContext>,

@@ -3,7 +3,6 @@
 use super::Form::{self, List, Map, Nanos, Open, Plain, Text};
 use super::{Part, drain, raft_boltdb, scheduler};
 
-/// For all agents.
 pub(super) const AGENT: &[Part<Form>] = &[
     Part {
         key: "",
@@ -122,7 +121,6 @@ const JOIN: &[(&str, &str, Form)] = &[
     ("retry_interval", "RetryInterval", Nanos),
 ];
 
-/// For servers.
 pub(super) const SERVER: &[Part<Form>] = &[
     Part {
         key: "server",
@@ -250,7 +248,6 @@ pub(super) const SERVER: &[Part<Form>] = &[
     },
 ];
 
-/// For clients.
 pub(super) const CLIENT: &[Part<Form>] = &[
     Part {
         key: "client",

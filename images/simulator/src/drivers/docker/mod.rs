@@ -52,7 +52,6 @@ pub struct ContainerHandle {
 pub struct TaskConfig {
     /// The container's name.
     pub name: String,
-    /// The request that creates it.
     pub request: Value,
     /// Credentials for the image's registry, if the job contains any.
     pub login: Option<Value>,

@@ -104,7 +104,6 @@ pub struct ContainerContext<'a> {
     pub user: &'a str,
     /// The allocation's ID.
     pub alloc: &'a str,
-    /// Its ports.
     pub ports: &'a [AllocatedPort],
     /// MHz.
     pub cpu: i64,

@@ -347,7 +347,6 @@ fn eval_object(eval: &Evaluation) -> Map<String, Value> {
     object
 }
 
-/// Returns a deployment.
 pub fn deployment(deployment: &Deployment) -> Value {
     let mut object = fields(deployment);
     let mut groups = Map::new();

@@ -56,7 +56,6 @@ pub enum StoreError {
     Open {
         /// The file.
         path: PathBuf,
-        /// The problem.
         problem: String,
     },
 }

@@ -118,7 +118,6 @@ pub(super) fn value<'q>(query: &'q Query, name: &str) -> Option<&'q str> {
     found.next().map(|(_, value)| value.as_str())
 }
 
-/// Formats a query, with its `?`.
 pub(super) fn format_query(query: &Query) -> String {
     let pairs = query
         .iter()

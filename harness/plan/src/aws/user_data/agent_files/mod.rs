@@ -49,7 +49,6 @@ pub(crate) struct MachineFacts {
 /// A file of the agent that cannot be parsed.
 #[derive(Clone, Debug)]
 pub struct Unreadable {
-    /// Its path.
     pub path: String,
     /// What is wrong with it.
     pub reason: String,
@@ -91,7 +90,6 @@ struct ParsedFile {
 pub struct Setting {
     /// Its path, e.g. `tls.verify_https_client`.
     pub key: String,
-    /// Its value.
     pub value: Value,
     /// Its place in the source.
     pub site: Site,

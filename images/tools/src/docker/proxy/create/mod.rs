@@ -108,7 +108,6 @@ pub(crate) struct Port {
 /// A rewritten request for the engine.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Rewritten {
-    /// Its body.
     pub(super) body: Value,
     /// Containers whose network or processes the new one shares. They must belong to the same client.
     pub(super) joins: Vec<String>,
