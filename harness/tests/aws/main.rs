@@ -24,6 +24,7 @@ crate::tests! {
     the_projects_terraform_is_applied_and_its_outputs_can_be_attached: [Moto, Terraform, Providers],
     a_stopped_machine_is_in_the_journal_until_it_is_started: [Moto],
     start_waits_for_a_machine_that_is_changing_its_state: [Moto],
+    heal_waits_until_ec2_shows_a_stop_that_was_just_made: [Moto],
     faults_of_a_crashed_process_are_healed_and_healing_twice_does_no_harm: [Moto],
     a_terminated_machine_is_reported_and_the_others_are_healed: [Moto],
     only_machines_with_the_clusters_tag_that_are_not_production_are_changed: [Moto],
@@ -124,6 +125,15 @@ async fn start_waits_for_a_machine_that_is_changing_its_state() {
         assert_eq!(ec2.actions(), expected, "{state}");
         assert_eq!(moto.states().await[1], "running");
     }
+}
+
+async fn heal_waits_until_ec2_shows_a_stop_that_was_just_made() {
+    let moto = Moto::start().await;
+    moto.run_ok(&["lever", "stop", "server-2", "--yes"]).await;
+    let ec2 = SlowEc2::reporting(&moto, 1, "running", 2).await;
+    let moto = moto.with_ec2(&ec2);
+    moto.run_ok(&["heal", "--yes"]).await;
+    assert_eq!(moto.states().await[1], "running");
 }
 
 async fn faults_of_a_crashed_process_are_healed_and_healing_twice_does_no_harm() {

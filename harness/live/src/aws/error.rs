@@ -147,6 +147,9 @@ impl AwsError {
                 with timedatectl"
                     .to_owned()
             }
+            "InvalidSignatureException" => {
+                "timedatectl    # this machine's clock is wrong, or the secret key".to_owned()
+            }
             "RequestTimeTooSkewed" => {
                 "timedatectl    # this machine's clock is wrong".to_owned()
             }

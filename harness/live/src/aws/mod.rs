@@ -255,7 +255,10 @@ impl Aws {
                     continue;
                 }
             }
-            if !error.is_passing() || tries >= self.patience.attempts {
+            // If the answer was lost, the command may be running already.
+            let was_refused = matches!(error, AwsError::Refused { status: ..500, .. });
+            let may_repeat = was_refused || action != ssm::SEND_COMMAND;
+            if !error.is_passing() || !may_repeat || tries >= self.patience.attempts {
                 return Err(error);
             }
             tracing::debug!(%error, "trying again");

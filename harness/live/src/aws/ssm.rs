@@ -6,6 +6,9 @@ use serde_json::{Value, json};
 
 use super::{Aws, AwsError};
 
+/// The only action that has another effect if it is sent twice.
+pub(super) const SEND_COMMAND: &str = "SendCommand";
+
 /// The state of a command on a machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Invocation {
@@ -33,6 +36,16 @@ impl Aws {
     /// # Errors
     /// [`AwsError`].
     pub async fn reached_by_ssm(&self, ids: &[String]) -> Result<BTreeSet<String>, AwsError> {
+        /// The limit of AWS for the values of a filter.
+        const IDS_MAX: usize = 100;
+        let mut online = BTreeSet::new();
+        for some in ids.chunks(IDS_MAX) {
+            online.extend(self.online_of(some).await?);
+        }
+        Ok(online)
+    }
+
+    async fn online_of(&self, ids: &[String]) -> Result<BTreeSet<String>, AwsError> {
         let filter = json!([{ "Key": "InstanceIds", "Values": ids }]);
         let mut body = json!({ "Filters": filter, "MaxResults": 50 });
         let mut online = BTreeSet::new();
@@ -73,12 +86,12 @@ impl Aws {
                 "executionTimeout": [seconds.to_string()],
             },
         });
-        let answer = self.json("SendCommand", &body).await?;
+        let answer = self.json(SEND_COMMAND, &body).await?;
         let command = answer["Command"]["CommandId"].as_str();
         command
             .map(str::to_owned)
             .ok_or_else(|| AwsError::Unreadable {
-                action: "SendCommand".to_owned(),
+                action: SEND_COMMAND.to_owned(),
                 reason: "no `CommandId`".to_owned(),
             })
     }

@@ -303,3 +303,22 @@ async fn a_reply_with_another_format_is_an_error() {
         assert!(matches!(error, AwsError::Unreadable { .. }), "{error}");
     }
 }
+
+#[tokio::test]
+async fn a_command_is_sent_again_only_if_it_was_refused() {
+    let (aws, script) = fake_aws(&[(400, r#"{"__type":"ThrottlingException"}"#), (504, "")]).await;
+    aws.send_command("i-1", "true", 60).await.unwrap_err();
+    assert_eq!(script.lock().unwrap().requests.len(), 2);
+}
+
+#[tokio::test]
+async fn systems_manager_is_asked_for_a_hundred_machines_at_a_time() {
+    let last = r#"{"InstanceInformationList":[{"InstanceId":"i-100","PingStatus":"Online"}]}"#;
+    let expired = r#"{"__type":"InvalidSignatureException","message":"Signature expired"}"#;
+    let (aws, script) = fake_aws(&[(200, "{}"), (200, last), (400, expired)]).await;
+    let ids: Vec<String> = (0..=100).map(|number| format!("i-{number}")).collect();
+    assert!(aws.reached_by_ssm(&ids).await.unwrap().contains("i-100"));
+    assert!(!script.lock().unwrap().requests[0].1.contains("i-100"));
+    let hint = aws.reached_by_ssm(&ids).await.unwrap_err().hint().unwrap();
+    assert!(hint.contains("clock"), "{hint}");
+}

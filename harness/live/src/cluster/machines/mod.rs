@@ -8,6 +8,9 @@ use std::net::Ipv4Addr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
+
 use super::attachment::Attachment;
 use super::discovery::{Discovery, Refused, refusal};
 use super::journal::{Done, Entry, Journal};
@@ -17,6 +20,9 @@ use crate::poll::{self, Look};
 use crate::spec::AgentName;
 
 pub use self::error::LeverError;
+
+/// EC2's answers lag behind its changes. AWS names no limit: this is a guess.
+const STOP_SHOWS_WITHIN: Duration = Duration::from_secs(20);
 
 /// How long actions on AWS may take.
 #[derive(Clone, Copy, Debug)]
@@ -211,6 +217,14 @@ impl Machines {
         self.until(agent, InstanceState::Stopped).await.map(drop)
     }
 
+    /// Returns how much longer EC2 may report a machine as running that was just asked to stop.
+    fn stop_may_show_within(&self, agent: &AgentName) -> Option<Duration> {
+        let mut entries = self.unhealed().into_iter();
+        let stop = entries.find(|entry| entry.agent == *agent && entry.done == Done::Stop)?;
+        let age = OffsetDateTime::now_utc() - OffsetDateTime::parse(&stop.at, &Rfc3339).ok()?;
+        STOP_SHOWS_WITHIN.checked_sub(age.try_into().ok()?)
+    }
+
     /// Starts an agent's machine if it is stopped, or the service on it if it is running. If it is
     /// still stopping, waits for that first. Returns the machine with its new public address.
     ///
@@ -218,6 +232,20 @@ impl Machines {
     /// [`LeverError`].
     pub async fn start(&self, agent: &AgentName) -> Result<Instance, LeverError> {
         let mut machine = self.machine(agent).await?;
+        if let (InstanceState::Running, Some(rest)) =
+            (machine.state, self.stop_may_show_within(agent))
+        {
+            let look = || async {
+                match self.machine(agent).await {
+                    Ok(now) if now.state != InstanceState::Running => Look::Done(now),
+                    _ => Look::NotYet("it is running".to_owned()),
+                }
+            };
+            // If it still runs after that, the request to stop it never arrived.
+            machine = poll::eventually(rest, self.waits.interval, "a stop", look)
+                .await
+                .unwrap_or(machine);
+        }
         if machine.state == InstanceState::Stopping {
             machine = self.until(agent, InstanceState::Stopped).await?;
         }
