@@ -14,6 +14,7 @@ crate::tests! {
     a_scenario_with_an_error_is_refused_and_not_shrunk: [],
     a_terminal_keeps_only_the_faults_of_a_run_unless_it_is_verbose: [],
     errors_show_the_line_of_each_kind_of_file_but_no_secret: [],
+    files_in_another_encoding_are_refused_with_the_reason: [],
 }
 
 /// Returns the path of a sample job.
@@ -247,5 +248,33 @@ async fn errors_show_the_line_of_each_kind_of_file_but_no_secret() {
         assert_eq!(code, 2, "{printed}");
         assert!(printed.contains(shown), "{printed}");
         assert!(!printed.contains("hunter2"), "{printed}");
+    }
+}
+
+async fn files_in_another_encoding_are_refused_with_the_reason() {
+    let utf_16: Vec<u8> = "\u{feff}a = 1\n"
+        .encode_utf16()
+        .flat_map(u16::to_le_bytes)
+        .collect();
+    for (bytes, why) in [
+        (&utf_16[..], "it is UTF-16"),
+        (b"\n# \xe4\n", "line 2 is not UTF-8"),
+    ] {
+        for (file, command) in [
+            ("a.scenario.hcl", "run a.scenario.hcl"),
+            ("main.tf", "lint"),
+            ("terraform.tfvars", "lint"),
+            ("rehearse.hcl", "ls"),
+        ] {
+            let sandbox = Sandbox::new();
+            std::fs::write(sandbox.folder.path().join("main.tf"), "").unwrap();
+            std::fs::write(sandbox.folder.path().join(file), bytes).unwrap();
+            let (code, _, err) = sandbox.run(&command.split(' ').collect::<Vec<_>>()).await;
+            assert_eq!(code, 2, "{err}");
+            assert!(
+                err.contains(&format!("{why}: save it as UTF-8")),
+                "{file}: {err}"
+            );
+        }
     }
 }

@@ -57,6 +57,12 @@ pub(super) fn explain(place: &ErrorPosition<'_>) -> Option<String> {
         }
         _ => {}
     }
+    if let Some((_, marker)) = before
+        .rsplit_once("<<")
+        .filter(|(_, marker)| first.is_none() && is_name(marker.trim_start_matches('-')))
+    {
+        return Some(format!("remove the blanks after `<<{marker}`"));
+    }
     if place.is_in_one_line_block() {
         return Some(
             "a block on one line can contain only one argument: put each argument and each block on a separate line"
@@ -150,6 +156,12 @@ mod tests {
         for (text, line, column, words) in [
             ("a {\n  \"b\" = 1\n}\n", 2, 3, "write `b` without quotes"),
             ("a {\n  b = \"c\",\n}\n", 2, 10, "remove the comma"),
+            (
+                "a = <<-EOT \nb\nEOT\n",
+                1,
+                12,
+                "remove the blanks after `<<-EOT`",
+            ),
             (
                 "a {\n  b { c \"d\" {} }\n}\n",
                 2,

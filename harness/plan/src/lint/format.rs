@@ -120,7 +120,7 @@ pub fn sarif(findings: &[Finding]) -> serde_json::Value {
             json!({
                 "ruleId": finding.rule,
                 "level": severity_name(finding.severity),
-                "message": { "text": format!("{}. Why: {}. Fix: {}.", finding.message, finding.why, finding.mend) },
+                "message": { "text": sarif_text(&format!("{}. Why: {}. Fix: {}.", finding.message, finding.why, finding.mend)) },
                 "locations": finding.in_file.iter().map(place).collect::<Vec<_>>(),
             })
         })
@@ -153,9 +153,35 @@ fn uri(file: &Path) -> String {
     utf8_percent_encode(&path.to_string_lossy(), RESERVED).to_string()
 }
 
+/// Escapes what a viewer of SARIF would show as a link or replace by an argument. Other brackets stay, because not
+/// every viewer removes the escapes.
+fn sarif_text(text: &str) -> String {
+    let mut text = text.to_owned();
+    if text.contains("](") {
+        text = text
+            .replace('\\', r"\\")
+            .replace('[', r"\[")
+            .replace(']', r"\]");
+    }
+    let is_argument = |rest: &str| {
+        rest.split_once('}')
+            .is_some_and(|(number, _)| number.parse::<u32>().is_ok())
+    };
+    if text.split('{').skip(1).any(is_argument) {
+        text = text.replace('{', "{{").replace('}', "}}");
+    }
+    text
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn names_do_not_become_links_or_arguments_in_sarif() {
+        assert_eq!(sarif_text("[x](url) {0}"), r"\[x\](url) {{0}}");
+        assert_eq!(sarif_text("a[0] { b }"), "a[0] { b }");
+    }
 
     fn finding(rule: &'static str, message: &str) -> Finding {
         Finding {

@@ -158,7 +158,7 @@ impl Script {
     /// # Errors
     /// [`LibraryError::Read`].
     pub fn at(path: &Path) -> Result<Self, LibraryError> {
-        let text = std::fs::read_to_string(path).map_err(|source| LibraryError::Read {
+        let text = rehearse_hcl::source::read_text(path).map_err(|source| LibraryError::Read {
             path: path.to_owned(),
             source,
         })?;

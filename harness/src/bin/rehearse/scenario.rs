@@ -323,7 +323,7 @@ fn format_files(files: Vec<PathBuf>, check: bool) -> Result<ExitCode, Failure> {
     for path in files.into_iter().map(own_file) {
         let shown = path.display().to_string();
         let failed = |error| Failure::input(format!("`{shown}`: {error}"));
-        let text = std::fs::read_to_string(&path).map_err(failed)?;
+        let text = nomad_harness::terraform::source::read_text(&path).map_err(failed)?;
         let formatted = scenario::format(&shown, &text)
             .map_err(|error| Failure::of_problems(&error.problems, |_| Some(&text)))?;
         if formatted == text {

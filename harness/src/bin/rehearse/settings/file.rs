@@ -21,7 +21,7 @@ pub fn trusted(path: PathBuf) -> Result<PathBuf, SettingsError> {
 
 /// Reads the file's text.
 pub fn text(path: &Path) -> Result<String, SettingsError> {
-    let text = std::fs::read_to_string(path).map_err(|error| {
+    let text = nomad_harness::terraform::source::read_text(path).map_err(|error| {
         SettingsError(vec![format!("cannot read `{}`: {error}", path.display())])
     })?;
     Ok(agent::without_mark(&text).to_owned())
