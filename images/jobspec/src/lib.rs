@@ -9,6 +9,7 @@ pub mod config;
 pub mod constraint;
 pub mod jobspec;
 pub mod periodic;
+pub mod relay;
 pub mod template;
 pub mod types;
 pub mod version;

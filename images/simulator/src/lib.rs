@@ -45,6 +45,11 @@ pub use rehearse_tools::{
 };
 use rehearse_tools::{stream, task};
 
+/// Converts a count of `statvfs`, which has 32 bits on macOS.
+fn wide(count: impl Into<u64>) -> u64 {
+    count.into()
+}
+
 /// The function of a part of the program.
 type Part = fn(&[String]) -> std::process::ExitCode;
 
@@ -60,6 +65,7 @@ const PARTS: &[(&str, Part)] = &[
     ("after", tools::after),
     ("cloud", cloud::run),
     ("docker", docker::run),
+    ("relay", rehearse_tools::relay::run),
     ("supervise", processes::supervise),
     ("guard", processes::guard),
     ("namespaces", processes::namespaces),

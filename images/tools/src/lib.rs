@@ -13,6 +13,7 @@ mod netlink;
 pub mod plant;
 pub mod proc;
 pub mod processes;
+pub mod relay;
 pub mod selftest;
 pub mod stand_in;
 pub mod stream;
@@ -34,4 +35,13 @@ pub fn usage(problem: &str, help: &str) -> ExitCode {
     // If standard output is closed, there is no other place for the message.
     drop(writeln!(std::io::stdout(), "error: {problem}\n\n{help}"));
     ExitCode::from(2)
+}
+
+/// Raises the limit of open files as far as this process may. Docker 29 gives containers 1024, which is enough for the
+/// connections of about 250 tasks.
+fn allow_all_open_files() {
+    use nix::sys::resource::{Resource::RLIMIT_NOFILE, getrlimit, setrlimit};
+    // If this is refused, the old limit stays.
+    let _refused =
+        getrlimit(RLIMIT_NOFILE).and_then(|(_, most)| setrlimit(RLIMIT_NOFILE, most, most));
 }

@@ -4,10 +4,7 @@
 use std::os::fd::{AsRawFd as _, OwnedFd};
 
 use nix::errno::Errno;
-use nix::sys::socket::{
-    AddressFamily, MsgFlags, NetlinkAddr, SockFlag, SockProtocol, SockType, bind, recv, send,
-    setsockopt, socket, sockopt,
-};
+use nix::sys::socket::{MsgFlags, recv, send, setsockopt, sockopt};
 use nix::sys::time::{TimeVal, TimeValLike as _};
 
 // From linux/netlink.h.
@@ -23,15 +20,38 @@ pub(crate) const CREATE: u16 = 0x400;
 /// The length of a message's header.
 const HEADER: usize = 16;
 
+#[derive(Clone, Copy)]
+pub(crate) enum Subsystem {
+    Routing,
+    Filters,
+}
+
 /// A connection to a subsystem of the kernel.
 pub(crate) struct Socket(OwnedFd);
 
 impl Socket {
-    pub(crate) fn open(subsystem: SockProtocol) -> Result<Self, Errno> {
-        let flags = SockFlag::SOCK_CLOEXEC;
-        let socket = socket(AddressFamily::Netlink, SockType::Raw, flags, subsystem)?;
+    #[cfg(target_os = "linux")]
+    pub(crate) fn open(subsystem: Subsystem) -> Result<Self, Errno> {
+        use nix::sys::socket::{
+            AddressFamily, NetlinkAddr, SockFlag, SockProtocol, SockType, bind, socket,
+        };
+        let protocol = match subsystem {
+            Subsystem::Routing => SockProtocol::NetlinkRoute,
+            Subsystem::Filters => SockProtocol::NetlinkNetFilter,
+        };
+        let socket = socket(
+            AddressFamily::Netlink,
+            SockType::Raw,
+            SockFlag::SOCK_CLOEXEC,
+            protocol,
+        )?;
         bind(socket.as_raw_fd(), &NetlinkAddr::new(0, 0))?;
         Ok(Self(socket))
+    }
+
+    #[cfg(not(target_os = "linux"))]
+    pub(crate) fn open(_: Subsystem) -> Result<Self, Errno> {
+        Err(Errno::EAFNOSUPPORT)
     }
 
     /// Limits how long [`Socket::ask`] waits for each reply.

@@ -219,9 +219,9 @@ fn disk(dir: &Path) -> Value {
         return Value::Null;
     };
     let block = stat.fragment_size();
-    let size = block * stat.blocks();
-    let available = block * stat.blocks_available();
-    let used = size.saturating_sub(block * stat.blocks_free());
+    let size = block * crate::wide(stat.blocks());
+    let available = block * crate::wide(stat.blocks_available());
+    let used = size.saturating_sub(block * crate::wide(stat.blocks_free()));
     #[allow(clippy::cast_precision_loss, reason = "a share of a disk")]
     let percent = |part: u64, whole: u64| part as f64 / whole.max(1) as f64 * 100.0;
     json!({
@@ -231,7 +231,7 @@ fn disk(dir: &Path) -> Value {
         "Used": used,
         "Available": available,
         "UsedPercent": percent(used, size),
-        "InodesUsedPercent": percent(stat.files() - stat.files_free(), stat.files()),
+        "InodesUsedPercent": percent(crate::wide(stat.files()) - crate::wide(stat.files_free()), crate::wide(stat.files())),
     })
 }
 

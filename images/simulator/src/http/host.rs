@@ -85,8 +85,8 @@ fn disk() -> Value {
         return Value::Null;
     };
     let unit = found.fragment_size();
-    let total = found.blocks() * unit / MIB;
-    let free = found.blocks_available() * unit / MIB;
+    let total = crate::wide(found.blocks()) * unit / MIB;
+    let free = crate::wide(found.blocks_available()) * unit / MIB;
     json!({ "DiskMB": total, "UsedMB": total - free })
 }
 

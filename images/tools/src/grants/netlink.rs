@@ -1,10 +1,9 @@
 //! Tests whether the kernel offers netem and nftables to this process.
 
 use nix::errno::Errno;
-use nix::sys::socket::SockProtocol;
 
 use super::Attempt;
-use crate::netlink::{ACK, CREATE, EXCLUSIVE, REQUEST, Socket, attribute, message};
+use crate::netlink::{ACK, CREATE, EXCLUSIVE, REQUEST, Socket, Subsystem, attribute, message};
 
 // From linux/rtnetlink.h, linux/pkt_sched.h and linux/netfilter/nf_tables.h.
 const RTM_NEWQDISC: u16 = 36;
@@ -36,14 +35,14 @@ pub(super) fn try_netem() -> Attempt {
         .collect();
     attribute(&mut body, TCA_OPTIONS, &options);
     let flags = CREATE | EXCLUSIVE;
-    to_attempt(send(SockProtocol::NetlinkRoute, RTM_NEWQDISC, flags, &body))
+    to_attempt(send(Subsystem::Routing, RTM_NEWQDISC, flags, &body))
 }
 
 /// Gets the generation of the rules in nf_tables.
 pub(super) fn try_nftables() -> Attempt {
     let question = (NFNL_SUBSYS_NFTABLES << 8) | NFT_MSG_GETGEN;
     // struct nfgenmsg: family, version, resource.
-    to_attempt(send(SockProtocol::NetlinkNetFilter, question, 0, &[0; 4]))
+    to_attempt(send(Subsystem::Filters, question, 0, &[0; 4]))
 }
 
 fn to_attempt(outcome: Result<(), Errno>) -> Attempt {
@@ -64,7 +63,7 @@ fn to_attempt(outcome: Result<(), Errno>) -> Attempt {
 }
 
 /// Sends a request, and returns the kernel's error, if there is one.
-fn send(subsystem: SockProtocol, kind: u16, flags: u16, body: &[u8]) -> Result<(), Errno> {
+fn send(subsystem: Subsystem, kind: u16, flags: u16, body: &[u8]) -> Result<(), Errno> {
     let socket = Socket::open(subsystem)?;
     socket.set_timeout(ANSWER_MAX_SECS)?;
     socket.ask(&message(kind, REQUEST | ACK | flags, body))?;

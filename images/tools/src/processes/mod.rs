@@ -17,6 +17,7 @@
 
 mod groups;
 mod guard;
+#[cfg_attr(not(target_os = "linux"), path = "no_namespaces.rs")]
 mod namespaces;
 mod supervise;
 

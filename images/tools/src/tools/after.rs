@@ -104,12 +104,7 @@ pub(super) fn run(args: &[String]) -> Result<Infallible, AfterError> {
     let has_run_before = options.unless.as_ref().is_some_and(|path| path.exists());
     if has_run_before {
         if let Some(path) = &options.unless {
-            let past = next_start(path);
-            // Threads use up IDs like processes, but are cheaper.
-            while std::thread::spawn(nix::unistd::gettid)
-                .join()
-                .is_ok_and(|id| id.as_raw().unsigned_abs() < past)
-            {}
+            use_up_process_ids(next_start(path));
         }
     } else {
         // If no server listens, the command finds this out itself, and has a better error message.
@@ -140,6 +135,18 @@ async fn filter_installed() -> Result<(), NetError> {
     }
     Ok(())
 }
+
+#[cfg(target_os = "linux")]
+fn use_up_process_ids(past: u32) {
+    // Threads use up IDs like processes, but are cheaper.
+    while std::thread::spawn(nix::unistd::gettid)
+        .join()
+        .is_ok_and(|id| id.as_raw().unsigned_abs() < past)
+    {}
+}
+
+#[cfg(not(target_os = "linux"))]
+fn use_up_process_ids(_: u32) {}
 
 /// Returns the first process ID for this start, and stores its number next to `data` for the next
 /// start.

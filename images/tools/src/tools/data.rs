@@ -11,7 +11,6 @@ use std::io::{ErrorKind, Seek as _, SeekFrom, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
-use nix::fcntl::{FallocateFlags, fallocate};
 use nix::sys::statvfs::statvfs;
 
 /// The folder of a server's log in Nomad's data folder. It contains `raft.db`, or segments in `wal`.
@@ -194,8 +193,7 @@ fn fill(folder: &Path, expected: u64) -> Result<String, DataError> {
     let mut file = opened.map_err(failed("open"))?;
     // First allocate most of the space at once without writing. If this is not supported, write the
     // bytes.
-    let free = i64::try_from(free).unwrap_or(i64::MAX);
-    let _refused = fallocate(&file, FallocateFlags::empty(), 0, free);
+    allocate(&file, free);
     let mut piece = vec![0xA5; FILL_BYTES];
     while !piece.is_empty() {
         match file.write(&piece) {
@@ -233,6 +231,16 @@ fn unfill(folder: &Path) -> Result<String, DataError> {
         }),
     }
 }
+
+#[cfg(target_os = "linux")]
+fn allocate(file: &std::fs::File, bytes: u64) {
+    use nix::fcntl::{FallocateFlags, fallocate};
+    let bytes = i64::try_from(bytes).unwrap_or(i64::MAX);
+    let _refused = fallocate(file, FallocateFlags::empty(), 0, bytes);
+}
+
+#[cfg(not(target_os = "linux"))]
+fn allocate(_: &std::fs::File, _: u64) {}
 
 #[cfg(test)]
 mod tests {

@@ -15,7 +15,11 @@ pub const OTHER_NAMES: &[&str] = &["df"];
 #[must_use]
 pub fn arguments() -> Vec<String> {
     // The path may not be valid UTF-8.
-    let mut args = std::env::args_os().map(|arg| arg.to_string_lossy().into_owned());
+    arguments_of(std::env::args_os().map(|arg| arg.to_string_lossy().into_owned()))
+}
+
+/// Like [`arguments`], for a command line that begins with the program.
+pub fn arguments_of(mut args: impl Iterator<Item = String>) -> Vec<String> {
     let called = args.next().unwrap_or_default();
     let name = called.rsplit('/').next().unwrap_or_default();
     let other_name = OTHER_NAMES.iter().find(|known| **known == name);

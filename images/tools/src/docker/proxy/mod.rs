@@ -55,6 +55,7 @@ struct Proxy {
 /// Runs the proxy until it receives a signal to end.
 pub(super) fn run(args: &[String]) -> Result<(), String> {
     let options = parse(args).ok_or(USAGE)?;
+    crate::allow_all_open_files();
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build();
@@ -96,7 +97,12 @@ fn start(
 ) -> std::io::Result<tokio::task::JoinSet<()>> {
     let engine = Engine::at(socket);
     let mut listeners = Vec::new();
-    for folder in std::fs::read_dir(clients)? {
+    let folders = match std::fs::read_dir(clients) {
+        // The cluster has no clients.
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => None,
+        folders => Some(folders?),
+    };
+    for folder in folders.into_iter().flatten() {
         let folder = folder?;
         let path = folder.path().join(SOCKET);
         // Remove the socket of the last run.

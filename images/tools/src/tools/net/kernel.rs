@@ -1,17 +1,16 @@
 //! Sends requests to the kernel's routing subsystem with rtnetlink (`man 7 rtnetlink`).
 
 use nix::errno::Errno;
-use nix::sys::socket::SockProtocol;
 
 use super::NetError;
-use crate::netlink::Socket;
+use crate::netlink::{Socket, Subsystem};
 
 /// A connection to the kernel's routing subsystem.
 pub(super) struct Kernel(Socket);
 
 impl Kernel {
     pub(super) fn open() -> Result<Self, NetError> {
-        Socket::open(SockProtocol::NetlinkRoute)
+        Socket::open(Subsystem::Routing)
             .map(Self)
             .map_err(|reason| error("connect to the kernel's routing subsystem", reason))
     }

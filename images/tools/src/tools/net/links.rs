@@ -18,6 +18,9 @@ const IFLA_ADDRESS: u16 = 1;
 const IFLA_IFNAME: u16 = 3;
 const IFLA_MASTER: u16 = 10;
 const IFLA_LINKINFO: u16 = 18;
+const IFLA_AF_SPEC: u16 = 26;
+const IFLA_INET_CONF: u16 = 1;
+const IPV4_DEVCONF_RP_FILTER: u16 = 8;
 const IFLA_NET_NS_FD: u16 = 28;
 const IFLA_INFO_KIND: u16 = 1;
 const IFLA_INFO_DATA: u16 = 2;
@@ -122,6 +125,27 @@ pub(crate) fn switch_on(name: &str) -> Result<(), NetError> {
     Kernel::open()?.ask(&request, &action).map(drop)
 }
 
+/// Sets `rp_filter` of an interface to 1. In a container, `/proc/sys` cannot be written.
+pub(super) fn filter_strictly(kernel: &Kernel, interface: u32) -> Result<(), NetError> {
+    let mut value = 1_u32.to_ne_bytes().to_vec();
+    for kind in [
+        IPV4_DEVCONF_RP_FILTER,
+        IFLA_INET_CONF,
+        AF_INET.into(),
+        IFLA_AF_SPEC,
+    ] {
+        let mut around = Vec::new();
+        attribute(&mut around, kind, &value);
+        value = around;
+    }
+    let request = message(
+        RTM_NEWLINK,
+        REQUEST | ACK,
+        &[link(interface), value].concat(),
+    );
+    kernel.ask(&request, "filter incoming packets").map(drop)
+}
+
 fn make(kernel: &Kernel, body: &[u8], action: &str) -> Result<(), NetError> {
     let request = message(RTM_NEWLINK, REQUEST | ACK | CREATE | EXCLUSIVE, body);
     kernel.ask(&request, action).map(drop)
@@ -137,7 +161,7 @@ fn text(name: &str) -> Vec<u8> {
     [name.as_bytes(), b"\0"].concat()
 }
 
-fn index(name: &str) -> Result<u32, NetError> {
+pub(super) fn index(name: &str) -> Result<u32, NetError> {
     let found = nix::net::if_::if_nametoindex(name);
     found.map_err(|reason| NetError::Kernel {
         action: format!("find the interface `{name}`"),

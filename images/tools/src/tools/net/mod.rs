@@ -5,6 +5,7 @@
 //! as if the cable were unplugged.
 //!
 //! `rules` blocks only one direction or one port, and `queue` makes a connection slow or unreliable.
+//! `effect` asks the kernel afterwards whether it really drops the packets.
 //!
 //! The requests go directly to the kernel (rtnetlink), because the container has no `ip`. Routes and
 //! rules have a special protocol number, so that `heal` removes only them.
@@ -15,7 +16,9 @@
 //! which tests connections.
 
 mod dropped;
+mod effect;
 mod kernel;
+#[cfg_attr(not(target_os = "linux"), expect(dead_code))]
 pub(crate) mod links;
 mod queue;
 mod reach;
@@ -54,6 +57,12 @@ pub(crate) enum NetError {
     NoQueue(String),
     #[error("cannot find out how this kernel filters packets from {peer}")]
     UnknownLookup { peer: Ipv4Addr },
+    #[error("{peer} is not in a network of this container")]
+    OtherNetwork { peer: Ipv4Addr },
+    #[error("the fault has no effect: the kernel still accepts packets from {peer}")]
+    StillReceived { peer: Ipv4Addr },
+    #[error("the fault has no effect: the kernel still sends packets to {peer}")]
+    StillSent { peer: Ipv4Addr },
     #[error("cannot read `{0}`: {1}")]
     Counters(&'static str, std::io::Error),
     #[error("there is no loopback interface")]

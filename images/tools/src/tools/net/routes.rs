@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 use std::net::Ipv4Addr;
 
+use super::effect::{self, Packet};
 use super::kernel::Kernel;
 use super::{NetError, PROTOCOL, interface_name, sorted};
 use crate::netlink::{ACK, CREATE, DUMP, REPLACE, REQUEST, attribute, attributes, message};
@@ -16,7 +17,7 @@ const RTA_SRC: u16 = 2;
 const RTA_IIF: u16 = 3;
 const RTA_OIF: u16 = 4;
 const RTA_GATEWAY: u16 = 5;
-const RTA_PREFSRC: u16 = 7;
+const RTA_UID: u16 = 25;
 const RTA_IP_PROTO: u16 = 27;
 const RTA_SPORT: u16 = 28;
 const RTA_DPORT: u16 = 29;
@@ -33,9 +34,11 @@ const ROUTE: usize = 12;
 pub(super) fn cut(kernel: &Kernel, addresses: &[Ipv4Addr]) -> Result<String, NetError> {
     let interface = loopback()?;
     let mut text = String::new();
-    for address in addresses {
-        let route = Route::new(PROTOCOL, *address, 32, TABLE_MAIN, interface);
-        route.put(kernel)?;
+    for packet in effect::prepare(kernel, addresses)? {
+        let address = packet.peer;
+        Route::new(PROTOCOL, address, 32, TABLE_MAIN, interface).put(kernel)?;
+        packet.is_not_sent(kernel, None)?;
+        packet.is_not_received(kernel)?;
         writeln!(text, "cut {address}").expect("a string takes any text");
     }
     Ok(text)
@@ -56,24 +59,15 @@ pub(super) fn heal(kernel: &Kernel) -> Result<String, NetError> {
     Ok(text)
 }
 
-/// Returns whether the kernel would accept a TCP packet from a peer on the same network. It checks the
-/// packet as if it had arrived (`ip route get OWN from PEER iif INTERFACE ipproto tcp sport N dport
-/// M`).
-pub(super) fn is_accepted(
-    kernel: &Kernel,
-    peer: Ipv4Addr,
-    (from_port, to_port): (u16, u16),
-) -> Result<bool, NetError> {
-    let unknown = || NetError::UnknownLookup { peer };
-    let (own_address, interface) = own_address_for(kernel, peer)?.ok_or_else(unknown)?;
+/// Returns whether the kernel accepts a packet from the peer. It checks the packet as if it had arrived
+/// (`ip route get OWN from PEER iif INTERFACE ipproto tcp sport N dport M`).
+pub(super) fn is_accepted(kernel: &Kernel, packet: Packet) -> Result<bool, NetError> {
+    let (own_address, interface) = packet.own;
     let mut body = vec![AF_INET, 32, 32, 0, 0, 0, 0, 0, 0, 0, 0, 0];
     attribute(&mut body, RTA_DST, &own_address.octets());
-    attribute(&mut body, RTA_SRC, &peer.octets());
+    attribute(&mut body, RTA_SRC, &packet.peer.octets());
     attribute(&mut body, RTA_IIF, &interface.to_ne_bytes());
-    attribute(&mut body, RTA_IP_PROTO, &[TCP]);
-    // Ports are in network byte order.
-    attribute(&mut body, RTA_SPORT, &from_port.to_be_bytes());
-    attribute(&mut body, RTA_DPORT, &to_port.to_be_bytes());
+    add_ports(&mut body, packet.protocol, (packet.ports.1, packet.ports.0));
     match kernel.ask(
         &message(RTM_GETROUTE, REQUEST | ACK, &body),
         "check a packet",
@@ -89,21 +83,29 @@ pub(super) fn is_accepted(
     }
 }
 
-/// Returns the own address and the interface that are used for a peer on the same network.
-fn own_address_for(kernel: &Kernel, peer: Ipv4Addr) -> Result<Option<(Ipv4Addr, u32)>, NetError> {
+/// Returns whether a packet that this user sends to the peer leaves this network.
+pub(super) fn is_sent(
+    kernel: &Kernel,
+    packet: Packet,
+    user: Option<u32>,
+) -> Result<bool, NetError> {
     let mut body = vec![AF_INET, 32, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
-    attribute(&mut body, RTA_DST, &peer.octets());
-    let bodies = kernel.ask(
-        &message(RTM_GETROUTE, REQUEST | ACK, &body),
-        "find the route to a peer",
-    )?;
-    let found = bodies.first().map(|body| attributes(body, ROUTE));
-    let four = |wanted| -> Option<[u8; 4]> {
-        let (_, value) = found.iter().flatten().find(|(kind, _)| *kind == wanted)?;
-        (*value).try_into().ok()
-    };
-    let own = four(RTA_PREFSRC).map(Ipv4Addr::from);
-    Ok(own.zip(four(RTA_OIF).map(u32::from_ne_bytes)))
+    attribute(&mut body, RTA_DST, &packet.peer.octets());
+    if let Some(user) = user {
+        attribute(&mut body, RTA_UID, &user.to_ne_bytes());
+    }
+    add_ports(&mut body, packet.protocol, packet.ports);
+    let action = "find the route to a peer".to_owned();
+    let bodies = kernel.ask(&message(RTM_GETROUTE, REQUEST | ACK, &body), &action)?;
+    let route = bodies.first().and_then(|body| Route::read(body));
+    Ok(route.ok_or(NetError::Reply { action })?.interface != loopback()?)
+}
+
+fn add_ports(body: &mut Vec<u8>, protocol: u8, (from, to): (u16, u16)) {
+    attribute(body, RTA_IP_PROTO, &[protocol]);
+    // Ports are in network byte order.
+    attribute(body, RTA_SPORT, &from.to_be_bytes());
+    attribute(body, RTA_DPORT, &to.to_be_bytes());
 }
 
 /// Lists the routes, one per line.

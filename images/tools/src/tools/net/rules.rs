@@ -18,6 +18,7 @@
 use std::fmt::Write as _;
 use std::net::Ipv4Addr;
 
+use super::effect::{self, Packet};
 use super::kernel::Kernel;
 use super::routes::{self, TABLE_MAIN, TCP};
 use super::{FILTER, NetError, PROTOCOL, sorted};
@@ -130,6 +131,27 @@ impl Block {
             ],
         };
         ports.into_iter().flat_map(port_rules).collect()
+    }
+
+    fn put(&self, kernel: &Kernel, peer: Ipv4Addr) -> Result<(), NetError> {
+        routes::add_loopback_route(kernel, BLOCK_TABLE, PROTOCOL)?;
+        self.rules(peer)
+            .iter()
+            .try_for_each(|rule| rule.put(kernel))
+    }
+
+    /// Fails unless the kernel drops such packets, for each port and each blocked direction.
+    fn check(&self, kernel: &Kernel, usual: Packet) -> Result<(), NetError> {
+        let of_ports = self.ports.iter().map(|port| usual.to_port(*port));
+        for packet in of_ports.chain(self.ports.is_empty().then_some(usual)) {
+            if self.way != Way::In {
+                packet.is_not_sent(kernel, Some(self.user))?;
+            }
+            if self.way != Way::Out {
+                packet.is_not_received(kernel)?;
+            }
+        }
+        Ok(())
     }
 }
 
@@ -291,13 +313,11 @@ pub(super) fn block(
     block: &Block,
     peers: &[Ipv4Addr],
 ) -> Result<String, NetError> {
-    routes::add_loopback_route(kernel, BLOCK_TABLE, PROTOCOL)?;
     let mut text = String::new();
-    for peer in peers {
-        for rule in block.rules(*peer) {
-            rule.put(kernel)?;
-        }
-        writeln!(text, "blocked {peer}").expect("a string takes any text");
+    for packet in effect::prepare(kernel, peers)? {
+        block.put(kernel, packet.peer)?;
+        block.check(kernel, packet)?;
+        writeln!(text, "blocked {}", packet.peer).expect("a string takes any text");
     }
     Ok(text)
 }
@@ -315,8 +335,9 @@ pub(super) fn filter(
     remove(kernel, FILTER)?;
     routes::add_loopback_route(kernel, FILTER, FILTER)?;
     let chosen = local_port_range()?;
-    let reverse_lookup = match closed.first() {
-        Some(one) => reverse_lookup(kernel, one.peer)?,
+    let peers: Vec<Ipv4Addr> = closed.iter().map(|one| one.peer).collect();
+    let reverse_lookup = match effect::prepare(kernel, &peers)?.first() {
+        Some(packet) => reverse_lookup(kernel, *packet)?,
         None => ReverseLookup::Unchanged,
     };
     let mut text = String::new();
@@ -333,10 +354,10 @@ pub(super) fn filter(
 /// Finds out which ports this kernel uses in the reverse lookup, before a filter is installed. To do
 /// this, it closes one port for a peer, and asks the kernel whether it would accept a packet from there
 /// to that port.
-fn reverse_lookup(kernel: &Kernel, peer: Ipv4Addr) -> Result<ReverseLookup, NetError> {
+fn reverse_lookup(kernel: &Kernel, packet: Packet) -> Result<ReverseLookup, NetError> {
     const OWN_PORT: u16 = 7;
-    const PEER_PORT: u16 = 40_000;
-    let is_accepted = || routes::is_accepted(kernel, peer, (PEER_PORT, OWN_PORT));
+    let peer = packet.peer;
+    let is_accepted = || routes::is_accepted(kernel, packet.to_port((TCP, OWN_PORT)));
     let undecided = || NetError::UnknownLookup { peer };
     // The packet must be accepted before the port is closed. Otherwise the result would mean nothing.
     if !is_accepted()? {
@@ -410,7 +431,7 @@ pub(super) fn try_block(kernel: &Kernel) -> Result<String, NetError> {
         user: nix::unistd::getuid().as_raw(),
         ports: vec![(TCP, 1)],
     };
-    let result = block(kernel, &one, &[UNUSED_ADDRESS]);
+    let result = one.put(kernel, UNUSED_ADDRESS);
     let removed = heal(kernel).and_then(|_| routes::heal(kernel));
     result?;
     removed?;

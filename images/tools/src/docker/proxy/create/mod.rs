@@ -25,6 +25,8 @@ use crate::docker::{CLIENT, NETWORK, PORTS, ROLE, SHARED_VOLUME, TASK};
 
 pub use self::allowed::{allows_capability, allows_security_option};
 
+const STRICT_FILTER: &str = "net.ipv4.conf.all.rp_filter";
+
 /// The client for which a container is created.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Client {
@@ -177,6 +179,12 @@ pub(super) fn rewrite(
     }
     if network == client.network {
         labels.insert(NETWORK.to_owned(), json!(network));
+        // As for agents: with the host's setting, a task of an isolated client may still receive packets.
+        if let Value::Object(all) = rewriting.host.entry("Sysctls").or_insert(Value::Null) {
+            all.insert(STRICT_FILTER.to_owned(), json!("1"));
+        } else {
+            rewriting.host["Sysctls"] = json!({ STRICT_FILTER: "1" });
+        }
     }
     let Rewriting {
         joins,

@@ -187,6 +187,7 @@ fn settings_that_affect_the_machine_are_refused_unless_they_are_empty() {
     let expected = json!({
         "ConsoleSize": [0, 0], "CapAdd": ["CAP_CHOWN", "net_raw"], "Memory": 5, "PidMode": "container:c1",
         "NetworkMode": "rehearse-demo", "Mounts": [], "LogConfig": { "Type": "json-file" },
+        "Sysctls": { "net.ipv4.conf.all.rp_filter": "1" },
     });
     assert_eq!(host(&empty), Ok(expected));
 }

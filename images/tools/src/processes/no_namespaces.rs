@@ -1,0 +1,17 @@
+//! Replaces `namespaces.rs` on systems other than Linux, where agents always run in containers.
+
+use std::io;
+use std::process::ExitCode;
+
+use super::AgentProcess;
+
+pub const HOLDER: &str = "namespaces";
+
+#[must_use]
+pub fn namespaces(_: &[String]) -> ExitCode {
+    crate::usage("only Linux has namespaces", "")
+}
+
+pub(super) fn join(_: &AgentProcess, _: &str) -> io::Result<()> {
+    Err(io::ErrorKind::Unsupported.into())
+}
