@@ -9,6 +9,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use crate::client::types::{AllocStub, TaskState};
 use crate::client::{Api, ApiError};
+use crate::relay::Relay;
 use crate::spec::{AgentName, Role, other_address};
 use crate::target::{AgentInfo, Target};
 
@@ -154,6 +155,14 @@ impl Directory {
             Some(SocketAddr::V4(place)) => (*place.ip(), port),
             _ => (ip, port),
         }
+    }
+
+    /// Returns the relay for requests to tasks, if this machine has no route to them.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn relay(&self) -> Option<&Relay> {
+        let mut all = self.entries.iter().chain(self.left_out.iter());
+        all.next()?.api.relay.as_ref()
     }
 
     /// Calls one server after the other until one gives a final answer: a success, or an error that all

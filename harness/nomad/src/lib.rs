@@ -33,6 +33,8 @@ pub mod measure;
 pub mod owner;
 pub mod poll;
 #[doc(hidden)]
+pub mod relay;
+#[doc(hidden)]
 pub mod slowness;
 pub mod spec;
 #[doc(hidden)]

@@ -8,6 +8,8 @@ use serde::{Deserialize, Serialize};
 
 /// Host part of the address of the container that answers in place of AWS.
 const RESPONDER_HOST: u32 = 5;
+/// The same for the relay.
+const RELAY_HOST: u32 = 4;
 
 /// An IPv4 network, e.g. `10.84.3.0/24`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -58,6 +60,13 @@ impl Subnet {
     #[must_use]
     pub fn responder(self) -> Ipv4Addr {
         self.host(RESPONDER_HOST)
+    }
+
+    /// Returns the address of the relay for requests to tasks.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn relay(self) -> Ipv4Addr {
+        self.host(RELAY_HOST)
     }
 
     /// Returns whether the networks have common addresses.

@@ -29,6 +29,8 @@ pub(crate) struct Defects {
     pub(crate) failing_instances_are_stopping: bool,
     /// This action panics, e.g. `pause`.
     pub(crate) panics: Option<&'static str>,
+    /// Faults are accepted, but change nothing.
+    pub(crate) ignores_faults: bool,
     /// Healing a network fault leaves a route behind.
     pub(crate) residue: bool,
 }

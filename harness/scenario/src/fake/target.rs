@@ -122,7 +122,7 @@ impl FakeTarget {
         assert!(!panics, "a planted mistake");
         let mut cluster = lock(&self.cluster);
         cluster.calls.push(format!("{verb} {agent}"));
-        if let Some(state) = state {
+        if let Some(state) = state.filter(|_| !cluster.defects.ignores_faults) {
             if state != AgentState::Running {
                 cluster.lose_leader(agent);
             }
@@ -206,7 +206,9 @@ impl Target for FakeTarget {
     async fn isolate(&self, agent: &AgentName, _: &[AgentName]) -> Result<(), ControlError> {
         self.record_action("isolate", agent, None);
         let mut cluster = lock(&self.cluster);
-        if let Some(state) = cluster.network.get_mut(agent) {
+        if !cluster.defects.ignores_faults
+            && let Some(state) = cluster.network.get_mut(agent)
+        {
             state.push_str("\nblackhole 10.0.0.0/24");
         }
         Ok(())

@@ -6,7 +6,7 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD as BASE64;
 
 use super::{FaultAction, FaultInfo};
-use crate::spec::AgentName;
+use crate::spec::{AgentName, Role};
 use crate::target::{Capability, ControlError, Target};
 
 pub(super) struct WrongGossipKey;
@@ -46,7 +46,11 @@ impl FaultAction for WrongGossipKey {
     async fn trace(&self, target: &dyn Target, agent: &AgentName) -> Option<String> {
         let seen = target.api(agent).stale().members().await.ok()?;
         let alive = seen.own().filter(|member| member.status == "alive").count();
-        Some(format!("it sees {alive} servers alive in gossip"))
+        let region = &target.agent(agent)?.region;
+        let servers = super::agents_where(target, |one| {
+            one.role == Role::Server && one.region == *region
+        });
+        (alive < servers.len()).then(|| format!("it sees {alive} servers alive in gossip"))
     }
 }
 

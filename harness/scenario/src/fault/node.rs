@@ -50,6 +50,9 @@ impl FaultAction for Ineligible {
     }
 
     async fn heal(&self, target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
+        if !is_client(target, agent) {
+            return Ok(());
+        }
         update_node(target, agent, "make eligible", |api, id| async move {
             api.set_eligibility(&id, true).await.map(drop)
         })
@@ -84,6 +87,9 @@ impl FaultAction for Drain {
     }
 
     async fn heal(&self, target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
+        if !is_client(target, agent) {
+            return Ok(());
+        }
         update_node(target, agent, "end the drain of", |api, id| async move {
             api.drain(&id, None, true).await.map(drop)
         })
@@ -125,6 +131,12 @@ pub async fn drain(
     .await
 }
 
+fn is_client(target: &dyn Target, agent: &AgentName) -> bool {
+    target
+        .agent(agent)
+        .is_some_and(|info: &AgentInfo| info.role == Role::Client)
+}
+
 /// Records in the target that a node is being drained. Fails if the agent is not a client, because only
 /// clients have nodes.
 async fn record_client_drain(
@@ -132,8 +144,7 @@ async fn record_client_drain(
     agent: &AgentName,
     action: &'static str,
 ) -> Result<(), ControlError> {
-    let is_client = |info: &AgentInfo| info.role == Role::Client;
-    if target.agent(agent).is_some_and(is_client) {
+    if is_client(target, agent) {
         return target.node_goes(agent, true).await;
     }
     Err(ControlError {

@@ -1,5 +1,4 @@
-//! Evidence that a fault is active. It is collected just before the fault is healed, and is shown in the
-//! report.
+//! Evidence that a fault is active: whether it has an effect, and the words for the report.
 
 use super::Fault;
 use crate::spec::AgentName;
@@ -54,6 +53,48 @@ impl Fault {
         }
     }
 
+    /// Returns whether its effect is cheap to see, and is there as soon as it is injected. The effect of other faults
+    /// is checked before they are healed, so that the check does not delay the next step.
+    pub(crate) fn shows_at_once(self) -> bool {
+        matches!(self.effect(), Effect::Process) || matches!(self, Self::Ineligible | Self::Drain)
+    }
+
+    /// Returns the state of the agent's network or limits, if this fault changes one of them.
+    pub(crate) async fn changed_state(
+        self,
+        target: &dyn Target,
+        agent: &AgentName,
+    ) -> Option<String> {
+        match self.effect() {
+            Effect::Filter | Effect::Queue => target.network_state(agent).await.ok(),
+            Effect::Limits => target.limits(agent).await.ok(),
+            Effect::Process | Effect::Other => None,
+        }
+    }
+
+    /// Returns whether its effect can be seen now. `before` is [`Fault::changed_state`] from before the injection.
+    pub(crate) async fn has_effect(
+        self,
+        target: &dyn Target,
+        agent: &AgentName,
+        before: Option<&str>,
+    ) -> bool {
+        match self.effect() {
+            Effect::Filter | Effect::Queue | Effect::Limits => {
+                let now = self.changed_state(target, agent).await;
+                now.zip(before).is_some_and(|(now, before)| now != before)
+            }
+            // The target fails unless it has seen the engine end. The engine may let its containers run on.
+            Effect::Process if self == Self::RestartEngine => true,
+            Effect::Process => match target.state(agent).await {
+                Ok(AgentState::Paused) => self == Self::Pause,
+                Ok(AgentState::Exited { .. } | AgentState::Gone) => self != Self::Pause,
+                Ok(AgentState::Running) | Err(_) => false,
+            },
+            Effect::Other => self.action().trace(target, agent).await.is_some(),
+        }
+    }
+
     /// Returns evidence that the fault is active, if there is any. `before` is the result of
     /// [`Fault::dropped_packets`] from before the fault was injected.
     pub async fn trace(
@@ -68,7 +109,11 @@ impl Fault {
         match self.effect() {
             Effect::Filter => {
                 let packets = dropped_packets(target, agent).await?.checked_sub(before?)?;
-                (packets > 0).then(|| format!("at least {packets} packets dropped"))
+                Some(match packets {
+                    // Packets that the agent sends are never counted.
+                    0 => "no packets counted, but the kernel was seen to refuse them".to_owned(),
+                    _ => format!("at least {packets} packets dropped"),
+                })
             }
             Effect::Process => process_state(target, agent).await,
             Effect::Queue => {

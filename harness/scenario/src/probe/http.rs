@@ -1,8 +1,7 @@
 //! Sends a single HTTP request to a task. Each request uses a new connection, because an open one would hide
 //! that the task no longer accepts connections.
 //!
-//! The request goes directly from this machine to the allocation's address. With Docker, this requires that
-//! the host can reach the bridge network. That works on Linux, but not with Docker Desktop.
+//! The request goes from this machine to the allocation's address, through the cluster's relay if it has one.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
@@ -11,7 +10,10 @@ use bytes::Bytes;
 use http_body_util::{BodyExt, Empty, Limited};
 use hyper::{Request, header};
 use hyper_util::rt::TokioIo;
+use rehearse_nomad::relay::Relay;
 use tokio::net::TcpStream;
+
+use crate::directory::Directory;
 
 /// The maximum number of bytes that are read from an answer.
 const BODY_LIMIT: usize = 64 * 1024;
@@ -43,9 +45,7 @@ pub enum GetError {
 /// # Errors
 /// [`GetError`].
 pub async fn get(at: (Ipv4Addr, u16), within: Duration) -> Result<String, GetError> {
-    tokio::time::timeout(within, request(at, "/"))
-        .await
-        .unwrap_or(Err(GetError::TimedOut(within)))
+    Port { at, relay: None }.get(within).await
 }
 
 /// Checks a service of the user like its own health check does. With a path, sends an HTTP request and
@@ -58,27 +58,61 @@ pub async fn check_health(
     path: Option<&str>,
     within: Duration,
 ) -> Result<String, GetError> {
-    let check = async {
-        match path {
-            None => connect(at.into()).await.map(|_open| String::new()),
-            Some(path) => match request(at, path).await {
-                Err(GetError::Status { status, body }) if status < 400 => Ok(body),
-                answer => answer,
-            },
+    Port { at, relay: None }.check_health(path, within).await
+}
+
+/// A port of a task, and the way to it.
+pub(crate) struct Port {
+    at: (Ipv4Addr, u16),
+    relay: Option<Relay>,
+}
+
+impl Port {
+    /// `at` is the address that Nomad reports.
+    pub(crate) fn of(agents: &Directory, at: (Ipv4Addr, u16)) -> Self {
+        Self {
+            at: agents.way_to(at),
+            relay: agents.relay().cloned(),
         }
-    };
-    let answer = tokio::time::timeout(within, check).await;
-    answer.unwrap_or(Err(GetError::TimedOut(within)))
+    }
+
+    /// See [`get`].
+    pub(crate) async fn get(&self, within: Duration) -> Result<String, GetError> {
+        let answer = tokio::time::timeout(within, request(self, "/")).await;
+        answer.unwrap_or(Err(GetError::TimedOut(within)))
+    }
+
+    /// See [`check_health`].
+    pub(crate) async fn check_health(
+        &self,
+        path: Option<&str>,
+        within: Duration,
+    ) -> Result<String, GetError> {
+        let check = async {
+            match path {
+                None => self.connect().await.map(|_open| String::new()),
+                Some(path) => match request(self, path).await {
+                    Err(GetError::Status { status, body }) if status < 400 => Ok(body),
+                    answer => answer,
+                },
+            }
+        };
+        let answer = tokio::time::timeout(within, check).await;
+        answer.unwrap_or(Err(GetError::TimedOut(within)))
+    }
+
+    async fn connect(&self) -> Result<TcpStream, GetError> {
+        let stream = match &self.relay {
+            Some(relay) => relay.connect(self.at.into()).await,
+            None => TcpStream::connect(self.at).await,
+        };
+        stream.map_err(|error| GetError::Connect(error.to_string()))
+    }
 }
 
-async fn connect(address: SocketAddr) -> Result<TcpStream, GetError> {
-    let stream = TcpStream::connect(address).await;
-    stream.map_err(|error| GetError::Connect(error.to_string()))
-}
-
-async fn request((ip, port): (Ipv4Addr, u16), path: &str) -> Result<String, GetError> {
-    let address = SocketAddr::from((ip, port));
-    let stream = connect(address).await?;
+async fn request(port: &Port, path: &str) -> Result<String, GetError> {
+    let address = SocketAddr::from(port.at);
+    let stream = port.connect().await?;
     let broken = |error: hyper::Error| GetError::Broken(error.to_string());
     let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream))
         .await

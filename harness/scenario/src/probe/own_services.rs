@@ -50,8 +50,9 @@ async fn check(agents: &Directory, alloc: &AllocStub, service: &OwnService) -> O
     if place.in_deployment && !alloc.is_healthy() {
         return Some(format!("`{name}` is not healthy yet"));
     }
-    let answer =
-        http::check_health(agents.way_to(at), service.path.as_deref(), ANSWER_WITHIN).await;
+    let answer = http::Port::of(agents, at)
+        .check_health(service.path.as_deref(), ANSWER_WITHIN)
+        .await;
     let error = answer.err()?;
     Some(format!("`{name}`, port `{}`: {error}", service.port))
 }

@@ -91,7 +91,7 @@ async fn check_instance(
     let Some(at) = place.at else {
         return Some(Err(format!("`{name}` has no port `{port}`")));
     };
-    Some(match http::get(agents.way_to(at), ANSWER_WITHIN).await {
+    Some(match http::Port::of(agents, at).get(ANSWER_WITHIN).await {
         Err(error) => Err(format!("`{name}` at {}:{}: {error}", at.0, at.1)),
         // A port that has become free may already belong to another allocation.
         Ok(body) if said(&body, "alloc").is_some_and(|other| other != alloc.id) => Err(format!(

@@ -2,7 +2,7 @@
 //! faults are healed at the end, the newest first.
 //!
 //! A run only proves something if everything except Nomad works. If an agent's process ended unexpectedly,
-//! this program got no processor time for a second, or a fault could not be injected, the result is
+//! this program got no processor time for a second, or a fault could not be injected or had no effect, the result is
 //! inconclusive, unless there was a failure that none of this explains.
 
 mod configuration;
@@ -12,6 +12,7 @@ mod folder;
 mod gauge;
 mod heartbeat;
 mod hung;
+mod inject;
 mod jobs;
 mod observe;
 mod residue;
@@ -24,6 +25,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::FutureExt as _;
+use rehearse_nomad::relay::Relay;
 
 use crate::causes::with_causes;
 use crate::journal::JournalError;
@@ -36,6 +38,8 @@ use crate::target::Target;
 use crate::timeline::{Kind, Listener, Recorder, millis};
 
 pub use folder::{Folder, FolderError, PAGE, write_whole};
+#[doc(hidden)]
+pub use inject::inject_and_keep;
 pub use rehearse_nomad::interrupt::{Interrupt, Interrupter};
 pub use undo::{UndoScope, Undone, undo_remaining_changes};
 
@@ -112,6 +116,16 @@ impl StepsResult {
                 why: format!("{problem}, so nothing is proved"),
             },
             (result @ (Self::Inconclusive { .. } | Self::Skipped { .. }), Some(_)) => result,
+        }
+    }
+
+    /// Like [`Self::explained_by`], for a problem that can explain any failure.
+    fn despite(self, problem: Option<String>) -> Self {
+        match self {
+            Self::Failed { why, .. } if problem.is_some() => {
+                Self::Failed { why, timed: true }.explained_by(problem)
+            }
+            result => result.explained_by(problem),
         }
     }
 
@@ -301,6 +315,9 @@ async fn run_and_heal(
         why: "a step failed because of a bug in this program (its message is above)".to_owned(),
     });
     let result = stop_and_heal(scene, result, report).await;
+    let result = result.explained_by(scene.ledger.without_effect());
+    let relay_trouble = scene.agents.relay().and_then(Relay::take_trouble);
+    let result = result.despite(relay_trouble);
     if let Some(version) = scene.upgraded() {
         report.cluster_fit = false;
         let note =

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 
+use super::evidence::Unchecked;
 use super::{Choice, Form, Label, Scene, Step, StepError};
 use crate::fault::{self, Fault};
 use crate::grammar::{Arg, Type};
@@ -96,10 +97,14 @@ pub(super) async fn run(
             .await?;
     }
     let drained = join_all(picked.iter().map(|agent| async move {
+        let unchecked = Unchecked::before(scene, Fault::Drain, agent).await;
         fault::drain(scene.target, agent, spec).await?;
         let recorder = &scene.recorder;
         recorder.record(Kind::Injected, Some(agent), Fault::Drain.name());
-        Ok::<(), StepError>(())
+        match unchecked {
+            Some(unchecked) => unchecked.injected(scene).await,
+            None => Ok(()),
+        }
     }))
     .await;
     for outcome in drained {

@@ -40,13 +40,8 @@ pub(super) async fn run(
     for injection in scene.ledger.entries().into_iter().rev() {
         if injection.fault == fault && has_role(&injection.agent) {
             let trace = heal(scene, &injection).await?;
-            if fault == Fault::Ec2Away && trace.is_none() {
-                let agent = &injection.agent;
-                return Err(StepError::Inconclusive {
-                    why: format!(
-                        "`{agent}` never asked the simulated EC2 API, so `{fault}` had no effect"
-                    ),
-                });
+            if let Some(why) = scene.ledger.without_effect() {
+                return Err(StepError::Inconclusive { why });
             }
             let trace = trace.map_or_else(String::new, |trace| format!(" (until then: {trace})"));
             healed.push(format!("`{}`{trace}", injection.agent));
@@ -76,6 +71,7 @@ pub async fn heal_all(scene: &Scene<'_>) -> Vec<String> {
 async fn heal(scene: &Scene<'_>, injection: &Injection) -> Result<Option<String>, ControlError> {
     let Injection { fault, agent } = injection;
     let recorder = &scene.recorder;
+    super::evidence::check_agent(scene, agent).await;
     let before = scene.ledger.dropped_packets(agent);
     let trace = fault.trace(scene.target, agent, before).await;
     if fault.can_end_contact() {

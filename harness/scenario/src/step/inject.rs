@@ -2,8 +2,9 @@
 
 use futures::future::join_all;
 
+use super::evidence::{self, Unchecked};
 use super::options::{self, with_options};
-use super::{Choice, Form, Label, Scene, Step, StepError};
+use super::{Choice, Form, Injection, Label, Scene, Step, StepError};
 use crate::fault::Fault;
 use crate::grammar::{Arg, Type};
 use crate::pick::Pick;
@@ -40,6 +41,27 @@ pub(super) async fn run(scene: &Scene<'_>, fault: Fault, on: &Pick) -> Result<St
     inject_into(scene, fault, &picked).await
 }
 
+/// Injects a fault that stays, and checks its effect at once. Returns the agents.
+pub(crate) async fn inject_and_check(
+    scene: &Scene<'_>,
+    fault: Fault,
+    on: &Pick,
+) -> Result<Vec<AgentName>, StepError> {
+    let picked = scene.pick(on).await?;
+    inject_into(scene, fault, &picked).await?;
+    for agent in &picked {
+        evidence::check_agent(scene, agent).await;
+        if fault == Fault::Restart {
+            let agent = agent.clone();
+            scene.mark_healed(&Injection { fault, agent });
+        }
+    }
+    match scene.ledger.without_effect() {
+        Some(why) => Err(StepError::Inconclusive { why }),
+        None => Ok(picked),
+    }
+}
+
 /// Injects a fault into these agents.
 pub(super) async fn inject_into(
     scene: &Scene<'_>,
@@ -63,19 +85,24 @@ pub(super) async fn inject_into(
     }
     let (target, recorder) = (scene.target, &scene.recorder);
     let injections = join_all(picked.iter().map(|agent| async move {
-        if let Some(packets) = fault.dropped_packets(target, agent).await {
-            scene.ledger.set_dropped_packets(agent, packets);
-        }
+        let mut unchecked = Unchecked::before(scene, fault, agent).await;
         match fault {
             Fault::Stop => options::stop(scene, agent).await?,
             Fault::Restart => {
                 options::stop(scene, agent).await?;
+                // Afterwards, the agent looks as before.
+                if let Some(unchecked) = unchecked.take() {
+                    unchecked.injected(scene).await?;
+                }
                 target.start(agent).await?;
             }
             _ => fault.inject(target, agent, picked).await?,
         }
         recorder.record(Kind::Injected, Some(agent), fault.name());
-        Ok::<(), StepError>(())
+        match unchecked {
+            Some(unchecked) => unchecked.injected(scene).await,
+            None => Ok(()),
+        }
     }))
     .await;
     for outcome in injections {

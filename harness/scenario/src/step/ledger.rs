@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
 
+use super::evidence::Unchecked;
 use crate::fault::Fault;
 use crate::spec::AgentName;
 
@@ -28,6 +29,9 @@ pub struct Ledger {
     dropped_packets: Arc<Mutex<BTreeMap<AgentName, u64>>>,
     /// For each agent, the last time when something may have ended its contact with the others.
     disturbed: Arc<Mutex<BTreeMap<AgentName, Instant>>>,
+    unchecked: Arc<Mutex<Vec<Unchecked>>>,
+    /// A message for each fault whose effect was not seen.
+    without_effect: Arc<Mutex<Vec<String>>>,
 }
 
 impl Ledger {
@@ -59,6 +63,27 @@ impl Ledger {
     /// Returns how many packets were dropped in an agent's network before its last fault.
     pub(super) fn dropped_packets(&self, agent: &AgentName) -> Option<u64> {
         lock(&self.dropped_packets).get(agent).copied()
+    }
+
+    pub(super) fn check_later(&self, fault: Unchecked) {
+        lock(&self.unchecked).push(fault);
+    }
+
+    /// Returns the faults of an agent whose effect was not looked for yet, and forgets them.
+    pub(super) fn take_unchecked(&self, agent: &AgentName) -> Vec<Unchecked> {
+        let mut all = lock(&self.unchecked);
+        all.extract_if(.., |one| one.injection.agent == *agent)
+            .collect()
+    }
+
+    pub(super) fn record_no_effect(&self, why: String) {
+        lock(&self.without_effect).push(why);
+    }
+
+    /// Returns which faults had no effect, if there were any.
+    pub(crate) fn without_effect(&self) -> Option<String> {
+        let all = lock(&self.without_effect);
+        (!all.is_empty()).then(|| all.join("; "))
     }
 
     /// Removes the newest entry of a fault that was healed.

@@ -145,6 +145,7 @@ impl<'t> Scene<'t> {
         word: &str,
     ) -> Result<(), JournalError> {
         self.before_first_fault.clone().await;
+        super::evidence::check_agent(self, agent).await;
         if let Some(journal) = &self.journal {
             let agent = agent.clone();
             journal.record_injection(&Injection { fault, agent })?;

@@ -5,7 +5,6 @@
 //! 100 ms old. Such failures are counted separately. All others make the scenario fail.
 
 use std::collections::{BTreeMap, HashSet};
-use std::net::Ipv4Addr;
 use std::time::Instant;
 
 use tokio::sync::oneshot;
@@ -173,7 +172,7 @@ async fn send(
         }
         let instance = routable[turn % routable.len()].clone();
         turn += 1;
-        let at = context.agents.way_to(instance.at);
+        let at = http::Port::of(&context.agents, instance.at);
         pending.spawn(send_request(instance, at, user_path.cloned()));
     }
     log.time = Some((began, Instant::now()));
@@ -182,15 +181,14 @@ async fn send(
     }
 }
 
-async fn send_request(
-    to: Instance,
-    at: (Ipv4Addr, u16),
-    user_path: Option<Option<String>>,
-) -> Request {
+async fn send_request(to: Instance, at: http::Port, user_path: Option<Option<String>>) -> Request {
     let sent = Instant::now();
     let answer = match user_path {
-        None => http::get(at, service::ANSWER_WITHIN).await,
-        Some(path) => http::check_health(at, path.as_deref(), service::ANSWER_WITHIN).await,
+        None => at.get(service::ANSWER_WITHIN).await,
+        Some(path) => {
+            at.check_health(path.as_deref(), service::ANSWER_WITHIN)
+                .await
+        }
     };
     let ended = Instant::now();
     let error = match answer {

@@ -23,6 +23,7 @@ use self::reply::{Headers, Nulls, decode, header_texts};
 use super::exchange::{Answer, Exchange};
 use super::query::{Query, Reply};
 use super::types::Token;
+use crate::relay::Relay;
 
 pub use self::connection::SharedAddress;
 pub use self::error::{ApiError, Call};
@@ -69,6 +70,8 @@ pub struct Api {
     pub(super) defaults: Query,
     /// The path of the built-in program for jobs, if it differs from the path in containers.
     pub(super) program: Option<Arc<str>>,
+    /// The way to the cluster's tasks, if this machine has no route to them.
+    pub(crate) relay: Option<Relay>,
 }
 
 impl fmt::Debug for Api {
@@ -114,6 +117,7 @@ impl Api {
             place,
             defaults: Query::default(),
             program: None,
+            relay: None,
         })
     }
 
@@ -177,6 +181,19 @@ impl Api {
             program: Some(path.into()),
             ..self.clone()
         }
+    }
+
+    /// Makes requests to the cluster's tasks use a relay.
+    #[doc(hidden)]
+    pub fn use_relay(&mut self, relay: Relay) {
+        self.relay = Some(relay);
+    }
+
+    /// Returns the HTTP client with the certificates, for requests that are passed on unchanged.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn http(&self) -> reqwest::Client {
+        self.way.get().0
     }
 
     /// Returns the path at which the jobs of this cluster find the built-in program.

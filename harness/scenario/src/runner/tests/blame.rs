@@ -138,3 +138,38 @@ fn a_reason_begins_with_the_agent_that_died() {
         );
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_fault_without_effect_makes_the_run_inconclusive() {
+    let heal = |fault| Step::Heal { fault, of: None };
+    let cases = [
+        Fault::Kill,
+        Fault::Stop,
+        Fault::Restart,
+        Fault::Pause,
+        Fault::Isolate,
+    ]
+    .map(|fault| (fault, vec![inject(fault, 2)]));
+    let healed = (
+        Fault::Detach,
+        vec![inject(Fault::Detach, 2), heal(Fault::Detach)],
+    );
+    let runs = cases
+        .into_iter()
+        .chain([healed])
+        .map(|(fault, steps)| async move {
+            let target = fake(Defects {
+                ignores_faults: true,
+                ..Defects::default()
+            })
+            .await;
+            let report = run(&scenario(steps), &target, Options::with_seed(1)).await;
+            assert_eq!(report.verdict, Verdict::Inconclusive, "{fault}: {report:?}");
+            let reason = report.reason.unwrap();
+            assert!(
+                reason.starts_with(&format!("`{fault}` had no effect on `server-2`")),
+                "{reason}"
+            );
+        });
+    futures::future::join_all(runs).await;
+}

@@ -1,0 +1,76 @@
+//! A fault counts only if its effect was seen. Otherwise, a scenario would pass because nothing happened.
+
+use std::time::Duration;
+
+use super::{Injection, Scene, StepError};
+use crate::fault::Fault;
+use crate::poll::{Look, eventually};
+use crate::spec::AgentName;
+
+/// How long an effect may take to show. Some faults restart the agent, which must answer first.
+const SHOWS_WITHIN: Duration = Duration::from_secs(15);
+const LOOK_AGAIN: Duration = Duration::from_millis(200);
+
+/// A fault whose effect was not looked for yet.
+#[derive(Clone, Debug)]
+pub(super) struct Unchecked {
+    pub injection: Injection,
+    /// [`Fault::changed_state`] from before the injection.
+    before: Option<String>,
+}
+
+impl Unchecked {
+    /// Records the state before a fault is injected. Returns `None` if the injection itself checks the effect.
+    pub(super) async fn before(scene: &Scene<'_>, fault: Fault, agent: &AgentName) -> Option<Self> {
+        if let Some(packets) = fault.dropped_packets(scene.target, agent).await {
+            scene.ledger.set_dropped_packets(agent, packets);
+            // The tool that counts packets also blocks them, and fails unless the kernel then drops them.
+            return None;
+        }
+        let before = fault.changed_state(scene.target, agent).await;
+        let agent = agent.clone();
+        let injection = Injection { fault, agent };
+        Some(Self { injection, before })
+    }
+
+    /// Checks the effect of the injected fault now, or before it is healed.
+    pub(super) async fn injected(self, scene: &Scene<'_>) -> Result<(), StepError> {
+        if !self.injection.fault.shows_at_once() {
+            scene.ledger.check_later(self);
+            return Ok(());
+        }
+        self.check(scene)
+            .await
+            .map_err(|why| StepError::Inconclusive { why })
+    }
+
+    async fn check(&self, scene: &Scene<'_>) -> Result<(), String> {
+        let Injection { fault, agent } = &self.injection;
+        let look = || async {
+            match fault
+                .has_effect(scene.target, agent, self.before.as_deref())
+                .await
+            {
+                true => Look::Done(()),
+                false => Look::NotYet("no effect".to_owned()),
+            }
+        };
+        let seen = eventually(scene.allowed(SHOWS_WITHIN), LOOK_AGAIN, "an effect", look).await;
+        seen.map_err(|_| match fault {
+            Fault::Ec2Away => {
+                format!("`{agent}` never asked the simulated EC2 API, so `{fault}` had no effect")
+            }
+            _ => format!("`{fault}` had no effect on `{agent}` that could be seen"),
+        })
+    }
+}
+
+/// Checks the faults of an agent, before one is healed or another one hides its effect. The ledger records those
+/// without effect.
+pub(super) async fn check_agent(scene: &Scene<'_>, agent: &AgentName) {
+    for unchecked in scene.ledger.take_unchecked(agent) {
+        if let Err(why) = unchecked.check(scene).await {
+            scene.ledger.record_no_effect(why);
+        }
+    }
+}
