@@ -32,7 +32,7 @@ fn cargo_build_and_the_tests_use_the_same_features() {
 }
 
 #[test]
-fn only_the_command_compiles_the_simulator() {
+fn only_the_crates_that_start_it_compile_the_simulator() {
     let of_simulator = |package: &str| {
         let all = dependencies(&[
             "--edges=normal,build,dev",
@@ -46,8 +46,8 @@ fn only_the_command_compiles_the_simulator() {
             .count()
     };
     assert_eq!(of_simulator("nomad-harness"), 3);
+    assert_eq!(of_simulator("rehearse-cluster"), 3);
     for name in [
-        "cluster",
         "conformance",
         "first-boot",
         "live",

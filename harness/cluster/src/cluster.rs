@@ -3,8 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::backend::{DockerCluster, LifecycleError, Options, UpError, bring_up};
-use crate::docker::{ConnectError, DockerEngine};
+use crate::backend::{
+    DockerCluster, LifecycleError, Options, StateRoot, UpError, bring_up, tear_down,
+};
+use crate::docker::{self, ConnectError, DockerEngine};
 use crate::engine::{EngineKind, EngineRequest};
 use crate::environment::Environment;
 use crate::nomad::{Api, ApiError};
@@ -200,7 +202,7 @@ impl ClusterBuilder {
             return Ok(Arc::new(Processes::new(&self.environment)));
         }
         let report = |note| self.progress.report(Event::Note(note));
-        Ok(process::docker_or_processes(&self.environment, &report).await?)
+        Ok(process::docker_or_processes_within(&self.environment, self.timeout, &report).await?)
     }
 
     /// Starts the cluster and returns it when it is ready.
@@ -238,14 +240,42 @@ impl ClusterBuilder {
             Box::pin(std::future::pending()),
         )
         .await?;
-        Ok(Cluster { inner })
+        let environment = Some(self.environment);
+        Ok(Cluster { inner, environment })
     }
 }
 
-/// A running cluster that belongs to this process.
+/// A running cluster that belongs to this process. It is removed when it is dropped.
 #[derive(Debug)]
 pub struct Cluster {
     inner: DockerCluster,
+    /// For removing it; `None` if that was done.
+    environment: Option<Environment>,
+}
+
+impl Drop for Cluster {
+    fn drop(&mut self) {
+        let Some(environment) = self.environment.take() else {
+            return;
+        };
+        let (name, as_processes) = (self.name(), self.inner.docker().processes().is_some());
+        // The test's runtime cannot work while this waits, and its connections neither. So this has its own.
+        let remove = || -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
+            let mut runtime = tokio::runtime::Builder::new_current_thread();
+            runtime.enable_all().build()?.block_on(async {
+                let engine: Box<dyn DockerEngine> = match as_processes {
+                    true => Box::new(Processes::new(&environment)),
+                    false => Box::new(docker::connect(&environment).await?),
+                };
+                let root = StateRoot::new(&environment.state_root);
+                tear_down(name, engine.as_ref(), &root, &Progress::silent()).await?;
+                Ok(())
+            })
+        };
+        if let Ok(Err(error)) = std::thread::scope(|scope| scope.spawn(remove).join()) {
+            tracing::warn!(%error, name, "the cluster stays until the next sweep");
+        }
+    }
 }
 
 impl Cluster {
@@ -323,8 +353,9 @@ impl Cluster {
     ///
     /// # Errors
     /// [`LifecycleError`]. The next sweep removes what is left.
-    pub async fn tear_down(self) -> Result<(), LifecycleError> {
-        self.inner.tear_down(&Progress::silent()).await
+    pub async fn tear_down(mut self) -> Result<(), LifecycleError> {
+        self.environment = None;
+        self.inner.remove(&Progress::silent()).await
     }
 }
 

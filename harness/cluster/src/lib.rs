@@ -18,9 +18,8 @@
 //! # }
 //! ```
 //!
-//! Such a cluster belongs to the process that made it. If a test crashes, the next `start`,
-//! `rehearse ls` or `rehearse sweep` removes its cluster. Dropping the value removes nothing, because
-//! that would need a Tokio runtime, which may be gone by then.
+//! A cluster is removed when it is dropped, also after a panic. If the process is killed, the next
+//! `start`, `rehearse ls` or `rehearse sweep` removes it.
 
 #[doc(hidden)]
 pub mod backend;

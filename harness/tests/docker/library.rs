@@ -11,6 +11,8 @@ crate::tests! {
     a_cluster_is_secured_and_leaves_nothing_behind: [Agents],
     a_killed_leader_is_replaced_and_keeps_its_identity: [Agents],
     two_clusters_run_at_the_same_time: [Agents],
+    a_dropped_cluster_of_processes_is_removed: [Agents],
+    a_dropped_cluster_of_containers_is_removed: [Docker],
     a_cluster_can_have_five_servers_and_no_client: [Agents],
 }
 
@@ -154,4 +156,26 @@ async fn a_cluster_can_have_five_servers_and_no_client() {
     assert_eq!(health.failure_tolerance, 2);
     assert_eq!(cluster.target().name(), cluster.name());
     cluster.tear_down().await.unwrap();
+}
+
+async fn a_dropped_cluster_of_processes_is_removed() {
+    is_removed_when_dropped(Sandbox::without_docker().await).await;
+}
+
+async fn a_dropped_cluster_of_containers_is_removed() {
+    is_removed_when_dropped(Sandbox::new().await).await;
+}
+
+async fn is_removed_when_dropped(sandbox: Sandbox) {
+    let cluster = sandbox
+        .builder()
+        .servers(1)
+        .clients(1)
+        .start()
+        .await
+        .unwrap();
+    let name = cluster.name().to_owned();
+    assert_ne!(sandbox.left_of(&name).await, Vec::<String>::new());
+    drop(cluster);
+    sandbox.assert_nothing_left(&name).await;
 }

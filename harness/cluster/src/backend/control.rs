@@ -121,6 +121,15 @@ impl DockerCluster {
         Ok((is_late && was_killed).then(|| Killed(Duration::from_secs(secs.into()))))
     }
 
+    /// Returns why agents that run as processes cannot have a fault. Unlike [`Target::lacks`], this tries nothing on an
+    /// agent, which would undo its active faults.
+    pub async fn why_unavailable(&self, capability: Capability) -> Option<String> {
+        let processes = self.docker.processes()?;
+        processes
+            .why_unavailable(capability, self.shares_network())
+            .await
+    }
+
     /// Checks whether this machine's kernel supports this change of the network.
     async fn try_shape(&self, agent: &AgentName, line: Line) -> Result<(), String> {
         let arguments = shape_arguments("try-shape", line);
@@ -287,11 +296,7 @@ impl Target for DockerCluster {
     }
 
     async fn lacks(&self, capability: Capability) -> Option<String> {
-        if let Some(processes) = self.docker.processes()
-            && let Some(why) = processes
-                .why_unavailable(capability, self.shares_network())
-                .await
-        {
+        if let Some(why) = self.why_unavailable(capability).await {
             return Some(why);
         }
         let agent = &self.agents.first()?.name;

@@ -87,7 +87,9 @@ impl DockerCluster {
             run(&command).await?;
             let ended = tokio::time::timeout(ENDS_WITHIN, stream_end).await;
             ended.map_err(|_| RestartError::WentOn { command })?.ok();
-            Ok(self.wait_for_engine().await?)
+            self.wait_for_engine().await?;
+            self.start_relay().await;
+            Ok(())
         };
         let outcome = outcome.await;
         stream_handle.abort();

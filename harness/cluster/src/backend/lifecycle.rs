@@ -484,6 +484,10 @@ impl DockerCluster {
     /// # Errors
     /// [`LifecycleError`].
     pub async fn tear_down(self, progress: &Progress) -> Result<(), LifecycleError> {
+        self.remove(progress).await
+    }
+
+    pub(crate) async fn remove(&self, progress: &Progress) -> Result<(), LifecycleError> {
         let name = self.record.spec.name.clone();
         let root = StateRoot::new(self.folder.path().parent().unwrap_or(self.folder.path()));
         tear_down(&name, self.docker.as_ref(), &root, progress)

@@ -15,6 +15,7 @@ mod missing;
 mod order;
 mod plan;
 mod proxy;
+mod relay;
 mod responder;
 mod sweep;
 #[cfg(test)]
@@ -137,13 +138,16 @@ impl DockerCluster {
             Phase::Kept if !folder.has_token() => None,
             _ => Some(folder.read_token()?),
         };
-        Self::assemble(docker, record, folder, token).map_err(|error| match error {
+        let assembled = Self::assemble(docker, record, folder, token);
+        let mut cluster = assembled.map_err(|error| match error {
             OpenOrFolder::Folder(error) => OpenError::Folder(error),
             OpenOrFolder::Api(source) => OpenError::Api {
                 name: name.to_owned(),
                 source,
             },
-        })
+        })?;
+        cluster.open_relay().await;
+        Ok(cluster)
     }
 
     /// Creates the value from the content of the folder.

@@ -45,7 +45,7 @@ pub(super) fn name(cluster: &str) -> String {
 /// could otherwise give a task the address of a stopped agent, which then could not start again.
 pub(super) fn addresses(subnet: Subnet, plan: &[AgentPlan]) -> Option<Subnet> {
     let fixed = plan.iter().map(|agent| agent.address);
-    let fixed = fixed.chain([subnet.gateway(), subnet.responder()]);
+    let fixed = fixed.chain([subnet.gateway(), subnet.responder(), subnet.relay()]);
     let fixed: Vec<Subnet> = fixed
         .filter_map(|address| Subnet::new(address, 32))
         .collect();

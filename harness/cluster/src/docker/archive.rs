@@ -161,11 +161,11 @@ impl ImageRecipe {
     /// If a file cannot be read.
     pub fn seal(self, repository: &str) -> io::Result<ImageArchive> {
         let mut counter = Counter {
-            hash: Sha256::new(),
+            hash: ring::digest::Context::new(&ring::digest::SHA256),
             bytes: 0,
         };
         self.write_layer(&mut counter)?;
-        let layer = hex::encode(counter.hash.finalize());
+        let layer = hex::encode(counter.hash.finish());
         let config = json!({
             "architecture": self.arch.to_string(),
             "os": "linux",
@@ -190,7 +190,10 @@ impl ImageRecipe {
     }
 
     fn write_layer(&self, out: impl Write) -> io::Result<()> {
+        use std::os::unix::fs::MetadataExt as _;
         let mut tar = tar::Builder::new(out);
+        // A program with many names, e.g. busybox or the coreutils of Ubuntu, is stored once.
+        let mut stored = std::collections::HashMap::new();
         for entry in &self.entries {
             let mut header = tar::Header::new_gnu();
             header.set_mode(entry.mode);
@@ -218,7 +221,16 @@ impl ImageRecipe {
                 }
                 Kind::File(Content::File(path)) => {
                     let file = std::fs::File::open(path).map_err(|error| named(path, &error))?;
-                    let size = file.metadata().map_err(|error| named(path, &error))?.len();
+                    let meta = file.metadata().map_err(|error| named(path, &error))?;
+                    let identity = (meta.dev(), meta.ino(), entry.mode);
+                    if let Some(first) = stored.get(&identity) {
+                        header.set_entry_type(tar::EntryType::Link);
+                        header.set_size(0);
+                        tar.append_link(&mut header, &entry.path, first)?;
+                        continue;
+                    }
+                    stored.insert(identity, &entry.path);
+                    let size = meta.len();
                     header.set_size(size);
                     // If the file grows in the meantime, the rest of the archive must stay valid.
                     let file = io::Read::take(file, size);
@@ -355,7 +367,8 @@ impl Write for Pieces {
 
 /// Hashes and counts everything that is written to it.
 struct Counter {
-    hash: Sha256,
+    /// Unlike `sha2`, `ring` is fast without optimisation, as in users' tests.
+    hash: ring::digest::Context,
     bytes: u64,
 }
 
@@ -537,6 +550,20 @@ mod tests {
             inside,
             ["tmp/", "bin/", "bin/program", "etc/", "etc/passwd"]
         );
+    }
+
+    #[test]
+    fn a_program_with_many_names_is_stored_once() {
+        let folder = tempfile::tempdir().unwrap();
+        let program = folder.path().join("coreutils");
+        std::fs::write(&program, vec![0; 1 << 20]).unwrap();
+        let mut recipe = ImageRecipe::new(Arch::Amd64);
+        for number in 0..56 {
+            let name = folder.path().join(number.to_string());
+            std::fs::hard_link(&program, &name).unwrap();
+            recipe.file(&format!("/usr/bin/{number}"), 0o755, Content::File(name));
+        }
+        assert!(recipe.seal("x").unwrap().size() < 2 << 20);
     }
 
     #[test]

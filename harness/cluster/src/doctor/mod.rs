@@ -10,6 +10,7 @@
 mod evidence;
 mod judge;
 mod look;
+mod network;
 
 use serde::Serialize;
 
@@ -19,6 +20,7 @@ pub use evidence::{
 };
 pub use judge::judge;
 pub use look::{LABEL, look};
+pub use network::test_network;
 
 /// How serious a finding is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]

@@ -5,7 +5,7 @@
 use std::path::Path;
 
 use super::elf::{self, Elf};
-use super::{EngineContext, EngineError};
+use super::{EngineContext, EngineError, libraries};
 use crate::agent_config::{CONFIG_DIR, DATA_DIR, HOME_DIR, TLS_DIR};
 use crate::docker::archive::{Content, ImageRecipe};
 use crate::docker::{ImageFacts, labels};
@@ -106,24 +106,31 @@ pub(super) fn add_program(
     program: &Path,
     elf: &Elf,
 ) -> Result<(), EngineError> {
-    let needs = elf::needs(program, elf).map_err(|source| EngineError::Elf {
-        path: program.to_owned(),
-        source,
-    })?;
-    recipe.file(at, 0o755, Content::File(program.to_owned()));
-    for (inside, file) in needs.files {
-        let inside = inside.to_string_lossy().into_owned();
-        recipe.file(&inside, 0o755, Content::File(file));
+    let needs =
+        libraries::needs(program, elf, Path::new(at)).map_err(|source| EngineError::Elf {
+            path: program.to_owned(),
+            source,
+        })?;
+    let place = needs.program.to_string_lossy();
+    recipe.file(&place, 0o755, Content::File(program.to_owned()));
+    if place != at {
+        recipe.link(at, &place);
     }
-    if !needs.library_path.is_empty() {
-        let folders: Vec<String> = needs
-            .library_path
-            .iter()
-            .map(|folder| folder.display().to_string())
-            .collect();
-        recipe
-            .env
-            .push(format!("LD_LIBRARY_PATH={}", folders.join(":")));
+    for (inside, file) in needs.files {
+        let mut path = inside.to_string_lossy().into_owned();
+        if recipe.base.is_some() && inside.starts_with("/lib") {
+            // In the base image, `/lib` is a link, which a folder would replace.
+            path.insert_str(0, "/usr");
+        }
+        recipe.file(&path, 0o755, Content::File(file));
+        if let (Some(name), None) = (inside.file_name(), &recipe.base)
+            && inside.parent() == Some(Path::new(libraries::SHARED))
+        {
+            recipe.link(
+                &format!("{}/{}", libraries::SHARED_64, name.display()),
+                &path,
+            );
+        }
     }
     Ok(())
 }

@@ -3,21 +3,21 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
-use std::time::Duration;
 
 use semver::Version;
 
 use super::assembly::{self, NOMAD};
+use super::elf::Elf;
 use super::images::{self, ImageCache};
-use super::{EngineContext, EngineError, EngineRequest, Program, image, simulator, userland};
+use super::{
+    ElfError, EngineContext, EngineError, EngineRequest, Program, fallback, image, shim, simulator,
+    userland,
+};
 use crate::agent_config::CONFIG_DIR;
 use crate::docker::archive::ImageRecipe;
 use crate::progress::Event;
 use crate::spec::Arch;
 use crate::target::EngineInfo;
-
-/// How long `nomad version` may take on this machine.
-const VERSION_MAX: Duration = Duration::from_secs(20);
 
 /// Returns the `nomad` on `PATH`, if programs of this machine can run in the containers.
 pub(super) fn on_path(context: &EngineContext<'_>) -> Option<PathBuf> {
@@ -36,6 +36,7 @@ pub(super) async fn provide(
         .cloned()
         .or_else(|| on_path(context))
         .ok_or(EngineError::NoBinary { arch: context.arch })?;
+    let path = shim::resolve(context, path).await;
     let path = path.canonicalize().unwrap_or(path);
     let from = Origin {
         kind: "binary",
@@ -85,18 +86,46 @@ async fn recipe(
         }
         recipe
     } else {
-        let mut recipe = assembly::base(context.arch);
-        userland::add(&mut recipe, context)?;
-        assembly::add_program(&mut recipe, NOMAD, path, &elf)?;
-        if let Some(program) = &built_in {
-            let elf = assembly::check_program(context, program)?;
-            assembly::add_built_in(&mut recipe, program, &elf)?;
-        }
-        recipe
+        from_this_machine(context, path, &elf, built_in.as_deref()).await?
     };
-    assembly::add_time_zones(&mut recipe, from.base.is_some());
+    let has_base = recipe.base.is_some();
+    assembly::add_time_zones(&mut recipe, has_base);
     assembly::set_origin(&mut recipe, from.kind, &parts);
     Ok((recipe, built_in.is_some()))
+}
+
+/// Returns an image made of this machine's files. What it cannot supply comes from a base image.
+async fn from_this_machine(
+    context: &EngineContext<'_>,
+    path: &Path,
+    elf: &Elf,
+    built_in: Option<&Path>,
+) -> Result<ImageRecipe, EngineError> {
+    let mut recipe = assembly::base(context.arch);
+    userland::add(&mut recipe, context);
+    let added = assembly::add_program(&mut recipe, NOMAD, path, elf);
+    let base = match &added {
+        Err(EngineError::Elf {
+            source: ElfError::Missing { .. },
+            ..
+        }) => fallback::base(context, "C library").await?,
+        Ok(()) if userland::is_missing(context) => fallback::base(context, "shell").await?,
+        _ => None,
+    };
+    if let Some(base) = base {
+        recipe = assembly::on(&base, context.arch);
+        assembly::add_without_libraries(&mut recipe, NOMAD, path);
+        built_in.map_or(Ok(()), |program| {
+            fallback::add_built_in(&mut recipe, context, program)
+        })?;
+        return Ok(recipe);
+    }
+    added?;
+    if let Some(program) = built_in {
+        let elf = assembly::check_program(context, program)?;
+        assembly::add_built_in(&mut recipe, program, &elf)?;
+    }
+    Ok(recipe)
 }
 
 /// Returns the warning for an image without the built-in program.
@@ -121,13 +150,14 @@ pub(super) async fn provide_file(
         return as_process(context, path, from, reason).await;
     }
     let (recipe, mut tools) = recipe(context, path, from).await?;
+    let has_base = recipe.base.is_some();
     // Ask for the version before making an image, so that a wrong file is rejected quickly.
     let fingerprint = recipe.fingerprint().map_err(EngineError::Assembly)?;
     let remembered = ImageCache::of(context).get(&fingerprint);
     let mut version = remembered.and_then(|known| known.version);
     // With a base image, the program may need its libraries, so its version is read in a container.
-    if version.is_none() && from.base.is_none() && is_native(context) {
-        version = Some(native_version(path).await?);
+    if version.is_none() && !has_base && is_native(context) {
+        version = Some(native_version(context, path).await?);
     }
     let mut known = images::ensure_image(context, recipe).await?;
     let version = match version {
@@ -142,7 +172,7 @@ pub(super) async fn provide_file(
         ImageCache::of(context).put(&fingerprint, &known);
     }
     check_version(path, from, &version)?;
-    if tools && from.base.is_some() {
+    if tools && has_base {
         tools = image::built_in_runs(context, &fingerprint, known.clone()).await?;
     }
     Ok(program(from, version, known.name, tools, reason))
@@ -155,8 +185,16 @@ async fn as_process(
     from: &Origin<'_>,
     reason: &str,
 ) -> Result<Program, EngineError> {
-    assembly::check_program(context, path)?;
-    let version = native_version(path).await?;
+    let elf = assembly::check_program(context, path)?;
+    // Without its loader, starting it fails with "no such file".
+    if elf
+        .interpreter
+        .as_ref()
+        .is_some_and(|loader| !loader.exists())
+    {
+        assembly::add_program(&mut ImageRecipe::new(context.arch), NOMAD, path, &elf)?;
+    }
+    let version = native_version(context, path).await?;
     check_version(path, from, &version)?;
     let file = path.display().to_string();
     Ok(program(from, version, file, true, reason))
@@ -204,16 +242,23 @@ fn is_native(context: &EngineContext<'_>) -> bool {
 }
 
 /// Runs `nomad version` on this machine.
-async fn native_version(path: &Path) -> Result<Version, EngineError> {
+async fn native_version(context: &EngineContext<'_>, path: &Path) -> Result<Version, EngineError> {
     let running = tokio::process::Command::new(path)
         .arg("version")
         .stdin(Stdio::null())
         .kill_on_drop(true)
         .output();
-    let output = match tokio::time::timeout(VERSION_MAX, running).await {
+    let limit = context.time_limit();
+    let output = match tokio::time::timeout(limit, running).await {
         Ok(Ok(output)) => [output.stdout, output.stderr].concat(),
         Ok(Err(error)) => error.to_string().into_bytes(),
-        Err(_) => format!("no answer within {VERSION_MAX:?}").into_bytes(),
+        Err(_) => {
+            let why = format!("`{} version` did not end within {limit:?}", path.display());
+            return Err(EngineError::Assembly(std::io::Error::new(
+                std::io::ErrorKind::TimedOut,
+                why,
+            )));
+        }
     };
     read_version(
         &path.display().to_string(),

@@ -2,7 +2,7 @@
 //! without it cannot.
 
 use super::assembly::BUILT_IN;
-use super::{EngineContext, EngineError, Program, image};
+use super::{EngineError, Program, Supply, image};
 use crate::docker::DockerEngine;
 use crate::environment::Environment;
 use crate::progress::Progress;
@@ -23,12 +23,8 @@ pub async fn asks_aws(
     let (true, Some(file)) = (program.tools, program.command.first()) else {
         return Ok(None);
     };
-    let context = EngineContext {
-        arch,
-        environment,
-        docker,
-        progress: &Progress::silent(),
-    };
+    let silent = Progress::silent();
+    let context = Supply::new(environment, docker, &silent).context(arch);
     let command = [BUILT_IN, "cloud", "can", file].map(str::to_owned);
     let output = image::run_once(&context, &program.image, &command).await?;
     Ok(match output.trim() {

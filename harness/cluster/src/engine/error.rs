@@ -152,8 +152,8 @@ pub enum EngineError {
         /// What needs containers.
         what: String,
     },
-    /// A file for the image could not be read.
-    #[error("cannot make the agents' image")]
+    /// A file for the image could not be read, or a program did not answer in time.
+    #[error("{}", if is_timeout(.0) { "this machine is too slow" } else { "cannot make the agents' image" })]
     Assembly(#[source] std::io::Error),
 }
 
@@ -198,6 +198,13 @@ impl EngineError {
             Self::NoWorkbench { .. } => {
                 "rehearse plan DIR --run --boot-image REFERENCE    # e.g. amazonlinux:2023 or ubuntu:22.04"
             }
+            Self::Assembly(error) if is_timeout(error) => "rehearse up --timeout 10m",
+            Self::Elf {
+                source: ElfError::Missing { .. },
+                ..
+            } => {
+                "rehearse up --base-image REFERENCE    # an image that has this library; or --engine simulator"
+            }
             Self::NeedsContainers { .. } => "rehearse up --target docker",
             Self::NoImage => "rehearse up --engine image --image hashicorp/nomad:1.8.3",
             Self::Release { source, .. } => return source.hint(),
@@ -209,6 +216,10 @@ impl EngineError {
         };
         Some(hint.to_owned())
     }
+}
+
+fn is_timeout(error: &std::io::Error) -> bool {
+    error.kind() == std::io::ErrorKind::TimedOut
 }
 
 fn labels_text(labels: &BTreeMap<Arch, String>) -> String {

@@ -5,13 +5,18 @@ mod assembly;
 mod binary;
 mod cloud;
 mod elf;
+#[cfg(all(feature = "simulator", target_os = "linux"))]
+mod embedded;
 mod error;
+mod fallback;
 mod foreign;
 mod image;
 mod images;
+mod libraries;
 mod license;
 mod next;
 pub mod release;
+mod shim;
 mod simulator;
 mod tested;
 mod userland;
@@ -26,10 +31,11 @@ use std::time::Duration;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
+use crate::causes::with_causes;
 use crate::docker::DockerEngine;
 use crate::environment::Environment;
 use crate::progress::{Event, Progress};
-use crate::spec::Arch;
+use crate::spec::{Arch, Pull};
 use crate::target::EngineInfo;
 use crate::time_scale::TimeScale;
 
@@ -39,6 +45,7 @@ pub(crate) use assembly::{BUILT_IN, NOMAD, USER as AGENT_USER};
 pub use cloud::asks_aws;
 pub use elf::ElfError;
 pub use license::{License, LicenseError, license};
+pub(crate) use next::next_of;
 pub use next::{Next, provide_next};
 pub use release::{ReleaseError, ReleaseSource};
 pub(crate) use simulator::find_native as built_in;
@@ -47,6 +54,9 @@ pub use workbench::workbench;
 
 /// How long `auto` waits for an answer of the release server.
 const REACHABLE_MAX: Duration = Duration::from_millis(1500);
+
+/// How long a program of this machine may take to answer, unless the user allows more.
+const ANSWER_MAX: Duration = Duration::from_secs(20);
 
 /// The source of the agents' program.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -177,6 +187,91 @@ pub(crate) struct EngineContext<'a> {
     pub(crate) environment: &'a Environment,
     pub(crate) docker: &'a dyn DockerEngine,
     pub(crate) progress: &'a Progress,
+    pull: Pull,
+    timeout: Option<Duration>,
+}
+
+impl EngineContext<'_> {
+    fn time_limit(&self) -> Duration {
+        self.timeout.unwrap_or_default().max(ANSWER_MAX)
+    }
+}
+
+/// Provides programs and images, within what the user allows.
+#[non_exhaustive]
+pub struct Supply<'a> {
+    environment: &'a Environment,
+    docker: &'a dyn DockerEngine,
+    progress: &'a Progress,
+    /// Whether an image may be pulled that the user did not name.
+    pub pull: Pull,
+    /// Raises the time limits for programs of this machine.
+    pub timeout: Option<Duration>,
+}
+
+impl<'a> Supply<'a> {
+    #[must_use]
+    pub fn new(
+        environment: &'a Environment,
+        docker: &'a dyn DockerEngine,
+        progress: &'a Progress,
+    ) -> Self {
+        Self {
+            environment,
+            docker,
+            progress,
+            pull: Pull::default(),
+            timeout: None,
+        }
+    }
+
+    fn context(&self, arch: Arch) -> EngineContext<'a> {
+        let Self {
+            environment,
+            docker,
+            progress,
+            pull,
+            timeout,
+        } = *self;
+        EngineContext {
+            arch,
+            environment,
+            docker,
+            progress,
+            pull,
+            timeout,
+        }
+    }
+
+    /// See [`provide`].
+    pub(crate) async fn provide(
+        &self,
+        request: &EngineRequest,
+        arch: Arch,
+    ) -> Result<Program, EngineError> {
+        provide_in(self.context(arch), request).await
+    }
+
+    /// See [`provide_each`].
+    pub(crate) async fn provide_each(
+        &self,
+        request: &EngineRequest,
+        archs: &BTreeSet<Arch>,
+    ) -> Result<BTreeMap<Arch, Program>, EngineError> {
+        let mut programs = BTreeMap::new();
+        for arch in archs {
+            programs.insert(*arch, self.provide(request, *arch).await?);
+        }
+        let labels: BTreeMap<Arch, String> = programs
+            .iter()
+            .map(|(arch, program)| (*arch, program.info.label()))
+            .collect();
+        let kinds: BTreeSet<&String> = labels.values().collect();
+        if kinds.len() > 1 {
+            return Err(EngineError::Unlike(labels));
+        }
+        Ok(programs)
+    }
 }
 
 /// Provides the requested program and loads its image into the Docker engine.
@@ -191,17 +286,26 @@ pub async fn provide(
     docker: &dyn DockerEngine,
     progress: &Progress,
 ) -> Result<Program, EngineError> {
+    Supply::new(environment, docker, progress)
+        .provide(request, arch)
+        .await
+}
+
+async fn provide_in(
+    context: EngineContext<'_>,
+    request: &EngineRequest,
+) -> Result<Program, EngineError> {
+    let EngineContext {
+        arch,
+        docker,
+        progress,
+        ..
+    } = context;
     if docker.processes().is_some()
         && let Some(what) = needs_containers(request, arch)
     {
         return Err(EngineError::NeedsContainers { what });
     }
-    let context = EngineContext {
-        arch,
-        environment,
-        docker,
-        progress,
-    };
     let program = match request.simulator_only() {
         Some(option) => provide_modified(&context, request, option).await,
         None => provide_standard(&context, request).await,
@@ -258,20 +362,9 @@ pub async fn provide_each(
     docker: &dyn DockerEngine,
     progress: &Progress,
 ) -> Result<BTreeMap<Arch, Program>, EngineError> {
-    let mut programs: BTreeMap<Arch, Program> = BTreeMap::new();
-    for arch in archs {
-        let program = provide(request, *arch, environment, docker, progress).await?;
-        programs.insert(*arch, program);
-    }
-    let labels: BTreeMap<Arch, String> = programs
-        .iter()
-        .map(|(arch, program)| (*arch, program.info.label()))
-        .collect();
-    let kinds: BTreeSet<&String> = labels.values().collect();
-    if kinds.len() > 1 {
-        return Err(EngineError::Unlike(labels));
-    }
-    Ok(programs)
+    Supply::new(environment, docker, progress)
+        .provide_each(request, archs)
+        .await
 }
 
 /// Provides a program with an option that real Nomad does not have: the simulator, unless Nomad was
@@ -320,7 +413,8 @@ async fn choose(
     if binary::on_path(context).is_some() {
         match binary::provide(context, request, "`nomad` is on PATH").await {
             Ok(program) => return Ok(program),
-            Err(EngineError::Docker(error)) => return Err(EngineError::Docker(error)),
+            // These are problems of this machine, not of that program.
+            Err(error @ (EngineError::Docker(_) | EngineError::Assembly(_))) => return Err(error),
             Err(error) => context
                 .progress
                 .report(Event::Note(format!("ignored the `nomad` on PATH: {error}"))),
@@ -328,26 +422,63 @@ async fn choose(
     }
     let source = request.releases();
     let version = request.version.clone().unwrap_or_else(release::newest);
-    if source.cached(&version, context.arch).is_some() {
-        return from_release(context, request, "the release is in the cache").await;
-    }
-    // A certain version is only available from HashiCorp. The simulator must not replace it silently.
-    if request.version.is_some() {
-        return from_release(context, request, "a version was requested").await;
-    }
-    let built = release::available(&version, context.arch).is_ok();
-    let why = if built {
-        match tokio::time::timeout(REACHABLE_MAX, source.reachable()).await {
-            Ok(Ok(())) => {
-                return from_release(context, request, "no `nomad` on PATH").await;
-            }
-            Ok(Err(_)) => "no `nomad` on PATH, and no release can be downloaded".to_owned(),
-            Err(_) => "no `nomad` on PATH, and the release server does not answer".to_owned(),
-        }
-    } else {
-        format!("no `nomad` on PATH, and no releases for {}", context.arch)
+    let is_cached = source.cached(&version, context.arch).is_some();
+    let reason = match (is_cached, &request.version) {
+        (true, _) => "the release is in the cache",
+        (false, Some(_)) => "a version was requested",
+        (false, None) => "no `nomad` on PATH",
     };
-    simulator::provide(context, request, &why).await
+    // A certain version is only available from HashiCorp. The simulator must not replace it.
+    if request.version.is_some() {
+        return from_release(context, request, reason).await;
+    }
+    let obstacle = match is_cached {
+        true => None,
+        false => download_obstacle(&source, &version, context.arch).await,
+    };
+    let why = match obstacle {
+        Some(why) => why,
+        None => match from_release(context, request, reason).await {
+            Err(error) if is_only_unavailable(&error) => with_causes(&error),
+            outcome => return outcome,
+        },
+    };
+    simulator::provide(context, request, &format!("no `nomad` on PATH, and {why}")).await
+}
+
+/// Returns why it is no use to start a download.
+async fn download_obstacle(
+    source: &ReleaseSource,
+    version: &Version,
+    arch: Arch,
+) -> Option<String> {
+    if release::available(version, arch).is_err() {
+        return Some(format!("no releases for {arch}"));
+    }
+    match tokio::time::timeout(REACHABLE_MAX, source.reachable()).await {
+        Ok(Ok(())) => None,
+        Ok(Err(_)) => Some("no release can be downloaded".to_owned()),
+        Err(_) => Some("the release server does not answer".to_owned()),
+    }
+}
+
+/// Returns whether a release cannot be had, or cannot run here. One that may have been tampered with is an error that
+/// the user must see.
+fn is_only_unavailable(error: &EngineError) -> bool {
+    match error {
+        EngineError::Elf { .. } | EngineError::NotNomad { .. } => true,
+        EngineError::Release { source, .. } => match **source {
+            ReleaseError::Download(_)
+            | ReleaseError::NoKey { .. }
+            | ReleaseError::NoSuchVersion { .. }
+            | ReleaseError::NotBuilt { .. }
+            | ReleaseError::NoCache => true,
+            // Without this feature, no signature can be checked.
+            ReleaseError::Untrusted { .. } => !cfg!(feature = "openpgp"),
+            _ => false,
+        },
+        _ => false,
+    }
 }
 
 async fn from_release(

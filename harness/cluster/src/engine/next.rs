@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
-use super::{EngineError, EngineKind, EngineRequest, Program, provide_each, release};
+use super::{EngineError, EngineKind, EngineRequest, Program, Supply, release};
 use crate::docker::DockerEngine;
 use crate::environment::Environment;
 use crate::progress::{Event, Progress};
@@ -37,21 +37,28 @@ pub async fn provide_next(
     docker: &dyn DockerEngine,
     progress: &Progress,
 ) -> Result<Option<Next>, EngineError> {
-    let next = find_next(request, now, environment, docker, progress).await?;
+    next_of(&Supply::new(environment, docker, progress), request, now).await
+}
+
+/// See [`provide_next`].
+pub(crate) async fn next_of(
+    supply: &Supply<'_>,
+    request: &EngineRequest,
+    now: &BTreeMap<Arch, Program>,
+) -> Result<Option<Next>, EngineError> {
+    let next = find_next(supply, request, now).await?;
     if let (Some(next), Some(first)) = (&next, now.values().next()) {
         for warning in unsupported(&first.version, &next.version) {
-            progress.report(Event::Note(warning));
+            supply.progress.report(Event::Note(warning));
         }
     }
     Ok(next)
 }
 
 async fn find_next(
+    supply: &Supply<'_>,
     request: &EngineRequest,
     now: &BTreeMap<Arch, Program>,
-    environment: &Environment,
-    docker: &dyn DockerEngine,
-    progress: &Progress,
 ) -> Result<Option<Next>, EngineError> {
     let requested = request.upgrade_to.as_deref();
     let Some(first) = now.values().next() else {
@@ -82,7 +89,7 @@ async fn find_next(
     };
     let archs = now.keys().copied().collect();
     let other = request_for(request, first, &archs, requested);
-    let programs = provide_each(&other, &archs, environment, docker, progress).await?;
+    let programs = supply.provide_each(&other, &archs).await?;
     let first = programs.values().next();
     let version = first.map(|program| program.version.clone());
     Ok(version.map(|version| Next { version, programs }))

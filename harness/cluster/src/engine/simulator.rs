@@ -8,7 +8,8 @@ use semver::Version;
 
 use super::assembly::{self, BUILT_IN};
 use super::{
-    EngineContext, EngineError, EngineRequest, Program, foreign, image, images, release, userland,
+    EngineContext, EngineError, EngineRequest, Program, fallback, foreign, image, images, release,
+    userland,
 };
 use crate::agent_config::CONFIG_DIR;
 use crate::docker::archive::ImageRecipe;
@@ -83,9 +84,18 @@ async fn recipe(
 ) -> Result<ImageRecipe, EngineError> {
     let elf = assembly::check_program(context, program)?;
     let Some(reference) = &request.base_image else {
+        let base = match userland::is_missing(context) {
+            true => fallback::base(context, "shell").await?,
+            false => None,
+        };
         let mut recipe = assembly::base(context.arch);
-        userland::add(&mut recipe, context)?;
-        assembly::add_built_in(&mut recipe, program, &elf)?;
+        if let Some(base) = base {
+            recipe = assembly::on(&base, context.arch);
+            fallback::add_built_in(&mut recipe, context, program)?;
+        } else {
+            userland::add(&mut recipe, context);
+            assembly::add_built_in(&mut recipe, program, &elf)?;
+        }
         assembly::set_origin(&mut recipe, "simulator", &[program]);
         return Ok(recipe);
     };
@@ -166,7 +176,8 @@ fn environment(request: &EngineRequest, version: &Version) -> Result<Vec<String>
 }
 
 /// Finds the program for containers: `$REHEARSE_AGENT`; this process if it is `rehearse`; a `rehearse`
-/// beside it or in the folder above (where cargo puts it for tests); or the one on `PATH`.
+/// beside it or in the folder above (where cargo puts it for tests); a copy of this process, if it
+/// contains the simulator; or the `rehearse` on `PATH`.
 pub(super) async fn find(context: &EngineContext<'_>) -> Result<PathBuf, EngineError> {
     if !cfg!(target_os = "linux") || Arch::host() != Some(context.arch) {
         return foreign::find(context).await;
@@ -195,13 +206,18 @@ pub(crate) fn find_native(environment: &Environment) -> Result<PathBuf, EngineEr
         let above = folder.parent().map(|above| above.join("rehearse"));
         [Some(folder.join("rehearse")), above]
     });
-    candidates
-        .flatten()
-        .find(|path| crate::environment::is_executable(path))
-        .or_else(|| environment.find_program("rehearse"))
+    let mut candidates = candidates.flatten();
+    if let Some(beside) = candidates.find(|path| crate::environment::is_executable(path)) {
+        return Ok(beside);
+    }
+    #[cfg(all(feature = "simulator", target_os = "linux"))]
+    if let Some(copy) = super::embedded::program(&this) {
+        return copy.map_err(EngineError::Assembly);
+    }
+    environment.find_program("rehearse")
         .ok_or_else(|| EngineError::NoSimulator {
             arch: Arch::host().unwrap_or(Arch::Amd64),
-            reason: "this process is not `rehearse`, and there is none beside it or on PATH"
+            reason: "the feature `simulator` of `rehearse-cluster` is off, and there is no `rehearse` on PATH"
                 .to_owned(),
         })
 }

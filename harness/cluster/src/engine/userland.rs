@@ -1,7 +1,9 @@
 //! A small set of usual programs, copied from this machine into images. Scripts, and jobs with the
 //! driver `raw_exec`, expect a shell and the usual programs.
 
-use super::{EngineContext, EngineError, assembly, elf};
+use std::path::PathBuf;
+
+use super::{EngineContext, assembly, shim};
 use crate::docker::archive::{Content, ImageRecipe};
 use crate::spec::Arch;
 
@@ -93,22 +95,25 @@ const SCRIPTS: &[(&str, &str)] = &[
 /// Additional programs for jobs.
 const FOR_JOBS: &[&str] = &["curl"];
 
+/// The system's own programs are preferred, so that images do not depend on what is active in a shell.
+const SYSTEM_FOLDERS: [&str; 2] = ["/usr/bin", "/bin"];
+
+/// Returns whether the containers have this machine's architecture, but this machine has no shell for them.
+pub(super) fn is_missing(context: &EngineContext<'_>) -> bool {
+    Arch::host() == Some(context.arch)
+        && !add_program(&mut ImageRecipe::new(context.arch), context, "sh")
+}
+
 /// Adds the programs to an image for agents, as far as this machine has them.
-pub(super) fn add(
-    recipe: &mut ImageRecipe,
-    context: &EngineContext<'_>,
-) -> Result<(), EngineError> {
+pub(super) fn add(recipe: &mut ImageRecipe, context: &EngineContext<'_>) {
     if !cfg!(target_os = "linux") || Arch::host() != Some(context.arch) {
-        return Ok(());
+        return;
     }
     for name in PROGRAMS.iter().chain(FOR_JOBS) {
-        add_program(recipe, context, name)?;
+        add_program(recipe, context, name);
     }
     add_scripts(recipe);
     recipe.link("/bin", "usr/bin");
-    recipe.env.sort();
-    recipe.env.dedup();
-    Ok(())
 }
 
 /// Adds the programs that are short shell scripts.
@@ -119,18 +124,26 @@ pub(super) fn add_scripts(recipe: &mut ImageRecipe) {
     }
 }
 
-/// Adds one program with its libraries to an image. Returns whether this machine has it.
+/// Adds one program with its libraries to an image. Returns whether this machine has one that can run there. Scripts
+/// cannot, because they need the programs that they call.
 pub(super) fn add_program(
     recipe: &mut ImageRecipe,
     context: &EngineContext<'_>,
     name: &str,
-) -> Result<bool, EngineError> {
-    let Some(program) = context.environment.find_program(name) else {
-        return Ok(false);
-    };
-    // Scripts are left out, because they do not work without the programs that they call.
-    if let Ok(head) = elf::read(&program) {
-        assembly::add_program(recipe, &format!("/usr/bin/{name}"), &program, &head)?;
-    }
-    Ok(true)
+) -> bool {
+    let on_path = context
+        .environment
+        .path
+        .iter()
+        .flat_map(std::env::split_paths);
+    let folders = SYSTEM_FOLDERS.iter().map(PathBuf::from).chain(on_path);
+    let mut programs = folders
+        .map(|folder| folder.join(name))
+        .filter(|path| !shim::is_shim(path));
+    programs.any(|program| {
+        let added = assembly::check_program(context, &program).and_then(|head| {
+            assembly::add_program(recipe, &format!("/usr/bin/{name}"), &program, &head)
+        });
+        added.is_ok()
+    })
 }

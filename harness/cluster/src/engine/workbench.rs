@@ -3,7 +3,7 @@
 
 use super::assembly;
 use super::images;
-use super::{EngineContext, EngineError, image, userland};
+use super::{EngineContext, EngineError, Supply, fallback, image, userland};
 use crate::docker::DockerEngine;
 use crate::docker::archive::{Content, ImageRecipe};
 use crate::environment::Environment;
@@ -173,23 +173,27 @@ pub async fn workbench(
     docker: &dyn DockerEngine,
     progress: &Progress,
 ) -> Result<String, EngineError> {
-    let context = EngineContext {
-        arch,
-        environment,
-        docker,
-        progress,
-    };
-    if let Some(reference) = base {
-        image::get_image(&context, reference).await?;
-        return Ok(reference.to_owned());
+    Supply::new(environment, docker, progress)
+        .workbench(base, arch)
+        .await
+}
+
+impl Supply<'_> {
+    /// See [`workbench`].
+    pub async fn workbench(&self, base: Option<&str>, arch: Arch) -> Result<String, EngineError> {
+        let context = self.context(arch);
+        if let Some(reference) = base {
+            image::get_image(&context, reference).await?;
+            return Ok(reference.to_owned());
+        }
+        match recipe(&context) {
+            Ok(recipe) => Ok(images::ensure_image(&context, recipe).await?.name),
+            Err(error) => match fallback::base(&context, "usual programs").await? {
+                Some(_) => Ok(fallback::IMAGE.to_owned()),
+                None => Err(error),
+            },
+        }
     }
-    if !cfg!(target_os = "linux") || Arch::host() != Some(arch) {
-        return Err(EngineError::NoWorkbench {
-            missing: "this machine's programs do not run in Linux containers here".to_owned(),
-        });
-    }
-    let recipe = recipe(&context)?;
-    Ok(images::ensure_image(&context, recipe).await?.name)
 }
 
 fn recipe(context: &EngineContext<'_>) -> Result<ImageRecipe, EngineError> {
@@ -225,13 +229,13 @@ fn recipe(context: &EngineContext<'_>) -> Result<ImageRecipe, EngineError> {
     recipe.file("/etc/timezone", 0o644, text("Etc/UTC\n"));
     let mut missing = Vec::new();
     for name in userland::PROGRAMS.iter().chain(FOR_MACHINES) {
-        let added = userland::add_program(&mut recipe, context, name)?;
+        let added = userland::add_program(&mut recipe, context, name);
         missing.extend((!added && NEEDED.contains(name)).then_some(*name));
     }
     if !missing.is_empty() {
         return Err(EngineError::NoWorkbench {
             missing: format!(
-                "there is no `{}` on this machine's PATH",
+                "this machine has no `{}` that runs in a Linux container",
                 missing.join("`, `")
             ),
         });
@@ -240,8 +244,6 @@ fn recipe(context: &EngineContext<'_>) -> Result<ImageRecipe, EngineError> {
     recipe.link("/bin", "usr/bin");
     recipe.link("/sbin", "usr/sbin");
     recipe.link("/var/run", "/run");
-    recipe.env.sort();
-    recipe.env.dedup();
     assembly::set_origin(&mut recipe, "workbench", &[]);
     Ok(recipe)
 }

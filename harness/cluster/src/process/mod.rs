@@ -71,8 +71,17 @@ pub async fn docker_or_processes(
     environment: &Environment,
     report: &(dyn Fn(String) + Sync),
 ) -> Result<Arc<dyn DockerEngine>, ConnectError> {
+    docker_or_processes_within(environment, None, report).await
+}
+
+/// Like [`docker_or_processes`]. `timeout` raises the time limit for Docker's answers.
+pub async fn docker_or_processes_within(
+    environment: &Environment,
+    timeout: Option<std::time::Duration>,
+    report: &(dyn Fn(String) + Sync),
+) -> Result<Arc<dyn DockerEngine>, ConnectError> {
     match docker::connect(environment).await {
-        Ok(docker) => Ok(Arc::new(docker)),
+        Ok(docker) => Ok(Arc::new(docker.waiting_at_least(timeout))),
         Err(error) if docker::is_named(environment) || !Processes::is_supported() => Err(error),
         Err(error) => {
             report(format!("{error}, so {DIFFERENCE}"));

@@ -11,7 +11,7 @@ use crate::backend::plan;
 use crate::backend::sweep::{self, InTheWay};
 use crate::docker::{EngineFacts, labels};
 use crate::emulation::{self, EngineHost, Rates};
-use crate::engine::{self, EngineError, EngineKind, EngineRequest, Next, Program};
+use crate::engine::{self, EngineError, EngineKind, EngineRequest, Program, Supply};
 use crate::progress::{Event, Progress};
 use crate::slowness::Slowness;
 use crate::spec::{Arch, CloudJoin, Role};
@@ -31,6 +31,7 @@ impl Attempt<'_> {
     pub(super) async fn prepare(
         &self,
     ) -> Result<(EngineFacts, BTreeMap<Arch, Program>, Extras), UpError> {
+        let (supply, archs) = (self.supply(self.progress), self.spec.archs());
         let ((facts, slowness), mut programs) = futures::try_join!(
             async {
                 let facts = self.docker.facts().await?;
@@ -38,7 +39,7 @@ impl Attempt<'_> {
                 let slowness = self.check_emulation(&facts).await?;
                 Ok::<_, UpError>((facts, slowness))
             },
-            async { Ok(self.provide().await?) },
+            async { Ok(supply.provide_each(self.request, &archs).await?) },
         )?;
         for program in programs.values_mut() {
             program.info.slowness = slowness;
@@ -51,22 +52,15 @@ impl Attempt<'_> {
             cloud: self.cloud_join(&programs, tools.is_some()).await?,
             tools,
             license: engine::license(self.request, version, self.environment)?,
-            next: self.next(&programs).await?,
+            next: engine::next_of(&supply, self.request, &programs).await?,
         };
         Ok((facts, programs, extras))
     }
 
-    async fn provide(&self) -> Result<BTreeMap<Arch, Program>, EngineError> {
-        let docker = self.docker.as_ref();
-        let archs = self.spec.archs();
-        engine::provide_each(
-            self.request,
-            &archs,
-            self.environment,
-            docker,
-            self.progress,
-        )
-        .await
+    fn supply<'a>(&'a self, progress: &'a Progress) -> Supply<'a> {
+        let mut supply = Supply::new(self.environment, self.docker.as_ref(), progress);
+        (supply.pull, supply.timeout) = (self.spec.pull, self.options.timeout);
+        supply
     }
 
     fn check_federation(&self, program: &Program) -> Result<(), UpError> {
@@ -118,18 +112,6 @@ impl Attempt<'_> {
         Ok(cloud)
     }
 
-    /// Gets the version to which scenarios may upgrade the agents.
-    async fn next(&self, programs: &BTreeMap<Arch, Program>) -> Result<Option<Next>, EngineError> {
-        engine::provide_next(
-            self.request,
-            programs,
-            self.environment,
-            self.docker.as_ref(),
-            self.progress,
-        )
-        .await
-    }
-
     /// Returns the image for tools that run beside an agent. It has the engine's own architecture if possible, because
     /// emulators are slow and damage netlink messages.
     async fn tools(
@@ -154,9 +136,8 @@ impl Attempt<'_> {
             kind: EngineKind::Simulator,
             ..EngineRequest::default()
         };
-        let docker = self.docker.as_ref();
         let silent = Progress::silent();
-        let own = engine::provide(&simulator, native, self.environment, docker, &silent).await;
+        let own = self.supply(&silent).provide(&simulator, native).await;
         match own {
             Ok(program) => Ok(of((&native, &program))),
             Err(EngineError::Docker(error)) => Err(error.into()),

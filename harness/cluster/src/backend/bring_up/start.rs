@@ -37,6 +37,7 @@ impl Attempt<'_> {
         if let Some(why) = refusal {
             cluster.record.no_containers = Some(why);
         }
+        cluster.create_relay(self.common, network).await;
         cluster.record.phase = Phase::Ready;
         self.folder.write(&cluster.record)?;
         self.mark().await?;

@@ -8,8 +8,26 @@ use crate::tls::{self, Authority, LeafKind, Pair};
 
 /// The file with the licence, in the cluster's folder.
 const LICENSE_FILE: &str = "license.hclic";
+const RELAY_FILE: &str = "relay.json";
+
+/// The port of a cluster's relay on 127.0.0.1, and the secret that it asks for.
+#[derive(serde::Serialize, serde::Deserialize)]
+pub(in crate::backend) struct RelayAccess {
+    pub port: u16,
+    pub secret: String,
+}
 
 impl Folder {
+    pub(in crate::backend) fn write_relay(&self, access: &RelayAccess) -> Result<(), FolderError> {
+        let text = serde_json::to_string(access).expect("a number and a text are JSON");
+        private_file(&self.path.join(RELAY_FILE), &text)
+    }
+
+    /// Returns `None` if the cluster has no relay.
+    pub(in crate::backend) fn read_relay(&self) -> Option<RelayAccess> {
+        serde_json::from_str(&self.read_text(&self.path.join(RELAY_FILE)).ok()?).ok()
+    }
+
     /// Writes the secrets that exist before the agents start.
     ///
     /// # Errors

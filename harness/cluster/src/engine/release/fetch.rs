@@ -20,6 +20,9 @@ use crate::spec::Arch;
 /// Size limit for checksums, signature and key in bytes. The real files have 1 to 16 KiB.
 const SMALL_FILE_MAX: usize = 1 << 20;
 
+/// HashiCorp's public key, valid until 2030-03-01. Like every other copy, it must have the trusted fingerprint.
+pub(super) const INCLUDED_KEY: &[u8] = include_bytes!("hashicorp.asc");
+
 /// HashiCorp also publishes the signature with the key's short ID in its name.
 const SHORT_KEY_ID: &str = "72D7468F";
 
@@ -75,13 +78,19 @@ impl ReleaseSource {
     /// Checks that a server answers at the base address, within the connect timeout.
     ///
     /// # Errors
-    /// [`ReleaseError::Download`] if there is no answer, or the server reports an internal error.
+    /// [`ReleaseError::Download`] if there is no answer, or the server refuses or reports an internal error.
     pub async fn reachable(&self) -> Result<(), ReleaseError> {
         let fetcher = Fetcher::new(self.connect_timeout, self.connect_timeout)?;
-        let url = format!("{}/nomad/", self.base());
-        let status = fetcher.reachable(&url).await?;
-        // A mirror may not list its folders, so other errors are accepted.
-        if status.is_server_error() {
+        let mut url = format!("{}/nomad/", self.base());
+        let mut status = fetcher.reachable(&url).await?;
+        // A mirror may refuse only to list its folders, but a filtering proxy also refuses files.
+        let is_refusal = |status: reqwest::StatusCode| matches!(status.as_u16(), 401 | 403 | 407);
+        if is_refusal(status) {
+            let version = super::newest();
+            url.push_str(&format!("{version}/nomad_{version}_SHA256SUMS"));
+            status = fetcher.reachable(&url).await?;
+        }
+        if status.is_server_error() || is_refusal(status) {
             return Err(ReleaseError::Download(DownloadError::Status {
                 url: shown(&url),
                 status,
@@ -227,7 +236,7 @@ impl ReleaseSource {
         Ok(String::from_utf8_lossy(&sums).into_owned())
     }
 
-    /// Checks the signature with the user's key file, or else with the cached key, or else with a
+    /// Checks the signature with the user's key file, or else with the cached key, the included one, or a
     /// downloaded one.
     async fn check_signature(
         &self,
@@ -258,6 +267,23 @@ impl ReleaseSource {
             Some(Err(reason)) => Some(reason),
             None => None,
         };
+        if !cached.as_ref().is_some_and(|reason| reason.is_revocation()) {
+            match verify(INCLUDED_KEY) {
+                Ok(()) => return Ok(()),
+                // Only a newer copy of the key can help in the other cases: this one has expired, or lacks a subkey.
+                Err(source) if source.is_caused_by_mirror() => {
+                    return Err(untrusted("this program".to_owned())(source));
+                }
+                Err(source) if source.is_of_another_signer() => {
+                    let newer = fetcher.get_small(&self.key_address, SMALL_FILE_MAX).await;
+                    return match newer.ok().map(|key| verify(&key)) {
+                        Some(Ok(())) => Ok(()),
+                        _ => Err(untrusted("this program".to_owned())(source)),
+                    };
+                }
+                Err(_) => {}
+            }
+        }
         let key = fetcher
             .get_small(&self.key_address, SMALL_FILE_MAX)
             .await

@@ -2,8 +2,8 @@
 //!
 //! Only one fingerprint in this file is trusted. The OpenPGP key with that fingerprint has signed
 //! `nomad_<v>_SHA256SUMS`, which contains the SHA-256 of the zip file. So any mirror can be used, even
-//! with plain HTTP. The key itself is not included (see [`signature`] for which copies are accepted):
-//! it comes from a file of the user, from the cache, or from HashiCorp.
+//! with plain HTTP. The key comes from a file of the user, from the cache, or from this program. It is
+//! downloaded only if those are out of date. `signature.rs` says which copies are accepted.
 //!
 //! A cached release needs no network. If several processes need the same release, they wait for each
 //! other with a lock file. An interrupted download continues where it stopped, in the same call or in a
@@ -59,7 +59,7 @@ pub struct ReleaseSource {
     pub cache: Option<PathBuf>,
     /// A file with the release key, which has priority over all other copies.
     pub key_file: Option<PathBuf>,
-    /// Address of the release key. It is only used if neither the file nor the cache has the key.
+    /// Address of the release key. It is only used if all other copies are out of date.
     pub key_address: String,
     /// The fingerprint of the trusted key, in upper-case hexadecimal.
     pub fingerprint: String,

@@ -13,6 +13,14 @@ impl SignatureError {
         false
     }
 
+    pub(super) fn is_revocation(&self) -> bool {
+        false
+    }
+
+    pub(super) fn is_of_another_signer(&self) -> bool {
+        false
+    }
+
     pub(super) fn is_caused_by_mirror(&self) -> bool {
         false
     }

@@ -1,6 +1,6 @@
 //! Verifies the OpenPGP signature of a release's checksums.
 //!
-//! The code contains only the *fingerprint* of the trusted key. The key itself can come from anywhere.
+//! Only the *fingerprint* of the key is trusted. The key itself can come from anywhere.
 //! These are the rules and their reasons:
 //!
 //! * Copies of the same key differ only in their self-signatures. For example, the copy of
@@ -99,6 +99,15 @@ impl SignatureError {
     /// Returns whether the signature was made for other data, or by another key with the same name.
     pub(super) fn is_mismatch(&self) -> bool {
         matches!(self, Self::Mismatch { .. })
+    }
+
+    pub(super) fn is_revocation(&self) -> bool {
+        matches!(self, Self::Revoked { .. })
+    }
+
+    /// Returns whether the key is valid, but does not cover the signer.
+    pub(super) fn is_of_another_signer(&self) -> bool {
+        matches!(self, Self::ByAnother { .. } | Self::BadSubkey { .. })
     }
 
     /// Returns whether the problem is in the downloaded files, not in the key. Another mirror may have

@@ -524,3 +524,32 @@ fn noise(length: usize) -> Vec<u8> {
     .take(length)
     .collect()
 }
+
+#[test]
+fn the_included_key_is_the_trusted_one_until_2030() {
+    let read = |now| signature::ReleaseKey::read(fetch::INCLUDED_KEY, FINGERPRINT, now);
+    // 1 February and 1 April 2030.
+    read(1_896_134_400).unwrap();
+    assert!(matches!(
+        read(1_901_232_000),
+        Err(SignatureError::Expired { .. })
+    ));
+}
+
+#[tokio::test]
+async fn a_signature_of_a_stranger_is_an_error_even_if_no_key_can_be_downloaded() {
+    let key = SigningKey::generate();
+    let server = Server::start(&key, PROGRAM).await;
+    let cache = tempfile::tempdir().unwrap();
+    let source = ReleaseSource {
+        fingerprint: FINGERPRINT.to_owned(),
+        key_address: format!("{}/none", server.base()),
+        ..source(&server, cache.path(), &key)
+    };
+    let error = fetch(&source).await.unwrap_err();
+    assert!(
+        matches!(error, ReleaseError::Untrusted { .. }),
+        "{}",
+        error_text(&error)
+    );
+}

@@ -1,0 +1,54 @@
+//! The base image for a machine that cannot supply a C library or a shell for Linux containers: macOS, and for
+//! HashiCorp's releases also Alpine and NixOS.
+
+use std::path::Path;
+
+use super::assembly::{self, BUILT_IN};
+use super::{EngineContext, EngineError, image};
+use crate::docker::ImageFacts;
+use crate::docker::archive::ImageRecipe;
+use crate::progress::Event;
+use crate::spec::Pull;
+
+/// About 30 MB. Debian does not change a tag with a date.
+pub(super) const IMAGE: &str = "debian:trixie-20251117-slim";
+
+/// Returns the image, if the engine has it or may pull it. `missing` is what this machine lacks.
+pub(super) async fn base(
+    context: &EngineContext<'_>,
+    missing: &str,
+) -> Result<Option<ImageFacts>, EngineError> {
+    let found = match context.pull {
+        Pull::Never => context.docker.image(IMAGE).await?,
+        _ => match image::get_image(context, IMAGE).await {
+            Err(EngineError::Pull { .. } | EngineError::ImageArch { .. }) => None,
+            found => Some(found?),
+        },
+    };
+    let found = found.filter(|image| image.arch == context.arch.to_string());
+    context.progress.report(Event::Note(match found {
+        Some(_) => format!("this machine has no {missing} for the containers, so they are based on `{IMAGE}`"),
+        None => format!(
+            "this machine has no {missing} for the containers, and `{IMAGE}` was not pulled: `--base-image` names another image"
+        ),
+    }));
+    Ok(found)
+}
+
+/// Adds the built-in program. It brings its libraries, unless they would mix with those of the image.
+pub(super) fn add_built_in(
+    recipe: &mut ImageRecipe,
+    context: &EngineContext<'_>,
+    program: &Path,
+) -> Result<(), EngineError> {
+    let elf = assembly::check_program(context, program)?;
+    assembly::add_built_in_without_libraries(recipe, program);
+    let is_of_image = |loader: &Path| {
+        let is_musl = loader.to_string_lossy().contains("ld-musl");
+        !is_musl && (loader.starts_with("/lib") || loader.starts_with("/lib64"))
+    };
+    match elf.interpreter.as_deref().is_none_or(is_of_image) {
+        true => Ok(()),
+        false => assembly::add_program(recipe, BUILT_IN, program, &elf),
+    }
+}

@@ -1,0 +1,37 @@
+//! Version managers put a shim on `PATH` in place of a program: asdf a script, and mise a link to itself.
+
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+
+use super::EngineContext;
+
+/// Returns whether a program on `PATH` only starts another one.
+pub(super) fn is_shim(path: &Path) -> bool {
+    let folder = path.parent().unwrap_or(path);
+    folder.ends_with("shims") || folder == Path::new("/snap/bin")
+}
+
+/// Returns the Nomad that a shim would start in the current folder. Returns any other path unchanged.
+pub(super) async fn resolve(context: &EngineContext<'_>, path: PathBuf) -> PathBuf {
+    if !is_shim(&path) {
+        return path;
+    }
+    let linked = path
+        .canonicalize()
+        .ok()
+        .filter(|real| real.ends_with("mise"));
+    let Some(manager) = linked.or_else(|| context.environment.find_program("asdf")) else {
+        return path;
+    };
+    let mut which = tokio::process::Command::new(manager);
+    let which = which
+        .args(["which", "nomad"])
+        .stdin(Stdio::null())
+        .kill_on_drop(true);
+    match tokio::time::timeout(context.time_limit(), which.output()).await {
+        Ok(Ok(said)) if said.status.success() => {
+            String::from_utf8_lossy(&said.stdout).trim().into()
+        }
+        _ => path,
+    }
+}
