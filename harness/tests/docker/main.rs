@@ -5,6 +5,7 @@
 
 mod adopted;
 mod broken;
+mod by_hand;
 mod checks;
 mod cli;
 mod command;
@@ -15,11 +16,13 @@ mod emulated;
 mod faults;
 mod first_boot;
 mod images;
+mod laptop;
 mod leftovers;
 mod library;
 mod live;
 #[path = "../needs/mod.rs"]
 mod needs;
+mod no_route;
 mod other_people;
 mod planted;
 mod regions;
@@ -51,6 +54,7 @@ fn main() {
     needs::run([
         adopted::tests(),
         broken::tests(),
+        by_hand::tests(),
         checks::tests(),
         cli::tests(),
         command::tests(),
@@ -63,9 +67,11 @@ fn main() {
         faults::tests(),
         first_boot::tests(),
         images::tests(),
+        laptop::tests(),
         leftovers::tests(),
         library::tests(),
         live::tests(),
+        no_route::tests(),
         other_people::tests(),
         planted::tests(),
         regions::tests(),
@@ -195,6 +201,11 @@ impl Sandbox {
     async fn run(&self, args: &[&str]) -> (i32, String, String) {
         let mut command = self.rehearse();
         command.args(args);
+        self.texts(command).await
+    }
+
+    /// Runs a command, and returns exit code, standard output and standard error.
+    async fn texts(&self, command: tokio::process::Command) -> (i32, String, String) {
         let output = self.output(command).await;
         (
             output.status.code().unwrap_or(-1),

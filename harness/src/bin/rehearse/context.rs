@@ -1,6 +1,7 @@
 //! What every command gets: the environment, the settings, and ways to find and open a cluster.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use clap::ArgMatches;
 use clap::parser::ValueSource;
@@ -9,6 +10,7 @@ use nomad_harness::environment::Environment;
 use nomad_harness::failure::Failure;
 use nomad_harness::runner::UndoScope;
 use nomad_harness::runs::ClusterSource;
+use nomad_harness::spec::Pull;
 use nomad_harness::target::docker::{
     DockerCluster, FolderError, Health, LifecycleError, StateRoot, check, list,
 };
@@ -29,6 +31,18 @@ pub struct Context {
     pub repeat_options: String,
     /// The options of this command that are passed on to the workers of a fleet.
     pub worker_options: Vec<String>,
+    /// The value of `--timeout`. It also raises the time limit for Docker's answers.
+    pub timeout: Option<Duration>,
+    pub pull: Pull,
+    pub strict: bool,
+}
+
+/// Returns the value of an option, if the command has it.
+pub fn option<T: Clone + Send + Sync + 'static>(matches: &ArgMatches, name: &str) -> Option<T> {
+    match matches.subcommand() {
+        Some((_, below)) => option(below, name),
+        None => matches.try_get_one(name).ok()?.cloned(),
+    }
 }
 
 /// How the cluster was named on the command line, if it was.
@@ -59,7 +73,8 @@ impl ClusterTyped {
 
 impl Context {
     pub async fn docker(&self) -> Result<Arc<Docker>, Failure> {
-        Ok(Arc::new(docker::connect(&self.environment).await?))
+        let docker = docker::connect(&self.environment).await?;
+        Ok(Arc::new(docker.waiting_at_least(self.timeout)))
     }
 
     pub fn root(&self) -> StateRoot {

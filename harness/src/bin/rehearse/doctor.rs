@@ -36,7 +36,15 @@ pub async fn run(_: Args, context: &Context) -> Result<ExitCode, Failure> {
             return Ok(Exit::Interrupted.into());
         }
     };
-    let findings = doctor::judge(&evidence);
+    let mut findings = doctor::judge(&evidence);
+    if doctor::can_start(&findings) {
+        let (docker, interrupt) = (context.docker().await?, Box::pin(interrupted()));
+        let Some(network) = doctor::test_network(&context.environment, docker, interrupt).await
+        else {
+            return Ok(Exit::Interrupted.into());
+        };
+        findings.extend(network);
+    }
     match context.format {
         Format::Json => output::json(&as_json(&findings)),
         Format::Text => output::text(&as_table(&findings)),

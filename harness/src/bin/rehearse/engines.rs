@@ -76,7 +76,10 @@ impl Context {
             Some(Where::Docker) => Ok(self.docker().await?),
             Some(Where::Aws) | None => {
                 let print = |note: String| output::message(&format!("note: {note}"));
-                Ok(process::docker_or_processes(&self.environment, &print).await?)
+                Ok(
+                    process::docker_or_processes_within(&self.environment, self.timeout, &print)
+                        .await?,
+                )
             }
         }
     }

@@ -35,6 +35,8 @@ pub const EXAMPLES: &[(&str, &str)] = &[
         "rehearse conformance --filter deployment --on demo",
     ),
     ("top", "rehearse top demo --once"),
+    ("ui", "rehearse ui demo"),
+    ("inject", "rehearse inject kill leader --cluster demo"),
     ("status", "rehearse status demo"),
     ("env", "rehearse env demo client-1 --shell fish"),
     ("logs", "rehearse logs demo server-1 -f"),

@@ -52,7 +52,8 @@ pub const OPTIONS: [&str; 6] = [
 ];
 
 /// Options of `run` and `soak` that are not passed on to workers, or that the batch job sets itself.
-const NOT_FOR_WORKERS: [&str; 12] = [
+const NOT_FOR_WORKERS: [&str; 13] = [
+    "strict",
     "seed",
     "seeds",
     "repeat",
@@ -111,7 +112,7 @@ impl FleetArgs {
         let reporter = Reporter::open(spread.reports, &spread.runs, terminal);
         let outcome = fleet.run(&reporter, signals::interrupt()).await;
         before_summary(&reporter);
-        terminal::finish(reporter, outcome, context.format)
+        terminal::finish(reporter, outcome, context)
     }
 
     /// Returns the runs of this worker, or all runs if this is not a worker.
@@ -128,13 +129,13 @@ impl FleetArgs {
         &self,
         reporter: Reporter,
         outcome: Result<Vec<String>, Failure>,
-        format: Format,
+        context: &Context,
     ) -> Result<ExitCode, Failure> {
         if self.share.is_none() {
-            return terminal::finish(reporter, outcome, format);
+            return terminal::finish(reporter, outcome, context);
         }
         let summary = reporter.finish(&Ok(outcome?));
-        terminal::print_summary(&summary, format);
+        terminal::print_summary(&summary, context.format);
         Ok(summary.worker_exit.into())
     }
 }

@@ -16,7 +16,7 @@ use super::names;
 use super::output::{self, Format};
 use crate::context::Context;
 
-/// Undo what a killed run left on a cluster: faults and jobs.
+/// Undo the faults of `inject`, and what a killed run left on a cluster.
 ///
 /// Every fault is written to the cluster's heal journal before it is injected. This undoes all
 /// entries that are left, the newest first. Running it twice is harmless. On AWS, a terminated

@@ -9,10 +9,10 @@ use super::{Cli, examples, fleet, output};
 /// The commands, by task.
 const TASKS: &[(&str, &str)] = &[
     ("First steps", "tour doctor"),
-    ("Scenarios", "run soak report compare scenario heal"),
+    ("Scenarios", "run soak report compare scenario inject heal"),
     (
         "Clusters",
-        "up down ls status top env logs exec stop start sweep",
+        "up down ls status top ui env logs exec stop start sweep",
     ),
     ("Jobs and Nomad", "job conformance"),
     ("Terraform and AWS", "lint plan pki lever"),
@@ -25,7 +25,11 @@ const OPTIONS_WITHOUT_HEADINGS: usize = 15;
 /// Each heading with the options that `-h` shows, and those that only `--help` shows. Other options are a command's
 /// own: they come first, and both show them.
 const HEADINGS: &[(&str, &str, &str)] = &[
-    ("Options", "", "repeat keep-failed restart-engine-with"),
+    (
+        "Options",
+        "",
+        "repeat keep-failed strict restart-engine-with",
+    ),
     (
         "Cluster",
         "target servers clients",

@@ -37,7 +37,7 @@ fn warning(cluster: &str, left: &[Change]) -> String {
         (Some(scenario), true) => format!(
             "warning: a run of `{scenario}` was killed and may have left jobs on cluster `{cluster}`"
         ),
-        (None, _) => format!("warning: an earlier run left this on cluster `{cluster}`: {things}"),
+        (None, _) => format!("warning: this is still on cluster `{cluster}`: {things}"),
     }
 }
 
@@ -90,6 +90,6 @@ mod tests {
             "warning: a run of `leader-isolated` was killed and left this on cluster `usx`: `isolate` on `server-1`"
         );
         assert!(warning("usx", &[begin]).ends_with("may have left jobs on cluster `usx`"));
-        assert!(warning("usx", &[fault]).starts_with("warning: an earlier run left this on"));
+        assert!(warning("usx", &[fault]).starts_with("warning: this is still on"));
     }
 }

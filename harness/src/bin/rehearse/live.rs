@@ -237,7 +237,7 @@ pub async fn run(
             "some faults have not been undone: rehearse heal --target aws --attach FILE --yes",
         );
     }
-    terminal::finish(reporter, Ok(left), context.format)
+    terminal::finish(reporter, Ok(left), context)
 }
 
 /// Undoes one entry of the heal journal.

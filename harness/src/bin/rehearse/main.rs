@@ -19,6 +19,7 @@ mod exec;
 mod fleet;
 mod heal;
 mod help;
+mod inject;
 mod job;
 mod leftovers;
 mod lever;
@@ -48,6 +49,7 @@ mod sweep;
 mod terminal;
 mod top;
 mod tour;
+mod ui;
 mod up;
 mod user_data;
 mod values;
@@ -74,7 +76,7 @@ use output::Format;
 /// run` runs scenarios and measures what happens. `rehearse down` removes the cluster, and
 /// `rehearse sweep --images` its images.
 ///
-/// Exit codes: 0 passed; 1 a bug in rehearse; 2 wrong command line or input; 10 a problem of this
+/// Exit codes: 0 passed or skipped; 1 a bug in rehearse; 2 wrong command line or input; 10 a problem of this
 /// machine (Docker, disk, network); 20 the cluster did not come up; 30 failed; 31 inconclusive, or
 /// a run was interrupted; 40 differences or findings; 130 another command was interrupted.
 #[derive(Parser)]
@@ -103,6 +105,7 @@ enum Command {
     Conformance(conformance::Args),
     Status(status::Args),
     Top(top::Args),
+    Ui(ui::Args),
     Env(env::Args),
     Logs(logs::Args),
     Exec(exec::Args),
@@ -115,6 +118,7 @@ enum Command {
     Plan(plan::Args),
     Lint(lint::Args),
     Lever(lever::Args),
+    Inject(inject::Args),
     Heal(heal::Args),
     // Only for this project's own CI.
     #[command(hide = true)]
@@ -131,6 +135,7 @@ impl Command {
         match self {
             Self::Tour(_)
             | Self::Top(_)
+            | Self::Ui(_)
             | Self::Logs(_)
             | Self::Exec(_)
             | Self::Report(_)
@@ -201,6 +206,9 @@ fn main() -> ExitCode {
         cluster_typed,
         repeat_options: repeat::options(&matches),
         worker_options: fleet::options_for_workers(&matches),
+        timeout: context::option(&matches, "timeout"),
+        strict: context::option(&matches, "strict").unwrap_or_default(),
+        pull: context::option(&matches, "pull").unwrap_or_default(),
     };
     let outcome = runtime.block_on(dispatch(cli.command, &context));
     // Not `drop`, which waits: `logs --follow` may have started a read that never ends.
@@ -244,6 +252,7 @@ async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failu
         Command::Conformance(args) => conformance::run(args, context).await,
         Command::Status(args) => status::run(args, context).await,
         Command::Top(args) => top::run(args, context).await,
+        Command::Ui(args) => ui::run(args, context).await,
         Command::Env(args) => env::run(args, context).await,
         Command::Logs(args) => logs::run(args, context).await,
         Command::Exec(args) => exec::run(args, context).await,
@@ -256,6 +265,7 @@ async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failu
         Command::Plan(args) => plan::run(&args, context).await,
         Command::Lint(args) => lint::run(&args, context),
         Command::Lever(args) => lever::run(args, context).await,
+        Command::Inject(args) => inject::run(args, context).await,
         Command::Heal(args) => heal::run(args, context).await,
         Command::Matrix(args) => matrix::run(&args, context),
         Command::Config(args) => config::run(&args, context),

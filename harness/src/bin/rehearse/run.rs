@@ -24,7 +24,8 @@ use crate::context::Context;
 ///
 /// Every run writes a folder with the page `report.html`, `result.json` and `timeline.json`, and
 /// the agents' logs if it did not pass. `index.html`, `results.json`, `junit.xml` and `summary.md`
-/// cover all runs. Exit code: 0 if all passed, 30 if one failed, 31 if there is no clear result.
+/// cover all runs. Exit code: 0 if all passed or were skipped, 30 if one failed, 31 if there is no
+/// clear result.
 #[derive(clap::Args)]
 pub struct Args {
     #[command(flatten)]
@@ -59,6 +60,9 @@ pub struct Args {
     /// If a run does not pass, stop there and keep the cluster and its jobs.
     #[arg(long)]
     keep_failed: bool,
+    /// Exit with 31 if a scenario was skipped, or the agents were simulated.
+    #[arg(long, value_parser = clap::builder::FalseyValueParser::new())]
+    pub strict: bool,
     /// Folder for the reports.
     #[arg(long, value_name = "DIR", default_value = "target/rehearsals")]
     report: PathBuf,
@@ -138,7 +142,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     };
     let reporter = Reporter::open(&args.report, &runs, terminal);
     let outcome = run_here(args, runs, watched.as_ref(), &reporter, context).await;
-    fleet.finish(reporter, outcome, context.format)
+    fleet.finish(reporter, outcome, context)
 }
 
 /// Refuses options that cannot be combined. `live` is whether the cluster is on AWS.

@@ -110,7 +110,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let fleet = args.fleet.clone();
     let outcome = run_here(args, runs, &reporter, context).await;
     shrink::offer(&reporter);
-    fleet.finish(reporter, outcome, context.format)
+    fleet.finish(reporter, outcome, context)
 }
 
 /// Returns a run for each generated scenario. Their files are written beside the reports.

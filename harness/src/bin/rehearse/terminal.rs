@@ -1,6 +1,7 @@
 //! Prints what happens during runs, and their summary. A terminal gets one live line for each running scenario, and
 //! keeps only faults and failures. Logs get every step.
 
+use std::collections::BTreeSet;
 use std::process::ExitCode;
 
 use clap::builder::FalseyValueParser;
@@ -11,6 +12,9 @@ use nomad_harness::target::Target;
 use nomad_harness::timeline::{Kind, Listener};
 use nomad_harness::{causes, escape, report};
 
+use rehearse_nomad::exit::Exit;
+
+use crate::context::Context;
 use crate::output::{self, Format};
 use crate::view::View;
 
@@ -106,9 +110,30 @@ pub fn print_summary(summary: &Summary, format: Format) {
 pub fn finish(
     reporter: Reporter,
     outcome: Result<Vec<String>, Failure>,
-    format: Format,
+    context: &Context,
 ) -> Result<ExitCode, Failure> {
     let summary = reporter.finish(&outcome);
-    print_summary(&summary, format);
-    outcome.map(|_| summary.exit.into())
+    print_summary(&summary, context.format);
+    outcome?;
+    let weak = weaknesses(&summary.reports);
+    if context.strict && summary.exit == Exit::Passed && !weak.is_empty() {
+        output::message(&format!(
+            "error: `--strict` was given, but {}",
+            weak.join(", and ")
+        ));
+        return Ok(Exit::Inconclusive.into());
+    }
+    Ok(summary.exit.into())
+}
+
+/// Returns why these runs did not test everything on real Nomad.
+fn weaknesses(reports: &[report::Report]) -> Vec<String> {
+    let skipped = reports
+        .iter()
+        .filter(|one| one.verdict == report::Verdict::Skipped);
+    let skipped: BTreeSet<&str> = skipped.map(|one| one.scenario.as_str()).collect();
+    let skipped = skipped.iter().map(|name| format!("`{name}` was skipped"));
+    let simulated = reports.iter().any(|one| one.engine.simulated);
+    let simulated = simulated.then(|| "the agents were simulated".to_owned());
+    simulated.into_iter().chain(skipped).collect()
 }

@@ -33,8 +33,10 @@ pub async fn prepare(
     let arch = Arch::host()
         .ok_or_else(|| Failure::environment("this machine's architecture is not supported"))?;
     let (environment, view) = (&context.environment, View::new());
+    let mut supply = engine::Supply::new(environment, docker, view.progress());
+    supply.pull = context.pull;
     Ok(BootOptions {
-        image: engine::workbench(image, arch, environment, docker, view.progress()).await?,
+        image: supply.workbench(image, arch).await?,
         platform: arch.platform(),
         limit: LIMIT,
         run: format!("boot-{}", std::process::id()),

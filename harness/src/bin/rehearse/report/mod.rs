@@ -72,21 +72,26 @@ fn page_of(dir: &Path) -> Result<PathBuf, Failure> {
 async fn open(page: &Path) {
     let page = page.canonicalize().unwrap_or_else(|_| page.to_owned());
     output::line(&page.display().to_string());
+    if !show(&page).await {
+        output::message("no browser found: open this file in one");
+    }
+}
+
+/// Opens a file in the browser. Returns whether there is one.
+pub async fn show(page: &Path) -> bool {
     let program = if cfg!(target_os = "macos") {
         "open"
     } else {
         "xdg-open"
     };
     let shown = tokio::process::Command::new(program)
-        .arg(&page)
+        .arg(page)
         .stdin(Stdio::null())
         .stdout(Stdio::null())
         .stderr(Stdio::null())
         .status()
         .await;
-    if !shown.is_ok_and(|status| status.success()) {
-        output::message("no browser found: open this file in one");
-    }
+    shown.is_ok_and(|status| status.success())
 }
 
 #[cfg(test)]

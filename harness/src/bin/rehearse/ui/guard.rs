@@ -1,0 +1,148 @@
+//! Decides who may use the UI. Every request gets the management token, so other users of this machine and other pages
+//! in the browser must be kept out.
+
+use std::net::SocketAddr;
+use std::sync::Mutex;
+
+use hyper::Request;
+use hyper::header::{COOKIE, HOST, ORIGIN};
+
+/// What to do with a request.
+#[derive(Debug, PartialEq, Eq)]
+pub enum Access {
+    /// It has opened the link. It gets this cookie.
+    First {
+        cookie: String,
+    },
+    Allowed,
+    Refused,
+}
+
+pub struct Guard {
+    host: String,
+    /// The path of the link, until it is used.
+    link: Mutex<Option<String>>,
+    /// `NAME=VALUE`. Browsers share cookies between ports, so the name contains the port.
+    cookie: String,
+}
+
+fn random() -> String {
+    format!("{:032x}", rand::random::<u128>())
+}
+
+/// Compares secrets in a time that does not depend on where they differ.
+fn is_same(one: &str, other: &str) -> bool {
+    let differences = one
+        .bytes()
+        .zip(other.bytes())
+        .fold(0, |all, (a, b)| all | (a ^ b));
+    one.len() == other.len() && std::hint::black_box(differences) == 0
+}
+
+/// Returns a page that goes on to an address. After a redirect from another site, browsers would not send the cookie.
+pub fn page_that_opens(address: &str) -> String {
+    format!(
+        "<!doctype html><meta http-equiv=\"refresh\" content=\"0;url={address}\"><title>Nomad</title>\n"
+    )
+}
+
+impl Guard {
+    pub fn new(address: SocketAddr) -> Self {
+        Self {
+            host: address.to_string(),
+            link: Mutex::new(Some(format!("/open/{}", random()))),
+            cookie: format!("rehearse-{}={}", address.port(), random()),
+        }
+    }
+
+    pub fn link(&self) -> String {
+        let path = self.link.lock().ok().and_then(|path| path.clone());
+        format!("http://{}{}", self.host, path.unwrap_or_default())
+    }
+
+    pub fn check<B>(&self, request: &Request<B>) -> Access {
+        let all = |name| {
+            request
+                .headers()
+                .get_all(name)
+                .iter()
+                .map(|value| value.to_str().unwrap_or_default())
+        };
+        // Another name is a page whose DNS entry points to 127.0.0.1.
+        let is_our_host = all(HOST).eq([self.host.as_str()]);
+        let is_our_origin =
+            all(ORIGIN).all(|origin| origin.strip_prefix("http://") == Some(&self.host));
+        if !is_our_host || !is_our_origin {
+            return Access::Refused;
+        }
+        let is_link = |link: &mut String| is_same(link, request.uri().path());
+        if self
+            .link
+            .lock()
+            .is_ok_and(|mut link| link.take_if(is_link).is_some())
+        {
+            let cookie = format!("{}; Path=/; HttpOnly; SameSite=Strict", self.cookie);
+            return Access::First { cookie };
+        }
+        // A page on another port of 127.0.0.1 gets the cookie sent, and its images have no `Origin`.
+        let site = request.headers().get("sec-fetch-site");
+        let is_our_page = site.is_none_or(|site| site == "same-origin" || site == "none");
+        let mut cookies = all(COOKIE).flat_map(|line| line.split(';'));
+        match is_our_page && cookies.any(|one| is_same(one.trim(), &self.cookie)) {
+            true => Access::Allowed,
+            false => Access::Refused,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_browser_that_opened_the_link_gets_access() {
+        let guard = Guard::new("127.0.0.1:8000".parse().unwrap());
+        let check = |path: &str, headers: &[(&str, &str)]| {
+            let add = |request: hyper::http::request::Builder, (name, value): &(&str, &str)| {
+                request.header(*name, *value)
+            };
+            guard.check(
+                &headers
+                    .iter()
+                    .fold(Request::get(path), add)
+                    .body(())
+                    .unwrap(),
+            )
+        };
+        let (link, host) = (guard.link(), ("host", "127.0.0.1:8000"));
+        assert_eq!(check("/open/0", &[host]), Access::Refused);
+        assert_eq!(
+            check(&link, &[("host", "other.example:8000")]),
+            Access::Refused
+        );
+        let Access::First { cookie } = check(&link, &[host]) else {
+            panic!("the link does not work");
+        };
+        assert_eq!(check(&link, &[host]), Access::Refused, "it works once");
+        let cookies = format!("a=b; {}", cookie.split(';').next().unwrap());
+        let cookie = ("cookie", cookies.as_str());
+        let own = [
+            host,
+            cookie,
+            ("origin", "http://127.0.0.1:8000"),
+            ("sec-fetch-site", "same-origin"),
+        ];
+        assert_eq!(check("/v1/jobs", &own), Access::Allowed);
+        for headers in [
+            &[host][..],
+            &[cookie],
+            &[host, ("cookie", "rehearse-8000=0")],
+            &[("host", "other.example:8000"), cookie],
+            &[host, cookie, ("origin", "http://127.0.0.1:8001")],
+            &[host, cookie, ("origin", "null")],
+            &[host, cookie, ("sec-fetch-site", "same-site")],
+        ] {
+            assert_eq!(check("/v1/jobs", headers), Access::Refused, "{headers:?}");
+        }
+    }
+}

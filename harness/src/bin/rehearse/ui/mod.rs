@@ -1,0 +1,85 @@
+//! `rehearse ui`.
+
+mod guard;
+mod proxy;
+
+use std::io::Write as _;
+use std::net::Ipv4Addr;
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::Path;
+use std::process::ExitCode;
+
+use nomad_harness::directory::Directory;
+use nomad_harness::failure::Failure;
+use nomad_harness::target::Target as _;
+use tokio::net::TcpListener;
+
+use self::guard::Guard;
+use super::{names, output, report, signals};
+use crate::context::Context;
+
+/// Open Nomad's web UI in your browser.
+///
+/// It is served on 127.0.0.1 until you press Ctrl-C, with the cluster's certificate and management
+/// token. The link works once: only the browser that opens it gets access.
+#[derive(clap::Args)]
+pub struct Args {
+    /// The cluster.
+    #[arg(default_value = names::default_cluster())]
+    name: String,
+    #[command(flatten)]
+    by_option: names::ByOption,
+    /// Only print the link.
+    #[arg(long)]
+    no_browser: bool,
+}
+
+/// Runs the command.
+pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+    let name = context.cluster_name(&args.name, args.by_option.cluster.as_ref())?;
+    let cluster = context.open_any(name).await?;
+    if cluster.engine().simulated {
+        let problem = format!(
+            "cluster `{}` has no web UI, because its agents are simulated",
+            cluster.name()
+        );
+        return Err(Failure::input(problem)
+            .hint("rehearse top    # or use real Nomad: rehearse up --nomad-binary PATH"));
+    }
+    let servers = Directory::of(&cluster).of_region(None);
+    let servers = servers.servers().map(|server| server.api.clone()).collect();
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))
+        .await
+        .map_err(Failure::environment)?;
+    let guard = Guard::new(listener.local_addr().map_err(Failure::environment)?);
+    let link = guard.link();
+    output::line(&link);
+    output::progress("this link works once; Ctrl-C ends the UI");
+    // Other users can read the arguments of a process, so the browser gets the link in a file.
+    let page = cluster
+        .folder()
+        .path()
+        .join(format!("ui-{}.html", std::process::id()));
+    let open = async {
+        if !args.no_browser && (write_page(&page, &link).is_err() || !report::show(&page).await) {
+            output::message("no browser found: open the link in one");
+        }
+        std::future::pending().await
+    };
+    tokio::select! {
+        () = proxy::serve(listener, guard, servers) => {}
+        () = signals::interrupted() => {}
+        () = open => {}
+    }
+    drop(std::fs::remove_file(&page));
+    Ok(ExitCode::SUCCESS)
+}
+
+fn write_page(path: &Path, link: &str) -> std::io::Result<()> {
+    let mut file = std::fs::File::options()
+        .write(true)
+        .create_new(true)
+        .mode(0o600)
+        .open(path)?;
+    file.write_all(guard::page_that_opens(link).as_bytes())
+}

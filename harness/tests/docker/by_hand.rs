@@ -1,0 +1,146 @@
+//! What people do with a cluster in their first hour: break it, look at its web UI, and run it in CI.
+
+use std::process::Stdio;
+
+use nomad_harness::target::Target as _;
+use nomad_harness::target::docker::{DockerCluster, StateRoot};
+use tokio::io::{AsyncBufReadExt as _, BufReader};
+
+use super::{Sandbox, needs};
+
+crate::tests! {
+    injected_faults_stay_until_they_are_healed: [Agents],
+    strict_fails_for_simulated_agents_and_skipped_scenarios: [Agents],
+    the_ui_of_nomad_itself_is_served_to_one_browser: [Agents, Nomad],
+}
+
+async fn injected_faults_stay_until_they_are_healed() {
+    let sandbox = Sandbox::without_docker().await;
+    sandbox
+        .run_ok(&["up", "--engine", "simulator", "--clients", "1"])
+        .await;
+    let injected = sandbox.run_ok(&["inject", "kill", "leader"]).await;
+    assert!(
+        injected.starts_with("injected `kill` into `server-") && injected.contains("SIMULATED"),
+        "{injected}"
+    );
+    sandbox.run_ok(&["inject", "pause", "client-1"]).await;
+    let (_, status, warning) = sandbox.run(&["status"]).await;
+    assert!(
+        status.contains("exited") && status.contains("paused"),
+        "{status}"
+    );
+    assert!(
+        warning.contains("`pause` on `client-1`, `kill` on `server-"),
+        "{warning}"
+    );
+    for wrong in [
+        &["inject", "kil", "leader"][..],
+        &["inject", "kill", "server-9"],
+        &["ui", "--no-browser"],
+    ] {
+        let (code, _, err) = sandbox.run(wrong).await;
+        assert_eq!(code, 2, "{err}");
+    }
+    let (code, _, err) = sandbox.run(&["inject", "drain", "server-1"]).await;
+    assert_eq!(code, 31, "a server has no node: {err}");
+    let healed = sandbox.run_ok(&["heal"]).await;
+    assert_eq!(
+        healed
+            .lines()
+            .filter(|line| line.starts_with("healed"))
+            .count(),
+        3,
+        "{healed}"
+    );
+    let status = sandbox.run_ok(&["status"]).await;
+    assert!(
+        !status.contains("exited") && !status.contains("paused"),
+        "{status}"
+    );
+    sandbox.run_ok(&["down"]).await;
+}
+
+async fn strict_fails_for_simulated_agents_and_skipped_scenarios() {
+    let sandbox = Sandbox::without_docker().await;
+    let scenario = "scenario \"a\" {\n  description = \"a\"\n  expect \"leader\" {\n    within = \"30s\"\n  }\n}\n";
+    std::fs::write(sandbox.folder.path().join("a.scenario.hcl"), scenario).unwrap();
+    for (more, expected) in [(None, 0), (Some("--strict"), 31)] {
+        let mut command = sandbox.rehearse();
+        command
+            .args([
+                "run",
+                "a.scenario.hcl",
+                "engine-restart",
+                "--engine",
+                "simulator",
+            ])
+            .args(more);
+        command.current_dir(sandbox.folder.path());
+        let (code, out, err) = sandbox.texts(command).await;
+        assert_eq!(code, expected, "{out}{err}");
+        let why = "the agents were simulated, and `engine-restart` was skipped";
+        assert_eq!(err.contains(why), more.is_some(), "{err}");
+    }
+}
+
+async fn the_ui_of_nomad_itself_is_served_to_one_browser() {
+    let sandbox = Sandbox::without_docker().await;
+    let nomad = needs::find::nomad().unwrap().display().to_string();
+    sandbox
+        .run_ok(&[
+            "up",
+            "--engine",
+            "binary",
+            "--nomad-binary",
+            &nomad,
+            "--clients",
+            "0",
+        ])
+        .await;
+    let mut ui = sandbox.rehearse();
+    let mut ui = ui
+        .args(["ui", "--no-browser"])
+        .stdout(Stdio::piped())
+        .spawn()
+        .unwrap();
+    let mut lines = BufReader::new(ui.stdout.take().unwrap()).lines();
+    let link = lines.next_line().await.unwrap().unwrap();
+    let (site, _) = link.split_once("/open/").unwrap();
+
+    let root = StateRoot::new(&sandbox.environment.state_root);
+    let cluster = DockerCluster::open("default", &root, sandbox.docker.clone())
+        .await
+        .unwrap();
+    let browser = cluster.api(&cluster.agents()[0].name).http();
+    let get = async |address: &str, cookie: &str| {
+        browser
+            .get(address)
+            .header("cookie", cookie)
+            .send()
+            .await
+            .unwrap()
+    };
+    let members = format!("{site}/v1/agent/members");
+    assert_eq!(get(&members, "").await.status(), 403);
+    let first = get(&link, "").await;
+    let cookie = first.headers()["set-cookie"]
+        .to_str()
+        .unwrap()
+        .split(';')
+        .next()
+        .unwrap();
+    assert_eq!(get(&link, "").await.status(), 403);
+    let page = get(&format!("{site}/ui/"), cookie)
+        .await
+        .text()
+        .await
+        .unwrap();
+    assert!(page.contains("nomad-ui"), "{page}");
+    // This needs the token, and another server.
+    sandbox.run_ok(&["inject", "kill", "server-1"]).await;
+    let answer = get(&members, cookie).await.text().await.unwrap();
+    assert!(answer.contains("\"ServerName\":\"server-2\""), "{answer}");
+    ui.kill().await.unwrap();
+    sandbox.run_ok(&["down"]).await;
+}

@@ -1,0 +1,143 @@
+//! A machine without a route to containers, as with Docker Desktop. The command runs in a network that has only a
+//! loopback interface, to which the test forwards the published ports.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::mpsc;
+use std::time::Duration;
+
+use nomad_harness::poll::rest;
+use serde_json::Value;
+use tokio::net::{TcpListener, TcpStream};
+
+use super::Sandbox;
+
+crate::tests! {
+    scenarios_reach_tasks_through_the_relay: [Docker, Namespaces],
+    a_relay_that_is_gone_is_not_blamed_on_the_job: [Docker, Namespaces],
+}
+
+/// A thread in a network of its own. Its sockets and its child processes are in that network.
+#[derive(Clone)]
+struct Laptop(mpsc::Sender<Box<dyn FnOnce() + Send>>);
+
+impl Laptop {
+    /// Also forwards the ports of the sandbox's clusters, as long as the test runs.
+    fn new(sandbox: &Sandbox) -> Self {
+        let (sender, work) = mpsc::channel::<Box<dyn FnOnce() + Send>>();
+        let runtime = tokio::runtime::Handle::current();
+        std::thread::spawn(move || {
+            let _entered = runtime.enter();
+            #[cfg(target_os = "linux")]
+            nix::sched::unshare(nix::sched::CloneFlags::CLONE_NEWNET).unwrap();
+            let up = std::process::Command::new("ip")
+                .args(["link", "set", "lo", "up"])
+                .status();
+            assert!(up.expect("`ip` is installed").success());
+            work.into_iter().for_each(|work| work());
+        });
+        let laptop = Self(sender);
+        tokio::spawn(
+            laptop
+                .clone()
+                .forward_ports(sandbox.environment.state_root.clone()),
+        );
+        laptop
+    }
+
+    async fn inside<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> T {
+        let (sender, result) = tokio::sync::oneshot::channel();
+        self.0.send(Box::new(|| drop(sender.send(work())))).unwrap();
+        result.await.unwrap()
+    }
+
+    async fn forward_ports(self, state: PathBuf) {
+        let mut forwarded = BTreeSet::new();
+        loop {
+            for port in published_ports(&state) {
+                if forwarded.contains(&port) {
+                    continue;
+                }
+                // This fails while the command itself tests whether the port is free.
+                let bind = move || std::net::TcpListener::bind(("127.0.0.1", port));
+                if let Ok(listener) = self.inside(bind).await {
+                    forwarded.insert(port);
+                    listener.set_nonblocking(true).unwrap();
+                    tokio::spawn(forward(TcpListener::from_std(listener).unwrap(), port));
+                }
+            }
+            rest(Duration::from_millis(20)).await;
+        }
+    }
+
+    /// Runs the command, and returns its exit code and all that it printed.
+    async fn run(&self, sandbox: &Sandbox, line: &str) -> (Option<i32>, String) {
+        let mut command = sandbox.rehearse();
+        command
+            .args(line.split(' '))
+            .current_dir(sandbox.folder.path());
+        command.env("REHEARSE_ENGINE", "simulator");
+        // This starts the process at once.
+        let output = self.inside(move || command.output()).await.await.unwrap();
+        let printed = [output.stdout, output.stderr].concat();
+        (
+            output.status.code(),
+            String::from_utf8_lossy(&printed).into_owned(),
+        )
+    }
+}
+
+fn published_ports(state: &Path) -> Vec<u16> {
+    let mut ports = Vec::new();
+    for folder in std::fs::read_dir(state).into_iter().flatten().flatten() {
+        let read = |name: &str| -> Value {
+            let text = std::fs::read(folder.path().join(name)).unwrap_or_default();
+            serde_json::from_slice(&text).unwrap_or_default()
+        };
+        let cluster = read("cluster.json");
+        let agents = cluster["agents"].as_array().into_iter().flatten();
+        ports.extend(agents.map(|agent| agent["api_port"].clone()));
+        ports.push(read("relay.json")["port"].clone());
+    }
+    ports
+        .into_iter()
+        .filter_map(|port| serde_json::from_value(port).ok())
+        .collect()
+}
+
+async fn forward(listener: TcpListener, port: u16) {
+    while let Ok((mut inside, _)) = listener.accept().await {
+        tokio::spawn(async move {
+            let mut outside = TcpStream::connect(("127.0.0.1", port)).await?;
+            inside.set_nodelay(true).and(outside.set_nodelay(true))?;
+            tokio::io::copy_bidirectional(&mut inside, &mut outside).await
+        });
+    }
+}
+
+async fn scenarios_reach_tasks_through_the_relay() {
+    let sandbox = Sandbox::new().await;
+    let laptop = Laptop::new(&sandbox);
+    let (code, printed) = laptop
+        .run(&sandbox, "run leader-failover job-rollout leader-isolated")
+        .await;
+    assert_eq!(code, Some(0), "{printed}");
+    assert!(printed.contains("3 passed"), "{printed}");
+}
+
+async fn a_relay_that_is_gone_is_not_blamed_on_the_job() {
+    let sandbox = Sandbox::new().await;
+    let laptop = Laptop::new(&sandbox);
+    let (code, printed) = laptop.run(&sandbox, "up no-route").await;
+    assert_eq!(code, Some(0), "{printed}");
+    sandbox
+        .docker
+        .remove_container("rehearse-no-route.relay")
+        .await
+        .unwrap();
+    let (code, printed) = laptop.run(&sandbox, "run job-rollout --on no-route").await;
+    assert_eq!(code, Some(31), "{printed}");
+    assert!(printed.contains("the cluster's relay failed"), "{printed}");
+    sandbox.run_ok(&["down", "no-route"]).await;
+    sandbox.assert_nothing_left("no-route").await;
+}
