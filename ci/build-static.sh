@@ -7,10 +7,14 @@
 #
 # Writes target/static/ARCH/rehearse-agent, unless that file is up to date. Uses this machine's compiler if it has a
 # linker and the standard library for ARCH (`rustup target add`). Otherwise, builds in the image of
-# ci/cross-image.sh, without network, from vendored sources.
+# ci/cross-image.sh, or on macOS in Rust's own image, without network, from vendored sources.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . ci/debian.sh
+
+# For macOS, where ci/cross-image.sh cannot run. It builds only for the architecture that it runs on.
+rust_image=rust:1.89.0-slim-trixie
+[ "$(uname)" != Darwin ] || command -v sha256sum >/dev/null || sha256sum() { shasum -a 256 "$@"; }
 
 limit_bytes=$((25 * 1024 * 1024)) # for the optimised program
 
@@ -46,7 +50,7 @@ choose_target() {
 # Prints a hash of everything that the program is built from, except the build image: a newer image gives the same
 # program.
 sources_hash() {
-  { find images/{hcl,jobspec,simulator,tools} -type f | LC_ALL=C sort | tr '\n' '\0' | xargs -0 sha256sum
+  { find images/{hcl,jobspec,simulator,tools} -type f | LC_ALL=C sort | while read -r file; do sha256sum "$file"; done
     sha256sum Cargo.toml Cargo.lock ci/build-static.sh
     echo "$profile"; } | sha256sum | cut -d' ' -f1
 }
@@ -75,7 +79,12 @@ vendor_sources() {
 
 build_in_image() {
   local image
-  image=$(ci/cross-image.sh "$arch" | tail -n 1)
+  local platform=()
+  if [ "$(uname)" = Darwin ]; then
+    image=$rust_image platform=(--platform "linux/$arch")
+  else
+    image=$(ci/cross-image.sh "$arch" | tail -n 1)
+  fi
   vendor_sources
   # Mount this folder at /build/out, because cargo does not accept a configuration file in a folder at the root.
   cat >"$work/vendored.toml" <<'END'
@@ -84,7 +93,7 @@ replace-with = "vendored"
 [source.vendored]
 directory = "/build/vendor"
 END
-  in_image=(docker run --rm --interactive --network none --user "$(id -u):$(id -g)"
+  in_image=(docker run --rm --interactive "${platform[@]}" --network none --user "$(id -u):$(id -g)"
     -v "$PWD:/build/src:ro" -v "$vendor:/build/vendor:ro" -v "$PWD/$work:/build/out"
     -w /build/src -e CARGO_TARGET_DIR=/build/out -e CARGO_HOME=/build/out/home)
   local setting

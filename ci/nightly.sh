@@ -15,6 +15,8 @@
 #   scenarios-VERSION    all scenarios on real Nomad
 #   conformance-VERSION  the conformance suite on real Nomad
 #   upgrade-OLD-NEW      the scenarios that upgrade a cluster
+#   macos                compiles the command for macOS
+#   vm                   every fault in a virtual machine that is like a laptop; needs root or sudo
 #
 # The reports of a part are in target/rehearsals/nightly/PART. Exit code: 0 if all parts passed, 2 for an unknown part.
 set -euo pipefail
@@ -27,6 +29,7 @@ parts=(
   scenarios-{1.7.7,1.9.7,1.11.3}
   conformance-{1.7.7,1.9.7,1.11.3}
   upgrade-1.7.7-1.9.7 upgrade-1.9.7-1.11.3
+  macos vm
 )
 upgrades=(server-upgrade client-upgrade upgrade-keeps-everything)
 of_processes=(servers-replaced new-addresses ec2-api-away) # containers cannot run them
@@ -115,7 +118,7 @@ run_scenarios() {
 }
 
 run_part() {
-  local kind old new nomad
+  local kind old new nomad as_root
   reports=$target/rehearsals/nightly/$1
   rm -rf "$reports"
   mkdir -p "$reports"
@@ -137,6 +140,12 @@ run_part() {
       nomad=$(ci/nomad.sh)
       REHEARSE_NOMAD_BINARY=$nomad REHEARSE_REQUIRE=$required,nightly \
         run_tests -E 'binary(docker) and test(/^(checks|documents)::.*nomad_itself/)'
+      ;;
+    macos) ci/macos.sh ;;
+    vm)
+      cargo build --quiet --locked --profile nightly --package nomad-harness
+      [ "$(id -u)" = 0 ] || as_root=sudo
+      ${as_root:-} ci/vm.sh "$target/nightly/rehearse" "$reports"
       ;;
     scenarios) run_scenarios "$old" ;;
     conformance) rehearse_on "$old" conformance --target docker | tee "$reports/conformance.txt" ;;

@@ -13,15 +13,13 @@ version=$(sed -n 's/^version = "\(.*\)"/\1/p' "$source/Cargo.toml" | head -n 1)
 }
 cd "$dir"
 files=()
-for arch in amd64 arm64 s390x; do
-  for kind in linux image; do
-    archive=rehearse-$version-$kind-$arch.tar.gz
-    sha256sum --check --quiet --strict "$archive.sha256" || {
-      echo "error: \`$archive\` is missing, or does not match its checksum" >&2
-      exit 1
-    }
-    files+=("$archive" "$archive.sha256")
-  done
+for kind in {linux,image}-amd64 {linux,image}-arm64 {linux,image}-s390x macos-arm64; do
+  archive=rehearse-$version-$kind.tar.gz
+  sha256sum --check --quiet --strict "$archive.sha256" || {
+    echo "error: \`$archive\` is missing, or does not match its checksum" >&2
+    exit 1
+  }
+  files+=("$archive" "$archive.sha256")
 done
 [ "${3:-}" != --check ] || exit 0
 gh release create "$tag" --draft --verify-tag --title "rehearse $version" --notes-file "$source/CHANGELOG.md" "${files[@]}"

@@ -24,6 +24,8 @@ jobs:
           - conformance-1.11.3
           - upgrade-1.7.7-1.9.7
           - upgrade-1.9.7-1.11.3
+          - macos
+          - vm
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     steps:

@@ -42,8 +42,33 @@ jobs:
           name: archive-${{ matrix.arch }}
           path: target/release-archives
           if-no-files-found: error
-  publish:
+  macos:
     needs: archive
+    runs-on: macos-15
+    timeout-minutes: 60
+    permissions:
+      contents: read
+      id-token: write
+      attestations: write
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with:
+          name: archive-arm64
+          path: target/linux
+      - run: ci/release-macos.sh target/linux
+      - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
+        with:
+          subject-path: target/release-archives/*.tar.gz
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: archive-macos
+          path: target/release-archives
+          if-no-files-found: error
+  publish:
+    needs: [archive, macos]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:

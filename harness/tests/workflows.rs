@@ -253,7 +253,11 @@ fn a_release_is_published_only_if_it_is_complete_and_has_the_right_version() {
     let tag = format!("v{version}");
     let archs = ["amd64", "arm64", "s390x"];
     let files = archs.map(|arch| ["linux", "image"].map(|kind| format!("{kind}-{arch}.tar.gz")));
-    for file in files.concat() {
+    for file in files
+        .concat()
+        .into_iter()
+        .chain(["macos-arm64.tar.gz".to_owned()])
+    {
         let (_, printed) = script("publish.sh", &[&tag, dir, "--check"]);
         assert!(
             printed.contains(&format!("{file}` is missing")),
