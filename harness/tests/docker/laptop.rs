@@ -4,6 +4,9 @@ use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::{Path, PathBuf};
 
 use nomad_harness::Cluster;
+use nomad_harness::engine::provide;
+use nomad_harness::progress::Progress;
+use nomad_harness::spec::Arch;
 use nomad_harness::target::{Target as _, Traffic, Way};
 use tokio::process::Command;
 
@@ -16,6 +19,7 @@ crate::tests! {
     an_active_conda_environment_does_not_stop_a_cluster: [Docker],
     a_release_that_cannot_be_had_is_replaced_but_a_wrong_one_is_not: [Agents],
     a_shim_of_asdf_or_mise_leads_to_nomad_itself: [Agents, Nomad],
+    nomad_itself_runs_tasks_on_a_base_image_without_its_user: [Docker, Nomad],
 }
 
 const TOOL: &str = "/usr/local/bin/rehearse-agent";
@@ -271,5 +275,49 @@ async fn a_shim_of_asdf_or_mise_leads_to_nomad_itself() {
         let (code, out, err) = sandbox.texts(command).await;
         assert_eq!(code, 0, "{out}{err}");
         sandbox.run_ok(&["down"]).await;
+    }
+}
+
+async fn nomad_itself_runs_tasks_on_a_base_image_without_its_user() {
+    let sandbox = Sandbox::new().await;
+    let (arch, silent) = (Arch::host().unwrap(), Progress::silent());
+    let (request, docker) = (needs::find::nomad_engine(), sandbox.docker.as_ref());
+    let usual = provide(&request, arch, &sandbox.environment, docker, &silent)
+        .await
+        .unwrap();
+    let accounts = "ubuntu:x:1000:1000::/:/bin/sh";
+    let base = super::other_people::image_on(&sandbox, &usual.image, "/etc/passwd", accounts).await;
+    let mut command = sandbox.rehearse();
+    command.args([
+        "up",
+        "based",
+        "--servers",
+        "1",
+        "--clients",
+        "1",
+        "--base-image",
+        &base,
+    ]);
+    command
+        .args(["--engine", "binary", "--nomad-binary"])
+        .arg(needs::find::nomad().unwrap());
+    command.args([
+        "--job",
+        concat!(env!("CARGO_MANIFEST_DIR"), "/../jobs/whoami.nomad.hcl"),
+    ]);
+    let (code, out, err) = sandbox.texts(command).await;
+    assert_eq!(code, 0, "{out}{err}");
+    let found = sandbox
+        .run_ok(&["exec", "based", "client-1", "--", "cat", "/etc/passwd"])
+        .await;
+    assert!(found.starts_with(&format!("{accounts}\nnomad:")), "{found}");
+    let image = docker
+        .container("rehearse-based-client-1")
+        .await
+        .unwrap()
+        .image;
+    sandbox.run_ok(&["down", "based"]).await;
+    for image in [image, base] {
+        docker.remove_image(&image).await.unwrap();
     }
 }

@@ -175,7 +175,13 @@ async fn image_with(sandbox: &Sandbox, path: &str, text: &str) -> String {
         &Progress::silent(),
     )
     .await;
-    let base = docker.image(&base.unwrap()).await.unwrap().unwrap().id;
+    image_on(sandbox, &base.unwrap(), path, text).await
+}
+
+/// Creates an image that is another one with this file. Returns its name.
+pub async fn image_on(sandbox: &Sandbox, base: &str, path: &str, text: &str) -> String {
+    let (docker, arch) = (sandbox.docker.as_ref(), Arch::host().unwrap());
+    let base = docker.image(base).await.unwrap().unwrap().id;
     let mut recipe = ImageRecipe::new(arch);
     recipe.base = Some(base.clone());
     recipe.file(path, 0o644, Content::Text(text.to_owned()));

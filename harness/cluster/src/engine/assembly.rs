@@ -28,8 +28,8 @@ const OTHER_NAMES_DIR: &str = "/usr/local/lib/rehearse/bin";
 
 /// Accounts that programs look up by name or number.
 const PASSWD: &str = "root:x:0:0:root:/root:/sbin/nologin\n\
-    nobody:x:65534:65534:nobody:/nonexistent:/sbin/nologin\n\
-    nomad:x:10001:10001:nomad:/opt/nomad:/sbin/nologin\n";
+    nobody:x:65534:65534:nobody:/nonexistent:/sbin/nologin\n";
+pub(super) const ACCOUNT: &str = "nomad:x:10001:10001:nomad:/opt/nomad:/sbin/nologin";
 const GROUP: &str = "root:x:0:\nnogroup:x:65534:\nnomad:x:10001:\n";
 
 /// Returns an image that contains everything except the programs.
@@ -39,7 +39,11 @@ pub(super) fn base(arch: Arch) -> ImageRecipe {
     recipe.folder("/tmp", 0o1777, 0);
     recipe.folder("/root", 0o700, 0);
     add_folders(&mut recipe);
-    recipe.file("/etc/passwd", 0o644, Content::Text(PASSWD.to_owned()));
+    recipe.file(
+        "/etc/passwd",
+        0o644,
+        Content::Text(format!("{PASSWD}{ACCOUNT}\n")),
+    );
     recipe.file("/etc/group", 0o644, Content::Text(GROUP.to_owned()));
     // Look up names in the hosts file first, as usual.
     let lookup = "hosts: files dns\n".to_owned();

@@ -88,6 +88,7 @@ async fn recipe(
     } else {
         from_this_machine(context, path, &elf, built_in.as_deref()).await?
     };
+    image::add_user(context, &mut recipe).await?;
     let has_base = recipe.base.is_some();
     assembly::add_time_zones(&mut recipe, has_base);
     assembly::set_origin(&mut recipe, from.kind, &parts);

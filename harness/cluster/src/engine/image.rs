@@ -9,7 +9,8 @@ use super::assembly::{self, BUILT_IN};
 use super::images::{self, ImageCache, ImageRecord};
 use super::{EngineContext, EngineError, EngineRequest, Program, binary, simulator};
 use crate::agent_config::CONFIG_DIR;
-use crate::docker::{ContainerPlan, ImageFacts, labels};
+use crate::docker::archive::{Content, ImageRecipe};
+use crate::docker::{ContainerPlan, DockerErrorKind, ImageFacts, labels};
 use crate::progress::Event;
 use crate::target::EngineInfo;
 
@@ -108,11 +109,50 @@ async fn add_tools(
     assembly::check_program(context, &program)?;
     let mut recipe = assembly::on(base, context.arch);
     assembly::add_built_in_without_libraries(&mut recipe, &program);
+    add_user(context, &mut recipe).await?;
     assembly::set_origin(&mut recipe, &format!("image on {}", base.id), &[&program]);
     let fingerprint = recipe.fingerprint().map_err(EngineError::Assembly)?;
     let known = images::ensure_image(context, recipe).await?;
     let tools = built_in_runs(context, &fingerprint, known.clone()).await?;
     Ok(tools.then_some(known.name))
+}
+
+/// Adds the agents' user to the accounts of the base image, if there is one. From Nomad 1.9.2 on, `raw_exec` starts no
+/// task if it cannot look up that user.
+pub(super) async fn add_user(
+    context: &EngineContext<'_>,
+    recipe: &mut ImageRecipe,
+) -> Result<(), EngineError> {
+    const ACCOUNTS: &str = "/etc/passwd";
+    let Some(base) = &recipe.base else {
+        return Ok(());
+    };
+    // The container is never started.
+    let id = create_tool(context, base, &[BUILT_IN.to_owned()]).await?;
+    let archive = context.docker.download(&id, ACCOUNTS).await;
+    context.docker.remove_container(&id).await?;
+    let others = match archive {
+        Ok(archive) => only_file(&archive),
+        Err(error) if error.trouble == DockerErrorKind::NotFound => Some(String::new()),
+        Err(error) => return Err(error.into()),
+    };
+    if let Some(others) = others {
+        // Of two lines for one number, the first counts.
+        let lines = others
+            .lines()
+            .chain([assembly::ACCOUNT])
+            .map(|line| format!("{line}\n"));
+        recipe.file(ACCOUNTS, 0o644, Content::Text(lines.collect()));
+    }
+    Ok(())
+}
+
+/// Returns the text of the first member of a tar archive, if that is a plain file.
+fn only_file(archive: &[u8]) -> Option<String> {
+    let mut archive = tar::Archive::new(archive);
+    let file = archive.entries().ok()?.next()?.ok()?;
+    let is_file = file.header().entry_type().is_file();
+    std::io::read_to_string(file).ok().filter(|_| is_file)
 }
 
 /// Checks whether the built-in program runs in an image, and remembers the result.
@@ -176,23 +216,30 @@ pub(super) async fn run_once(
     image: &str,
     command: &[String],
 ) -> Result<String, EngineError> {
-    let run = uuid::Uuid::new_v4().simple().to_string();
-    let id = context
-        .docker
-        .create_container(&ContainerPlan {
-            user: assembly::USER.to_string(),
-            labels: labels::of_tool(&run),
-            ..ContainerPlan::alone(
-                format!("rehearse-version-{}", &run[..12]),
-                image.to_owned(),
-                context.arch.platform(),
-                command.to_vec(),
-            )
-        })
-        .await?;
+    let id = create_tool(context, image, command).await?;
     let output = container_output(context, &id).await;
     context.docker.remove_container(&id).await?;
     output
+}
+
+async fn create_tool(
+    context: &EngineContext<'_>,
+    image: &str,
+    command: &[String],
+) -> Result<String, EngineError> {
+    let run = uuid::Uuid::new_v4().simple().to_string();
+    let name = format!("rehearse-version-{}", &run[..12]);
+    let plan = ContainerPlan {
+        user: assembly::USER.to_string(),
+        labels: labels::of_tool(&run),
+        ..ContainerPlan::alone(
+            name,
+            image.to_owned(),
+            context.arch.platform(),
+            command.to_vec(),
+        )
+    };
+    Ok(context.docker.create_container(&plan).await?)
 }
 
 async fn container_output(context: &EngineContext<'_>, id: &str) -> Result<String, EngineError> {

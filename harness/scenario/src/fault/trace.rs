@@ -110,7 +110,7 @@ impl Fault {
             Effect::Filter => {
                 let packets = dropped_packets(target, agent).await?.checked_sub(before?)?;
                 Some(match packets {
-                    // Packets that the agent sends are never counted.
+                    // There may have been no traffic, and not every lost packet is counted.
                     0 => "no packets counted, but the kernel was seen to refuse them".to_owned(),
                     _ => format!("at least {packets} packets dropped"),
                 })
