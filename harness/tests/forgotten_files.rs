@@ -49,9 +49,11 @@ fn forgotten(sources: &[(PathBuf, String)]) -> Vec<String> {
             _ => (stem, folder),
         };
         let declaration = format!("mod {name};");
-        sources
-            .iter()
-            .any(|(other, text)| declares_for(other, above) && text.contains(&declaration))
+        // A file that replaces a module on another system.
+        let by_path = format!("path = \"{name}.rs\"");
+        sources.iter().any(|(other, text)| {
+            declares_for(other, above) && (text.contains(&declaration) || text.contains(&by_path))
+        })
     };
     let paths = sources.iter().map(|(path, _)| path);
     paths

@@ -196,10 +196,16 @@ fn every_job_runs_an_existing_script_that_works_outside_of_ci() {
     }
 }
 
-/// The jobs with write permissions: they write signed provenance, and the draft of a release.
+/// The jobs with write permissions: two write signed provenance, for Linux and for macOS, and one the draft of a release.
 const MAY_WRITE: &[(&str, &[&str])] = &[(
     "release.yml",
-    &["id-token: write", "attestations: write", "contents: write"],
+    &[
+        "id-token: write",
+        "attestations: write",
+        "id-token: write",
+        "attestations: write",
+        "contents: write",
+    ],
 )];
 
 #[test]

@@ -76,14 +76,14 @@ fn guards(sandbox: &Sandbox) -> usize {
     left.iter().filter(|line| line.contains(" guard ")).count()
 }
 
-/// As after a failed assertion: the cluster goes out of scope, and then the runtime of the test.
+/// A cluster that is never dropped, e.g. one in a `static`, must not keep the runtime of the test from ending.
 fn a_failed_test_ends_although_it_did_not_remove_its_cluster() {
     let sandbox = Sandbox::new();
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let cluster = runtime.block_on(sandbox.builder().servers(1).clients(0).start());
     let cluster = cluster.unwrap();
     let name = cluster.target().name().to_owned();
-    drop(cluster);
+    std::mem::forget(cluster);
     let (ended, has_ended) = std::sync::mpsc::channel();
     std::thread::spawn(move || {
         drop(runtime);

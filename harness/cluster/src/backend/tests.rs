@@ -156,9 +156,9 @@ fn tags_of_the_dead(run: &str, cluster: &str) -> Labels {
 
 #[tokio::test]
 async fn nothing_is_left_if_any_call_fails() {
-    // Two calls to find out the version, one to add the built-in program to the image, two to test it,
-    // one for the network, and three for each of six agents.
-    let calls = 2 + 1 + 2 + 1 + 3 * 6;
+    // Two calls to find out the version, one to read the image's accounts, one to add the built-in program
+    // to the image, two to test it, one for the network, and three for each of six agents.
+    let calls = 2 + 1 + 1 + 2 + 1 + 3 * 6;
     assert_eq!(failures_of(&spec(), TestEngine::new).await, calls);
     // Two more calls for the container that keeps their data.
     let fixed = failures_of(&spec_of_fixed_size(), TestEngine::with_built_in).await;
