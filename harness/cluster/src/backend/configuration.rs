@@ -1,10 +1,8 @@
 //! Reads files of an agent from its container.
 
-use std::io::Read as _;
-
 use super::DockerCluster;
 use crate::agent_config::{CONFIG_DIR, CONFIG_FILE};
-use crate::docker::{DockerError, DockerErrorKind, EngineSaid};
+use crate::docker::{DockerError, DockerErrorKind, EngineSaid, archive};
 use crate::spec::AgentName;
 
 impl DockerCluster {
@@ -26,16 +24,8 @@ impl DockerCluster {
     ) -> Result<String, DockerError> {
         let container = self.container(agent);
         let tar = self.docker.download(container, path).await?;
-        let mut text = String::new();
-        let mut archive = tar::Archive::new(tar.as_ref());
-        let read = archive
-            .entries()
-            .and_then(|mut entries| match entries.next() {
-                Some(entry) => entry?.read_to_string(&mut text),
-                None => Ok(0),
-            });
-        match read {
-            Ok(bytes) if bytes > 0 => Ok(text),
+        match archive::downloaded_text(&tar) {
+            Some(text) if !text.is_empty() => Ok(text),
             _ => Err(DockerError {
                 action: "read a file in",
                 object: container.to_owned(),

@@ -19,6 +19,8 @@ use crate::tls::{self, Authority, TlsError};
 /// Ports for the agents' APIs. They are below the range that the kernel uses for outgoing connections
 /// (32768 and above), so that the ports of a stopped cluster are rarely in use when it starts again.
 const PORTS: std::ops::Range<u16> = 21_000..32_000;
+/// How many ports are tried for a container before it is an error that they are in use.
+pub(super) const PORT_TRIES_MAX: usize = 5;
 
 /// The setting that makes Raft's timeouts longer (`nomad/config.go`: 1 by default, at most 10).
 pub(super) const RAFT_MULTIPLIER: &str = "server.raft_multiplier";

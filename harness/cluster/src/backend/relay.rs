@@ -16,19 +16,15 @@ use crate::docker::{Attachment, ContainerPlan, DockerErrorKind, PublishedPort, a
 use crate::engine::{AGENT_USER, BUILT_IN};
 use crate::poll::{Look, eventually};
 
-const ROLE: &str = "relay";
 const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
 const LOOK_AGAIN: Duration = Duration::from_millis(20);
-/// How many ports are tried before it is an error that they are in use.
-const PORT_TRIES_MAX: usize = 5;
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
 impl DockerCluster {
     /// Returns whether requests to tasks need the relay. This machine reaches a Docker network directly only if it is
     /// the network's gateway. No connection is tried, because the address may be that of another machine, e.g. in a VPN.
-    #[must_use]
-    pub fn needs_relay(&self) -> bool {
+    fn needs_relay(&self) -> bool {
         let gateway = self.record.subnet.gateway();
         let interfaces = nix::ifaddrs::getifaddrs().into_iter().flatten();
         let mut own = interfaces.filter_map(|one| Some(one.address?.as_sockaddr_in()?.ip()));
@@ -44,8 +40,11 @@ impl DockerCluster {
     /// send requests to tasks say why they are inconclusive.
     pub(super) async fn create_relay(&mut self, common: &Common, network: &str) {
         if self.needs_relay() {
-            let created = self.try_to_create_relay(common, network).await;
-            self.use_relay(created).await;
+            let ready = match self.try_to_create_relay(common, network).await {
+                Ok(access) => self.wait_for_relay(access).await,
+                Err(error) => Err(error),
+            };
+            self.set_relay(ready);
         }
     }
 
@@ -62,7 +61,7 @@ impl DockerCluster {
             &[(FOLDER, 0o700)],
             &[(SECRET_FILE.to_owned(), &secret)],
         );
-        for port in plan::free_ports(PORT_TRIES_MAX) {
+        for port in plan::free_ports(plan::PORT_TRIES_MAX) {
             let plan = self.relay_plan(common, tools, network, port);
             let id = self.docker.create_container(&plan).await?;
             self.docker.upload(&id, files.clone()).await?;
@@ -89,10 +88,10 @@ impl DockerCluster {
         port: u16,
     ) -> ContainerPlan {
         let mut tags = common.labels.clone();
-        tags.insert(labels::ROLE.to_owned(), ROLE.to_owned());
+        tags.insert(labels::ROLE.to_owned(), labels::RELAY.to_owned());
         let command = vec![
             BUILT_IN.to_owned(),
-            ROLE.to_owned(),
+            "relay".to_owned(),
             self.record.subnet.to_string(),
         ];
         ContainerPlan {
@@ -139,14 +138,6 @@ impl DockerCluster {
         {
             drop(self.wait_for_relay(access).await);
         }
-    }
-
-    async fn use_relay(&mut self, created: Result<RelayAccess, Error>) {
-        let ready = match created {
-            Ok(access) => self.wait_for_relay(access).await,
-            Err(error) => Err(error),
-        };
-        self.set_relay(ready);
     }
 
     async fn wait_for_relay(&self, access: RelayAccess) -> Result<(SocketAddr, String), Error> {

@@ -384,8 +384,17 @@ impl Write for Counter {
     }
 }
 
-fn named(path: &Path, error: &io::Error) -> io::Error {
+/// Adds a path to the message of an error.
+pub(crate) fn named(path: &Path, error: &io::Error) -> io::Error {
     io::Error::new(error.kind(), format!("`{}`: {error}", path.display()))
+}
+
+/// Returns the text of a file that was downloaded from a container, if it is a plain file.
+pub(crate) fn downloaded_text(archive: &[u8]) -> Option<String> {
+    let mut archive = tar::Archive::new(archive);
+    let file = archive.entries().ok()?.next()?.ok()?;
+    let is_file = file.header().entry_type().is_file();
+    io::read_to_string(file).ok().filter(|_| is_file)
 }
 
 /// Returns a tar archive of files and folders, for a container that was not started yet. Everything

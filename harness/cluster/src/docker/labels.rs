@@ -8,7 +8,7 @@ use crate::owner::Owner;
 pub const CLUSTER: &str = "rehearse.cluster";
 /// The run that made the object: one `rehearse up`. It is unique.
 pub const RUN: &str = "rehearse.run";
-/// `server`, `client`, [`TOOL`], [`RESPONDER`], [`PROXY`], [`KEEPER`], or `task`.
+/// `server`, `client`, [`TOOL`], [`RESPONDER`], [`PROXY`], [`KEEPER`], [`RELAY`], or `task`.
 pub const ROLE: &str = "rehearse.role";
 /// Role of short-lived helper containers.
 pub const TOOL: &str = "tool";
@@ -18,6 +18,8 @@ pub const RESPONDER: &str = "responder";
 pub const PROXY: &str = "proxy";
 /// Role of the container that keeps data in memory as long as the cluster exists.
 pub const KEEPER: &str = "keeper";
+/// Role of the container through which a machine without a route to containers reaches tasks.
+pub const RELAY: &str = "relay";
 /// The agent's name.
 pub const AGENT: &str = "rehearse.agent";
 /// The process that made it: machine, boot, process ID and start time, as written by

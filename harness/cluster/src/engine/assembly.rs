@@ -103,6 +103,14 @@ pub(super) fn add_built_in_without_libraries(recipe: &mut ImageRecipe, program: 
     }
 }
 
+/// Finds the libraries of a program. It is an error if this machine lacks one.
+pub(super) fn needs(at: &str, program: &Path, elf: &Elf) -> Result<libraries::Needs, EngineError> {
+    libraries::needs(program, elf, Path::new(at)).map_err(|source| EngineError::Elf {
+        path: program.to_owned(),
+        source,
+    })
+}
+
 /// Adds a program and its libraries.
 pub(super) fn add_program(
     recipe: &mut ImageRecipe,
@@ -110,11 +118,7 @@ pub(super) fn add_program(
     program: &Path,
     elf: &Elf,
 ) -> Result<(), EngineError> {
-    let needs =
-        libraries::needs(program, elf, Path::new(at)).map_err(|source| EngineError::Elf {
-            path: program.to_owned(),
-            source,
-        })?;
+    let needs = needs(at, program, elf)?;
     let place = needs.program.to_string_lossy();
     recipe.file(&place, 0o755, Content::File(program.to_owned()));
     if place != at {

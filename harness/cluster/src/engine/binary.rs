@@ -193,7 +193,7 @@ async fn as_process(
         .as_ref()
         .is_some_and(|loader| !loader.exists())
     {
-        assembly::add_program(&mut ImageRecipe::new(context.arch), NOMAD, path, &elf)?;
+        assembly::needs(NOMAD, path, &elf)?;
     }
     let version = native_version(context, path).await?;
     check_version(path, from, &version)?;

@@ -14,6 +14,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::elf;
+use crate::docker::archive::named;
 
 const MARK: &[u8; 24] = b"this is a rehearse-agent";
 /// Where an ELF header says where the section headers are, and how many. They are not copied.
@@ -65,9 +66,7 @@ fn run_agent() -> i32 {
 /// would not work.
 pub(super) fn program(this: &Path) -> Option<io::Result<PathBuf>> {
     let folder = this.with_extension("rehearse");
-    let named =
-        |error: io::Error| io::Error::new(error.kind(), format!("`{}`: {error}", folder.display()));
-    let copy = || up_to_date_copy(this, &folder).map_err(named);
+    let copy = || up_to_date_copy(this, &folder).map_err(|error| named(&folder, &error));
     LOOKS_FOR_MARK.load(Ordering::Relaxed).then(copy)
 }
 

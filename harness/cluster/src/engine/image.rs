@@ -9,7 +9,7 @@ use super::assembly::{self, BUILT_IN};
 use super::images::{self, ImageCache, ImageRecord};
 use super::{EngineContext, EngineError, EngineRequest, Program, binary, simulator};
 use crate::agent_config::CONFIG_DIR;
-use crate::docker::archive::{Content, ImageRecipe};
+use crate::docker::archive::{Content, ImageRecipe, downloaded_text};
 use crate::docker::{ContainerPlan, DockerErrorKind, ImageFacts, labels};
 use crate::progress::Event;
 use crate::target::EngineInfo;
@@ -132,7 +132,7 @@ pub(super) async fn add_user(
     let archive = context.docker.download(&id, ACCOUNTS).await;
     context.docker.remove_container(&id).await?;
     let others = match archive {
-        Ok(archive) => only_file(&archive),
+        Ok(archive) => downloaded_text(&archive),
         Err(error) if error.trouble == DockerErrorKind::NotFound => Some(String::new()),
         Err(error) => return Err(error.into()),
     };
@@ -145,14 +145,6 @@ pub(super) async fn add_user(
         recipe.file(ACCOUNTS, 0o644, Content::Text(lines.collect()));
     }
     Ok(())
-}
-
-/// Returns the text of the first member of a tar archive, if that is a plain file.
-fn only_file(archive: &[u8]) -> Option<String> {
-    let mut archive = tar::Archive::new(archive);
-    let file = archive.entries().ok()?.next()?.ok()?;
-    let is_file = file.header().entry_type().is_file();
-    std::io::read_to_string(file).ok().filter(|_| is_file)
 }
 
 /// Checks whether the built-in program runs in an image, and remembers the result.

@@ -19,7 +19,7 @@ pub(super) const SHARED_64: &str = "/usr/lib64";
 const MOVED: &str = "/usr/lib/rehearse/host";
 
 /// What a program needs in an image.
-#[derive(Clone, Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Needs {
     /// The path of the program in the image.
     pub(super) program: PathBuf,
@@ -199,6 +199,15 @@ mod tests {
         assert_eq!(found.program, Path::new("/usr/bin/a"));
         let library = found.files[Path::new("/usr/lib/libc.so.6")].clone();
         (program, elf, library)
+    }
+
+    #[test]
+    fn the_needs_of_the_running_program_are_found() {
+        let (program, elf, _) = this();
+        assert_eq!(elf.machine.clone().ok(), Arch::host());
+        let found = needs(&program, &elf, Path::new("/a")).unwrap();
+        assert!(found.files.contains_key(&elf.interpreter.unwrap()));
+        assert!(found.files.values().all(|file| file.exists()), "{found:?}");
     }
 
     #[test]

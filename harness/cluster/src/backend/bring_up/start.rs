@@ -13,9 +13,6 @@ use crate::engine::License;
 use crate::nomad::Token;
 use crate::progress::Event;
 
-/// How many ports are tried for a container before it is an error that they are in use.
-const PORT_TRIES_MAX: usize = 5;
-
 impl Attempt<'_> {
     /// Starts all agents, waits until the cluster is ready, and records that. Regions start one after the other,
     /// because additional regions copy the access control from the first one, with a token that is created there.
@@ -179,7 +176,7 @@ impl Attempt<'_> {
         )?;
         let program = &planned.programs[&agent.plan.arch];
         let mut agent = agent.clone();
-        for tries_left in (0..PORT_TRIES_MAX).rev() {
+        for tries_left in (0..plan::PORT_TRIES_MAX).rev() {
             let container = plan::container(self.common, program, &agent, &planned.record, network);
             let made = self.docker.create_container(&container).await;
             let id = made.map_err(|error| self.name_taken(error))?;

@@ -31,7 +31,7 @@ pub use self::lock::Lock;
 pub(super) use self::record::owner_lives;
 pub use self::record::{AgentRecord, Phase, Record, ToolImage};
 pub use self::secrets::CliFiles;
-pub(super) use secrets::RelayAccess;
+pub(super) use self::secrets::RelayAccess;
 
 /// The file with the settings of adopted agents, in the cluster's folder.
 const SETTINGS_FILE: &str = "agents.json";

@@ -3,14 +3,12 @@
 mod guard;
 mod proxy;
 
-use std::io::Write as _;
 use std::net::Ipv4Addr;
-use std::os::unix::fs::OpenOptionsExt as _;
-use std::path::Path;
 use std::process::ExitCode;
 
 use nomad_harness::directory::Directory;
 use nomad_harness::failure::Failure;
+use nomad_harness::files;
 use nomad_harness::target::Target as _;
 use tokio::net::TcpListener;
 
@@ -61,7 +59,8 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         .path()
         .join(format!("ui-{}.html", std::process::id()));
     let open = async {
-        if !args.no_browser && (write_page(&page, &link).is_err() || !report::show(&page).await) {
+        let write = || files::replace(&page, &guard::page_that_opens(&link));
+        if !args.no_browser && (write().is_err() || !report::show(&page).await) {
             output::message("no browser found: open the link in one");
         }
         std::future::pending().await
@@ -73,13 +72,4 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     }
     drop(std::fs::remove_file(&page));
     Ok(ExitCode::SUCCESS)
-}
-
-fn write_page(path: &Path, link: &str) -> std::io::Result<()> {
-    let mut file = std::fs::File::options()
-        .write(true)
-        .create_new(true)
-        .mode(0o600)
-        .open(path)?;
-    file.write_all(guard::page_that_opens(link).as_bytes())
 }
