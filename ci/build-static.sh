@@ -12,7 +12,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 . ci/debian.sh
 
-# For macOS, where ci/cross-image.sh cannot run. It builds only for the architecture that it runs on.
+# On macOS, ci/cross-image.sh cannot run. This image is used there, as a container of the target's architecture.
 rust_image=rust:1.89.0-slim-trixie
 [ "$(uname)" != Darwin ] || command -v sha256sum >/dev/null || sha256sum() { shasum -a 256 "$@"; }
 

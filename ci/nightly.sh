@@ -16,7 +16,7 @@
 #   conformance-VERSION  the conformance suite on real Nomad
 #   upgrade-OLD-NEW      the scenarios that upgrade a cluster
 #   macos                compiles the command for macOS
-#   vm                   every fault in a virtual machine that is like a laptop; needs root or sudo
+#   vm                   faults in a virtual machine that is like a laptop; needs root or sudo
 #
 # The reports of a part are in target/rehearsals/nightly/PART. Exit code: 0 if all parts passed, 2 for an unknown part.
 set -euo pipefail

@@ -4,7 +4,7 @@
 #
 #   ci/vm.sh PROGRAM REPORTS   PROGRAM: an optimised `rehearse` for amd64; REPORTS: the folder for the reports
 #
-# It runs `doctor`, every fault on one small cluster, `lossy-line` and `slow-line`. QEMU emulates the processor, which is
+# It runs `doctor`, most faults on one small cluster, `lossy-line` and `slow-line`. QEMU emulates the processor, which is
 # about 20 times slower, so the agents are simulated. Needs root on Debian or Ubuntu, and installs what is missing.
 set -euo pipefail
 if [ $# != 2 ]; then

@@ -2,7 +2,7 @@
 # needs in memory, and `ec2-away`, which needs processes.
 
 scenario "faults" {
-  description = "every fault has an effect"
+  description = "each of these faults has an effect"
 
   needs {
     servers = 3

@@ -76,7 +76,7 @@ use output::Format;
 /// run` runs scenarios and measures what happens. `rehearse down` removes the cluster, and
 /// `rehearse sweep --images` its images.
 ///
-/// Exit codes: 0 passed or skipped; 1 a bug in rehearse; 2 wrong command line or input; 10 a problem of this
+/// Exit codes: 0 passed (some may be skipped); 1 a bug in rehearse; 2 wrong command line or input; 10 a problem of this
 /// machine (Docker, disk, network); 20 the cluster did not come up; 30 failed; 31 inconclusive, or
 /// a run was interrupted; 40 differences or findings; 130 another command was interrupted.
 #[derive(Parser)]

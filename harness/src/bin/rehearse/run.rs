@@ -24,8 +24,8 @@ use crate::context::Context;
 ///
 /// Every run writes a folder with the page `report.html`, `result.json` and `timeline.json`, and
 /// the agents' logs if it did not pass. `index.html`, `results.json`, `junit.xml` and `summary.md`
-/// cover all runs. Exit code: 0 if all passed or were skipped, 30 if one failed, 31 if there is no
-/// clear result.
+/// cover all runs. Exit code: 0 if all that ran passed, 30 if one failed, 31 if there is no clear
+/// result or all were skipped.
 #[derive(clap::Args)]
 pub struct Args {
     #[command(flatten)]
