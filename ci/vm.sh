@@ -23,6 +23,11 @@ trap stop_machine EXIT
 start_machine
 cp "$program" "$machine/share/rehearse"
 cp ci/vm/faults.scenario.hcl "$machine/share"
+# `leader_watch` wants 150 answers each second. That would take all of the emulated processors.
+for name in lossy-line slow-line; do
+  sed '/start "leader_watch"/d; /measure "leaderless_ms"/,/}/d' "scenarios/$name.scenario.hcl" \
+    >"$machine/share/$name.scenario.hcl"
+done
 in_machine 'cp /share/rehearse /share/*.hcl . && sudo modprobe sch_netem'
 if [ "$(in_machine 'cat /proc/sys/net/ipv4/conf/default/rp_filter')" != 2 ]; then
   echo "error: the machine does not have systemd's network settings" >&2
@@ -43,7 +48,8 @@ in_machine './rehearse doctor --format json' >"$reports/doctor.json" || true
 jq -e '[.findings[] | select(.subject | IN("faults", "tasks", "netem")) | .level] == ["ok", "ok", "ok"]' \
   "$reports/doctor.json" >/dev/null || failed+=(doctor)
 must_pass faults 1 faults.scenario.hcl --target docker --data-size 64MiB || failed+=(faults)
-must_pass lines 2 lossy-line slow-line --target docker --clients 1 || failed+=(lines)
+must_pass lines 2 {lossy,slow}-line.scenario.hcl --target docker --clients 1 --var requests=1 --var writes=1 ||
+  failed+=(lines)
 if [ ${#failed[@]} != 0 ]; then
   echo "error: these failed in the virtual machine: ${failed[*]} (reports: $reports)" >&2
   exit 1

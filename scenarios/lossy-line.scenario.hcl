@@ -8,6 +8,10 @@ scenario "lossy-line" {
     link = "https://fly.io/infra-log/2024-06-15"
   }
 
+  needs {
+    clients = 1
+  }
+
   submit {
     job = builtin.whoami
   }
@@ -21,12 +25,12 @@ scenario "lossy-line" {
 
   start "leader_watch" {}
   start "writer" {
-    rate = 10
+    rate = var.writes
   }
   start "load" {
     job  = "whoami"
     port = "http"
-    rate = 50
+    rate = var.requests
   }
 
   inject "loss" {
@@ -58,4 +62,16 @@ scenario "lossy-line" {
   measure "requests_lost" {
     at_most = 0
   }
+}
+
+variable "writes" {
+  type        = number
+  default     = 10
+  description = "Writes per second through all servers."
+}
+
+variable "requests" {
+  type        = number
+  default     = 50
+  description = "Requests per second to the service."
 }

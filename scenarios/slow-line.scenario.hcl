@@ -8,6 +8,10 @@ scenario "slow-line" {
     link = "https://github.com/hashicorp/nomad/issues/1369"
   }
 
+  needs {
+    clients = 1
+  }
+
   submit {
     job = builtin.whoami
   }
@@ -21,12 +25,12 @@ scenario "slow-line" {
 
   start "leader_watch" {}
   start "writer" {
-    rate = 10
+    rate = var.writes
   }
   start "load" {
     job  = "whoami"
     port = "http"
-    rate = 50
+    rate = var.requests
   }
 
   inject "delay" {
@@ -58,4 +62,16 @@ scenario "slow-line" {
   measure "requests_lost" {
     at_most = 0
   }
+}
+
+variable "writes" {
+  type        = number
+  default     = 10
+  description = "Writes per second through all servers."
+}
+
+variable "requests" {
+  type        = number
+  default     = 50
+  description = "Requests per second to the service."
 }

@@ -18,6 +18,7 @@ crate::tests! {
     agents_start_with_the_library_folder_of_arch: [Docker, Namespaces],
     an_active_conda_environment_does_not_stop_a_cluster: [Docker],
     a_release_that_cannot_be_had_is_replaced_but_a_wrong_one_is_not: [Agents],
+    a_slow_nomad_gets_as_long_as_the_timeout_allows: [Agents],
     a_shim_of_asdf_or_mise_leads_to_nomad_itself: [Agents, Nomad],
     nomad_itself_runs_tasks_on_a_base_image_without_its_user: [Docker, Nomad],
 }
@@ -239,6 +240,32 @@ async fn a_release_that_cannot_be_had_is_replaced_but_a_wrong_one_is_not() {
     assert!(
         printed.contains("not a detached OpenPGP signature"),
         "{printed}"
+    );
+}
+
+async fn a_slow_nomad_gets_as_long_as_the_timeout_allows() {
+    const BUILD: &str = "echo 'int sleep(int); int main() { sleep(600); }' | cc -x c - -o nomad";
+    let sandbox = Sandbox::without_docker().await;
+    let built = Command::new("sh")
+        .args(["-c", BUILD])
+        .current_dir(sandbox.folder.path())
+        .status();
+    assert!(built.await.unwrap().success());
+    let nomad = sandbox.folder.path().join("nomad").display().to_string();
+    let (code, out, err) = sandbox
+        .run(&[
+            "up",
+            "--engine",
+            "binary",
+            "--nomad-binary",
+            &nomad,
+            "--timeout",
+            "21s",
+        ])
+        .await;
+    assert!(
+        code == 10 && err.contains("did not end within 21s"),
+        "{code}: {out}{err}"
     );
 }
 

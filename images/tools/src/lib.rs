@@ -45,3 +45,16 @@ fn allow_all_open_files() {
     let _refused =
         getrlimit(RLIMIT_NOFILE).and_then(|(_, most)| setrlimit(RLIMIT_NOFILE, most, most));
 }
+
+#[cfg(test)]
+mod tests {
+    use nix::sys::resource::{Resource::RLIMIT_NOFILE, getrlimit, setrlimit};
+
+    #[test]
+    fn the_limit_of_open_files_is_raised() {
+        let (_, most) = getrlimit(RLIMIT_NOFILE).unwrap();
+        setrlimit(RLIMIT_NOFILE, most - 1, most).unwrap();
+        super::allow_all_open_files();
+        assert_eq!(getrlimit(RLIMIT_NOFILE).unwrap(), (most, most));
+    }
+}

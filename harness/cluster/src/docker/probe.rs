@@ -16,8 +16,9 @@ use super::{ContainerPlan, DockerEngine as _, DockerError, DockerErrorKind, Labe
 #[doc(hidden)]
 pub use self::TestProgram as Specimen;
 
-/// How long one test may take. It runs a tiny program that prints one line.
-const TRIAL_MAX: Duration = Duration::from_secs(30);
+/// How long one test may take. It runs a tiny program that prints one line, but the first container of a slow
+/// machine can take a minute.
+const TRIAL_MAX: Duration = Duration::from_secs(120);
 
 /// What an engine reports about itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
