@@ -10,6 +10,8 @@ mod meaning;
 mod port_labels;
 mod reach;
 mod refused;
+mod sources;
+pub mod unrendered;
 mod versions;
 
 use std::collections::BTreeMap;
@@ -29,6 +31,7 @@ use crate::{advisories, escape};
 
 pub use self::file::{FileError, SIZE_MAX, read};
 pub(crate) use self::json::is_job as is_json_job;
+pub use self::sources::{JobText, SourceError};
 
 /// The former name of [`CheckOptions`].
 #[doc(hidden)]
@@ -298,6 +301,15 @@ pub fn check_with(file: &str, text: &str, options: &CheckOptions<'_>, values: &V
             check_body(&body, options, &values, &mut log)
         }),
     };
+    if let Some((at, message)) = unrendered::find(file, log.text) {
+        match job {
+            Some(_) => log.report(at, Severity::Warning, About::Values, message),
+            None => {
+                log.findings.clear();
+                log.error(at, About::Rehearsal, message);
+            }
+        }
+    }
     log.note_newer_version();
     let mut findings = log.findings;
     findings.sort();

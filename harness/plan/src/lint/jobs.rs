@@ -3,9 +3,11 @@
 
 use std::path::{Path, PathBuf};
 
+use rehearse_jobspec::jobspec::Values;
+
 use super::subject::{FoundVersion, Subject};
 use super::{Effect, Hit, Rule, Severity};
-use crate::job_check::{self, About, CheckOptions, FileError, Position};
+use crate::job_check::{self, About, CheckOptions, FileError, JobText, Position};
 use crate::terraform::Configuration;
 use crate::terraform::aws::AwsCluster;
 use crate::terraform::source::Site;
@@ -153,25 +155,55 @@ pub(super) fn findings(
         ..CheckOptions::default()
     };
     let mut findings = Vec::new();
-    for job in jobs {
-        let file = job.path.display().to_string();
-        if is_template(&job.path, configuration) {
-            let message = "it is a template, not a complete job file".to_owned();
-            findings.push(job_check::Finding {
-                file,
-                place: Some(Position { line: 1, column: 1 }),
-                severity: job_check::Severity::Note,
-                message,
-                about: About::Values,
-            });
-            continue;
-        }
-        let mut found = job_check::check(&file, &job.text, &options).findings;
+    let not_checked = |site: &Site, message: String| job_check::Finding {
+        file: site.file.display().to_string(),
+        place: Some(Position {
+            line: site.line,
+            column: site.column,
+        }),
+        severity: job_check::Severity::Note,
+        message,
+        about: About::Values,
+    };
+    let check = |name: &str, text: &str, values: &Values| {
+        let mut found = job_check::check_with(name, text, &options, values).findings;
         // Other findings may be caused by the missing value.
         if found.iter().any(|finding| finding.about == About::Variable) {
             found.retain(|finding| finding.about != About::Values);
         }
-        findings.extend(found);
+        found
+    };
+    let resources = JobText::of_resources(configuration);
+    for resource in &resources {
+        match resource {
+            Ok(job) => {
+                let mut found = check(
+                    &job.name,
+                    &job.text,
+                    &job.values.clone().unwrap_or_default(),
+                );
+                found.iter_mut().for_each(|finding| job.relocate(finding));
+                findings.extend(found);
+            }
+            Err((site, why)) => findings.push(not_checked(site, why.clone())),
+        }
+    }
+    for job in jobs.iter().filter(|job| {
+        !resources
+            .iter()
+            .flatten()
+            .any(|one| one.comes_from(&job.path))
+    }) {
+        if is_template(&job.path, configuration) {
+            let message = "it is a template, not a complete job file".to_owned();
+            findings.push(not_checked(&Site::start_of(&job.path), message));
+        } else {
+            findings.extend(check(
+                &job.path.display().to_string(),
+                &job.text,
+                &Values::default(),
+            ));
+        }
     }
     findings
 }

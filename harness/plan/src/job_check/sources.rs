@@ -1,0 +1,274 @@
+//! Finds jobs where teams keep them: in files, on standard input, in Terraform's `nomad_job` resources, and in packs.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use rehearse_jobspec::jobspec::Values;
+
+use super::{FileError, Finding, Position, read};
+use crate::lint::{JobFile, JobFileError};
+use crate::terraform::provenance::LineSites;
+use crate::terraform::source::Site;
+use crate::terraform::value::{Cause, Value};
+use crate::terraform::{self, Configuration, Inputs, ReadError, Resource};
+
+/// The text of a job.
+#[derive(Clone, Debug)]
+pub struct JobText {
+    /// Its file, or where else it comes from.
+    pub name: String,
+    pub text: String,
+    /// The values of its variables, if another program has rendered it. Those of the command line went to that one.
+    pub values: Option<Values>,
+    /// For a resource: the place of `jobspec`, and those of the job's lines as far as they are known.
+    written: Option<(Site, Option<LineSites>)>,
+}
+
+/// Why there are no jobs at a path.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum SourceError {
+    #[error(transparent)]
+    File(#[from] FileError),
+    #[error(transparent)]
+    Rendered(#[from] JobFileError),
+    #[error(transparent)]
+    Terraform(#[from] ReadError),
+    #[error(
+        "`{0}` is a folder without `nomad_job` resources, and no pack: name its job files, e.g. '{0}/*.nomad.hcl'"
+    )]
+    NoJobs(String),
+    #[error("{site}: {why}")]
+    Unknown { site: Site, why: String },
+    #[error(
+        "`{folder}` is a Nomad Pack, and `nomad-pack render {folder}` did not give its jobs: {why}"
+    )]
+    Pack { folder: String, why: String },
+}
+
+impl JobText {
+    /// Reads the jobs at a path. `values` are those of the command line, and `environment` has Terraform's variables.
+    ///
+    /// # Errors
+    /// [`SourceError`].
+    pub fn read_all(
+        path: &Path,
+        values: &Values,
+        environment: &BTreeMap<String, String>,
+    ) -> Result<Vec<Self>, SourceError> {
+        if path == Path::new("-") {
+            return Ok(vec![Self::of_file(
+                "standard input",
+                read(Path::new("/dev/stdin"))?,
+            )]);
+        }
+        if !path.is_dir() {
+            return Ok(vec![Self::of_file(
+                &path.display().to_string(),
+                read(path)?,
+            )]);
+        }
+        let jobs = match path.join("metadata.hcl").is_file() {
+            true => of_pack(path, values)?,
+            false => of_terraform_folder(path, values, environment)?,
+        };
+        match jobs.is_empty() {
+            true => Err(SourceError::NoJobs(
+                path.display().to_string().trim_end_matches('/').to_owned(),
+            )),
+            false => Ok(jobs),
+        }
+    }
+
+    fn of_file(name: &str, text: String) -> Self {
+        Self {
+            name: name.to_owned(),
+            text,
+            values: None,
+            written: None,
+        }
+    }
+
+    /// Returns the job of each `nomad_job` resource, or the place of the resource and why its job is not known.
+    pub(crate) fn of_resources(configuration: &Configuration) -> Vec<Result<Self, (Site, String)>> {
+        let is_job = |one: &&Resource| !one.id.data && one.id.kind == "nomad_job";
+        let read = |resource: &Resource| {
+            let (site, jobspec) = (resource.site_of("jobspec"), resource.field("jobspec"));
+            let Some(text) = jobspec.and_then(Value::as_str) else {
+                let unknown = jobspec.and_then(|value| value.unknown("jobspec"));
+                let why = unknown.map_or("it has no `jobspec`".to_owned(), |unknown| {
+                    Cause::all(&unknown.causes)
+                });
+                return Err((
+                    site,
+                    format!("the job of `{}` is not known: {why}", resource.address),
+                ));
+            };
+            let variables = resource
+                .field("hcl2[0].vars")
+                .and_then(Value::attributes)
+                .into_iter()
+                .flatten();
+            let arguments =
+                variables.filter_map(|(name, value)| Some((name.clone(), value.to_text()?)));
+            Ok(Self {
+                name: resource.address.clone(),
+                text: text.to_owned(),
+                values: Some(Values {
+                    arguments: arguments.collect(),
+                    ..Values::default()
+                }),
+                written: Some((site, configuration.provenance().of(text))),
+            })
+        };
+        configuration
+            .resources
+            .iter()
+            .filter(is_job)
+            .map(read)
+            .collect()
+    }
+
+    /// Returns where a line of the text was written. The first line is 1.
+    #[must_use]
+    pub fn site(&self, line: usize) -> Site {
+        let Some((whole, lines)) = &self.written else {
+            return Site {
+                line,
+                ..Site::start_of(Path::new(&self.name))
+            };
+        };
+        let found = lines
+            .as_ref()
+            .and_then(|lines| lines.get(line.checked_sub(1)?)?.as_ref());
+        found.unwrap_or(whole).clone()
+    }
+
+    /// Returns whether some of its lines were written in a file.
+    pub(crate) fn comes_from(&self, file: &Path) -> bool {
+        let lines = self.written.iter().filter_map(|(_, lines)| lines.as_ref());
+        let mut files: Vec<&PathBuf> = lines
+            .flat_map(|lines| lines.iter().flatten())
+            .map(|site| &site.file)
+            .collect();
+        files.dedup();
+        let file = file.canonicalize().ok();
+        files
+            .iter()
+            .any(|one| file.is_some() && one.canonicalize().ok() == file)
+    }
+
+    /// Moves a finding about the text to the place where its line was written.
+    pub fn relocate(&self, finding: &mut Finding) {
+        if self.written.is_some() {
+            let site = self.site(finding.place.map_or(0, |place| place.line));
+            finding.file = site.file.display().to_string();
+            finding.place = Some(Position {
+                line: site.line,
+                column: site.column,
+            });
+            finding.message = format!("`{}`: {}", self.name, finding.message);
+        }
+    }
+}
+
+fn of_terraform_folder(
+    folder: &Path,
+    values: &Values,
+    environment: &BTreeMap<String, String>,
+) -> Result<Vec<JobText>, SourceError> {
+    let names = std::fs::read_dir(folder).into_iter().flatten().flatten();
+    let mut names = names.map(|entry| entry.file_name().to_string_lossy().into_owned());
+    if !names.any(|name| {
+        [".tf", ".tf.json", ".tofu"]
+            .iter()
+            .any(|end| name.ends_with(end))
+    }) {
+        return Ok(Vec::new());
+    }
+    let mut inputs = Inputs {
+        var_files: values
+            .files
+            .iter()
+            .map(|file| PathBuf::from(&file.name))
+            .collect(),
+        environment: environment.clone(),
+        missing_is_unknown: true,
+        ..Inputs::default()
+    };
+    let mut configuration = terraform::read(folder, &inputs)?;
+    // The other values may be meant for other jobs.
+    let declared = values
+        .arguments
+        .iter()
+        .filter(|(name, _)| configuration.variables.contains_key(*name));
+    inputs.vars = declared
+        .map(|(name, value)| (name.clone(), value.clone()))
+        .collect();
+    if !inputs.vars.is_empty() {
+        configuration = terraform::read(folder, &inputs)?;
+    }
+    let jobs = JobText::of_resources(&configuration).into_iter();
+    jobs.map(|job| job.map_err(|(site, why)| SourceError::Unknown { site, why }))
+        .collect()
+}
+
+fn of_pack(folder: &Path, values: &Values) -> Result<Vec<JobText>, SourceError> {
+    let failed = |why: String| SourceError::Pack {
+        folder: folder.display().to_string(),
+        why,
+    };
+    let rendered = tempfile::tempdir().map_err(|error| failed(error.to_string()))?;
+    let output = Command::new("nomad-pack")
+        .arg("render")
+        // Without a folder in front, it would look for the name in a registry.
+        .arg(Path::new(".").join(folder))
+        .arg(format!("--to-dir={}", rendered.path().display()))
+        .arg("--ignore-missing-vars")
+        .args(
+            values
+                .files
+                .iter()
+                .map(|file| format!("--var-file={}", file.name)),
+        )
+        .args(
+            values
+                .arguments
+                .iter()
+                .map(|(name, value)| format!("--var={name}={value}")),
+        )
+        .stdin(Stdio::null())
+        .output();
+    let output = output.map_err(|error| match error.kind() {
+        std::io::ErrorKind::NotFound => failed("`nomad-pack` is not on PATH".to_owned()),
+        _ => failed(error.to_string()),
+    })?;
+    if !output.status.success() {
+        let text = String::from_utf8_lossy(&[output.stderr, output.stdout].concat()).into_owned();
+        return Err(failed(
+            crate::escape::words(&text).chars().take(500).collect(),
+        ));
+    }
+    let files = JobFile::find(rendered.path())?.into_iter();
+    // A template whose condition is false gives an empty file.
+    let jobs = files
+        .filter(|file| !file.text.trim().is_empty())
+        .map(|file| {
+            let name = file
+                .path
+                .strip_prefix(rendered.path())
+                .unwrap_or(&file.path);
+            JobText {
+                values: Some(Values::default()),
+                ..JobText::of_file(&format!("rendered {}", name.display()), file.text)
+            }
+        });
+    let jobs: Vec<JobText> = jobs.collect();
+    match jobs.is_empty() {
+        true => Err(failed(
+            "it has no template that ends in `.nomad.tpl`".to_owned(),
+        )),
+        false => Ok(jobs),
+    }
+}
