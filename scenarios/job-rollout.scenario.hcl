@@ -56,7 +56,7 @@ scenario "job-rollout" {
     within    = "10s"
   }
   hold {
-    lasting = "1s"
+    lasting = var.watch
   }
 
   stop {}
@@ -75,4 +75,10 @@ variable "requests" {
   type        = number
   default     = 50
   description = "Requests per second to the service."
+}
+
+variable "watch" {
+  type        = string
+  default     = "1s"
+  description = "How long the new version is watched after its deployment."
 }

@@ -64,7 +64,6 @@ scenario "node-drain" {
   }
   heal "drain" {}
   expect "nodes" {
-    ready  = 3
     within = "10s"
   }
 

@@ -26,14 +26,19 @@ pub const CLUSTER: &str = "cluster";
 
 /// Options that confirm something dangerous. They must be typed with each command, so neither the file nor
 /// the environment can set them.
-const CONFIRMATIONS: [&str; 2] = ["yes", "restart-engine-with"];
+const CONFIRMATIONS: [&str; 4] = ["yes", "restart-engine-with", "allow-commands", "check"];
+
+/// `run --check` names a command. The flag `--check` of other commands is harmless.
+fn is_confirmation(arg: &Arg, long: &str) -> bool {
+    CONFIRMATIONS.contains(&long) && (long != "check" || arg.get_action().takes_values())
+}
 
 /// Returns the environment variable that sets an option, e.g. `REHEARSE_NOMAD_VERSION` for
 /// `--nomad-version`. Returns `None` for hidden options and confirmations, which the file cannot set either.
 #[must_use]
 pub fn variable(arg: &Arg) -> Option<String> {
     let usual = !["help", "version"].contains(&arg.get_id().as_str()) && !arg.is_hide_set();
-    let is_settable = usual && !CONFIRMATIONS.contains(&arg.get_long()?);
+    let is_settable = usual && !is_confirmation(arg, arg.get_long()?);
     let key = key_of(arg).filter(|_| is_settable)?;
     Some(PREFIX.to_owned() + &key.to_uppercase())
 }

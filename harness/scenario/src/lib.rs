@@ -4,6 +4,7 @@
 
 #[doc(hidden)]
 pub mod adapt;
+mod diagnosis;
 pub mod fault;
 #[doc(hidden)]
 pub mod grammar;

@@ -8,7 +8,8 @@ use futures::stream::{self, StreamExt as _};
 use super::launch::{self, Given, Site};
 use crate::adapt::{self, AdaptedJob, Shape};
 use crate::failure::Failure;
-use crate::job_check;
+use crate::job_check::JobText;
+use crate::own_job::Lines;
 use crate::spec::ClusterSpec;
 
 /// Maximum number of jobs that are read or followed at the same time: each needs a connection to a server.
@@ -16,58 +17,59 @@ pub const PARALLEL: usize = 32;
 
 /// Job files, and the values of their variables.
 pub struct Files {
-    /// The files, in the order of the options.
-    pub paths: Vec<PathBuf>,
-    given: Given,
+    /// The jobs, in the order of the options.
+    pub texts: Vec<JobText>,
+    pub(super) given: Given,
 }
 
 impl Files {
-    /// Finds the files that match these patterns.
+    /// Reads the jobs that match these patterns.
     pub fn find(patterns: &[String], given: Given) -> Result<Self, Failure> {
-        let paths = files(patterns)?;
-        Ok(Self { paths, given })
+        let mut texts = Vec::new();
+        for path in files(patterns)? {
+            texts.extend(given.read(&path)?);
+        }
+        Ok(Self { texts, given })
     }
 
     /// Adapts the specification of a cluster to the jobs, e.g. its datacenter. Options on the command line win.
-    pub fn adapt_cluster(&self, spec: &mut ClusterSpec, may_grow: bool) -> Result<(), Failure> {
-        let texts = self.paths.iter().map(|path| job_check::read(path));
-        let texts = texts.collect::<Result<Vec<String>, _>>();
-        let texts = texts.map_err(Failure::input)?;
-        let texts = texts
+    pub fn adapt_cluster(&self, spec: &mut ClusterSpec, may_grow: bool) {
+        let texts = self
+            .texts
             .iter()
-            .map(|text| (text.as_str(), self.values_of(text)));
+            .map(|job| (job.text.as_str(), self.values_of(job)));
         Shape::of(texts).apply(spec, may_grow);
-        Ok(())
     }
 
-    /// Reads the files, and adapts the jobs to the cluster and to each other.
+    /// Adapts the jobs to the cluster and to each other.
     pub async fn adapted(&self, site: &Site<'_>) -> Vec<Result<AdaptedJob, Failure>> {
-        let read = stream::iter(&self.paths).map(|path| self.adapted_alone(site, path));
+        let read = stream::iter(&self.texts).map(|text| self.adapted_alone(site, text));
         let mut jobs: Vec<_> = read.buffered(PARALLEL).collect().await;
-        let read = self.paths.iter().zip(&mut jobs);
+        let read = self.texts.iter().zip(&mut jobs);
         let mut read: Vec<(String, &mut AdaptedJob)> = read
-            .filter_map(|(path, job)| Some((path.display().to_string(), job.as_mut().ok()?)))
+            .filter_map(|(text, job)| Some((text.name.clone(), job.as_mut().ok()?)))
             .collect();
         adapt::fit_together(&mut read, &site.offer);
         jobs
     }
 
-    /// Reads a file, and adapts the job to the cluster.
-    async fn adapted_alone(&self, site: &Site<'_>, path: &Path) -> Result<AdaptedJob, Failure> {
-        let text = job_check::read(path).map_err(Failure::input)?;
+    async fn adapted_alone(&self, site: &Site<'_>, text: &JobText) -> Result<AdaptedJob, Failure> {
         let given = Given {
-            values: self.values_of(&text),
+            values: self.values_of(text),
             ..self.given.clone()
         };
-        launch::adapted(site, path, &given).await
+        launch::adapted(site, text, &given).await
     }
 
-    /// Like [`Self::adapted`], for a file that is not one of these, e.g. the next version of a job.
-    pub async fn adapted_other(&self, site: &Site<'_>, path: &Path) -> Result<AdaptedJob, Failure> {
-        let mut adapted = self.adapted_alone(site, path).await?;
-        let name = path.display().to_string();
-        adapt::fit_together(&mut [(name, &mut adapted)], &site.offer);
-        self.provide_for(site, path, &mut adapted).await?;
+    /// Like [`Self::adapted`], for a job that is not one of these, e.g. the next version of one.
+    pub async fn adapted_other(
+        &self,
+        site: &Site<'_>,
+        text: &JobText,
+    ) -> Result<AdaptedJob, Failure> {
+        let mut adapted = self.adapted_alone(site, text).await?;
+        adapt::fit_together(&mut [(text.name.clone(), &mut adapted)], &site.offer);
+        self.provide_for(site, text, &mut adapted).await?;
         Ok(adapted)
     }
 
@@ -75,11 +77,18 @@ impl Files {
     pub async fn provide_for(
         &self,
         site: &Site<'_>,
-        path: &Path,
+        text: &JobText,
         adapted: &mut AdaptedJob,
     ) -> Result<(), Failure> {
-        self.given.check(&path.display().to_string(), adapted)?;
+        self.given.check(&text.name, adapted)?;
         launch::provide(site, adapted, &self.given).await
+    }
+
+    /// Returns the places of a job's settings.
+    pub(super) fn lines_of(&self, job: &JobText) -> Lines {
+        Lines::read(&job.name, &job.text, &self.values_of(job), &|line| {
+            job.site(line).to_string()
+        })
     }
 
     /// Creates the Nomad variables that were given.
@@ -88,8 +97,13 @@ impl Files {
     }
 
     /// Returns the values for one file: only those of variables that it declares.
-    fn values_of(&self, text: &str) -> Values {
-        self.given.values.for_variables(&adapt::variables(text))
+    fn values_of(&self, job: &JobText) -> Values {
+        let given = || {
+            self.given
+                .values
+                .for_variables(&adapt::variables(&job.text))
+        };
+        job.values.clone().unwrap_or_else(given)
     }
 }
 
@@ -99,7 +113,7 @@ fn files(patterns: &[String]) -> Result<Vec<PathBuf>, Failure> {
     for pattern in patterns {
         // A path first: its name may contain brackets.
         let mut new = match Path::new(pattern) {
-            path if path.exists() => vec![path.to_owned()],
+            path if path.exists() || pattern == "-" => vec![path.to_owned()],
             _ => {
                 let wrong = |error: glob::PatternError| {
                     Failure::input(format!("`--job {pattern}`: {error}"))

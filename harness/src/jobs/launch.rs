@@ -9,17 +9,22 @@ use std::time::{Duration, Instant};
 use agent::jobspec::{self, Values};
 
 use super::progress::{Ending, JobProgress};
-use crate::adapt::{self, AdaptedJob, ClusterFeatures, Image, ParsedJob, Prepared, Variables};
+use crate::adapt::{
+    self, AdaptedJob, ClusterFeatures, Difference, Image, ParsedJob, Prepared, Variables,
+};
 use crate::docker::Login;
 use crate::escape;
 use crate::failure::Failure;
-use crate::job_check;
+use crate::grammar::suggest;
+use crate::job_check::{JobText, unrendered};
 use crate::nomad::types::{Job, JobRegistered};
 use crate::nomad::{Api, ApiError, Exchange};
 use crate::poll::{self, Look, PollError};
+use crate::runner::Extras;
 use crate::spec::{Pull, Role};
 use crate::target::docker::DockerCluster;
 use crate::target::{AgentInfo, AgentState, Target as _};
+use crate::terraform::aws::names_a_secret;
 
 /// How long to retry a registration. A new cluster may lose its leader for a moment when many jobs are registered at
 /// the same time.
@@ -40,7 +45,7 @@ pub struct Site<'c> {
     /// The drivers and services that it offers.
     pub offer: ClusterFeatures,
     /// Gets a line about each long wait, e.g. for an image.
-    progress: &'c (dyn Fn(&str) + Sync),
+    pub(super) progress: &'c (dyn Fn(&str) + Sync),
 }
 
 impl<'c> Site<'c> {
@@ -89,9 +94,62 @@ pub struct Given {
     pub variables: Variables,
     /// Refuse a job that needs a stand-in.
     pub real_only: bool,
+    /// The clients of host volumes, by their names.
+    pub volume_clients: BTreeMap<String, Vec<String>>,
+    /// Values of Terraform's variables from the environment, for jobs that are resources.
+    pub terraform_environment: BTreeMap<String, String>,
 }
 
 impl Given {
+    /// Reads the jobs at a path.
+    pub fn read(&self, path: &Path) -> Result<Vec<JobText>, Failure> {
+        let jobs = JobText::read_all(path, &self.values, &self.terraform_environment)
+            .map_err(Failure::input)?;
+        for JobText { name, text, .. } in &jobs {
+            if let (Some((_, message)), Err(_)) = (
+                unrendered::find(name, text),
+                agent::hcl_text::parse_job(text),
+            ) {
+                return Err(Failure::input(format!("{name}: {message}")));
+            }
+        }
+        Ok(jobs)
+    }
+
+    /// Returns the values that reports must not contain.
+    pub fn secrets(&self) -> Vec<String> {
+        let items = self.variables.values().flatten();
+        items
+            .filter(|(key, _)| names_a_secret(key))
+            .map(|(_, value)| value.clone())
+            .collect()
+    }
+
+    /// Returns the clients of each host volume. `all` stands for all of them.
+    fn clients_of_volumes(
+        &self,
+        site: &Site<'_>,
+    ) -> Result<BTreeMap<String, Vec<String>>, Failure> {
+        let clients = site
+            .target
+            .agents()
+            .iter()
+            .filter(|agent| agent.role == Role::Client);
+        let clients: Vec<String> = clients.map(|agent| agent.name.to_string()).collect();
+        let mut all = self.volume_clients.clone();
+        for (volume, named) in &mut all {
+            if named == &["all"] {
+                named.clone_from(&clients);
+            } else if let Some(name) = named.iter().find(|name| !clients.contains(name)) {
+                let hint = suggest(name, clients.iter().map(String::as_str));
+                return Err(Failure::input(format!(
+                    "`--host-volume {volume}`: there is no client `{name}`{hint}"
+                )));
+            }
+        }
+        Ok(all)
+    }
+
     /// With `real_only`, returns an error if the job differs from its file.
     pub fn check(&self, file: &str, adapted: &AdaptedJob) -> Result<(), Failure> {
         if !self.real_only || adapted.differences.is_empty() {
@@ -106,17 +164,24 @@ impl Given {
     }
 }
 
-/// Reads a job file, and adapts the job to the cluster.
-pub async fn adapted(site: &Site<'_>, file: &Path, given: &Given) -> Result<AdaptedJob, Failure> {
-    let name = file.display().to_string();
-    let written = job_check::read(file).map_err(Failure::input)?;
-    let wrong = |errors: Vec<jobspec::JobspecError>| super::wrong(&name, Some(&written), &errors);
+/// Parses a job, and adapts it to the cluster.
+pub async fn adapted(
+    site: &Site<'_>,
+    source: &JobText,
+    given: &Given,
+) -> Result<AdaptedJob, Failure> {
+    let JobText {
+        name,
+        text: written,
+        ..
+    } = source;
+    let wrong = |errors: Vec<jobspec::JobspecError>| super::wrong(name, Some(written), &errors);
     let Prepared {
         text,
         values,
         job,
         differences,
-    } = adapt::prepare(&written, &given.values);
+    } = adapt::prepare(written, source.values.as_ref().unwrap_or(&given.values));
     let draft = if let Some(job) = job {
         ParsedJob::of(job)
     } else if site.target.engine().simulated {
@@ -124,22 +189,30 @@ pub async fn adapted(site: &Site<'_>, file: &Path, given: &Given) -> Result<Adap
     } else {
         let whole = jobspec::complete(&text, &values).map_err(wrong)?;
         let job = site.api.parse_job(&whole).await;
-        let job = job.map_err(|error| unregistered(&name, site.target.name(), error))?;
+        let job = job.map_err(|error| unregistered(name, site.target.name(), error))?;
         ParsedJob::of(job).of_file(&text, &values)
     };
     let mut offer = site.offer.clone();
     offer.missing = missing_programs(site, draft.programs()).await;
     if offer.offers("docker") {
-        offer.no_image = missing_images(site, draft.images()).await;
+        offer.no_image = missing_images(site, name, draft.images()).await?;
         let tools = site.target.record().tools.as_ref();
         offer.own_image = tools.map(|tools| tools.image.clone());
     } else {
         offer.no_containers = site.target.record().no_containers.clone();
     }
     offer.no_downloads = site.target.record().spec.pull == Pull::Never;
+    offer.volume_clients = given.clients_of_volumes(site)?;
     let mut adapted = draft.fit(&offer);
+    let template = unrendered::find(name, written);
+    adapted
+        .differences
+        .extend(template.map(|(_, what)| Difference {
+            place: String::new(),
+            what,
+        }));
     adapted.differences.splice(0..0, differences);
-    given.check(&name, &adapted)?;
+    given.check(name, &adapted)?;
     Ok(adapted)
 }
 
@@ -181,8 +254,13 @@ fn failed(site: &Site<'_>, answer: Result<Result<(), ApiError>, PollError>) -> R
     answer.map_err(|error| Failure::environment(error).hint(hint()))
 }
 
-/// Pulls the images that are missing. Returns those that could not be pulled, with the reason.
-async fn missing_images(site: &Site<'_>, images: Vec<Image>) -> BTreeMap<String, String> {
+/// Pulls the images that are missing. Returns those that could not be pulled, with the reason. Fails if a
+/// registry refuses the password in the job's file.
+async fn missing_images(
+    site: &Site<'_>,
+    file: &str,
+    images: Vec<Image>,
+) -> Result<BTreeMap<String, String>, Failure> {
     let docker = site.target.docker();
     let mut missing = BTreeMap::new();
     for image in images {
@@ -199,6 +277,10 @@ async fn missing_images(site: &Site<'_>, images: Vec<Image>) -> BTreeMap<String,
             );
             continue;
         }
+        if image.login.as_ref().is_some_and(adapt::Login::is_of_client) {
+            continue;
+        }
+        let user = image.login.as_ref().map(|login| login.user.clone());
         let login = image.login.map(|login| Login {
             user: login.user,
             secret: login.password,
@@ -218,10 +300,26 @@ async fn missing_images(site: &Site<'_>, images: Vec<Image>) -> BTreeMap<String,
         };
         if let Err(error) = docker.pull_for_job(&name, login, &progress).await {
             let why = error.source.to_string();
-            missing.insert(name, why.lines().next().unwrap_or_default().to_owned());
+            let why = why.lines().next().unwrap_or_default().to_owned();
+            if let Some(user) = user.filter(|_| refuses_login(&why)) {
+                let problem = format!(
+                    "{file}: the registry of `{name}` refuses the password of `{user}` in `auth`: {why}"
+                );
+                return Err(Failure::input(problem));
+            }
+            missing.insert(name, why);
         }
     }
-    missing
+    Ok(missing)
+}
+
+/// Returns whether the engine's message says that a registry has refused a login. The engine passes on the registry's
+/// code only in this text.
+fn refuses_login(message: &str) -> bool {
+    let message = message.to_lowercase();
+    ["unauthorized", "denied:", "403 forbidden"]
+        .iter()
+        .any(|code| message.contains(code))
 }
 
 /// Returns the programs that clients do not have. Returns none if the clients have no shell for this check.
@@ -246,13 +344,12 @@ async fn missing_programs(site: &Site<'_>, programs: BTreeSet<String>) -> BTreeS
 /// Registers a job.
 pub async fn register(
     site: &Site<'_>,
-    file: &Path,
+    name: &str,
     adapted: &AdaptedJob,
 ) -> Result<Launched, Failure> {
-    let name = file.display().to_string();
     let id = adapted.job["ID"].as_str().unwrap_or_default();
     // A retry is harmless: registering the same job twice creates only one version.
-    let registered = poll::eventually(REGISTER_WITHIN, RETRY_AFTER, &name, || async {
+    let registered = poll::eventually(REGISTER_WITHIN, RETRY_AFTER, name, || async {
         let registered = async {
             let reply = site.api.register(&adapted.job).await?;
             let job = site.api.job(id).await?;
@@ -261,7 +358,7 @@ pub async fn register(
         settled(registered.await)
     });
     let registered = registered.await.map_err(Failure::environment)?;
-    registered.map_err(|error| unregistered(&name, site.target.name(), error))
+    registered.map_err(|error| unregistered(name, site.target.name(), error))
 }
 
 /// Follows a job until it runs, has finished or has failed, and passes a line about each change to `print`. Fails if
@@ -291,6 +388,25 @@ pub async fn follow(
             Err(format!("no result within {within:?}{last_seen}{checks}"))
         }
     }
+}
+
+/// Returns the last line that a failed task of a job has written, for the end of a message.
+pub async fn last_output(site: &Site<'_>, job: &str, given: &Given) -> Option<String> {
+    let allocations = site.api.job_allocations(job).await.ok()?;
+    let (alloc, task) = allocations.iter().find_map(|alloc| {
+        let mut tasks = alloc.task_states.iter();
+        Some((
+            alloc,
+            tasks.find(|(_, task)| task.failed || task.restarts > 0)?.0,
+        ))
+    })?;
+    let line = site.api.last_task_output(&alloc.id, task).await.pop()?;
+    let extras = Extras {
+        secrets: given.secrets(),
+        ..Extras::default()
+    };
+    let line: String = extras.without_secrets(&line).chars().take(300).collect();
+    Some(format!("task `{task}` last wrote: {line}"))
 }
 
 async fn follow_events(

@@ -13,7 +13,7 @@ use agent::jobspec::{JobspecError, Problem};
 pub use self::files::Files;
 pub use self::progress::Ending;
 pub use self::start::{Jobs, Outcome, exit_code};
-pub use self::watched::Watched;
+pub use self::watched::{Watched, WithJobs};
 use crate::excerpt::Excerpts;
 use crate::failure::Failure;
 

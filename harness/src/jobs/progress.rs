@@ -154,7 +154,7 @@ impl JobProgress {
         for (group, why) in &eval.failed_tg_allocs {
             line.push_str(&format!(
                 "; cannot place `{group}`: {}",
-                placement_failure(why)
+                cause::of_placement(why)
             ));
             self.unplaced |= eval.id == self.eval;
         }
@@ -325,20 +325,6 @@ fn without_nulls(value: Value) -> Value {
 
 fn short(id: &str) -> &str {
     id.get(..8).unwrap_or(id)
-}
-
-/// Returns why no node can run a task group.
-fn placement_failure(why: &Value) -> String {
-    let mut parts = vec![format!("{} nodes evaluated", why["NodesEvaluated"])];
-    for (key, label) in [
-        ("ConstraintFiltered", "filtered by"),
-        ("DimensionExhausted", "exhausted:"),
-    ] {
-        for (what, count) in why[key].as_object().into_iter().flatten() {
-            parts.push(format!("{count} {label} {what}"));
-        }
-    }
-    parts.join(", ")
 }
 
 #[cfg(test)]

@@ -1,6 +1,5 @@
 //! `rehearse up --job`: runs the user's own jobs on the new cluster, all at the same time.
 
-use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -14,6 +13,7 @@ use super::progress::Ending;
 use crate::adapt::{AdaptedJob, Difference};
 use crate::escape;
 use crate::failure::Failure;
+use crate::job_check::JobText;
 use crate::target::docker::DockerCluster;
 
 /// The result for a job.
@@ -61,13 +61,13 @@ impl Jobs {
         cluster: &DockerCluster,
         progress: &(dyn Fn(&str) + Sync),
     ) -> Result<Vec<Outcome>, Failure> {
-        if self.files.paths.is_empty() {
+        if self.files.texts.is_empty() {
             return Ok(Vec::new());
         }
         let site = Site::look(cluster, self.within, progress).await?;
         self.files.provide(&site).await?;
         let jobs = self.files.adapted(&site).await;
-        let jobs = stream::iter(self.files.paths.iter().zip(jobs));
+        let jobs = stream::iter(self.files.texts.iter().zip(jobs));
         let outcomes = jobs.map(|(file, job)| self.run_file(&site, file, job));
         Ok(outcomes.buffered(PARALLEL).collect().await)
     }
@@ -75,11 +75,11 @@ impl Jobs {
     async fn run_file(
         &self,
         site: &Site<'_>,
-        file: &Path,
+        file: &JobText,
         job: Result<AdaptedJob, Failure>,
     ) -> Outcome {
         let mut outcome = Outcome {
-            file: file.display().to_string(),
+            file: file.name.clone(),
             job: None,
             state: State::Failed,
             after_ms: 0,
@@ -101,7 +101,7 @@ impl Jobs {
     async fn run_job(
         &self,
         site: &Site<'_>,
-        file: &Path,
+        file: &JobText,
         mut adapted: AdaptedJob,
         outcome: &mut Outcome,
     ) -> Result<(), Failure> {
@@ -110,13 +110,17 @@ impl Jobs {
         outcome.stand_ins.clone_from(&adapted.stand_ins);
         outcome.differences.clone_from(&adapted.differences);
         let start = Instant::now();
-        let launched = launch::register(site, file, &adapted).await?;
+        let launched = launch::register(site, &file.name, &adapted).await?;
         if launched.reply.eval_id.is_empty() {
             outcome.state = State::Registered;
             return Ok(());
         }
         let last_line = Mutex::new(None);
-        let keep = |line: &str| *lock(&last_line) = Some(line.to_owned());
+        let id = &launched.job.id;
+        let keep = |line: &str| {
+            (site.progress)(&escape::line(&format!("job `{id}`: {line}")));
+            *lock(&last_line) = Some(line.to_owned());
+        };
         let within = self.within + healthy_time(&adapted.job);
         let ending = launch::follow(site, &launched, within, keep).await;
         outcome.after_ms = start.elapsed().as_millis();
@@ -126,6 +130,11 @@ impl Jobs {
             Err(why) => (State::NotSettled, Some(why)),
         };
         (outcome.state, outcome.reason) = (state, reason);
+        if let Some(reason) = &mut outcome.reason
+            && let Some(output) = launch::last_output(site, id, &self.files.given).await
+        {
+            reason.push_str(&format!("; {output}"));
+        }
         Ok(())
     }
 }

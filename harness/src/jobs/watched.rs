@@ -1,13 +1,16 @@
 //! `rehearse run --job`: runs scenarios with the user's own services instead of the sample service.
 
-use std::path::PathBuf;
+use std::path::Path;
 
 use super::files::Files;
 use super::launch::{Given, Site};
+use crate::adapt::AdaptedJob;
 use crate::escape;
 use crate::failure::Failure;
+use crate::job_check::JobText;
 use crate::nomad::ApiError;
-use crate::own_job::{self, OwnJob};
+use crate::own_job::{Application, Lines, OwnJob};
+use crate::runner::Extras;
 use crate::scenario::Scenario;
 use crate::spec::{ClusterSpec, Role};
 use crate::target::Target as _;
@@ -21,7 +24,17 @@ pub struct Watched {
     files: Files,
     /// IDs of jobs that already run on the cluster.
     ids: Vec<String>,
-    new_version: Option<PathBuf>,
+    next_versions: Vec<JobText>,
+    /// What decides whether they work. It has no jobs yet.
+    tests: Application,
+}
+
+/// A scenario with the user's jobs.
+pub struct WithJobs {
+    pub scenario: Scenario,
+    pub extras: Extras,
+    /// For the report.
+    pub notes: Vec<String>,
 }
 
 impl Watched {
@@ -29,78 +42,118 @@ impl Watched {
     pub fn find(
         names: &[String],
         given: Given,
-        new_version: Option<PathBuf>,
+        new_version: Option<&Path>,
+        tests: Application,
         existing_cluster: bool,
     ) -> Result<Self, Failure> {
         let is_id = |name: &String| {
             existing_cluster
                 && !name.contains(['*', '?', '/'])
-                && !std::path::Path::new(name).exists()
+                && name != "-"
+                && !Path::new(name).exists()
         };
         let (ids, patterns): (Vec<String>, Vec<String>) = names.iter().cloned().partition(is_id);
         Ok(Self {
+            next_versions: new_version.map_or(Ok(Vec::new()), |path| given.read(path))?,
             files: Files::find(&patterns, given)?,
             ids,
-            new_version,
+            tests,
         })
     }
 
     /// Adapts the specification of a new cluster to the jobs.
-    pub fn adapt_cluster(&self, spec: &mut ClusterSpec, may_grow: bool) -> Result<(), Failure> {
-        self.files.adapt_cluster(spec, may_grow)
+    pub fn adapt_cluster(&self, spec: &mut ClusterSpec, may_grow: bool) {
+        self.files.adapt_cluster(spec, may_grow);
     }
 
-    /// Replaces the sample service in a scenario by the user's jobs. Also returns notes for the report.
+    /// Returns whether the user has given a command that tests the jobs.
+    pub fn has_check(&self) -> bool {
+        self.tests.check.is_some()
+    }
+
+    /// Replaces the sample service in a scenario by the user's jobs.
     pub async fn put_into(
         &self,
         scenario: &Scenario,
         cluster: &DockerCluster,
         progress: &(dyn Fn(&str) + Sync),
-    ) -> Result<(Scenario, Vec<String>), Failure> {
+    ) -> Result<WithJobs, Failure> {
         let site = Site::look(cluster, TIMEOUT, progress).await?;
         self.files.provide(&site).await?;
-        let clients = cluster.agents().iter();
-        let clients = clients.filter(|agent| agent.role == Role::Client).count();
-        let next = match &self.new_version {
-            // It takes the place of one of them.
-            Some(path) => Some(self.files.adapted_other(&site, path).await?.job),
-            None => None,
+        let (jobs, notes) = self.jobs(&site).await?;
+        let application = Application {
+            jobs,
+            ..self.tests.clone()
         };
-        let next_of = |id: &str| next.clone().filter(|next| next["ID"] == id);
-        let (mut jobs, mut notes) = (Vec::new(), Vec::new());
-        let adapted = self.files.adapted(&site).await;
-        for (path, adapted) in self.files.paths.iter().zip(adapted) {
+        application.check_names().map_err(Failure::input)?;
+        let mut extras = Extras {
+            secrets: self.files.given.secrets(),
+            ..Extras::default()
+        };
+        let (scenario, notes) = match application.put_into(scenario) {
+            Ok(scenario) => {
+                extras.application = Some(application);
+                (scenario, notes)
+            }
+            Err(why) => {
+                extras.ignores_jobs = true;
+                (scenario.clone(), vec![why])
+            }
+        };
+        Ok(WithJobs {
+            scenario,
+            extras,
+            notes,
+        })
+    }
+
+    /// Adapts the jobs and their next versions. Also returns a note for each change.
+    async fn jobs(&self, site: &Site<'_>) -> Result<(Vec<OwnJob>, Vec<String>), Failure> {
+        let mut notes: Vec<String> = Vec::new();
+        let mut note_changes = |adapted: &AdaptedJob| {
+            let id = adapted.job["ID"].as_str().unwrap_or_default();
+            for one in &adapted.differences {
+                let note = escape::line(&format!("job `{id}`, changed here: {one}"));
+                notes.extend((!notes.contains(&note)).then_some(note));
+            }
+        };
+        let mut first = Vec::new();
+        for (text, adapted) in self.files.texts.iter().zip(self.files.adapted(site).await) {
             let mut adapted = adapted?;
-            self.files.provide_for(&site, path, &mut adapted).await?;
-            let id = adapted.job["ID"].as_str().unwrap_or_default().to_owned();
-            let changes = adapted.differences.iter();
-            notes.extend(
-                changes.map(|one| escape::line(&format!("job `{id}`, changed here: {one}"))),
-            );
-            let next = next_of(&id);
-            jobs.push(OwnJob::new(adapted.job, next, &adapted.stand_ins, clients));
+            self.files.provide_for(site, text, &mut adapted).await?;
+            note_changes(&adapted);
+            first.push((adapted.job, self.files.lines_of(text)));
         }
         for id in &self.ids {
-            jobs.push(OwnJob::new(
-                running(&site, id).await?,
-                next_of(id),
-                &[],
-                clients,
-            ));
+            first.push((running(site, id).await?, Lines::default()));
         }
-        let (services, others): (Vec<_>, Vec<_>) = jobs.into_iter().partition(OwnJob::is_service);
-        let others = others.iter().map(|job| {
-            format!(
-                "job `{}` is not watched: it is not a service that runs all the time",
-                job.id
-            )
+        let mut next = Vec::new();
+        for text in &self.next_versions {
+            let adapted = self.files.adapted_other(site, text).await?;
+            if first.iter().all(|(job, _)| job["ID"] != adapted.job["ID"]) {
+                let (name, id) = (&text.name, adapted.job["ID"].as_str().unwrap_or_default());
+                return Err(Failure::input(format!(
+                    "`--new-version`: {name} has the job `{id}`, which no `--job` has"
+                )));
+            }
+            note_changes(&adapted);
+            next.push((adapted.job, self.files.lines_of(text)));
+        }
+        let clients = site
+            .target
+            .agents()
+            .iter()
+            .filter(|agent| agent.role == Role::Client)
+            .count();
+        let jobs = first.into_iter().map(|(job, lines)| {
+            let (next, next_lines) = next
+                .iter()
+                .find(|(next, _)| next["ID"] == job["ID"])
+                .cloned()
+                .unzip();
+            OwnJob::new(job, next, &[], clients).with_lines(lines, next_lines.unwrap_or_default())
         });
-        notes.extend(others);
-        match own_job::replace_sample_service(scenario, &services) {
-            _ if services.is_empty() => Ok((scenario.clone(), notes)),
-            Ok(scenario) => Ok((scenario, notes)),
-            Err(why) => Ok((scenario.clone(), vec![why])),
-        }
+        Ok((jobs.collect(), notes))
     }
 }
 

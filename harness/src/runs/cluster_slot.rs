@@ -91,8 +91,7 @@ impl<'o> ClusterSlot<'o> {
         let name = format!("run-{:08x}", rand::random::<u32>());
         let (mut spec, request) = template.cluster(&name, size);
         if let Some(watched) = self.options.watched {
-            let adapted = watched.adapt_cluster(&mut spec, template.may_grow());
-            adapted.map_err(NoCluster::Failed)?;
+            watched.adapt_cluster(&mut spec, template.may_grow());
         }
         if let Some(processes) = self.docker.processes()
             && template.size_for_all().data_size.is_none()

@@ -7,6 +7,8 @@ mod reporter;
 mod template;
 mod workers;
 
+use std::collections::BTreeMap;
+
 use rehearse_nomad::exit::Exit;
 
 use self::reporter::FILES;
@@ -19,7 +21,8 @@ use crate::progress::Progress;
 use crate::report::{self, Report, Verdict};
 use crate::runner::Folder;
 use crate::scenario::Scenario;
-use crate::target::Target;
+use crate::target::docker::DockerCluster;
+use crate::target::{AgentInfo, Target};
 use crate::timeline::Listener;
 
 /// Shows the user what happens.
@@ -75,6 +78,26 @@ pub fn prepare_folder(folder: &std::path::Path) -> Result<(), Failure> {
     Folder::try_out(folder)
         .map_err(|error| Failure::environment(error).hint("rehearse run --report DIR"))?;
     reporter::clear(folder)
+}
+
+/// Returns the variables that Nomad's command line and its API clients read.
+pub fn nomad_variables(
+    cluster: &DockerCluster,
+    agent: &AgentInfo,
+) -> BTreeMap<&'static str, String> {
+    let spec = &cluster.record().spec;
+    let files = cluster.folder().cli_files(&spec.region);
+    let region = agent.region.as_ref().unwrap_or(&spec.region);
+    let api = cluster.api(&agent.name);
+    let token = api.token().map(|token| token.secret().to_owned());
+    BTreeMap::from([
+        ("NOMAD_ADDR", agent.api_addr.clone()),
+        ("NOMAD_REGION", region.clone()),
+        ("NOMAD_TOKEN", token.unwrap_or_default()),
+        ("NOMAD_CACERT", files.ca.display().to_string()),
+        ("NOMAD_CLIENT_CERT", files.certificate.display().to_string()),
+        ("NOMAD_CLIENT_KEY", files.key.display().to_string()),
+    ])
 }
 
 /// Returns a random seed that is short enough to type.

@@ -13,10 +13,12 @@ use crate::docker::DockerEngine;
 use crate::docker::probe::EngineReport;
 use crate::environment::Environment;
 use crate::failure::Failure;
-use crate::jobs::Watched;
+use crate::jobs::{Watched, WithJobs};
 use crate::process;
-use crate::runner::{self, Interrupt};
-use crate::target::docker::Lock;
+use crate::runner::{self, Extras, Interrupt};
+use crate::scenario::Scenario;
+use crate::target::Target as _;
+use crate::target::docker::{DockerCluster, Lock};
 
 /// Memory that one agent needs, in MiB: twice the measured use.
 const SIMULATED_AGENT: u64 = 40;
@@ -60,6 +62,8 @@ pub struct RunOptions<'o> {
     pub until: Option<std::time::Duration>,
     /// Jobs of the user that scenarios watch.
     pub watched: Option<&'o Watched>,
+    /// Whether the steps of scenario files may run commands on this machine.
+    pub allow_commands: bool,
 }
 
 /// The runs that no worker has taken yet, with their numbers and the clusters that they need.
@@ -188,13 +192,8 @@ async fn run_one(
     };
     let mut notes = ignored_settings::warnings(cluster).await;
     notes.extend(options.clusters.notes_on(&size, &run));
-    let mut scenario = run.scenario.clone();
-    if let Some(watched) = options.watched {
-        let progress = |line: &str| options.reporter.printer().progress(line);
-        let (with_jobs, changes) = watched.put_into(&scenario, cluster, &progress).await?;
-        scenario = with_jobs;
-        notes.extend(changes);
-    }
+    let with_jobs = with_jobs(options, &run.scenario, cluster).await?;
+    notes.extend(with_jobs.notes);
     let runner_options = runner::Options {
         seed: run.seed,
         folder: Some(folder),
@@ -207,7 +206,13 @@ async fn run_one(
         until: options.until,
         notes,
     };
-    let report = runner::run(&scenario, cluster, runner_options).await;
+    let report = runner::run_with(
+        &with_jobs.scenario,
+        cluster,
+        runner_options,
+        with_jobs.extras,
+    )
+    .await;
     let (failed, fit) = (!passed(&report), report.cluster_fit);
     options.reporter.add(number, report);
     if failed && options.keep_failed {
@@ -225,6 +230,37 @@ async fn run_one(
         ClusterSource::New { .. } => slot.remove().await?,
     }
     Ok(false)
+}
+
+/// Puts the user's jobs into a scenario, if there are any, and allows the commands that the user has allowed.
+async fn with_jobs(
+    options: &RunOptions<'_>,
+    scenario: &Scenario,
+    cluster: &DockerCluster,
+) -> Result<WithJobs, Failure> {
+    let progress = |line: &str| options.reporter.printer().progress(line);
+    let mut with_jobs = match options.watched {
+        Some(watched) => watched.put_into(scenario, cluster, &progress).await?,
+        None => WithJobs {
+            scenario: scenario.clone(),
+            extras: Extras::default(),
+            notes: Vec::new(),
+        },
+    };
+    let only_checks =
+        options.watched.is_some_and(Watched::has_check) && scenario.first_command().is_none();
+    if options.allow_commands || only_checks {
+        let variables = super::nomad_variables(cluster, &cluster.agents()[0]);
+        with_jobs
+            .extras
+            .secrets
+            .push(variables["NOMAD_TOKEN"].clone());
+        let variables = variables
+            .into_iter()
+            .map(|(name, value)| (name.to_owned(), value));
+        with_jobs.extras.command_variables = Some(variables.collect());
+    }
+    Ok(with_jobs)
 }
 
 impl ClusterSource {
@@ -273,7 +309,6 @@ fn max_clusters(machine: &EngineReport, agents: u64, simulated: bool) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::Scenario;
 
     #[test]
     fn the_number_of_clusters_depends_on_memory_and_processors() {

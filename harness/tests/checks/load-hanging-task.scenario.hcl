@@ -1,4 +1,4 @@
-# failed: failed at instances that Nomad was not stopping
+# failed: of the requests to `whoami` failed
 
 scenario "load-hanging-task" {
   description = "one instance does not answer"

@@ -4,6 +4,7 @@
 //! Each test has its own state folder.
 
 mod adopted;
+mod applications;
 mod broken;
 mod by_hand;
 mod checks;
@@ -53,6 +54,7 @@ const ENGINE_MAX: Duration = Duration::from_secs(10);
 fn main() {
     needs::run([
         adopted::tests(),
+        applications::tests(),
         broken::tests(),
         by_hand::tests(),
         checks::tests(),

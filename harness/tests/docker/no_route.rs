@@ -14,6 +14,7 @@ use super::Sandbox;
 
 crate::tests! {
     scenarios_reach_tasks_through_the_relay: [Docker, Namespaces],
+    the_users_check_reaches_tasks_of_nomad_itself_through_the_relay: [Docker, Namespaces, Nomad],
     a_relay_that_is_gone_is_not_blamed_on_the_job: [Docker, Namespaces],
 }
 
@@ -123,6 +124,29 @@ async fn scenarios_reach_tasks_through_the_relay() {
         .await;
     assert_eq!(code, Some(0), "{printed}");
     assert!(printed.contains("3 passed"), "{printed}");
+}
+
+async fn the_users_check_reaches_tasks_of_nomad_itself_through_the_relay() {
+    let sandbox = Sandbox::new().await;
+    let folder = sandbox.folder.path();
+    std::fs::write(
+        folder.join("job"),
+        include_str!("../../../jobs/whoami.nomad.hcl"),
+    )
+    .unwrap();
+    std::fs::write(
+        folder.join("check"),
+        "curl -sf --noproxy '*' $REHEARSE_SERVICE_HTTP",
+    )
+    .unwrap();
+    std::os::unix::fs::symlink(super::needs::find::nomad().unwrap(), folder.join("nomad")).unwrap();
+    let line = "run job-rollout --engine binary --nomad-binary ./nomad --job job --check sh<check --verbose";
+    let (code, printed) = Laptop::new(&sandbox).run(&sandbox, line).await;
+    assert_eq!(code, Some(0), "{printed}");
+    assert!(
+        printed.contains("passed (after): {\"version\""),
+        "{printed}"
+    );
 }
 
 async fn a_relay_that_is_gone_is_not_blamed_on_the_job() {

@@ -57,6 +57,22 @@ pub fn lines<'a>(allocations: impl Iterator<Item = &'a AllocStub>) -> Vec<String
     causes.into_iter().map(line).collect()
 }
 
+/// Returns why no node can run a task group. `why` is its entry in `failed_tg_allocs` of an evaluation.
+#[doc(hidden)]
+#[must_use]
+pub fn of_placement(why: &serde_json::Value) -> String {
+    let mut parts = vec![format!("{} nodes evaluated", why["NodesEvaluated"])];
+    for (key, label) in [
+        ("ConstraintFiltered", "filtered by"),
+        ("DimensionExhausted", "exhausted:"),
+    ] {
+        for (what, count) in why[key].as_object().into_iter().flatten() {
+            parts.push(format!("{count} {label} {what}"));
+        }
+    }
+    parts.join(", ")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

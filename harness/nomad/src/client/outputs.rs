@@ -84,6 +84,27 @@ impl Api {
         check_status(answer)
     }
 
+    /// Returns the last lines that a task has written, without empty ones: those of standard output, then those of
+    /// standard error. What cannot be read is left out.
+    #[doc(hidden)]
+    pub async fn last_task_output(&self, alloc: &str, task: &str) -> Vec<String> {
+        const BYTES: usize = 4096;
+        const LINES: usize = 10;
+        let mut found = Vec::new();
+        for stream in [Stream::Stdout, Stream::Stderr] {
+            let request = log_request(alloc, task, stream, &format!("&origin=end&offset={BYTES}"));
+            let bytes = self.exchange(&request).await.and_then(check_status);
+            let text = String::from_utf8_lossy(&bytes.unwrap_or_default()).into_owned();
+            let lines: Vec<&str> = text
+                .lines()
+                .filter(|line| !line.trim().is_empty())
+                .collect();
+            let last = &lines[lines.len().saturating_sub(LINES)..];
+            found.extend(last.iter().map(|line| line.trim_end().to_owned()));
+        }
+        found
+    }
+
     /// Reads the output of a task after the first `from` bytes, until it ends or `enough` returns true.
     ///
     /// # Errors

@@ -44,7 +44,7 @@ const SYSTEM_FOLDERS: &[&str] = &[
 ];
 
 /// The name of the task that owns a group's network.
-pub(super) const NETWORK_TASK: &str = "rehearse-network";
+pub(crate) const NETWORK_TASK: &str = "rehearse-network";
 
 /// Credentials for an image.
 #[derive(Clone, PartialEq, Eq)]
@@ -71,6 +71,22 @@ fn block<'v>(config: &'v Value, name: &str) -> &'v Value {
     }
 }
 
+impl Login {
+    /// Returns whether only a client knows the password, because it comes from a variable of the task.
+    #[must_use]
+    pub fn is_of_client(&self) -> bool {
+        self.password.contains("${")
+    }
+}
+
+fn login(config: &Value) -> Login {
+    let auth = block(config, "auth");
+    Login {
+        user: text(auth, "username").to_owned(),
+        password: text(auth, "password").to_owned(),
+    }
+}
+
 /// Returns the images of a job's containers without duplicates.
 pub(super) fn images(job: &Value) -> Vec<Image> {
     let tasks = list(job, "TaskGroups")
@@ -85,14 +101,9 @@ pub(super) fn images(job: &Value) -> Vec<Image> {
         if name.is_empty() || name.contains("${") || images.iter().any(|one| one.name == name) {
             continue;
         }
-        let auth = block(config, "auth");
-        let login = Login {
-            user: text(auth, "username").to_owned(),
-            password: text(auth, "password").to_owned(),
-        };
         images.push(Image {
             name: name.to_owned(),
-            login: Some(login).filter(|login| !login.user.is_empty()),
+            login: Some(login(config)).filter(|login| !login.user.is_empty()),
         });
     }
     images
@@ -146,6 +157,7 @@ pub(super) fn fit(group: &mut Value, features: &ClusterFeatures, notes: &mut Not
             continue;
         }
         let place = format!("{of}.{}", text(task, "Name"));
+        let is_pulled_by_client = login(&task["Config"]).is_of_client();
         let Value::Object(config) = &mut task["Config"] else {
             continue;
         };
@@ -157,7 +169,8 @@ pub(super) fn fit(group: &mut Value, features: &ClusterFeatures, notes: &mut Not
                     format!("`{key}`: left out, because it depends on the client's machine"),
                 );
             }
-            !is_removed && !IMAGE_SETTINGS.contains(&key.as_str())
+            !is_removed
+                && (!IMAGE_SETTINGS.contains(&key.as_str()) || is_pulled_by_client && key == "auth")
         });
         let config = &mut task["Config"];
         remove_rights(config, &place, features, notes);
@@ -487,6 +500,18 @@ mod tests {
         ] {
             assert_eq!(is_image_name(image), is_one, "{image}");
         }
+    }
+
+    #[test]
+    fn a_password_from_a_template_is_left_to_the_client() {
+        let auth = json!([{ "username": "u", "password": "${PASSWORD}" }]);
+        let mut group = group(&json!({ "image": "a", "auth": auth }));
+        fit(
+            &mut group,
+            &ClusterFeatures::default(),
+            &mut Notes::default(),
+        );
+        assert_eq!(group["Tasks"][0]["Config"]["auth"], auth);
     }
 
     #[test]

@@ -26,6 +26,9 @@ pub struct ClusterFeatures {
     pub no_image: BTreeMap<String, String>,
     /// Whether artifacts must not be downloaded.
     pub no_downloads: bool,
+    /// The clients that the user has named for host volumes.
+    #[doc(hidden)]
+    pub volume_clients: BTreeMap<String, Vec<String>>,
 }
 
 impl ClusterFeatures {

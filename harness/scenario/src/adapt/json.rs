@@ -11,12 +11,12 @@ pub(super) fn list_mut<'v>(value: &'v mut Value, name: &str) -> &'v mut [Value] 
 }
 
 /// Returns the items of a list, read-only.
-pub(super) fn list<'v>(value: &'v Value, name: &str) -> &'v [Value] {
+pub(crate) fn list<'v>(value: &'v Value, name: &str) -> &'v [Value] {
     value[name].as_array().map_or(&[], Vec::as_slice)
 }
 
 /// Returns a text; an empty one if there is none.
-pub(super) fn text<'v>(value: &'v Value, name: &str) -> &'v str {
+pub(crate) fn text<'v>(value: &'v Value, name: &str) -> &'v str {
     value[name].as_str().unwrap_or_default()
 }
 

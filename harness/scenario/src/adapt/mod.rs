@@ -6,7 +6,7 @@
 
 mod containers;
 mod features;
-mod json;
+pub(crate) mod json;
 mod left_out;
 mod missing_parts;
 mod networks;
@@ -38,6 +38,11 @@ pub use provided::{create_given_variables, create_variables, remove_variables};
 pub use shape::Shape;
 pub use template_data::Variables;
 pub use together::fit_together;
+
+pub(crate) use containers::NETWORK_TASK;
+pub(crate) use programs::path_in_task_dir;
+pub(crate) use tasks::is_stand_in;
+pub(crate) use volumes::volume_of_client;
 
 use json::{list_mut, text};
 
@@ -266,6 +271,7 @@ fn fit(mut job: Value, lines: Lines, features: &ClusterFeatures) -> AdaptedJob {
     let (mut stand_ins, mut variables) = (Vec::new(), Variables::new());
     let eligible = places::fit_job(&mut job, features, &mut notes);
     let (id, kind) = (text(&job, "ID").to_owned(), text(&job, "Type").to_owned());
+    let whole = json!({ "Type": kind, "Constraints": job["Constraints"], "NodePool": "all" });
     for group in list_mut(&mut job, "TaskGroups") {
         let replaced = tasks::replace_unavailable_tasks(
             group,
@@ -279,8 +285,9 @@ fn fit(mut job: Value, lines: Lines, features: &ClusterFeatures) -> AdaptedJob {
         upstreams::fit(group, &replaced, features, &mut notes);
         services::fit(group, &replaced, features, &mut notes);
         tasks::pass_ports(group, &replaced);
-        volumes::fit(group, features, &mut notes);
+        let host_volumes = volumes::fit(group, features, &mut notes);
         places::fit_group(group, &eligible, &mut notes);
+        volumes::bind_to_clients(group, (&whole, &host_volumes), &eligible, &mut notes);
         let name = text(group, "Name");
         stand_ins.extend(replaced.iter().map(|task| format!("{name}.{task}")));
     }

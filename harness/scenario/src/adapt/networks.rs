@@ -32,6 +32,7 @@ pub(super) fn fit(
         .filter(|one| !is_client_network(one));
     let modes: BTreeSet<String> = modes.map(|one| text(one, "Mode").to_owned()).collect();
     let uses_client_network = modes.is_empty();
+    note_dns(group, &place, notes);
     let mut contained = containers::container_share(group);
     let is_shared = contained == ContainerShare::All
         || contained == ContainerShare::Alone && upstreams::has_upstreams(group);
@@ -92,6 +93,22 @@ pub(super) fn fit(
         .iter_mut()
         .for_each(containers::remove_port_map);
     group["Networks"] = network(&ports, into_containers);
+}
+
+fn note_dns(group: &Value, place: &str, notes: &mut Notes) {
+    let of_tasks = list(group, "Tasks")
+        .iter()
+        .flat_map(|task| list(&task["Resources"], "Networks"));
+    if list(group, "Networks")
+        .iter()
+        .chain(of_tasks)
+        .any(|network| network["DNS"].is_object())
+    {
+        notes.add(
+            place,
+            "`dns`: left out, so its tasks resolve names as their client does",
+        );
+    }
 }
 
 /// Makes each fixed port dynamic if an earlier one has the same number.
@@ -218,4 +235,18 @@ fn network(ports: &[Port], into_containers: bool) -> Value {
             .collect()
     };
     json!([{ "Mode": "host", "ReservedPorts": of(true), "DynamicPorts": of(false) }])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_dns_block_is_a_listed_change() {
+        let mut group =
+            json!({ "Name": "g", "Networks": [{ "DNS": { "Servers": ["10.0.0.2"] } }] });
+        let mut notes = Notes::default();
+        fit(&mut group, &[], &ClusterFeatures::default(), &mut notes);
+        assert!(notes.0[0].what.starts_with("`dns`: left out"), "{notes:?}");
+    }
 }

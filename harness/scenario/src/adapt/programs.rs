@@ -53,7 +53,9 @@ pub(super) fn called_programs(task: &Value) -> BTreeSet<String> {
                 .filter(|arg| !arg.starts_with('-') && !arg.is_empty());
             if let Some(file) = files.next().filter(|file| file.contains(['/', '.'])) {
                 found.insert((*file).to_owned());
-                found.extend(programs_in_template(task, file));
+                if is_shell {
+                    found.extend(programs_in_template(task, file));
+                }
             }
         }
     }
@@ -61,7 +63,7 @@ pub(super) fn called_programs(task: &Value) -> BTreeSet<String> {
 }
 
 /// Returns a file's path relative to the task's folder, for all ways to write that folder.
-pub(super) fn path_in_task_dir(path: &str) -> Option<&str> {
+pub(crate) fn path_in_task_dir(path: &str) -> Option<&str> {
     let starts = ["${NOMAD_TASK_DIR}/", "/local/", "./local/", "local/"];
     let found = starts.iter().find_map(|start| path.strip_prefix(start));
     found.or_else(|| path.strip_prefix("$NOMAD_TASK_DIR/"))
@@ -255,6 +257,7 @@ mod tests {
             ),
             ("local/run.sh", vec![], "bash consul local/run.sh set wc"),
             ("python3", vec!["-c", "import os"], "python3"),
+            ("python3", vec!["local/run.sh"], "local/run.sh python3"),
             ("python3", vec!["-m", "http.server"], "python3"),
         ] {
             assert_eq!(

@@ -148,10 +148,15 @@ fn fit_checks(service: &mut Value, is_replaced: bool, place: &str, notes: &mut N
                 let what = format!("service `{name}`: its {kind} check only opens the port");
                 notes.add(place, what);
                 check["Type"] = json!("tcp");
-                remove_fields(check, &["Path", "Method", "Header", "Body"]);
+                // Nomad ignores the request of a TCP check, but the load of a scenario sends it.
+                if kind != "http" {
+                    remove_fields(check, &["Path", "Method", "Header", "Body"]);
+                }
             }
         }
-        check["Protocol"] = json!("");
+        if !(kind == "http" && encrypted && !is_replaced) {
+            check["Protocol"] = json!("");
+        }
         for time in ["Interval", "Timeout"] {
             let given = check[time].as_u64().unwrap_or(0);
             check[time] = json!(given.max(SECOND));

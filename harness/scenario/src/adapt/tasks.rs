@@ -2,6 +2,7 @@
 //! workload.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use rehearse_jobspec::types::Template;
 use serde_json::{Value, json};
@@ -17,6 +18,8 @@ const RAW_EXEC: &str = "raw_exec";
 pub(super) const DOCKER: &str = "docker";
 /// The path of the built-in program on clients.
 pub(super) const PROGRAM: &str = "/usr/local/bin/rehearse-agent";
+/// Its first argument, if it replaces a program.
+const STAND_IN: &str = "stand-in";
 /// Settings that only the task's own program would use.
 const UNUSED_SETTINGS: &[&str] = &[
     "Actions",
@@ -260,10 +263,27 @@ fn is_main(task: &Value) -> bool {
     task["Lifecycle"]["Hook"].as_str().is_none_or(str::is_empty)
 }
 
+/// Returns whether a task of an adapted job is a stand-in.
+pub(crate) fn is_stand_in(task: &Value) -> bool {
+    task["Config"]["command"] == PROGRAM && task["Config"]["args"][0] == STAND_IN
+}
+
+/// Returns a hash of what a stand-in leaves out of a task. So Nomad replaces it whenever it would replace the task.
+fn fingerprint(task: &Value) -> String {
+    let mut config = task["Config"].clone();
+    remove_fields(&mut config, &["auth"]);
+    let mut hasher = DefaultHasher::new();
+    let unused = UNUSED_SETTINGS.iter().map(|name| &task[*name]);
+    for value in unused.chain([&config, &task["Driver"]]) {
+        value.to_string().hash(&mut hasher);
+    }
+    format!("{:016x}", hasher.finish())
+}
+
 fn replace_with_workload(task: &mut Value, kind: &str, driver: &str, has_main_task: bool) {
     // Without these characters, the client does not try to replace `${...}`.
     let version = program_name(task, driver).replace(['`', '$', '{', '}'], "");
-    let mut args = vec!["stand-in".to_owned(), "-version".to_owned(), version];
+    let mut args = vec![STAND_IN.to_owned(), "-version".to_owned(), version];
     let is_batch = matches!(kind, "batch" | "sysbatch");
     let is_main = is_main(task);
     let is_one_time_hook = !is_main && task["Lifecycle"]["Sidecar"] != true;
@@ -274,6 +294,7 @@ fn replace_with_workload(task: &mut Value, kind: &str, driver: &str, has_main_ta
     if let signal @ ("SIGHUP" | "SIGUSR1" | "SIGUSR2") = text(task, "KillSignal") {
         args.extend(["-end-on".to_owned(), signal.to_owned()]);
     }
+    task["Meta"]["rehearse_replaces"] = json!(fingerprint(task));
     task["Driver"] = json!(RAW_EXEC);
     task["Config"] = json!({ "command": PROGRAM, "args": args });
     remove_fields(task, UNUSED_SETTINGS);

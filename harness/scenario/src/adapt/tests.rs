@@ -157,7 +157,7 @@ fn a_docker_job_with_consul_is_replaced_and_all_differences_are_listed() {
     }
     assert_eq!(
         difference_texts.len(),
-        3,
+        4,
         "what only the program would use is not reported: {difference_texts:#?}"
     );
 }
@@ -530,10 +530,12 @@ fn missing_volumes_are_replaced() {
     assert_eq!(
         difference_texts(&container),
         [
-            "`g.t`: volume `b`: replaced by an empty one, separate for each client",
+            "`g.t`: volume `b`: replaced by an empty one, on its client",
             "`g.t`: volume `c`: replaced by an empty one, shared by all clients",
+            "`g`: host volume `other`: on client-3 (`--host-volume other=CLIENTS` changes that)",
         ]
     );
+    assert_eq!(group["Constraints"][0]["RTarget"], "client-3");
     // A program without a container would need the volume in the client's own file system.
     let process = adapted("raw_exec", json!({ "command": "/bin/a" }));
     assert_eq!(process.stand_ins, ["g.t"]);

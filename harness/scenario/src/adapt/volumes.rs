@@ -1,11 +1,12 @@
-//! Replaces volumes that no client has by Docker volumes, for containers. A host volume belongs to one
-//! client. A volume of a storage plugin is shared by the whole cluster, so that a task finds its data on any
-//! client.
+//! Replaces volumes that no client has by Docker volumes, for containers. A host volume exists on one client, so a
+//! group that needs it can only run there. A volume of a storage plugin is shared by the whole cluster, so that a task
+//! finds its data on any client.
 
 use rehearse_tools::docker::SHARED_VOLUME;
 use serde_json::{Value, json};
 
 use super::json::{list, list_mut, text};
+use super::places::candidates;
 use super::tasks::DOCKER;
 use super::{ClusterFeatures, Notes};
 
@@ -14,11 +15,11 @@ pub(super) fn exists_on_client(volume: &Value, features: &ClusterFeatures) -> bo
     text(volume, "Type") == "host" && features.volumes.contains(text(volume, "Source"))
 }
 
-/// Removes the volumes of a group that no client has.
-pub(super) fn fit(group: &mut Value, features: &ClusterFeatures, notes: &mut Notes) {
+/// Removes the volumes of a group that no client has. Returns the host volumes among them.
+pub(super) fn fit(group: &mut Value, features: &ClusterFeatures, notes: &mut Notes) -> Vec<Value> {
     let place = text(group, "Name").to_owned();
     let Some(Value::Object(volumes)) = group.get_mut("Volumes") else {
-        return;
+        return Vec::new();
     };
     let mut missing = serde_json::Map::new();
     volumes.retain(|name, volume| {
@@ -50,6 +51,70 @@ pub(super) fn fit(group: &mut Value, features: &ClusterFeatures, notes: &mut Not
             add_docker_volume(task, &mount, &volume, &of_task, notes);
         }
     }
+    missing
+        .into_iter()
+        .map(|(_, volume)| volume)
+        .filter(|volume| volume["Type"] == "host")
+        .collect()
+}
+
+/// Lets a group run only on the clients that have its host volumes. Unless the user has named them, that is one
+/// client, or one for each instance if the file keeps them apart. What is only read is on all clients.
+pub(super) fn bind_to_clients(
+    group: &mut Value,
+    (job, volumes): (&Value, &[Value]),
+    features: &ClusterFeatures,
+    notes: &mut Notes,
+) {
+    let is_apart = |of: &Value| {
+        list(of, "Constraints")
+            .iter()
+            .any(|one| one["Operand"] == "distinct_hosts")
+    };
+    let is_apart = is_apart(job)
+        || is_apart(group)
+        || !list(&group["Networks"][0], "ReservedPorts").is_empty();
+    let count = usize::try_from(group["Count"].as_u64().unwrap_or(1)).unwrap_or(usize::MAX);
+    let ids = candidates(job, group, features);
+    let nodes = features.nodes.iter().filter(|node| ids.contains(&node.id));
+    let mut names: Vec<String> = nodes.map(|node| node.name.clone()).collect();
+    names.sort();
+    for volume in volumes {
+        let source = text(volume, "Source");
+        let wanted = if is_apart || volume["PerAlloc"] == true {
+            count
+        } else {
+            1
+        };
+        let clients = match features.volume_clients.get(source) {
+            Some(named) => named.join(","),
+            None if text(job, "Type").starts_with("sys") || volume["ReadOnly"] == true => continue,
+            None => names[names.len().saturating_sub(wanted)..].join(","),
+        };
+        if clients.is_empty() {
+            continue;
+        }
+        let what = format!(
+            "host volume `{source}`: on {clients} (`--host-volume {source}=CLIENTS` changes that)"
+        );
+        notes.add(text(group, "Name"), what);
+        let mut all = list(group, "Constraints").to_vec();
+        all.push(json!({ "LTarget": "${node.unique.name}", "Operand": "set_contains_any", "RTarget": clients }));
+        group["Constraints"] = json!(all);
+    }
+}
+
+/// Returns the folder of a container at which it can write to a volume that stays with its client.
+pub(crate) fn volume_of_client(task: &Value) -> Option<&str> {
+    let mut mounts = list(&task["Config"], "mount")
+        .iter()
+        .chain(list(&task["Config"], "mounts"));
+    let stays = |mount: &&Value| {
+        mount["type"] == "volume"
+            && mount["readonly"] != true
+            && !text(mount, "source").starts_with(SHARED_VOLUME)
+    };
+    Some(text(mounts.find(stays)?, "target"))
 }
 
 /// Gives a container another volume.
@@ -64,7 +129,7 @@ fn add_docker_volume(
     let keep = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
     let mut new: String = source.chars().map(keep).collect();
     let sharing = if text(volume, "Type") == "host" {
-        "separate for each client"
+        "on its client"
     } else {
         new.insert_str(0, SHARED_VOLUME);
         "shared by all clients"

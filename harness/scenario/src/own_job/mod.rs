@@ -1,19 +1,26 @@
 //! Runs scenarios with jobs of the user: they replace the sample service, and are checked according to their
 //! own files.
 
+mod additions;
+mod application;
+mod endpoint;
+mod lines;
 mod replacement;
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-pub use self::replacement::replace_sample_service;
+pub use self::application::{Application, UserRequest, replace_sample_service};
+pub use self::endpoint::Endpoint;
+pub use self::lines::Lines;
+pub(crate) use self::lines::Setting;
+pub(crate) use crate::adapt::json::{list as list_field, text as text_field};
 
 /// Nomad's defaults for `min_healthy_time` and `kill_timeout`, in nanoseconds.
 const DEFAULT_MIN_HEALTHY_NANOS: u64 = 10_000_000_000;
-const DEFAULT_KILL_TIMEOUT_NANOS: u64 = 5_000_000_000;
+pub(crate) const DEFAULT_KILL_TIMEOUT_NANOS: u64 = 5_000_000_000;
 
 /// A service of a job, and how to check it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -36,27 +43,74 @@ impl OwnService {
             true => self.job.clone(),
             false => format!("{}_{}", self.job, self.name),
         };
-        let keep = |c: char| if c.is_ascii_alphanumeric() { c } else { '_' };
-        let label: String = label.chars().map(keep).collect();
-        format!("{label}_{name}")
+        format!("{}_{name}", as_word(&label))
     }
+}
+
+/// Returns a text as a part of the name of a measurement or a variable.
+pub(crate) fn as_word(text: &str) -> String {
+    text.replace(|c: char| !c.is_ascii_alphanumeric(), "_")
+}
+
+/// When the tasks of a job run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum JobKind {
+    Service,
+    System,
+    Batch,
+    Periodic,
+    Parameterized,
+}
+
+/// What must run of a job.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Expected {
+    pub(crate) kind: JobKind,
+    /// The number of instances of each group.
+    pub(crate) counts: Vec<(String, usize)>,
+    pub(crate) has_deployments: bool,
+    /// The services whose checks must pass.
+    pub(crate) endpoints: Vec<Endpoint>,
+}
+
+/// A version of a job.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Version {
+    /// In the API's format.
+    pub(crate) job: Value,
+    pub(crate) lines: Lines,
+}
+
+impl Version {
+    /// Returns a group in the API's format.
+    pub(crate) fn group(&self, name: &str) -> &Value {
+        named(list_field(&self.job, "TaskGroups"), name)
+    }
+
+    pub(crate) fn task(&self, group: &str, name: &str) -> &Value {
+        named(list_field(self.group(group), "Tasks"), name)
+    }
+}
+
+fn named<'v>(all: &'v [Value], name: &str) -> &'v Value {
+    let found = all.iter().find(|one| one["Name"] == name);
+    found.unwrap_or(&Value::Null)
 }
 
 /// A job that a scenario must watch.
 #[derive(Clone, Debug, PartialEq)]
 pub struct OwnJob {
     pub id: String,
-    job: Value,
-    next: Value,
-    services: Vec<OwnService>,
+    pub(crate) first: Version,
+    /// The version that a rollout uses, if the user has given one.
+    pub(crate) next: Option<Version>,
+    pub(crate) kind: JobKind,
+    pub(crate) endpoints: Vec<Endpoint>,
     /// How many instances run. If the job runs on every client, this is the number of clients.
     instances: usize,
-    /// The highest number of instances that can be replaced at the same time, according to its file.
-    max_parallel: u64,
     /// How long it may take to replace all its instances one after the other.
     replacement_time: Duration,
-    /// Whether Nomad creates deployments for it.
-    has_deployments: bool,
 }
 
 impl OwnJob {
@@ -65,55 +119,117 @@ impl OwnJob {
     /// changes.
     #[must_use]
     pub fn new(job: Value, next: Option<Value>, stand_ins: &[String], clients: usize) -> Self {
-        let id = text_field(&job, "ID").to_owned();
-        let next = next.unwrap_or_else(|| {
-            let mut next = job.clone();
-            match &mut next["Meta"] {
-                Value::Object(meta) => drop(meta.insert("rehearse_rollout".to_owned(), json!("2"))),
-                meta => *meta = json!({ "rehearse_rollout": "2" }),
-            }
-            next
-        });
-        let groups = list_field(&job, "TaskGroups");
-        let is_system = text_field(&job, "Type") == "system";
-        let instances_of = |group: &Value| match is_system {
-            true => clients,
-            false => usize::try_from(group["Count"].as_u64().unwrap_or(1)).unwrap_or(usize::MAX),
+        let kind = match text_field(&job, "Type") {
+            _ if !job["ParameterizedJob"].is_null() => JobKind::Parameterized,
+            _ if !job["Periodic"].is_null() => JobKind::Periodic,
+            "batch" | "sysbatch" => JobKind::Batch,
+            "system" => JobKind::System,
+            _ => JobKind::Service,
         };
-        let updates = groups.iter().map(|group| &group["Update"]);
-        let parallel = updates.filter_map(|update| update["MaxParallel"].as_u64());
+        let groups = list_field(&job, "TaskGroups");
+        let instances_of = |group: &Value| match kind {
+            JobKind::System => clients,
+            _ => count(group),
+        };
+        let version = |job| Version {
+            job,
+            lines: Lines::default(),
+        };
         Self {
-            services: services(&id, &job, stand_ins),
+            id: text_field(&job, "ID").to_owned(),
+            kind,
+            endpoints: endpoint::of_job(&job, stand_ins),
             instances: groups.iter().map(instances_of).sum(),
-            max_parallel: parallel.max().unwrap_or(1).max(1),
             replacement_time: groups
                 .iter()
                 .map(|group| replacement_time(group, instances_of(group)))
                 .sum(),
-            has_deployments: text_field(&job, "Type") == "service"
-                && groups.iter().any(|one| one["Update"]["MaxParallel"] != 0),
-            id,
-            next,
-            job,
+            next: next.map(version),
+            first: version(job),
         }
+    }
+
+    /// Adds the places of its settings, and of those of its next version.
+    #[must_use]
+    pub fn with_lines(mut self, first: Lines, next: Lines) -> Self {
+        self.first.lines = first;
+        if let Some(version) = &mut self.next {
+            version.lines = next;
+        }
+        self
     }
 
     /// Returns whether it runs until it is stopped, so that its services can be watched.
     #[must_use]
     pub fn is_service(&self) -> bool {
-        let runs_until_stopped = ["Periodic", "ParameterizedJob"]
-            .iter()
-            .all(|kind| self.job[kind].is_null());
-        runs_until_stopped && matches!(text_field(&self.job, "Type"), "service" | "system")
+        matches!(self.kind, JobKind::Service | JobKind::System)
+    }
+
+    /// Returns the job after a rollout, as far as it was given.
+    pub(crate) fn last(&self) -> &Version {
+        self.next.as_ref().unwrap_or(&self.first)
+    }
+
+    /// Returns what a rollout registers.
+    fn updated(&self) -> Value {
+        let mut job = self.last().job.clone();
+        if self.next.is_none() {
+            job["Meta"]["rehearse_rollout"] = json!("2");
+        }
+        job
+    }
+
+    /// Returns the `update` blocks of the groups of the last version.
+    fn updates(&self) -> impl Iterator<Item = &Value> {
+        let groups = list_field(&self.last().job, "TaskGroups").iter();
+        groups.map(|group| &group["Update"])
+    }
+
+    /// Returns whether Nomad creates deployments for it.
+    fn has_deployments(&self) -> bool {
+        self.kind == JobKind::Service && self.updates().any(|update| update["MaxParallel"] != 0)
+    }
+
+    /// Returns the highest number of instances that can be replaced at the same time, according to its file.
+    fn max_parallel(&self) -> u64 {
+        let all = self
+            .updates()
+            .filter_map(|update| update["MaxParallel"].as_u64());
+        all.max().unwrap_or(1).max(1)
+    }
+
+    fn has_canaries_to_promote(&self) -> bool {
+        self.updates()
+            .any(|update| update["Canary"].as_u64() > Some(0) && update["AutoPromote"] != true)
+    }
+
+    /// Returns what must run before or after its rollout. With `answering`, its checks must pass, too.
+    fn expected(&self, is_updated: bool, answering: bool) -> Expected {
+        let job = if is_updated {
+            &self.last().job
+        } else {
+            &self.first.job
+        };
+        let groups = list_field(job, "TaskGroups").iter();
+        let endpoints = match is_updated && self.next.is_some() {
+            _ if !answering => Vec::new(),
+            true => endpoint::of_job(job, &[]),
+            false => self.endpoints.clone(),
+        };
+        Expected {
+            kind: self.kind,
+            counts: groups
+                .map(|group| (text_field(group, "Name").to_owned(), count(group)))
+                .collect(),
+            has_deployments: self.has_deployments(),
+            endpoints,
+        }
     }
 }
 
-fn text_field<'v>(value: &'v Value, name: &str) -> &'v str {
-    value[name].as_str().unwrap_or_default()
-}
-
-fn list_field<'v>(value: &'v Value, name: &str) -> &'v [Value] {
-    value[name].as_array().map_or(&[], Vec::as_slice)
+/// Returns the `count` of a group.
+pub(crate) fn count(group: &Value) -> usize {
+    usize::try_from(group["Count"].as_u64().unwrap_or(1)).unwrap_or(usize::MAX)
 }
 
 /// Returns how long it takes to replace a group's instances one after the other, according to the job's file.
@@ -129,76 +245,6 @@ fn replacement_time(group: &Value, count: usize) -> Duration {
         + stop_times.max().unwrap_or(0)
         + or_default(&group["ShutdownDelay"], 0);
     Duration::from_nanos(per_instance) * u32::try_from(count).unwrap_or(u32::MAX)
-}
-
-/// Returns the services of a job, one for each port. This includes ports without a registered service.
-fn services(id: &str, job: &Value, stand_ins: &[String]) -> Vec<OwnService> {
-    let mut found: BTreeMap<String, OwnService> = BTreeMap::new();
-    for group in list_field(job, "TaskGroups") {
-        let network = &group["Networks"][0];
-        let ports = ["ReservedPorts", "DynamicPorts"].into_iter();
-        let ports: Vec<&str> = ports
-            .flat_map(|kind| list_field(network, kind))
-            .map(|port| text_field(port, "Label"))
-            .collect();
-        let is_stand_in =
-            |task: &str| stand_ins.contains(&format!("{}.{task}", text_field(group, "Name")));
-        let all_stand_ins = list_field(group, "Tasks")
-            .iter()
-            .all(|task| is_stand_in(text_field(task, "Name")));
-        let of_tasks = list_field(group, "Tasks").iter().flat_map(|task| {
-            let is_stand_in = is_stand_in(text_field(task, "Name"));
-            list_field(task, "Services")
-                .iter()
-                .map(move |service| (service, is_stand_in))
-        });
-        let of_group = list_field(group, "Services")
-            .iter()
-            .map(|service| (service, all_stand_ins));
-        for (service, is_stand_in) in of_group.chain(of_tasks) {
-            let port = text_field(service, "PortLabel");
-            if !ports.contains(&port) {
-                continue;
-            }
-            let mut checks = list_field(service, "Checks").iter();
-            let http = checks.find(|check| text_field(check, "Type") == "http");
-            let path = http.map(|check| text_field(check, "Path").to_owned());
-            found.entry(port.to_owned()).or_insert(OwnService {
-                name: text_field(service, "Name").to_owned(),
-                job: id.to_owned(),
-                port: port.to_owned(),
-                // The built-in workload reports in its answer which instance it is.
-                path: if is_stand_in {
-                    Some("/".to_owned())
-                } else {
-                    path
-                },
-            });
-        }
-        let number = |label: &str| {
-            let all = ["ReservedPorts", "DynamicPorts"].into_iter();
-            let mut all = all.flat_map(|kind| list_field(network, kind));
-            let port = all.find(|port| text_field(port, "Label") == label)?;
-            port["Value"].as_u64().filter(|number| *number > 0)
-        };
-        for port in &ports {
-            // A service can refer to a port by its number. The group then has a second label for the same port.
-            let is_same = |other: &&str| number(port).is_some() && number(other) == number(port);
-            if found
-                .keys()
-                .any(|other| other != port && is_same(&other.as_str()))
-            {
-                continue;
-            }
-            found.entry((*port).to_owned()).or_insert(OwnService {
-                name: (*port).to_owned(),
-                job: id.to_owned(),
-                port: (*port).to_owned(),
-                path: all_stand_ins.then(|| "/".to_owned()),
-            });
-        }
-    }
-    found.into_values().collect()
 }
 
 #[cfg(test)]

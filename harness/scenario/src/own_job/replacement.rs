@@ -1,56 +1,36 @@
 //! Replaces the sample service of a scenario by the jobs of the user.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde_json::json;
 
-use super::{OwnJob, text_field};
+use super::additions::expect;
+use super::{Application, Endpoint, OwnJob, as_word, text_field};
 use crate::nomad;
 use crate::pick::Pick;
 use crate::probe::Condition;
-use crate::scenario::Scenario;
+use crate::probe::request::Question;
 use crate::step::{Call, Step};
-use crate::workload::{Workload, load};
+use crate::workload::load::{self, Load, Loss};
+use crate::workload::{Workload, rollout};
 
 /// The job that built-in scenarios use as the service that must keep working.
 pub(super) const SAMPLE_JOB: &str = "whoami";
 /// Its next version.
-const SAMPLE_JOB_V2: &str = "whoami-v2";
+pub(super) const SAMPLE_JOB_V2: &str = "whoami-v2";
+/// How long canaries may take to be healthy, besides the times in their file.
+const CANARIES_WITHIN: Duration = Duration::from_secs(90);
 
-/// Replaces the sample service of a scenario by these jobs.
-///
-/// # Errors
-/// A description of the reason, if the scenario cannot be used with other jobs.
-pub fn replace_sample_service(scenario: &Scenario, jobs: &[OwnJob]) -> Result<Scenario, String> {
-    let name = &scenario.name;
-    if !all_steps(&scenario.steps).any(|step| submits(step, SAMPLE_JOB)) {
-        return Err(format!(
-            "scenario `{name}` does not submit the sample service `builtin.whoami`, so it ignores your jobs"
-        ));
-    }
-    if let Some(step) =
-        first_step_for_sample_job(&replace_steps(&scenario.steps, &[unrelated_job()]))
-    {
-        return Err(format!(
-            "scenario `{name}` has a step `{step}` that only works with its sample job, so it ignores your jobs"
-        ));
-    }
-    let steps = replace_steps(&scenario.steps, jobs);
-    Ok(Scenario {
-        steps,
-        ..scenario.clone()
-    })
-}
-
-/// Returns a job whose name differs from the sample job's. Steps that still mention the sample job after this
-/// job has replaced it depend on its count, its versions or its answers.
-fn unrelated_job() -> OwnJob {
-    OwnJob::new(json!({ "ID": "unrelated" }), None, &[], 1)
-}
-
-/// Returns the kind of the first step that mentions the sample job.
-fn first_step_for_sample_job(steps: &[Step]) -> Option<String> {
-    let innermost = all_steps(steps).filter(|step| step.inner().is_empty());
+/// Returns the kind of the first step that still mentions the sample job after another job has replaced it. Such a
+/// step depends on its count, its versions or its answers.
+pub(super) fn first_step_for_sample_job(steps: &[Step]) -> Option<String> {
+    let unrelated = Application {
+        jobs: vec![OwnJob::new(json!({ "ID": "unrelated" }), None, &[], 1)],
+        ..Application::default()
+    };
+    let steps = Replacement::new(&unrelated, Loss::Any).steps(steps);
+    let innermost = all_steps(&steps).filter(|step| step.inner().is_empty());
     let as_json = innermost.filter_map(|step| serde_json::to_value(step).ok());
     let mut for_sample_job = as_json.filter(|step| step.to_string().contains(SAMPLE_JOB));
     for_sample_job
@@ -58,185 +38,327 @@ fn first_step_for_sample_job(steps: &[Step]) -> Option<String> {
         .map(|step| text_field(&step, "step").to_owned())
 }
 
-fn all_steps(steps: &[Step]) -> Box<dyn Iterator<Item = &Step> + '_> {
+pub(super) fn all_steps(steps: &[Step]) -> Box<dyn Iterator<Item = &Step> + '_> {
     let inner = |step| std::iter::once(step).chain(all_steps(Step::inner(step)));
     Box::new(steps.iter().flat_map(inner))
 }
 
-fn submits(step: &Step, job: &str) -> bool {
+pub(super) fn submits(step: &Step, job: &str) -> bool {
     matches!(step, Step::Submit { name, .. } if name == job)
 }
 
-fn replace_steps(all: &[Step], jobs: &[OwnJob]) -> Vec<Step> {
-    all.iter()
-        .flat_map(|step| replacement_steps(step, jobs))
-        .collect()
-}
-
-/// Returns the steps that replace a step.
-fn replacement_steps(step: &Step, jobs: &[OwnJob]) -> Vec<Step> {
-    let replacement_time: Duration = jobs.iter().map(|job| job.replacement_time).sum();
+pub(super) fn is_sample_load(step: &Step) -> bool {
     match step {
-        Step::Submit { name, to: None, .. } if name == SAMPLE_JOB || name == SAMPLE_JOB_V2 => {
-            let register = |job: &OwnJob| Step::Register {
-                id: job.id.clone(),
-                job: if name == SAMPLE_JOB_V2 {
-                    job.next.clone()
-                } else {
-                    job.job.clone()
-                },
-            };
-            jobs.iter().map(register).collect()
+        Step::Start {
+            workload: Workload::Load { job, .. },
+        } => job == SAMPLE_JOB,
+        Step::Load(load) => load.job == SAMPLE_JOB,
+        _ => false,
+    }
+}
+
+/// Replaces steps, in the order in which they run.
+pub(super) struct Replacement<'a> {
+    application: &'a Application,
+    /// The jobs that run all the time.
+    jobs: Vec<&'a OwnJob>,
+    /// What a load may lose if its script calls it tolerant.
+    tolerated: Loss,
+    /// Whether the next version has been submitted.
+    is_updated: bool,
+    /// The measurements that replace each one of the script, some with a highest value of their own.
+    measures: BTreeMap<String, Vec<(String, Option<f64>)>>,
+}
+
+impl<'a> Replacement<'a> {
+    pub(super) fn new(application: &'a Application, tolerated: Loss) -> Self {
+        Self {
+            application,
+            jobs: application.services().collect(),
+            tolerated,
+            is_updated: false,
+            measures: BTreeMap::new(),
         }
-        Step::Expect {
-            that,
-            within,
-            measured_as,
-        } => {
-            let each = replacement_conditions(that, jobs).into_iter().enumerate();
-            each.map(|(at, that)| Step::Expect {
-                within: match &that {
-                    Condition::Drained { .. } => *within + replacement_time,
-                    that if that.job().is_some() => *within + replacement_time,
-                    _ => *within,
-                },
+    }
+
+    pub(super) fn steps(&mut self, all: &[Step]) -> Vec<Step> {
+        if self.jobs.is_empty() {
+            return all.to_vec();
+        }
+        all.iter().flat_map(|step| self.step(step)).collect()
+    }
+
+    fn step(&mut self, step: &Step) -> Vec<Step> {
+        match step {
+            Step::Submit { name, to: None, .. } if name == SAMPLE_JOB => {
+                let register = |job: &&OwnJob| Step::Register {
+                    id: job.id.clone(),
+                    job: job.first.job.clone(),
+                };
+                self.is_updated = false;
+                self.jobs.iter().map(register).collect()
+            }
+            Step::Submit { name, to: None, .. } if name == SAMPLE_JOB_V2 => self.update(),
+            Step::Expect {
                 that,
-                measured_as: measured_as.clone().filter(|_| at == 0),
-            })
-            .collect()
-        }
-        Step::Hold {
-            that: Some(that),
-            lasting,
-        } => replacement_conditions(that, jobs)
-            .into_iter()
-            .map(|that| Step::Hold {
+                within,
+                measured_as,
+            } => self.expect(that, *within, measured_as.as_deref()),
+            Step::Hold {
                 that: Some(that),
-                lasting: *lasting,
-            })
-            .collect(),
-        Step::Call(call) => replacement_calls(call, jobs)
-            .into_iter()
-            .map(Step::Call)
-            .collect(),
-        Step::Never { that, lasting } => replacement_conditions(that, jobs)
-            .into_iter()
-            .map(|that| Step::Never {
+                lasting,
+            } => {
+                let hold = |that| Step::Hold {
+                    that: Some(that),
+                    lasting: *lasting,
+                };
+                self.conditions(that).into_iter().map(hold).collect()
+            }
+            Step::Never { that, lasting } => {
+                let never = |that| Step::Never {
+                    that,
+                    lasting: *lasting,
+                };
+                self.conditions(that).into_iter().map(never).collect()
+            }
+            Step::Call(call) => replacement_calls(call, &self.jobs)
+                .into_iter()
+                .map(Step::Call)
+                .collect(),
+            Step::Start {
+                workload:
+                    Workload::Load {
+                        job,
+                        rate,
+                        tolerant,
+                        ..
+                    },
+            } if job == SAMPLE_JOB => {
+                self.loads(*rate, Loss::of(*tolerant).min(self.tolerated), None)
+            }
+            Step::Load(load) if load.job == SAMPLE_JOB => self.loads(
+                load.rate,
+                load.loss.min(self.tolerated),
+                Some(&load.question),
+            ),
+            Step::Start {
+                workload: Workload::Rollout { job },
+            } if job == SAMPLE_JOB => self.rollout_watches(),
+            Step::Measure {
+                name,
+                at_most,
+                at_least,
+            } if self.measures.contains_key(name) => {
+                let measure = |(name, own): &(String, Option<f64>)| Step::Measure {
+                    name: name.clone(),
+                    at_most: at_most.map(|limit| own.unwrap_or(limit)),
+                    at_least: *at_least,
+                };
+                self.measures[name].iter().map(measure).collect()
+            }
+            other => vec![self.adapt(other.clone())],
+        }
+    }
+
+    fn replacement_time(&self) -> Duration {
+        self.jobs.iter().map(|job| job.replacement_time).sum()
+    }
+
+    /// Returns the name of a measurement of a job. It begins with the job's name if there are several.
+    fn measure_name(&self, job: &str, name: &str) -> String {
+        match self.jobs.len() {
+            1 => name.to_owned(),
+            _ => format!("{}_{name}", as_word(job)),
+        }
+    }
+
+    /// Registers the next versions. Canaries are promoted as an operator would do it.
+    fn update(&mut self) -> Vec<Step> {
+        self.is_updated = true;
+        let updated = || self.application.updated();
+        let register = updated().map(|job| Step::Register {
+            id: job.id.clone(),
+            job: job.updated(),
+        });
+        let manual = updated().filter(|job| job.has_canaries_to_promote());
+        let promote = manual.map(|job| Step::PromoteWhenHealthy {
+            job: job.id.clone(),
+            within: CANARIES_WITHIN + job.replacement_time,
+        });
+        register.chain(promote).collect()
+    }
+
+    fn expect(
+        &mut self,
+        that: &Condition,
+        within: Duration,
+        measured_as: Option<&str>,
+    ) -> Vec<Step> {
+        let is_of_jobs = that.job() == Some(SAMPLE_JOB);
+        let within = match that.job().is_some() || matches!(that, Condition::Drained { .. }) {
+            true => within + self.replacement_time(),
+            false => within,
+        };
+        let (mut steps, mut names) = (Vec::new(), Vec::new());
+        for that in self.conditions(that) {
+            let measured_as = measured_as.map(|name| match that.job() {
+                Some(job) if is_of_jobs => self.measure_name(job, name),
+                _ => name.to_owned(),
+            });
+            names.extend(measured_as.clone().map(|name| (name, None)));
+            steps.push(Step::Expect {
                 that,
-                lasting: *lasting,
-            })
-            .collect(),
-        Step::Start { workload } => replacement_workloads(workload, jobs)
-            .into_iter()
-            .map(|workload| Step::Start { workload })
-            .collect(),
-        Step::Measure {
-            name,
-            at_most,
-            at_least,
-        } => replacement_measures(name, (*at_most, *at_least), jobs),
-        other => vec![adapt_step(other.clone(), jobs, replacement_time)],
+                within,
+                measured_as,
+            });
+        }
+        let Some(name) = measured_as else {
+            return steps;
+        };
+        self.measures.insert(name.to_owned(), names);
+        match steps.len() {
+            0 | 1 => steps,
+            // So that all times begin at the same moment.
+            _ => vec![Step::Parallel { steps }],
+        }
     }
-}
 
-/// Returns the steps that replace a check of a measured number.
-fn replacement_measures(
-    name: &str,
-    limits: (Option<f64>, Option<f64>),
-    jobs: &[OwnJob],
-) -> Vec<Step> {
-    let measure = |name: String, at_most| Step::Measure {
-        name,
-        at_most,
-        at_least: limits.1,
-    };
-    if load::provides_measure(name) {
-        let services = jobs.iter().flat_map(|job| &job.services);
-        return services
-            .map(|service| measure(service.measure_name(name), limits.0))
+    /// Returns the steps that wait until all jobs run and pass their checks.
+    pub(super) fn all_answer(&self, within: Duration) -> Vec<Step> {
+        let conditions = self.jobs.iter().map(|job| self.runs(job, true));
+        conditions
+            .map(|that| expect(that, within + self.replacement_time()))
+            .collect()
+    }
+
+    fn has_updated(&self, job: &OwnJob) -> bool {
+        self.is_updated && self.application.updated().any(|one| one.id == job.id)
+    }
+
+    fn runs(&self, job: &OwnJob, answering: bool) -> Condition {
+        Condition::OwnJob {
+            job: job.id.clone(),
+            expected: job.expected(self.has_updated(job), answering),
+        }
+    }
+
+    /// Returns the conditions that replace a condition for the sample job.
+    fn conditions(&self, that: &Condition) -> Vec<Condition> {
+        let jobs = self.jobs.iter();
+        match that {
+            _ if that.job() != Some(SAMPLE_JOB) => vec![that.clone()],
+            Condition::Version { .. } => vec![that.clone()],
+            Condition::SameAllocations { restarts, .. } => jobs
+                .map(|job| Condition::SameAllocations {
+                    job: job.id.clone(),
+                    running: job.instances,
+                    restarts: *restarts,
+                })
+                .collect(),
+            Condition::Deployment { status, .. } => jobs
+                .filter(|job| !self.is_updated || self.has_updated(job))
+                .map(|job| match job.has_deployments() {
+                    true => Condition::Deployment {
+                        job: job.id.clone(),
+                        status: status.clone(),
+                    },
+                    false => self.runs(job, false),
+                })
+                .collect(),
+            // Other conditions say nothing about the user's jobs. Expect as many instances as their files ask for.
+            _ => jobs
+                .map(|job| self.runs(job, matches!(that, Condition::Service { .. })))
+                .collect(),
+        }
+    }
+
+    /// Returns the steps that start the user's requests. Without any, these ask what the script asks, or else the
+    /// health checks.
+    pub(super) fn loads(
+        &mut self,
+        rate: u32,
+        loss: Loss,
+        of_script: Option<&Question>,
+    ) -> Vec<Step> {
+        let application = self.application;
+        let given = application.requests();
+        let mut asked: Vec<(&Endpoint, Option<Question>)> = given
+            .map(|(to, request)| (to, Some(Question::Http(request.clone()))))
             .collect();
-    }
-    let most = jobs.iter().map(|job| job.max_parallel).max().unwrap_or(1);
-    #[expect(clippy::cast_precision_loss, reason = "a small number")]
-    let most = limits.0.map(|_| most as f64);
-    let at_most = if name == "replacing_most" {
-        most
-    } else {
-        limits.0
-    };
-    vec![measure(name.to_owned(), at_most)]
-}
-
-/// Adapts a step, and the steps inside it, to the nodes of these jobs and to the time that they need.
-fn adapt_step(mut step: Step, jobs: &[OwnJob], replacement_time: Duration) -> Step {
-    if let Some(agents) = step.agents_mut() {
-        *agents = adapt_pick(agents, jobs);
-    }
-    match &mut step {
-        Step::Drain { deadline, .. } => {
-            *deadline = deadline.map(|deadline| deadline + replacement_time);
+        if let (true, Some(question), Some(job)) =
+            (asked.is_empty(), of_script, application.aimed_at())
+        {
+            asked.extend(job.endpoints.first().map(|to| (to, Some(question.clone()))));
         }
-        Step::ForEach { steps, .. } | Step::Parallel { steps } | Step::InRegion { steps, .. } => {
-            *steps = replace_steps(steps, jobs);
+        if asked.is_empty() {
+            asked.extend(application.endpoints().map(|to| (to, None)));
         }
-        _ => {}
+        let mut labels: Vec<String> = Vec::new();
+        let mut steps = Vec::new();
+        for (endpoint, question) in asked {
+            let own = endpoint.service.measure_name("");
+            let numbered = (2..).map(|number| format!("{own}{number}_"));
+            let mut free = std::iter::once(own.clone()).chain(numbered);
+            let label = free
+                .find(|label| !labels.contains(label))
+                .unwrap_or_default();
+            labels.push(label.clone());
+            steps.push(Step::Load(Load::of_user(
+                endpoint, question, label, rate, loss,
+            )));
+        }
+        for name in load::measure_names() {
+            let each = labels.iter().map(|label| (format!("{label}{name}"), None));
+            self.measures.insert(name.to_owned(), each.collect());
+        }
+        steps
     }
-    step
-}
 
-fn adapt_pick(on: &Pick, jobs: &[OwnJob]) -> Pick {
-    match (on, jobs.first()) {
-        (Pick::NodeRunning { job }, Some(first)) if job == SAMPLE_JOB => Pick::NodeRunning {
-            job: first.id.clone(),
-        },
-        _ => on.clone(),
+    fn rollout_watches(&mut self) -> Vec<Step> {
+        let updated = self.application.updated();
+        let watched: Vec<&OwnJob> = updated.filter(|job| job.has_deployments()).collect();
+        for name in [rollout::HEALTHY_LEAST, rollout::REPLACING_MOST] {
+            #[expect(clippy::cast_precision_loss, reason = "a small number")]
+            let limit =
+                |job: &OwnJob| (name == rollout::REPLACING_MOST).then(|| job.max_parallel() as f64);
+            let each = watched
+                .iter()
+                .map(|job| (self.measure_name(&job.id, name), limit(job)));
+            self.measures.insert(name.to_owned(), each.collect());
+        }
+        let all = self.application.updated();
+        all.map(|job| Step::WatchRollout {
+            job: job.id.clone(),
+            prefix: self.measure_name(&job.id, ""),
+        })
+        .collect()
     }
-}
 
-/// Returns the conditions that replace a condition for the sample job.
-fn replacement_conditions(that: &Condition, jobs: &[OwnJob]) -> Vec<Condition> {
-    match that {
-        _ if that.job() != Some(SAMPLE_JOB) => vec![that.clone()],
-        Condition::Version { .. } => vec![that.clone()],
-        Condition::SameAllocations { restarts, .. } => jobs
-            .iter()
-            .map(|job| Condition::SameAllocations {
-                job: job.id.clone(),
-                running: job.instances,
-                restarts: *restarts,
-            })
-            .collect(),
-        Condition::Deployment { status, .. } => jobs
-            .iter()
-            .filter(|job| job.has_deployments)
-            .map(|job| Condition::Deployment {
-                job: job.id.clone(),
-                status: status.clone(),
-            })
-            .collect(),
-        Condition::Service { .. } => jobs
-            .iter()
-            .map(|job| Condition::OwnServices {
-                job: job.id.clone(),
-                instances: job.instances,
-                services: job.services.clone(),
-            })
-            .collect(),
-        // Other conditions say nothing about the user's jobs. Expect as many instances as their files ask for.
-        _ => jobs
-            .iter()
-            .map(|job| Condition::Allocations {
-                job: job.id.clone(),
-                running: job.instances,
-                nodes: None,
-                per_node: None,
-            })
-            .collect(),
+    /// Adapts a step, and the steps inside it, to the nodes of the jobs and to the time that they need.
+    fn adapt(&mut self, mut step: Step) -> Step {
+        if let (Some(Pick::NodeRunning { job }), Some(aim)) =
+            (step.agents_mut(), self.application.aimed_at())
+            && job == SAMPLE_JOB
+        {
+            job.clone_from(&aim.id);
+        }
+        match &mut step {
+            Step::Drain { deadline, .. } => {
+                *deadline = deadline.map(|deadline| deadline + self.replacement_time());
+            }
+            Step::ForEach { steps, .. }
+            | Step::Parallel { steps }
+            | Step::InRegion { steps, .. } => {
+                *steps = self.steps(steps);
+            }
+            _ => {}
+        }
+        step
     }
 }
 
 /// Returns the calls that replace a call that reads the sample job.
-fn replacement_calls(call: &Call, jobs: &[OwnJob]) -> Vec<Call> {
+fn replacement_calls(call: &Call, jobs: &[&OwnJob]) -> Vec<Call> {
     let path_end = call
         .path
         .strip_prefix("/v1/job/")
@@ -246,7 +368,7 @@ fn replacement_calls(call: &Call, jobs: &[OwnJob]) -> Vec<Call> {
     else {
         return vec![call.clone()];
     };
-    let call_for = |job: &OwnJob| {
+    let call_for = |job: &&OwnJob| {
         let mut call = Call {
             path: format!("/v1/job/{}{path_end}", nomad::segment(&job.id)),
             ..call.clone()
@@ -257,31 +379,4 @@ fn replacement_calls(call: &Call, jobs: &[OwnJob]) -> Vec<Call> {
         call
     };
     jobs.iter().map(call_for).collect()
-}
-
-fn replacement_workloads(workload: &Workload, jobs: &[OwnJob]) -> Vec<Workload> {
-    match workload {
-        Workload::Load {
-            job,
-            rate,
-            tolerant,
-            ..
-        } if job == SAMPLE_JOB => jobs
-            .iter()
-            .flat_map(|job| &job.services)
-            .map(|service| Workload::Service {
-                service: service.clone(),
-                rate: *rate,
-                tolerant: *tolerant,
-            })
-            .collect(),
-        Workload::Rollout { job } if job == SAMPLE_JOB => jobs
-            .iter()
-            .filter(|job| job.has_deployments)
-            .map(|job| Workload::Rollout {
-                job: job.id.clone(),
-            })
-            .collect(),
-        other => vec![other.clone()],
-    }
 }

@@ -1,12 +1,15 @@
 //! Tests scenarios whose sample service is replaced.
 
+use std::collections::BTreeMap;
+
 use super::replacement::SAMPLE_JOB;
 use super::*;
 use crate::pick::Pick;
+use crate::probe::request::{Question, Request};
 use crate::scenario::Scenario;
 use crate::scenario::built_in_scripts;
 use crate::step::Step;
-use crate::workload::Workload;
+use crate::workload::load::Loss;
 
 fn scenario(name: &str) -> Scenario {
     let all = built_in_scripts();
@@ -54,14 +57,15 @@ fn a_user_job_replaces_the_sample_with_limits_from_its_own_file() {
         [&Value::Null, &json!({ "rehearse_rollout": "2" })]
     );
     let loads = rollout.steps.iter().filter_map(|step| match step {
-        Step::Start {
-            workload: Workload::Service { service, .. },
-        } => Some((service.name.as_str(), service.path.as_deref())),
+        Step::Load(load) => Some(load.to_string()),
         _ => None,
     });
     assert_eq!(
         loads.collect::<Vec<_>>(),
-        [("admin", None), ("shop", Some("/health"))]
+        [
+            "50 health checks/s of `shop`",
+            "50 health checks/s of `shop: admin`"
+        ]
     );
     let most = rollout.steps.iter().find_map(|step| match step {
         Step::Measure { name, at_most, .. } if name == "replacing_most" => *at_most,
@@ -75,8 +79,8 @@ fn a_user_job_replaces_the_sample_with_limits_from_its_own_file() {
         _ => None,
     });
     let expected = [
-        ("shop_admin_requests_lost", Some(0.0)),
         ("shop_requests_lost", Some(0.0)),
+        ("shop_admin_requests_lost", Some(0.0)),
     ];
     assert_eq!(lost.collect::<Vec<_>>(), expected);
 }
@@ -145,6 +149,120 @@ fn a_scenario_that_cannot_use_other_jobs_is_refused() {
         ("wrong-gossip-key", "it ignores your jobs"),
     ] {
         let refused = replace_sample_service(&scenario(name), &[shop()]).expect_err(name);
+        assert!(refused.contains(why), "{refused}");
+    }
+}
+
+#[test]
+fn a_check_is_asked_with_its_own_port_method_headers_and_protocol() {
+    let check = json!({
+        "Type": "tcp", "Protocol": "https", "PortLabel": "admin", "Path": "ping", "Method": "head",
+        "Header": { "Host": ["shop.test"] },
+    });
+    let mut job = shop().first.job;
+    job["TaskGroups"][0]["Services"][0]["Checks"] = json!([check]);
+    let endpoints = OwnJob::new(job, None, &[], 3).endpoints;
+    assert_eq!(endpoints.len(), 1, "the port of a check is no service");
+    let endpoint = &endpoints[0];
+    let mut request = Request::get("/ping");
+    (request.tls, request.method) = (true, "HEAD".to_owned());
+    request
+        .headers
+        .push(("Host".to_owned(), "shop.test".to_owned()));
+    assert_eq!(endpoint.check_port, "admin");
+    assert_eq!(endpoint.check, Question::Http(request));
+}
+
+#[test]
+fn every_scenario_that_disturbs_clients_sends_requests() {
+    let loss = |name: &str| {
+        let steps = replace_sample_service(&scenario(name), &[shop()])
+            .expect(name)
+            .steps;
+        let first = steps
+            .iter()
+            .position(Step::disturbs)
+            .expect("it has a fault");
+        steps[..first].iter().find_map(|step| match step {
+            Step::Load(load) => Some(load.loss),
+            _ => None,
+        })
+    };
+    for name in [
+        "client-loss",
+        "client-loss-after-failover",
+        "client-reconnects",
+        "zone-loss",
+        "broken-reload",
+    ] {
+        assert_eq!(loss(name), Some(Loss::NoGap), "{name}");
+    }
+    for name in [
+        "all-clients-restart",
+        "cluster-stop-start",
+        "cold-start-of-everything",
+    ] {
+        assert_eq!(loss(name), Some(Loss::Any), "{name}");
+    }
+    assert_eq!(loss("node-drain"), Some(Loss::Nothing));
+}
+
+#[test]
+fn several_jobs_are_measured_by_name_and_checked_around_the_fault_of_one() {
+    let job = |id: &str, kind: &str| {
+        let mut job = shop().first.job;
+        (job["ID"], job["Type"]) = (json!(id), json!(kind));
+        job["TaskGroups"][0]["Services"][0]["Name"] = json!(id);
+        OwnJob::new(job, None, &[], 3)
+    };
+    let mut application = Application {
+        jobs: vec![
+            job("a", "service"),
+            job("b", "service"),
+            job("migrate", "batch"),
+        ],
+        requests: vec![UserRequest::parse("http://a/orders", &[], None).unwrap()],
+        check: Some("./test".to_owned()),
+        aim: Some("b".to_owned()),
+    };
+    assert_eq!(application.check_names(), Ok(()));
+    let steps = application
+        .put_into(&scenario("client-loss"))
+        .unwrap()
+        .steps;
+    let mut lines = steps.iter().map(ToString::to_string);
+    for wanted in [
+        "register your job `migrate`",
+        "check with `./test`",
+        "20 requests/s to `a`: `GET /orders`",
+        "kill a node running `b`",
+        "heal kill",
+        "check with `./test`",
+        "stop the workloads",
+    ] {
+        assert!(lines.any(|line| line.contains(wanted)), "{wanted}");
+    }
+    let shown = serde_json::to_string(&steps).unwrap();
+    assert!(shown.contains("\"a_deploy_ms\"") && shown.contains("\"b_deploy_ms\""));
+    application.aim = Some("migrate".to_owned());
+    assert!(
+        application
+            .check_names()
+            .unwrap_err()
+            .starts_with("`--aim`")
+    );
+}
+
+#[test]
+fn a_request_that_cannot_be_sent_is_refused() {
+    for (url, header, why) in [
+        ("web/orders", "A: b", "such as"),
+        ("ftp://web/", "A: b", "such as"),
+        ("http://web:80/", "A: b", "without a port"),
+        ("http://web/", "Host", "`NAME: VALUE`"),
+        ("http://web/", "A b: c", "not the name of a header"),
+    ] {
+        let refused = UserRequest::parse(url, &[header.to_owned()], None).expect_err(url);
         assert!(refused.contains(why), "{refused}");
     }
 }

@@ -6,17 +6,19 @@
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
-use bytes::Bytes;
-use http_body_util::{BodyExt, Empty, Limited};
-use hyper::{Request, header};
+use http_body_util::BodyExt as _;
 use hyper_util::rt::TokioIo;
 use rehearse_nomad::relay::Relay;
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 
+use super::any_certificate;
+use super::request::{Question, Request};
+use super::service::shortened;
 use crate::directory::Directory;
 
 /// The maximum number of bytes that are read from an answer.
-const BODY_LIMIT: usize = 64 * 1024;
+const BODY_LIMIT: usize = 4 << 20;
 
 /// Why there was no valid answer.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -58,10 +60,36 @@ pub async fn check_health(
     path: Option<&str>,
     within: Duration,
 ) -> Result<String, GetError> {
-    Port { at, relay: None }.check_health(path, within).await
+    let question = path.map_or(Question::Open, |path| Question::Http(Request::get(path)));
+    let answer = Port { at, relay: None }.ask(&question, within).await;
+    answer.map_err(|refusal| match refusal {
+        Refusal::Error(error) => error,
+        lacks @ Refusal::Lacks { .. } => GetError::Broken(lacks.to_string()),
+    })
+}
+
+/// Why a question did not get the right answer.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum Refusal {
+    #[error(transparent)]
+    Error(#[from] GetError),
+    #[error("the answer does not contain `{expected}`: {body}")]
+    Lacks { expected: String, body: String },
+}
+
+impl Refusal {
+    /// Returns the HTTP status, if there was an answer.
+    pub(crate) fn status(&self) -> Option<u16> {
+        match self {
+            Self::Error(GetError::Status { status, .. }) => Some(*status),
+            Self::Lacks { .. } => Some(200),
+            Self::Error(_) => None,
+        }
+    }
 }
 
 /// A port of a task, and the way to it.
+#[derive(Clone)]
 pub(crate) struct Port {
     at: (Ipv4Addr, u16),
     relay: Option<Relay>,
@@ -78,65 +106,96 @@ impl Port {
 
     /// See [`get`].
     pub(crate) async fn get(&self, within: Duration) -> Result<String, GetError> {
-        let answer = tokio::time::timeout(within, request(self, "/")).await;
-        answer.unwrap_or(Err(GetError::TimedOut(within)))
+        let page = async { self.sample_page(self.connect().await?).await };
+        let page = tokio::time::timeout(within, page).await;
+        page.unwrap_or(Err(GetError::TimedOut(within)))
     }
 
-    /// See [`check_health`].
-    pub(crate) async fn check_health(
+    /// Returns the body of the answer.
+    pub(crate) async fn ask(
         &self,
-        path: Option<&str>,
+        question: &Question,
         within: Duration,
-    ) -> Result<String, GetError> {
-        let check = async {
-            match path {
-                None => self.connect().await.map(|_open| String::new()),
-                Some(path) => match request(self, path).await {
-                    Err(GetError::Status { status, body }) if status < 400 => Ok(body),
-                    answer => answer,
-                },
-            }
-        };
-        let answer = tokio::time::timeout(within, check).await;
-        answer.unwrap_or(Err(GetError::TimedOut(within)))
+    ) -> Result<String, Refusal> {
+        let answer = async { self.ask_on(self.connect().await?, question).await };
+        let answer = tokio::time::timeout(within, answer).await;
+        answer.unwrap_or(Err(GetError::TimedOut(within).into()))
     }
 
-    async fn connect(&self) -> Result<TcpStream, GetError> {
+    /// Like [`Self::ask`], on a connection to this port, and without a time limit.
+    pub(crate) async fn ask_on(
+        &self,
+        stream: TcpStream,
+        question: &Question,
+    ) -> Result<String, Refusal> {
+        let request = match question {
+            Question::Open => return Ok(String::new()),
+            Question::Sample => return Ok(self.sample_page(stream).await?),
+            Question::Http(request) => request,
+        };
+        let (status, body) = self.send(stream, request).await?;
+        match &request.expect {
+            _ if status >= 400 => Err(GetError::Status {
+                status,
+                body: shortened(&body),
+            }
+            .into()),
+            Some(text) if !body.contains(text) => Err(Refusal::Lacks {
+                expected: text.clone(),
+                body: shortened(&body),
+            }),
+            _ => Ok(body),
+        }
+    }
+
+    async fn sample_page(&self, stream: TcpStream) -> Result<String, GetError> {
+        match self.send(stream, &Request::get("/")).await? {
+            (200, body) => Ok(body),
+            (status, body) => Err(GetError::Status { status, body }),
+        }
+    }
+
+    pub(crate) async fn connect(&self) -> Result<TcpStream, GetError> {
         let stream = match &self.relay {
             Some(relay) => relay.connect(self.at.into()).await,
             None => TcpStream::connect(self.at).await,
         };
         stream.map_err(|error| GetError::Connect(error.to_string()))
     }
+
+    async fn send(&self, stream: TcpStream, request: &Request) -> Result<(u16, String), GetError> {
+        let address = SocketAddr::from(self.at).to_string();
+        if !request.tls {
+            return exchange(stream, request, &address).await;
+        }
+        let stream = any_certificate::connect(stream, request.host().unwrap_or(&address)).await;
+        let stream = stream.map_err(|error| GetError::Broken(format!("TLS: {error}")))?;
+        exchange(stream, request, &address).await
+    }
 }
 
-async fn request(port: &Port, path: &str) -> Result<String, GetError> {
-    let address = SocketAddr::from(port.at);
-    let stream = port.connect().await?;
+/// Returns the status and the body of the answer.
+async fn exchange(
+    stream: impl AsyncRead + AsyncWrite + Unpin,
+    request: &Request,
+    address: &str,
+) -> Result<(u16, String), GetError> {
     let broken = |error: hyper::Error| GetError::Broken(error.to_string());
     let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream))
         .await
         .map_err(broken)?;
-    let request = Request::get(path)
-        .header(header::HOST, address.to_string())
-        .header(header::CONNECTION, "close")
-        .body(Empty::<Bytes>::new())
-        .map_err(|error| GetError::Broken(error.to_string()))?;
+    let request = request.build(address).map_err(GetError::Broken)?;
     // `sender` is moved into the block, because the connection closes when it is dropped.
     let exchange = async move {
-        let response = sender.send_request(request).await.map_err(broken)?;
-        let status = response.status().as_u16();
-        let body = Limited::new(response.into_body(), BODY_LIMIT)
-            .collect()
-            .await
-            .map_err(|error| GetError::Broken(error.to_string()))?
-            .to_bytes();
-        let body = String::from_utf8_lossy(&body).into_owned();
-        if status == 200 {
-            Ok(body)
-        } else {
-            Err(GetError::Status { status, body })
+        let mut response = sender.send_request(request).await.map_err(broken)?;
+        let mut body = Vec::new();
+        while body.len() < BODY_LIMIT
+            && let Some(frame) = response.frame().await
+        {
+            body.extend(frame.map_err(broken)?.into_data().unwrap_or_default());
         }
+        let body = String::from_utf8_lossy(&body).into_owned();
+        Ok((response.status().as_u16(), body))
     };
     // The request only makes progress while the connection is polled. The connection's own result does not
     // matter.

@@ -2,6 +2,7 @@
 //! repeat that. The result contains a description for reports.
 
 pub mod allocations;
+mod any_certificate;
 pub mod canaries;
 pub mod completed;
 pub mod deployment;
@@ -12,6 +13,7 @@ pub mod members;
 pub mod no_leader;
 pub mod nodes;
 pub mod own_services;
+pub(crate) mod request;
 pub mod same_allocations;
 pub mod service;
 pub mod version;
@@ -24,9 +26,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::directory::Directory;
 use crate::grammar::Word;
-use crate::own_job::OwnService;
+use crate::own_job::{Endpoint, Expected, OwnService};
 use crate::poll::Look;
 use crate::spec::Role;
+
+pub use self::request::Request;
 
 /// Generates the list of probes from a table with their data, their syntax in scripts, their implementation
 /// and their description in reports. If the condition is about a job, `job` is the field with its ID.
@@ -223,8 +227,7 @@ probes! {
         None => write!(f, "{instances} instances of `{job}` answering"),
     };
 
-    /// All instances of a job of the user run, and their services answer. It replaces `Service` when a scenario
-    /// runs with the user's jobs, and cannot be written in scripts.
+    /// All instances of a job of the user run, and their services answer. It cannot be written in scripts.
     OwnServices {
         /// The job.
         job: String,
@@ -236,6 +239,31 @@ probes! {
     job: job,
     looks: own_services::look(agents, job, *instances, services).await,
     says: write!(f, "{instances} instances of `{job}` answering");
+
+    /// A job of the user runs as its file says. It replaces the checks of the sample job, and cannot be written in
+    /// scripts.
+    OwnJob {
+        /// The job.
+        job: String,
+        /// What must run.
+        expected: Expected,
+    },
+    job: job,
+    looks: own_services::look_at_job(agents, job, expected).await,
+    says: match expected.endpoints.is_empty() {
+        true => write!(f, "your job `{job}` running"),
+        false => write!(f, "your job `{job}` answering"),
+    };
+
+    /// All instances of a service of the user answer a request. It cannot be written in scripts.
+    Answers {
+        /// The service.
+        endpoint: Endpoint,
+        /// The request.
+        request: Request,
+    },
+    looks: own_services::look_at_answers(agents, endpoint, request).await,
+    says: write!(f, "`{}` answering `{request}`", endpoint.service.name);
 }
 
 /// Returns the wanted number; default: the number of agents with this role. `agents` contains only those

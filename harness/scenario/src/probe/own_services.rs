@@ -1,13 +1,23 @@
-//! Checks whether the services of a user's job answer, as their own health checks would.
+//! Checks whether a user's job runs, and whether its services answer.
+
+use std::net::Ipv4Addr;
+use std::time::Duration;
 
 use futures::future::join_all;
 
-use super::http;
-use super::service::{ANSWER_WITHIN, place};
+use super::allocations::in_words;
+use super::http::{Port, Refusal};
+use super::request::{Question, Request};
+use super::service::place;
 use crate::directory::Directory;
-use crate::nomad::types::AllocStub;
-use crate::own_job::OwnService;
+use crate::nomad::ApiError;
+use crate::nomad::types::{AllocStub, Evaluation};
+use crate::own_job::{Endpoint, Expected, JobKind, OwnService};
 use crate::poll::Look;
+use crate::spec::{AgentName, Role};
+
+/// How long a program of the user may take to answer.
+pub(crate) const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 
 /// Checks that exactly `instances` instances run, and that all services of each answer.
 pub async fn look(
@@ -16,33 +26,138 @@ pub async fn look(
     instances: usize,
     services: &[OwnService],
 ) -> Look<String> {
-    let allocations = match agents.job_allocations(job).await {
-        Ok(allocations) => allocations,
+    let all = match agents.job_allocations(job).await {
+        Ok(all) => all,
         Err(error) => return Look::failed(&error),
     };
-    let running: Vec<&AllocStub> = allocations
-        .iter()
-        .filter(|alloc| alloc.is_running())
-        .collect();
-    let checks = running
-        .iter()
-        .flat_map(|alloc| services.iter().map(|service| check(agents, alloc, service)));
-    let problems: Vec<String> = join_all(checks).await.into_iter().flatten().collect();
-    if running.len() == instances && problems.is_empty() {
-        return Look::Done(format!("{instances} instances answer"));
+    let running: Vec<&AllocStub> = all.iter().filter(|alloc| alloc.is_running()).collect();
+    if running.len() != instances {
+        return Look::NotYet(format!(
+            "{} of {instances} instances are running",
+            running.len()
+        ));
     }
-    let mut seen = format!("{} of {instances} instances are running", running.len());
-    if !problems.is_empty() {
-        seen.push_str(&format!(": {}", problems.join("; ")));
-    }
-    Look::NotYet(seen)
+    let endpoints: Vec<_> = services.iter().map(Endpoint::of_service).collect();
+    pass_checks(agents, &running, &endpoints).await
 }
 
-/// Returns why a service of an instance does not count as healthy. Returns `None` for an instance without the service's
-/// port, because it belongs to another group.
-async fn check(agents: &Directory, alloc: &AllocStub, service: &OwnService) -> Option<String> {
-    let name = &alloc.name;
-    let place = match place(agents, &alloc.id, &service.port).await {
+/// Checks that a job runs as its file says, as far as the clients without a fault allow it.
+pub(super) async fn look_at_job(
+    agents: &Directory,
+    job: &str,
+    expected: &Expected,
+) -> Look<String> {
+    let answers = async {
+        // These come first, so that the allocations show their consequences.
+        let evaluations = agents.ask(|api| async move { api.job_evaluations(job).await });
+        let evaluations = evaluations.await?;
+        let version = agents.ask(|api| async move { api.job(job).await });
+        let version = version.await?.version;
+        let all = allocations(agents, job, expected.kind).await?;
+        Ok::<_, ApiError>((evaluations, version, all))
+    };
+    let (evaluations, version, mut all) = match answers.await {
+        Ok(answers) => answers,
+        Err(error) => return Look::failed(&error),
+    };
+    if expected.kind == JobKind::System {
+        all.retain(|alloc| agents.get(&AgentName(alloc.node_name.clone())).is_some());
+    }
+    let running: Vec<&AllocStub> = all.iter().filter(|alloc| alloc.is_running()).collect();
+    let is_busy = all
+        .iter()
+        .any(|alloc| alloc.client_status == "pending" && !alloc.is_told_to_stop());
+    let not_yet = || Look::NotYet(in_words(&all));
+    if !expected.has_deployments && running.iter().any(|alloc| alloc.job_version < version) {
+        return Look::NotYet(format!("not all instances have version {version} yet"));
+    }
+    match expected.kind {
+        JobKind::Service => {
+            let has_faults = agents.left_out().of_role(Role::Client).next().is_some();
+            for (group, count) in &expected.counts {
+                let found = running
+                    .iter()
+                    .filter(|one| one.task_group == *group)
+                    .count();
+                let cannot_grow = has_faults && !is_busy && is_blocked(&evaluations, group);
+                match found {
+                    _ if found == *count => {}
+                    0 if cannot_grow => {
+                        return Look::Never(format!("no remaining client can run `{job}.{group}`"));
+                    }
+                    _ if found < *count && cannot_grow => {}
+                    _ => return not_yet(),
+                }
+            }
+        }
+        JobKind::System => {
+            let is_unseen = evaluations.iter().any(|one| one.status == "pending");
+            if is_unseen || is_busy || running.is_empty() {
+                return not_yet();
+            }
+        }
+        JobKind::Batch | JobKind::Periodic | JobKind::Parameterized => {
+            let has_begun = |one: &AllocStub| one.is_running() || one.client_status == "complete";
+            return match all.iter().any(has_begun) {
+                true => Look::Done(in_words(&all)),
+                false => not_yet(),
+            };
+        }
+    }
+    pass_checks(agents, &running, &expected.endpoints).await
+}
+
+/// Returns the allocations of a job, or of the jobs that it has started.
+async fn allocations(
+    agents: &Directory,
+    job: &str,
+    kind: JobKind,
+) -> Result<Vec<AllocStub>, ApiError> {
+    if kind != JobKind::Periodic {
+        return agents.job_allocations(job).await;
+    }
+    let prefix = &format!("{job}/");
+    let mut all = Vec::new();
+    for child in agents
+        .ask(|api| async move { api.jobs_with_prefix(prefix).await })
+        .await?
+    {
+        all.extend(agents.job_allocations(&child).await?);
+    }
+    Ok(all)
+}
+
+/// Returns whether the scheduler waits for a node that can run a group.
+fn is_blocked(evaluations: &[Evaluation], group: &str) -> bool {
+    let failed = evaluations
+        .iter()
+        .filter(|one| !one.failed_tg_allocs.is_empty());
+    let last = failed.max_by_key(|one| one.modify_index);
+    evaluations.iter().any(|one| one.status == "blocked")
+        && last.is_some_and(|last| last.failed_tg_allocs.contains_key(group))
+}
+
+async fn pass_checks(
+    agents: &Directory,
+    running: &[&AllocStub],
+    endpoints: &[Endpoint],
+) -> Look<String> {
+    let checks = running.iter().flat_map(|alloc| {
+        let own = endpoints.iter().filter(|one| one.belongs_to(alloc));
+        own.map(|endpoint| check(agents, alloc, endpoint))
+    });
+    let problems: Vec<String> = join_all(checks).await.into_iter().flatten().collect();
+    match (problems.is_empty(), endpoints.is_empty()) {
+        (true, true) => Look::Done(format!("{} instances run", running.len())),
+        (true, false) => Look::Done(format!("{} instances answer", running.len())),
+        (false, _) => Look::NotYet(problems.join("; ")),
+    }
+}
+
+/// Returns why a service of an instance does not count as healthy.
+async fn check(agents: &Directory, alloc: &AllocStub, endpoint: &Endpoint) -> Option<String> {
+    let (name, port) = (&alloc.name, &endpoint.check_port);
+    let place = match place(agents, &alloc.id, port).await {
         Ok(place) => place,
         Err(error) => return Some(error.to_string()),
     };
@@ -50,9 +165,57 @@ async fn check(agents: &Directory, alloc: &AllocStub, service: &OwnService) -> O
     if place.in_deployment && !alloc.is_healthy() {
         return Some(format!("`{name}` is not healthy yet"));
     }
-    let answer = http::Port::of(agents, at)
-        .check_health(service.path.as_deref(), ANSWER_WITHIN)
+    let answer = Port::of(agents, at)
+        .ask(&endpoint.check, ANSWER_WITHIN)
         .await;
-    let error = answer.err()?;
-    Some(format!("`{name}`, port `{}`: {error}", service.port))
+    Some(format!("`{name}`, port `{port}`: {}", answer.err()?))
+}
+
+/// Checks that every instance of a service answers a request.
+pub(super) async fn look_at_answers(
+    agents: &Directory,
+    endpoint: &Endpoint,
+    request: &Request,
+) -> Look<String> {
+    let answers = match ask_all(agents, endpoint, request).await {
+        Ok(answers) => answers,
+        Err(error) => return Look::failed(&error),
+    };
+    let mut refused = answers.iter();
+    match refused.find_map(|(alloc, refusal)| Some((alloc, refusal.as_ref()?))) {
+        Some((alloc, refusal)) => Look::NotYet(format!("`{}`: {refusal}", alloc.name)),
+        None if answers.is_empty() => Look::NotYet("no instance is running".to_owned()),
+        None => Look::Done(format!("{} instances answer", answers.len())),
+    }
+}
+
+/// Sends a request to each running instance of a service.
+pub(crate) async fn ask_all(
+    agents: &Directory,
+    endpoint: &Endpoint,
+    request: &Request,
+) -> Result<Vec<(AllocStub, Option<Refusal>)>, ApiError> {
+    let question = &Question::Http(request.clone());
+    let instances = addresses(agents, endpoint).await?.into_iter();
+    let answers = instances.map(|(alloc, at)| async move {
+        let answer = Port::of(agents, at).ask(question, ANSWER_WITHIN).await;
+        (alloc, answer.err())
+    });
+    Ok(join_all(answers).await)
+}
+
+/// Returns the running instances of a service, on the clients among `agents`.
+pub(crate) async fn addresses(
+    agents: &Directory,
+    endpoint: &Endpoint,
+) -> Result<Vec<(AllocStub, (Ipv4Addr, u16))>, ApiError> {
+    let mut found = Vec::new();
+    for alloc in agents.job_allocations(&endpoint.service.job).await? {
+        let has_client = agents.get(&AgentName(alloc.node_name.clone())).is_some();
+        if alloc.is_running() && has_client && endpoint.belongs_to(&alloc) {
+            let at = place(agents, &alloc.id, &endpoint.service.port).await?.at;
+            found.extend(at.map(|at| (alloc, at)));
+        }
+    }
+    Ok(found)
 }

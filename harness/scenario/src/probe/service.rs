@@ -144,12 +144,16 @@ pub fn said(body: &str, key: &str) -> Option<String> {
 }
 
 /// Returns the beginning of an answer, which may be a long page.
-fn shortened(body: &str) -> String {
-    const SHOWN: usize = 80;
-    let text = body.trim();
+pub(crate) fn shortened(body: &str) -> String {
+    const SHOWN: usize = 160;
+    let text = body
+        .split_whitespace()
+        .take(SHOWN)
+        .collect::<Vec<_>>()
+        .join(" ");
     match text.char_indices().nth(SHOWN) {
         Some((end, _)) => format!("{}...", &text[..end]),
-        None => text.to_owned(),
+        None => text,
     }
 }
 

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use super::notes::Note;
 use super::{Report, Verdict};
 use crate::escape::xml as escape;
 
@@ -60,5 +61,11 @@ fn case(report: &Report, number: usize) -> String {
         Verdict::Inconclusive => format!("<error message=\"{reason}\">{reason}</error>"),
         Verdict::Skipped => format!("<skipped message=\"{reason}\"/>"),
     };
-    format!("{head}{body}</testcase>\n")
+    let notes = report.notes.iter().filter(|note| Note::of(note).is_some());
+    let notes: Vec<&str> = notes.map(String::as_str).collect();
+    let notes = match notes.is_empty() {
+        true => String::new(),
+        false => format!("<system-out>{}</system-out>", escape(&notes.join("\n"))),
+    };
+    format!("{head}{body}{notes}</testcase>\n")
 }

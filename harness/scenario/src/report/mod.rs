@@ -1,11 +1,13 @@
 //! Reports: the result of a run as plain data, and functions that convert it to several formats without any
 //! input or output.
 
+pub(crate) mod allocations;
 mod configuration;
 pub(crate) mod html;
 mod json;
 mod junit;
 pub(crate) mod markdown;
+pub(crate) mod notes;
 mod outages;
 #[cfg(test)]
 pub(crate) mod schema;

@@ -1,5 +1,6 @@
 //! Reports for a terminal: one line for each event, and a summary.
 
+use super::notes::Note;
 use super::{Report, Verdict, outages, verdict_counts};
 use crate::escape;
 use crate::measure::Measure;
@@ -73,8 +74,12 @@ pub fn summary(reports: &[Report]) -> String {
         .filter(|report| !report.not_run)
         .filter(is_listed)
     {
+        let tested: String = Note::Tested
+            .all(report)
+            .map(|text| format!("  {text}"))
+            .collect();
         lines.push(format!(
-            "{:<12} {:<18} {:>6.1}s  {}  seed {}",
+            "{:<12} {:<18} {:>6.1}s  {}  seed {}{tested}",
             report.verdict,
             report.scenario,
             report.took_ms / 1000.0,
@@ -87,13 +92,7 @@ pub fn summary(reports: &[Report]) -> String {
         if report.verdict != Verdict::Passed {
             lines.extend(failure_lines(report));
         }
-        for note in report.notes.iter().take(MAX_NOTES) {
-            lines.push(format!("    note: {note}"));
-        }
-        if report.notes.len() > MAX_NOTES {
-            let more = report.notes.len() - MAX_NOTES;
-            lines.push(format!("    note: {more} more notes are in the report"));
-        }
+        lines.extend(note_lines(report));
         if let Some(evidence) = &report.evidence {
             lines.push(format!("    evidence: {evidence}"));
         }
@@ -109,6 +108,26 @@ pub fn summary(reports: &[Report]) -> String {
     lines.extend(time_spent(reports));
     lines.push(total_line(reports));
     escape::joined(&lines)
+}
+
+fn note_lines(report: &Report) -> Vec<String> {
+    let of_kind = |kind| {
+        report
+            .notes
+            .iter()
+            .filter(move |note| Note::of(note) == kind)
+    };
+    let important = of_kind(Some(Note::Also)).chain(of_kind(Some(Note::Warning)));
+    let mut lines: Vec<String> = important.cloned().collect();
+    lines.extend(
+        of_kind(None)
+            .take(MAX_NOTES)
+            .map(|note| format!("    note: {note}")),
+    );
+    if let more @ 1.. = of_kind(None).count().saturating_sub(MAX_NOTES) {
+        lines.push(format!("    note: {more} more notes are in the report"));
+    }
+    lines
 }
 
 fn measure_line(measure: &Measure) -> String {

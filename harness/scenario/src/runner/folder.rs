@@ -1,4 +1,4 @@
-//! The folder of one run. It contains `result.json`, `timeline.json`, the page `report.html` and, if the run
+//! The folder of one run. It contains `result.json`, `timeline.json`, `allocations.json`, the page `report.html` and, if the run
 //! did not pass, the last lines of each agent's log. It never contains tokens or keys.
 //!
 //! If the disk is full at the end of a run, the report is not lost: files that cannot be written to the folder are
@@ -8,6 +8,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use crate::causes::with_causes;
+use crate::report::allocations::Allocation;
 use crate::report::{self, Report, Verdict};
 use crate::target::Target;
 use crate::timeline::Timeline;
@@ -96,14 +97,19 @@ impl Folder {
 
     /// Writes the run's files. If that fails, writes them to another folder, and adds a note to the report. If that
     /// fails, too, the report has no `evidence`.
-    pub(super) async fn save(&self, report: &mut Report, timeline: &Timeline, target: &dyn Target) {
+    pub(super) async fn save(
+        &self,
+        report: &mut Report,
+        seen: (&Timeline, &[Allocation]),
+        target: &dyn Target,
+    ) {
         report.again.clone_from(&self.again);
-        let Err(error) = self.write(&self.path, report, timeline, target).await else {
+        let Err(error) = self.write(&self.path, report, seen, target).await else {
             return;
         };
         report.notes.push(with_causes(&error));
         report.evidence = Some(display_path(&self.fallback));
-        if let Err(error) = self.write(&self.fallback, report, timeline, target).await {
+        if let Err(error) = self.write(&self.fallback, report, seen, target).await {
             report.notes.push(with_causes(&error));
             report.evidence = None;
         }
@@ -113,7 +119,7 @@ impl Folder {
         &self,
         folder: &Path,
         report: &Report,
-        timeline: &Timeline,
+        (timeline, allocations): (&Timeline, &[Allocation]),
         target: &dyn Target,
     ) -> Result<(), FolderError> {
         // The most important files come first.
@@ -121,7 +127,15 @@ impl Folder {
         let mut events = serde_json::to_string_pretty(timeline).expect("a timeline is plain data");
         events.push('\n');
         write_file(folder, "timeline.json", &events)?;
-        write_file(folder, PAGE, &report::to_html(report, timeline))?;
+        write_file(
+            folder,
+            PAGE,
+            &report::html::with_allocations(report, timeline, allocations),
+        )?;
+        if !allocations.is_empty() {
+            let text = serde_json::to_string_pretty(allocations).expect("they are plain data");
+            write_file(folder, "allocations.json", &(text + "\n"))?;
+        }
         if matches!(report.verdict, Verdict::Failed | Verdict::Inconclusive) {
             for agent in target.agents() {
                 let log = match target.logs(&agent.name, LOG_LINES).await {

@@ -7,6 +7,7 @@
 
 mod configuration;
 mod disk;
+mod extras;
 mod fitness;
 mod folder;
 mod gauge;
@@ -16,6 +17,7 @@ mod inject;
 mod jobs;
 mod observe;
 mod residue;
+mod result;
 mod strain;
 mod undo;
 mod watch;
@@ -28,7 +30,9 @@ use futures::FutureExt as _;
 use rehearse_nomad::relay::Relay;
 
 use crate::causes::with_causes;
+use crate::diagnosis::{self, History};
 use crate::journal::JournalError;
+use crate::report::allocations::Allocation;
 use crate::report::{AgentReport, Report, StepReport, Verdict};
 use crate::scenario::Scenario;
 use crate::spent;
@@ -37,6 +41,8 @@ use crate::step::{Ledger, Scene, Step, StepError, StepPosition, heal_all};
 use crate::target::Target;
 use crate::timeline::{Kind, Listener, Recorder, millis};
 
+#[doc(hidden)]
+pub use extras::Extras;
 pub use folder::{Folder, FolderError, PAGE, write_whole};
 #[doc(hidden)]
 pub use inject::inject_and_keep;
@@ -48,6 +54,7 @@ use disk::Disk;
 use heartbeat::Heartbeat;
 use observe::Observer;
 use residue::States;
+use result::StepsResult;
 use strain::Strain;
 use watch::{EarlyEnd, Watch};
 
@@ -82,66 +89,6 @@ impl Options {
             listener: None,
             until: None,
             notes: Vec::new(),
-        }
-    }
-}
-
-enum StepsResult {
-    Passed,
-    Failed { why: String, timed: bool },
-    Inconclusive { why: String },
-    Skipped { why: String },
-}
-
-impl StepsResult {
-    fn verdict(&self) -> Verdict {
-        match self {
-            Self::Passed => Verdict::Passed,
-            Self::Failed { .. } => Verdict::Failed,
-            Self::Inconclusive { .. } => Verdict::Inconclusive,
-            Self::Skipped { .. } => Verdict::Skipped,
-        }
-    }
-
-    /// Takes a problem outside of Nomad into account. It makes the result inconclusive, unless there was a
-    /// failure that it cannot explain.
-    fn explained_by(self, problem: Option<String>) -> Self {
-        match (self, problem) {
-            (result, None) => result,
-            (result @ Self::Failed { timed: false, .. }, Some(_)) => result,
-            (Self::Failed { why, .. }, Some(problem)) => Self::Inconclusive {
-                why: format!("{problem}, which may have caused this failure: {why}"),
-            },
-            (Self::Passed, Some(problem)) => Self::Inconclusive {
-                why: format!("{problem}, so nothing is proved"),
-            },
-            (result @ (Self::Inconclusive { .. } | Self::Skipped { .. }), Some(_)) => result,
-        }
-    }
-
-    /// Like [`Self::explained_by`], for a problem that can explain any failure.
-    fn despite(self, problem: Option<String>) -> Self {
-        match self {
-            Self::Failed { why, .. } if problem.is_some() => {
-                Self::Failed { why, timed: true }.explained_by(problem)
-            }
-            result => result.explained_by(problem),
-        }
-    }
-
-    /// Takes into account that an agent has ended unexpectedly. The reason then begins with that.
-    fn after_death(self, death: String) -> Self {
-        match self {
-            Self::Passed | Self::Skipped { .. } => Self::Inconclusive { why: death },
-            // It has already ended the step.
-            Self::Inconclusive { why } if why == death => Self::Inconclusive { why },
-            Self::Failed { why, timed: false } => Self::Failed {
-                why: format!("{death}; apart from that: {why}"),
-                timed: false,
-            },
-            Self::Failed { why, .. } | Self::Inconclusive { why } => Self::Inconclusive {
-                why: format!("{death}, which may have caused this: {why}"),
-            },
         }
     }
 }
@@ -186,10 +133,26 @@ impl Machine {
 /// Runs a scenario and restores the cluster. It does not panic, whatever the cluster does; all problems are
 /// in the report.
 pub async fn run(scenario: &Scenario, target: &dyn Target, options: Options) -> Report {
-    spent::accounted(play(scenario, target, options)).await
+    run_with(scenario, target, options, Extras::default()).await
 }
 
-async fn play(scenario: &Scenario, target: &dyn Target, options: Options) -> Report {
+/// Like [`run`], with the user's application.
+#[doc(hidden)]
+pub async fn run_with(
+    scenario: &Scenario,
+    target: &dyn Target,
+    options: Options,
+    extras: Extras,
+) -> Report {
+    spent::accounted(play(scenario, target, options, extras)).await
+}
+
+async fn play(
+    scenario: &Scenario,
+    target: &dyn Target,
+    options: Options,
+    extras: Extras,
+) -> Report {
     let Options {
         seed,
         folder,
@@ -204,20 +167,16 @@ async fn play(scenario: &Scenario, target: &dyn Target, options: Options) -> Rep
     report.notes = target.notes();
     report.notes.extend(notes);
     report.evidence = folder.as_ref().map(|folder| folder.display_path());
-    let missing = match scenario.missing_on(target) {
-        None => missing_capability(scenario, target).await,
-        missing => missing,
-    };
-    if let Some(reason) = missing {
+    if let Some(reason) = why_skipped(scenario, target, &extras).await {
         report.verdict = Verdict::Skipped;
         report.reason = Some(reason);
-        return finish(report, &recorder, folder, target).await;
+        return finish(report, (&recorder, &[]), folder, target).await;
     }
     let journal = match begin_journal(scenario, target) {
         Ok(journal) => journal,
         Err(error) => {
             report.reason = Some(with_causes(&error));
-            return finish(report, &recorder, folder, target).await;
+            return finish(report, (&recorder, &[]), folder, target).await;
         }
     };
     let words = format!(
@@ -228,21 +187,18 @@ async fn play(scenario: &Scenario, target: &dyn Target, options: Options) -> Rep
     );
     recorder.record(Kind::RunStarted, None, words);
     let scene = Scene::new(target, recorder.clone(), Ledger::default(), seed);
-    let scene = scene.journaled(journal.clone());
+    let mut scene = scene.journaled(journal.clone());
+    scene.extras = Arc::new(extras);
     let machine = Machine::watch(target, &recorder);
     let everywhere = scene.everywhere();
     let observer = Observer::start(&everywhere, &recorder);
     let configuration_reader = ConfigurationReader::start(&everywhere);
+    let history = History::start(&scene);
     let (result, before) = run_and_heal(scenario, &scene, &interrupt, until, &mut report).await;
+    let (result, allocations) = diagnose(scenario, &scene, history, result, &mut report).await;
     let result = machine.adjust_result(result, &mut report.notes).await;
     report.measures = scene.measures();
-    report.verdict = result.verdict();
-    if let StepsResult::Failed { why, .. }
-    | StepsResult::Inconclusive { why }
-    | StepsResult::Skipped { why } = result
-    {
-        report.reason = Some(why);
-    }
+    (report.verdict, report.reason) = (result.verdict(), result.into_reason());
     let keeps_jobs = keep_failed && report.verdict != Verdict::Passed;
     clean_up(&scene, keeps_jobs, before, &mut report).await;
     if let Some(journal) = journal {
@@ -250,7 +206,27 @@ async fn play(scenario: &Scenario, target: &dyn Target, options: Options) -> Rep
     }
     observer.stop();
     report.configuration = Some(configuration_reader.finish().await);
-    finish(report, &recorder, folder, target).await
+    finish(report, (&recorder, &allocations), folder, target).await
+}
+
+/// Finds the causes of what went wrong with the user's jobs. Also returns what happened to all allocations.
+async fn diagnose(
+    scenario: &Scenario,
+    scene: &Scene<'_>,
+    history: History,
+    result: StepsResult,
+    report: &mut Report,
+) -> (StepsResult, Vec<Allocation>) {
+    let allocations = history.finish(scene).await;
+    let last = report.steps.last().filter(|_| report.steps_left_out == 0);
+    let failed = last.filter(|step| step.verdict == Verdict::Failed);
+    let failed = failed.and_then(|step| scenario.steps.get(step.number - 1));
+    let findings = diagnosis::findings(scene, &allocations, failed).await;
+    let result = result.with_findings(findings, &mut report.notes);
+    report
+        .notes
+        .extend(diagnosis::tested(scenario, &scene.extras, &allocations));
+    (result, allocations)
 }
 
 /// Starts the journal, if the cluster outlives this process.
@@ -266,9 +242,17 @@ fn begin_journal(
     Ok(Some(Arc::new(journal)))
 }
 
-/// Tests the capabilities that the scenario needs. Returns the first one that is not available on this
-/// machine, with the reason.
-async fn missing_capability(scenario: &Scenario, target: &dyn Target) -> Option<String> {
+/// Returns why the scenario cannot run here. This tests the capabilities that it needs.
+async fn why_skipped(scenario: &Scenario, target: &dyn Target, extras: &Extras) -> Option<String> {
+    if let Some(why) = scenario.missing_on(target) {
+        return Some(why);
+    }
+    if let (Some(command), None) = (scenario.first_command(), &extras.command_variables) {
+        return Some(format!(
+            "scenario `{}` runs `{command}` on this machine (hint: rehearse run --allow-commands, on a local cluster)",
+            scenario.name
+        ));
+    }
     for capability in scenario.needs() {
         if let Some(why) = target.lacks(capability).await {
             return Some(format!(
@@ -525,7 +509,7 @@ async fn heal(scene: &Scene<'_>, report: &mut Report) -> (Option<EarlyEnd>, Vec<
 
 async fn finish(
     mut report: Report,
-    recorder: &Recorder,
+    (recorder, allocations): (&Recorder, &[Allocation]),
     folder: Option<Folder>,
     target: &dyn Target,
 ) -> Report {
@@ -539,7 +523,9 @@ async fn finish(
     };
     recorder.record(Kind::RunEnded, None, words);
     if let Some(folder) = folder {
-        folder.save(&mut report, &recorder.timeline(), target).await;
+        folder
+            .save(&mut report, (&recorder.timeline(), allocations), target)
+            .await;
     }
     report
 }

@@ -113,6 +113,19 @@ impl Scenario {
         of_steps.chain(own).chain(further).collect()
     }
 
+    /// Returns the first command that it would run on this machine.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn first_command(&self) -> Option<&str> {
+        fn first(steps: &[Step]) -> Option<&str> {
+            steps.iter().find_map(|step| match step.plain() {
+                Step::Check { command, .. } => Some(command.as_str()),
+                step => first(step.inner()),
+            })
+        }
+        first(&self.steps)
+    }
+
     /// Returns the size of the agents' data if the user does not choose one. Scenarios that fill it need a
     /// fixed size.
     #[must_use]

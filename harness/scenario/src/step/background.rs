@@ -1,7 +1,7 @@
 //! Starts workloads that run in parallel with the steps, stops them and judges their results.
 
 use super::{Choice, Form, Label, Scene, Step, StepError};
-use crate::workload::Workload;
+use crate::workload::{Load, Running, Setting, Workload, load, rollout};
 
 pub(super) const START: Form = Form {
     name: "start",
@@ -15,8 +15,17 @@ pub(super) const START: Form = Form {
   port = "http"
   rate = 50
 }"#,
-    build: |statement| Step::Start {
-        workload: statement.workload(),
+    build: |statement| match (statement.workload(), load::request_of(&statement.args)) {
+        (
+            Workload::Load {
+                job,
+                port,
+                rate,
+                tolerant,
+            },
+            request @ Some(_),
+        ) => Step::Load(Load::of_script(job, port, rate, tolerant, request)),
+        (workload, _) => Step::Start { workload },
     },
 };
 
@@ -33,11 +42,51 @@ pub(super) const STOP: Form = Form {
 };
 
 pub(super) async fn start(scene: &Scene<'_>, workload: &Workload) -> String {
-    let mut running = workload.start_on(
-        &scene.agents,
-        &scene.recorder,
-        scene.target.engine().slowness,
-    );
+    add(
+        scene,
+        workload.start_in(&scene.agents, &scene.recorder, setting(scene)),
+    )
+    .await
+}
+
+pub(super) async fn start_load(scene: &Scene<'_>, load: &Load) -> String {
+    let spawn = |context, not_ready| tokio::spawn(load::run(context, load.clone(), not_ready));
+    add(
+        scene,
+        Running::start(load, &scene.agents, &scene.recorder, setting(scene), spawn),
+    )
+    .await
+}
+
+pub(super) async fn watch_rollout(scene: &Scene<'_>, job: &str, prefix: &str) -> String {
+    let what = Workload::Rollout {
+        job: job.to_owned(),
+    };
+    let spawn = |context, not_ready| {
+        tokio::spawn(rollout::run(
+            context,
+            job.to_owned(),
+            prefix.to_owned(),
+            not_ready,
+        ))
+    };
+    add(
+        scene,
+        Running::start(&what, &scene.agents, &scene.recorder, setting(scene), spawn),
+    )
+    .await
+}
+
+fn setting(scene: &Scene<'_>) -> Setting {
+    let engine = scene.target.engine();
+    Setting {
+        slowness: engine.slowness,
+        time_scale: engine.time_scale,
+        losses: scene.losses.clone(),
+    }
+}
+
+async fn add(scene: &Scene<'_>, mut running: Running) -> String {
     running.ready().await;
     scene.add_workload(running);
     "started".to_owned()

@@ -104,6 +104,8 @@ fn interval(that: &Condition) -> Duration {
         Condition::Completed { allocations, .. } => {
             INTERVAL * u32::try_from(allocations / 100).unwrap_or(1).clamp(1, 20)
         }
+        // Each check sends requests to programs of the user.
+        Condition::OwnJob { .. } | Condition::Answers { .. } => INTERVAL * 3,
         _ => INTERVAL,
     }
 }

@@ -4,6 +4,8 @@
 mod authority;
 mod background;
 mod call;
+mod check;
+mod check_addresses;
 mod dispatch;
 mod drain;
 mod error;
@@ -58,9 +60,10 @@ use crate::pick::Pick;
 use crate::probe::Condition;
 use crate::spec::Role;
 use crate::target::Capability;
-use crate::workload::Workload;
+use crate::workload::{Load, Workload};
 
 pub use call::{Call, Certificate, TokenSent};
+pub use check::Phase;
 pub use error::StepError;
 pub use form::{Choice, Form, Label, Object, Statement};
 pub use heal::heal_all;
@@ -210,6 +213,21 @@ steps! {
     does: Ok(background::start(scene, workload).await),
     says: write!(f, "start {workload}");
 
+    /// Starts a load with a request of its own, or on a service of the user.
+    Load(load: Load),
+    does: Ok(background::start_load(scene, load).await),
+    says: write!(f, "start {load}");
+
+    /// Starts to watch the rollout of a job of the user.
+    WatchRollout {
+        /// The job.
+        job: String,
+        /// The beginning of the names of its measurements.
+        prefix: String,
+    },
+    does: Ok(background::watch_rollout(scene, job, prefix).await),
+    says: write!(f, "start watching the rollout of `{job}`");
+
     /// Stops all workloads, stores their measurements and checks whether they saw failures.
     StopAll as background::STOP,
     does: background::stop(scene).await,
@@ -248,6 +266,25 @@ steps! {
     } as promote::FORM,
     does: promote::run(scene, job).await,
     says: write!(f, "promote the canaries of `{job}`");
+
+    /// Waits until the canaries of a job are healthy, if it has any, and promotes them.
+    PromoteWhenHealthy {
+        /// The job.
+        job: String,
+        /// The time limit.
+        #[serde(with = "seconds")]
+        within: Duration,
+    },
+    does: promote::when_healthy(scene, job, *within).await,
+    says: write!(f, "promote the canaries of `{job}` when they are healthy");
+
+    /// Starts a periodic job now.
+    Launch {
+        /// The job.
+        job: String,
+    },
+    does: submit::launch(scene, job).await,
+    says: write!(f, "start your periodic job `{job}` now");
 
     /// Goes back to an older version of a job, which becomes a new version.
     Revert {
@@ -432,6 +469,20 @@ steps! {
     agents: on,
     does: exec::run(scene, on, command, *exit_code, contains.as_deref()).await,
     says: write!(f, "run `{}` on {on}", command.join(" "));
+
+    /// Runs a command on this machine. Only `rehearse run` does that, and only if its command line allows it.
+    Check {
+        /// The command, for `sh`.
+        command: String,
+        /// What the command is told; default: whether there was a fault so far.
+        #[serde(skip_serializing_if = "Option::is_none", default)]
+        phase: Option<Phase>,
+        /// The time limit.
+        #[serde(with = "seconds")]
+        within: Duration,
+    } as check::FORM,
+    does: check::run(scene, command, *phase, *within).await,
+    says: write!(f, "check with `{command}`");
 
     /// Calls the HTTP API and checks the answer.
     Call(call: Call) as call::FORM,

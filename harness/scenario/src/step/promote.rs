@@ -1,8 +1,14 @@
 //! Promotes the canaries of a job, so that the other instances are updated, too.
 
+use std::time::Duration;
+
 use super::write::{Resend, write};
 use super::{Choice, Form, Label, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
+use crate::poll::{self, Look};
+use crate::probe::deployment::in_words;
+
+const INTERVAL: Duration = Duration::from_millis(200);
 
 pub(super) const FORM: Form = Form {
     name: "promote",
@@ -37,4 +43,39 @@ pub(super) async fn run(scene: &Scene<'_>, job: &str) -> Result<String, StepErro
     })
     .await?;
     Ok(format!("deployment of version {}", deployment.job_version))
+}
+
+pub(super) async fn when_healthy(
+    scene: &Scene<'_>,
+    job: &str,
+    within: Duration,
+) -> Result<String, StepError> {
+    let what = format!("healthy canaries of `{job}`");
+    let agents = scene.agents_to_ask(&what)?;
+    let look = || async {
+        let answers = agents
+            .ask(|api| async move { Ok((api.job(job).await?, api.latest_deployment(job).await?)) });
+        let deployment = match answers.await {
+            Ok((job, Some(deployment))) if deployment.job_version == job.version => deployment,
+            Ok(_) => return Look::NotYet("its deployment has not begun".to_owned()),
+            Err(error) => return Look::failed(&error),
+        };
+        let groups = || {
+            deployment
+                .task_groups
+                .values()
+                .filter(|one| one.desired_canaries > 0 && !one.promoted)
+        };
+        match deployment.status.as_str() {
+            "failed" => Look::Never(in_words(&deployment)),
+            _ if groups().any(|one| one.healthy_allocs < one.desired_canaries) => {
+                Look::NotYet(in_words(&deployment))
+            }
+            _ => Look::Done(groups().next().is_some()),
+        }
+    };
+    match poll::eventually(within, INTERVAL, &what, look).await? {
+        true => run(scene, job).await,
+        false => Ok("this change needs no canaries".to_owned()),
+    }
 }

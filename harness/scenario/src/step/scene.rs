@@ -19,10 +19,11 @@ use crate::fault::Fault;
 use crate::journal::JournalError;
 use crate::measure::Measure;
 use crate::pick::{Pick, PickError};
+use crate::runner::Extras;
 use crate::spec::{AgentName, Role};
 use crate::target::Target;
 use crate::timeline::{Kind, Recorder};
-use crate::workload::{Outcome, Running};
+use crate::workload::{Losses, Outcome, Running};
 
 /// Completes when the run must end at once, and returns the reason.
 pub type Cut<'t> = Shared<BoxFuture<'t, String>>;
@@ -38,6 +39,10 @@ pub struct Scene<'t> {
     pub recorder: Recorder,
     /// The active faults.
     pub ledger: Ledger,
+    /// The user's application, and what commands get.
+    pub(crate) extras: Arc<Extras>,
+    /// The requests to the user's services that have failed.
+    pub(crate) losses: Losses,
     /// Lets another process undo changes if this one is killed.
     journal: Option<Arc<Journal>>,
     /// The region of the steps, if one was set by a step.
@@ -102,6 +107,8 @@ impl<'t> Scene<'t> {
             agents: Directory::of(target).of_region(None),
             recorder,
             ledger,
+            extras: Arc::default(),
+            losses: Losses::default(),
             journal: None,
             region: None,
             each: None,

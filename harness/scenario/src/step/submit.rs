@@ -7,7 +7,7 @@ use super::write::{Resend, write};
 use super::{Choice, Form, Label, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
 use crate::nomad::types::JobRegistered;
-use crate::nomad::{Api, ApiError};
+use crate::nomad::{Api, ApiError, Query, segment};
 
 pub(super) const FORM: Form = Form {
     name: "submit",
@@ -91,6 +91,22 @@ pub(super) async fn register(
     })
     .await??;
     Ok(describe_registration(id, &reply))
+}
+
+/// Starts a periodic job without waiting for its schedule.
+pub(super) async fn launch(scene: &Scene<'_>, id: &str) -> Result<String, StepError> {
+    let path = &format!("job/{}/periodic/force", segment(id));
+    write(
+        scene,
+        &format!("starting `{id}`"),
+        Resend::IfNotApplied,
+        |api| async move {
+            api.put::<Value>(path, &Query::default(), &serde_json::json!({}))
+                .await
+        },
+    )
+    .await?;
+    Ok("started".to_owned())
 }
 
 /// Returns a description of the servers' reply to a registration.

@@ -69,6 +69,14 @@ macro_rules! steps {
                 }
             }
 
+            /// Returns whether the step itself disturbs the cluster.
+            pub(crate) fn disturbs(&self) -> bool {
+                match self.plain() {
+                    $($(Self::$name { .. } => $disturbs,)?)+
+                    _ => false,
+                }
+            }
+
             fn can_be_interrupted(&self) -> bool {
                 match self {
                     $($(Self::$name { .. } => $interruptible,)?)+

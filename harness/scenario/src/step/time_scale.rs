@@ -21,7 +21,9 @@ impl Step {
     fn adapt(&mut self, scale: TimeScale, slowness: Slowness) {
         let allowed = |limit| slowness.allowed(scale.allowed(limit));
         match self {
-            Self::Expect { within, .. } => *within = allowed(*within),
+            Self::Expect { within, .. } | Self::PromoteWhenHealthy { within, .. } => {
+                *within = allowed(*within)
+            }
             Self::Hold { lasting, .. } | Self::Never { lasting, .. } => {
                 *lasting = scale.watched(*lasting);
             }

@@ -3,18 +3,25 @@
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use super::Context;
+use futures::future::join_all;
+
+use super::{Context, Load};
 use crate::nomad::types::AllocStub;
 use crate::poll;
+use crate::probe::http::Port;
 use crate::probe::service;
 
 /// How often the list is read.
 const INTERVAL: Duration = Duration::from_millis(100);
 /// How long one server may take to answer before the next one is asked.
 const ANSWER_WITHIN: Duration = Duration::from_millis(500);
+
+/// For how long a service of the user still gets requests after Nomad has begun to stop it. No proxy learns of that at
+/// once, and most need longer.
+const PROXY_DELAY: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Debug)]
 pub(super) struct Instance {
@@ -34,34 +41,65 @@ pub(super) struct Instance {
     healthy: Option<bool>,
     /// The last time when it was not being stopped yet, if it is being stopped now.
     stopping_since: Option<Instant>,
+    /// For a service of the user: the address of its health check.
+    check_at: Option<(Ipv4Addr, u16)>,
+    /// Whether it has passed that check since the last start of a task.
+    has_passed_check: bool,
+    /// How often its tasks were restarted.
+    restarts: u64,
 }
 
 /// The list, shared between the task that updates it and the one that sends requests.
-#[derive(Clone, Default)]
-pub(super) struct Instances {
-    known: Arc<Mutex<BTreeMap<String, Instance>>>,
+pub(super) struct Instances<'l> {
+    context: &'l Context,
+    load: &'l Load,
+    known: Mutex<BTreeMap<String, Instance>>,
     /// When the list was last read.
-    last_refresh: Arc<Mutex<Option<Instant>>>,
+    last_refresh: Mutex<Option<Instant>>,
     /// The highest index of all answers so far.
-    highest_index: Arc<Mutex<u64>>,
+    highest_index: Mutex<u64>,
 }
 
-impl Instances {
-    /// Returns the healthy instances, always in the same order. Requests are sent to these. If there are none, a new
-    /// instance gets requests as soon as it runs, because its deployment only considers it healthy after
-    /// `min_healthy_time`.
+/// Returns the healthy instances. If there are none, a new instance gets requests as soon as it runs, because its
+/// deployment only considers it healthy after `min_healthy_time`.
+fn healthy_or_new(known: &BTreeMap<String, Instance>) -> Vec<Instance> {
+    let with_health = |healthy: Option<bool>| -> Vec<Instance> {
+        let all = known.values();
+        let found = all.filter(|instance| instance.running && instance.healthy == healthy);
+        found.cloned().collect()
+    };
+    let healthy = with_health(Some(true));
+    match healthy.is_empty() {
+        true => with_health(None),
+        false => healthy,
+    }
+}
+
+impl<'l> Instances<'l> {
+    pub(super) fn of(context: &'l Context, load: &'l Load) -> Self {
+        Self {
+            context,
+            load,
+            known: Mutex::default(),
+            last_refresh: Mutex::default(),
+            highest_index: Mutex::default(),
+        }
+    }
+
+    /// Returns the instances that get requests, always in the same order. For a service of the user, they are
+    /// chosen as by a proxy with health checks.
     pub(super) fn routable(&self) -> Vec<Instance> {
         let known = lock(&self.known);
-        let with_health = |healthy: Option<bool>| -> Vec<Instance> {
-            let all = known.values();
-            let found = all.filter(|instance| instance.running && instance.healthy == healthy);
-            found.cloned().collect()
+        let Some(endpoint) = &self.load.endpoint else {
+            return healthy_or_new(&known);
         };
-        let healthy = with_health(Some(true));
-        match healthy.is_empty() {
-            true => with_health(None),
-            false => healthy,
-        }
+        let delay = self.context.setting.time_scale.exact(PROXY_DELAY);
+        let is_listed = |one: &&Instance| match one.stopping_since {
+            Some(since) => !endpoint.is_static && since.elapsed() < delay,
+            None => one.running,
+        };
+        let listed = known.values().filter(is_listed);
+        listed.filter(|one| one.has_passed_check).cloned().collect()
     }
 
     /// Returns whether a request that ended at this time may have failed because Nomad was stopping the
@@ -75,22 +113,54 @@ impl Instances {
     }
 
     /// Updates the list forever.
-    pub(super) async fn keep_updated(&self, context: &Context, job: &str, port: &str) {
-        loop {
-            self.refresh(context, job, port).await;
-            poll::rest(INTERVAL).await;
-        }
+    pub(super) async fn keep_updated(&self) {
+        let list = async {
+            loop {
+                self.refresh().await;
+                poll::rest(INTERVAL).await;
+            }
+        };
+        let check = async {
+            loop {
+                self.check_new().await;
+                poll::rest(INTERVAL).await;
+            }
+        };
+        let ((), ()) = tokio::join!(list, check);
+    }
+
+    /// Asks the health check of each instance that has not passed it yet.
+    pub(super) async fn check_new(&self) {
+        let Some(endpoint) = &self.load.endpoint else {
+            return;
+        };
+        let is_new = |one: &&Instance| one.running && !one.has_passed_check;
+        let new: Vec<Instance> = lock(&self.known).values().filter(is_new).cloned().collect();
+        let within = self.context.allowed(service::ANSWER_WITHIN);
+        let checks = new.iter().map(|new| async move {
+            let port = Port::of(&self.context.agents, new.check_at.unwrap_or(new.at));
+            let has_passed = port.ask(&endpoint.check, within).await.is_ok();
+            if let Some(instance) = lock(&self.known).get_mut(&new.alloc) {
+                instance.has_passed_check = has_passed && instance.restarts == new.restarts;
+            }
+        });
+        join_all(checks).await;
     }
 
     /// Reads the list once. If that fails, it stays as it was.
-    pub(super) async fn refresh(&self, context: &Context, job: &str, port: &str) {
+    pub(super) async fn refresh(&self) {
         let started_at = Instant::now();
-        let Some(listed) = self.list_allocations(context, job).await else {
+        let Some(listed) = self.list_allocations().await else {
             return;
         };
         for alloc in &listed {
-            if !self.update(alloc) && alloc.client_status == "running" {
-                self.add(context, alloc, port).await;
+            let belongs = self
+                .load
+                .endpoint
+                .as_ref()
+                .is_none_or(|one| one.belongs_to(alloc));
+            if belongs && !self.update(alloc) && alloc.client_status == "running" {
+                self.add(alloc).await;
             }
         }
         *lock(&self.last_refresh) = Some(started_at);
@@ -98,7 +168,8 @@ impl Instances {
 
     /// Asks one server after the other for the list. A server that has just been restarted may return an old
     /// state, so answers with a lower index than before are ignored.
-    async fn list_allocations(&self, context: &Context, job: &str) -> Option<Vec<AllocStub>> {
+    async fn list_allocations(&self) -> Option<Vec<AllocStub>> {
+        let (context, job) = (self.context, &self.load.job);
         for server in context.agents.servers() {
             let api = server.api.stale().timeout(context.allowed(ANSWER_WITHIN));
             let answer = api.job_allocations_since(job, 0, Duration::ZERO).await;
@@ -125,17 +196,28 @@ impl Instances {
         let was_healthy = instance.was_healthy || !instance.in_deployment;
         instance.healthy = reported_health.or(was_healthy.then_some(true));
         instance.running = alloc.is_running();
+        let restarts = alloc.task_states.values().map(|task| task.restarts).sum();
+        instance.has_passed_check &=
+            std::mem::replace(&mut instance.restarts, restarts) == restarts;
         if alloc.is_told_to_stop() && instance.stopping_since.is_none() {
             instance.stopping_since = last_refresh.or_else(|| Some(Instant::now()));
         }
         true
     }
 
-    async fn add(&self, context: &Context, alloc: &AllocStub, port: &str) {
-        let Ok(place) = service::place(&context.agents, &alloc.id, port).await else {
+    async fn add(&self, alloc: &AllocStub) {
+        let place_of = |port| service::place(&self.context.agents, &alloc.id, port);
+        let Ok(place) = place_of(&self.load.port).await else {
             return;
         };
         let Some(at) = place.at else { return };
+        let check_at = match &self.load.endpoint {
+            Some(endpoint) => match place_of(&endpoint.check_port).await {
+                Ok(place) => place.at,
+                Err(_) => return,
+            },
+            None => None,
+        };
         let instance = Instance {
             alloc: alloc.id.clone(),
             name: alloc.name.clone(),
@@ -146,6 +228,9 @@ impl Instances {
             running: false,
             healthy: None,
             stopping_since: None,
+            check_at,
+            has_passed_check: false,
+            restarts: 0,
         };
         lock(&self.known).insert(alloc.id.clone(), instance);
         self.update(alloc);
@@ -171,16 +256,17 @@ mod tests {
             running,
             healthy,
             stopping_since: None,
+            check_at: None,
+            has_passed_check: false,
+            restarts: 0,
         };
         (alloc.to_owned(), instance)
     }
 
     #[test]
     fn a_new_instance_gets_requests_only_if_no_other_is_healthy() {
-        let instances = Instances::default();
         let routable = |all: [(String, Instance); 3]| -> Vec<String> {
-            *lock(&instances.known) = all.into();
-            let found = instances.routable().into_iter();
+            let found = healthy_or_new(&all.into()).into_iter();
             found.map(|instance| instance.alloc).collect()
         };
         let new = instance("new", true, None);

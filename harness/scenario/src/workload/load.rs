@@ -1,22 +1,25 @@
 //! Sends requests to the healthy instances of a service at a fixed rate, to check whether the service always
 //! answers. Each request uses a new connection.
-//!
-//! The last requests to an instance that is being stopped may fail, because the list of instances is up to
-//! 100 ms old. Such failures are counted separately. All others make the scenario fail.
 
-use std::collections::{BTreeMap, HashSet};
-use std::time::Instant;
+use std::fmt;
+use std::time::{Duration, Instant};
 
+use serde::{Deserialize, Serialize};
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 use tokio::time::MissedTickBehavior;
 
 use super::instances::{Instance, Instances};
-use super::{Breach, Context, Outcome, Workload};
-use crate::grammar::{Arg, Number, Type, Word};
-use crate::measure::{Measure, longest_pause, quantile};
-use crate::probe::{http, service};
-use crate::timeline::{Kind, Recorder, Sample, Series, millis};
+use super::load_result::{Attempt, RequestLog};
+use super::{Context, Outcome, Workload};
+use crate::grammar::{Arg, Args, Number, Type, Word};
+use crate::own_job::Endpoint;
+use crate::probe::http::{GetError, Port, Refusal};
+use crate::probe::request::{Question, Request};
+use crate::probe::{own_services, service};
+
+/// How long to wait for a static port to accept a connection before the next instance is tried.
+const CONNECT_WITHIN: Duration = Duration::from_millis(500);
 
 /// The syntax in scripts.
 pub(super) const WORD: Word<Workload> = Word {
@@ -33,6 +36,19 @@ pub(super) const WORD: Word<Workload> = Word {
             "`true`: failed requests are counted and do not fail the scenario; use it when you kill \
              the clients that serve. Default: `false`",
         ),
+        Arg::optional(
+            "path",
+            Type::Text,
+            "the path of the requests; default: `\"/\"`. A status of 400 or more is a failure",
+        ),
+        Arg::optional("method", Type::Text, "default: `\"GET\"`"),
+        Arg::optional(
+            "headers",
+            Type::Texts,
+            "the headers, e.g. `{ Host = \"shop.test\" }`",
+        ),
+        Arg::optional("body", Type::Text, "the body of the requests"),
+        Arg::optional("expect", Type::Text, "a text that each answer must contain"),
     ],
     takes: &[
         Number {
@@ -70,91 +86,161 @@ pub(super) const WORD: Word<Workload> = Word {
     },
 };
 
-/// Returns whether this workload provides a measurement with this name.
-pub(crate) fn provides_measure(name: &str) -> bool {
-    WORD.takes.iter().any(|number| number.name == name)
+/// Returns the names of this workload's measurements.
+pub(crate) fn measure_names() -> impl Iterator<Item = &'static str> {
+    WORD.takes.iter().map(|number| number.name)
 }
 
-pub(super) struct LoadOptions {
-    /// Its name in the report.
-    pub(super) name: String,
-    pub(super) job: String,
+/// Returns the request that a script describes, if it describes one.
+pub(crate) fn request_of(args: &Args) -> Option<Request> {
+    let names = ["path", "method", "headers", "body", "expect"];
+    names.iter().any(|name| args.has(name)).then(|| {
+        let mut request = Request::get(&args.opt_text("path").unwrap_or("/".to_owned()));
+        request.method = args
+            .opt_text("method")
+            .unwrap_or(request.method)
+            .to_uppercase();
+        request
+            .headers
+            .extend(args.opt_texts("headers").unwrap_or_default());
+        request.body = args.opt_text("body").unwrap_or_default();
+        request.expect = args.opt_text("expect");
+        request
+    })
+}
+
+/// Which requests may fail.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Loss {
+    Nothing,
+    /// Any, as long as some instance answers all the time. Nomad needs time to notice that a client is lost.
+    NoGap,
+    Any,
+}
+
+impl Loss {
+    pub(crate) fn of(tolerant: bool) -> Self {
+        if tolerant { Self::Any } else { Self::Nothing }
+    }
+}
+
+/// Requests at a fixed rate.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Load {
+    pub(crate) job: String,
+    /// The label of the port.
     pub(super) port: String,
-    pub(super) rate: u32,
-    pub(super) tolerant: bool,
-    /// For a service of the user: the path to request, or `Some(None)` to only open its port. `None` for the
-    /// built-in jobs, which answer at `/`.
-    pub(super) user_path: Option<Option<String>>,
+    /// Requests per second.
+    pub(crate) rate: u32,
+    pub(crate) question: Question,
+    pub(crate) loss: Loss,
+    /// The service, if it is one of the user's.
+    pub(super) endpoint: Option<Endpoint>,
+    /// Whether it only repeats the service's health check.
+    pub(crate) is_check: bool,
+    /// The beginning of the names of its measurements.
+    pub(super) prefix: String,
 }
 
-/// The result of a request.
-struct Request {
-    to: Instance,
-    sent: Instant,
-    ended: Instant,
-    /// The error, if it failed.
-    error: Option<String>,
+impl Load {
+    pub(crate) fn of_script(
+        job: String,
+        port: String,
+        rate: u32,
+        tolerant: bool,
+        request: Option<Request>,
+    ) -> Self {
+        Self {
+            job,
+            port,
+            rate,
+            question: request.map_or(Question::Sample, Question::Http),
+            loss: Loss::of(tolerant),
+            endpoint: None,
+            is_check: false,
+            prefix: String::new(),
+        }
+    }
+
+    /// Without a question, it asks the service's health check.
+    pub(crate) fn of_user(
+        endpoint: &Endpoint,
+        question: Option<Question>,
+        prefix: String,
+        rate: u32,
+        loss: Loss,
+    ) -> Self {
+        let is_check = question.is_none();
+        Self {
+            job: endpoint.service.job.clone(),
+            port: if is_check {
+                &endpoint.check_port
+            } else {
+                &endpoint.service.port
+            }
+            .clone(),
+            rate,
+            question: question.unwrap_or_else(|| endpoint.check.clone()),
+            loss,
+            endpoint: Some(endpoint.clone()),
+            is_check,
+            prefix,
+        }
+    }
+
+    /// Returns the name of what gets the requests.
+    pub(super) fn name(&self) -> String {
+        match &self.endpoint {
+            Some(Endpoint { service, .. }) if service.name != self.job => {
+                format!("{}: {}", self.job, service.name)
+            }
+            _ => self.job.clone(),
+        }
+    }
 }
 
-#[derive(Default)]
-struct RequestLog {
-    done: Vec<Request>,
-    /// How often there was no healthy instance when a request was due.
-    without_instance: usize,
-    /// Allocations whose last request failed. Only the first of several failures in a row is recorded in the
-    /// timeline.
-    failing: HashSet<String>,
-    /// When the load was started and stopped.
-    time: Option<(Instant, Instant)>,
+impl fmt::Display for Load {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (rate, name) = (self.rate, self.name());
+        match &self.question {
+            _ if self.is_check => write!(f, "{rate} health checks/s of `{name}`"),
+            Question::Http(request) => write!(f, "{rate} requests/s to `{name}`: `{request}`"),
+            Question::Sample | Question::Open => write!(f, "{rate} requests/s to `{name}`"),
+        }
+    }
 }
 
 /// Sends requests until it is stopped. Drops `not_ready` when it knows the instances.
-pub(super) async fn run(
-    context: Context,
-    options: LoadOptions,
-    not_ready: oneshot::Sender<()>,
-) -> Outcome {
-    let LoadOptions {
-        name,
-        job,
-        port,
-        rate,
-        tolerant,
-        user_path,
-    } = options;
-    let instances = Instances::default();
-    instances.refresh(&context, &job, &port).await;
+pub(crate) async fn run(context: Context, load: Load, not_ready: oneshot::Sender<()>) -> Outcome {
+    let instances = Instances::of(&context, &load);
+    instances.refresh().await;
+    instances.check_new().await;
     drop(not_ready);
     let mut log = RequestLog::default();
     tokio::select! {
-        () = instances.keep_updated(&context, &job, &port) => {}
-        () = send(&context, &instances, rate, user_path.as_ref(), &mut log) => {}
+        () = instances.keep_updated() => {}
+        () = send(&context, &load, &instances, &mut log) => {}
     }
     // Some failed requests may have gone to instances that were being stopped, which was not known yet.
-    instances.refresh(&context, &job, &port).await;
-    let mut outcome = summarize(&context, &name, &instances, &log);
-    // Without any request, `requests_lost` would be 0.
-    if tolerant && log.done.len() + log.without_instance > 0 {
-        outcome.breaches.clear();
-    }
-    outcome
+    instances.refresh().await;
+    log.summarize(&context, &load, &instances)
 }
 
 /// Sends requests until the workload is stopped. Then waits for the remaining answers.
-async fn send(
-    context: &Context,
-    instances: &Instances,
-    rate: u32,
-    user_path: Option<&Option<String>>,
-    log: &mut RequestLog,
-) {
-    let mut ticks = tokio::time::interval(super::interval_for(rate));
+async fn send(context: &Context, load: &Load, instances: &Instances<'_>, log: &mut RequestLog) {
+    let mut ticks = tokio::time::interval(super::interval_for(load.rate));
     ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let stopped = context.stopped();
     tokio::pin!(stopped);
     let mut pending = JoinSet::new();
     let mut turn = 0_usize;
     let began = Instant::now();
+    let within = context.allowed(match load.question {
+        Question::Sample => service::ANSWER_WITHIN,
+        Question::Open | Question::Http(_) => own_services::ANSWER_WITHIN,
+    });
+    let is_static = load.endpoint.as_ref().is_some_and(|one| one.is_static);
     loop {
         tokio::select! {
             biased;
@@ -165,15 +251,19 @@ async fn send(
                 continue;
             }
         }
-        let routable = instances.routable();
+        let mut routable = instances.routable();
         if routable.is_empty() {
-            log.without_instance += 1;
+            log.without_instance.push(Instant::now());
             continue;
         }
-        let instance = routable[turn % routable.len()].clone();
+        let first = turn % routable.len();
         turn += 1;
-        let at = http::Port::of(&context.agents, instance.at);
-        pending.spawn(send_request(instance, at, user_path.cloned()));
+        routable.rotate_left(first);
+        routable.truncate(if is_static { usize::MAX } else { 1 });
+        let ports = routable
+            .into_iter()
+            .map(|one| (Port::of(&context.agents, one.at), one));
+        pending.spawn(attempt(ports.collect(), load.question.clone(), within));
     }
     log.time = Some((began, Instant::now()));
     while let Some(request) = pending.join_next().await {
@@ -181,143 +271,37 @@ async fn send(
     }
 }
 
-async fn send_request(to: Instance, at: http::Port, user_path: Option<Option<String>>) -> Request {
+/// Asks the first of these instances that accepts a connection, like a load balancer. There is at least one.
+async fn attempt(
+    instances: Vec<(Port, Instance)>,
+    question: Question,
+    within: Duration,
+) -> Attempt {
     let sent = Instant::now();
-    let answer = match user_path {
-        None => at.get(service::ANSWER_WITHIN).await,
-        Some(path) => {
-            at.check_health(path.as_deref(), service::ANSWER_WITHIN)
-                .await
+    let (last, others) = instances.split_last().expect("the caller has an instance");
+    let mut to = &last.1;
+    let answer = async {
+        for (port, instance) in others {
+            if let Ok(Ok(stream)) = tokio::time::timeout(CONNECT_WITHIN, port.connect()).await {
+                to = instance;
+                return port.ask_on(stream, &question).await;
+            }
         }
+        last.0.ask_on(last.0.connect().await?, &question).await
     };
-    let ended = Instant::now();
-    let error = match answer {
+    let answer = tokio::time::timeout(within, answer).await;
+    let error: Option<Refusal> = match answer.unwrap_or(Err(GetError::TimedOut(within).into())) {
         // If the answer comes from another allocation, that one has got the port in the meantime.
-        Ok(body) => match service::said(&body, "alloc") {
-            Some(alloc) if alloc != to.alloc => Some(format!("answered by allocation {alloc}")),
-            _ => None,
-        },
-        Err(error) => Some(error.to_string()),
+        Ok(body) if question == Question::Sample => service::said(&body, "alloc")
+            .filter(|alloc| *alloc != to.alloc)
+            .map(|alloc| GetError::Broken(format!("answered by allocation {alloc}")).into()),
+        Ok(_) => None,
+        Err(error) => Some(error),
     };
-    Request {
-        to,
+    Attempt {
+        to: to.clone(),
         sent,
-        ended,
+        ended: Instant::now(),
         error,
     }
-}
-
-impl RequestLog {
-    fn record(&mut self, context: &Context, request: Result<Request, tokio::task::JoinError>) {
-        let Ok(request) = request else { return };
-        let to = &request.to;
-        match &request.error {
-            None => {
-                self.failing.remove(&to.alloc);
-            }
-            Some(error) if self.failing.insert(to.alloc.clone()) => {
-                let words = format!("a request to `{}` on `{}` fails: {error}", to.name, to.node);
-                context.recorder.record(Kind::Workload, None, words);
-            }
-            Some(_) => {}
-        }
-        self.done.push(request);
-    }
-}
-
-fn summarize(context: &Context, job: &str, instances: &Instances, log: &RequestLog) -> Outcome {
-    let mut outcome = Outcome::default();
-    let seen = Series::of(
-        format!("requests to `{job}`"),
-        samples(&context.recorder, log),
-    );
-    context.recorder.keep_series(seen);
-    let (failed, answered): (Vec<_>, Vec<_>) =
-        log.done.iter().partition(|request| request.error.is_some());
-    let (lost_to_stops, lost): (Vec<_>, Vec<_>) = failed
-        .into_iter()
-        .partition(|request| instances.was_being_stopped(&request.to.alloc, request.ended));
-    if answered.is_empty() {
-        outcome.breaches.push(Breach {
-            what: format!("`{job}` answered no request"),
-            timed: true,
-        });
-    }
-    if let Some(first) = lost.first() {
-        let since_start = context.recorder.elapsed() - first.sent.elapsed();
-        outcome.breaches.push(Breach {
-            what: format!(
-                "{} requests to `{job}` failed at instances that Nomad was not stopping (if the scenario kills them, set `tolerant = true` in `start \"load\"`); the first at {:.1} s to `{}` on `{}`: {}",
-                lost.len(),
-                since_start.as_secs_f64(),
-                first.to.name,
-                first.to.node,
-                first.error.as_deref().unwrap_or_default()
-            ),
-            timed: true,
-        });
-    }
-    if log.without_instance > 0 {
-        outcome.breaches.push(Breach {
-            what: format!(
-                "`{job}` had no healthy instance for {} requests",
-                log.without_instance
-            ),
-            timed: true,
-        });
-    }
-    outcome.measures = vec![
-        Measure::count("requests_answered", answered.len()),
-        Measure::count("requests_lost", lost.len() + log.without_instance),
-        Measure::count("requests_lost_to_stops", lost_to_stops.len()),
-    ];
-    outcome.measures.extend(latencies(&answered, log.time));
-    outcome.summary = format!(
-        "`{job}`: {} requests answered, {} lost, {} more at instances that were being stopped; {}",
-        answered.len(),
-        lost.len() + log.without_instance,
-        lost_to_stops.len(),
-        by_node(&answered)
-    );
-    outcome
-}
-
-fn samples(recorder: &Recorder, log: &RequestLog) -> Vec<Sample> {
-    let sample = |request: &Request| Sample {
-        at_ms: recorder.at_ms(request.ended),
-        took_ms: match request.error {
-            Some(_) => None,
-            None => Some(millis(request.ended - request.sent)),
-        },
-    };
-    log.done.iter().map(sample).collect()
-}
-
-fn latencies(answered: &[&Request], time: Option<(Instant, Instant)>) -> Vec<Measure> {
-    let mut took: Vec<_> = answered
-        .iter()
-        .map(|request| millis(request.ended - request.sent))
-        .collect();
-    took.sort_by(f64::total_cmp);
-    let mut measures: Vec<_> = [("request_ms_p50", 0.5), ("request_ms_p99", 0.99)]
-        .into_iter()
-        .filter_map(|(name, share)| Some(Measure::new(name, quantile(&took, share)?)))
-        .collect();
-    let mut moments: Vec<_> = answered.iter().map(|request| request.ended).collect();
-    moments.sort();
-    let gap = time.map(|time| longest_pause(moments, time).1);
-    measures.extend(gap.map(|gap| Measure::new("service_gap_ms", millis(gap))));
-    measures
-}
-
-fn by_node(answered: &[&Request]) -> String {
-    let mut count: BTreeMap<&str, usize> = BTreeMap::new();
-    for request in answered {
-        *count.entry(request.to.node.as_str()).or_default() += 1;
-    }
-    let words: Vec<_> = count
-        .iter()
-        .map(|(node, count)| format!("{node} {count}"))
-        .collect();
-    words.join(", ")
 }

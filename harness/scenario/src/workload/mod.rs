@@ -5,7 +5,8 @@
 mod instances;
 mod leader_watch;
 pub(crate) mod load;
-mod rollout;
+mod load_result;
+pub(crate) mod rollout;
 mod term_watch;
 mod writer;
 mod writer_book;
@@ -22,10 +23,13 @@ use tokio::task::JoinHandle;
 use crate::directory::Directory;
 use crate::grammar::Word;
 use crate::measure::Measure;
-use crate::own_job::OwnService;
+use crate::own_job::{Endpoint, OwnService};
 use crate::slowness::Slowness;
+use crate::time_scale::TimeScale;
 use crate::timeline::{Kind, Recorder};
 
+pub use load::Load;
+pub(crate) use load_result::{Failure, Losses, Sent};
 pub use writer::JOB_PREFIX as WRITER_JOB_PREFIX;
 
 /// The syntax of all workloads.
@@ -129,14 +133,23 @@ pub struct Outcome {
 pub(crate) struct Context {
     pub(crate) agents: Directory,
     pub(crate) recorder: Recorder,
-    slowness: Slowness,
+    setting: Setting,
     stop: watch::Receiver<bool>,
+}
+
+/// What a workload knows of its run.
+#[derive(Clone, Default)]
+pub(crate) struct Setting {
+    pub(crate) slowness: Slowness,
+    pub(crate) time_scale: TimeScale,
+    /// Gets the requests to the user's services that have failed.
+    pub(crate) losses: Losses,
 }
 
 impl Context {
     /// Returns a time limit for an answer of these agents, which may be emulated.
     pub(crate) fn allowed(&self, limit: Duration) -> Duration {
-        self.slowness.allowed(limit)
+        self.setting.slowness.allowed(limit)
     }
 
     /// Waits until the workload must stop.
@@ -163,77 +176,78 @@ impl Workload {
     /// Starts the workload on agents that are not emulated.
     #[must_use]
     pub fn start(&self, agents: &Directory, recorder: &Recorder) -> Running {
-        self.start_on(agents, recorder, Slowness::default())
+        self.start_in(agents, recorder, Setting::default())
     }
 
-    /// Starts the workload. It waits longer for the answers of emulated agents.
-    pub(crate) fn start_on(
+    pub(crate) fn start_in(
         &self,
         agents: &Directory,
         recorder: &Recorder,
-        slowness: Slowness,
+        setting: Setting,
     ) -> Running {
+        Running::start(
+            self,
+            agents,
+            recorder,
+            setting,
+            |context, not_ready| match self.clone() {
+                Self::Writer { rate } => tokio::spawn(writer::run(context, rate, not_ready)),
+                Self::Load {
+                    job,
+                    port,
+                    rate,
+                    tolerant,
+                } => {
+                    let load = Load::of_script(job, port, rate, tolerant, None);
+                    tokio::spawn(load::run(context, load, not_ready))
+                }
+                Self::Service {
+                    service,
+                    rate,
+                    tolerant,
+                } => {
+                    let (endpoint, label) =
+                        (Endpoint::of_service(&service), service.measure_name(""));
+                    let load =
+                        Load::of_user(&endpoint, None, label, rate, load::Loss::of(tolerant));
+                    tokio::spawn(load::run(context, load, not_ready))
+                }
+                Self::LeaderWatch => tokio::spawn(leader_watch::run(context, not_ready)),
+                Self::TermWatch => tokio::spawn(term_watch::run(context)),
+                Self::Rollout { job } => {
+                    tokio::spawn(rollout::run(context, job, String::new(), not_ready))
+                }
+            },
+        )
+    }
+}
+
+impl Running {
+    /// Starts a workload. Its task drops the sender as soon as it works.
+    pub(crate) fn start(
+        what: &dyn fmt::Display,
+        agents: &Directory,
+        recorder: &Recorder,
+        setting: Setting,
+        spawn: impl FnOnce(Context, oneshot::Sender<()>) -> JoinHandle<Outcome>,
+    ) -> Self {
         let (stop, stopped) = watch::channel(false);
         let (not_ready, ready) = oneshot::channel();
         let context = Context {
             agents: agents.clone(),
             recorder: recorder.clone(),
-            slowness,
+            setting,
             stop: stopped,
         };
-        let task = match self.clone() {
-            Self::Writer { rate } => tokio::spawn(writer::run(context, rate, not_ready)),
-            Self::Load {
-                job,
-                port,
-                rate,
-                tolerant,
-            } => tokio::spawn(load::run(
-                context,
-                load::LoadOptions {
-                    name: job.clone(),
-                    job,
-                    port,
-                    rate,
-                    tolerant,
-                    user_path: None,
-                },
-                not_ready,
-            )),
-            Self::Service {
-                service,
-                rate,
-                tolerant,
-            } => tokio::spawn(async move {
-                let options = load::LoadOptions {
-                    name: format!("{}: {}", service.job, service.name),
-                    job: service.job.clone(),
-                    port: service.port.clone(),
-                    rate,
-                    tolerant,
-                    user_path: Some(service.path.clone()),
-                };
-                let mut outcome = load::run(context, options, not_ready).await;
-                for measure in &mut outcome.measures {
-                    measure.name = service.measure_name(&measure.name);
-                }
-                outcome
-            }),
-            Self::LeaderWatch => tokio::spawn(leader_watch::run(context, not_ready)),
-            Self::TermWatch => tokio::spawn(term_watch::run(context)),
-            Self::Rollout { job } => tokio::spawn(rollout::run(context, job, not_ready)),
-        };
-        Running {
-            what: self.to_string(),
+        Self {
+            what: what.to_string(),
             stop,
-            task,
+            task: spawn(context, not_ready),
             recorder: recorder.clone(),
             ready,
         }
     }
-}
 
-impl Running {
     /// Waits until it works. It must first see the cluster as it is, or it would miss a fault right after its start.
     pub(crate) async fn ready(&mut self) {
         // Nothing is ever sent: an error means that the other end was dropped.

@@ -10,24 +10,27 @@ use tokio::sync::oneshot;
 use super::{Breach, Context, Outcome, Workload};
 use crate::grammar::{Arg, Number, Type, Word};
 use crate::measure::Measure;
-use crate::nomad::types::{AllocStub, Job, UpdateStrategy};
+use crate::nomad::types::{AllocStub, Job, TaskGroup};
 use crate::nomad::{ApiError, Reply};
 use crate::poll;
 use crate::spec::AgentName;
 use crate::timeline::Kind;
 
+pub(crate) const HEALTHY_LEAST: &str = "healthy_least";
+pub(crate) const REPLACING_MOST: &str = "replacing_most";
+
 /// The syntax in scripts.
 pub(super) const WORD: Word<Workload> = Word {
     name: "rollout_watch",
-    about: "checks during a rollout that a job follows its `update` block",
+    about: "checks during a rollout that a job follows its `update` block; fails if nothing was rolled out",
     args: &[Arg::required("job", Type::Job, "the job")],
     takes: &[
         Number {
-            name: "healthy_least",
+            name: HEALTHY_LEAST,
             about: "fewest instances that Nomad reported as healthy at any time",
         },
         Number {
-            name: "replacing_most",
+            name: REPLACING_MOST,
             about: "most instances that were being replaced at the same time",
         },
     ],
@@ -56,12 +59,24 @@ struct Watch {
     job: Option<Job>,
     states: BTreeMap<String, String>,
     states_seen: usize,
+    /// The version that each allocation had when it was first seen, and whether it was ever healthy.
+    allocations: BTreeMap<String, (u64, bool)>,
+    /// The job's version and the number of its allocations at the start.
+    at_start: Option<(u64, usize)>,
+    /// The `count` of each group at the start.
+    first_counts: BTreeMap<String, usize>,
     least_healthy: Option<usize>,
     most_replacing: usize,
     breaches: Vec<Breach>,
 }
 
-pub(super) async fn run(context: Context, job: String, not_ready: oneshot::Sender<()>) -> Outcome {
+/// `prefix` is the beginning of the names of the measurements.
+pub(crate) async fn run(
+    context: Context,
+    job: String,
+    prefix: String,
+    not_ready: oneshot::Sender<()>,
+) -> Outcome {
     let mut watch = Watch::default();
     let first = watch.read_state(&context, &job, 0).await;
     drop(not_ready);
@@ -77,7 +92,11 @@ pub(super) async fn run(context: Context, job: String, not_ready: oneshot::Sende
             timed: true,
         });
     }
-    watch.summarize(&job)
+    // A new version that changes no allocation does not show in their states.
+    let (agents, id) = (&context.agents, &job);
+    let last = agents.ask(|api| async move { api.job(id).await }).await;
+    watch.job = last.ok().or(watch.job);
+    watch.summarize(&job, &prefix)
 }
 
 impl Watch {
@@ -118,12 +137,35 @@ impl Watch {
             }
         }
         self.record_changes(context, allocations);
+        self.remember(allocations);
         if let Some(job) = self.job.clone() {
             self.states_seen += 1;
+            self.at_start
+                .get_or_insert((job.version, allocations.len()));
             for (group, limits) in group_limits(&job) {
                 self.check(&group, limits, &job, allocations);
             }
         }
+    }
+
+    fn remember(&mut self, allocations: &[AllocStub]) {
+        for alloc in allocations {
+            let known = self.allocations.entry(alloc.id.clone());
+            known.or_insert((alloc.job_version, false)).1 |= alloc.is_healthy();
+        }
+    }
+
+    /// Returns whether Nomad has updated an allocation without replacing it. It does that to all of them at once, and
+    /// then checks their health again.
+    fn is_updated_in_place(&self, alloc: &AllocStub) -> bool {
+        let is_undecided = alloc
+            .deployment_status
+            .as_ref()
+            .is_none_or(|status| status.healthy.is_none());
+        let known = self.allocations.get(&alloc.id);
+        is_undecided
+            && known
+                .is_some_and(|(version, was_healthy)| *was_healthy && *version < alloc.job_version)
     }
 
     fn record_changes(&mut self, context: &Context, allocations: &[AllocStub]) {
@@ -146,26 +188,41 @@ impl Watch {
 
     fn check(&mut self, group: &str, limits: GroupLimits, job: &Job, all: &[AllocStub]) {
         let of_group = || all.iter().filter(|alloc| alloc.task_group == group);
+        let is_healthy = |alloc: &AllocStub| alloc.is_healthy() || self.is_updated_in_place(alloc);
+        // A canary runs beside the instance that it will replace.
+        let is_canary = |alloc: &AllocStub| {
+            alloc
+                .deployment_status
+                .as_ref()
+                .is_some_and(|status| status.canary)
+        };
         let healthy = of_group()
-            .filter(|alloc| alloc.is_running() && alloc.is_healthy())
+            .filter(|alloc| alloc.is_running() && is_healthy(alloc))
             .count();
         let replacing = of_group()
             .filter(|alloc| alloc.job_version == job.version && !alloc.is_told_to_stop())
-            .filter(|alloc| !alloc.is_healthy())
+            .filter(|alloc| !is_healthy(alloc) && !is_canary(alloc))
             .count();
         self.least_healthy = Some(self.least_healthy.map_or(healthy, |l| l.min(healthy)));
         self.most_replacing = self.most_replacing.max(replacing);
-        let least = limits.count.saturating_sub(limits.max_parallel);
+        // A new version may ask for more instances than there were.
+        let count = limits.count.min(
+            *self
+                .first_counts
+                .entry(group.to_owned())
+                .or_insert(limits.count),
+        );
+        let least = count.saturating_sub(limits.max_parallel);
         if healthy < least {
             self.add_breach(format!(
-                "only {healthy} healthy instances of `{group}`, but there must be {least} ({} minus `max_parallel` {})",
-                limits.count, limits.max_parallel
+                "only {healthy} healthy instances of `{}.{group}`, but there must be {least} ({count} minus `max_parallel` {})",
+                job.id, limits.max_parallel
             ));
         }
-        if replacing > limits.max_parallel {
+        if replacing > limits.max_parallel + limits.count - count {
             self.add_breach(format!(
-                "{replacing} instances of `{group}` are being replaced, but at most {} are allowed",
-                limits.max_parallel
+                "{replacing} instances of `{}.{group}` are being replaced, but at most {} are allowed",
+                job.id, limits.max_parallel
             ));
         }
     }
@@ -177,18 +234,29 @@ impl Watch {
         }
     }
 
-    fn summarize(mut self, job: &str) -> Outcome {
+    fn summarize(mut self, job: &str, prefix: &str) -> Outcome {
         if self.states_seen == 0 {
             self.breaches.push(Breach {
                 what: format!("no state of `{job}` was seen"),
                 timed: true,
             });
         }
+        let at_end = self
+            .job
+            .as_ref()
+            .map(|job| (job.version, self.allocations.len()));
+        if let Some((version, _)) = self.at_start.filter(|at_start| Some(*at_start) == at_end) {
+            self.breaches.push(Breach {
+                what: format!("nothing was rolled out: `{job}` is still at version {version}, because Nomad got no job that differs from it"),
+                // A run that has failed before its rollout keeps its own reason.
+                timed: true,
+            });
+        }
         let least = self.least_healthy.unwrap_or(0);
         Outcome {
             measures: vec![
-                Measure::count("healthy_least", least),
-                Measure::count("replacing_most", self.most_replacing),
+                Measure::count(format!("{prefix}{HEALTHY_LEAST}"), least),
+                Measure::count(format!("{prefix}{REPLACING_MOST}"), self.most_replacing),
             ],
             summary: format!(
                 "`{job}`: {} states seen, never fewer than {least} healthy, at most {} replaced \
@@ -212,18 +280,17 @@ async fn allocations(
 }
 
 fn group_limits(job: &Job) -> Vec<(String, GroupLimits)> {
+    // Other jobs have no deployments that tell whether an instance is healthy.
+    let is_deployed = |group: &&TaskGroup| {
+        let update = group.update.as_ref().or(job.update.as_ref());
+        job.job_type != "system" && update.is_none_or(|update| update.max_parallel > 0)
+    };
     job.task_groups
         .iter()
+        .filter(is_deployed)
         .map(|group| {
             let update = group.update.as_ref().or(job.update.as_ref());
-            let max_parallel = update.map_or(1, |UpdateStrategy { max_parallel, .. }| {
-                // 0 means all at once.
-                if *max_parallel == 0 {
-                    group.count
-                } else {
-                    *max_parallel
-                }
-            });
+            let max_parallel = update.map_or(1, |update| update.max_parallel);
             let limits = GroupLimits {
                 count: group.count as usize,
                 max_parallel: max_parallel as usize,
@@ -236,7 +303,7 @@ fn group_limits(job: &Job) -> Vec<(String, GroupLimits)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::nomad::types::{AllocDeploymentStatus, TaskGroup};
+    use crate::nomad::types::{AllocDeploymentStatus, UpdateStrategy};
 
     fn job(version: u64) -> Job {
         let group = TaskGroup {
@@ -287,6 +354,36 @@ mod tests {
         ]);
         assert_eq!(watch.breaches, []);
         assert_eq!((watch.least_healthy, watch.most_replacing), (Some(2), 1));
+    }
+
+    #[test]
+    fn an_update_in_place_replaces_nothing() {
+        let all = |version, healthy| {
+            ["a", "b", "c"].map(|id| AllocStub {
+                id: id.to_owned(),
+                ..alloc(version, "run", healthy)
+            })
+        };
+        let mut watch = Watch::default();
+        watch.remember(&all(0, true));
+        watch.check("web", group_limits(&job(1))[0].1, &job(1), &all(1, false));
+        assert_eq!(watch.breaches, []);
+        assert_eq!((watch.least_healthy, watch.most_replacing), (Some(3), 0));
+    }
+
+    #[test]
+    fn a_rollout_without_a_new_version_fails() {
+        let breaches = |version| {
+            let watch = Watch {
+                job: Some(job(version)),
+                at_start: Some((0, 0)),
+                states_seen: 1,
+                ..Watch::default()
+            };
+            watch.summarize("web", "").breaches
+        };
+        assert!(breaches(0)[0].what.starts_with("nothing was rolled out"));
+        assert_eq!(breaches(1), []);
     }
 
     #[test]

@@ -1,13 +1,12 @@
 //! `rehearse env`.
 
-use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use clap::ValueEnum;
 use nomad_harness::failure::Failure;
 use nomad_harness::jobs::launch::running_server;
-use nomad_harness::target::docker::DockerCluster;
-use nomad_harness::target::{AgentInfo, Target as _};
+use nomad_harness::runs::nomad_variables;
+use nomad_harness::target::Target as _;
 
 use super::names;
 use super::output::{self, Format};
@@ -55,7 +54,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         }
         _ => return Err(Failure::input("`env` takes only one agent")),
     };
-    let mut variables = variables(&cluster, &agent);
+    let mut variables = nomad_variables(&cluster, &agent);
     // Makes this cluster the default for other `rehearse` commands in this shell.
     variables.insert("REHEARSE_CLUSTER", cluster.name().to_owned());
     match context.format {
@@ -69,23 +68,6 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         }
     }
     Ok(ExitCode::SUCCESS)
-}
-
-/// Returns the variables that Nomad's command line and its API clients read.
-pub fn variables(cluster: &DockerCluster, agent: &AgentInfo) -> BTreeMap<&'static str, String> {
-    let spec = &cluster.record().spec;
-    let files = cluster.folder().cli_files(&spec.region);
-    let region = agent.region.as_ref().unwrap_or(&spec.region);
-    let api = cluster.api(&agent.name);
-    let token = api.token().map(|token| token.secret().to_owned());
-    BTreeMap::from([
-        ("NOMAD_ADDR", agent.api_addr.clone()),
-        ("NOMAD_REGION", region.clone()),
-        ("NOMAD_TOKEN", token.unwrap_or_default()),
-        ("NOMAD_CACERT", files.ca.display().to_string()),
-        ("NOMAD_CLIENT_CERT", files.certificate.display().to_string()),
-        ("NOMAD_CLIENT_KEY", files.key.display().to_string()),
-    ])
 }
 
 impl Shell {

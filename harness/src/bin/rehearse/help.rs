@@ -28,7 +28,7 @@ const HEADINGS: &[(&str, &str, &str)] = &[
     (
         "Options",
         "",
-        "repeat keep-failed strict restart-engine-with",
+        "repeat keep-failed strict restart-engine-with allow-commands",
     ),
     (
         "Cluster",
@@ -42,8 +42,8 @@ const HEADINGS: &[(&str, &str, &str)] = &[
     ),
     (
         "Your jobs",
-        "job",
-        "job-var job-var-file nomad-var real-only job-timeout new-version pull",
+        "job request",
+        "job-var job-var-file nomad-var host-volume real-only job-timeout new-version request-header request-expect check aim pull",
     ),
     (
         "From Terraform",

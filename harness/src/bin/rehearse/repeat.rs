@@ -3,6 +3,7 @@
 
 use clap::{ArgAction, ArgMatches, Command, CommandFactory as _};
 use nomad_harness::escape;
+use nomad_harness::terraform::aws::names_a_secret;
 
 use super::fleet;
 
@@ -47,10 +48,30 @@ pub fn options(matches: &ArgMatches) -> String {
     let cli = super::Cli::command();
     let run = cli.find_subcommand("run").expect("there is such a command");
     let words = changed_options(run, matches, &[&WITHOUT, &fleet::OPTIONS[..]].concat());
-    words
-        .iter()
-        .map(|word| format!(" {}", escape::shell(word)))
+    let options = std::iter::once("").chain(words.iter().map(String::as_str));
+    options
+        .zip(&words)
+        .map(|(option, word)| format!(" {}", escape::shell(&without_secret(option, word))))
         .collect()
+}
+
+/// Returns the value of an option for a report.
+fn without_secret(option: &str, value: &str) -> String {
+    let separator = match option {
+        "--request-header" => ':',
+        "--nomad-var" | "--job-var" => '=',
+        _ => return value.to_owned(),
+    };
+    let name = value.split(separator).next().unwrap_or_default();
+    let key = name.rsplit(':').next().unwrap_or(name).to_lowercase();
+    match names_a_secret(&key)
+        || ["authorization", "cookie", "key"]
+            .iter()
+            .any(|end| key.ends_with(end))
+    {
+        true => format!("{name}{separator}SECRET"),
+        false => value.to_owned(),
+    }
 }
 
 fn changed_options(command: &Command, matches: &ArgMatches, without: &[&str]) -> Vec<String> {
@@ -94,6 +115,11 @@ mod tests {
             "run", "a", "--var", "a=b c", "--set", "x=1", "--set", "y=it's",
         ];
         assert_eq!(of(&more), r#" --var 'a=b c' --set x=1 --set "y=it's""#);
+        let secrets = "run --job j --nomad-var a:password=x --request u --request-header Cookie:x --request-header Host:h";
+        assert_eq!(
+            of(&secrets.split(' ').collect::<Vec<_>>()),
+            " --job j --nomad-var a:password=SECRET --request u --request-header Cookie:SECRET --request-header Host:h"
+        );
         assert_eq!(of(&["soak", "--for", "1m", "--on", "mine"]), " --on mine");
     }
 }

@@ -8,7 +8,7 @@ use nomad_harness::failure::Failure;
 use nomad_harness::fleet::Spread;
 use nomad_harness::jobs::Watched;
 use nomad_harness::runs::{self, Reporter, RunOptions, ScenarioRun, repeat_command};
-use nomad_harness::scenario::built_in;
+use nomad_harness::scenario::{Scenario, built_in};
 
 use super::cluster_args::ClusterArgs;
 use super::fleet::{self, FleetArgs};
@@ -57,6 +57,9 @@ pub struct Args {
     /// docker`. This ends ALL containers on it. Without it, such scenarios are skipped.
     #[arg(long, value_name = "COMMAND")]
     restart_engine_with: Option<String>,
+    /// Allow the `check` steps of scenario files to run commands on this machine.
+    #[arg(long)]
+    allow_commands: bool,
     /// If a run does not pass, stop there and keep the cluster and its jobs.
     #[arg(long)]
     keep_failed: bool,
@@ -90,6 +93,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     }
     let scenarios = args.which.read_with_names()?;
     check_combination(&args, live)?;
+    check_commands(&args, &scenarios)?;
     let watched = args.watched.read(args.on.is_some())?;
     if live && watched.is_some() {
         return Err(Failure::input(
@@ -97,19 +101,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         ));
     }
     let first_seed = args.seed.unwrap_or_else(runs::random_seed);
-    let runs: Vec<ScenarioRun> = (0..args.repeat)
-        .flat_map(|repetition| {
-            let seed = first_seed.wrapping_add(repetition);
-            scenarios
-                .iter()
-                .cloned()
-                .map(move |(argument, scenario)| ScenarioRun {
-                    scenario,
-                    argument,
-                    seed,
-                })
-        })
-        .collect();
+    let runs = repeated(&scenarios, args.repeat, first_seed);
     if fleet.fleet {
         if watched.is_some() || args.on.is_some() {
             let problem = "`--fleet` cannot be combined with `--job` or `--on`: its workers create new clusters";
@@ -145,6 +137,21 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     fleet.finish(reporter, outcome, context)
 }
 
+/// Returns so many runs of each scenario, each time with the next seed.
+fn repeated(scenarios: &[(String, Scenario)], times: u64, first_seed: u64) -> Vec<ScenarioRun> {
+    let with_seed = |seed| {
+        let all = scenarios.iter().cloned();
+        all.map(move |(argument, scenario)| ScenarioRun {
+            scenario,
+            argument,
+            seed,
+        })
+    };
+    (0..times)
+        .flat_map(|repetition| with_seed(first_seed.wrapping_add(repetition)))
+        .collect()
+}
+
 /// Refuses options that cannot be combined. `live` is whether the cluster is on AWS.
 fn check_combination(args: &Args, live: bool) -> Result<(), Failure> {
     if live && (args.on.is_some() || args.jobs > 1 || args.fleet.fleet) {
@@ -162,6 +169,19 @@ fn check_combination(args: &Args, live: bool) -> Result<(), Failure> {
         ));
     }
     Ok(())
+}
+
+/// Refuses scenarios that would run a command on this machine, unless the user allows that.
+fn check_commands(args: &Args, scenarios: &[(String, Scenario)]) -> Result<(), Failure> {
+    let mut all = scenarios.iter();
+    match all.find_map(|(file, scenario)| Some((file, scenario.first_command()?))) {
+        Some((file, command)) if !args.allow_commands => {
+            let problem = format!("`{file}` would run a command on this machine: {command}");
+            Err(Failure::input(escape::line(&problem))
+                .hint("--allow-commands    # if you trust the file"))
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Distributes the runs over the user's own Nomad cluster.
@@ -221,6 +241,7 @@ async fn run_here(
         restart_engine_with: args.restart_engine_with.as_deref(),
         until: None,
         watched,
+        allow_commands: args.allow_commands,
     };
     runs::run_all(&options, runs).await
 }

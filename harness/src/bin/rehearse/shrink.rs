@@ -338,6 +338,7 @@ impl Trials<'_> {
             restart_engine_with: None,
             until: None,
             watched: None,
+            allow_commands: false,
         };
         let outcome = runs::run_all(&options, runs).await;
         drop(std::fs::remove_dir_all(&self.folder));

@@ -186,6 +186,7 @@ async fn run_here(
         restart_engine_with: None,
         until: args.lasting,
         watched: None,
+        allow_commands: false,
     };
     runs::run_all(&options, runs).await
 }

@@ -1,6 +1,7 @@
 //! The head of a run's page: the verdict, the cluster, and the command that repeats the run.
 
 use super::{escaped, escaped_with_code, format_ms};
+use crate::report::notes::Note;
 use crate::report::{Report, Verdict};
 use crate::spec::Role;
 
@@ -25,6 +26,17 @@ pub(super) fn head(report: &Report) -> String {
             "<p class=\"why\">{place}{}</p>\n",
             escaped_with_code(reason)
         ));
+    }
+    for (kind, class, label) in [
+        (Note::Also, "why", "Also"),
+        (Note::Warning, "why inconclusive", "Warning"),
+        (Note::Tested, "why skipped", "Tested"),
+    ] {
+        for text in kind.all(report).map(escaped_with_code) {
+            html.push_str(&format!(
+                "<p class=\"{class}\"><strong>{label}:</strong> {text}</p>\n"
+            ));
+        }
     }
     html.push_str("<dl class=\"facts\">\n");
     for (name, value) in facts(report) {

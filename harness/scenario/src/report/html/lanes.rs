@@ -1,15 +1,16 @@
-//! The timeline of a run: one row for the steps, one for each agent, one for the deployments and two for each
-//! workload. All have the same time axis. Faults are marked across all rows.
+//! The timeline of a run: one row for the steps, one for each agent, one for the deployments, one for each
+//! allocation and two for each workload. All have the same time axis. Faults are marked across all rows.
 
-use super::charts;
 use super::scale::{Scale, format_mark};
+use super::{allocations, charts};
 use super::{escaped, format_ms};
 use crate::report::Report;
+use crate::report::allocations::Allocation;
 use crate::report::windows::{FaultWindow, fault_windows, leaderless};
 use crate::spec::AgentName;
 use crate::timeline::{Event, Kind, Standing, Stretch, Timeline};
 
-pub(super) fn timeline(report: &Report, timeline: &Timeline) -> String {
+pub(super) fn timeline(report: &Report, timeline: &Timeline, all: &[Allocation]) -> String {
     if timeline.events.is_empty() && timeline.stretches.is_empty() {
         return String::new();
     }
@@ -33,6 +34,7 @@ pub(super) fn timeline(report: &Report, timeline: &Timeline) -> String {
             .collect::<String>();
         html.push_str(&lane("deployments", "marks", &marks));
     }
+    html.push_str(&allocations::lanes(scale, all));
     for series in &timeline.series {
         html.push_str(&charts::lanes(scale, series));
     }
@@ -47,7 +49,14 @@ const LEGEND: &str = "<p class=\"legend\"><span><i class=\"leader\"></i>leader</
     <span><i class=\"no-leader\"></i>reports no leader</span>\
     <span><i class=\"silent\"></i>silent or down</span>\
     <span><i class=\"fault\"></i>fault</span>\
-    <span><i class=\"leaderless\"></i>no leader</span></p>\n";
+    <span><i class=\"leaderless\"></i>no leader</span></p>\n\
+    <p class=\"legend\"><span><i class=\"running\"></i>allocation runs</span>\
+    <span><i class=\"stopping\"></i>is being stopped</span>\
+    <span><i class=\"waiting\"></i>task waits for its restart</span>\
+    <span><i class=\"dot\"></i>another leader, or a change of an allocation or task</span>\
+    <span><i class=\"dot reach\"></i>agent stops or starts to answer</span>\
+    <span><i class=\"dot died\"></i>agent or task crashes</span>\
+    <span><i class=\"dot deployment\"></i>deployment changes</span></p>\n";
 
 /// Returns what is drawn across all rows: the grid, the faults, and the periods without a leader.
 fn overlay(scale: Scale, faults: &[FaultWindow], timeline: &Timeline) -> String {
@@ -199,10 +208,14 @@ fn dot(scale: Scale, event: &Event) -> String {
         Kind::Deployment => "dot deployment",
         _ => "dot",
     };
+    dot_at(scale, class, event.at_ms, &event.detail)
+}
+
+pub(super) fn dot_at(scale: Scale, class: &str, at_ms: f64, text: &str) -> String {
     format!(
         "<i class=\"{class}\" style=\"left:{:.3}%\" title=\"{}: {}\"></i>",
-        scale.position(event.at_ms),
-        format_ms(event.at_ms),
-        escaped(&event.detail),
+        scale.position(at_ms),
+        format_ms(at_ms),
+        escaped(text),
     )
 }

@@ -1,5 +1,6 @@
 //! The report of a run as a single HTML page. It contains no scripts and loads no other files.
 
+mod allocations;
 mod charts;
 mod head;
 mod index;
@@ -10,6 +11,7 @@ mod scale;
 mod tables;
 
 use super::Report;
+use super::allocations::Allocation;
 use crate::timeline::Timeline;
 
 pub use index::to_index;
@@ -18,13 +20,19 @@ pub(crate) use page::{escaped, escaped_with_code, format_ms, page};
 /// Returns the page of one run.
 #[must_use]
 pub fn to_html(report: &Report, timeline: &Timeline) -> String {
+    with_allocations(report, timeline, &[])
+}
+
+pub(crate) fn with_allocations(report: &Report, timeline: &Timeline, all: &[Allocation]) -> String {
     let mut body = head::head(report);
     body.push_str(&measures::measures(&report.measures));
-    body.push_str(&lanes::timeline(report, timeline));
+    body.push_str(&lanes::timeline(report, timeline, all));
+    body.push_str(&allocations::failed_tasks(all));
     body.push_str(&tables::steps(report));
     body.push_str(&tables::elections(timeline));
     body.push_str(&tables::deployments(timeline));
     body.push_str(&tables::notes(report));
+    body.push_str(&allocations::events(all));
     body.push_str(&tables::configuration(report));
     body.push_str(&tables::events(timeline));
     let title = format!(

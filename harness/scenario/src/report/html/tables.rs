@@ -1,6 +1,7 @@
 //! Lists and tables: steps, elections, deployments, notes and all events.
 
 use super::{escaped, escaped_with_code, format_ms};
+use crate::report::notes::Note;
 use crate::report::windows::leaderless;
 use crate::report::{Report, ranges};
 use crate::spec::AgentName;
@@ -90,6 +91,8 @@ pub(super) fn notes(report: &Report) -> String {
     let mut items: Vec<String> = report
         .notes
         .iter()
+        // The others are in the head of the page.
+        .filter(|note| Note::of(note).is_none())
         .map(|note| escaped_with_code(note))
         .collect();
     if let Some(evidence) = &report.evidence {
@@ -177,11 +180,11 @@ pub(super) fn kind_name(kind: Kind) -> String {
     word.as_str().unwrap_or_default().to_owned()
 }
 
-fn section(title: &str, inside: &str) -> String {
+pub(super) fn section(title: &str, inside: &str) -> String {
     format!("<section class=\"card\">\n<h2>{title}</h2>\n{inside}</section>\n")
 }
 
-fn table(head: &[&str], rows: &str) -> String {
+pub(super) fn table(head: &[&str], rows: &str) -> String {
     let head: String = head.iter().map(|cell| format!("<th>{cell}</th>")).collect();
     format!(
         "<div class=\"wide\"><table>\n<thead><tr>{head}</tr></thead>\n<tbody>\n{rows}</tbody>\n\

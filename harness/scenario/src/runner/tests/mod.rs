@@ -519,7 +519,7 @@ async fn a_request_lost_at_a_running_instance_fails() {
     let report = run_on(&target, steps).await;
     assert_eq!(report.verdict, Verdict::Failed, "{report:?}");
     assert!(
-        reason(&report).contains("Nomad was not stopping"),
+        reason(&report).contains("of the requests to `whoami` failed; the first"),
         "{report:?}"
     );
 }

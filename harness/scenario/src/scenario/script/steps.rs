@@ -10,7 +10,7 @@ use crate::probe::PROBES;
 use crate::scenario::reader::{Reader, Span, Started};
 use crate::spec::{AgentName, Role};
 use crate::step::{Choice, FORMS, Form, Label, Object, Statement, Step, measure_in};
-use crate::workload::WORKLOADS;
+use crate::workload::{WORKLOADS, load};
 
 impl Reader<'_> {
     /// Parses the steps of a body. It skips blocks whose names are in `others`.
@@ -266,6 +266,12 @@ impl Reader<'_> {
                 if let Some(attribute) = measured.filter(|_| !statement.args.has("within")) {
                     let message = "`measured_as` needs `within`";
                     self.add_problem(attribute.key.span(), message);
+                }
+            }
+            ("start", _) => {
+                let request = load::request_of(&statement.args);
+                if let Some(Err(message)) = request.map(|request| request.build("")) {
+                    self.add_problem(here, message);
                 }
             }
             ("call", _) => self.check_call(block, &statement.args),

@@ -8,7 +8,7 @@ use nomad_harness::causes::with_causes;
 use nomad_harness::escape;
 use nomad_harness::excerpt::Excerpts;
 use nomad_harness::failure::Failure;
-use nomad_harness::job_check::{self, About, CheckOptions, Checked, Severity};
+use nomad_harness::job_check::{self, About, CheckOptions, Checked, JobText, Severity};
 use nomad_harness::terraform::aws::AwsCluster;
 use nomad_harness::terraform::{self, Inputs};
 use rehearse_nomad::exit::Exit;
@@ -27,7 +27,8 @@ use crate::plan::{pairs, terraform_environment, unreadable};
   rehearse job check jobs/*.nomad.hcl --nomad-version 1.3.0
   rehearse job check jobs/ingress.nomad.hcl --with terraform --with-var raw_exec=true")]
 pub struct Args {
-    /// Job files: HCL, or JSON as for `nomad job run -json`.
+    /// Job files: HCL, or JSON as for `nomad job run -json`. Also `-` for standard input, a Terraform folder with
+    /// `nomad_job` resources, or the folder of a Nomad Pack.
     #[arg(required = true)]
     files: Vec<PathBuf>,
     /// The Nomad version that you will use.
@@ -75,12 +76,14 @@ pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
     let mut shown = Vec::new();
     let mut unread = Vec::new();
     for file in &args.files {
-        let name = file.display().to_string();
-        match job_check::read(file) {
-            Ok(text) => {
-                let one = job_check::check_with(&name, &text, &options, &values);
-                shown.push(format!("{}{}", findings(&one, &text), result(&one)));
-                checked.push(one);
+        match JobText::read_all(file, &values, &terraform_environment()) {
+            Ok(jobs) => {
+                for job in jobs {
+                    let values = job.values.as_ref().unwrap_or(&values);
+                    let mut one = job_check::check_with(&job.name, &job.text, &options, values);
+                    shown.push(format!("{}{}", findings(&mut one, &job), result(&one)));
+                    checked.push(one);
+                }
             }
             Err(error) => unread.push((with_causes(&error), None)),
         }
@@ -113,15 +116,17 @@ fn read_aws(dir: &Path, args: &Args) -> Result<AwsCluster, Failure> {
     Ok(AwsCluster::of(&configuration, dir))
 }
 
-/// Returns a line for each finding, and an excerpt of the file for each error.
-fn findings(checked: &Checked, text: &str) -> String {
+/// Moves the findings to where their lines were written. Returns a line for each, and an excerpt for each error.
+fn findings(checked: &mut Checked, job: &JobText) -> String {
     let mut excerpts = Excerpts::default();
-    let lines = checked.findings.iter().flat_map(|finding| {
-        let place = finding
+    let lines = checked.findings.iter_mut().flat_map(|finding| {
+        let before = finding
             .place
-            .as_ref()
             .filter(|_| finding.severity == Severity::Error);
-        let excerpt = place.and_then(|place| excerpts.of_text(text, place.line, place.column));
+        job.relocate(finding);
+        // The number of the line would be another one.
+        let place = before.filter(|place| finding.place.is_some_and(|now| now.line == place.line));
+        let excerpt = place.and_then(|place| excerpts.of_text(&job.text, place.line, place.column));
         [Some(escape::line(&finding.to_string())), excerpt]
     });
     lines.flatten().map(|line| line + "\n").collect()

@@ -6,16 +6,19 @@ use std::time::Duration;
 use nomad_harness::failure::Failure;
 use nomad_harness::jobs::launch::Given;
 use nomad_harness::jobs::{Files, Jobs, Watched};
+use nomad_harness::own_job::{Application, UserRequest};
 use nomad_harness::scenario::duration_or_seconds;
 use nomad_harness::spec::ClusterSpec;
 
 use super::variables;
+use crate::plan::terraform_environment;
 
 /// Options that name the user's own job files.
 #[derive(clap::Args)]
 struct FileArgs {
-    /// Run this job file on the cluster: a path, or a pattern such as `jobs/*.nomad.hcl`. May be
-    /// repeated. A stand-in replaces what the cluster does not offer, and each change is printed.
+    /// Run this job file on the cluster. May be repeated. It can also be a pattern such as
+    /// `jobs/*.nomad.hcl`, `-` for standard input, a Terraform folder with `nomad_job` resources, or the
+    /// folder of a Nomad Pack. A stand-in replaces what the cluster does not offer, and each change is printed.
     #[arg(long = "job", value_name = "PATTERN")]
     job_files: Vec<String>,
     /// Set a variable of the job files. May be repeated.
@@ -28,6 +31,10 @@ struct FileArgs {
     /// Values that templates need but that are not set are made up.
     #[arg(long, requires = "job_files", value_name = "PATH:KEY=VALUE")]
     nomad_var: Vec<String>,
+    /// The clients that have a host volume of the jobs, e.g. `data=client-1,client-2` or `data=all`. May be
+    /// repeated [default: one client].
+    #[arg(long, requires = "job_files", value_name = "NAME=CLIENTS")]
+    host_volume: Vec<String>,
     /// Refuse jobs that would need a stand-in.
     #[arg(long, requires = "job_files")]
     real_only: bool,
@@ -39,6 +46,8 @@ impl FileArgs {
             values: variables::values(&self.job_var, &self.job_var_file)?,
             variables: variables::nomad_variables(&self.nomad_var)?,
             real_only: self.real_only,
+            volume_clients: variables::volume_clients(&self.host_volume)?,
+            terraform_environment: terraform_environment(),
         })
     }
 }
@@ -58,7 +67,7 @@ impl JobArgs {
     /// Finds the files, and adapts the specification of the cluster to them.
     pub fn read(&self, spec: &mut ClusterSpec, may_grow: bool) -> Result<Jobs, Failure> {
         let files = Files::find(&self.files.job_files, self.files.given()?)?;
-        files.adapt_cluster(spec, may_grow)?;
+        files.adapt_cluster(spec, may_grow);
         Ok(Jobs {
             files,
             within: self.job_timeout,
@@ -75,6 +84,23 @@ pub struct WatchArgs {
     /// `meta`].
     #[arg(long, requires = "job_files", value_name = "FILE")]
     new_version: Option<PathBuf>,
+    /// Send this request during the fault, e.g. `http://web/orders`. The host is a service of your jobs, which may be
+    /// your proxy. A status of 400 or more is a failure. May be repeated [default: the jobs' health checks].
+    #[arg(long, requires = "job_files", value_name = "URL")]
+    request: Vec<String>,
+    /// A header of these requests, e.g. `Host: shop.test`. May be repeated.
+    #[arg(long, requires = "request", value_name = "NAME: VALUE")]
+    request_header: Vec<String>,
+    /// A text that each answer to these requests must contain.
+    #[arg(long, requires = "request", value_name = "TEXT")]
+    request_expect: Option<String>,
+    /// Run your own test before the fault and after the healing. It gets `NOMAD_*`, `REHEARSE_SERVICE_NAME` with the
+    /// address of each service, and `REHEARSE_PHASE` (`before` or `after`). The run fails unless it exits with 0.
+    #[arg(long, requires = "job_files", value_name = "COMMAND", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    check: Option<String>,
+    /// The job whose node gets the fault, or that is rolled out [default: the node of the first job; a rollout of all].
+    #[arg(long, requires = "job_files", value_name = "JOB")]
+    aim: Option<String>,
 }
 
 impl WatchArgs {
@@ -84,7 +110,25 @@ impl WatchArgs {
         if names.is_empty() {
             return Ok(None);
         }
-        let (given, new_version) = (self.files.given()?, self.new_version.clone());
-        Watched::find(names, given, new_version, existing_cluster).map(Some)
+        let request = |url: &String| {
+            let request =
+                UserRequest::parse(url, &self.request_header, self.request_expect.as_deref());
+            request.map_err(|why| Failure::input(format!("`--request {url}`: {why}")))
+        };
+        let tests = Application {
+            jobs: Vec::new(),
+            requests: self.request.iter().map(request).collect::<Result<_, _>>()?,
+            check: self.check.clone(),
+            aim: self.aim.clone(),
+        };
+        let new_version = self.new_version.as_deref();
+        Watched::find(
+            names,
+            self.files.given()?,
+            new_version,
+            tests,
+            existing_cluster,
+        )
+        .map(Some)
     }
 }

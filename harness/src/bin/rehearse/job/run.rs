@@ -30,7 +30,7 @@ use crate::output;
   rehearse job run jobs/whoami.nomad.hcl
   rehearse job run jobs/canary.nomad.hcl -var version=2 --cluster demo")]
 pub struct Args {
-    /// The job file.
+    /// The job file; `-` for standard input.
     file: PathBuf,
     /// The cluster.
     #[arg(long, value_name = "NAME", default_value = names::default_cluster())]
@@ -43,6 +43,10 @@ pub struct Args {
     /// Set a key of a Nomad variable that the job's templates or programs read. May be repeated.
     #[arg(long, value_name = "PATH:KEY=VALUE")]
     nomad_var: Vec<String>,
+    /// The clients that have a host volume of the job, e.g. `data=client-1,client-2` or `data=all`. May be
+    /// repeated [default: one client].
+    #[arg(long, value_name = "NAME=CLIENTS")]
+    host_volume: Vec<String>,
     /// Refuse the job if it would need a stand-in.
     #[arg(long)]
     real_only: bool,
@@ -62,6 +66,13 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         values: args.variables.values()?,
         variables: super::variables::nomad_variables(&args.nomad_var)?,
         real_only: args.real_only,
+        volume_clients: super::variables::volume_clients(&args.host_volume)?,
+        terraform_environment: crate::plan::terraform_environment(),
+    };
+    let Ok([text]) = <[_; 1]>::try_from(given.read(&args.file)?) else {
+        let folder = args.file.display();
+        return Err(Failure::input(format!("`{folder}` has several jobs"))
+            .hint(format!("rehearse up --job {folder}")));
     };
     let name = context.or_only_cluster(args.cluster.clone());
     if let Err(broken) = context.check_complete(&name).await {
@@ -70,12 +81,12 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let cluster = context.open(&name).await?;
     let site = Site::look(&cluster, args.timeout, &output::progress).await?;
     launch::provide_given(&site, &given.variables).await?;
-    let mut adapted = launch::adapted(&site, &args.file, &given).await?;
+    let mut adapted = launch::adapted(&site, &text, &given).await?;
     launch::provide(&site, &mut adapted, &given).await?;
     for difference in &adapted.differences {
         output::line(&format!("changed here: {difference}"));
     }
-    let launched = launch::register(&site, &args.file, &adapted).await?;
+    let launched = launch::register(&site, &text.name, &adapted).await?;
     let (id, version) = (&launched.job.id, launched.job.version);
     output::line(&format!("job `{id}`: version {version}"));
     let warnings = launch::warnings(&launched.reply);
@@ -109,5 +120,8 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
             Exit::Inconclusive
         }
     };
+    if let Some(line) = launch::last_output(&site, id, &given).await {
+        output::line(&line);
+    }
     Ok(ExitCode::from(code))
 }

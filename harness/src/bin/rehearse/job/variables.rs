@@ -1,5 +1,6 @@
 //! Options that set the variables of a job, as for `nomad job run`.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use agent::jobspec::{Values, ValuesFile};
@@ -56,6 +57,20 @@ fn files(paths: &[PathBuf]) -> Result<Vec<ValuesFile>, Failure> {
         ValuesFile::read(&name, &text).map_err(|errors| wrong(&name, None, &errors))
     });
     files.collect()
+}
+
+/// Parses the clients of host volumes: `NAME=CLIENT,CLIENT`.
+pub fn volume_clients(texts: &[String]) -> Result<BTreeMap<String, Vec<String>>, Failure> {
+    let split = |clients: String| {
+        clients
+            .split(',')
+            .map(|one| one.trim().to_owned())
+            .collect()
+    };
+    let pairs = crate::plan::pairs(texts)?.into_iter();
+    Ok(pairs
+        .map(|(name, clients)| (name, split(clients)))
+        .collect())
 }
 
 /// Parses values of Nomad variables: `PATH:KEY=VALUE`.

@@ -27,8 +27,8 @@ use super::names;
 use super::output::{self, Format};
 use super::plan::ValueArgs;
 use super::signals::interrupted;
+use super::user_data;
 use super::view::View;
-use super::{env, user_data};
 use crate::context::Context;
 
 /// Start a secured cluster, and wait until it is ready.
@@ -167,7 +167,7 @@ async fn fill_spec(
 }
 
 fn report(cluster: &DockerCluster, after: Duration, jobs: &[Outcome], format: Format) {
-    let variables = env::variables(cluster, &cluster.agents()[0]);
+    let variables = nomad_harness::runs::nomad_variables(cluster, &cluster.agents()[0]);
     if format == Format::Json {
         output::json(&Up {
             name: cluster.name(),

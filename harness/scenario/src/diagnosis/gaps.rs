@@ -1,0 +1,198 @@
+//! Times in which a group had no instance, or in which an instance was replaced.
+
+use serde_json::Value;
+
+use super::requests::{Cause, Incident, LATE_MS, Weight};
+use super::{Finding, Group, Seen};
+use crate::directory::Directory;
+use crate::nomad::cause;
+use crate::own_job::{JobKind, Setting, count, list_field};
+use crate::report::allocations::Allocation;
+
+impl<'s> Group<'s> {
+    /// Returns the allocations that ran, and were meant to, at a time.
+    pub(super) fn running_at(&self, at_ms: f64) -> impl Iterator<Item = &'s Allocation> {
+        self.allocations.iter().copied().filter(move |alloc| {
+            let end = alloc.stop_ms.or(alloc.ended_ms());
+            alloc.started_ms().is_some_and(|start| start <= at_ms)
+                && end.is_none_or(|end| end > at_ms)
+        })
+    }
+
+    /// Returns when another allocation, or this one again, first started after a time.
+    pub(super) fn next_start(&self, alloc: &Allocation, after_ms: f64) -> Option<f64> {
+        let others = self.allocations.iter().filter_map(|one| one.started_ms());
+        let own = alloc
+            .tasks
+            .values()
+            .flat_map(|task| task.lives())
+            .map(|life| life.start.at_ms);
+        others
+            .chain(own)
+            .filter(|start| *start > after_ms)
+            .reduce(f64::min)
+    }
+}
+
+/// Returns the stops, starts and outages of a group.
+pub(super) fn incidents(seen: &Seen<'_>, group: &Group<'_>) -> Vec<Incident> {
+    let mut found = Vec::new();
+    for &alloc in group.allocations.iter().filter(|_| group.job.is_service()) {
+        if let Some(at) = seen.struck_ms(alloc) {
+            if group.running_at(at).all(|one| one.node == alloc.node) {
+                found.push(outage(
+                    seen,
+                    group,
+                    alloc,
+                    at,
+                    &format!("`{}` was lost", alloc.node),
+                ));
+            }
+        } else if let Some(at) = alloc.stop_ms {
+            if group
+                .running_at(at + seen.together_ms)
+                .all(|one| one.created_ms > at - seen.together_ms)
+            {
+                let is_drained = seen
+                    .hits
+                    .iter()
+                    .any(|hit| hit.node == alloc.node && hit.at_ms <= at);
+                let when = match is_drained {
+                    true => format!("`{}` was drained", alloc.node),
+                    false => "it was updated".to_owned(),
+                };
+                found.push(outage(seen, group, alloc, at, &when));
+            }
+            found.push(stop(group, alloc, at));
+        }
+        if let Some(at) = alloc.started_ms() {
+            let text = format!(
+                "`{}` got requests before it was ready. Nomad lists a service ({}) as soon as its task starts, whatever its check says: let the proxy check or retry",
+                alloc.name,
+                group.place(alloc, &Setting::Service)
+            );
+            let incident = Incident::new(
+                group,
+                Cause::Start,
+                (at, alloc.healthy_ms.or(Some(at + LATE_MS))),
+                text,
+                Weight::None,
+            );
+            found.push(incident.of(alloc));
+        }
+    }
+    found
+}
+
+/// Describes a time without any instance, which began when `alloc` was lost or stopped.
+fn outage(
+    seen: &Seen<'_>,
+    group: &Group<'_>,
+    alloc: &Allocation,
+    at_ms: f64,
+    when: &str,
+) -> Incident {
+    let (title, version) = (group.title(), group.version(alloc));
+    let has = |setting: &Setting| version.lines.has(group.name, setting);
+    let place = |setting: &Setting| group.place(alloc, setting);
+    let before: Vec<_> = group.running_at(at_ms - seen.together_ms).collect();
+    let is_hit = seen.hits.iter().any(|hit| hit.node == alloc.node);
+    let has_moved = group
+        .allocations
+        .iter()
+        .any(|one| one.node != alloc.node && one.created_ms > at_ms - seen.together_ms);
+    let text = if is_hit && !has_moved && has(&Setting::HostVolume) {
+        let place = place(&Setting::HostVolume);
+        format!(
+            "{title} ran nowhere when {when}, because only that client has its host volume ({place})"
+        )
+    } else if count(version.group(group.name)) == 1 && group.job.kind == JobKind::Service {
+        let place = place(&Setting::Count);
+        let or = if is_hit { "" } else { ", or use a `canary`" };
+        format!(
+            "{title} has one instance (`count`, {place}), so none answered when {when}: run two or more{or}"
+        )
+    } else if is_hit && before.iter().all(|one| one.node == alloc.node) {
+        let advice = match [
+            (Setting::Affinity, "affinity"),
+            (Setting::Constraint, "constraint"),
+        ]
+        .iter()
+        .find(|(one, _)| has(one))
+        {
+            Some((setting, name)) => {
+                format!("replace the `{name}` ({}) by a `spread`", place(setting))
+            }
+            None => format!(
+                "add a `spread` to the group ({})",
+                place(&Setting::Affinity)
+            ),
+        };
+        format!(
+            "all {} instances of {title} were on one node, so none answered when {when}: {advice}",
+            before.len()
+        )
+    } else {
+        let place = place(&Setting::MaxParallel);
+        format!(
+            "Nomad stopped all instances of {title} at once when {when}: lower `max_parallel` ({place})"
+        )
+    };
+    let end = group.next_start(alloc, at_ms);
+    let is_cause = seen.has_failed && is_hit && !has_moved;
+    let weight = if is_cause {
+        Weight::Fails
+    } else {
+        Weight::None
+    };
+    Incident::new(group, Cause::Outage, (at_ms, end), text, weight)
+}
+
+fn stop(group: &Group<'_>, alloc: &Allocation, at_ms: f64) -> Incident {
+    let written = group.version(alloc).group(group.name);
+    let delay = |of: &Value| of["ShutdownDelay"].as_u64().unwrap_or(0) > 0;
+    let (name, place) = (&alloc.name, group.place(alloc, &Setting::ShutdownDelay));
+    let (cause, text) = match delay(written) || list_field(written, "Tasks").iter().any(delay) {
+        true => (
+            Cause::DelayedStop,
+            format!(
+                "`{name}` still got requests when it ended: raise its `shutdown_delay` ({place})"
+            ),
+        ),
+        false => (
+            Cause::Stop,
+            format!(
+                "`{name}` ended while it still got requests, as it will in every deployment: add `shutdown_delay = \"10s\"` to its group ({place})"
+            ),
+        ),
+    };
+    Incident::new(
+        group,
+        cause,
+        (at_ms, alloc.ended_ms().or(Some(at_ms))),
+        text,
+        Weight::None,
+    )
+    .of(alloc)
+}
+
+/// Returns why the scheduler finds no node for a job, if it does not.
+pub(super) async fn unplaced(seen: &Seen<'_>, agents: &Directory, id: &str) -> Option<Finding> {
+    let job = seen.application.jobs.iter().find(|job| job.id == id)?;
+    let all = agents.ask(|api| async move { api.job_evaluations(id).await });
+    let all = all.await.ok()?;
+    all.iter().find(|one| one.status == "blocked")?;
+    let failed = all.iter().filter(|one| !one.failed_tg_allocs.is_empty());
+    let (group, why) = failed
+        .max_by_key(|one| one.modify_index)?
+        .failed_tg_allocs
+        .first_key_value()?;
+    let (place, why) = (
+        job.last().lines.of(group, &Setting::Count),
+        cause::of_placement(why),
+    );
+    Some(Finding::new(
+        format!("Nomad finds no node for another instance of `{id}.{group}` ({place}): {why}"),
+        true,
+    ))
+}

@@ -1,0 +1,241 @@
+//! Records what happens to the allocations of a run. Nomad keeps only the last ten events of a task, so the user's jobs
+//! are followed all the time. Other jobs are read once, at the end.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use futures::future::join_all;
+use tokio::task::JoinSet;
+
+use super::data;
+use crate::directory::Directory;
+use crate::nomad::types::AllocStub;
+use crate::own_job::JobKind;
+use crate::poll;
+use crate::report::allocations::{Allocation, TaskEvent};
+use crate::runner::Extras;
+use crate::step::Scene;
+use crate::timeline::{Recorder, millis};
+
+const INTERVAL: Duration = Duration::from_millis(250);
+/// How often the folders of allocations are listed. They cannot be read after their client is lost.
+const FILES_INTERVAL: Duration = Duration::from_secs(5);
+const ANSWER_WITHIN: Duration = Duration::from_secs(2);
+/// More allocations than this are not recorded.
+const MOST: usize = 200;
+
+pub(crate) struct History {
+    reader: Reader,
+    tasks: JoinSet<()>,
+}
+
+#[derive(Clone)]
+struct Reader {
+    agents: Directory,
+    recorder: Recorder,
+    extras: Arc<Extras>,
+    /// The start of the run, in milliseconds since 1970; `None` if the agents' clocks run faster than this machine's.
+    start_ms: Option<f64>,
+    seen: Arc<Mutex<BTreeMap<String, Allocation>>>,
+}
+
+impl History {
+    pub(crate) fn start(scene: &Scene<'_>) -> Self {
+        let now = SystemTime::now()
+            .duration_since(UNIX_EPOCH)
+            .unwrap_or_default();
+        let start_ms = millis(now.saturating_sub(scene.recorder.elapsed()));
+        let reader = Reader {
+            agents: scene.agents.clone(),
+            recorder: scene.recorder.clone(),
+            extras: Arc::clone(&scene.extras),
+            start_ms: scene
+                .target
+                .engine()
+                .time_scale
+                .is_one()
+                .then_some(start_ms),
+            seen: Arc::default(),
+        };
+        let mut tasks = JoinSet::new();
+        if scene.extras.application.is_some() {
+            let (first, second) = (reader.clone(), reader.clone());
+            tasks.spawn(async move {
+                loop {
+                    first.read_own_jobs().await;
+                    poll::rest(INTERVAL).await;
+                }
+            });
+            tasks.spawn(async move {
+                loop {
+                    second.read_files(|alloc| alloc.status == "running").await;
+                    poll::rest(FILES_INTERVAL).await;
+                }
+            });
+        }
+        Self { reader, tasks }
+    }
+
+    /// Returns the allocations by their names, and the oldest first.
+    pub(crate) async fn finish(mut self, scene: &Scene<'_>) -> Vec<Allocation> {
+        self.tasks.shutdown().await;
+        let reader = self.reader;
+        reader.read_own_jobs().await;
+        reader.read_files(|alloc| alloc.stop_ms.is_some()).await;
+        let own = reader.extras.application.iter().flat_map(|all| &all.jobs);
+        let jobs = scene.jobs();
+        let others = jobs
+            .iter()
+            .filter(|job| job.region.is_none() && own.clone().all(|own| own.id != job.id));
+        join_all(others.map(|job| reader.read_job(&job.id, &job.id))).await;
+        let mut all: Vec<Allocation> = std::mem::take(&mut *reader.lock()).into_values().collect();
+        all.sort_by(|a, b| {
+            a.name
+                .cmp(&b.name)
+                .then(a.created_ms.total_cmp(&b.created_ms))
+        });
+        all
+    }
+}
+
+impl Reader {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Allocation>> {
+        self.seen.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    async fn read_own_jobs(&self) {
+        let jobs = self.extras.application.iter().flat_map(|all| &all.jobs);
+        let reads = jobs.map(|job| async move {
+            if job.kind != JobKind::Periodic {
+                return self.read_job(&job.id, &job.id).await;
+            }
+            let prefix = &format!("{}/", job.id);
+            let children = self.agents.ask(|api| async move {
+                api.stale()
+                    .timeout(ANSWER_WITHIN)
+                    .jobs_with_prefix(prefix)
+                    .await
+            });
+            for child in children.await.unwrap_or_default() {
+                self.read_job(&child, &job.id).await;
+            }
+        });
+        join_all(reads).await;
+    }
+
+    /// Reads the allocations of `id`, and records them for `job`. If no server answers, the next attempt will do it.
+    async fn read_job(&self, id: &str, job: &str) {
+        let listed = self
+            .agents
+            .ask(|api| async move { api.stale().timeout(ANSWER_WITHIN).job_allocations(id).await });
+        let listed = listed.await.unwrap_or_default();
+        let failed: Vec<_> = listed
+            .iter()
+            .flat_map(|alloc| self.update(alloc, job))
+            .collect();
+        let outputs = failed.iter().map(|(alloc, task)| async move {
+            let lines = self.agents.ask(|api| async move {
+                let api = api.timeout(ANSWER_WITHIN);
+                // Finds a server that answers.
+                api.leader().await?;
+                Ok(api.last_task_output(alloc, task).await)
+            });
+            let lines = lines.await.unwrap_or_default();
+            let lines = lines.iter().map(|line| self.extras.without_secrets(line));
+            if let Some(task) = self
+                .lock()
+                .get_mut(alloc)
+                .and_then(|alloc| alloc.tasks.get_mut(task))
+            {
+                task.output = Some(lines.collect());
+            }
+        });
+        join_all(outputs).await;
+    }
+
+    /// Converts a time of an agent.
+    fn at_ms(&self, nanos: i64) -> f64 {
+        let now = millis(self.recorder.elapsed());
+        let since_1970 = millis(Duration::from_nanos(nanos.max(0).unsigned_abs()));
+        self.start_ms
+            .map_or(now, |start| (since_1970 - start).clamp(0.0, now))
+    }
+
+    /// Records the state of an allocation. Returns its ID with each failed task whose output is not known yet.
+    fn update(&self, stub: &AllocStub, job: &str) -> Vec<(String, String)> {
+        let mut seen = self.lock();
+        let is_over = !matches!(stub.client_status.as_str(), "pending" | "running");
+        let is_of_the_past = is_over && self.at_ms(stub.modify_time) == 0.0;
+        if !seen.contains_key(&stub.id) && (is_of_the_past || seen.len() >= MOST) {
+            return Vec::new();
+        }
+        let alloc = seen.entry(stub.id.clone()).or_insert_with(|| Allocation {
+            id: stub.id.clone(),
+            name: stub.name.clone(),
+            job: job.to_owned(),
+            group: stub.task_group.clone(),
+            node: stub.node_name.clone(),
+            version: stub.job_version,
+            created_ms: self.at_ms(stub.create_time),
+            ..Allocation::default()
+        });
+        let changed_ms = self.at_ms(stub.modify_time);
+        alloc.status.clone_from(&stub.client_status);
+        alloc.healthy_ms = alloc.healthy_ms.or(stub.is_healthy().then_some(changed_ms));
+        alloc.stop_ms = alloc
+            .stop_ms
+            .or(stub.is_told_to_stop().then_some(changed_ms));
+        let mut failed = Vec::new();
+        for (name, state) in &stub.task_states {
+            let task = alloc.tasks.entry(name.clone()).or_default();
+            for event in &state.events {
+                if task
+                    .events
+                    .iter()
+                    .all(|one| (one.nanos, &one.kind) != (event.time, &event.event_type))
+                {
+                    task.events.push(TaskEvent {
+                        at_ms: self.at_ms(event.time),
+                        kind: event.event_type.clone(),
+                        message: self.extras.without_secrets(event.display_message.trim()),
+                        nanos: event.time,
+                        details: event.details.clone(),
+                    });
+                }
+            }
+            if task.output.is_none()
+                && (state.failed || task.lives().iter().any(|life| life.has_crashed))
+            {
+                failed.push((stub.id.clone(), name.clone()));
+            }
+        }
+        failed
+    }
+
+    /// Lists what these allocations of the user's services have written, unless something was found before.
+    async fn read_files(&self, is_wanted: fn(&Allocation) -> bool) {
+        let Some(application) = &self.extras.application else {
+            return;
+        };
+        let is_open = |alloc: &&Allocation| alloc.files.is_empty() && is_wanted(alloc);
+        let open: Vec<Allocation> = self.lock().values().filter(is_open).cloned().collect();
+        let reads = open.iter().map(|alloc| async move {
+            let job = application
+                .jobs
+                .iter()
+                .find(|job| job.id == alloc.job && job.is_service())?;
+            let groups = [
+                job.first.group(&alloc.group),
+                job.last().group(&alloc.group),
+            ];
+            let files = self
+                .agents
+                .ask(|api| data::written_files(api.timeout(ANSWER_WITHIN), &alloc.id, groups));
+            let files = files.await.ok()?;
+            self.lock().get_mut(&alloc.id)?.files = files;
+            Some(())
+        });
+        join_all(reads).await;
+    }
+}

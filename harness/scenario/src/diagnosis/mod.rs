@@ -1,0 +1,268 @@
+//! Finds the mistakes in the user's jobs, from what a run has seen: task events, failed requests and files. A job's
+//! file only provides the line to change.
+
+mod crashes;
+mod data;
+mod gaps;
+mod history;
+mod requests;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+pub(crate) use self::history::History;
+use crate::adapt::{NETWORK_TASK, is_stand_in};
+use crate::fault::Fault;
+use crate::own_job::{Application, OwnJob, Setting, Version, list_field, text_field};
+use crate::report::allocations::Allocation;
+use crate::report::notes::Note;
+use crate::runner::Extras;
+use crate::scenario::Scenario;
+use crate::step::{Phase, Scene, Step};
+use crate::timeline::{Kind, Timeline, millis};
+
+/// Stops that begin within this time of each other count as one event.
+const TOGETHER: Duration = Duration::from_millis(500);
+
+/// A mistake, with its cause and its place.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Finding {
+    pub(crate) text: String,
+    /// Whether it fails the run. Otherwise it is a warning.
+    pub(crate) fails: bool,
+    /// Whether a slow machine could be the reason.
+    pub(crate) timed: bool,
+}
+
+impl Finding {
+    fn new(text: String, fails: bool) -> Self {
+        Self {
+            text,
+            fails,
+            timed: false,
+        }
+    }
+}
+
+/// A fault on an agent.
+struct Hit {
+    node: String,
+    at_ms: f64,
+    /// Whether Nomad moves the tasks away in good order, or leaves them alone.
+    is_planned: bool,
+}
+
+/// What a run has seen.
+struct Seen<'s> {
+    application: &'s Application,
+    allocations: &'s [Allocation],
+    hits: Vec<Hit>,
+    end_ms: f64,
+    /// [`TOGETHER`] on this machine's clock.
+    together_ms: f64,
+    /// Whether a step has failed.
+    has_failed: bool,
+}
+
+/// A group of a job, and its allocations.
+struct Group<'s> {
+    job: &'s OwnJob,
+    name: &'s str,
+    allocations: Vec<&'s Allocation>,
+}
+
+impl<'s> Seen<'s> {
+    fn groups(&self) -> Vec<Group<'s>> {
+        let mut groups: BTreeMap<_, Group<'s>> = BTreeMap::new();
+        for alloc in self.allocations {
+            if let Some(job) = self.application.jobs.iter().find(|job| job.id == alloc.job) {
+                let new = || Group {
+                    job,
+                    name: &alloc.group,
+                    allocations: Vec::new(),
+                };
+                groups
+                    .entry((&job.id, &alloc.group))
+                    .or_insert_with(new)
+                    .allocations
+                    .push(alloc);
+            }
+        }
+        groups.into_values().collect()
+    }
+
+    /// Returns when a fault struck the client of an allocation while it ran.
+    fn struck_ms(&self, alloc: &Allocation) -> Option<f64> {
+        let ran = |at_ms: f64| {
+            alloc.created_ms <= at_ms && alloc.ended_ms().is_none_or(|end| end >= at_ms)
+        };
+        let mut hits = self
+            .hits
+            .iter()
+            .filter(|hit| !hit.is_planned && hit.node == alloc.node);
+        Some(hits.find(|hit| ran(hit.at_ms))?.at_ms)
+    }
+}
+
+impl<'s> Group<'s> {
+    /// Returns its name for messages, e.g. `` `web.api` ``.
+    fn title(&self) -> String {
+        format!("`{}.{}`", self.job.id, self.name)
+    }
+
+    fn is_updated(&self, alloc: &Allocation) -> bool {
+        self.allocations
+            .iter()
+            .any(|other| other.version < alloc.version)
+    }
+
+    /// Returns the version of the job that an allocation runs.
+    fn version(&self, alloc: &Allocation) -> &'s Version {
+        match self.is_updated(alloc) {
+            true => self.job.last(),
+            false => &self.job.first,
+        }
+    }
+
+    fn place(&self, alloc: &Allocation, setting: &Setting) -> &'s str {
+        self.version(alloc).lines.of(self.name, setting)
+    }
+
+    /// Returns the name of a task for messages.
+    fn task_title(&self, alloc: &Allocation, task: &str) -> String {
+        match alloc
+            .tasks
+            .keys()
+            .filter(|name| *name != NETWORK_TASK)
+            .count()
+        {
+            1 => format!("`{}`", alloc.name),
+            _ => format!("task `{task}` of `{}`", alloc.name),
+        }
+    }
+}
+
+fn hits(timeline: &Timeline) -> Vec<Hit> {
+    let planned = [Fault::Drain.name(), Fault::Ineligible.name()];
+    let hits = timeline.of(Kind::Injecting).filter_map(|event| {
+        Some(Hit {
+            node: event.agent.as_ref()?.to_string(),
+            at_ms: event.at_ms,
+            is_planned: planned.contains(&event.detail.as_str()),
+        })
+    });
+    hits.collect()
+}
+
+/// Formats milliseconds as whole seconds.
+fn seconds(ms: f64) -> String {
+    format!("{:.0} s", ms.max(0.0) / 1000.0)
+}
+
+/// Returns the mistakes, the most important first. `failed` is the step at which the run has failed.
+pub(crate) async fn findings(
+    scene: &Scene<'_>,
+    allocations: &[Allocation],
+    failed: Option<&Step>,
+) -> Vec<Finding> {
+    let Some(application) = &scene.extras.application else {
+        return Vec::new();
+    };
+    let seen = Seen {
+        application,
+        allocations,
+        hits: hits(&scene.recorder.timeline()),
+        end_ms: millis(scene.recorder.elapsed()),
+        together_ms: millis(scene.target.engine().time_scale.exact(TOGETHER)),
+        has_failed: failed.is_some(),
+    };
+    let groups = seen.groups();
+    let mut incidents = Vec::new();
+    for group in &groups {
+        incidents.extend(crashes::incidents(&seen, group));
+        incidents.extend(gaps::incidents(&seen, group));
+    }
+    if seen.has_failed {
+        incidents.extend(requests::wrong_answers(&seen, &scene.agents).await);
+    }
+    let mut findings = requests::explain(&incidents, &scene.losses.take());
+    findings.extend(crashes::failed_deployments(&seen, &scene.agents).await);
+    if let Some(job) = failed.and_then(awaited_job) {
+        findings.extend(gaps::unplaced(&seen, &scene.agents, job).await);
+    }
+    let has_failed_after = matches!(
+        failed,
+        Some(Step::Check {
+            phase: Some(Phase::After),
+            ..
+        })
+    );
+    for group in &groups {
+        findings.extend(
+            data::left_behind(&seen, group).map(|text| Finding::new(text, has_failed_after)),
+        );
+        findings.extend(crashes::killed_at_timeout(&seen, group));
+    }
+    for finding in &mut findings {
+        finding.text = scene.extras.without_secrets(&finding.text);
+    }
+    findings
+}
+
+/// Returns the job that a step waits for.
+fn awaited_job(step: &Step) -> Option<&str> {
+    match step {
+        Step::Expect { that, .. } => that.job(),
+        Step::PromoteWhenHealthy { job, .. } => Some(job),
+        _ => None,
+    }
+}
+
+/// Returns the note that says how much of the user's application a run has tested.
+pub(crate) fn tested(
+    scenario: &Scenario,
+    extras: &Extras,
+    allocations: &[Allocation],
+) -> Option<String> {
+    if extras.ignores_jobs {
+        return Some(Note::Tested.with("your jobs did not run"));
+    }
+    let application = extras.application.as_ref()?;
+    let started = allocations.iter().flat_map(|alloc| {
+        let tasks = alloc
+            .tasks
+            .iter()
+            .filter(|(_, task)| !task.lives().is_empty());
+        tasks.map(|(name, _)| (alloc.job.as_str(), alloc.group.as_str(), name.as_str()))
+    });
+    let started: BTreeSet<_> = started.collect();
+    let (mut all, mut own) = (0, 0);
+    for job in &application.jobs {
+        for group in list_field(&job.first.job, "TaskGroups") {
+            let name = text_field(group, "Name");
+            for task in list_field(group, "Tasks")
+                .iter()
+                .filter(|task| task["Name"] != NETWORK_TASK)
+            {
+                let task_name = text_field(task, "Name");
+                let is_own = !is_stand_in(task) && !is_stand_in(job.last().task(name, task_name));
+                all += 1;
+                own += usize::from(is_own && started.contains(&(job.id.as_str(), name, task_name)));
+            }
+        }
+    }
+    let mut text = format!("{own} of {all} tasks ran their own program");
+    if own == 0 {
+        text.push_str(", so this shows nothing about your programs");
+    }
+    let loads = scenario.steps.iter().filter_map(|step| match step {
+        Step::Load(load) => Some(load.is_check),
+        _ => None,
+    });
+    text.push_str(match loads.min() {
+        Some(false) => "",
+        Some(true) => "; only health checks were asked (add `--request URL`)",
+        None => "; no requests were sent",
+    });
+    Some(Note::Tested.with(&text))
+}

@@ -1,0 +1,284 @@
+//! Finds for each failed request what happened to the jobs at that time.
+
+use std::collections::BTreeMap;
+
+use super::{Finding, Group, Seen};
+use crate::adapt::is_stand_in;
+use crate::directory::Directory;
+use crate::own_job::{Endpoint, Setting, list_field};
+use crate::probe::http::{GetError, Port, Refusal};
+use crate::probe::own_services::ask_all;
+use crate::probe::request::Question;
+use crate::probe::{Request, service};
+use crate::report::allocations::Allocation;
+use crate::workload::load::Loss;
+use crate::workload::{Failure, Sent};
+
+/// How much earlier than its event something may have happened.
+const EARLY_MS: f64 = 1_000.0;
+/// How long programs may take to start, and others to find them.
+pub(super) const LATE_MS: f64 = 15_000.0;
+
+/// What makes requests fail. If several things happen at the same time, the first in this order gets the blame.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Cause {
+    Crash,
+    Restart,
+    /// No instance runs.
+    Outage,
+    /// An instance passes its check, but answers with this status.
+    WrongAnswer(u16),
+    Stop,
+    Start,
+    /// A stop after a `shutdown_delay`.
+    DelayedStop,
+}
+
+/// What an incident means for a run, even if no request has failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Weight {
+    None,
+    Warns,
+    Fails,
+}
+
+/// Something that happened to a group.
+#[derive(Clone, Debug)]
+pub(super) struct Incident {
+    /// The job and the group.
+    group: (String, String),
+    /// The allocation, if it concerns only one.
+    alloc: Option<String>,
+    cause: Cause,
+    /// Its beginning, and its end if there was one.
+    time: (f64, Option<f64>),
+    text: String,
+    weight: Weight,
+}
+
+impl Incident {
+    pub(super) fn new(
+        group: &Group<'_>,
+        cause: Cause,
+        time: (f64, Option<f64>),
+        text: String,
+        weight: Weight,
+    ) -> Self {
+        let group = (group.job.id.clone(), group.name.to_owned());
+        Self {
+            group,
+            alloc: None,
+            cause,
+            time,
+            text,
+            weight,
+        }
+    }
+
+    pub(super) fn of(self, alloc: &Allocation) -> Self {
+        Self {
+            alloc: Some(alloc.id.clone()),
+            ..self
+        }
+    }
+
+    fn concerns(&self, to: &Endpoint) -> bool {
+        (&self.group.0, &self.group.1) == (&to.service.job, &to.group)
+    }
+
+    /// Returns whether it can have made a request fail. A service that answers may depend on any other.
+    fn explains(&self, sent: &Sent, failure: &Failure) -> bool {
+        let (from, to) = self.time;
+        // An instance that is healthy has started.
+        let late = if self.cause == Cause::Start {
+            0.0
+        } else {
+            LATE_MS
+        };
+        if failure.ended_ms < from - EARLY_MS || to.is_some_and(|to| failure.sent_ms > to + late) {
+            return false;
+        }
+        let refusal = failure.answer.as_ref().map(|(_, refusal)| refusal);
+        let status = refusal.and_then(Refusal::status);
+        let is_late = matches!(refusal, Some(Refusal::Error(GetError::TimedOut(_))));
+        let is_own = failure.answer.as_ref().map(|(alloc, _)| alloc) == self.alloc.as_ref();
+        match (self.cause, self.concerns(&sent.to)) {
+            (Cause::WrongAnswer(wrong), _) => status == Some(wrong),
+            (Cause::Crash | Cause::Restart | Cause::Outage, true) => status.is_none(),
+            (Cause::Crash | Cause::Restart | Cause::Outage, false) => status.is_some() || is_late,
+            (Cause::Start, _) if from < sent.began_ms => false,
+            // What a proxy answers before it knows its routes.
+            (Cause::Start, true) => is_own && matches!(status, Some(404 | 503)),
+            (Cause::Stop | Cause::DelayedStop, true) => is_own && status.is_none(),
+            // What a proxy answers if it cannot reach an instance.
+            (_, false) => matches!(status, Some(502..=504)) || is_late,
+        }
+    }
+}
+
+/// What the incidents of one kind in one group have done.
+struct Total<'i> {
+    first: &'i Incident,
+    weight: Weight,
+    requests: usize,
+}
+
+/// Returns the incidents that matter: those that have cost the most requests first.
+pub(super) fn explain<'i>(incidents: &'i [Incident], all: &[Sent]) -> Vec<Finding> {
+    let mut totals: BTreeMap<_, Total<'_>> = BTreeMap::new();
+    let mut add = |first: &'i Incident, weight: Weight, requests: usize| {
+        let new = Total {
+            first,
+            weight,
+            requests: 0,
+        };
+        let total = totals.entry((&first.group, first.cause)).or_insert(new);
+        if weight > total.weight {
+            (total.first, total.weight) = (first, weight);
+        }
+        total.requests += requests;
+    };
+    for incident in incidents.iter().filter(|one| one.weight > Weight::None) {
+        add(incident, incident.weight, 0);
+    }
+    let mut findings = Vec::new();
+    for sent in all.iter().filter(|sent| sent.loss != Loss::Any) {
+        let mut unexplained = 0;
+        for failure in &sent.failures {
+            let possible = incidents.iter().filter(|one| one.explains(sent, failure));
+            // Until Nomad notices a lost client, requests go there whatever else happens.
+            let mut possible: Vec<_> = possible
+                .filter(|one| sent.loss == Loss::Nothing || one.cause < Cause::Stop)
+                .collect();
+            possible.sort_by_key(|one| one.cause);
+            match possible.first() {
+                Some(incident) => {
+                    let is_excused =
+                        sent.is_check && matches!(incident.cause, Cause::Stop | Cause::DelayedStop);
+                    add(
+                        incident,
+                        if sent.is_breach && !is_excused {
+                            Weight::Fails
+                        } else {
+                            Weight::Warns
+                        },
+                        1,
+                    );
+                }
+                None => unexplained += 1,
+            }
+        }
+        if unexplained > 0 && !sent.is_breach && !sent.is_check {
+            let name = &sent.to.service.name;
+            let text = format!(
+                "{unexplained} requests to `{name}` failed during the fault, but some instance answered all the time"
+            );
+            findings.push(Finding::new(text, false));
+        }
+    }
+    let mut totals: Vec<Total<'_>> = totals.into_values().collect();
+    totals.sort_by_key(|total| (std::cmp::Reverse(total.requests), total.first.cause));
+    let explained = totals.iter().map(|total| Finding {
+        text: match total.requests {
+            0 => total.first.text.clone(),
+            1 => format!("{} (1 request failed)", total.first.text),
+            count => format!("{} ({count} requests failed)", total.first.text),
+        },
+        fails: total.weight == Weight::Fails,
+        timed: matches!(total.first.cause, Cause::Start | Cause::DelayedStop),
+    });
+    explained.chain(findings).collect()
+}
+
+/// Finds out which instances still give wrong answers. If the request goes to a proxy, the instances behind it give the
+/// same answer.
+pub(super) async fn wrong_answers(seen: &Seen<'_>, agents: &Directory) -> Vec<Incident> {
+    let mut found = Vec::new();
+    for (to, request) in seen.application.requests() {
+        let Some((alloc, refusal)) = first_wrong(agents, to, request, None).await else {
+            continue;
+        };
+        let mut culprit = (to, alloc, refusal);
+        let is_other = |one: &&Endpoint| *one != to && one.check != Question::Open;
+        for other in seen.application.endpoints().filter(is_other) {
+            let tls = matches!(&other.check, Question::Http(check) if check.tls);
+            let request = Request {
+                tls,
+                ..request.clone()
+            };
+            if let Some((alloc, refusal)) =
+                first_wrong(agents, other, &request, Some(&culprit.2)).await
+            {
+                culprit = (other, alloc, refusal);
+                break;
+            }
+        }
+        found.extend(describe_wrong(seen, agents, culprit, request).await);
+    }
+    found
+}
+
+/// Returns an allocation that answers a request wrongly, or in the same way as `like`.
+async fn first_wrong(
+    agents: &Directory,
+    to: &Endpoint,
+    request: &Request,
+    like: Option<&Refusal>,
+) -> Option<(String, Refusal)> {
+    let answers = ask_all(agents, to, request).await.ok()?.into_iter();
+    let mut wrong = answers.filter_map(|(alloc, refusal)| Some((alloc.id, refusal?)));
+    wrong.find(|(_, refusal)| {
+        refusal.status().is_some() && like.is_none_or(|like| like.status() == refusal.status())
+    })
+}
+
+async fn describe_wrong(
+    seen: &Seen<'_>,
+    agents: &Directory,
+    (to, alloc, refusal): (&Endpoint, String, Refusal),
+    request: &Request,
+) -> Option<Incident> {
+    let groups = seen.groups();
+    let (group, alloc) = groups.iter().find_map(|group| {
+        Some((
+            group,
+            *group.allocations.iter().find(|one| one.id == alloc)?,
+        ))
+    })?;
+    // A program that misses another one is not the cause.
+    if groups
+        .iter()
+        .any(|one| one.job.is_service() && one.running_at(seen.end_ms).next().is_none())
+    {
+        return None;
+    }
+    let place = group.place(alloc, &Setting::Check(to.service.name.clone()));
+    let written = group.version(alloc).group(group.name);
+    let at = service::place(agents, &alloc.id, &to.check_port)
+        .await
+        .ok()?
+        .at?;
+    let check = Port::of(agents, at);
+    let is_green = check.ask(&to.check, service::ANSWER_WITHIN).await.is_ok();
+    let why = match &to.check {
+        _ if list_field(written, "Tasks").iter().any(is_stand_in) => {
+            "A stand-in runs in place of its program".to_owned()
+        }
+        _ if !is_green => format!("Its check fails, too ({place})"),
+        Question::Http(check) => format!(
+            "Its check `{}` ({place}) is green all the same, so Nomad sees nothing wrong",
+            check.path
+        ),
+        Question::Open | Question::Sample => {
+            format!("It has no HTTP check ({place}), so Nomad sees nothing wrong")
+        }
+    };
+    let text = format!("`{}` fails `{request}`: {refusal}. {why}", alloc.name);
+    Some(Incident::new(
+        group,
+        Cause::WrongAnswer(refusal.status()?),
+        (0.0, None),
+        text,
+        Weight::Fails,
+    ))
+}

@@ -1,0 +1,147 @@
+//! Adds to a scenario what every test of an application needs: its batch jobs, requests, and the user's own check.
+
+use std::time::Duration;
+
+use super::replacement::{Replacement, SAMPLE_JOB_V2, all_steps, is_sample_load, submits};
+use super::{Application, JobKind};
+use crate::fault::Fault;
+use crate::pick::Pick;
+use crate::probe::Condition;
+use crate::spec::Role;
+use crate::step::{Phase, Step};
+use crate::workload::Workload;
+use crate::workload::load::Loss;
+
+/// How long a proxy may take to learn of its instances. Traefik asks Nomad every 15 s.
+const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
+/// How long a job may take to start, besides the times in its file.
+const STARTS_WITHIN: Duration = Duration::from_secs(60);
+/// Requests per second, in scenarios that send none themselves.
+const RATE: u32 = 20;
+
+/// Returns the steps of a scenario for an application. The step at `submitted` submits the sample service.
+pub(super) fn steps(application: &Application, all: &[Step], submitted: usize) -> Vec<Step> {
+    let is_action = |step: &Step| {
+        matches!(
+            step,
+            Step::Start {
+                workload: Workload::Rollout { .. }
+            }
+        ) || step.disturbs()
+            || is_sample_load(step)
+            || submits(step, SAMPLE_JOB_V2)
+    };
+    let is_judgement = |step: &Step| matches!(step, Step::StopAll | Step::Measure { .. });
+    let (before, rest) = all.split_at(submitted + 1);
+    let end = rest.iter().rposition(|step| !is_judgement(step));
+    let (rest, judgement) = rest.split_at(end.map_or(0, |at| at + 1));
+    let begin = rest
+        .iter()
+        .position(|step| all_steps(std::slice::from_ref(step)).any(is_action));
+    let (setup, action) = rest.split_at(begin.unwrap_or(rest.len()));
+
+    let loss = loss_by_faults(all);
+    let mut replacement = Replacement::new(application, loss.max(Loss::NoGap));
+    let mut steps = replacement.steps(before);
+    let others = || application.jobs.iter().filter(|job| !job.is_service());
+    steps.extend(others().map(|job| Step::Register {
+        id: job.id.clone(),
+        job: job.first.job.clone(),
+    }));
+    steps.extend(replacement.steps(setup));
+    let needs_load = !all_steps(all).any(is_sample_load)
+        && (loss > Loss::Nothing || !application.requests.is_empty());
+    let is_tested = !application.requests.is_empty() || application.check.is_some();
+    if needs_load || is_tested {
+        steps.extend(replacement.all_answer(STARTS_WITHIN));
+    }
+    for job in others().filter(|job| job.kind != JobKind::Parameterized) {
+        steps.extend((job.kind == JobKind::Periodic).then(|| Step::Launch {
+            job: job.id.clone(),
+        }));
+        let that = Condition::OwnJob {
+            job: job.id.clone(),
+            expected: job.expected(false, false),
+        };
+        steps.push(expect(that, STARTS_WITHIN));
+    }
+    steps.extend(tests(application, Phase::Before));
+    let loads = match needs_load {
+        true => replacement.loads(RATE, loss, None),
+        false => Vec::new(),
+    };
+    let needs_stop = !loads.is_empty() && !judgement.contains(&Step::StopAll);
+    steps.extend(loads);
+    steps.extend(replacement.steps(action));
+    if is_tested {
+        steps.extend(missing_heals(all));
+        steps.extend(replacement.all_answer(STARTS_WITHIN));
+        steps.extend(tests(application, Phase::After));
+    }
+    steps.extend(needs_stop.then_some(Step::StopAll));
+    steps.extend(replacement.steps(judgement));
+    steps
+}
+
+pub(super) fn expect(that: Condition, within: Duration) -> Step {
+    Step::Expect {
+        that,
+        within,
+        measured_as: None,
+    }
+}
+
+/// Returns the steps that wait for an answer to each request, and then run the user's check.
+fn tests(application: &Application, phase: Phase) -> impl Iterator<Item = Step> {
+    let answers = application.requests().map(|(endpoint, request)| {
+        let (endpoint, request) = (endpoint.clone(), request.clone());
+        expect(Condition::Answers { endpoint, request }, ANSWERS_WITHIN)
+    });
+    let check = application.check.iter();
+    answers.chain(check.map(move |command| Step::check(command, phase)))
+}
+
+/// Returns how many requests even a well-made job loses by the faults of these steps.
+fn loss_by_faults(steps: &[Step]) -> Loss {
+    let of_step = |step: &Step| {
+        let is_one_by_one = matches!(step, Step::ForEach { .. });
+        if !all_steps(std::slice::from_ref(step)).any(Step::disturbs) {
+            return Loss::Nothing;
+        }
+        match step.clone().agents_mut() {
+            Some(Pick::All(Role::Client) | Pick::Everyone) if !is_one_by_one => Loss::Any,
+            Some(
+                Pick::All(Role::Client)
+                | Pick::Everyone
+                | Pick::Any(Role::Client)
+                | Pick::NodeRunning { .. },
+            ) => Loss::NoGap,
+            Some(Pick::Named(names))
+                if names.iter().any(|name| name.as_str().contains("client")) =>
+            {
+                Loss::NoGap
+            }
+            _ => Loss::Nothing,
+        }
+    };
+    all_steps(steps).map(of_step).max().unwrap_or(Loss::Nothing)
+}
+
+/// Returns a step for each kind of fault that these steps leave active, the newest first.
+fn missing_heals(steps: &[Step]) -> impl Iterator<Item = Step> {
+    let mut active: Vec<Fault> = Vec::new();
+    for step in all_steps(steps) {
+        let (fault, is_active) = match step.plain() {
+            Step::Inject { fault, .. } => (*fault, true),
+            Step::Drain { .. } => (Fault::Drain, true),
+            Step::Heal { fault, .. } => (*fault, false),
+            _ => continue,
+        };
+        active.retain(|other| *other != fault);
+        active.extend(is_active.then_some(fault));
+    }
+    active
+        .into_iter()
+        .rev()
+        .map(|fault| Step::Heal { fault, of: None })
+}

@@ -1,0 +1,171 @@
+//! The user's jobs, together with the requests and the test that decide whether they work.
+
+use hyper::Uri;
+
+use super::replacement::{self, SAMPLE_JOB};
+use super::{Endpoint, OwnJob, additions};
+use crate::grammar::suggest;
+use crate::probe::Request;
+use crate::scenario::Scenario;
+
+/// What scenarios run in place of their sample service.
+#[derive(Clone, Debug, Default)]
+pub struct Application {
+    pub jobs: Vec<OwnJob>,
+    /// If there are none, the health checks of the jobs are asked.
+    pub requests: Vec<UserRequest>,
+    /// The command that tests the application before the fault and after the healing.
+    pub check: Option<String>,
+    /// The job that faults and rollouts are aimed at.
+    pub aim: Option<String>,
+}
+
+/// A request to a service of the jobs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UserRequest {
+    pub(crate) service: String,
+    pub(crate) request: Request,
+}
+
+impl UserRequest {
+    /// Reads an address such as `http://web/orders`, and headers such as `Host: shop.test`.
+    ///
+    /// # Errors
+    /// What is wrong. It contains no value of a header.
+    pub fn parse(url: &str, headers: &[String], expect: Option<&str>) -> Result<Self, String> {
+        let wrong =
+            || "expected the name of a service and a path, such as `http://web/orders`".to_owned();
+        let uri: Uri = url.trim().parse().map_err(|_| wrong())?;
+        let (Some(scheme @ ("http" | "https")), Some(host)) = (uri.scheme_str(), uri.authority())
+        else {
+            return Err(wrong());
+        };
+        if host.as_str() != host.host() {
+            return Err(format!("{}, without a port or a user", wrong()));
+        }
+        let query = uri.query().map(|query| format!("?{query}"));
+        let mut request = Request::get(&format!("{}{}", uri.path(), query.unwrap_or_default()));
+        request.tls = scheme == "https";
+        request.expect = expect.map(str::to_owned);
+        for header in headers {
+            let (name, value) = header
+                .split_once(':')
+                .ok_or("a header must have the form `NAME: VALUE`")?;
+            request
+                .headers
+                .push((name.trim().to_owned(), value.trim().to_owned()));
+        }
+        if request.host().is_none() {
+            request.headers.push(("Host".to_owned(), host.to_string()));
+        }
+        request.build("")?;
+        let service = host.to_string();
+        Ok(Self { service, request })
+    }
+}
+
+/// Replaces the sample service of a scenario by these jobs.
+///
+/// # Errors
+/// A description of the reason, if the scenario cannot be used with other jobs.
+pub fn replace_sample_service(scenario: &Scenario, jobs: &[OwnJob]) -> Result<Scenario, String> {
+    let jobs = jobs.to_vec();
+    Application {
+        jobs,
+        ..Application::default()
+    }
+    .put_into(scenario)
+}
+
+impl Application {
+    /// Checks that the services and the job that the user has named exist.
+    ///
+    /// # Errors
+    /// What is wrong.
+    pub fn check_names(&self) -> Result<(), String> {
+        for UserRequest { service, .. } in &self.requests {
+            if self.endpoint(service).is_none() {
+                let hint = suggest(
+                    service,
+                    self.endpoints().map(|one| one.service.name.as_str()),
+                );
+                return Err(format!(
+                    "`--request`: your jobs have no service `{service}`{hint}"
+                ));
+            }
+        }
+        match &self.aim {
+            Some(aim) if self.services().all(|job| job.id != *aim) => {
+                let hint = suggest(aim, self.services().map(|job| job.id.as_str()));
+                Err(format!(
+                    "`--aim`: `{aim}` is none of your jobs that run all the time{hint}"
+                ))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns the scenario with these jobs in place of its sample service.
+    ///
+    /// # Errors
+    /// A description of the reason, if the scenario cannot be used with other jobs.
+    pub fn put_into(&self, scenario: &Scenario) -> Result<Scenario, String> {
+        let name = &scenario.name;
+        let submits = |step| {
+            replacement::all_steps(std::slice::from_ref(step))
+                .any(|step| replacement::submits(step, SAMPLE_JOB))
+        };
+        let Some(submitted) = scenario.steps.iter().position(submits) else {
+            return Err(format!(
+                "scenario `{name}` does not submit the sample service `builtin.whoami`, so it ignores your jobs"
+            ));
+        };
+        if let Some(step) = replacement::first_step_for_sample_job(&scenario.steps) {
+            return Err(format!(
+                "scenario `{name}` has a step `{step}` that only works with its sample job, so it ignores your jobs"
+            ));
+        }
+        let steps = additions::steps(self, &scenario.steps, submitted);
+        Ok(Scenario {
+            steps,
+            ..scenario.clone()
+        })
+    }
+
+    /// Returns the jobs that run all the time.
+    pub(super) fn services(&self) -> impl Iterator<Item = &OwnJob> + Clone {
+        self.jobs.iter().filter(|job| job.is_service())
+    }
+
+    pub(crate) fn endpoints(&self) -> impl Iterator<Item = &Endpoint> + Clone {
+        self.services().flat_map(|job| &job.endpoints)
+    }
+
+    /// Finds a service by its name, or by the name of a job that has no other.
+    fn endpoint(&self, name: &str) -> Option<&Endpoint> {
+        let is_only = |job: &&OwnJob| job.id == name && job.endpoints.len() == 1;
+        let found = self.endpoints().find(|one| one.service.name == name);
+        found.or_else(|| self.services().find(is_only)?.endpoints.first())
+    }
+
+    /// Returns each request with the service that gets it.
+    pub(crate) fn requests(&self) -> impl Iterator<Item = (&Endpoint, &Request)> {
+        let all = self.requests.iter();
+        all.filter_map(|one| Some((self.endpoint(&one.service)?, &one.request)))
+    }
+
+    /// Returns the job on whose node faults are injected.
+    pub(super) fn aimed_at(&self) -> Option<&OwnJob> {
+        self.services()
+            .find(|job| self.aim.as_ref().is_none_or(|aim| *aim == job.id))
+    }
+
+    /// Returns the jobs that a rollout updates.
+    pub(super) fn updated(&self) -> impl Iterator<Item = &OwnJob> {
+        let has_next = self.services().any(|job| job.next.is_some());
+        self.services().filter(move |job| match has_next {
+            true => job.next.is_some(),
+            false => self.aim.as_ref().is_none_or(|aim| *aim == job.id),
+        })
+    }
+}

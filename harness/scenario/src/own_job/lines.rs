@@ -1,0 +1,154 @@
+//! Where a job's file has the settings that decide how it survives a fault.
+
+use std::collections::BTreeMap;
+
+use rehearse_jobspec::hcl_text;
+use rehearse_jobspec::jobspec::{self, JobFileBlock, Values};
+
+/// A setting of a group. Some belong to a task or a service, whose name they have.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Setting {
+    Count,
+    ShutdownDelay,
+    EphemeralDisk,
+    MinHealthyTime,
+    MaxParallel,
+    Affinity,
+    Constraint,
+    HostVolume,
+    Service,
+    Check(String),
+    Task(String),
+    KillTimeout(String),
+    Memory(String),
+    Template(String),
+}
+
+/// The places of a job's settings, such as `web.nomad.hcl:5`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Lines {
+    file: String,
+    /// For each group, its own place and those of the settings that the file has.
+    groups: BTreeMap<String, (String, BTreeMap<Setting, String>)>,
+}
+
+impl Lines {
+    /// Reads a job's file. `place` returns the place of a line, which starts at 1.
+    #[must_use]
+    pub fn read(file: &str, text: &str, values: &Values, place: &dyn Fn(usize) -> String) -> Self {
+        let text = rehearse_jobspec::without_mark(text);
+        let ends: Vec<usize> = text.match_indices('\n').map(|(at, _)| at).collect();
+        let place = |offset: usize| place(ends.partition_point(|end| *end < offset) + 1);
+        let blocks =
+            hcl_text::parse_job(text).map(|body| jobspec::read_blocks(text, &body, values));
+        let blocks = blocks.unwrap_or_default();
+        let mut groups = BTreeMap::new();
+        for job in blocks.blocks("job") {
+            for group in job.blocks("group") {
+                let found = settings(job, group).into_iter();
+                let found = found.filter_map(|(setting, at)| Some((setting, place(at?))));
+                groups.insert(group.label().to_owned(), (place(group.at), found.collect()));
+            }
+        }
+        Self {
+            file: file.to_owned(),
+            groups,
+        }
+    }
+
+    pub(crate) fn has(&self, group: &str, setting: &Setting) -> bool {
+        self.groups
+            .get(group)
+            .is_some_and(|(_, settings)| settings.contains_key(setting))
+    }
+
+    /// Returns the place of a setting, or of the block in which it would be.
+    pub(crate) fn of(&self, group: &str, setting: &Setting) -> &str {
+        match self.groups.get(group) {
+            Some((own, settings)) => settings.get(setting).unwrap_or(own),
+            None if self.file.is_empty() => "in the registered job",
+            None => &self.file,
+        }
+    }
+}
+
+/// Returns the offsets of a group's settings.
+fn settings(job: &JobFileBlock, group: &JobFileBlock) -> Vec<(Setting, Option<usize>)> {
+    let own = |name: &str| group.has(name).then(|| group.place(name));
+    let block = |name: &str| Some(group.block(name).or(job.block(name))?.at);
+    let update = |name: &str| {
+        let blocks = || group.blocks("update").chain(job.blocks("update"));
+        let found = blocks().find(|update| update.has(name)).or(blocks().next());
+        found.map(|update| update.place(name))
+    };
+    let owners = || std::iter::once(group).chain(group.blocks("task"));
+    let services = || owners().flat_map(|owner| owner.blocks("service"));
+    let is_host = |volume: &&JobFileBlock| volume.text("type").as_deref() == Some("host");
+    let delay = owners().find(|owner| owner.has("shutdown_delay"));
+    let mut found = vec![
+        (Setting::Count, own("count")),
+        (
+            Setting::ShutdownDelay,
+            delay.map(|owner| owner.place("shutdown_delay")),
+        ),
+        (Setting::EphemeralDisk, block("ephemeral_disk")),
+        (Setting::MinHealthyTime, update("min_healthy_time")),
+        (Setting::MaxParallel, update("max_parallel")),
+        (Setting::Affinity, block("affinity")),
+        (Setting::Constraint, block("constraint")),
+        (
+            Setting::HostVolume,
+            group.blocks("volume").find(is_host).map(|one| one.at),
+        ),
+        (Setting::Service, services().next().map(|one| one.at)),
+    ];
+    for service in services() {
+        let at = service
+            .block("check")
+            .map_or(service.at, |check| check.place("path"));
+        found.push((
+            Setting::Check(service.text("name").unwrap_or_default()),
+            Some(at),
+        ));
+    }
+    for task in group.blocks("task") {
+        let name = || task.label().to_owned();
+        let memory = task
+            .block("resources")
+            .map_or(task.at, |one| one.place("memory"));
+        found.extend([
+            (Setting::Task(name()), Some(task.at)),
+            (
+                Setting::KillTimeout(name()),
+                Some(task.place("kill_timeout")),
+            ),
+            (Setting::Memory(name()), Some(memory)),
+            (
+                Setting::Template(name()),
+                Some(restarting_template(task).unwrap_or(task.at)),
+            ),
+        ]);
+    }
+    found
+}
+
+/// Returns the offset of the template that most likely has restarted a task. Nomad does not say which one it was.
+fn restarting_template(task: &JobFileBlock) -> Option<usize> {
+    let restarts =
+        |one: &&JobFileBlock| matches!(one.text("change_mode").as_deref(), Some("" | "restart"));
+    let with = |text: &str| {
+        let mut all = task.blocks("template").filter(restarts);
+        all.find(|one| {
+            one.text("data")
+                .unwrap_or_default()
+                .to_lowercase()
+                .contains(text)
+        })
+    };
+    Some(
+        with("service")
+            .or_else(|| with("{{"))
+            .or_else(|| with(""))?
+            .at,
+    )
+}

@@ -1,0 +1,128 @@
+//! What happened to the allocations of a run: the content of `allocations.json`.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+
+/// An allocation. Times are milliseconds since the start of the run.
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct Allocation {
+    pub(crate) id: String,
+    /// `job.group[0]`.
+    pub(crate) name: String,
+    /// For a job that a periodic one has started, the periodic one.
+    pub(crate) job: String,
+    pub(crate) group: String,
+    pub(crate) node: String,
+    /// The version of the job when the allocation was first seen.
+    pub(crate) version: u64,
+    /// The last status that its client has reported.
+    pub(crate) status: String,
+    pub(crate) created_ms: f64,
+    pub(crate) healthy_ms: Option<f64>,
+    /// When Nomad decided to stop it.
+    pub(crate) stop_ms: Option<f64>,
+    pub(crate) tasks: BTreeMap<String, Task>,
+    /// Files that its tasks have written into its own folder.
+    pub(crate) files: Vec<String>,
+}
+
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct Task {
+    /// The oldest first.
+    pub(crate) events: Vec<TaskEvent>,
+    /// Its last lines when it first failed.
+    pub(crate) output: Option<Vec<String>>,
+}
+
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct TaskEvent {
+    pub(crate) at_ms: f64,
+    /// Nomad's type of the event.
+    pub(crate) kind: String,
+    pub(crate) message: String,
+    /// On its client's clock.
+    #[serde(skip)]
+    pub(crate) nanos: i64,
+    #[serde(skip)]
+    pub(crate) details: BTreeMap<String, String>,
+}
+
+const STARTED: &str = "Started";
+const TERMINATED: &str = "Terminated";
+const RESTART_SIGNALED: &str = "Restart Signaled";
+
+/// One start of a task's program.
+#[derive(Clone, Copy)]
+pub(crate) struct Life<'t> {
+    pub(crate) start: &'t TaskEvent,
+    /// The event with which Nomad asked it to end.
+    pub(crate) request: Option<&'t TaskEvent>,
+    pub(crate) end: Option<&'t TaskEvent>,
+    /// Whether it ended by itself, and should not have.
+    pub(crate) has_crashed: bool,
+}
+
+impl TaskEvent {
+    pub(crate) fn detail(&self, name: &str) -> &str {
+        self.details.get(name).map_or("", String::as_str)
+    }
+
+    pub(crate) fn is_restart(&self) -> bool {
+        self.kind == RESTART_SIGNALED
+    }
+}
+
+impl Task {
+    pub(crate) fn lives(&self) -> Vec<Life<'_>> {
+        let mut lives: Vec<Life<'_>> = Vec::new();
+        for event in &self.events {
+            match (event.kind.as_str(), lives.last_mut()) {
+                (STARTED, _) => lives.push(Life {
+                    start: event,
+                    request: None,
+                    end: None,
+                    has_crashed: false,
+                }),
+                ("Killing" | RESTART_SIGNALED, Some(life)) if life.end.is_none() => {
+                    life.request.get_or_insert(event);
+                }
+                (TERMINATED | "Killed", Some(life)) if life.end.is_none() => {
+                    life.end = Some(event);
+                    life.has_crashed =
+                        life.request.is_none() && !matches!(event.detail("exit_code"), "" | "0");
+                }
+                // Also after exit code 0, if the task should have kept running.
+                ("Restarting" | "Not Restarting", Some(life)) if life.end.is_some() => {
+                    life.has_crashed = life.request.is_none();
+                }
+                _ => {}
+            }
+        }
+        lives
+    }
+}
+
+impl Allocation {
+    /// Returns when the last of its tasks first started.
+    pub(crate) fn started_ms(&self) -> Option<f64> {
+        let starts = self
+            .tasks
+            .values()
+            .filter_map(|task| Some(task.lives().first()?.start.at_ms));
+        starts.reduce(f64::max)
+    }
+
+    /// Returns when it stopped running, if it did.
+    pub(crate) fn ended_ms(&self) -> Option<f64> {
+        let ends = self
+            .tasks
+            .values()
+            .filter_map(|task| Some(task.lives().last()?.end?.at_ms));
+        match self.status.as_str() {
+            "pending" | "running" => None,
+            "lost" | "unknown" => self.stop_ms,
+            _ => ends.reduce(f64::max).or(self.stop_ms),
+        }
+    }
+}

@@ -1,0 +1,105 @@
+//! The result of a run's steps, and what can change it afterwards.
+
+use crate::diagnosis::Finding;
+use crate::report::Verdict;
+use crate::report::notes::Note;
+
+pub(super) enum StepsResult {
+    Passed,
+    Failed { why: String, timed: bool },
+    Inconclusive { why: String },
+    Skipped { why: String },
+}
+
+impl StepsResult {
+    pub(super) fn verdict(&self) -> Verdict {
+        match self {
+            Self::Passed => Verdict::Passed,
+            Self::Failed { .. } => Verdict::Failed,
+            Self::Inconclusive { .. } => Verdict::Inconclusive,
+            Self::Skipped { .. } => Verdict::Skipped,
+        }
+    }
+
+    pub(super) fn into_reason(self) -> Option<String> {
+        match self {
+            Self::Passed => None,
+            Self::Failed { why, .. } | Self::Inconclusive { why } | Self::Skipped { why } => {
+                Some(why)
+            }
+        }
+    }
+
+    /// Takes a problem outside of Nomad into account. It makes the result inconclusive, unless there was a
+    /// failure that it cannot explain.
+    pub(super) fn explained_by(self, problem: Option<String>) -> Self {
+        match (self, problem) {
+            (result, None) => result,
+            (result @ Self::Failed { timed: false, .. }, Some(_)) => result,
+            (Self::Failed { why, .. }, Some(problem)) => Self::Inconclusive {
+                why: format!("{problem}, which may have caused this failure: {why}"),
+            },
+            (Self::Passed, Some(problem)) => Self::Inconclusive {
+                why: format!("{problem}, so nothing is proved"),
+            },
+            (result @ (Self::Inconclusive { .. } | Self::Skipped { .. }), Some(_)) => result,
+        }
+    }
+
+    /// Like [`Self::explained_by`], for a problem that can explain any failure.
+    pub(super) fn despite(self, problem: Option<String>) -> Self {
+        match self {
+            Self::Failed { why, .. } if problem.is_some() => {
+                Self::Failed { why, timed: true }.explained_by(problem)
+            }
+            result => result.explained_by(problem),
+        }
+    }
+
+    /// Takes into account that an agent has ended unexpectedly. The reason then begins with that.
+    pub(super) fn after_death(self, death: String) -> Self {
+        match self {
+            Self::Passed | Self::Skipped { .. } => Self::Inconclusive { why: death },
+            // It has already ended the step.
+            Self::Inconclusive { why } if why == death => Self::Inconclusive { why },
+            Self::Failed { why, timed: false } => Self::Failed {
+                why: format!("{death}; apart from that: {why}"),
+                timed: false,
+            },
+            Self::Failed { why, .. } | Self::Inconclusive { why } => Self::Inconclusive {
+                why: format!("{death}, which may have caused this: {why}"),
+            },
+        }
+    }
+
+    /// Takes the mistakes in the user's jobs into account. The first one that fails a run becomes its reason. All
+    /// others become notes.
+    pub(super) fn with_findings(self, findings: Vec<Finding>, notes: &mut Vec<String>) -> Self {
+        let (mut failures, warnings): (Vec<_>, Vec<_>) =
+            findings.into_iter().partition(|one| one.fails);
+        let mut more = Vec::new();
+        let result = match self {
+            Self::Passed | Self::Failed { .. } if !failures.is_empty() => {
+                let first = failures.remove(0);
+                let mut timed = first.timed && failures.iter().all(|one| one.timed);
+                if let Self::Failed {
+                    why,
+                    timed: was_timed,
+                } = self
+                {
+                    more.push(Note::Also.with(&why));
+                    timed &= was_timed;
+                }
+                Self::Failed {
+                    why: first.text,
+                    timed,
+                }
+            }
+            result => result,
+        };
+        let failures = failures.iter().map(|one| Note::Also.with(&one.text));
+        let warnings = warnings.iter().map(|one| Note::Warning.with(&one.text));
+        notes.splice(0..0, failures.chain(more).chain(warnings));
+        result
+    }
+}

@@ -1,0 +1,196 @@
+//! Runs the user's own test on this machine.
+
+use std::fmt;
+use std::process::{ExitStatus, Stdio};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use tokio::io::AsyncReadExt as _;
+use tokio::process::Command;
+
+use super::check_addresses::Addresses;
+use super::{Choice, Form, Label, Scene, Step, StepError};
+use crate::grammar::{Arg, Type};
+use crate::timeline::Kind;
+
+const WITHIN: Duration = Duration::from_secs(300);
+/// How much of the end of its output is kept.
+const OUTPUT_BYTES: usize = 16 << 10;
+/// How many of the last lines are in the timeline.
+const RECORDED_LINES: usize = 40;
+/// How many of them are in the step's result.
+const SHOWN_LINES: usize = 3;
+
+/// Runs `$1`. When standard input closes, everything that it has started is killed. That also happens if this program
+/// is killed.
+const GUARD: &str =
+    r#"exec 3<&0 </dev/null 2>&1; (read _ <&3; kill -s KILL 0) >/dev/null 2>&1 & sh -c "$1" 3<&-"#;
+
+pub(super) const FORM: Form = Form {
+    name: "check",
+    about: "runs a command on your machine, like [`--check`](your-jobs.md#your-own-test), and fails unless it exits \
+            with 0. It needs `rehearse run --allow-commands`",
+    label: Label::None,
+    args: &[
+        Arg::required("command", Type::Text, "the command, for `sh`"),
+        Arg::optional(
+            "phase",
+            Type::Choice(&["before", "after"]),
+            "the value of `REHEARSE_PHASE`; default: `\"before\"` until the first fault",
+        ),
+        Arg::optional(
+            "within",
+            Type::Duration,
+            "how long it may take; default: 5 minutes",
+        ),
+    ],
+    choice: Choice::Free,
+    steps: false,
+    example: r#"check {
+  command = "./smoke-test.sh"
+}"#,
+    build: |statement| Step::Check {
+        command: statement.args.text("command"),
+        phase: statement
+            .args
+            .opt_text("phase")
+            .map(|word| match word.as_str() {
+                "before" => Phase::Before,
+                _ => Phase::After,
+            }),
+        within: statement.args.opt_duration("within").unwrap_or(WITHIN),
+    },
+};
+
+/// When a check runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum Phase {
+    /// Before the fault.
+    Before,
+    /// After it.
+    After,
+}
+
+impl fmt::Display for Phase {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Before => "before",
+            Self::After => "after",
+        })
+    }
+}
+
+impl Step {
+    pub(crate) fn check(command: &str, phase: Phase) -> Self {
+        Self::Check {
+            command: command.to_owned(),
+            phase: Some(phase),
+            within: WITHIN,
+        }
+    }
+}
+
+pub(super) async fn run(
+    scene: &Scene<'_>,
+    command: &str,
+    phase: Option<Phase>,
+    within: Duration,
+) -> Result<String, StepError> {
+    let inconclusive = |why: String| StepError::Inconclusive { why };
+    let Some(variables) = &scene.extras.command_variables else {
+        return Err(inconclusive(
+            "commands on this machine are not allowed".to_owned(),
+        ));
+    };
+    let phase = phase.unwrap_or(match scene.ledger.ever_touched().is_empty() {
+        true => Phase::Before,
+        false => Phase::After,
+    });
+    let agents = scene.agents_to_ask("the addresses of the services")?;
+    let addresses = Addresses::of(scene, &agents).await;
+    let addresses =
+        addresses.map_err(|why| inconclusive(format!("cannot find the services: {why}")))?;
+    let mut shell = Command::new("sh");
+    shell
+        .args(["-c", GUARD, "sh", command])
+        .envs(variables)
+        .envs(
+            agents
+                .servers()
+                .next()
+                .map(|server| ("NOMAD_ADDR", &server.info.api_addr)),
+        )
+        .envs(&addresses.variables)
+        .env("REHEARSE_PHASE", phase.to_string());
+    let mut output = Vec::new();
+    let status = tokio::time::timeout(within, execute(shell, &mut output)).await;
+    let output = scene
+        .extras
+        .without_secrets(&String::from_utf8_lossy(&output));
+    let lines: Vec<&str> = output
+        .lines()
+        .filter(|line| !line.trim().is_empty())
+        .collect();
+    let last = |count: usize| &lines[lines.len().saturating_sub(count)..];
+    for line in last(RECORDED_LINES) {
+        scene
+            .recorder
+            .record(Kind::Note, None, format!("check: {line}"));
+    }
+    let shown = match last(SHOWN_LINES) {
+        [] => String::new(),
+        lines => format!(": {}", lines.join(" / ")),
+    };
+    let (what, timed) = match status {
+        Ok(Ok(status)) if status.success() => return Ok(format!("passed ({phase}){shown}")),
+        Ok(Ok(status)) => (format!("ended with {status}"), false),
+        Ok(Err(error)) => return Err(inconclusive(format!("cannot run `sh`: {error}"))),
+        Err(_) => (format!("did not end within {within:?}"), true),
+    };
+    let why = format!("your check ({phase} the fault) {what}{shown}");
+    Err(StepError::Failed { why, timed })
+}
+
+/// Runs the command with [`GUARD`], and collects the end of its output.
+async fn execute(mut shell: Command, output: &mut Vec<u8>) -> std::io::Result<ExitStatus> {
+    shell.stdin(Stdio::piped()).stdout(Stdio::piped());
+    let mut child = shell.process_group(0).spawn()?;
+    let alive = child.stdin.take();
+    let mut stdout = child.stdout.take().expect("it is piped");
+    let read = async {
+        while stdout.read_buf(output).await? > 0 {
+            output.drain(..output.len().saturating_sub(OUTPUT_BYTES));
+        }
+        Ok(())
+    };
+    let wait = async {
+        let status = child.wait().await;
+        drop(alive);
+        status
+    };
+    Ok(tokio::try_join!(wait, read)?.0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_command_gives_its_status_and_output_and_leaves_no_process() {
+        let mut shell = Command::new("sh");
+        // The output only ends when `sleep` has ended, too.
+        shell.args([
+            "-c",
+            GUARD,
+            "sh",
+            "sleep 600 & echo out; echo err >&2; exit 3",
+        ]);
+        let mut output = Vec::new();
+        let status =
+            tokio::time::timeout(Duration::from_secs(60), execute(shell, &mut output)).await;
+        assert_eq!(status.unwrap().unwrap().code(), Some(3));
+        assert_eq!(output, b"out\nerr\n");
+    }
+}

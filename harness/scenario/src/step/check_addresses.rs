@@ -1,0 +1,84 @@
+//! Tells a command on this machine where the services of the run's jobs are.
+
+use std::collections::BTreeMap;
+use std::error::Error;
+use std::net::{Ipv4Addr, SocketAddr};
+
+use tokio::net::TcpListener;
+use tokio::task::JoinSet;
+
+use super::Scene;
+use crate::directory::Directory;
+use crate::own_job::{OwnJob, as_word};
+use crate::probe::http::Port;
+use crate::probe::own_services::addresses;
+
+/// The addresses of the services. They work until this is dropped.
+#[derive(Default)]
+pub(super) struct Addresses {
+    /// `REHEARSE_SERVICE_NAME` with one address, and `REHEARSE_INSTANCES_NAME` with all.
+    pub(super) variables: BTreeMap<String, String>,
+    forwarders: JoinSet<()>,
+}
+
+impl Addresses {
+    pub(super) async fn of(
+        scene: &Scene<'_>,
+        agents: &Directory,
+    ) -> Result<Self, Box<dyn Error + Send + Sync>> {
+        let mut found = Self::default();
+        for job in scene.jobs() {
+            let id = &job.id;
+            let job = match agents
+                .ask(|api| async move { api.job_whole(id).await })
+                .await
+            {
+                Err(error) if error.status() == Some(404) => continue,
+                job => OwnJob::new(job?, None, &[], 0),
+            };
+            for endpoint in &job.endpoints {
+                let mut all = Vec::new();
+                for (_, at) in addresses(agents, endpoint).await? {
+                    all.push(found.way_to(agents, at).await?.to_string());
+                }
+                let name = as_word(&endpoint.service.name).to_uppercase();
+                if let Some(first) = all.first() {
+                    found
+                        .variables
+                        .insert(format!("REHEARSE_SERVICE_{name}"), first.clone());
+                    found
+                        .variables
+                        .insert(format!("REHEARSE_INSTANCES_{name}"), all.join(" "));
+                }
+            }
+        }
+        Ok(found)
+    }
+
+    /// Returns the address at which this machine reaches a task. Without a route, that is a port of its own.
+    async fn way_to(
+        &mut self,
+        agents: &Directory,
+        at: (Ipv4Addr, u16),
+    ) -> std::io::Result<SocketAddr> {
+        if agents.relay().is_none() {
+            return Ok(agents.way_to(at).into());
+        }
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
+        let (address, port) = (listener.local_addr()?, Port::of(agents, at));
+        self.forwarders.spawn(async move {
+            let mut connections = JoinSet::new();
+            while let Ok((mut near, _)) = listener.accept().await {
+                let port = port.clone();
+                connections.spawn(async move {
+                    let mut far = port.connect().await.ok()?;
+                    tokio::io::copy_bidirectional(&mut near, &mut far)
+                        .await
+                        .ok()
+                });
+                while connections.try_join_next().is_some() {}
+            }
+        });
+        Ok(address)
+    }
+}

@@ -1,0 +1,271 @@
+//! Judges the requests of a load.
+//!
+//! The last requests to an instance that is being stopped may fail, because a list of instances is always a little
+//! old. They are counted separately, and fail the scenario only if they are real requests of the user.
+
+use std::collections::{BTreeMap, HashSet};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use super::instances::{Instance, Instances};
+use super::load::{Load, Loss};
+use super::{Breach, Context, Outcome};
+use crate::measure::{Measure, longest_pause, quantile};
+use crate::own_job::Endpoint;
+use crate::probe::http::Refusal;
+use crate::timeline::{Kind, Recorder, Sample, Series, millis};
+
+/// The longest time without an answer that does not count as a gap. Nomad needs at least 10 s to notice a lost client.
+const GAP_MAX: Duration = Duration::from_secs(3);
+/// At a low rate, this many requests in a row may go to lost instances.
+const GAP_REQUESTS_MAX: u32 = 10;
+
+/// A request and its result.
+pub(super) struct Attempt {
+    pub(super) to: Instance,
+    pub(super) sent: Instant,
+    pub(super) ended: Instant,
+    pub(super) error: Option<Refusal>,
+}
+
+/// A request that has failed.
+#[derive(Clone, Debug)]
+pub(crate) struct Failure {
+    pub(crate) sent_ms: f64,
+    pub(crate) ended_ms: f64,
+    /// The allocation that got it, and what went wrong; `None` if there was no instance.
+    pub(crate) answer: Option<(String, Refusal)>,
+}
+
+/// The failed requests of a load on a service of the user.
+#[derive(Clone, Debug)]
+pub(crate) struct Sent {
+    pub(crate) to: Endpoint,
+    pub(crate) began_ms: f64,
+    pub(crate) is_check: bool,
+    pub(crate) loss: Loss,
+    /// Whether more have failed than the scenario allows.
+    pub(crate) is_breach: bool,
+    pub(crate) failures: Vec<Failure>,
+}
+
+/// Collects what the loads of a run have sent. Clones share it.
+#[derive(Clone, Default)]
+pub(crate) struct Losses(Arc<Mutex<Vec<Sent>>>);
+
+impl Losses {
+    pub(crate) fn take(&self) -> Vec<Sent> {
+        std::mem::take(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    fn add(&self, sent: Sent) {
+        self.0
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .push(sent);
+    }
+}
+
+#[derive(Default)]
+pub(super) struct RequestLog {
+    done: Vec<Attempt>,
+    /// When a request was due, but there was no healthy instance.
+    pub(super) without_instance: Vec<Instant>,
+    /// Allocations whose last request failed. Only the first of several failures in a row is recorded in the
+    /// timeline.
+    failing: HashSet<String>,
+    /// When the load was started and stopped.
+    pub(super) time: Option<(Instant, Instant)>,
+}
+
+impl RequestLog {
+    pub(super) fn record(
+        &mut self,
+        context: &Context,
+        request: Result<Attempt, tokio::task::JoinError>,
+    ) {
+        let Ok(request) = request else { return };
+        let to = &request.to;
+        match &request.error {
+            None => {
+                self.failing.remove(&to.alloc);
+            }
+            Some(error) if self.failing.insert(to.alloc.clone()) => {
+                let words = format!("a request to `{}` on `{}` fails: {error}", to.name, to.node);
+                context.recorder.record(Kind::Workload, None, words);
+            }
+            Some(_) => {}
+        }
+        self.done.push(request);
+    }
+
+    pub(super) fn summarize(
+        &self,
+        context: &Context,
+        load: &Load,
+        instances: &Instances<'_>,
+    ) -> Outcome {
+        let (name, recorder) = (load.name(), &context.recorder);
+        recorder.keep_series(Series::of(
+            format!("requests to `{name}`"),
+            samples(recorder, self),
+        ));
+        let (failed, answered): (Vec<_>, Vec<_>) = self
+            .done
+            .iter()
+            .partition(|request| request.error.is_some());
+        let (to_stops, lost): (Vec<&Attempt>, Vec<&Attempt>) = failed
+            .iter()
+            .partition(|request| instances.was_being_stopped(&request.to.alloc, request.ended));
+        let unsent = self.without_instance.len();
+        let mut measures = vec![
+            Measure::count("requests_answered", answered.len()),
+            Measure::count("requests_lost", lost.len() + unsent),
+            Measure::count("requests_lost_to_stops", to_stops.len()),
+        ];
+        measures.extend(latencies(&answered));
+        let mut moments: Vec<_> = answered.iter().map(|request| request.ended).collect();
+        moments.sort();
+        let gap = self
+            .time
+            .map_or(Duration::ZERO, |time| longest_pause(moments, time).1);
+        let gap_max = context.allowed(context.setting.time_scale.exact(GAP_MAX));
+        let gap_max = gap_max.max(super::interval_for(load.rate) * GAP_REQUESTS_MAX);
+        let mut measure = Measure::new("service_gap_ms", millis(gap));
+        measure.at_most = (load.loss == Loss::NoGap).then(|| millis(gap_max));
+        measures.push(measure);
+
+        let mut breaches = Vec::new();
+        // Without any request, `requests_lost` would be 0.
+        if answered.is_empty() && (load.loss != Loss::Any || self.done.len() + unsent == 0) {
+            breaches.push(format!("`{name}` answered no request"));
+        }
+        match load.loss {
+            Loss::Nothing => {
+                let are_real = load.endpoint.is_some() && !load.is_check;
+                breaches.extend(describe_failed(
+                    recorder,
+                    load,
+                    if are_real { &failed } else { &lost },
+                ));
+                breaches
+                    .extend((unsent > 0).then(|| {
+                        format!("`{name}` had no healthy instance for {unsent} requests")
+                    }));
+            }
+            Loss::NoGap if gap > gap_max => {
+                breaches.push(format!(
+                    "`{name}` answered no request for {:.1} s",
+                    gap.as_secs_f64()
+                ));
+            }
+            Loss::NoGap | Loss::Any => {}
+        }
+        self.keep_failures(context, load, !breaches.is_empty());
+        for measure in &mut measures {
+            measure.name.insert_str(0, &load.prefix);
+        }
+        Outcome {
+            measures,
+            breaches: breaches
+                .into_iter()
+                .map(|what| Breach { what, timed: true })
+                .collect(),
+            summary: format!(
+                "`{name}`: {} requests answered, {} lost, {} more at instances that were being stopped; {}",
+                answered.len(),
+                lost.len() + unsent,
+                to_stops.len(),
+                by_node(&answered)
+            ),
+        }
+    }
+
+    /// Passes the failed requests on, so that their causes can be found.
+    fn keep_failures(&self, context: &Context, load: &Load, is_breach: bool) {
+        let Some(to) = load.endpoint.clone() else {
+            return;
+        };
+        let at = |moment| context.recorder.at_ms(moment);
+        let refused = self.done.iter().filter_map(|request| {
+            Some(Failure {
+                sent_ms: at(request.sent),
+                ended_ms: at(request.ended),
+                answer: Some((request.to.alloc.clone(), request.error.clone()?)),
+            })
+        });
+        let unsent = self.without_instance.iter().map(|due| Failure {
+            sent_ms: at(*due),
+            ended_ms: at(*due),
+            answer: None,
+        });
+        context.setting.losses.add(Sent {
+            to,
+            began_ms: self.time.map_or(0.0, |(began, _)| at(began)),
+            is_check: load.is_check,
+            loss: load.loss,
+            is_breach,
+            failures: refused.chain(unsent).collect(),
+        });
+    }
+}
+
+fn describe_failed(recorder: &Recorder, load: &Load, failed: &[&Attempt]) -> Option<String> {
+    let first = failed.first()?;
+    let timeline = recorder.timeline();
+    let mut with_faults = timeline
+        .of(Kind::Injected)
+        .filter_map(|event| event.agent.as_ref());
+    let hint = match load.endpoint.is_none()
+        && with_faults.any(|agent| agent.as_str() == first.to.node)
+    {
+        true => {
+            " (if the scenario's fault is meant to cost requests, set `tolerant = true` in `start \"load\"`)"
+        }
+        false => "",
+    };
+    Some(format!(
+        "{} of the requests to `{}` failed{hint}; the first at {:.1} s to `{}` on `{}`: {}",
+        failed.len(),
+        load.name(),
+        recorder.at_ms(first.sent) / 1000.0,
+        first.to.name,
+        first.to.node,
+        first.error.as_ref()?
+    ))
+}
+
+fn samples(recorder: &Recorder, log: &RequestLog) -> Vec<Sample> {
+    let sample = |request: &Attempt| Sample {
+        at_ms: recorder.at_ms(request.ended),
+        took_ms: match request.error {
+            Some(_) => None,
+            None => Some(millis(request.ended - request.sent)),
+        },
+    };
+    log.done.iter().map(sample).collect()
+}
+
+fn latencies(answered: &[&Attempt]) -> Vec<Measure> {
+    let mut took: Vec<_> = answered
+        .iter()
+        .map(|request| millis(request.ended - request.sent))
+        .collect();
+    took.sort_by(f64::total_cmp);
+    [("request_ms_p50", 0.5), ("request_ms_p99", 0.99)]
+        .into_iter()
+        .filter_map(|(name, share)| Some(Measure::new(name, quantile(&took, share)?)))
+        .collect()
+}
+
+fn by_node(answered: &[&Attempt]) -> String {
+    let mut count: BTreeMap<&str, usize> = BTreeMap::new();
+    for request in answered {
+        *count.entry(request.to.node.as_str()).or_default() += 1;
+    }
+    let words: Vec<_> = count
+        .iter()
+        .map(|(node, count)| format!("{node} {count}"))
+        .collect();
+    words.join(", ")
+}
