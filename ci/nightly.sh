@@ -15,6 +15,7 @@
 #   scenarios-VERSION    all scenarios on real Nomad
 #   conformance-VERSION  the conformance suite on real Nomad
 #   upgrade-OLD-NEW      the scenarios that upgrade a cluster
+#   shop                 the application in jobs/shop on real Nomad, with requests through its proxy
 #   macos                compiles the command for macOS
 #   vm                   faults in a virtual machine that is like a laptop; needs root or sudo
 #
@@ -29,7 +30,7 @@ parts=(
   scenarios-{1.7.7,1.9.7,1.11.3}
   conformance-{1.7.7,1.9.7,1.11.3}
   upgrade-1.7.7-1.9.7 upgrade-1.9.7-1.11.3
-  macos vm
+  shop macos vm
 )
 upgrades=(server-upgrade client-upgrade upgrade-keeps-everything)
 of_processes=(servers-replaced new-addresses ec2-api-away) # containers cannot run them
@@ -117,6 +118,17 @@ run_scenarios() {
   return "$code"
 }
 
+run_shop() {
+  local image code=0
+  image=$(ci/shop.sh)
+  rehearse_on 1.11.3 run leader-failover node-drain job-rollout client-loss --target docker --var requests=10 \
+    --job 'jobs/shop/*.nomad.hcl' --job-var={proxy,store,web}_image="$image" --aim web \
+    --request http://proxy/orders --request-header 'Host: shop.test' --request-expect orders \
+    --check jobs/shop/check.sh --strict --report "$reports" || code=$?
+  docker image rm "$image" >/dev/null
+  [ "$code" = 0 ] && [ "$(grep -c '"tested: 3 of 3 tasks ran their own program"' "$reports/results.json")" = 4 ]
+}
+
 run_part() {
   local kind old new nomad as_root
   reports=$target/rehearsals/nightly/$1
@@ -141,6 +153,7 @@ run_part() {
       REHEARSE_NOMAD_BINARY=$nomad REHEARSE_REQUIRE=$required,nightly \
         run_tests -E 'binary(docker) and test(/^(checks|documents)::.*nomad_itself/)'
       ;;
+    shop) run_shop ;;
     macos) ci/macos.sh ;;
     vm)
       cargo build --quiet --locked --profile nightly --package nomad-harness
