@@ -29,6 +29,15 @@ data "aws_iam_policy_document" "agent" {
       "arn:${data.aws_partition.current.partition}:ssm:${var.aws_region}:${data.aws_caller_identity.current.account_id}:parameter${local.secrets_path}/${each.key}/*",
     ]
   }
+  # Session Manager's policy, below, allows reading all parameters of the account.
+  statement {
+    sid     = "ReadNoOtherSecrets"
+    effect  = "Deny"
+    actions = ["ssm:GetParameter*"]
+    not_resources = [
+      "arn:${data.aws_partition.current.partition}:ssm:${var.aws_region}:${data.aws_caller_identity.current.account_id}:parameter${local.secrets_path}/${each.key}/*",
+    ]
+  }
   dynamic "statement" {
     for_each = var.kms_key_id == null ? [] : [var.kms_key_id]
     content {

@@ -66,6 +66,20 @@ run "no_secret_is_in_user_data_or_in_a_readable_argument" {
   }
 }
 
+run "each_role_is_denied_all_parameters_but_its_own" {
+  command = plan
+
+  assert {
+    condition = alltrue([
+      for role, policy in data.aws_iam_policy_document.agent : anytrue([
+        for rule in policy.statement : endswith(one(rule.not_resources), ":parameter/rehearse/rehearse/${role}/*")
+        if rule.effect == "Deny" && contains(rule.actions, "ssm:GetParameter*")
+      ])
+    ])
+    error_message = "without a denial, Session Manager's policy lets clients read the servers' keys"
+  }
+}
+
 run "metadata_needs_a_session_token_and_disks_are_encrypted" {
   command = plan
 
