@@ -10,6 +10,7 @@ crate::tests! {
     instances_on_one_node_fail_its_loss: [Agents],
     a_stand_in_is_rolled_out_and_shows_nothing_about_the_program: [Agents],
     a_rollout_that_is_reverted_fails: [Agents],
+    requests_follow_the_service_of_the_new_version: [Agents],
     a_scenario_runs_commands_only_if_that_is_allowed: [Agents],
     a_refused_registry_password_is_an_error: [Docker],
 }
@@ -107,6 +108,42 @@ fn page(sandbox: &Sandbox) -> String {
     pages.collect()
 }
 
+/// The parts of the line about each mistake.
+const MISTAKES: &[[&str; 3]] = &[
+    ["`early.g[", "first answered", "early.nomad.hcl:3"],
+    ["warning: `hasty.g[", "`shutdown_delay", "hasty.nomad.hcl:5"],
+    [
+        "`single.g` has one instance",
+        "`count`",
+        "single.nomad.hcl:6",
+    ],
+    [
+        "a template",
+        "of `together.g` at once",
+        "together.nomad.hcl:32",
+    ],
+    [
+        "warning: `stubborn.g[",
+        "`kill_timeout`",
+        "stubborn.nomad.hcl:27",
+    ],
+    [
+        "warning: data was lost",
+        "`alloc/data/orders`",
+        "writer.nomad.hcl:5",
+    ],
+    [
+        "exited with 1",
+        "`fatal: planted`",
+        "`min_healthy_time`, crash.nomad.hcl:3",
+    ],
+    [
+        "failed ",
+        "8 of 8 tasks ran their own program",
+        "only health checks were asked",
+    ],
+];
+
 async fn nomad_itself_shows_each_mistake_of_a_rollout() {
     let sandbox = Sandbox::new().await;
     let slow = ("[\"workload\"]", "[\"workload\", \"-start-delay\", \"2s\"]");
@@ -120,6 +157,15 @@ async fn nomad_itself_shows_each_mistake_of_a_rollout() {
         &[("count          = 2", "count = 1"), slow],
     );
     job(&sandbox, "together", &[("# more", template), slow]);
+    let slower = (slow.0, "[\"workload\", \"-start-delay\", \"8s\"]");
+    job(
+        &sandbox,
+        "early",
+        &[
+            ("update {", "update {\n health_check = \"task_states\""),
+            slower,
+        ],
+    );
     script(&sandbox, "stubborn", "trap '' INT TERM; serve & sleep 600");
     script(
         &sandbox,
@@ -142,40 +188,8 @@ async fn nomad_itself_shows_each_mistake_of_a_rollout() {
     ];
     let (code, text) = run(&sandbox, &[&args[..], &["--nomad-binary", &nomad]].concat()).await;
     assert_eq!(code, 30, "{text}");
-    for parts in [
-        ["warning: `hasty.g[", "`shutdown_delay", "hasty.nomad.hcl:5"],
-        [
-            "`single.g` has one instance",
-            "`count`",
-            "single.nomad.hcl:6",
-        ],
-        [
-            "a template",
-            "of `together.g` at once",
-            "together.nomad.hcl:32",
-        ],
-        [
-            "warning: `stubborn.g[",
-            "`kill_timeout`",
-            "stubborn.nomad.hcl:27",
-        ],
-        [
-            "warning: data was lost",
-            "`alloc/data/orders`",
-            "writer.nomad.hcl:5",
-        ],
-        [
-            "exited with 1",
-            "`fatal: planted`",
-            "`min_healthy_time`, crash.nomad.hcl:3",
-        ],
-        [
-            "failed ",
-            "7 of 7 tasks ran their own program",
-            "only health checks were asked",
-        ],
-    ] {
-        assert_line(&text, &parts);
+    for parts in MISTAKES {
+        assert_line(&text, parts);
     }
     assert!(
         !text.contains("good.nomad.hcl:") && !text.contains("tolerant"),
@@ -321,6 +335,44 @@ async fn a_rollout_that_is_reverted_fails() {
             "never became healthy (next.hcl:24)",
         ],
     );
+}
+
+async fn requests_follow_the_service_of_the_new_version() {
+    let sandbox = Sandbox::without_docker().await;
+    let roll_out = async |changes: &[(&str, &str)]| {
+        std::fs::rename(
+            job(&sandbox, "web", changes),
+            sandbox.folder.path().join("next.hcl"),
+        )
+        .unwrap();
+        let web = job(&sandbox, "web", &[]);
+        run(
+            &sandbox,
+            &[
+                "job-rollout",
+                "--job",
+                &web,
+                "--new-version",
+                "next.hcl",
+                "--request",
+                "http://web/",
+            ],
+        )
+        .await
+    };
+    let (code, text) = roll_out(&[("name     = \"web\"", "name = \"shop\"")]).await;
+    assert_eq!(code, 2, "{text}");
+    assert_line(&text, &["has no service `web` (next.hcl:14)"]);
+
+    // The check still asks the right port.
+    let (code, text) = roll_out(&[
+        ("port \"http\" {}", "port \"http\" {}\n port \"unused\" {}"),
+        ("port     = \"http\"", "port = \"unused\""),
+        ("check {", "check {\n port = \"http\""),
+    ])
+    .await;
+    assert_eq!(code, 30, "{text}");
+    assert_line(&text, &["failed: ", "`web` answering `GET /`", "refused"]);
 }
 
 async fn a_scenario_runs_commands_only_if_that_is_allowed() {

@@ -3,11 +3,12 @@
 use serde_json::Value;
 
 use super::requests::{Cause, Incident, LATE_MS, Weight};
-use super::{Finding, Group, Seen};
+use super::{Finding, Group, Seen, seconds};
 use crate::directory::Directory;
 use crate::nomad::cause;
 use crate::own_job::{JobKind, Setting, count, list_field};
 use crate::report::allocations::Allocation;
+use crate::workload::Sent;
 
 impl<'s> Group<'s> {
     /// Returns the allocations that ran, and were meant to, at a time.
@@ -82,6 +83,28 @@ pub(super) fn incidents(seen: &Seen<'_>, group: &Group<'_>) -> Vec<Incident> {
         }
     }
     found
+}
+
+/// Returns the times in which Nomad relied on a new instance that did not answer yet.
+pub(super) fn healthy_too_early(seen: &Seen<'_>, group: &Group<'_>, sent: &Sent) -> Vec<Incident> {
+    let incident = |alloc: &&Allocation| {
+        let (started, healthy, ready) = (
+            alloc.started_ms()?,
+            alloc.healthy_ms?,
+            *sent.ready_ms.get(&alloc.id)?,
+        );
+        (started > sent.began_ms && ready > healthy + seen.together_ms).then(|| {
+            let text = format!(
+                "`{}` first answered {} after its start, but Nomad had called it healthy after {}, and stopped the next one: give its service a `check`, with `health_check = \"checks\"` ({})",
+                alloc.name,
+                seconds(ready - started),
+                seconds(healthy - started),
+                group.place(alloc, &Setting::HealthCheck)
+            );
+            Incident::new(group, Cause::Outage, (healthy, Some(ready)), text, Weight::None)
+        })
+    };
+    group.allocations.iter().filter_map(incident).collect()
 }
 
 /// Describes a time without any instance, which began when `alloc` was lost or stopped.

@@ -177,15 +177,20 @@ pub(crate) async fn findings(
         has_failed: failed.is_some(),
     };
     let groups = seen.groups();
+    let sent = scene.losses.take();
     let mut incidents = Vec::new();
     for group in &groups {
         incidents.extend(crashes::incidents(&seen, group));
         incidents.extend(gaps::incidents(&seen, group));
+        incidents.extend(
+            sent.iter()
+                .flat_map(|sent| gaps::healthy_too_early(&seen, group, sent)),
+        );
     }
     if seen.has_failed {
         incidents.extend(requests::wrong_answers(&seen, &scene.agents).await);
     }
-    let mut findings = requests::explain(&incidents, &scene.losses.take());
+    let mut findings = requests::explain(&incidents, &sent);
     findings.extend(crashes::failed_deployments(&seen, &scene.agents).await);
     if let Some(job) = failed.and_then(awaited_job) {
         findings.extend(gaps::unplaced(&seen, &scene.agents, job).await);

@@ -49,6 +49,8 @@ pub(super) struct Incident {
     group: (String, String),
     /// The allocation, if it concerns only one.
     alloc: Option<String>,
+    /// Whether the job runs all the time. No request depends on a batch job.
+    is_service: bool,
     cause: Cause,
     /// Its beginning, and its end if there was one.
     time: (f64, Option<f64>),
@@ -64,9 +66,9 @@ impl Incident {
         text: String,
         weight: Weight,
     ) -> Self {
-        let group = (group.job.id.clone(), group.name.to_owned());
         Self {
-            group,
+            group: (group.job.id.clone(), group.name.to_owned()),
+            is_service: group.job.is_service(),
             alloc: None,
             cause,
             time,
@@ -145,7 +147,9 @@ pub(super) fn explain<'i>(incidents: &'i [Incident], all: &[Sent]) -> Vec<Findin
     for sent in all.iter().filter(|sent| sent.loss != Loss::Any) {
         let mut unexplained = 0;
         for failure in &sent.failures {
-            let possible = incidents.iter().filter(|one| one.explains(sent, failure));
+            let possible = incidents
+                .iter()
+                .filter(|one| one.is_service && one.explains(sent, failure));
             // Until Nomad notices a lost client, requests go there whatever else happens.
             let mut possible: Vec<_> = possible
                 .filter(|one| sent.loss == Loss::Nothing || one.cause < Cause::Stop)
@@ -281,4 +285,54 @@ async fn describe_wrong(
         text,
         Weight::Fails,
     ))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use serde_json::json;
+
+    use super::*;
+    use crate::own_job::{OwnJob, OwnService};
+
+    #[test]
+    fn a_batch_job_is_not_blamed_for_failed_requests() {
+        let [name, job, port] = ["web"; 3].map(str::to_owned);
+        let late = Refusal::Error(GetError::TimedOut(Duration::ZERO));
+        let sent = [Sent {
+            to: Endpoint::of_service(&OwnService {
+                name,
+                job,
+                port,
+                path: None,
+            }),
+            began_ms: 0.0,
+            is_check: false,
+            loss: Loss::Nothing,
+            is_breach: true,
+            failures: vec![Failure {
+                sent_ms: 1.0,
+                ended_ms: 2.0,
+                answer: Some((String::new(), late)),
+            }],
+            ready_ms: BTreeMap::new(),
+        }];
+        for (kind, findings) in [("service", 1), ("batch", 0)] {
+            let job = &OwnJob::new(json!({ "ID": "other", "Type": kind }), None, &[], 1);
+            let group = Group {
+                job,
+                name: "g",
+                allocations: Vec::new(),
+            };
+            let restart = Incident::new(
+                &group,
+                Cause::Restart,
+                (0.0, None),
+                String::new(),
+                Weight::None,
+            );
+            assert_eq!(explain(&[restart], &sent).len(), findings, "{kind}");
+        }
+    }
 }

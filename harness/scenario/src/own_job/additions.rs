@@ -65,7 +65,7 @@ pub(super) fn steps(application: &Application, all: &[Step], submitted: usize) -
         };
         steps.push(expect(that, STARTS_WITHIN));
     }
-    steps.extend(tests(application, Phase::Before));
+    steps.extend(tests(application, &replacement, Phase::Before));
     let loads = match needs_load {
         true => replacement.loads(RATE, loss, None),
         false => Vec::new(),
@@ -76,7 +76,7 @@ pub(super) fn steps(application: &Application, all: &[Step], submitted: usize) -
     if is_tested {
         steps.extend(missing_heals(all));
         steps.extend(replacement.all_answer(STARTS_WITHIN));
-        steps.extend(tests(application, Phase::After));
+        steps.extend(tests(application, &replacement, Phase::After));
     }
     steps.extend(needs_stop.then_some(Step::StopAll));
     steps.extend(replacement.steps(judgement));
@@ -92,9 +92,13 @@ pub(super) fn expect(that: Condition, within: Duration) -> Step {
 }
 
 /// Returns the steps that wait for an answer to each request, and then run the user's check.
-fn tests(application: &Application, phase: Phase) -> impl Iterator<Item = Step> {
+fn tests(
+    application: &Application,
+    replacement: &Replacement<'_>,
+    phase: Phase,
+) -> impl Iterator<Item = Step> {
     let answers = application.requests().map(|(endpoint, request)| {
-        let (endpoint, request) = (endpoint.clone(), request.clone());
+        let (endpoint, request) = (replacement.current(endpoint), request.clone());
         expect(Condition::Answers { endpoint, request }, ANSWERS_WITHIN)
     });
     let check = application.check.iter();

@@ -3,7 +3,7 @@
 use hyper::Uri;
 
 use super::replacement::{self, SAMPLE_JOB};
-use super::{Endpoint, OwnJob, additions};
+use super::{Endpoint, OwnJob, Setting, Version, additions, endpoint};
 use crate::grammar::suggest;
 use crate::probe::Request;
 use crate::scenario::Scenario;
@@ -94,6 +94,16 @@ impl Application {
                 ));
             }
         }
+        for (to, _) in self.requests() {
+            if let (Some(next), None) = (self.next_version(to), self.next_of(to)) {
+                return Err(format!(
+                    "`--request`: the new version of `{}` has no service `{}` ({}), so its users would find no instance",
+                    to.service.job,
+                    to.service.name,
+                    next.lines.of(&to.group, &Setting::Service)
+                ));
+            }
+        }
         match &self.aim {
             Some(aim) if self.services().all(|job| job.id != *aim) => {
                 let hint = suggest(aim, self.services().map(|job| job.id.as_str()));
@@ -146,6 +156,20 @@ impl Application {
         let is_only = |job: &&OwnJob| job.id == name && job.endpoints.len() == 1;
         let found = self.endpoints().find(|one| one.service.name == name);
         found.or_else(|| self.services().find(is_only)?.endpoints.first())
+    }
+
+    fn next_version(&self, of: &Endpoint) -> Option<&Version> {
+        self.services()
+            .find(|job| job.id == of.service.job)?
+            .next
+            .as_ref()
+    }
+
+    /// Returns a service as the next version of its job has it: maybe with another group, port or check.
+    pub(super) fn next_of(&self, old: &Endpoint) -> Option<Endpoint> {
+        let all = endpoint::of_job(&self.next_version(old)?.job, &[]).into_iter();
+        all.filter(|new| new.service.name == old.service.name)
+            .min_by_key(|new| new.group != old.group)
     }
 
     /// Returns each request with the service that gets it.

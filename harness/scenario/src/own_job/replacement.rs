@@ -231,6 +231,15 @@ impl<'a> Replacement<'a> {
             .collect()
     }
 
+    /// Returns a service as it is after the steps so far.
+    pub(super) fn current(&self, endpoint: &Endpoint) -> Endpoint {
+        let next = self
+            .application
+            .next_of(endpoint)
+            .filter(|_| self.is_updated);
+        next.unwrap_or_else(|| endpoint.clone())
+    }
+
     fn has_updated(&self, job: &OwnJob) -> bool {
         self.is_updated && self.application.updated().any(|one| one.id == job.id)
     }
@@ -303,9 +312,11 @@ impl<'a> Replacement<'a> {
                 .find(|label| !labels.contains(label))
                 .unwrap_or_default();
             labels.push(label.clone());
-            steps.push(Step::Load(Load::of_user(
-                endpoint, question, label, rate, loss,
-            )));
+            let load =
+                |to: &Endpoint| Load::of_user(to, question.clone(), label.clone(), rate, loss);
+            let mut first = load(&self.current(endpoint));
+            first.next = application.next_of(endpoint).map(|to| Box::new(load(&to)));
+            steps.push(Step::Load(first));
         }
         for name in load::measure_names() {
             let each = labels.iter().map(|label| (format!("{label}{name}"), None));

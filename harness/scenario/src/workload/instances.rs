@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
@@ -30,6 +30,8 @@ pub(super) struct Instance {
     pub(super) name: String,
     pub(super) node: String,
     pub(super) at: (Ipv4Addr, u16),
+    /// The load for its version of the job.
+    pub(super) load: Arc<Load>,
     /// Whether it belongs to a deployment, which determines its health.
     in_deployment: bool,
     /// Whether it was ever healthy. After an in-place update, the instance belongs to a new deployment that
@@ -45,6 +47,8 @@ pub(super) struct Instance {
     check_at: Option<(Ipv4Addr, u16)>,
     /// Whether it has passed that check since the last start of a task.
     has_passed_check: bool,
+    /// When it first passed it.
+    first_passed: Option<Instant>,
     /// How often its tasks were restarted.
     restarts: u64,
 }
@@ -58,6 +62,8 @@ pub(super) struct Instances<'l> {
     last_refresh: Mutex<Option<Instant>>,
     /// The highest index of all answers so far.
     highest_index: Mutex<u64>,
+    /// The version of the job when the load began.
+    first_version: OnceLock<u64>,
 }
 
 /// Returns the healthy instances. If there are none, a new instance gets requests as soon as it runs, because its
@@ -83,6 +89,7 @@ impl<'l> Instances<'l> {
             known: Mutex::default(),
             last_refresh: Mutex::default(),
             highest_index: Mutex::default(),
+            first_version: OnceLock::new(),
         }
     }
 
@@ -112,6 +119,17 @@ impl<'l> Instances<'l> {
             .is_some_and(|after| ended >= after)
     }
 
+    /// Returns when each allocation first passed its check.
+    pub(super) fn ready_ms(&self) -> BTreeMap<String, f64> {
+        let ready = |one: &Instance| {
+            Some((
+                one.alloc.clone(),
+                self.context.recorder.at_ms(one.first_passed?),
+            ))
+        };
+        lock(&self.known).values().filter_map(ready).collect()
+    }
+
     /// Updates the list forever.
     pub(super) async fn keep_updated(&self) {
         let list = async {
@@ -131,17 +149,18 @@ impl<'l> Instances<'l> {
 
     /// Asks the health check of each instance that has not passed it yet.
     pub(super) async fn check_new(&self) {
-        let Some(endpoint) = &self.load.endpoint else {
-            return;
-        };
         let is_new = |one: &&Instance| one.running && !one.has_passed_check;
         let new: Vec<Instance> = lock(&self.known).values().filter(is_new).cloned().collect();
         let within = self.context.allowed(service::ANSWER_WITHIN);
         let checks = new.iter().map(|new| async move {
+            let Some(endpoint) = &new.load.endpoint else {
+                return;
+            };
             let port = Port::of(&self.context.agents, new.check_at.unwrap_or(new.at));
             let has_passed = port.ask(&endpoint.check, within).await.is_ok();
             if let Some(instance) = lock(&self.known).get_mut(&new.alloc) {
                 instance.has_passed_check = has_passed && instance.restarts == new.restarts;
+                instance.first_passed = instance.first_passed.or(has_passed.then(Instant::now));
             }
         });
         join_all(checks).await;
@@ -153,14 +172,27 @@ impl<'l> Instances<'l> {
         let Some(listed) = self.list_allocations().await else {
             return;
         };
+        let newest = || {
+            listed
+                .iter()
+                .map(|alloc| alloc.job_version)
+                .max()
+                .unwrap_or(0)
+        };
+        let first_version = *self.first_version.get_or_init(newest);
         for alloc in &listed {
-            let belongs = self
+            let next = self
                 .load
+                .next
+                .as_deref()
+                .filter(|_| alloc.job_version > first_version);
+            let load = next.unwrap_or(self.load);
+            let belongs = load
                 .endpoint
                 .as_ref()
                 .is_none_or(|one| one.belongs_to(alloc));
-            if belongs && !self.update(alloc) && alloc.client_status == "running" {
-                self.add(alloc).await;
+            if !self.update(alloc) && belongs && alloc.client_status == "running" {
+                self.add(alloc, load).await;
             }
         }
         *lock(&self.last_refresh) = Some(started_at);
@@ -205,13 +237,13 @@ impl<'l> Instances<'l> {
         true
     }
 
-    async fn add(&self, alloc: &AllocStub) {
+    async fn add(&self, alloc: &AllocStub, load: &Load) {
         let place_of = |port| service::place(&self.context.agents, &alloc.id, port);
-        let Ok(place) = place_of(&self.load.port).await else {
+        let Ok(place) = place_of(&load.port).await else {
             return;
         };
         let Some(at) = place.at else { return };
-        let check_at = match &self.load.endpoint {
+        let check_at = match &load.endpoint {
             Some(endpoint) => match place_of(&endpoint.check_port).await {
                 Ok(place) => place.at,
                 Err(_) => return,
@@ -223,6 +255,7 @@ impl<'l> Instances<'l> {
             name: alloc.name.clone(),
             node: alloc.node_name.clone(),
             at,
+            load: Arc::new(load.clone()),
             in_deployment: place.in_deployment,
             was_healthy: false,
             running: false,
@@ -230,6 +263,7 @@ impl<'l> Instances<'l> {
             stopping_since: None,
             check_at,
             has_passed_check: false,
+            first_passed: None,
             restarts: 0,
         };
         lock(&self.known).insert(alloc.id.clone(), instance);
@@ -251,6 +285,13 @@ mod tests {
             name: String::new(),
             node: String::new(),
             at: (Ipv4Addr::LOCALHOST, 80),
+            load: Arc::new(Load::of_script(
+                String::new(),
+                String::new(),
+                1,
+                false,
+                None,
+            )),
             in_deployment: true,
             was_healthy: false,
             running,
@@ -258,6 +299,7 @@ mod tests {
             stopping_since: None,
             check_at: None,
             has_passed_check: false,
+            first_passed: None,
             restarts: 0,
         };
         (alloc.to_owned(), instance)

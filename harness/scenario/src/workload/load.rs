@@ -141,6 +141,8 @@ pub struct Load {
     pub(crate) is_check: bool,
     /// The beginning of the names of its measurements.
     pub(super) prefix: String,
+    /// What the instances of the job's next version get, if the user has given one.
+    pub(crate) next: Option<Box<Self>>,
 }
 
 impl Load {
@@ -160,6 +162,7 @@ impl Load {
             endpoint: None,
             is_check: false,
             prefix: String::new(),
+            next: None,
         }
     }
 
@@ -186,6 +189,7 @@ impl Load {
             endpoint: Some(endpoint.clone()),
             is_check,
             prefix,
+            next: None,
         }
     }
 
@@ -263,7 +267,7 @@ async fn send(context: &Context, load: &Load, instances: &Instances<'_>, log: &m
         let ports = routable
             .into_iter()
             .map(|one| (Port::of(&context.agents, one.at), one));
-        pending.spawn(attempt(ports.collect(), load.question.clone(), within));
+        pending.spawn(attempt(ports.collect(), within));
     }
     log.time = Some((began, Instant::now()));
     while let Some(request) = pending.join_next().await {
@@ -272,11 +276,7 @@ async fn send(context: &Context, load: &Load, instances: &Instances<'_>, log: &m
 }
 
 /// Asks the first of these instances that accepts a connection, like a load balancer. There is at least one.
-async fn attempt(
-    instances: Vec<(Port, Instance)>,
-    question: Question,
-    within: Duration,
-) -> Attempt {
+async fn attempt(instances: Vec<(Port, Instance)>, within: Duration) -> Attempt {
     let sent = Instant::now();
     let (last, others) = instances.split_last().expect("the caller has an instance");
     let mut to = &last.1;
@@ -284,15 +284,17 @@ async fn attempt(
         for (port, instance) in others {
             if let Ok(Ok(stream)) = tokio::time::timeout(CONNECT_WITHIN, port.connect()).await {
                 to = instance;
-                return port.ask_on(stream, &question).await;
+                return port.ask_on(stream, &to.load.question).await;
             }
         }
-        last.0.ask_on(last.0.connect().await?, &question).await
+        last.0
+            .ask_on(last.0.connect().await?, &to.load.question)
+            .await
     };
     let answer = tokio::time::timeout(within, answer).await;
     let error: Option<Refusal> = match answer.unwrap_or(Err(GetError::TimedOut(within).into())) {
         // If the answer comes from another allocation, that one has got the port in the meantime.
-        Ok(body) if question == Question::Sample => service::said(&body, "alloc")
+        Ok(body) if to.load.question == Question::Sample => service::said(&body, "alloc")
             .filter(|alloc| *alloc != to.alloc)
             .map(|alloc| GetError::Broken(format!("answered by allocation {alloc}")).into()),
         Ok(_) => None,

@@ -47,6 +47,8 @@ pub(crate) struct Sent {
     /// Whether more have failed than the scenario allows.
     pub(crate) is_breach: bool,
     pub(crate) failures: Vec<Failure>,
+    /// When each allocation first passed its check.
+    pub(crate) ready_ms: BTreeMap<String, f64>,
 }
 
 /// Collects what the loads of a run have sent. Clones share it.
@@ -161,7 +163,7 @@ impl RequestLog {
             }
             Loss::NoGap | Loss::Any => {}
         }
-        self.keep_failures(context, load, !breaches.is_empty());
+        self.keep_failures(context, load, instances, !breaches.is_empty());
         for measure in &mut measures {
             measure.name.insert_str(0, &load.prefix);
         }
@@ -182,7 +184,13 @@ impl RequestLog {
     }
 
     /// Passes the failed requests on, so that their causes can be found.
-    fn keep_failures(&self, context: &Context, load: &Load, is_breach: bool) {
+    fn keep_failures(
+        &self,
+        context: &Context,
+        load: &Load,
+        instances: &Instances<'_>,
+        is_breach: bool,
+    ) {
         let Some(to) = load.endpoint.clone() else {
             return;
         };
@@ -206,6 +214,7 @@ impl RequestLog {
             loss: load.loss,
             is_breach,
             failures: refused.chain(unsent).collect(),
+            ready_ms: instances.ready_ms(),
         });
     }
 }
