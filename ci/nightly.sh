@@ -16,6 +16,7 @@
 #   conformance-VERSION  the conformance suite on real Nomad
 #   upgrade-OLD-NEW      the scenarios that upgrade a cluster
 #   shop                 the application in jobs/shop on real Nomad, with requests through its proxy
+#   terraform            changes of terraform/, and roll.sh, on a simulated AWS API
 #   macos                compiles the command for macOS
 #   vm                   faults in a virtual machine that is like a laptop; needs root or sudo
 #
@@ -30,7 +31,7 @@ parts=(
   scenarios-{1.7.7,1.9.7,1.11.3}
   conformance-{1.7.7,1.9.7,1.11.3}
   upgrade-1.7.7-1.9.7 upgrade-1.9.7-1.11.3
-  shop macos vm
+  shop terraform macos vm
 )
 upgrades=(server-upgrade client-upgrade upgrade-keeps-everything)
 of_processes=(servers-replaced new-addresses ec2-api-away) # containers cannot run them
@@ -154,6 +155,7 @@ run_part() {
         run_tests -E 'binary(docker) and test(/^(checks|documents)::.*nomad_itself/)'
       ;;
     shop) run_shop ;;
+    terraform) ci/terraform-changes.sh ;;
     macos) ci/macos.sh ;;
     vm)
       cargo build --quiet --locked --profile nightly --package nomad-harness

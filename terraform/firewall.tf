@@ -34,7 +34,7 @@ resource "aws_security_group" "agent" {
 
   name        = "${var.name}-nomad-${each.key}"
   description = "Nomad ${each.key} agents of cluster ${var.name}"
-  vpc_id      = aws_vpc.cluster.id
+  vpc_id      = local.own_vpc ? aws_vpc.cluster[0].id : var.existing_vpc.id
 
   tags = { Name = "${var.name}-nomad-${each.key}" }
 }

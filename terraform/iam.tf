@@ -39,6 +39,14 @@ data "aws_iam_policy_document" "agent" {
     ]
   }
   dynamic "statement" {
+    for_each = each.key == "server" && var.snapshots != null ? [var.snapshots.bucket] : []
+    content {
+      sid       = "SaveSnapshots"
+      actions   = ["s3:PutObject", "s3:AbortMultipartUpload"]
+      resources = ["arn:${data.aws_partition.current.partition}:s3:::${statement.value}/${var.name}/*"]
+    }
+  }
+  dynamic "statement" {
     for_each = var.kms_key_id == null ? [] : [var.kms_key_id]
     content {
       sid       = "DecryptOwnSecrets"

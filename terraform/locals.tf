@@ -14,6 +14,12 @@ locals {
 
   release = var.nomad_edition == "enterprise" ? "${var.nomad_version}+ent" : var.nomad_version
 
+  cni_version = "v1.9.1"
+  cni_sha256 = {
+    amd64 = "b98f74a0f8522f0a83867178729c1aa70f2158f90c45a2ca8fa791db1c76b303"
+    arm64 = "56171987d3947707c3563db2f4001bccaf50fd63468611b9f3cbecb1375ee7ec"
+  }
+
   agent_config = merge(
     {
       for name, place in local.servers : name => templatefile("${path.module}/templates/server.hcl.tpl", {
@@ -46,7 +52,14 @@ locals {
       architecture = var.architecture
       sha256       = lookup(var.nomad_sha256, var.architecture, "")
       releases_url = var.releases_url
+      release_key  = file("${path.module}/templates/hashicorp.asc")
       agent_config = config
+      docker       = var.docker
+      cni_version  = local.cni_version
+      cni_sha256   = local.cni_sha256[var.architecture]
+      snapshots    = var.snapshots
+      cluster      = var.name
+      nomad_region = var.nomad_region
     })
   }
 }

@@ -1,9 +1,9 @@
-# Amazon Linux 2023 contains the AWS CLI, Session Manager's agent and cloud-init, so machines download only Nomad.
+# Amazon Linux 2023 contains the AWS CLI, Session Manager's agent and cloud-init.
 data "aws_ssm_parameter" "image" {
   name = "/aws/service/ami-amazon-linux-latest/al2023-ami-kernel-default-${var.architecture == "arm64" ? "arm64" : "x86_64"}"
 }
 
-# Terraform does not replace a machine when its image or user data changes (`ignore_changes`). It would replace all
+# Terraform ignores the changes that stop or replace a machine (`ignore_changes`), because it would do that to all
 # servers at once. Use scripts/roll.sh, which replaces one agent at a time and waits until the cluster is healthy.
 
 resource "aws_instance" "server" {
@@ -11,7 +11,7 @@ resource "aws_instance" "server" {
 
   ami                         = data.aws_ssm_parameter.image.insecure_value
   instance_type               = local.instance_types.server
-  subnet_id                   = aws_subnet.zone[each.value.zone].id
+  subnet_id                   = local.own_vpc ? aws_subnet.zone[each.value.zone].id : var.existing_vpc.subnet_ids[each.value.zone]
   associate_public_ip_address = true
   vpc_security_group_ids      = [aws_security_group.agent["server"].id]
   iam_instance_profile        = aws_iam_instance_profile.agent["server"].name
@@ -38,7 +38,7 @@ resource "aws_instance" "server" {
   }
 
   lifecycle {
-    ignore_changes = [ami, user_data]
+    ignore_changes = [ami, user_data, instance_type, associate_public_ip_address, root_block_device[0].kms_key_id]
 
     precondition {
       condition     = length(local.user_data[each.key]) <= 16384
@@ -63,7 +63,7 @@ resource "aws_instance" "client" {
 
   ami                         = data.aws_ssm_parameter.image.insecure_value
   instance_type               = local.instance_types.client
-  subnet_id                   = aws_subnet.zone[each.value.zone].id
+  subnet_id                   = local.own_vpc ? aws_subnet.zone[each.value.zone].id : var.existing_vpc.subnet_ids[each.value.zone]
   associate_public_ip_address = true
   vpc_security_group_ids      = [aws_security_group.agent["client"].id]
   iam_instance_profile        = aws_iam_instance_profile.agent["client"].name
@@ -90,7 +90,7 @@ resource "aws_instance" "client" {
   }
 
   lifecycle {
-    ignore_changes = [ami, user_data]
+    ignore_changes = [ami, user_data, instance_type, associate_public_ip_address, root_block_device[0].kms_key_id]
 
     precondition {
       condition     = length(local.user_data[each.key]) <= 16384

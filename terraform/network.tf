@@ -1,5 +1,8 @@
-# The cluster has its own VPC, so it cannot reach anything else in the account, and `terraform destroy` removes
-# everything.
+# Unless `existing_vpc` is set, the cluster has its own VPC, so it cannot reach anything else in the account.
+
+locals {
+  own_vpc = var.existing_vpc == null
+}
 
 data "aws_availability_zones" "available" {
   state = "available"
@@ -12,6 +15,8 @@ data "aws_availability_zones" "available" {
 }
 
 resource "aws_vpc" "cluster" {
+  count = local.own_vpc ? 1 : 0
+
   cidr_block           = var.vpc_cidr
   enable_dns_hostnames = true
   enable_dns_support   = true
@@ -21,40 +26,53 @@ resource "aws_vpc" "cluster" {
 
 # Members of a VPC's default security group may reach each other on all ports. This removes its rules. Nothing uses it.
 resource "aws_default_security_group" "unused" {
-  vpc_id = aws_vpc.cluster.id
+  count = local.own_vpc ? 1 : 0
+
+  vpc_id = aws_vpc.cluster[0].id
 }
 
 resource "aws_internet_gateway" "cluster" {
-  vpc_id = aws_vpc.cluster.id
+  count = local.own_vpc ? 1 : 0
+
+  vpc_id = aws_vpc.cluster[0].id
 
   tags = { Name = var.name }
 }
 
 resource "aws_route_table" "public" {
-  vpc_id = aws_vpc.cluster.id
+  count = local.own_vpc ? 1 : 0
+
+  vpc_id = aws_vpc.cluster[0].id
 
   tags = { Name = "${var.name}-public" }
 }
 
 resource "aws_route" "internet" {
-  route_table_id         = aws_route_table.public.id
+  count = local.own_vpc ? 1 : 0
+
+  route_table_id         = aws_route_table.public[0].id
   destination_cidr_block = "0.0.0.0/0"
-  gateway_id             = aws_internet_gateway.cluster.id
+  gateway_id             = aws_internet_gateway.cluster[0].id
 }
 
 resource "aws_subnet" "zone" {
-  count = var.zones
+  count = local.own_vpc ? var.zones : 0
 
-  vpc_id            = aws_vpc.cluster.id
+  vpc_id            = aws_vpc.cluster[0].id
   availability_zone = sort(data.aws_availability_zones.available.names)[count.index]
   cidr_block        = cidrsubnet(var.vpc_cidr, 4, count.index)
 
   tags = { Name = "${var.name}-zone-${count.index + 1}" }
+
+  # AWS's list of zones can change, and another zone would replace the subnet's machines.
+  lifecycle {
+    ignore_changes = [availability_zone]
+  }
 }
 
 resource "aws_route_table_association" "zone" {
-  count = var.zones
+  count = local.own_vpc ? var.zones : 0
 
   subnet_id      = aws_subnet.zone[count.index].id
-  route_table_id = aws_route_table.public.id
+  route_table_id = aws_route_table.public[0].id
 }

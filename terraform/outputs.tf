@@ -12,8 +12,8 @@ output "clients" {
 }
 
 output "nomad_addr" {
-  description = "HTTP API of the first server. Any server answers."
-  value       = "https://${aws_instance.server["server-1"].public_ip}:4646"
+  description = "HTTP API of the load balancer, or else of the first server. Any server answers."
+  value       = "https://${var.load_balancer ? aws_lb.api[0].dns_name : aws_instance.server["server-1"].public_ip}:4646"
 }
 
 output "ca_file" {
@@ -34,7 +34,7 @@ output "key_file" {
 output "environment" {
   description = "Environment variables for your shell. Type: eval \"$(terraform output -raw environment)\""
   value       = <<-EOT
-    export NOMAD_ADDR=https://${aws_instance.server["server-1"].public_ip}:4646
+    export NOMAD_ADDR=https://${var.load_balancer ? aws_lb.api[0].dns_name : aws_instance.server["server-1"].public_ip}:4646
     export NOMAD_TLS_SERVER_NAME=server.${var.nomad_region}.nomad
     export NOMAD_CACERT=${abspath("${local.pki}/ca/nomad-agent-ca.pem")}
     export NOMAD_CLIENT_CERT=${abspath("${local.pki}/cli/${var.nomad_region}-cli-nomad.pem")}
@@ -51,6 +51,11 @@ output "tls_server_name" {
 output "token_file" {
   description = "Path of the management token that scripts/bootstrap-acl.sh creates, on your machine."
   value       = abspath("${local.pki}/bootstrap.token")
+}
+
+output "snapshot_token_file" {
+  description = "Path of the token with which servers save snapshots, on your machine. Empty without `snapshots`."
+  value       = var.snapshots == null ? "" : abspath(local.snapshot_token)
 }
 
 output "cluster" {

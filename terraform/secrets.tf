@@ -6,6 +6,10 @@ locals {
   pki          = coalesce(var.pki_dir, "${path.module}/pki")
   secrets_path = "/rehearse/${var.name}"
 
+  # scripts/bootstrap-acl.sh creates it, so it is stored by the second apply.
+  snapshot_token     = "${local.pki}/snapshot.token"
+  has_snapshot_token = var.snapshots == null ? false : fileexists(local.snapshot_token)
+
   # Parameter (below `secrets_path`) => file on the operator's machine.
   server_secrets = merge(
     {
@@ -15,6 +19,7 @@ locals {
       "server/gossip" = "${local.pki}/gossip.key"
     },
     var.nomad_license_file == null ? {} : { "server/license" = var.nomad_license_file },
+    local.has_snapshot_token ? { "server/snapshot-token" = local.snapshot_token } : {},
   )
   client_secrets = {
     "client/ca"   = "${local.pki}/ca/nomad-agent-ca.pem"
@@ -53,5 +58,12 @@ resource "aws_ssm_parameter" "secret" {
       condition     = fileexists(each.value)
       error_message = "${each.value} does not exist. Create the certificates first: rehearse pki create --dir ${abspath(local.pki)}"
     }
+  }
+}
+
+check "snapshots_have_a_token" {
+  assert {
+    condition     = var.snapshots == null || local.has_snapshot_token
+    error_message = "No snapshots are saved yet. Run scripts/bootstrap-acl.sh, and then terraform apply again."
   }
 }

@@ -78,6 +78,35 @@ variable "raw_exec" {
   nullable    = false
 }
 
+variable "docker" {
+  description = "Whether clients get Docker, and the CNI plugins for networks in mode `bridge`."
+  type        = bool
+  default     = true
+  nullable    = false
+}
+
+variable "load_balancer" {
+  description = "Whether the API gets an address that survives a server: a Network Load Balancer, open to `operator_cidrs`."
+  type        = bool
+  default     = false
+  nullable    = false
+}
+
+variable "snapshots" {
+  description = "An existing S3 bucket in which the leader saves snapshots, and when, as for systemd's `OnCalendar`. If null, none are saved."
+  type        = object({ bucket = string, schedule = optional(string, "hourly") })
+  default     = null
+
+  validation {
+    condition     = var.snapshots == null || can(regex("^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$", var.snapshots.bucket))
+    error_message = "Use the name of the bucket, without s3:// and without a path."
+  }
+  validation {
+    condition     = var.snapshots == null || can(regex("^(hourly|daily|weekly|(\\*|[01]?[0-9]|2[0-3]):[0-5]?[0-9](/([1-9]|[12][0-9]|30))?)$", var.snapshots.schedule))
+    error_message = "Use hourly, daily, weekly, a time in UTC such as 03:30, or *:0/15 for every 15 minutes."
+  }
+}
+
 # --- Nomad itself --------------------------------------------------------------------------------
 
 variable "nomad_version" {
@@ -124,7 +153,7 @@ variable "nomad_license_file" {
 }
 
 variable "nomad_sha256" {
-  description = "SHA-256 of Nomad's zip file for each architecture. If empty, the file SHA256SUMS of the release is used."
+  description = "SHA-256 of Nomad's zip file for each architecture. If empty, the release's SHA256SUMS is used, if HashiCorp has signed it."
   type        = map(string)
   default     = {}
 
@@ -177,6 +206,17 @@ variable "vpc_cidr" {
   validation {
     condition     = can(cidrsubnet(var.vpc_cidr, 4, 0)) && try(tonumber(split("/", var.vpc_cidr)[1]) <= 24, false)
     error_message = "Use an IPv4 network of size /24 or larger, e.g. 10.20.0.0/16."
+  }
+}
+
+variable "existing_vpc" {
+  description = "A VPC to use, with one public subnet for each of `zones`. If null, the cluster gets its own."
+  type        = object({ id = string, subnet_ids = list(string) })
+  default     = null
+
+  validation {
+    condition     = var.existing_vpc == null ? true : length(distinct(var.existing_vpc.subnet_ids)) == var.zones
+    error_message = "Give as many different subnets as `zones` says, each in another zone."
   }
 }
 
@@ -283,7 +323,7 @@ variable "pki_version" {
 }
 
 variable "kms_key_id" {
-  description = "ARN of the KMS key that encrypts secrets and disks. If null, the account's default keys for SSM and EBS."
+  description = "ARN of the KMS key that encrypts secrets and disks. If null, the account's default keys for SSM and EBS. To change it, also increase `pki_version`."
   type        = string
   default     = null
 

@@ -105,6 +105,7 @@ fn the_variants_of_a_job_differ_only_in_their_driver() {
 fn a_driver_that_is_not_installed_on_aws_is_reported() {
     let ours = Path::new(env!("CARGO_MANIFEST_DIR")).join("../terraform");
     let inputs = Inputs {
+        vars: [("docker".to_owned(), "false".to_owned())].into(),
         missing_is_unknown: true,
         ..Inputs::default()
     };

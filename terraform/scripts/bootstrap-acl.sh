@@ -55,3 +55,16 @@ case "$STATUS" in
     ;;
   *) die "the cluster answered $STATUS: ${REPLY%$'\n'*}" ;;
 esac
+
+# The servers save snapshots with a token of their own, so that yours stays on your machine.
+SNAPSHOT_TOKEN_FILE="$(output snapshot_token_file)" || die "run terraform apply first"
+[ -n "$SNAPSHOT_TOKEN_FILE" ] || exit 0
+eval "$(output environment)"
+if [ -s "$SNAPSHOT_TOKEN_FILE" ]; then
+  NOMAD_TOKEN="$(cat "$SNAPSHOT_TOKEN_FILE")" nomad acl token self > /dev/null ||
+    die "the cluster refuses the token in $SNAPSHOT_TOKEN_FILE: delete the file, increase pki_version, and run this again"
+else
+  SECRET="$(nomad acl token create -name snapshots -type management -t '{{.SecretID}}')"
+  printf %s "$SECRET" > "$SNAPSHOT_TOKEN_FILE"
+  echo "next: terraform apply, which gives the servers their token for snapshots"
+fi

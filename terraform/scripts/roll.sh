@@ -4,6 +4,8 @@
 #
 #   scripts/roll.sh servers|clients|AGENT...     e.g. scripts/roll.sh servers, or scripts/roll.sh client-2
 #
+# A client is drained first, for at most DRAIN_DEADLINE (10m). The script stops if Terraform would change anything else.
+#
 # A new server starts with an empty disk and copies the data from the others. Autopilot removes the old server from
 # Raft when it is reported as failed (after 40 to 50 s).
 set -euo pipefail
@@ -30,8 +32,8 @@ for name, agent in sorted(json.load(sys.stdin)["agents"].items()):
 
 # get PATH: prints the answer of the first server that returns 200.
 get() {
-  local name private public
-  while read -r name private public; do
+  local public
+  while read -r _ _ public; do
     printf 'header = "X-Nomad-Token: %s"\n' "$(cat "$TOKEN_FILE")" |
       curl --silent --fail --max-time 10 --cacert "$CA" --cert "$CERT" --key "$KEY" --config - \
         --connect-to "$NAME:4646:$public:4646" "https://$NAME:4646$1" && return 0
@@ -65,6 +67,30 @@ wait_until_healthy() {
   done
 }
 
+# plan AGENT: saves the plan that replaces its machine. With -target, it would still change all that the machine needs.
+plan() {
+  local others
+  terraform plan -input=false -out="$WORK/plan" -replace="aws_instance.${1%-*}[\"$1\"]" > /dev/null
+  others="$(terraform show -json "$WORK/plan" | python3 -c '
+import json, sys
+for one in json.load(sys.stdin)["resource_changes"]:
+    if one.get("index") != sys.argv[1] and one["change"]["actions"] not in (["no-op"], ["read"]):
+        print(" ", one["address"])
+' "$1")"
+  [ -z "$others" ] || die "\`$1\` was not replaced, because other changes are pending. Run terraform apply first:"$'\n'"$others"
+}
+
+# drain CLIENT: moves its tasks to other clients. A replaced machine may still be listed under the same name.
+drain() (
+  address="$(awk -v name="$1" '$1 == name { print $2 }' "$WORK/clients")"
+  node="$(python3 -c '
+import json, sys
+print(next(n["ID"] for n in json.load(sys.stdin) if n["Address"] == sys.argv[1] and n["Status"] == "ready"))
+' "$address" < "$WORK/nodes")"
+  eval "$(output environment)"
+  nomad node drain -enable -yes -deadline "${DRAIN_DEADLINE:-10m}" "$node"
+)
+
 WORK="$(mktemp -d)"
 trap 'rm -rf "$WORK"' EXIT
 ALL="$(agents any)"
@@ -89,7 +115,9 @@ LIST="$(grep -vx "$LEADING" <<< "$LIST" || true) $(grep -x "$LEADING" <<< "$LIST
 
 for agent in $LIST; do
   echo "replacing $agent"
-  terraform apply -auto-approve -replace="aws_instance.${agent%-*}[\"$agent\"]"
+  plan "$agent"
+  [ "${agent%-*}" = server ] || drain "$agent"
+  terraform apply -input=false "$WORK/plan"
   wait_until_healthy "after replacing $agent"
 done
 echo "done: $(wc -w <<< "$LIST") replaced"

@@ -43,16 +43,29 @@ secret() {
     --query Parameter.Value --output text
 }
 
+# download URL FILE
+download() {
+  persist curl --fail --silent --show-error --location --output "$2" "$1"
+}
+
+# check_signature SIGNATURE FILE: accepts only HashiCorp's key, C874 011F 0AB4 0511 0D02 1055 3436 5D94 72D7 468F.
+# Amazon Linux has no gpg-agent, so the key is not imported.
+check_signature() {
+  gpg --homedir "$WORK" --batch --dearmor > "$WORK/hashicorp.gpg" << 'PUBLIC_KEY'
+${release_key}PUBLIC_KEY
+  gpg --homedir "$WORK" --batch --no-autostart --no-default-keyring --keyring "$WORK/hashicorp.gpg" --verify "$1" "$2"
+}
+
 install_nomad() {
   if [ "$(nomad version 2> /dev/null | head -n 1)" = "Nomad v$RELEASE" ]; then
     return 0
   fi
   local zip="nomad_$${RELEASE}_linux_$ARCH.zip" sum="$SHA256"
-  persist curl --fail --silent --show-error --location --output "$WORK/$zip" \
-    "$RELEASES_URL/nomad/$RELEASE/$zip"
+  download "$RELEASES_URL/nomad/$RELEASE/$zip" "$WORK/$zip"
   if [ -z "$sum" ]; then
-    persist curl --fail --silent --show-error --location --output "$WORK/sums" \
-      "$RELEASES_URL/nomad/$RELEASE/nomad_$${RELEASE}_SHA256SUMS"
+    download "$RELEASES_URL/nomad/$RELEASE/nomad_$${RELEASE}_SHA256SUMS" "$WORK/sums"
+    download "$RELEASES_URL/nomad/$RELEASE/nomad_$${RELEASE}_SHA256SUMS.sig" "$WORK/sums.sig"
+    check_signature "$WORK/sums.sig" "$WORK/sums"
     sum="$(awk -v zip="$zip" '$2 == zip { print $1 }' "$WORK/sums")"
   fi
   echo "$sum  $WORK/$zip" | sha256sum --check --status
@@ -77,6 +90,25 @@ install -d -m 0750 -o root -g "$OWNER" /etc/nomad.d/tls
 
 install_nomad
 
+%{ if role == "client" && docker ~}
+(umask 022 && persist dnf install -y -q docker)
+systemctl enable --now docker.service
+
+readonly CNI="${cni_version}"
+if [ ! -e "/opt/cni/$CNI" ]; then
+  download "https://github.com/containernetworking/plugins/releases/download/$CNI/cni-plugins-linux-$ARCH-$CNI.tgz" "$WORK/cni.tgz"
+  echo "${cni_sha256}  $WORK/cni.tgz" | sha256sum --check --status
+  install -d -m 0755 /opt/cni /opt/cni/bin
+  tar -xzf "$WORK/cni.tgz" --no-same-owner -C /opt/cni/bin
+  touch "/opt/cni/$CNI"
+  CHANGED=yes
+fi
+# With this module, iptables also applies to the traffic on Nomad's bridge.
+install -d -m 0755 /etc/modules-load.d
+place /etc/modules-load.d/nomad.conf 0644 root <<< br_netfilter
+modprobe br_netfilter
+
+%{ endif ~}
 %{ for name, file in secrets ~}
 secret ${name} > "$WORK/secret"
 place ${file} 0600 "$OWNER" < "$WORK/secret"
@@ -100,6 +132,9 @@ Description=Nomad ${role}
 Documentation=https://developer.hashicorp.com/nomad/docs
 Wants=network-online.target
 After=network-online.target
+%{ if role == "client" && docker ~}
+After=docker.service
+%{ endif ~}
 StartLimitIntervalSec=0
 
 [Service]
@@ -127,4 +162,36 @@ if [ "$CHANGED" = yes ]; then
 else
   systemctl start nomad.service
 fi
+%{ if role == "server" && snapshots != null ~}
+
+place /usr/local/bin/save-snapshot 0700 root << 'SNAPSHOT'
+#!/bin/bash
+set -euo pipefail
+umask 077
+export AWS_DEFAULT_REGION="${aws_region}" NOMAD_ADDR=https://127.0.0.1:4646 NOMAD_TLS_SERVER_NAME=server.${nomad_region}.nomad
+export NOMAD_CACERT=/etc/nomad.d/tls/ca.pem NOMAD_CLIENT_CERT=/etc/nomad.d/tls/agent.pem NOMAD_CLIENT_KEY=/etc/nomad.d/tls/agent-key.pem
+NOMAD_TOKEN="$(aws ssm get-parameter --with-decryption --name ${secrets_path}/server/snapshot-token --query Parameter.Value --output text)"
+export NOMAD_TOKEN
+SELF="$(nomad operator api /v1/agent/self < /dev/null)"
+[[ "$SELF" != *'"leader":"false"'* ]] || exit 0
+nomad operator snapshot save /var/tmp/nomad.snap
+aws s3 cp --only-show-errors /var/tmp/nomad.snap "s3://${snapshots.bucket}/${cluster}/$(date -u +%Y%m%dT%H%M%SZ).snap"
+SNAPSHOT
+place /etc/systemd/system/save-snapshot.service 0644 root << 'UNIT'
+[Service]
+Type=oneshot
+PrivateTmp=yes
+TimeoutStartSec=30min
+ExecStart=/usr/local/bin/save-snapshot
+UNIT
+place /etc/systemd/system/save-snapshot.timer 0644 root << 'UNIT'
+[Timer]
+OnCalendar=${snapshots.schedule}
+
+[Install]
+WantedBy=timers.target
+UNIT
+systemctl daemon-reload
+systemctl enable --now save-snapshot.timer
+%{ endif ~}
 echo "nomad boot: done"

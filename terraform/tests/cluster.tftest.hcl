@@ -166,6 +166,41 @@ run "jobs_ports_are_opened_on_demand" {
   }
 }
 
+run "only_clients_get_docker" {
+  command = plan
+
+  assert {
+    condition     = alltrue([for name, text in local.user_data : strcontains(text, "docker") == startswith(name, "client")])
+    error_message = "clients need Docker, and servers do not"
+  }
+}
+
+run "the_options_for_production_work_together" {
+  command = plan
+  variables {
+    docker             = false
+    load_balancer      = true
+    snapshots          = { bucket = "backups", schedule = "*:0/15" }
+    existing_vpc       = { id = "vpc-1", subnet_ids = ["subnet-1", "subnet-2", "subnet-3"] }
+    nomad_edition      = "enterprise"
+    nomad_license_file = "tests/pki/license.hclic"
+  }
+  expect_failures = [check.snapshots_have_a_token]
+
+  assert {
+    condition     = length(aws_vpc.cluster) + length(aws_subnet.zone) == 0 && aws_instance.server["server-3"].subnet_id == "subnet-3"
+    error_message = "the existing VPC must be used, and no other created"
+  }
+  assert {
+    condition     = length(aws_lb_target_group_attachment.server) == 3 && one(keys(aws_vpc_security_group_ingress_rule.api)) == "198.51.100.7/32"
+    error_message = "the load balancer must lead from the operator to all servers"
+  }
+  assert {
+    condition     = alltrue([for name, text in local.user_data : strcontains(text, "s3://backups/") == startswith(name, "server") && !strcontains(text, "docker")])
+    error_message = "only servers save snapshots, and no machine gets Docker"
+  }
+}
+
 run "an_even_number_of_servers_is_refused" {
   command = plan
   variables {
