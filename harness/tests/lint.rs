@@ -504,14 +504,20 @@ resource "aws_volume_attachment" "data" {
             .map(place)
             .collect()
     };
-    assert_eq!(
-        found("metadata-v1"),
-        ["nomad/main.tf:8", "nomad/main.tf:12"]
-    );
-    assert_eq!(
-        found("disk-not-encrypted"),
-        ["nomad/main.tf:8", "nomad/main.tf:12", "nomad/main.tf:15"]
-    );
+    // What the account's defaults decide is one warning, which names the other places.
+    for (rule, others) in [
+        ("metadata-v1", &[12][..]),
+        ("disk-not-encrypted", &[12, 15]),
+    ] {
+        assert_eq!(found(rule), ["nomad/main.tf:8"]);
+        let one = findings(scratch.path())
+            .into_iter()
+            .find(|one| one.rule == rule)
+            .unwrap();
+        assert_eq!(one.severity, Severity::Warning);
+        let is_named = |line| one.message.contains(&format!("nomad/main.tf:{line}"));
+        assert!(others.iter().all(is_named), "{}", one.message);
+    }
     assert_eq!(found("secret-not-sensitive"), ["main.tf:1"]);
     assert_eq!(found("provider-not-pinned"), ["main.tf:1"]);
     let settings = "terraform {\n  required_version = \">= 1.5\"\n}\n";

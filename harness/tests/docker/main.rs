@@ -4,6 +4,7 @@
 //! Each test has its own state folder.
 
 mod adopted;
+mod agent_files;
 mod applications;
 mod broken;
 mod by_hand;
@@ -54,6 +55,7 @@ const ENGINE_MAX: Duration = Duration::from_secs(10);
 fn main() {
     needs::run([
         adopted::tests(),
+        agent_files::tests(),
         applications::tests(),
         broken::tests(),
         by_hand::tests(),

@@ -127,9 +127,14 @@ fn of_version(path: &str, parts: &[&str], version: &Version) -> Option<KeyFault>
     let block = parts[..parts.len() - 1].join(".");
     let moved = Key::find(&format!("{block}.server_join.{}", parts[parts.len() - 1]));
     let hint = moved.map_or_else(String::new, |key| format!(": use `{}`", key.path));
+    // If this version lacks the key's block, too, the block around that one decides.
+    let exists = |length: &usize| {
+        Key::all().any(|key| key.is_supported_by(version) && begins(key, &parts[..*length]))
+    };
+    let known = (1..parts.len()).take_while(exists).count();
     Some(KeyFault {
         kind: KeyFaultKind::OtherVersion,
-        fatal: !is_lenient(&block, Some(version)),
+        fatal: !is_lenient(&parts[..known].join("."), Some(version)),
         message: format!("`{path}` {when}, but this is {version}{hint}"),
     })
 }
@@ -260,6 +265,8 @@ mod tests {
         );
         let (fatal, message) = fault_of("vault.allow_unauthenticated", "1.10.0").unwrap();
         assert!(!fatal, "{message}");
+        let (fatal, message) = fault_of("server.raft_logstore.backend", "1.11.3").unwrap();
+        assert!(fatal, "{message}");
         // It was also added in patches of older minor versions.
         let gc = "server.batch_eval_gc_threshold";
         assert_eq!(fault_of(gc, "1.3.10"), None);

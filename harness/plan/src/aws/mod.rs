@@ -38,6 +38,7 @@ pub use self::network::consul::consul_join_problems;
 pub use self::network::firewall::{Direction, Peer, Rule};
 pub use self::network::joining::{join_problems, joined_by_script};
 pub use self::network::permissions::may_not_describe;
+pub(crate) use self::network::permissions::reads_all_parameters;
 pub use self::network::subnets::PossibleSubnet;
 pub(crate) use self::secrets::packed::decoded_base64;
 pub use self::secrets::{Secrets, names_a_secret};

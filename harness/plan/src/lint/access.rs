@@ -3,7 +3,12 @@
 use super::key_files::readable;
 use super::subject::{Subject, per_place};
 use super::{Effect, Hit, Rule, Severity};
+use crate::aws::reads_all_parameters;
+use crate::spec::Role;
+use crate::terraform::Resource;
 use crate::terraform::aws::{Fact, Machine};
+use crate::terraform::source::Site;
+use crate::terraform::value::Value;
 
 pub(super) const RULES: &[Rule] = &[
     Rule {
@@ -42,6 +47,14 @@ pub(super) const RULES: &[Rule] = &[
         check: disks,
     },
     Rule {
+        id: "clients-read-all-parameters",
+        severity: Severity::Error,
+        effect: Effect::Open,
+        why: "tasks can use their client's role, so they can read the servers' secrets. `AmazonSSMManagedInstanceCore` is enough for that, whatever narrower policy the role also has",
+        mend: "add a `Deny` of `ssm:GetParameter*`, with the clients' own parameters as `not_resources`. Then replace the secrets",
+        check: all_parameters,
+    },
+    Rule {
         id: "key-readable-by-others",
         severity: Severity::Error,
         effect: Effect::Open,
@@ -54,7 +67,7 @@ pub(super) const RULES: &[Rule] = &[
         severity: Severity::Warning,
         effect: Effect::Open,
         why: "people keep a shared SSH key after they leave, and SSH needs an open port 22",
-        mend: "use Session Manager: attach `AmazonSSMManagedInstanceCore` to the role. It needs no key and no open port",
+        mend: "use Session Manager: attach `AmazonSSMManagedInstanceCore` to the role, and deny it the parameters of others. It needs no key and no open port",
         check: |subject| {
             let keys = subject
                 .configuration
@@ -83,44 +96,90 @@ fn is_unknown(subject: &Subject<'_>, machine: &Machine, name: &str) -> bool {
     })
 }
 
+/// The hits of a rule, each with its machine and its place.
+#[derive(Default)]
+struct Hits<'m> {
+    certain: Vec<(&'m Machine, Site, String)>,
+    by_default: Vec<(&'m Machine, Site, String)>,
+}
+
+impl Hits<'_> {
+    fn per_place(self) -> Vec<Hit> {
+        let by_default = per_place(self.by_default).into_iter().map(Hit::by_default);
+        by_default.chain(per_place(self.certain)).collect()
+    }
+}
+
 fn metadata(subject: &Subject<'_>) -> Vec<Hit> {
-    per_place(subject.machines().iter().filter_map(|machine| {
+    let mut hits = Hits::default();
+    for machine in subject.machines() {
         let metadata = &machine.metadata;
         if metadata
             .endpoint
             .known()
             .is_some_and(|endpoint| endpoint == "disabled")
         {
-            return None;
+            continue;
         }
         match &metadata.tokens {
-            Fact::Known { value, .. } if value == "required" => None,
-            Fact::Known { value, site } => Some((
-                machine,
-                site.clone(),
-                format!("version 1 of the metadata service is enabled (`http_tokens` is `{value}`)"),
-            )),
-            Fact::Absent if metadata.without_effect => Some((
-                machine,
-                metadata.site.clone(),
-                "a spot request ignores `metadata_options`, so version 1 is enabled. Use an `aws_instance` with `instance_market_options`".to_owned(),
-            )),
-            Fact::Absent => Some((
-                machine,
-                metadata.site.clone(),
-                "`http_tokens` is not set: version 1 of the metadata service is enabled, unless the image or the account requires tokens".to_owned(),
-            )),
-            Fact::Unknown { .. } => None,
+            Fact::Known { value, site } if value != "required" => {
+                let message = format!(
+                    "version 1 of the metadata service is enabled (`http_tokens` is `{value}`)"
+                );
+                hits.certain.push((machine, site.clone(), message));
+            }
+            Fact::Absent => {
+                let why = match metadata.without_effect {
+                    true => {
+                        "a spot request ignores `metadata_options` (use an `aws_instance` with `instance_market_options`)"
+                    }
+                    false => "`http_tokens` is not set",
+                };
+                let message = format!(
+                    "{why}: version 1 of the metadata service is enabled, unless the image or the account requires tokens"
+                );
+                hits.by_default
+                    .push((machine, metadata.site.clone(), message));
+            }
+            Fact::Known { .. } | Fact::Unknown { .. } => {}
         }
-    }))
+    }
+    hits.per_place()
+}
+
+fn all_parameters(subject: &Subject<'_>) -> Vec<Hit> {
+    let is_secret = |one: &&Resource| {
+        !one.id.data && one.field("type").and_then(Value::as_str) == Some("SecureString")
+    };
+    let Some(secret) = subject
+        .configuration
+        .resources_of_type("aws_ssm_parameter")
+        .filter(is_secret)
+        .max_by_key(|one| one.address.contains("server"))
+    else {
+        return Vec::new();
+    };
+    per_place(
+        subject
+            .of_role(Role::Client)
+            .into_iter()
+            .filter_map(|machine| {
+                let role = reads_all_parameters(subject.configuration, machine)?;
+                let message = format!(
+                    "`{}` may read all parameters of the account, such as `{}`",
+                    role.address, secret.address
+                );
+                Some((machine, role.site.clone(), message))
+            }),
+    )
 }
 
 fn disks(subject: &Subject<'_>) -> Vec<Hit> {
-    let mut hits = Vec::new();
+    let mut hits = Hits::default();
     for machine in subject.machines() {
         let attached = machine.disks.iter().all(|disk| disk.volume.is_some());
         if attached && !is_unknown(subject, machine, "root_block_device") {
-            hits.push((
+            hits.by_default.push((
                 machine,
                 machine.disks_site.clone(),
                 "the root disk is not configured. It is only encrypted if that is the account's default"
@@ -130,12 +189,12 @@ fn disks(subject: &Subject<'_>) -> Vec<Hit> {
         for disk in &machine.disks {
             match &disk.encrypted {
                 Fact::Known { value: true, .. } | Fact::Unknown { .. } => {}
-                Fact::Known { value: false, site } => hits.push((
+                Fact::Known { value: false, site } => hits.certain.push((
                     machine,
                     site.clone(),
                     format!("disk `{}` is not encrypted", disk.device),
                 )),
-                Fact::Absent => hits.push((
+                Fact::Absent => hits.by_default.push((
                     machine,
                     disk.site.clone(),
                     format!(
@@ -146,7 +205,7 @@ fn disks(subject: &Subject<'_>) -> Vec<Hit> {
             }
         }
     }
-    per_place(hits)
+    hits.per_place()
 }
 
 fn key_modes(subject: &Subject<'_>) -> Vec<Hit> {

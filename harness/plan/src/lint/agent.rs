@@ -43,7 +43,13 @@ static STARTS: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// The configuration file of the package.
-const PACKAGE_FILE: &str = "/etc/nomad.d/nomad.hcl";
+pub(super) const PACKAGE_FILE: &str = "/etc/nomad.d/nomad.hcl";
+
+pub(super) fn installs_package(machine: &Machine) -> bool {
+    commands::all_commands(machine)
+        .lines()
+        .any(|line| PACKAGE.is_match(line))
+}
 
 /// Returns whether a machine installs Nomad's package and leaves its configuration file as it is. With it, the agent is
 /// server and client, and `bootstrap_expect` is 1.

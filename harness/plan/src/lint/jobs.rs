@@ -52,6 +52,14 @@ pub(super) const RULES: &[Rule] = &[
         check: |subject| hits_about(subject, job_check::Severity::Error, &[About::Driver]),
     },
     Rule {
+        id: "job-driver-not-installed",
+        severity: Severity::Warning,
+        effect: Effect::Jobs,
+        why: "a client offers this driver only if it finds the driver's program",
+        mend: "install the program in the clients' user data, or in their image",
+        check: |subject| hits_about(subject, job_check::Severity::Warning, &[About::Driver]),
+    },
+    Rule {
         id: "job-in-no-datacenter",
         severity: Severity::Error,
         effect: Effect::Jobs,

@@ -82,7 +82,7 @@ fn keys(subject: &Subject<'_>, belongs_to_rule: impl Fn(&KeyFault) -> bool) -> V
 }
 
 /// Returns whether an agent certainly reads a file. Job files and policies may have similar names.
-fn is_agents_own(path: &str, settings: &[Setting]) -> bool {
+pub(super) fn is_agents_own(path: &str, settings: &[Setting]) -> bool {
     let folder = path.rsplit_once('/').map_or("", |(folder, _)| folder);
     let has_key = |begin: &str| {
         settings

@@ -22,6 +22,7 @@ mod subject;
 mod topology;
 mod transport;
 mod unknown;
+mod values;
 mod versions;
 
 use std::collections::{BTreeMap, HashSet};
@@ -95,6 +96,8 @@ impl std::fmt::Debug for Rule {
 struct Hit {
     site: Site,
     message: String,
+    /// Whether a default of the account or the image decides. Then it is a warning, and given once.
+    is_by_default: bool,
 }
 
 impl Hit {
@@ -102,6 +105,14 @@ impl Hit {
         Self {
             site: site.clone(),
             message: message.into(),
+            is_by_default: false,
+        }
+    }
+
+    fn by_default(self) -> Self {
+        Self {
+            is_by_default: true,
+            ..self
         }
     }
 }
@@ -141,6 +152,7 @@ const RULE_TABLES: &[&[Rule]] = &[
     script::RULES,
     versions::RULES,
     keys::RULES,
+    values::RULES,
     jobs::RULES,
     unknown::RULES,
 ];
@@ -183,15 +195,21 @@ fn apply(rules: impl Iterator<Item = &'static Rule>, subject: &Subject<'_>) -> V
     let mut findings: Vec<Finding> = Vec::new();
     let mut seen = HashSet::new();
     for rule in rules {
-        for hit in (rule.check)(subject) {
-            if suppressions.is_suppressed(&hit.site, rule.id)
-                || !seen.insert((rule.id, hit.site.clone(), hit.message.clone()))
-            {
-                continue;
-            }
+        let mut hits = (rule.check)(subject);
+        hits.retain(|hit| {
+            !suppressions.is_suppressed(&hit.site, rule.id)
+                && seen.insert((rule.id, hit.site.clone(), hit.message.clone()))
+        });
+        let (by_default, certain): (Vec<_>, Vec<_>) =
+            hits.into_iter().partition(|hit| hit.is_by_default);
+        for hit in certain.into_iter().chain(as_one(by_default)) {
             findings.push(Finding {
                 rule: rule.id,
-                severity: rule.severity,
+                severity: if hit.is_by_default {
+                    Severity::Warning
+                } else {
+                    rule.severity
+                },
                 effect: rule.effect,
                 in_file: in_file(subject.configuration, &hit.site),
                 site: hit.site,
@@ -206,6 +224,28 @@ fn apply(rules: impl Iterator<Item = &'static Rule>, subject: &Subject<'_>) -> V
         key(one).cmp(&key(other))
     });
     findings
+}
+
+/// Returns the first hit, with the places of the others.
+fn as_one(hits: Vec<Hit>) -> Option<Hit> {
+    const PLACES_MAX: usize = 5;
+    let mut hits = hits.into_iter();
+    let mut first = hits.next()?;
+    let places: Vec<String> = hits
+        .by_ref()
+        .take(PLACES_MAX)
+        .map(|hit| hit.site.to_string())
+        .collect();
+    let more = match hits.len() {
+        0 => String::new(),
+        more => format!(" and {more} more"),
+    };
+    if !places.is_empty() {
+        first
+            .message
+            .push_str(&format!(" (also {}{more})", places.join(", ")));
+    }
+    Some(first)
 }
 
 /// Returns the place of a finding in a file. For an option, this is the declaration of the variable that it sets.

@@ -213,6 +213,10 @@ fn has_errexit(line: &str) -> bool {
 static UNKNOWN_PART: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"<[^<>\n]+>").expect("a valid pattern"));
 
+/// One that begins a line. It may be a whole script.
+static UNKNOWN_LINE: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"(?m)^<[^<>\n]+>").expect("a valid pattern"));
+
 /// Returns why the kernel cannot run a script that cloud-init accepts. cloud-init ignores spaces before
 /// `#!`, but then writes the file with them.
 fn missing_shebang_reason(text: &str) -> Option<&'static str> {
@@ -230,7 +234,7 @@ fn ignored(subject: &Subject<'_>) -> Vec<Hit> {
             // The real value may be valid where its expression is not.
             Some((first, rest)) if !data.unknown.is_empty() => parts::ignored(&format!(
                 "{first}\n{}",
-                UNKNOWN_PART.replace_all(rest, "unknown")
+                UNKNOWN_PART.replace_all(&UNKNOWN_LINE.replace_all(rest, "#!unknown"), "unknown")
             )),
             _ => parts::ignored(text),
         };
@@ -283,8 +287,9 @@ static PIPED: LazyLock<Regex> = LazyLock::new(|| {
         .expect("a valid pattern")
 });
 /// `gpg` itself does not overwrite files. A shell's `>` and `tee` do.
-static GPG: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"\bgpg\b[^|>]* (?:-o|--output)\b").expect("a valid pattern"));
+static GPG: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"(?:^|[\s|;&(]|/bin/)gpg(?: [^|>;&]*)? (?:-o|--output)\b").expect("a valid pattern")
+});
 /// A test whether something exists.
 static EXISTENCE_TEST: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"(?:\[|\btest) .*-[defhLsx] |\bcommand -v\b|\bwhich\b").expect("a valid pattern")

@@ -216,7 +216,7 @@ impl Parser<'_> {
     fn items(&mut self, close: Option<char>) -> Result<Block, SyntaxError> {
         let mut block = Block::default();
         loop {
-            self.skip(close.is_some())?;
+            self.skip(!block.items.is_empty())?;
             match (self.peek(), close) {
                 (None, None) => return Ok(block),
                 (Some(c), Some(close)) if c == close => {
@@ -237,7 +237,7 @@ impl Parser<'_> {
         loop {
             self.skip(false)?;
             match self.peek() {
-                Some('=' | ':') => {
+                Some('=') => {
                     self.next();
                     self.skip(false)?;
                     let value = self.value()?;
@@ -295,6 +295,10 @@ impl Parser<'_> {
                 return Ok(Value::List(values));
             }
             values.push(self.value()?);
+            self.skip(false)?;
+            if !matches!(self.peek(), Some(',' | ']')) {
+                return self.unexpected("`,` or `]`");
+            }
         }
     }
 

@@ -19,6 +19,7 @@ use std::time::Duration;
 pub(crate) use address::resolve;
 use hcl::{Block, Value};
 use reader::Findings;
+use rehearse_jobspec::config::values;
 pub use rehearse_jobspec::config::{Part, hcl};
 
 use crate::rpc::TlsSettings;
@@ -146,6 +147,11 @@ pub fn load(paths: &[PathBuf]) -> Result<AgentConfig, ConfigError> {
     let mut findings = Findings::default();
     let raw = keys::read(&merged, &mut findings);
     let config = raw.resolve(findings.inert, &mut findings.problems);
+    let settings = values::settings_of(&merged);
+    let wrong = values::wrong_values(&settings).into_iter();
+    findings
+        .problems
+        .extend(wrong.map(|(key, problem)| format!("`{key}`: {problem}")));
     match config {
         Some(config) if findings.problems.is_empty() => Ok(AgentConfig {
             shown: shown::of(&merged),

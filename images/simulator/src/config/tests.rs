@@ -145,7 +145,7 @@ fn configurations_that_nomad_refuses_are_refused() {
         "localhost is unsafe",
     );
     refused("server { encrypt = \"c2hvcnQ=\" }", "16, 24 or 32 bytes");
-    refused("datacenter = \"dc*\"", "may not contain");
+    refused("datacenter = \"dc*\"", "expected a name without `*`");
     refused("tls { http = true }", "tls.ca_file");
     refused(
         "server {\n enabled = maybe }",

@@ -8,18 +8,23 @@ use crate::terraform::Configuration;
 use crate::terraform::resource::Resource;
 use crate::terraform::value::Value;
 
-/// AWS's own policies that agents often have, and whether they allow `ec2:DescribeInstances`.
-const MANAGED_POLICIES: &[(&str, bool)] = &[
-    ("AdministratorAccess", true),
-    ("AmazonEC2FullAccess", true),
-    ("AmazonEC2ReadOnlyAccess", true),
-    ("PowerUserAccess", true),
-    ("ReadOnlyAccess", true),
-    ("ViewOnlyAccess", true),
-    ("AmazonEC2ContainerRegistryReadOnly", false),
-    ("AmazonS3ReadOnlyAccess", false),
-    ("AmazonSSMManagedInstanceCore", false),
-    ("CloudWatchAgentServerPolicy", false),
+const DESCRIBE: &str = "ec2:DescribeInstances";
+const GET_PARAMETER: &str = "ssm:GetParameter";
+
+/// AWS's own policies that agents often have, and which of these actions they allow for all resources.
+const MANAGED_POLICIES: &[(&str, &[&str])] = &[
+    ("AdministratorAccess", &[DESCRIBE, GET_PARAMETER]),
+    ("AmazonEC2FullAccess", &[DESCRIBE]),
+    ("AmazonEC2ReadOnlyAccess", &[DESCRIBE]),
+    ("PowerUserAccess", &[DESCRIBE, GET_PARAMETER]),
+    ("ReadOnlyAccess", &[DESCRIBE, GET_PARAMETER]),
+    ("ViewOnlyAccess", &[DESCRIBE]),
+    ("AmazonEC2ContainerRegistryReadOnly", &[]),
+    ("AmazonS3ReadOnlyAccess", &[]),
+    ("AmazonSSMFullAccess", &[GET_PARAMETER]),
+    ("AmazonSSMManagedInstanceCore", &[GET_PARAMETER]),
+    ("AmazonSSMReadOnlyAccess", &[GET_PARAMETER]),
+    ("CloudWatchAgentServerPolicy", &[]),
 ];
 
 /// Whether a role may call an action.
@@ -48,41 +53,45 @@ pub(crate) fn role_permissions(
     configuration: &Configuration,
     machine: &Machine,
 ) -> Option<RolePermissions> {
-    let profile = match &machine.profile {
-        Fact::Absent => return None,
-        Fact::Known { value, .. } => value.clone(),
-        Fact::Unknown { expression, .. } => without_attribute(expression),
+    let all = Policies {
+        configuration,
+        action: DESCRIBE,
     };
-    let all = Policies { configuration };
-    let unknown = |role: &str, why: String| RolePermissions {
-        role: role.to_owned(),
-        may_describe: Permission::Unknown(why),
-    };
-    // An ARN ends with the name.
-    let name = profile
-        .rsplit(":instance-profile/")
-        .next()
-        .unwrap_or(&profile)
-        .to_owned();
-    let Some(found) = all.find_named("aws_iam_instance_profile", &[profile, name.clone()]) else {
-        let why = format!("the instance profile `{name}` is not in this configuration");
-        return Some(unknown(&name, why));
-    };
-    let role = found.field("role");
-    Some(match all.find_named("aws_iam_role", &addresses(role)) {
-        Some(role) => RolePermissions {
+    Some(match all.role_of(machine)? {
+        Ok(role) => RolePermissions {
             role: { role.field("name").and_then(Value::to_text) }
                 .unwrap_or_else(|| role.id.name.clone()),
-            may_describe: all.combined_permission(role),
+            may_describe: match combine(all.permissions(role)) {
+                Permission::Denied => Permission::Refused,
+                permission => permission,
+            },
         },
-        None => {
-            let name = role.and_then(Value::to_text).unwrap_or(name);
-            unknown(
-                &name,
-                format!("the role `{name}` is not in this configuration"),
-            )
-        }
+        Err((kind, name)) => RolePermissions {
+            may_describe: Permission::Unknown(format!(
+                "the {kind} `{name}` is not in this configuration"
+            )),
+            role: name,
+        },
     })
+}
+
+/// Returns the role of a machine if a policy lets it read all parameters, and no other can deny that.
+pub(crate) fn reads_all_parameters<'c>(
+    configuration: &'c Configuration,
+    machine: &Machine,
+) -> Option<&'c Resource> {
+    let all = Policies {
+        configuration,
+        action: GET_PARAMETER,
+    };
+    let role = all.role_of(machine)?.ok()?;
+    let mut permissions = all.permissions(role);
+    permissions.retain(|one| *one != Permission::Refused);
+    permissions.dedup();
+    let is_unbounded = role
+        .field("permissions_boundary")
+        .is_none_or(|one| *one == Value::Null);
+    (is_unbounded && permissions == [Permission::Allowed]).then_some(role)
 }
 
 /// Returns the role of a machine's instance profile if it certainly may not call
@@ -90,7 +99,10 @@ pub(crate) fn role_permissions(
 #[must_use]
 pub fn may_not_describe(configuration: &Configuration, machine: &Machine) -> Option<String> {
     let permissions = role_permissions(configuration, machine)?;
-    let all = Policies { configuration };
+    let all = Policies {
+        configuration,
+        action: DESCRIBE,
+    };
     // It may be unknown to which role a policy belongs. `aws_iam_policy_attachment` has a list of roles.
     let has_known_role = |one: &Resource| {
         let role = one.field("role");
@@ -119,9 +131,32 @@ fn without_attribute(expression: &str) -> String {
 
 struct Policies<'a> {
     configuration: &'a Configuration,
+    action: &'static str,
 }
 
 impl<'a> Policies<'a> {
+    /// Returns the role of a machine, or the kind and the name of what is defined elsewhere; `None` without a profile.
+    fn role_of(&self, machine: &Machine) -> Option<Result<&'a Resource, (&'static str, String)>> {
+        let profile = match &machine.profile {
+            Fact::Absent => return None,
+            Fact::Known { value, .. } => value.clone(),
+            Fact::Unknown { expression, .. } => without_attribute(expression),
+        };
+        // An ARN ends with the name.
+        let name = profile
+            .rsplit(":instance-profile/")
+            .next()
+            .unwrap_or(&profile)
+            .to_owned();
+        let Some(found) = self.find_named("aws_iam_instance_profile", &[profile, name.clone()])
+        else {
+            return Some(Err(("instance profile", name)));
+        };
+        let role = found.field("role");
+        let found = self.find_named("aws_iam_role", &addresses(role));
+        Some(found.ok_or_else(|| ("role", role.and_then(Value::to_text).unwrap_or(name))))
+    }
+
     fn resources_of_type(
         &self,
         kind: &'static str,
@@ -139,8 +174,8 @@ impl<'a> Policies<'a> {
         })
     }
 
-    /// Combines the policies of a role: one that allows the action is enough, if none denies it.
-    fn combined_permission(&self, role: &Resource) -> Permission {
+    /// Returns what each policy of a role says about the action.
+    fn permissions(&self, role: &Resource) -> Vec<Permission> {
         let mut all: Vec<Permission> = Vec::new();
         let inline = role.field("inline_policy").and_then(Value::elements);
         let inline = inline.into_iter().flatten();
@@ -176,10 +211,7 @@ impl<'a> Policies<'a> {
             .resources_of_type("aws_iam_policy_attachment")
             .filter(lists_role);
         all.extend(shared.map(|one| self.managed(one.field("policy_arn"))));
-        match combine(all) {
-            Permission::Denied => Permission::Refused,
-            permission => permission,
-        }
+        all
     }
 
     /// Returns the permission from a policy, given by its ARN.
@@ -194,9 +226,9 @@ impl<'a> Policies<'a> {
             let name = name.rsplit('/').next().unwrap_or(name);
             let known = MANAGED_POLICIES.iter().find(|(known, _)| *known == name);
             return match known {
-                Some((_, true)) => Permission::Allowed,
+                Some((_, actions)) if actions.contains(&self.action) => Permission::Allowed,
                 // Policies only add permissions, so this one has no effect.
-                Some((_, false)) => Permission::Refused,
+                Some(_) => Permission::Refused,
                 None => Permission::Unknown(format!(
                     "the content of AWS's policy `{name}` is unknown here"
                 )),
@@ -216,14 +248,14 @@ impl<'a> Policies<'a> {
             |what: &str| Permission::Unknown(format!("{what} is unknown before `terraform apply`"));
         match value {
             Some(Value::String(text)) => match serde_json::from_str(text) {
-                Ok(document) => evaluate_json(&document),
+                Ok(document) => evaluate_json(&document, self.action),
                 Err(error) => Permission::Unknown(format!("a policy is not valid JSON: {error}")),
             },
             Some(Value::Unknown(reference)) => {
                 let address = without_attribute(&reference.expression);
                 let named = self.configuration.resource(&address);
                 match named.filter(|one| one.id.data) {
-                    Some(data) => evaluate_data_source(data),
+                    Some(data) => evaluate_data_source(data, self.action),
                     None => unknown(&format!("`{address}`")),
                 }
             }
@@ -255,12 +287,12 @@ struct Statement {
 }
 
 /// Returns the effect of a statement; `None` if it does not apply to the action.
-fn evaluate_statement(statement: &Statement) -> Option<Permission> {
+fn evaluate_statement(statement: &Statement, wanted: &str) -> Option<Permission> {
     let unknown = |what: &str| Some(Permission::Unknown(format!("a statement has {what}")));
     let is_relevant = statement
         .actions
         .iter()
-        .any(|action| matches_action(action));
+        .any(|action| matches_action(action, wanted));
     if let Some(other) = statement.unsupported {
         let may_apply = is_relevant || statement.actions.is_empty();
         return if may_apply { unknown(other) } else { None };
@@ -268,18 +300,19 @@ fn evaluate_statement(statement: &Statement) -> Option<Permission> {
     if !is_relevant {
         return None;
     }
-    // The action does not support single resources, so only statements for all resources apply to it.
     match statement.resources.iter().any(|one| one == "*") {
         true if statement.denies => Some(Permission::Denied),
         true => Some(Permission::Allowed),
-        false => None,
+        // `ec2:DescribeInstances` does not support single resources, so such statements do not apply to it.
+        false => (statement.denies && wanted != DESCRIBE).then_some(Permission::Denied),
     }
 }
 
-fn evaluate_statements(statements: &[Statement]) -> Permission {
+fn evaluate_statements(statements: &[Statement], action: &str) -> Permission {
     let effects = |denies: bool| {
         let all = statements.iter().filter(move |one| one.denies == denies);
-        all.filter_map(evaluate_statement).collect::<Vec<_>>()
+        all.filter_map(|one| evaluate_statement(one, action))
+            .collect::<Vec<_>>()
     };
     // A denial overrides all other statements.
     let denied = effects(true);
@@ -293,16 +326,16 @@ fn evaluate_statements(statements: &[Statement]) -> Permission {
 }
 
 /// Returns whether an action of a statement, which may contain wildcards, matches
-/// `ec2:DescribeInstances`. Case does not matter.
-fn matches_action(action: &str) -> bool {
+/// the wanted one. Case does not matter.
+fn matches_action(action: &str, wanted: &str) -> bool {
     let pattern = regex::escape(action)
         .replace("\\*", ".*")
         .replace("\\?", ".");
     let pattern = format!("(?i)^{pattern}$");
-    regex::Regex::new(&pattern).is_ok_and(|pattern| pattern.is_match("ec2:DescribeInstances"))
+    regex::Regex::new(&pattern).is_ok_and(|pattern| pattern.is_match(wanted))
 }
 
-fn evaluate_json(document: &serde_json::Value) -> Permission {
+fn evaluate_json(document: &serde_json::Value, action: &str) -> Permission {
     let one_or_more = |value: &serde_json::Value| match value {
         serde_json::Value::Array(all) => all.clone(),
         serde_json::Value::Null => Vec::new(),
@@ -325,10 +358,10 @@ fn evaluate_json(document: &serde_json::Value) -> Permission {
                 .find(|key| !statement[*key].is_null()),
         })
         .collect();
-    evaluate_statements(&statements)
+    evaluate_statements(&statements, action)
 }
 
-fn evaluate_data_source(data: &Resource) -> Permission {
+fn evaluate_data_source(data: &Resource, action: &str) -> Permission {
     let statements = data.field("statement").and_then(Value::elements);
     let text = |block: &Value, name: &str| block.attribute(name).and_then(Value::to_text);
     let texts = |block: &Value, name: &str| -> Vec<String> {
@@ -362,7 +395,7 @@ fn evaluate_data_source(data: &Resource) -> Permission {
         "override_json",
     ];
     match (
-        evaluate_statements(&statements),
+        evaluate_statements(&statements, action),
         others.into_iter().find(|name| data.field(name).is_some()),
     ) {
         (Permission::Refused, Some(other)) => Permission::Unknown(format!(

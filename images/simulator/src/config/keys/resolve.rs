@@ -57,20 +57,8 @@ impl Raw {
 
     fn check(&self, problems: &mut Vec<String>) {
         let mut wrong = |key: &str, problem: &str| problems.push(format!("`{key}`: {problem}"));
-        match self.data_dir.as_deref() {
-            Some(path) if path.starts_with('/') => {}
-            Some(path) => wrong(
-                "data_dir",
-                &format!("expected an absolute path, found `{path}`"),
-            ),
-            None => wrong("data_dir", "must be set"),
-        }
-        if self
-            .datacenter
-            .as_deref()
-            .is_some_and(|dc| dc.contains('*'))
-        {
-            wrong("datacenter", "may not contain `*`");
+        if self.data_dir.as_deref().is_none_or(str::is_empty) {
+            wrong("data_dir", "must be set");
         }
         let level = self.log_level.as_deref().unwrap_or("INFO").to_uppercase();
         if !matches!(

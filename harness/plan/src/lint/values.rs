@@ -1,0 +1,130 @@
+//! Rules about values in the agents' configuration that Nomad refuses, or misses.
+
+use std::collections::BTreeMap;
+
+use rehearse_jobspec::config::hcl;
+use rehearse_jobspec::config::values::{Settings, wrong_values};
+
+use super::agent::{PACKAGE_FILE, installs_package};
+use super::keys::is_agents_own;
+use super::subject::{Subject, agent_site, is_filled_in, is_never_written, per_place};
+use super::{Effect, Hit, Rule, Severity};
+use crate::agent_config::fault;
+use crate::terraform::aws::Machine;
+use crate::terraform::source::Site;
+use crate::terraform::value::Value;
+
+pub(super) const RULES: &[Rule] = &[
+    Rule {
+        id: "value-refused",
+        severity: Severity::Error,
+        effect: Effect::Start,
+        why: "Nomad refuses the configuration, so the agent does not start",
+        mend: "correct the value. `nomad config validate FILE` shows the same problem",
+        check: |subject| {
+            per_place(
+                subject
+                    .machines()
+                    .iter()
+                    .flat_map(|machine| refused(subject, machine)),
+            )
+        },
+    },
+    Rule {
+        id: "value-missing",
+        severity: Severity::Error,
+        effect: Effect::Start,
+        why: "an agent needs a folder for its data and a role, or it does not start",
+        mend: "set `data_dir = \"/opt/nomad/data\"`, and `enabled = true` in `server` or `client`",
+        check: missing,
+    },
+];
+
+fn refused<'m>(subject: &Subject<'_>, machine: &'m Machine) -> Vec<(&'m Machine, Site, String)> {
+    let (mut settings, mut sites) = (Settings::new(), BTreeMap::new());
+    for (path, own) in machine
+        .agent
+        .by_file()
+        .filter(|(path, own)| is_agents_own(path, own))
+    {
+        let values = own
+            .into_iter()
+            .map(|one| (one.key, known(machine, &one.value), one.site));
+        let blocks = machine.agent.empty_blocks(path).into_iter();
+        for (key, value, site) in values.chain(blocks.map(|(key, site)| (key, None, site))) {
+            sites.insert(key.clone(), site);
+            settings.insert(key, value);
+        }
+    }
+    let wrong = wrong_values(&settings).into_iter();
+    // Other rules report the keys that Nomad does not read.
+    let is_read = |key: &str| {
+        fault(
+            key,
+            subject
+                .version_of(machine)
+                .map(|found| found.version)
+                .as_ref(),
+        )
+        .is_none()
+    };
+    wrong
+        .filter(|(key, _)| is_read(key))
+        .map(|(key, problem)| (machine, sites[key].clone(), format!("`{key}`: {problem}")))
+        .collect()
+}
+
+/// Returns a value if the agent gets it as it is written.
+fn known(machine: &Machine, value: &Value) -> Option<hcl::Value> {
+    let is_open =
+        |text: &str| is_filled_in(machine, text) || text.contains('`') || text.contains("{{");
+    let is_unknown =
+        matches!(value, Value::Unknown(_) | Value::Null) || value.as_str().is_some_and(is_open);
+    (!is_unknown).then(|| hcl::from_json(&value.to_json()))
+}
+
+fn missing(subject: &Subject<'_>) -> Vec<Hit> {
+    per_place(subject.configured().into_iter().filter_map(|machine| {
+        let agent = &machine.agent;
+        let is_off = |key: &str| agent.get(key).is_none() || agent.flag(key) == Some(false);
+        let problem = if agent.get("data_dir").is_none() {
+            "`data_dir` is not set"
+        } else if is_off("server.enabled") && is_off("client.enabled") {
+            "neither `server` nor `client` is enabled"
+        } else {
+            return None;
+        };
+        has_no_other_settings(machine).then(|| (machine, agent_site(machine), problem.to_owned()))
+    }))
+}
+
+/// Returns whether neither a machine's image, nor another file, nor an option can add to its agent's configuration.
+fn has_no_other_settings(machine: &Machine) -> bool {
+    let (data, paths) = (&machine.user_data, machine.agent.paths());
+    let adds_settings = |word: &str| {
+        let is_option = word.starts_with('-')
+            && ["dev", "server", "client", "data-dir"].contains(&word.trim_start_matches('-'));
+        let is_file = [".hcl", ".json"].iter().any(|end| word.ends_with(end));
+        is_option || is_file && !paths.contains(&word)
+    };
+    let mut words = data
+        .run
+        .iter()
+        .flat_map(|run| run.split(|c: char| c.is_whitespace() || "\"'=<>;".contains(c)));
+    let starts_empty = if installs_package(machine) {
+        paths.contains(&PACKAGE_FILE)
+    } else {
+        machine.is_stock
+    };
+    starts_empty
+        && machine.setup.is_empty()
+        && data.unknown.is_empty()
+        && machine.agent.unreadable.is_empty()
+        && data
+            .files
+            .iter()
+            .all(|file| !file.appends || !paths.contains(&file.path.as_str()))
+        && paths.iter().all(|path| path.starts_with("/etc/nomad.d/"))
+        && is_never_written(machine, "/etc/nomad.d/other.hcl")
+        && !words.any(adds_settings)
+}
