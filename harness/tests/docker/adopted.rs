@@ -12,6 +12,7 @@ crate::tests! {
     agents_without_tls_and_acls_get_both_and_the_difference_is_printed: [Docker],
     with_a_wrong_join_tag_agents_do_not_find_each_other: [Docker],
     a_role_without_the_permission_for_discovery_is_refused_as_on_aws: [Docker],
+    the_last_lines_say_what_was_tested: [Docker],
 }
 
 /// Checks which connections between the agents' containers are closed.
@@ -87,7 +88,7 @@ fn copied() -> tempfile::TempDir {
 }
 
 /// Returns the arguments that start a configuration with simulated agents.
-fn up<'a>(name: &'a str, dir: &'a str) -> [&'a str; 8] {
+fn up<'a>(name: &'a str, dir: &'a str) -> [&'a str; 9] {
     [
         "up",
         name,
@@ -97,6 +98,7 @@ fn up<'a>(name: &'a str, dir: &'a str) -> [&'a str; 8] {
         VAR,
         "--engine",
         "simulator",
+        "--verbose",
     ]
 }
 
@@ -366,4 +368,50 @@ async fn a_role_without_the_permission_for_discovery_is_refused_as_on_aws() {
     }
     sandbox.run_ok(&["down", "denied"]).await;
     sandbox.assert_nothing_left("denied").await;
+}
+
+async fn the_last_lines_say_what_was_tested() {
+    let sandbox = Sandbox::new().await;
+    let small = ["-var", "server_count=1", "-var", "client_count=1"];
+    let out = sandbox
+        .run_ok(&[&up("short", OURS)[..8], &small].concat())
+        .await;
+    sandbox.run_ok(&["down", "short"]).await;
+    let lines: Vec<&str> = out.lines().rev().collect();
+    assert!(
+        lines.len() <= 20 && lines[0].starts_with("not tested: real Nomad; "),
+        "{out}"
+    );
+    assert!(
+        lines[1].starts_with("tested: the user data of 2 of 2 ") && lines[1].contains("joining"),
+        "{out}"
+    );
+
+    // Only an image that is not here configures this agent.
+    let scratch = tempfile::tempdir().unwrap();
+    let main = "resource \"aws_instance\" \"nomad_server\" {\n  ami = \"my-nomad-1\"\n}\n";
+    std::fs::write(scratch.path().join("main.tf"), main).unwrap();
+    let dir = scratch.path().to_str().unwrap();
+    let (code, out, err) = sandbox
+        .run(&[
+            "up",
+            "short",
+            "--from",
+            dir,
+            "--engine",
+            "simulator",
+            "--strict",
+        ])
+        .await;
+    assert!(
+        code == 31 && err.contains("no agent has your configuration"),
+        "{code}: {out}{err}"
+    );
+    sandbox.run_ok(&["down", "short"]).await;
+    assert!(
+        out.starts_with("0 of 1 agents")
+            && out.ends_with("no agent has it\n")
+            && !out.contains("is ready"),
+        "{out}"
+    );
 }

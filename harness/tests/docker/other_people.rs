@@ -214,6 +214,7 @@ async fn servers_of_a_group_find_each_other_with_the_aws_command_and_use_the_fil
         from,
         "--engine",
         "simulator",
+        "--verbose",
         "--boot-image",
         &image,
     ];

@@ -54,6 +54,7 @@ pub(super) fn configure_others(
             machine.agent.add(&[(FILE.to_owned(), text.join("\n"))]);
         } else {
             machine.booted(&[(FILE.to_owned(), format!("{region}{text}"))]);
+            summary.usual.push(machine.address.clone());
         }
         let note = match is_part {
             true => format!(

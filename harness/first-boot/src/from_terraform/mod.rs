@@ -3,6 +3,7 @@
 
 mod agents;
 mod configured_elsewhere;
+mod coverage;
 mod left_out;
 mod no_agent;
 mod results;
@@ -20,6 +21,7 @@ use rehearse_terraform::{Configuration, Inputs};
 
 pub use self::agents::read_agent_files;
 pub use self::configured_elsewhere::assume_roles;
+pub use self::coverage::Coverage;
 pub use self::left_out::take_out_others;
 pub use self::results::BootResults;
 pub use self::summary::BootSummary;
@@ -106,7 +108,12 @@ impl<'a> Draft<'a> {
     }
 
     /// Takes the steps after user data was executed, and fills the specification with the agents.
-    pub fn finish(mut self, booted: BootSummary, spec: &mut ClusterSpec) -> Result<(), FromError> {
+    pub fn finish(
+        mut self,
+        booted: BootSummary,
+        spec: &mut ClusterSpec,
+    ) -> Result<Coverage, FromError> {
+        let usual = booted.usual.clone();
         let denied = booted.denied(&self.aws);
         let by_image = booted.joined_by_image();
         self.notes.extend(booted.lines());
@@ -126,8 +133,9 @@ impl<'a> Draft<'a> {
                 return Err(FromError::NoJoin(problems));
             }
         }
+        let coverage = Coverage::of(&self.aws, &adoption, &usual);
         spec.adoption = Some(adoption);
-        Ok(())
+        Ok(coverage)
     }
 
     fn take(&mut self, steps: &[steps::Step]) -> Result<(), FromError> {

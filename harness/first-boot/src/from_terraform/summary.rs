@@ -25,6 +25,8 @@ pub struct BootSummary {
     pub(super) denied: Vec<String>,
     /// Whether an agent gets the servers' addresses from something that does not run here, e.g. its image or Ansible.
     pub(super) image_joins: bool,
+    /// Machines whose agents got the usual configuration of their role, in place of the user's.
+    pub(super) usual: Vec<String>,
 }
 
 impl BootSummary {
@@ -61,6 +63,11 @@ impl BootSummary {
         if agent.consul_denies && machine.agent.joins().is_empty() {
             self.denied.push(machine.address.clone());
         }
+        self.usual.extend(
+            agent
+                .is_configured_by_image
+                .then(|| machine.address.clone()),
+        );
         self.executed += 1;
         let notes = agent.notes.into_iter();
         self.notes

@@ -152,6 +152,11 @@ fn find_changes(
         HTTP_CONNECTIONS_MAX.to_string(),
         "all tests come from one address",
     );
+    all.set(
+        "disable_update_check",
+        "true".to_owned(),
+        "the agent would ask HashiCorp for newer versions",
+    );
     all.replace_unusable(spec, plan, agent);
     if agent.role == Role::Client || adopted.is_client {
         all.set_resources();

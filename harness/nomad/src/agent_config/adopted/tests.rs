@@ -73,6 +73,7 @@ fn keys_without_a_declared_change_keep_their_values() {
         "{text}"
     );
     let keys: Vec<&str> = declared.iter().map(|one| one.key.as_str()).collect();
+    assert!(keys.contains(&"disable_update_check"), "{keys:?}");
     assert!(!keys.contains(&"data_dir"), "it is the same: {keys:?}");
     let gossip = declared
         .iter()

@@ -1,23 +1,74 @@
 //! Describes how a cluster that was started with `--from` differs from the one on AWS.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use nomad_harness::boot::from_terraform::Coverage;
 use nomad_harness::escape;
 use nomad_harness::spec::{Adoption, CloudJoin, Role, Substitution};
 
-/// Returns a text about what differs from the configuration, with one line for each key and role.
-pub fn text(adoption: &Adoption) -> String {
+/// What differs for every configuration, with its keys.
+const USUAL: &[(&str, &str)] = &[
+    (
+        "addresses",
+        "advertise.http advertise.rpc advertise.serf client.network_interface",
+    ),
+    ("certificates", "tls.ca_file tls.cert_file tls.key_file"),
+    ("folders", "data_dir client.alloc_mounts_dir"),
+    ("gossip key", "server.encrypt"),
+    ("TLS and ACLs on", "tls.http tls.rpc acl.enabled"),
+    ("`raw_exec` on", "plugin.raw_exec.config.enabled"),
+    (
+        "sizes of clients",
+        "client.cpu_total_compute client.memory_total_mb client.disk_total_mb client.disk_free_mb",
+    ),
+    ("fingerprints", "client.options.fingerprint.denylist"),
+    ("limit of connections", "limits.http_max_conns_per_client"),
+    ("no update check", "disable_update_check"),
+];
+
+/// Returns the two lines that say what was tested, and what was not.
+pub fn tested(adoption: &Adoption, coverage: &Coverage, is_simulated: bool) -> String {
+    if coverage.own_agents == 0 {
+        return "tested: nothing of your agents\nnot tested: your configuration: no agent has it"
+            .to_owned();
+    }
+    let nomad = match (is_simulated, &adoption.version) {
+        (true, _) => "real Nomad; ",
+        (false, Some(_)) => "your version of Nomad; ",
+        (false, None) => "",
+    };
+    format!(
+        "tested: {}\nnot tested: {nomad}{}",
+        coverage.tested.join("; "),
+        coverage.not_tested.join("; ")
+    )
+}
+
+/// Returns a text about what differs from the configuration, with one line for each key and role. Unless `verbose`,
+/// the usual differences share one line.
+pub fn text(adoption: &Adoption, coverage: &Coverage, verbose: bool) -> String {
     let mut lines: BTreeMap<(Role, &str), (usize, &Substitution)> = BTreeMap::new();
+    let mut usual = BTreeSet::new();
     for agent in &adoption.agents {
         for change in &agent.substitutions {
-            let entry = lines
-                .entry((agent.role, &change.key))
-                .or_insert((0, change));
-            entry.0 += 1;
+            match USUAL
+                .iter()
+                .position(|(_, keys)| keys.split(' ').any(|key| key == change.key))
+            {
+                Some(at) if !verbose => usual.extend([at]),
+                _ => {
+                    lines
+                        .entry((agent.role, &change.key))
+                        .or_insert((0, change))
+                        .0 += 1
+                }
+            }
         }
     }
     let mut text = format!(
-        "the agents are configured as in {}, except for the differences listed here",
+        "{} of {} agents are configured as in {}, except for the differences listed here",
+        coverage.own_agents,
+        adoption.agents.len(),
         adoption.source
     );
     let here = if adoption.filters.is_empty() && adoption.closed_there.is_empty() {
@@ -36,7 +87,11 @@ pub fn text(adoption: &Adoption) -> String {
     for note in &adoption.reading {
         text.push_str(&format!("\n  {}", escape::line(note)));
     }
-    for closed in &adoption.closed_there {
+    let closed = match verbose {
+        true => adoption.closed_there.clone(),
+        false => vec![adoption.closed_there.join("; ")],
+    };
+    for closed in closed.iter().filter(|one| !one.is_empty()) {
         let closed = escape::line(closed);
         text.push_str(&format!("\n  closed on AWS, {here}: {closed}"));
     }
@@ -57,6 +112,13 @@ pub fn text(adoption: &Adoption) -> String {
         let plural = if count == 1 { "" } else { "s" };
         let line = difference(change);
         text.push_str(&format!("\n  {count} {role}{plural}: {line}"));
+    }
+    if !usual.is_empty() {
+        let names: Vec<&str> = usual.into_iter().map(|at| USUAL[at].0).collect();
+        text.push_str(&format!(
+            "\n  changed as usual (see `--verbose`): {}",
+            names.join(", ")
+        ));
     }
     text
 }

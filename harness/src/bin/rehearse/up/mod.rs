@@ -8,8 +8,9 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use clap::builder::FalseyValueParser;
 use futures::FutureExt as _;
-use nomad_harness::boot::from_terraform::{BootResults, Draft, FromOptions};
+use nomad_harness::boot::from_terraform::{BootResults, Coverage, Draft, FromOptions};
 use nomad_harness::docker::DockerEngine;
 use nomad_harness::failure::Failure;
 use nomad_harness::jobs::{self, Outcome};
@@ -17,6 +18,7 @@ use nomad_harness::runs::ignored_settings;
 use nomad_harness::spec::{Adoption, ClusterSpec, Role};
 use nomad_harness::target::docker::{DockerCluster, Options, bring_up};
 use nomad_harness::target::{AgentInfo, EngineInfo, Target as _};
+use rehearse_nomad::exit::Exit;
 use serde::Serialize;
 
 use super::cluster_args::ClusterArgs;
@@ -70,6 +72,12 @@ pub struct Args {
     /// If the cluster does not come up, keep its containers, to look at their logs.
     #[arg(long)]
     keep: bool,
+    /// Exit with 31 if the agents are simulated, or none has the configuration of `--from`.
+    #[arg(long, value_parser = FalseyValueParser::new())]
+    strict: bool,
+    /// Print each setting that differs from the configuration of `--from`.
+    #[arg(long, hide_short_help = true, value_parser = FalseyValueParser::new())]
+    verbose: bool,
 }
 
 /// What `--format json` prints.
@@ -94,10 +102,11 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let template = args.cluster.template()?;
     let (mut spec, request) = template.cluster(&args.name, &template.size_for_all());
     let mut boot_results = BootResults::new(args.boot_image.clone());
-    let docker = match &args.from {
+    let filled = match &args.from {
         Some(from) => Some(fill_spec(&args, from, &mut spec, &mut boot_results, context).await?),
         None => None,
     };
+    let (docker, coverage) = filled.unzip();
     let jobs = args.jobs.read(&mut spec, template.may_grow())?;
     // Finds invalid options before Docker is asked.
     spec.validate()
@@ -131,8 +140,28 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         output::message(&format!("warning: {warning}"));
     }
     let jobs = jobs.start(&cluster, &output::progress).await?;
-    report(&cluster, ready_after, &jobs, context.format);
-    Ok(jobs::exit_code(&jobs).into())
+    report(
+        &cluster,
+        ready_after,
+        &jobs,
+        coverage.as_ref(),
+        args.verbose,
+        context.format,
+    );
+    let weakness = match coverage.is_some_and(|one| one.own_agents == 0) {
+        true => Some("no agent has your configuration"),
+        false => cluster
+            .engine()
+            .simulated
+            .then_some("the agents are simulated"),
+    };
+    match (jobs::exit_code(&jobs), weakness) {
+        (Exit::Passed, Some(why)) if args.strict => {
+            output::message(&format!("error: `--strict` was given, but {why}"));
+            Ok(Exit::Inconclusive.into())
+        }
+        (exit, _) => Ok(exit.into()),
+    }
 }
 
 /// Fills the specification with the agents of a Terraform configuration. Returns the engine that ran their user data.
@@ -142,7 +171,7 @@ async fn fill_spec(
     spec: &mut ClusterSpec,
     results: &mut BootResults,
     context: &Context,
-) -> Result<Arc<dyn DockerEngine>, Failure> {
+) -> Result<(Arc<dyn DockerEngine>, Coverage), Failure> {
     if args.target.target == Some(Where::Process) {
         let problem = "`--from` runs the machines' user data in a container: it needs Docker";
         return Err(Failure::input(problem));
@@ -162,11 +191,17 @@ async fn fill_spec(
     let booted =
         user_data::read_agent_files(draft.machines(), dir, results, docker.as_ref(), context)
             .await?;
-    draft.finish(booted, spec)?;
-    Ok(docker)
+    Ok((docker, draft.finish(booted, spec)?))
 }
 
-fn report(cluster: &DockerCluster, after: Duration, jobs: &[Outcome], format: Format) {
+fn report(
+    cluster: &DockerCluster,
+    after: Duration,
+    jobs: &[Outcome],
+    coverage: Option<&Coverage>,
+    verbose: bool,
+    format: Format,
+) {
     let variables = nomad_harness::runs::nomad_variables(cluster, &cluster.agents()[0]);
     if format == Format::Json {
         output::json(&Up {
@@ -182,8 +217,9 @@ fn report(cluster: &DockerCluster, after: Duration, jobs: &[Outcome], format: Fo
         });
         return;
     }
-    if let Some(adoption) = &cluster.record().spec.adoption {
-        output::lines(&differences::text(adoption));
+    let from = cluster.record().spec.adoption.as_ref().zip(coverage);
+    if let Some((adoption, coverage)) = from {
+        output::lines(&differences::text(adoption, coverage, verbose));
     }
     for job in jobs {
         output::lines(&job.text());
@@ -194,8 +230,12 @@ fn report(cluster: &DockerCluster, after: Duration, jobs: &[Outcome], format: Fo
     } else {
         format!(" {name}")
     };
+    let state = match coverage {
+        Some(coverage) if coverage.own_agents == 0 => "runs without your configuration",
+        _ => "is ready",
+    };
     output::text(&format!(
-        "cluster `{name}` is ready after {:.1} s: {}, {}, {}{}\n  \
+        "cluster `{name}` {state} after {:.1} s: {}, {}, {}{}\n  \
          eval \"$(rehearse env{argument})\"    # then nomad, curl and Terraform use it\n  \
          rehearse status{argument}\n  \
          rehearse down{argument}",
@@ -205,6 +245,13 @@ fn report(cluster: &DockerCluster, after: Duration, jobs: &[Outcome], format: Fo
         regions(cluster),
         cluster.engine().label(),
     ));
+    if let Some((adoption, coverage)) = from {
+        output::text(&differences::tested(
+            adoption,
+            coverage,
+            cluster.engine().simulated,
+        ));
+    }
 }
 
 /// Lists the regions, if there are several.
