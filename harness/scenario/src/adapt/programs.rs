@@ -109,9 +109,14 @@ fn commands(script: &str) -> BTreeSet<String> {
     let script = ["$HOME/", "${HOME}/"]
         .iter()
         .fold(script.to_owned(), |text, home| text.replace(home, "~/"));
-    let Some(plain) = without_quoted_texts(&without_actions(&script)) else {
+    let Some(plain) = without_quoted_texts(&without_parts(&script, "{{", "}}")) else {
         return found;
     };
+    // No command begins in arithmetic, in an array, or after a redirection such as `2>&1`.
+    let plain = without_parts(&without_parts(&plain, "((", "))"), "=(", ")");
+    let plain = [">&", "<&", ">|"]
+        .iter()
+        .fold(plain, |text, sign| text.replace(sign, ">"));
     let functions: BTreeSet<&str> = plain
         .lines()
         .filter_map(|line| line.split_once("()"))
@@ -141,14 +146,14 @@ fn commands(script: &str) -> BTreeSet<String> {
     found
 }
 
-/// Returns a script without the actions of its template, e.g. `{{ env "PORT" }}`. Their results are unknown.
-fn without_actions(script: &str) -> String {
-    let mut parts = script.split("{{");
+/// Returns a script without the parts between two marks, e.g. the action `{{ env "PORT" }}` of its template.
+fn without_parts(script: &str, begin: &str, end: &str) -> String {
+    let mut parts = script.split(begin);
     let mut plain = parts.next().unwrap_or_default().to_owned();
     for part in parts {
         // The same placeholder as for a quoted text.
         plain.push('$');
-        plain.push_str(part.split_once("}}").map_or("", |(_, after)| after));
+        plain.push_str(part.split_once(end).map_or("", |(_, after)| after));
     }
     plain
 }
@@ -246,6 +251,11 @@ mod tests {
                 "bash",
                 vec!["-c", "~/bin/a -x && $HOME/b"],
                 "bash ~/b ~/bin/a",
+            ),
+            (
+                "bash",
+                vec!["-c", "ls 2>&1 >|out; i=$((i+1)); a=(x y); wc >&2"],
+                "bash ls wc",
             ),
             ("bash", vec!["-c", "case $1 in a) x;; esac"], "bash"),
             ("bash", vec!["-c", "echo 'not closed"], "bash"),
