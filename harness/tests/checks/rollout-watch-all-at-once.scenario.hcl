@@ -1,4 +1,4 @@
-# failed: healthy instances of `web`, but there must be 2
+# failed: healthy instances of `whoami.web`, but there must be 2
 
 scenario "rollout-watch-all-at-once" {
   description = "a forced drain stops all instances at once"

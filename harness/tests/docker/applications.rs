@@ -6,6 +6,7 @@ use super::{Sandbox, needs};
 
 crate::tests! {
     nomad_itself_shows_each_mistake_of_a_rollout: [Docker, Nomad],
+    nomad_itself_shows_a_template_that_restarts_all_instances: [Docker, Nomad],
     real_requests_and_the_users_check_decide: [Agents],
     instances_on_one_node_fail_its_loss: [Agents],
     a_stand_in_is_rolled_out_and_shows_nothing_about_the_program: [Agents],
@@ -108,6 +109,43 @@ fn page(sandbox: &Sandbox) -> String {
     pages.collect()
 }
 
+const SLOW: (&str, &str) = ("[\"workload\"]", "[\"workload\", \"-start-delay\", \"2s\"]");
+
+/// Runs `job-rollout` with all jobs of the sandbox, and returns the output.
+async fn failed_rollout_on_nomad(sandbox: &Sandbox, option: &str) -> String {
+    let nomad = format!("--nomad-binary={}", needs::find::nomad().unwrap().display());
+    let args = [
+        "job-rollout",
+        "--job=*.nomad.hcl",
+        "--var=requests=10",
+        "--engine",
+        "binary",
+        &nomad,
+        option,
+    ];
+    let (code, text) = run(sandbox, &args).await;
+    assert_eq!(code, 30, "{text}");
+    text
+}
+
+/// The job with the template is not rolled out, so that all its instances run when the other one moves.
+async fn nomad_itself_shows_a_template_that_restarts_all_instances() {
+    let sandbox = Sandbox::new().await;
+    let template = "template {\n destination = \"local/a\"\n splay = \"0s\"\n \
+                    data = \"{{ range nomadService \\\"other\\\" }}{{ .Port }}{{ end }}\"\n }";
+    job(&sandbox, "other", &[]);
+    job(&sandbox, "together", &[("# more", template), SLOW]);
+    let text = failed_rollout_on_nomad(&sandbox, "--aim=other").await;
+    assert_line(
+        &text,
+        &[
+            "a template",
+            "of `together.g` at once",
+            "together.nomad.hcl:32",
+        ],
+    );
+}
+
 /// The parts of the line about each mistake.
 const MISTAKES: &[[&str; 3]] = &[
     ["`early.g[", "first answered", "early.nomad.hcl:3"],
@@ -116,11 +154,6 @@ const MISTAKES: &[[&str; 3]] = &[
         "`single.g` has one instance",
         "`count`",
         "single.nomad.hcl:6",
-    ],
-    [
-        "a template",
-        "of `together.g` at once",
-        "together.nomad.hcl:32",
     ],
     [
         "warning: `stubborn.g[",
@@ -139,25 +172,21 @@ const MISTAKES: &[[&str; 3]] = &[
     ],
     [
         "failed ",
-        "8 of 8 tasks ran their own program",
+        "7 of 7 tasks ran their own program",
         "only health checks were asked",
     ],
 ];
 
 async fn nomad_itself_shows_each_mistake_of_a_rollout() {
     let sandbox = Sandbox::new().await;
-    let slow = ("[\"workload\"]", "[\"workload\", \"-start-delay\", \"2s\"]");
-    let template = "template {\n destination = \"local/a\"\n splay = \"0s\"\n \
-                    data = \"{{ range nomadService \\\"single\\\" }}{{ .Port }}{{ end }}\"\n }";
-    job(&sandbox, "good", &[slow]);
+    job(&sandbox, "good", &[SLOW]);
     job(&sandbox, "hasty", &[("shutdown_delay = \"2s\"", "")]);
     job(
         &sandbox,
         "single",
-        &[("count          = 2", "count = 1"), slow],
+        &[("count          = 2", "count = 1"), SLOW],
     );
-    job(&sandbox, "together", &[("# more", template), slow]);
-    let slower = (slow.0, "[\"workload\", \"-start-delay\", \"8s\"]");
+    let slower = (SLOW.0, "[\"workload\", \"-start-delay\", \"8s\"]");
     job(
         &sandbox,
         "early",
@@ -174,20 +203,7 @@ async fn nomad_itself_shows_each_mistake_of_a_rollout() {
     );
     let crash = "[ $NOMAD_META_rehearse_rollout ] || exec serve; serve -fail-after 7s; echo fatal: planted >&2; exit 1";
     script(&sandbox, "crash", crash);
-    let nomad = needs::find::nomad().unwrap().display().to_string();
-    let args = [
-        "job-rollout",
-        "--job",
-        "*.nomad.hcl",
-        "--var",
-        "requests=10",
-        "--var",
-        "watch=5s",
-        "--engine",
-        "binary",
-    ];
-    let (code, text) = run(&sandbox, &[&args[..], &["--nomad-binary", &nomad]].concat()).await;
-    assert_eq!(code, 30, "{text}");
+    let text = failed_rollout_on_nomad(&sandbox, "--var=watch=5s").await;
     for parts in MISTAKES {
         assert_line(&text, parts);
     }

@@ -545,7 +545,7 @@ async fn a_request_lost_at_a_stopping_instance_is_counted_separately() {
         "{report:?}"
     );
     assert!(
-        !reason(&report).contains("Nomad was not stopping"),
+        !reason(&report).contains("of the requests to"),
         "{report:?}"
     );
 }
