@@ -98,7 +98,7 @@ fn tests(
     phase: Phase,
 ) -> impl Iterator<Item = Step> {
     let answers = application.requests().map(|(endpoint, request)| {
-        let (endpoint, request) = (replacement.current(endpoint), request.clone());
+        let (endpoint, request) = (Box::new(replacement.current(endpoint)), request.clone());
         expect(Condition::Answers { endpoint, request }, ANSWERS_WITHIN)
     });
     let check = application.check.iter();

@@ -316,7 +316,7 @@ impl<'a> Replacement<'a> {
                 |to: &Endpoint| Load::of_user(to, question.clone(), label.clone(), rate, loss);
             let mut first = load(&self.current(endpoint));
             first.next = application.next_of(endpoint).map(|to| Box::new(load(&to)));
-            steps.push(Step::Load(first));
+            steps.push(Step::Load(Box::new(first)));
         }
         for name in load::measure_names() {
             let each = labels.iter().map(|label| (format!("{label}{name}"), None));

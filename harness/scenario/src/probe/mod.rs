@@ -258,7 +258,7 @@ probes! {
     /// All instances of a service of the user answer a request. It cannot be written in scripts.
     Answers {
         /// The service.
-        endpoint: Endpoint,
+        endpoint: Box<Endpoint>,
         /// The request.
         request: Request,
     },

@@ -24,7 +24,9 @@ pub(super) const START: Form = Form {
                 tolerant,
             },
             request @ Some(_),
-        ) => Step::Load(Load::of_script(job, port, rate, tolerant, request)),
+        ) => Step::Load(Box::new(Load::of_script(
+            job, port, rate, tolerant, request,
+        ))),
         (workload, _) => Step::Start { workload },
     },
 };

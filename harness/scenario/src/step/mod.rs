@@ -214,7 +214,7 @@ steps! {
     says: write!(f, "start {workload}");
 
     /// Starts a load with a request of its own, or on a service of the user.
-    Load(load: Load),
+    Load(load: Box<Load>),
     does: Ok(background::start_load(scene, load).await),
     says: write!(f, "start {load}");
 

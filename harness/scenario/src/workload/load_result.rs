@@ -126,11 +126,7 @@ impl RequestLog {
             Measure::count("requests_lost_to_stops", to_stops.len()),
         ];
         measures.extend(latencies(&answered));
-        let mut moments: Vec<_> = answered.iter().map(|request| request.ended).collect();
-        moments.sort();
-        let gap = self
-            .time
-            .map_or(Duration::ZERO, |time| longest_pause(moments, time).1);
+        let gap = self.longest_gap(&answered);
         let gap_max = context.allowed(context.setting.time_scale.exact(GAP_MAX));
         let gap_max = gap_max.max(super::interval_for(load.rate) * GAP_REQUESTS_MAX);
         let mut measure = Measure::new("service_gap_ms", millis(gap));
@@ -181,6 +177,13 @@ impl RequestLog {
                 by_node(&answered)
             ),
         }
+    }
+
+    fn longest_gap(&self, answered: &[&Attempt]) -> Duration {
+        let mut moments: Vec<_> = answered.iter().map(|request| request.ended).collect();
+        moments.sort();
+        self.time
+            .map_or(Duration::ZERO, |time| longest_pause(moments, time).1)
     }
 
     /// Passes the failed requests on, so that their causes can be found.

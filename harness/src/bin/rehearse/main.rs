@@ -96,7 +96,7 @@ struct Cli {
 enum Command {
     Tour(tour::Args),
     Up(up::Args),
-    Run(run::Args),
+    Run(Box<run::Args>),
     Soak(soak::Args),
     Compare(compare::Args),
     Report(report::Args),
@@ -243,7 +243,7 @@ async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failu
     match command {
         Command::Tour(args) => tour::run(args, context).await,
         Command::Up(args) => up::run(args, context).await,
-        Command::Run(args) => run::run(args, context).await,
+        Command::Run(args) => run::run(*args, context).await,
         Command::Soak(args) => soak::run(args, context).await,
         Command::Compare(args) => compare::run(&args, context).await,
         Command::Report(args) => report::run(args).await,

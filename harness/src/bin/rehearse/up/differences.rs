@@ -44,27 +44,8 @@ pub fn tested(adoption: &Adoption, coverage: &Coverage, is_simulated: bool) -> S
     )
 }
 
-/// Returns a text about what differs from the configuration, with one line for each key and role. Unless `verbose`,
-/// the usual differences share one line.
+/// Returns a text about what differs from the configuration.
 pub fn text(adoption: &Adoption, coverage: &Coverage, verbose: bool) -> String {
-    let mut lines: BTreeMap<(Role, &str), (usize, &Substitution)> = BTreeMap::new();
-    let mut usual = BTreeSet::new();
-    for agent in &adoption.agents {
-        for change in &agent.substitutions {
-            match USUAL
-                .iter()
-                .position(|(_, keys)| keys.split(' ').any(|key| key == change.key))
-            {
-                Some(at) if !verbose => usual.extend([at]),
-                _ => {
-                    lines
-                        .entry((agent.role, &change.key))
-                        .or_insert((0, change))
-                        .0 += 1
-                }
-            }
-        }
-    }
     let mut text = format!(
         "{} of {} agents are configured as in {}, except for the differences listed here",
         coverage.own_agents,
@@ -108,6 +89,30 @@ pub fn text(adoption: &Adoption, coverage: &Coverage, verbose: bool) -> String {
     if let Some(version) = &adoption.version {
         text.push_str(&format!("\n  {}", difference(version)));
     }
+    text + &changed_keys(adoption, verbose)
+}
+
+/// Returns one line for each key and role. Unless `verbose`, the usual differences share one line.
+fn changed_keys(adoption: &Adoption, verbose: bool) -> String {
+    let mut lines: BTreeMap<(Role, &str), (usize, &Substitution)> = BTreeMap::new();
+    let mut usual = BTreeSet::new();
+    for agent in &adoption.agents {
+        for change in &agent.substitutions {
+            match USUAL
+                .iter()
+                .position(|(_, keys)| keys.split(' ').any(|key| key == change.key))
+            {
+                Some(at) if !verbose => usual.extend([at]),
+                _ => {
+                    lines
+                        .entry((agent.role, &change.key))
+                        .or_insert((0, change))
+                        .0 += 1
+                }
+            }
+        }
+    }
+    let mut text = String::new();
     for ((role, _), (count, change)) in lines {
         let plural = if count == 1 { "" } else { "s" };
         let line = difference(change);
