@@ -348,7 +348,7 @@ async fn a_rollout_that_is_reverted_fails() {
         &[
             "failed: ",
             "the rollout of `web` failed",
-            "never became healthy (next.hcl:24)",
+            "never became healthy (next.hcl:25)",
         ],
     );
 }

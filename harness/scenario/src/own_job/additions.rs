@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::replacement::{Replacement, SAMPLE_JOB_V2, all_steps, is_sample_load, submits};
-use super::{Application, JobKind};
+use super::{Application, JobKind, OwnJob};
 use crate::fault::Fault;
 use crate::pick::Pick;
 use crate::probe::Condition;
@@ -73,8 +73,16 @@ pub(super) fn steps(application: &Application, all: &[Step], submitted: usize) -
     let needs_stop = !loads.is_empty() && !judgement.contains(&Step::StopAll);
     steps.extend(loads);
     steps.extend(replacement.steps(action));
+    steps.extend(missing_heals(all).filter(|_| is_tested));
+    let lasting = application
+        .services()
+        .filter_map(OwnJob::template_delay)
+        .max();
+    steps.extend(lasting.map(|lasting| Step::Hold {
+        that: None,
+        lasting,
+    }));
     if is_tested {
-        steps.extend(missing_heals(all));
         steps.extend(replacement.all_answer(STARTS_WITHIN));
         steps.extend(tests(application, &replacement, Phase::After));
     }

@@ -198,6 +198,27 @@ impl OwnJob {
         all.max().unwrap_or(1).max(1)
     }
 
+    /// Returns how long after a service has moved a template may still restart or signal one of its tasks.
+    fn template_delay(&self) -> Option<Duration> {
+        // Nomad's default for both `wait.min` and `splay`.
+        const DEFAULT: Duration = Duration::from_secs(5);
+        const LONGEST: Duration = Duration::from_secs(30);
+        const RESTART: Duration = Duration::from_secs(3);
+        let time = |value: &Value| value.as_u64().map_or(DEFAULT, Duration::from_nanos);
+        let groups = list_field(&self.last().job, "TaskGroups").iter();
+        let tasks = groups.flat_map(|group| list_field(group, "Tasks"));
+        let reacts = |template: &&Value| {
+            let text = text_field(template, "EmbeddedTmpl").to_lowercase();
+            template["ChangeMode"] != "noop" && (text.is_empty() || text.contains("service"))
+        };
+        let templates = tasks
+            .flat_map(|task| list_field(task, "Templates"))
+            .filter(reacts);
+        templates
+            .map(|one| LONGEST.min(time(&one["Wait"]["Min"]) + time(&one["Splay"]) + RESTART))
+            .max()
+    }
+
     fn has_canaries_to_promote(&self) -> bool {
         self.updates()
             .any(|update| update["Canary"].as_u64() > Some(0) && update["AutoPromote"] != true)
