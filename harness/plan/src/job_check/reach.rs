@@ -152,7 +152,15 @@ fn missing_driver(driver: &str, client: &Machine) -> Option<(Severity, String)> 
     let (_, words) = PROGRAMS.iter().find(|(name, _)| *name == driver)?;
     let script = client.user_data.text.as_deref()?.to_lowercase();
     let known = client.user_data.unknown.is_empty();
-    (known && !words.iter().any(|word| script.contains(word))).then(|| {
+    // The base64 of a key or a certificate can contain any short word.
+    let is_encoded = |text: &&str| {
+        text.len() >= 60
+            && text
+                .chars()
+                .all(|c| c.is_ascii_alphanumeric() || "+/=".contains(c))
+    };
+    let mut plain = script.split_whitespace().filter(|text| !is_encoded(text));
+    (known && !plain.any(|text| words.iter().any(|word| text.contains(word)))).then(|| {
         let message = format!(
             "the clients' user data does not install what `{driver}` needs: unless their image contains it, the job stays pending"
         );
