@@ -1,4 +1,4 @@
-//! `after [-filtered] [-socket PATH] -unless PATH -tcp ADDRESS,... -- COMMAND`: waits until all
+//! `after [-filtered|-sealed] [-socket PATH] -unless PATH -tcp ADDRESS,... -- COMMAND`: waits until all
 //! addresses accept connections, and then replaces itself with COMMAND. The containers of a new cluster
 //! start at the same time, and a real Nomad client whose first registration fails only tries again
 //! after 15 to 30 s.
@@ -8,7 +8,7 @@
 //!
 //! With `-filtered`, it first waits for the permanent packet filter (`net filter`) without a time
 //! limit. The filter is installed from outside of the container, and there must be no connection
-//! before.
+//! before. `-sealed` does the same for `net seal`.
 //!
 //! With `-socket`, it always waits for this socket, too. The client uses it instead of Docker's.
 //! Nomad's driver looks for it once, and then again half a minute later. Running tasks that it should
@@ -54,7 +54,7 @@ const START_COUNT: u32 = 8;
 pub(super) enum AfterError {
     /// The arguments are not valid.
     #[error(
-        "{0} (expected `after [-filtered] [-socket PATH] -unless PATH -tcp ADDRESS,... -- COMMAND`)"
+        "{0} (expected `after [-filtered|-sealed] [-socket PATH] -unless PATH -tcp ADDRESS,... -- COMMAND`)"
     )]
     Usage(String),
     /// The kernel does not return its rules.
@@ -72,6 +72,7 @@ pub(super) enum AfterError {
 #[derive(Debug, Default, PartialEq)]
 struct Options {
     filtered: bool,
+    sealed: bool,
     socket: Option<PathBuf>,
     unless: Option<PathBuf>,
     tcp: Vec<SocketAddr>,
@@ -93,8 +94,8 @@ pub(super) fn run(args: &[String]) -> Result<Infallible, AfterError> {
         .enable_all()
         .build()
         .map_err(failed)?;
-    if options.filtered {
-        runtime.block_on(wait_for_filter())?;
+    if options.filtered || options.sealed {
+        runtime.block_on(wait_for_filter(options.sealed))?;
     }
     if let Some(path) = &options.socket {
         // Without the socket, the command has one driver less.
@@ -117,8 +118,9 @@ pub(super) fn run(args: &[String]) -> Result<Infallible, AfterError> {
 
 /// Waits for the packet filter. If this takes long, prints a message, because a user who has started
 /// the container directly needs to know what is missing.
-async fn wait_for_filter() -> Result<(), NetError> {
-    if let Ok(outcome) = tokio::time::timeout(FILTER_MESSAGE_AFTER, filter_installed()).await {
+async fn wait_for_filter(sealed: bool) -> Result<(), NetError> {
+    if let Ok(outcome) = tokio::time::timeout(FILTER_MESSAGE_AFTER, filter_installed(sealed)).await
+    {
         return outcome;
     }
     // If standard error is closed, there is no other place for the message.
@@ -126,11 +128,11 @@ async fn wait_for_filter() -> Result<(), NetError> {
         std::io::stderr(),
         "waiting for the packet filter of this agent's security groups; `rehearse start` installs it"
     ));
-    filter_installed().await
+    filter_installed(sealed).await
 }
 
-async fn filter_installed() -> Result<(), NetError> {
-    while !super::net::is_filtered()? {
+async fn filter_installed(sealed: bool) -> Result<(), NetError> {
+    while !super::net::is_filtered(sealed)? {
         clock::sleep(RETRY_INTERVAL).await;
     }
     Ok(())
@@ -169,6 +171,7 @@ fn parse(args: &[String]) -> Result<Options, AfterError> {
         let mut value = || args.next().ok_or_else(|| usage("a value is missing"));
         match arg.as_str() {
             "-filtered" => options.filtered = true,
+            "-sealed" => options.sealed = true,
             "-socket" => options.socket = Some(PathBuf::from(value()?)),
             "-unless" => options.unless = Some(PathBuf::from(value()?)),
             "-tcp" => {

@@ -125,6 +125,23 @@ pub(crate) fn switch_on(name: &str) -> Result<(), NetError> {
     Kernel::open()?.ask(&request, &action).map(drop)
 }
 
+/// Renames an interface. Before Linux 6.2, it must be disabled meanwhile.
+pub(super) fn rename(kernel: &Kernel, interface: u32, name: &str) -> Result<(), NetError> {
+    if super::interface_name(interface) == name {
+        return Ok(());
+    }
+    let disabled = [0, interface, 0, IFF_UP].map(u32::to_ne_bytes).concat();
+    let mut renamed = link(interface);
+    attribute(&mut renamed, IFLA_IFNAME, &text(name));
+    for body in [disabled, renamed] {
+        kernel.ask(
+            &message(RTM_NEWLINK, REQUEST | ACK, &body),
+            "rename the interface",
+        )?;
+    }
+    Ok(())
+}
+
 /// Sets `rp_filter` of an interface to 1. In a container, `/proc/sys` cannot be written.
 pub(super) fn filter_strictly(kernel: &Kernel, interface: u32) -> Result<(), NetError> {
     let mut value = 1_u32.to_ne_bytes().to_vec();

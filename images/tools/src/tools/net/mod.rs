@@ -13,7 +13,7 @@
 //! `net cut IP...`, `net block WAY UID TRAFFIC IP...`, `net shape LINE NUMBER`, `net try-block`,
 //! `net try-shape LINE NUMBER`, `net heal`, `net state`; `net filter UID IP=tcp:FIRST-LAST,udp:...` for
 //! permanently closed ports; `net dropped`, which counts lost packets; and `net reach IP:PORT...`,
-//! which tests connections.
+//! which tests connections. `net seal UID INTERFACE [IP=...]` is `net filter`, and also closes the way out.
 
 mod dropped;
 mod effect;
@@ -24,6 +24,7 @@ mod queue;
 mod reach;
 mod routes;
 mod rules;
+mod seal;
 
 use std::net::Ipv4Addr;
 
@@ -45,7 +46,7 @@ pub(crate) enum NetError {
     #[error(
         "expected `net cut IP...`, `net block both|out|in UID all|PORT/tcp,... IP...`, `net shape \
          delay|loss|rate NUMBER`, `net try-block`, `net try-shape delay|loss|rate NUMBER`, `net filter \
-         UID IP=tcp:FIRST-LAST,udp:...`, `net reach IP:PORT...`, `net heal`, `net dropped` or `net state`, not \
+         UID IP=tcp:FIRST-LAST,udp:...`, `net seal UID INTERFACE`, `net reach IP:PORT...`, `net heal`, `net dropped` or `net state`, not \
          `net {0}`"
     )]
     Usage(String),
@@ -67,6 +68,8 @@ pub(crate) enum NetError {
     Counters(&'static str, std::io::Error),
     #[error("there is no loopback interface")]
     NoLoopback,
+    #[error("there is no default route")]
+    NoGateway,
     #[error("cannot {action}: {reason}")]
     Kernel { action: String, reason: Errno },
     #[error("cannot {action}: the kernel's reply is not valid")]
@@ -76,6 +79,14 @@ pub(crate) enum NetError {
 pub(super) fn run(args: &[String]) -> Result<String, NetError> {
     let words: Vec<&str> = args.iter().map(String::as_str).collect();
     let usage = || NetError::Usage(args.join(" "));
+    let filter = |user: &str, closed: &[&str]| {
+        let user = user.parse().map_err(|_| usage())?;
+        let closed: Option<Vec<_>> = closed
+            .iter()
+            .map(|one| rules::ClosedPorts::read(one))
+            .collect();
+        rules::filter(&Kernel::open()?, user, &closed.ok_or_else(usage)?)
+    };
     match words.as_slice() {
         ["cut", peers @ ..] if !peers.is_empty() => {
             routes::cut(&Kernel::open()?, &addresses(peers)?)
@@ -84,13 +95,17 @@ pub(super) fn run(args: &[String]) -> Result<String, NetError> {
             let block = rules::Block::read(way, user, traffic).ok_or_else(usage)?;
             rules::block(&Kernel::open()?, &block, &addresses(peers)?)
         }
-        ["filter", user, closed @ ..] if !closed.is_empty() => {
-            let user = user.parse().map_err(|_| usage())?;
-            let closed: Option<Vec<_>> = closed
-                .iter()
-                .map(|one| rules::ClosedPorts::read(one))
-                .collect();
-            rules::filter(&Kernel::open()?, user, &closed.ok_or_else(usage)?)
+        ["filter", user, closed @ ..] if !closed.is_empty() => filter(user, closed),
+        ["seal", user, interface, closed @ ..] => {
+            // The seal comes last, because the agent starts when it is there.
+            if !closed.is_empty() {
+                filter(user, closed)?;
+            }
+            seal::seal(
+                &Kernel::open()?,
+                user.parse().map_err(|_| usage())?,
+                interface,
+            )
         }
         ["reach", listeners @ ..] if !listeners.is_empty() => {
             let parsed: Result<Vec<_>, _> = listeners.iter().map(|one| one.parse()).collect();
@@ -120,9 +135,12 @@ pub(super) fn run(args: &[String]) -> Result<String, NetError> {
     }
 }
 
-/// Returns whether the permanent filter is installed.
-pub(super) fn is_filtered() -> Result<bool, NetError> {
-    rules::is_filtered(&Kernel::open()?)
+/// Returns whether the permanent filter is installed; with `sealed`, whether the way out is closed, too.
+pub(super) fn is_filtered(sealed: bool) -> Result<bool, NetError> {
+    match sealed {
+        true => seal::is_sealed(&Kernel::open()?),
+        false => rules::is_filtered(&Kernel::open()?),
+    }
 }
 
 fn addresses(peers: &[&str]) -> Result<Vec<Ipv4Addr>, NetError> {

@@ -108,6 +108,37 @@ fn add_ports(body: &mut Vec<u8>, protocol: u8, (from, to): (u16, u16)) {
     attribute(body, RTA_DPORT, &to.to_be_bytes());
 }
 
+/// Changes the interface of the default route, and restores the route, which the kernel removes when an interface is
+/// disabled. Returns the gateway.
+pub(super) fn keeping_gateway(
+    kernel: &Kernel,
+    change: impl FnOnce(u32) -> Result<(), NetError>,
+) -> Result<Ipv4Addr, NetError> {
+    let found = all(kernel)?
+        .into_iter()
+        .find_map(|route| Some((route.gateway?, route)));
+    let (gateway, route) = found.ok_or(NetError::NoGateway)?;
+    change(route.interface)?;
+    let mut body = vec![
+        AF_INET,
+        0,
+        0,
+        0,
+        route.table,
+        route.protocol,
+        0,
+        route.kind,
+        0,
+        0,
+        0,
+        0,
+    ];
+    attribute(&mut body, RTA_GATEWAY, &gateway.octets());
+    let request = message(RTM_NEWROUTE, REQUEST | ACK | CREATE | REPLACE, &body);
+    kernel.ask(&request, "restore the default route")?;
+    Ok(gateway)
+}
+
 /// Lists the routes, one per line.
 pub(super) fn state(kernel: &Kernel) -> Result<String, NetError> {
     Ok(sorted(all(kernel)?.iter().map(Route::line).collect()))

@@ -27,18 +27,18 @@ use crate::netlink::{
 };
 
 // From linux/rtnetlink.h and linux/fib_rules.h.
-const RTM_NEWRULE: u16 = 32;
+pub(super) const RTM_NEWRULE: u16 = 32;
 const RTM_DELRULE: u16 = 33;
 const RTM_GETRULE: u16 = 34;
-const FRA_DST: u16 = 1;
-const FRA_PRIORITY: u16 = 6;
-const FRA_UID_RANGE: u16 = 20;
-const FRA_PROTOCOL: u16 = 21;
-const FRA_IP_PROTO: u16 = 22;
-const FRA_SPORT_RANGE: u16 = 23;
+pub(super) const FRA_DST: u16 = 1;
+pub(super) const FRA_PRIORITY: u16 = 6;
+pub(super) const FRA_UID_RANGE: u16 = 20;
+pub(super) const FRA_PROTOCOL: u16 = 21;
+pub(super) const FRA_IP_PROTO: u16 = 22;
+pub(super) const FRA_SPORT_RANGE: u16 = 23;
 const FRA_DPORT_RANGE: u16 = 24;
-const ACTION_TO_TABLE: u8 = 1;
-const AF_INET: u8 = 2;
+pub(super) const ACTION_TO_TABLE: u8 = 1;
+pub(super) const AF_INET: u8 = 2;
 const UDP: u8 = 17;
 
 /// The length of the fixed part of a rule's message.
@@ -413,7 +413,7 @@ fn end_rule() -> Rule {
     }
 }
 
-fn local_port_range() -> Result<(u16, u16), NetError> {
+pub(super) fn local_port_range() -> Result<(u16, u16), NetError> {
     let text = std::fs::read_to_string(LOCAL_PORT_RANGE).unwrap_or_default();
     let mut numbers = text.split_whitespace().map(str::parse);
     match (numbers.next(), numbers.next()) {
@@ -460,7 +460,7 @@ pub(super) fn state(kernel: &Kernel) -> Result<String, NetError> {
 }
 
 /// Returns all IPv4 rules; none if the kernel does not support rules.
-fn all(kernel: &Kernel) -> Result<Vec<Vec<u8>>, NetError> {
+pub(super) fn all(kernel: &Kernel) -> Result<Vec<Vec<u8>>, NetError> {
     let mut body = vec![0; RULE];
     body[0] = AF_INET;
     let request = message(RTM_GETRULE, REQUEST | DUMP, &body);
@@ -473,7 +473,7 @@ fn all(kernel: &Kernel) -> Result<Vec<Vec<u8>>, NetError> {
     }
 }
 
-fn is_of(body: &[u8], owner: u8) -> bool {
+pub(super) fn is_of(body: &[u8], owner: u8) -> bool {
     attributes(body, RULE)
         .iter()
         .any(|(kind, value)| *kind == FRA_PROTOCOL && *value == [owner])
