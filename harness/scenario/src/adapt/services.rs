@@ -1,5 +1,7 @@
 //! Replaces Consul services by Nomad's own services, if there is no Consul.
 
+use std::collections::BTreeSet;
+
 use serde_json::{Value, json};
 
 use super::json::{list, list_mut, remove_fields, text};
@@ -82,6 +84,20 @@ pub(super) fn fit(
         let is_replaced = replaced.iter().any(|name| name == text(task, "Name"));
         convert(list_mut(task, "Services"), is_replaced);
     }
+    for task in list(group, "Tasks")
+        .iter()
+        .filter(|_| !features.has_consul())
+    {
+        let name = text(task, "Name");
+        if !replaced.iter().any(|one| one == name) {
+            for what in uses_of_consul(task) {
+                notes.add(
+                    &format!("{place}.{name}"),
+                    format!("{what}, because there is no Consul here"),
+                );
+            }
+        }
+    }
     if !names.is_empty() {
         let checked_more_often = if checked_more_often {
             ", and checked every 10 s"
@@ -92,6 +108,42 @@ pub(super) fn fit(
         let what = format!("Consul services: registered with Nomad{checked_more_often} ({names})");
         notes.add(&place, what);
     }
+}
+
+/// Returns what happens to the names of Consul's DNS, and to the addresses of its API, that a task's program gets.
+fn uses_of_consul(task: &Value) -> BTreeSet<String> {
+    let mut values = vec![&task["Config"], &task["Env"]];
+    values.extend(
+        list(task, "Templates")
+            .iter()
+            .map(|one| &one["EmbeddedTmpl"]),
+    );
+    let mut uses = BTreeSet::new();
+    while let Some(value) = values.pop() {
+        values.extend(value.as_array().into_iter().flatten());
+        values.extend(
+            value
+                .as_object()
+                .into_iter()
+                .flat_map(|fields| fields.values()),
+        );
+        let text = value.as_str().unwrap_or_default();
+        for word in text.split(|c: char| !c.is_ascii_alphanumeric() && !"-_.:".contains(c)) {
+            let has_kind = |host: &str| {
+                [".service.", ".node.", ".query.", ".virtual.", ".connect."]
+                    .iter()
+                    .any(|kind| host.contains(kind))
+            };
+            let hosts = word.split(':').map(|host| host.trim_end_matches('.'));
+            let names = hosts.filter(|host| host.ends_with(".consul") && has_kind(host));
+            uses.extend(names.map(|name| format!("`{name}`: does not resolve")));
+            uses.extend(
+                word.ends_with(":8500")
+                    .then(|| "port 8500: nothing answers".to_owned()),
+            );
+        }
+    }
+    uses
 }
 
 /// Changes checks of ports that only Connect has, because its proxies do not run here.

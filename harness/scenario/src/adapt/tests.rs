@@ -775,3 +775,29 @@ fn disk_space_cores_and_regions_that_a_local_cluster_lacks_are_replaced() {
     let resources = &adapted.job["TaskGroups"][0]["Tasks"][0]["Resources"];
     assert_eq!(resources["CPU"], 100);
 }
+
+#[test]
+fn names_and_the_api_of_a_missing_consul_are_listed() {
+    let differences = |argument: &str, variable: &str| {
+        let config = json!({ "command": "/bin/sleep", "args": [argument] });
+        let tasks = json!([{ "Name": "t", "Driver": "raw_exec", "Config": config, "Env": { "A": variable } }]);
+        let job = json!({ "ID": "web", "TaskGroups": [{ "Name": "g", "Tasks": tasks }] });
+        let mut texts = difference_texts(&ParsedJob::of(job).fit(&features()));
+        texts.retain(|text| text.contains("Consul"));
+        texts
+    };
+    assert_eq!(
+        differences(
+            "--address=http://127.0.0.1:8500/v1",
+            "redis://u:secret@redis.service.consul:6379"
+        ),
+        [
+            "`g.t`: `redis.service.consul`: does not resolve, because there is no Consul here",
+            "`g.t`: port 8500: nothing answers, because there is no Consul here",
+        ]
+    );
+    assert_eq!(
+        differences("--providers.consul=false", "a:18500 8500"),
+        [""; 0]
+    );
+}
