@@ -37,6 +37,8 @@ pub use self::needed::affects_output;
 pub use self::network::consul::consul_join_problems;
 pub use self::network::firewall::{Direction, Peer, Rule};
 pub use self::network::joining::{join_problems, joined_by_script};
+#[doc(hidden)]
+pub use self::network::permissions::distrusts_ec2;
 pub use self::network::permissions::may_not_describe;
 pub(crate) use self::network::permissions::reads_all_parameters;
 pub use self::network::subnets::PossibleSubnet;

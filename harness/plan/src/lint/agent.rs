@@ -21,7 +21,7 @@ pub(super) const RULES: &[Rule] = &[
     Rule {
         id: "client-not-root",
         severity: Severity::Error,
-        effect: Effect::Start,
+        effect: Effect::Jobs,
         why: "a client creates folders, networks and cgroups for its tasks, and uses Docker. Without root, most drivers do not work, and no job is placed",
         mend: "in the clients' systemd unit, remove `User=`, or set `User=root`",
         check: not_root,

@@ -15,7 +15,7 @@ pub(super) const RULES: &[Rule] = &[
     Rule {
         id: "join-tag-on-clients",
         severity: Severity::Error,
-        effect: Effect::Start,
+        effect: Effect::Later,
         why: "agents then find clients instead of servers: joining fails or takes minutes",
         mend: "give the join tag only to servers",
         check: |subject| {
@@ -85,7 +85,7 @@ pub(super) const RULES: &[Rule] = &[
     Rule {
         id: "discovery-gives-up",
         severity: Severity::Error,
-        effect: Effect::Start,
+        effect: Effect::Later,
         why: "up to 1.9.3, Nomad stops searching after the first error. If the role is attached a second too late, the agent stays alone until it is restarted",
         mend: "use Nomad 1.9.4 or later, or start the agent only after a search has succeeded",
         check: |subject| {

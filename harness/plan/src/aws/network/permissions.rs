@@ -6,6 +6,7 @@
 use crate::aws::{Fact, Machine, addresses};
 use crate::terraform::Configuration;
 use crate::terraform::resource::Resource;
+use crate::terraform::source::Site;
 use crate::terraform::value::Value;
 
 const DESCRIBE: &str = "ec2:DescribeInstances";
@@ -118,6 +119,28 @@ pub fn may_not_describe(configuration: &Configuration, machine: &Machine) -> Opt
             .next()
             .is_none();
     (all_known && permissions.may_describe == Permission::Refused).then_some(permissions.role)
+}
+
+/// Returns the place of the trust policy of a machine's role, if that names services, but not EC2. The machine then
+/// gets no keys.
+#[must_use]
+pub fn distrusts_ec2(configuration: &Configuration, machine: &Machine) -> Option<Site> {
+    let role = Policies {
+        configuration,
+        action: DESCRIBE,
+    }
+    .role_of(machine)?
+    .ok()?;
+    let policy = match role.field("assume_role_policy")? {
+        Value::Unknown(one) => configuration
+            .resource(&without_attribute(&one.expression))?
+            .field("statement")?,
+        known => known,
+    };
+    let text = policy.to_json().to_string();
+    let is_for_others =
+        policy.unknown("").is_none() && text.contains(".amazonaws.com") && !text.contains("ec2.");
+    is_for_others.then(|| role.site_of("assume_role_policy"))
 }
 
 /// Returns the address of a resource from an expression for one of its attributes.
