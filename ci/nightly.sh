@@ -11,7 +11,7 @@
 #   tests                the tests without real Nomad, including the slow ones: every scenario on simulated agents,
 #                        every planted defect, and a cluster with a hundred clients
 #   ignored-tests        the tests marked `#[ignore]`, such as 200 random histories of a cluster with faults
-#   nomad-tests          on real Nomad: all situations in which a check must fail, and all commands in the documentation
+#   nomad-tests          on real Nomad: all situations in which a check or a boot must fail, and all documented commands
 #   scenarios-VERSION    all scenarios on real Nomad
 #   conformance-VERSION  the conformance suite on real Nomad
 #   upgrade-OLD-NEW      the scenarios that upgrade a cluster
@@ -152,7 +152,7 @@ run_part() {
     nomad)
       nomad=$(ci/nomad.sh)
       REHEARSE_NOMAD_BINARY=$nomad REHEARSE_REQUIRE=$required,nightly \
-        run_tests -E 'binary(docker) and test(/^(checks|documents)::.*nomad_itself/)'
+        run_tests -E 'binary(docker) and test(/^(as_written|checks|documents)::.*nomad_itself/)'
       ;;
     shop) run_shop ;;
     terraform) ci/terraform-changes.sh ;;

@@ -5,8 +5,8 @@ use std::error::Error;
 use rehearse_nomad::exit::Exit;
 
 use crate::aws::AwsError;
-use crate::boot::BootError;
 use crate::boot::from_terraform::FromError;
+use crate::boot::{BootError, as_written};
 use crate::docker::{ConnectError, DockerError};
 use crate::engine::EngineError;
 use crate::excerpt::Excerpts;
@@ -236,7 +236,10 @@ impl From<BootError> for Failure {
 impl From<FromError> for Failure {
     fn from(error: FromError) -> Self {
         let code = match error {
-            FromError::Refused { .. } | FromError::NoJoin(_) => Exit::NotUp,
+            FromError::Refused { .. }
+            | FromError::NoJoin(_)
+            | FromError::Boot(as_written::Problem::Fatal(_)) => Exit::NotUp,
+            FromError::Boot(_) => Exit::Inconclusive,
             _ => Exit::WrongInput,
         };
         Self::new(code, error.hint(), error)

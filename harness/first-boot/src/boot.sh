@@ -26,6 +26,11 @@ if [ -e /rehearse/preinstalled ] && [ $run = 1 ]; then
   : > /rehearse/log
   : > /rehearse/steps
 fi
+# A public image lacks some of the programs that have shims.
+if [ -e /rehearse/absent ] && [ $run = 1 ]; then
+  for name in $(cat /rehearse/absent); do PATH=/usr/bin:/bin rm -f /rehearse/shims/$name /usr/bin/$name /usr/sbin/$name; done
+  [ ! -e /rehearse/os-release ] || cat /rehearse/os-release > /etc/os-release
+fi
 # Each attached volume gets two empty devices: one with its name in the configuration, and one with its NVMe name.
 number=0
 for volume in /rehearse/own/volumes/*; do
@@ -115,13 +120,26 @@ wait_for_background
   printf '%s\037machine\037sysctl\037-w\037%s=%s\037\036' "$run" "$key" "$(cat "$path")" >> /rehearse/log
 done
 
+# collect_disk: writes what the agent may use into an archive: all folders and links, and new files up to 1 MiB.
+collect_disk() {
+  {
+    ls /etc/passwd /etc/group /etc/hosts /rehearse/services/* /rehearse/enabled/*
+    for name in log failed.trace absent refused unanswered became started-by at-start; do ls /rehearse/$name; done
+    find / -xdev -mindepth 1 \( -path /rehearse -o -path /proc -o -path /sys -o -path /dev \) -prune \
+      -o \( -type d -o -type l -o -type f -size -1025k \( -cnewer mark -o -path '*nomad*' \) \) -print
+    # Only the name of a larger program matters.
+    find /usr/bin/nomad /usr/local/bin/nomad /opt/nomad/bin/nomad -type f -size +1024k -exec cp shim {} \; -print
+  } | sort -u > disk.list
+  tar -cf disk.tar --no-unquote --no-recursion -T disk.list
+}
 # collect: writes all files that are needed afterwards into one archive. Copying single files takes Docker much longer.
 collect() {
   PATH=/usr/bin:/bin
   cd /rehearse
+  [ ! -e collect-image-config ] || collect_disk
   {
     ls /etc/passwd /etc/group
-    for name in log part trace failures stderr missing-files endless failed.part failed.trace; do
+    for name in log part trace failures stderr missing-files endless failed.part failed.trace disk.tar; do
       [ ! -f $name ] || echo /rehearse/$name
     done
     # An agent also reads the configuration that the image already contains.

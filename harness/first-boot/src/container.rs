@@ -7,6 +7,7 @@ use std::time::Instant;
 
 use futures::TryStreamExt as _;
 
+use super::disk::Disk;
 use super::files::{self, BootFile, Files, Names};
 use super::log;
 use super::missing;
@@ -41,13 +42,28 @@ pub(super) enum ImageContent {
     Agent,
 }
 
+/// The result of user data, with what only this crate may see.
+pub(crate) struct Ran {
+    pub booted: Booted,
+    /// Empty unless it ran for its agent.
+    pub disk: Disk,
+}
+
+impl std::ops::Deref for Ran {
+    type Target = Booted;
+
+    fn deref(&self) -> &Booted {
+        &self.booted
+    }
+}
+
 /// Runs the user data in a new container, and removes the container.
 pub(super) async fn boot_once(
     docker: &dyn DockerEngine,
     subject: &Subject,
     options: &BootOptions,
     image_content: ImageContent,
-) -> Result<Booted, BootError> {
+) -> Result<Ran, BootError> {
     let image = subject
         .image
         .as_ref()
@@ -78,13 +94,15 @@ pub(super) async fn boot_once(
         results: Mutex::default(),
     };
     let outcome = container.run_twice(subject).await;
+    let disk = files::member(&container.lock_results(), "/rehearse/disk.tar");
     docker.remove_container(&id).await?;
     let mut booted = outcome?;
     booted.unread = scripts::unsupported(&subject.user_data);
     booted.notes = scripts::notes(&subject.user_data);
     booted.add_missing_notes();
     booted.hide(&subject.secrets.and_of(&subject.user_data));
-    Ok(booted)
+    let disk = Disk::read(&disk.unwrap_or_default())?;
+    Ok(Ran { booted, disk })
 }
 
 struct Container<'a> {

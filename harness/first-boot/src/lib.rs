@@ -9,8 +9,10 @@
 #![doc(hidden)]
 
 mod agent;
+pub mod as_written;
 mod attempts;
 mod container;
+mod disk;
 mod files;
 pub mod from_terraform;
 mod in_container;

@@ -152,7 +152,10 @@ impl Directory {
     pub fn way_to(&self, (ip, port): (Ipv4Addr, u16)) -> (Ipv4Addr, u16) {
         let entry = self.entries.iter().find(|entry| entry.info.address == ip);
         match entry.and_then(|entry| entry.api.place()) {
-            Some(SocketAddr::V4(place)) => (*place.ip(), port),
+            // At 127.0.0.1, a container has only its API.
+            Some(SocketAddr::V4(place)) if *place.ip() != Ipv4Addr::LOCALHOST => {
+                (*place.ip(), port)
+            }
             _ => (ip, port),
         }
     }

@@ -201,7 +201,9 @@ pub async fn adapted(
     } else {
         offer.no_containers = site.target.record().no_containers.clone();
     }
-    offer.no_downloads = site.target.record().spec.pull == Pull::Never;
+    let spec = &site.target.record().spec;
+    // Agents from `--from` have no way out.
+    offer.no_downloads = spec.pull == Pull::Never || spec.adoption.is_some();
     offer.volume_clients = given.clients_of_volumes(site)?;
     let mut adapted = draft.fit(&offer);
     let template = unrendered::find(name, written);

@@ -90,14 +90,26 @@ pub fn nomad_variables(
     let region = agent.region.as_ref().unwrap_or(&spec.region);
     let api = cluster.api(&agent.name);
     let token = api.token().map(|token| token.secret().to_owned());
-    BTreeMap::from([
+    let mut all = BTreeMap::from([
         ("NOMAD_ADDR", agent.api_addr.clone()),
         ("NOMAD_REGION", region.clone()),
         ("NOMAD_TOKEN", token.unwrap_or_default()),
         ("NOMAD_CACERT", files.ca.display().to_string()),
         ("NOMAD_CLIENT_CERT", files.certificate.display().to_string()),
         ("NOMAD_CLIENT_KEY", files.key.display().to_string()),
-    ])
+    ]);
+    let name = cluster
+        .as_written()
+        .and_then(|access| access.tls_names.get(&agent.name));
+    all.extend(name.map(|name| ("NOMAD_TLS_SERVER_NAME", name.clone())));
+    if cluster.as_written().is_some() && name.is_none() {
+        // With these files, `nomad operator api` would use HTTPS. Empty values replace those of another cluster.
+        all.extend(
+            ["NOMAD_CACERT", "NOMAD_CLIENT_CERT", "NOMAD_CLIENT_KEY"]
+                .map(|key| (key, String::new())),
+        );
+    }
+    all
 }
 
 /// Returns a random seed that is short enough to type.

@@ -249,7 +249,7 @@ fn complete_by_commands(dir: &std::path::Path, more: &str) {
          ADDRESS=$(curl -sH \"X-aws-ec2-metadata-token: $TOKEN\" http://169.254.169.254/latest/meta-data/local-ipv4)\n\
          sed -i -e 's/GRACE/42s/' -e \"s/HERE/$ADDRESS/\" /etc/nomad.d/nomad.hcl\n\
          if [ \"$(hostname)\" = ip-192-0-2-11 ]; then\n\
-           printf 'server {{\\n  num_schedulers = 1\\n}}\\n' > /etc/nomad.d/zz-more.hcl\n\
+           printf 'server {{\\n  num_schedulers = 1\\n}}\\n' | place /etc/nomad.d/zz-more.hcl 0640 nomad\n\
          fi\n{more}\n"
     );
     edit("templates/boot.sh.tpl", unit, &(commands + unit));
@@ -383,7 +383,8 @@ async fn the_last_lines_say_what_was_tested() {
         "{out}"
     );
     assert!(
-        lines[1].starts_with("tested: the user data of 2 of 2 ") && lines[1].contains("joining"),
+        lines[1].starts_with("tested: the user data and the start of 2 of 2 ")
+            && lines[1].contains("joining"),
         "{out}"
     );
 

@@ -6,6 +6,7 @@
 mod adopted;
 mod agent_files;
 mod applications;
+mod as_written;
 mod broken;
 mod by_hand;
 mod checks;
@@ -57,6 +58,7 @@ fn main() {
         adopted::tests(),
         agent_files::tests(),
         applications::tests(),
+        as_written::tests(),
         broken::tests(),
         by_hand::tests(),
         checks::tests(),

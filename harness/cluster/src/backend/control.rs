@@ -121,9 +121,18 @@ impl DockerCluster {
         Ok((is_late && was_killed).then(|| Killed(Duration::from_secs(secs.into()))))
     }
 
-    /// Returns why agents that run as processes cannot have a fault. Unlike [`Target::lacks`], this tries nothing on an
+    /// Returns why this kind of cluster cannot have a fault. Unlike [`Target::lacks`], this tries nothing on an
     /// agent, which would undo its active faults.
     pub async fn why_unavailable(&self, capability: Capability) -> Option<String> {
+        let writes_files = matches!(
+            capability,
+            Capability::Reconfigure | Capability::Upgrade | Capability::Clock
+        );
+        if writes_files && self.as_written.is_some() {
+            return Some(
+                "it would replace your files: start the cluster without `--as-written`".to_owned(),
+            );
+        }
         let processes = self.docker.processes()?;
         processes
             .why_unavailable(capability, self.shares_network())
@@ -164,7 +173,14 @@ impl Target for DockerCluster {
 
     fn notes(&self) -> Vec<String> {
         let adoption = self.record.spec.adoption.iter();
-        adoption.map(Adoption::note).collect()
+        let note = |adoption: &Adoption| match self.as_written {
+            Some(_) => format!(
+                "the agents run with the files that the user data of {} wrote",
+                adoption.source
+            ),
+            None => adoption.note(),
+        };
+        adoption.map(note).collect()
     }
 
     fn disk(&self) -> Option<&Path> {

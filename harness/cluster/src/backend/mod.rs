@@ -2,6 +2,8 @@
 //! agent. Its state is only in Docker's labels and the cluster's folder.
 
 mod addresses;
+#[doc(hidden)]
+pub mod as_written;
 mod authority;
 mod bring_up;
 mod certificates;
@@ -55,6 +57,7 @@ pub struct DockerCluster {
     restart_engine_with: Option<String>,
     /// Whether runs record their changes in a journal.
     keeps_journal: bool,
+    as_written: Option<as_written::Access>,
     moved: Moved,
     /// When this process last started each agent again.
     restarts: Mutex<BTreeMap<AgentName, SystemTime>>,
@@ -160,16 +163,27 @@ impl DockerCluster {
         let (ca_pem, cli) = folder
             .read_cli(&record.spec.region)
             .map_err(OpenOrFolder::Folder)?;
-        let agents: Vec<AgentInfo> = record.agents.iter().map(AgentRecord::info).collect();
+        let as_written = folder.read_access().map_err(OpenOrFolder::Folder)?;
+        let mut agents: Vec<AgentInfo> = record.agents.iter().map(AgentRecord::info).collect();
         let mut apis = BTreeMap::new();
-        for agent in &agents {
-            let api = Api::new(ApiConfig {
+        for (agent, AgentRecord { api_port, .. }) in agents.iter_mut().zip(&record.agents) {
+            if as_written
+                .iter()
+                .any(|access| !access.tls_names.contains_key(&agent.name))
+            {
+                agent.api_addr = format!("http://127.0.0.1:{api_port}");
+            }
+            let config = ApiConfig {
                 addr: agent.api_addr.clone(),
                 ca_pem: ca_pem.clone(),
                 cert_pem: cli.certificate.clone(),
                 key_pem: cli.key.clone(),
                 token: token.clone(),
-            });
+            };
+            let api = match &as_written {
+                Some(access) => access.api(&agent.name, *api_port, config),
+                None => Api::new(config),
+            };
             let mut api = api.map_err(OpenOrFolder::Api)?;
             // Simulated agents know the path of their own program.
             if let Some(processes) = docker.processes()
@@ -180,42 +194,7 @@ impl DockerCluster {
             }
             apis.insert(agent.name.clone(), api);
         }
-        let mut capabilities = BTreeSet::from([
-            Capability::Kill,
-            Capability::StopStart,
-            Capability::Pause,
-            Capability::Exec,
-        ]);
-        capabilities.extend([
-            Capability::Reconfigure,
-            Capability::Throttle,
-            Capability::Squeeze,
-        ]);
-        if !record.spec.further_regions.is_empty() {
-            capabilities.insert(Capability::Federation);
-        }
-        if record.next.is_some() {
-            capabilities.insert(Capability::Upgrade);
-        }
-        if record.engine.simulated {
-            capabilities.insert(Capability::Clock);
-        }
-        if docker.processes().is_some() {
-            // Tests that do not work here report why.
-            capabilities.insert(Capability::RestartEngine);
-            capabilities.extend((!record.spec.all_faults).then_some(Capability::Fill));
-            // If agents share this machine's network, they can use any loopback address. In separate networks, each
-            // agent has only one address.
-            if !record.spec.all_faults && record.spec.further_regions.is_empty() {
-                capabilities.extend([Capability::Readdress, Capability::Ec2]);
-            }
-        }
-        if record.tools.is_some() {
-            capabilities.extend([Capability::Isolate, Capability::Block]);
-            capabilities.extend([Capability::Wipe, Capability::Spoil]);
-            capabilities.extend(record.spec.data_size.map(|_| Capability::Fill));
-            capabilities.extend([Capability::Delay, Capability::Loss, Capability::Rate]);
-        }
+        let capabilities = capabilities(docker.as_ref(), &record);
         Ok(Self {
             docker,
             record,
@@ -225,6 +204,7 @@ impl DockerCluster {
             capabilities,
             restart_engine_with: None,
             keeps_journal: false,
+            as_written,
             moved: Moved::default(),
             restarts: Mutex::default(),
         })
@@ -287,6 +267,46 @@ impl DockerCluster {
             .expect("agents are named from the cluster's own list")
             .container
     }
+}
+
+fn capabilities(docker: &dyn DockerEngine, record: &Record) -> BTreeSet<Capability> {
+    let mut capabilities = BTreeSet::from([
+        Capability::Kill,
+        Capability::StopStart,
+        Capability::Pause,
+        Capability::Exec,
+    ]);
+    capabilities.extend([
+        Capability::Reconfigure,
+        Capability::Throttle,
+        Capability::Squeeze,
+    ]);
+    if !record.spec.further_regions.is_empty() {
+        capabilities.insert(Capability::Federation);
+    }
+    if record.next.is_some() {
+        capabilities.insert(Capability::Upgrade);
+    }
+    if record.engine.simulated {
+        capabilities.insert(Capability::Clock);
+    }
+    if docker.processes().is_some() {
+        // Tests that do not work here report why.
+        capabilities.insert(Capability::RestartEngine);
+        capabilities.extend((!record.spec.all_faults).then_some(Capability::Fill));
+        // If agents share this machine's network, they can use any loopback address. In separate networks, each
+        // agent has only one address.
+        if !record.spec.all_faults && record.spec.further_regions.is_empty() {
+            capabilities.extend([Capability::Readdress, Capability::Ec2]);
+        }
+    }
+    if record.tools.is_some() {
+        capabilities.extend([Capability::Isolate, Capability::Block]);
+        capabilities.extend([Capability::Wipe, Capability::Spoil]);
+        capabilities.extend(record.spec.data_size.map(|_| Capability::Fill));
+        capabilities.extend([Capability::Delay, Capability::Loss, Capability::Rate]);
+    }
+    capabilities
 }
 
 enum OpenOrFolder {

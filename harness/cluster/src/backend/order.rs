@@ -46,10 +46,16 @@ where
         return try_join_all(servers.into_iter().chain(clients).map(start)).await;
     }
     let mut ports = try_join_all(servers.iter().copied().map(&start)).await?;
-    match servers.first() {
-        Some(server) if need_key => wait_for_root_key(cluster, server).await,
-        Some(server) => wait_for_leader(cluster, server).await,
-        None => {}
+    let asked = async {
+        match servers.first() {
+            Some(server) if need_key => wait_for_root_key(cluster, server).await,
+            Some(server) => wait_for_leader(cluster, server).await,
+            None => {}
+        }
+    };
+    tokio::select! {
+        () = asked => {}
+        () = cluster.is_up_by_logs(false) => {}
     }
     let starts = clients.into_iter().map(|client| async {
         let port = start(client).await?;

@@ -5,6 +5,7 @@ use std::net::TcpListener;
 use rand::seq::SliceRandom as _;
 use sha2::{Digest as _, Sha256};
 
+use super::as_written::{OwnAgent, START_FILE};
 use super::folder::{AgentRecord, Record, ToolImage};
 use super::{proxy, responder};
 use crate::agent_config::{self, CONFIG_DIR, CONFIG_FILE, ConfigError, DATA_DIR, Secrets, TLS_DIR};
@@ -127,23 +128,42 @@ pub(super) fn free_ports(count: usize) -> Vec<u16> {
 /// Returns an agent's command. If the image has the built-in program, the agent first waits for some
 /// conditions: until the ports that its security groups block are blocked, and, at a client's first
 /// start, until all servers accept connections.
-fn command(program: &Program, agent: &AgentRecord, record: &Record) -> Vec<String> {
+fn command(
+    program: &Program,
+    agent: &AgentRecord,
+    record: &Record,
+    is_sealed: bool,
+    own: Option<&OwnAgent>,
+) -> Vec<String> {
     let mut adoption = record.spec.adoption.iter();
     let mut wait = Vec::new();
-    if adoption.any(|one| one.filters_of(&agent.plan.name).next().is_some()) {
+    if is_sealed {
+        wait.push("-sealed".to_owned());
+    } else if adoption.any(|one| one.filters_of(&agent.plan.name).next().is_some()) {
         wait.push("-filtered".to_owned());
     }
-    if agent.plan.role == Role::Client {
-        let all = record.agents.iter();
-        let region = &agent.plan.region;
-        let servers = all.filter(|one| one.plan.role == Role::Server && one.plan.region == *region);
-        let address = |server: &AgentRecord| format!("{}:{RPC_PORT}", server.plan.address);
-        let addresses: Vec<String> = servers.map(address).collect();
-        let (state, addresses) = (format!("{DATA_DIR}/client"), addresses.join(","));
-        wait.extend(["-unless", &state, "-tcp", &addresses].map(str::to_owned));
-        if record.no_containers.is_none() && !record.engine.simulated {
-            wait.extend(["-socket".to_owned(), proxy::client_socket()]);
-        }
+    let role = agent.plan.role;
+    let servers = record
+        .agents_of(agent.plan.region.as_deref())
+        .filter(|one| one.plan.role == Role::Server);
+    let awaited: Vec<&AgentRecord> = match role {
+        Role::Client => servers.collect(),
+        // With their own settings, servers that start before the first one may only try again after 30 s.
+        Role::Server => servers
+            .take(1)
+            .filter(|first| own.is_some() && first.plan != agent.plan)
+            .collect(),
+    };
+    if !awaited.is_empty() {
+        let addresses: Vec<String> = awaited
+            .iter()
+            .map(|one| format!("{}:{RPC_PORT}", one.plan.address))
+            .collect();
+        let state = format!("{}/{role}", own.map_or(DATA_DIR, |own| &own.data_dir));
+        wait.extend(["-unless", &state, "-tcp", &addresses.join(",")].map(str::to_owned));
+    }
+    if role == Role::Client && record.no_containers.is_none() && !record.engine.simulated {
+        wait.extend(["-socket".to_owned(), proxy::client_socket()]);
     }
     if wait.is_empty() || !program.tools {
         return program.command.clone();
@@ -151,8 +171,32 @@ fn command(program: &Program, agent: &AgentRecord, record: &Record) -> Vec<Strin
     let mut command = vec![BUILT_IN.to_owned(), "after".to_owned()];
     command.extend(wait);
     command.push("--".to_owned());
-    command.extend(program.command.iter().cloned());
+    match own {
+        Some(_) => command.extend(["/bin/sh", START_FILE, &program.command[0]].map(str::to_owned)),
+        None => command.extend(program.command.iter().cloned()),
+    }
     command
+}
+
+/// Makes an agent with a user's configuration wait until it cannot reach that user's real machines. With `own`, its
+/// container also becomes like its machine.
+pub(super) fn seal(
+    container: &mut ContainerPlan,
+    program: &Program,
+    agent: &AgentRecord,
+    record: &Record,
+    own: Option<&OwnAgent>,
+) {
+    let interface = own.map_or("eth0", |own| &own.interface);
+    container
+        .labels
+        .insert(labels::SEALED.to_owned(), interface.to_owned());
+    container.command = command(program, agent, record, true, own);
+    if let Some(own) = own {
+        container.hostname.clone_from(&own.hostname);
+        container.hosts.extend(own.hosts.iter().cloned());
+        container.volumes[0].path.clone_from(&own.data_dir);
+    }
 }
 
 /// Returns the labels of an agent's container and volume.
@@ -225,7 +269,7 @@ pub(super) fn container(
         name: agent.container.clone(),
         image: program.image.clone(),
         platform: agent.plan.arch.platform(),
-        command: command(program, agent, record),
+        command: command(program, agent, record, false, None),
         env,
         user: AGENT_USER.to_string(),
         hostname: agent.plan.name.to_string(),

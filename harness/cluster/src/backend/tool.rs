@@ -134,18 +134,23 @@ impl DockerCluster {
         self.close_ports(agent).await
     }
 
-    /// Blocks the ports that the security groups of an adopted agent block. This is necessary after
+    /// Blocks the ports that the security groups of an adopted agent block, and its way out. This is necessary after
     /// each start, because a restarted container has a new network.
     pub(super) async fn close_ports(&self, agent: &AgentName) -> Result<(), ToolError> {
-        let adoption = self.record.spec.adoption.iter();
+        let Some(adoption) = &self.record.spec.adoption else {
+            return Ok(());
+        };
         let closed: Vec<String> = adoption
-            .flat_map(|one| one.filters_of(agent))
+            .filters_of(agent)
             .filter_map(|filter| self.filter_argument(filter))
             .collect();
-        if closed.is_empty() {
-            return Ok(());
-        }
-        let mut arguments = vec!["filter".to_owned(), AGENT_USER.to_string()];
+        // The tools of clusters from earlier versions cannot seal.
+        let mut tags = self.docker.container(self.container(agent)).await?.labels;
+        let mut arguments = match tags.remove(labels::SEALED) {
+            Some(interface) => vec!["seal".to_owned(), AGENT_USER.to_string(), interface],
+            None if closed.is_empty() => return Ok(()),
+            None => vec!["filter".to_owned(), AGENT_USER.to_string()],
+        };
         arguments.extend(closed);
         self.net_tool(agent, &arguments).await.map(drop)
     }

@@ -70,7 +70,10 @@ impl DockerCluster {
             labels,
         };
         let network = self.network().await?;
-        let container = plan::container(&common, program, own, &record, &network);
+        let mut container = plan::container(&common, program, own, &record, &network);
+        if common.labels.contains_key(labels::SEALED) {
+            plan::seal(&mut container, program, own, &record, None);
+        }
 
         let docker = &self.docker;
         // The image was not used since `rehearse up`, and may have been removed.

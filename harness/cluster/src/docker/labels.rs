@@ -68,6 +68,8 @@ pub fn of_tool(run: &str) -> Labels {
     .into()
 }
 
+/// On containers that must not reach anything outside their cluster: the name of their network interface.
+pub(crate) const SEALED: &str = "rehearse.sealed";
 /// Hash of the cluster's specification.
 pub const SPEC: &str = "rehearse.spec";
 /// `true` on clusters that end with the process that made them (in tests).

@@ -49,6 +49,11 @@ fn host(plan: &ContainerPlan) -> models::HostConfig {
     let host = |(name, address): &(String, std::net::Ipv4Addr)| format!("{name}:{address}");
     models::HostConfig {
         extra_hosts: Some(plan.hosts.iter().map(host).collect()),
+        // Docker would pass unknown names on to this machine's name servers.
+        dns: plan
+            .labels
+            .contains_key(super::labels::SEALED)
+            .then(|| vec!["127.0.0.1".to_owned()]),
         network_mode: plan.network.mode(),
         port_bindings: Some(ports),
         mounts: Some(plan.volumes.iter().map(mount).chain(socket).collect()),

@@ -60,7 +60,7 @@ pub fn starts_agent(booted: &Booted) -> bool {
 }
 
 /// The configuration file of HashiCorp's package, as `shims/packages.sh` writes it.
-const PACKAGE_CONFIGURATION: &str = r#"data_dir  = "/opt/nomad/data"
+pub(crate) const PACKAGE_CONFIGURATION: &str = r#"data_dir  = "/opt/nomad/data"
 bind_addr = "0.0.0.0"
 
 server {
@@ -187,7 +187,12 @@ fn start_commands(booted: &Booted) -> Vec<Vec<String>> {
     let started = started_by_scripts(booted, "nomad").into_iter();
     let all_units = booted.files.iter().filter_map(|file| {
         let (_, unit) = file.path.split_once("/systemd/system/")?;
-        let commands = unit_commands(file.text.as_deref()?);
+        let mut commands = unit_commands(file.text.as_deref()?);
+        // The package's command is the default, and any other replaces it.
+        commands.retain(|words| {
+            !file.path.starts_with("/lib/")
+                || *words != ["/usr/bin/nomad", "agent", "-config", DEFAULT_FOLDER]
+        });
         (!commands.is_empty()).then_some((unit, commands))
     });
     let (used, unused): (Vec<_>, Vec<_>) =
@@ -246,9 +251,20 @@ const DEV_MODE: &[(&str, &str)] = &[
 
 /// Returns the other options of the agent's command line as a configuration file; `None` if there are none.
 fn command_line(booted: &Booted) -> Option<(String, String)> {
+    let text = options_file(&start_commands(booted), addresses_set_later(booted));
+    (!text.is_empty()).then(|| ("the agent's command line".to_owned(), text))
+}
+
+/// Returns whether scripts tell the running agent where the servers are.
+pub(crate) fn joins_later(booted: &Booted) -> bool {
+    !addresses_set_later(booted).is_empty()
+}
+
+/// Returns the options of commands, and more values of keys, as a configuration file.
+pub(crate) fn options_file(commands: &[Vec<String>], more: Vec<(&str, String)>) -> String {
     let mut settings: std::collections::BTreeMap<&str, Vec<String>> =
         std::collections::BTreeMap::new();
-    for words in start_commands(booted) {
+    for words in commands {
         let mut words = words.iter().peekable();
         while let Some(word) = words.next() {
             let Some(flag) = word.strip_prefix('-') else {
@@ -282,7 +298,7 @@ fn command_line(booted: &Booted) -> Option<(String, String)> {
                 .extend(value.split(',').map(str::to_owned));
         }
     }
-    for (key, address) in addresses_set_later(booted) {
+    for (key, address) in more {
         settings.entry(key).or_default().push(address);
     }
     let line = |(key, values): (&&str, &Vec<String>)| {
@@ -303,8 +319,7 @@ fn command_line(booted: &Booted) -> Option<(String, String)> {
             .fold(inner, |inner, block| format!("{block} {{\n{inner}\n}}"));
         nested + "\n"
     };
-    let text: String = settings.iter().map(line).collect();
-    (!text.is_empty()).then(|| ("the agent's command line".to_owned(), text))
+    settings.iter().map(line).collect()
 }
 
 /// Returns the addresses that scripts pass to the running agent with `nomad server join` and
@@ -377,7 +392,7 @@ fn unit_commands(unit: &str) -> Vec<Vec<String>> {
 }
 
 /// Returns the values of `-config`.
-fn config_options(words: &[String]) -> Vec<String> {
+pub(crate) fn config_options(words: &[String]) -> Vec<String> {
     let mut found = Vec::new();
     let mut words = words.iter();
     while let Some(word) = words.next() {

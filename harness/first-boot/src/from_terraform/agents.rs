@@ -12,10 +12,12 @@ use serde::{Deserialize, Serialize};
 use super::no_agent::{NoAgent, NoAgents};
 use super::summary::{BootSummary, merge_notes};
 use super::{BootResults, configured_elsewhere};
+use crate::as_written::{FirstBoot, System};
 use crate::attempts::{ImageGuess, boot_and_guess};
+use crate::container::{ImageContent, boot_once};
 use crate::machines::{PARALLEL, made_up};
 use crate::subjects::{Skipped, subjects_and_skipped};
-use crate::{BootOptions, End, Subject};
+use crate::{BootError, BootOptions, Booted, End, Subject};
 
 /// Exit code of a script that was killed because it waited too long: 128 + SIGKILL.
 const KILLED: i64 = 137;
@@ -35,7 +37,7 @@ pub async fn read_agent_files(
         machine.agent.has_consul |= text.is_some_and(starts_consul);
     }
     let (subjects, mut left_out) = subjects_and_skipped(cluster, dir);
-    let outcomes = boot_agents(docker, &subjects, options, results).await;
+    let outcomes = boot_agents(docker, cluster, &subjects, options, results).await;
     let mut summary = BootSummary {
         made_up: made_up(cluster),
         ..BootSummary::default()
@@ -43,9 +45,12 @@ pub async fn read_agent_files(
     let mut failed = Vec::new();
     let mut others = Vec::new();
     let mut no_agents = NoAgents::new();
-    for ((at, subject), outcome) in subjects.iter().zip(outcomes) {
+    for ((at, subject), (outcome, boot)) in subjects.iter().zip(outcomes) {
         let machine = &mut cluster.machines[*at];
         let address = machine.address.clone();
+        summary
+            .boots
+            .extend(boot.map(|boot| (address.clone(), boot.into())));
         match outcome.and_then(|agent| agent_of(machine, agent)) {
             Ok(agent) => summary.take_over(agent, machine, subject),
             Err(why) => {
@@ -65,6 +70,9 @@ pub async fn read_agent_files(
         }
     }
     let configured = configured_elsewhere::configure_others(cluster, dir, &no_agents, &mut summary);
+    summary
+        .boots
+        .retain(|address, _| !configured.contains(address) && !summary.usual.contains(address));
     left_out.retain(|one| !configured.contains(&one.address));
     failed.retain(|(address, _)| !configured.contains(address));
     others.retain(|address| !configured.contains(address));
@@ -89,22 +97,33 @@ pub async fn read_agent_files(
 /// Executes the user data of each machine that is not in `results`, and adds it there.
 async fn boot_agents(
     docker: &dyn DockerEngine,
+    cluster: &AwsCluster,
     subjects: &[(usize, Subject)],
     options: &BootOptions,
     results: &mut BootResults,
-) -> Vec<Result<BootedAgent, NoAgent>> {
+) -> Vec<(Result<BootedAgent, NoAgent>, Option<FirstBoot>)> {
     let known = &*results;
-    let runs = subjects.iter().map(|(_, subject)| async move {
-        match known.get(subject, options) {
-            Some(agent) => Ok(agent),
-            None => boot_agent(docker, subject, options).await,
+    let runs = subjects.iter().map(|(at, subject)| async move {
+        if let Some(agent) = known.get(subject, options) {
+            return (Ok(agent), None);
+        }
+        if let Some(why) = crate::nothing_to_run(&subject.user_data).filter(|_| subject.is_bare()) {
+            return (Err(NoAgent::NothingToRun(why)), None);
+        }
+        let system = known.systems.get(&cluster.machines[*at].address).copied();
+        match boot_agent(docker, subject, options, system).await {
+            Ok((agent, boot)) => (
+                agent,
+                Some(boot).filter(|boot| !boot.ran.disk.entries.is_empty()),
+            ),
+            Err(error) => (Err(NoAgent::NotRun(causes::with_causes(&error))), None),
         }
     });
     let outcomes: Vec<_> = futures::stream::iter(runs)
         .buffered(PARALLEL)
         .collect()
         .await;
-    for ((_, subject), outcome) in subjects.iter().zip(&outcomes) {
+    for ((_, subject), (outcome, _)) in subjects.iter().zip(&outcomes) {
         if let Ok(agent) = outcome {
             results.add(subject, options, agent);
         }
@@ -181,29 +200,53 @@ pub(super) struct BootedAgent {
     pub notes: Vec<String>,
 }
 
-/// Executes the user data of a machine, and returns its agent.
+/// Executes the user data of a machine, and returns its agent. Nothing is assumed about a public image, except to get a
+/// configuration for the secured cluster after a failure.
 async fn boot_agent(
     docker: &dyn DockerEngine,
     subject: &Subject,
     options: &BootOptions,
-) -> Result<BootedAgent, NoAgent> {
-    if let Some(why) = crate::nothing_to_run(&subject.user_data).filter(|_| subject.is_bare()) {
-        return Err(NoAgent::NothingToRun(why.to_string()));
+    system: Option<System>,
+) -> Result<(Result<BootedAgent, NoAgent>, FirstBoot), BootError> {
+    let (ran, guess) = match system {
+        Some(system) => (
+            boot_once(docker, &system.apply(subject), options, ImageContent::Usual).await?,
+            None,
+        ),
+        None => boot_and_guess(docker, subject, options).await?,
+    };
+    let mut agent = agent_after(&ran, guess.as_ref(), subject);
+    if system.is_some() && agent.is_err() {
+        let (ran, guess) = boot_and_guess(docker, subject, options).await?;
+        agent = agent_after(&ran, guess.as_ref(), subject);
     }
-    let (booted, guess) = boot_and_guess(docker, subject, options)
-        .await
-        .map_err(|error| NoAgent::NotRun(causes::with_causes(&error)))?;
-    let starts = crate::starts_agent(&booted);
-    let files = crate::agent_files(&booted);
+    Ok((
+        agent,
+        FirstBoot {
+            ran,
+            system,
+            has_guessed_image: guess.is_some(),
+            region: subject.region.clone(),
+        },
+    ))
+}
+
+fn agent_after(
+    booted: &Booted,
+    guess: Option<&ImageGuess>,
+    subject: &Subject,
+) -> Result<BootedAgent, NoAgent> {
+    let starts = crate::starts_agent(booted);
+    let files = crate::agent_files(booted);
     let ended = crate::outcome(&booted.first);
     // A failure after the agent was started does not matter: the agent keeps running.
     if !booted.is_well() && (!starts || files.is_empty()) {
         return Err(NoAgent::Failed {
             ended,
-            missing: crate::all_missing(&booted),
+            missing: crate::all_missing(booted),
         });
     }
-    let missing = crate::missing_agent_files(&booted);
+    let missing = crate::missing_agent_files(booted);
     // What the user data adds to a file of its image is not the whole configuration.
     let is_part = !missing.is_empty() && !files.iter().any(|(_, text)| text.contains("enabled"));
     if files.is_empty() || is_part {
@@ -221,15 +264,12 @@ async fn boot_agent(
         ),
         _ => notes.push(format!("after starting the agent, its user data {ended}")),
     }
-    if !starts && subject.user_data.contains("nomad") {
-        notes.push("its user data does not start the agent: its image must do that".to_owned());
-    }
     Ok(BootedAgent {
         files,
-        has_consul: crate::starts_agent_of(&booted, "consul"),
-        consul_joins: crate::consul_joins(&booted),
-        consul_denies: crate::consul_denies(&booted),
-        is_only_installed: crate::is_only_installed(&booted),
+        has_consul: crate::starts_agent_of(booted, "consul"),
+        consul_joins: crate::consul_joins(booted),
+        consul_denies: crate::consul_denies(booted),
+        is_only_installed: crate::is_only_installed(booted),
         is_configured_by_image: matches!(guess, Some(ImageGuess::UsualFiles(_))),
         notes,
     })

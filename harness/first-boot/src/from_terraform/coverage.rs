@@ -1,66 +1,71 @@
 //! Which parts of a configuration a local cluster tests.
 
-use std::net::Ipv4Addr;
+use std::collections::BTreeSet;
 
-use rehearse_nomad::spec::{Adoption, CloudJoin, Role};
-use rehearse_plan::aws::{AwsCluster, Machine};
+use rehearse_cluster::backend::Record;
+use rehearse_plan::aws::AwsCluster;
+use serde::Serialize;
 
 /// What a cluster that has come up shows about its configuration.
+#[derive(Serialize)]
 #[non_exhaustive]
 pub struct Coverage {
     /// How many agents have the user's configuration.
     pub own_agents: usize,
+    /// Why it is not known to come up on AWS; `None` after a good boot.
+    pub problem: Option<String>,
     pub tested: Vec<String>,
     pub not_tested: Vec<String>,
+    /// The keys that had other values in that boot.
+    pub forced: BTreeSet<String>,
+    #[serde(skip)]
+    pub(crate) knows_all_rules: bool,
 }
 
 impl Coverage {
-    /// `usual` has the addresses of the machines that got the usual configuration of their role.
-    pub(super) fn of(aws: &AwsCluster, adoption: &Adoption, usual: &[String]) -> Self {
-        let all = aws.machines.len();
-        let own: Vec<&Machine> = aws
-            .machines
-            .iter()
-            .filter(|one| !usual.contains(&one.address))
-            .collect();
-        let mut coverage = Self {
-            own_agents: own.len(),
-            tested: Vec::new(),
-            not_tested: Vec::new(),
+    /// Returns what the secured cluster alone shows. `usual` has the addresses of the machines that got the usual
+    /// configuration of their role.
+    pub(super) fn of(aws: &AwsCluster, usual: &[String]) -> Self {
+        let all = || aws.machines.iter();
+        let own_agents = all().filter(|one| !usual.contains(&one.address)).count();
+        let (tested, not_tested) = match own_agents {
+            0 => (
+                "nothing of your agents".to_owned(),
+                "your configuration: no agent has it",
+            ),
+            _ => (
+                format!(
+                    "the settings of {own_agents} of {} agents, except those above",
+                    all().count()
+                ),
+                "whether the machines start Nomad and join; your TLS, ACLs and gossip key",
+            ),
         };
-        let executed = own.iter().filter(|one| one.agent.executed).count();
-        for (what, count, how) in [
-            ("user data", executed, ", with imitated programs"),
-            ("settings", own.len(), ", except those above"),
-        ] {
-            let part = |count: usize, how| {
-                (count > 0).then(|| format!("the {what} of {count} of {all} agents{how}"))
-            };
-            coverage.tested.extend(part(count, how));
-            coverage.not_tested.extend(part(all - count, ""));
+        let is_known = |(from, to)| aws.closed_ports(from, to).is_some();
+        Self {
+            own_agents,
+            problem: None,
+            tested: vec![tested],
+            not_tested: vec![not_tested.to_owned()],
+            forced: BTreeSet::new(),
+            knows_all_rules: all().zip(all().rev()).all(is_known),
         }
-        let is_alone = |one: &Machine| {
-            one.role == Some(Role::Server) && aws.of_role(Role::Server).count() == 1
-        };
-        let joins = adoption.joined.is_none()
-            && !matches!(adoption.cloud, Some(CloudJoin::Replaced(_)))
-            && aws
-                .machines
-                .iter()
-                .all(|one| is_alone(one) || joins_as_written(one));
-        coverage.add(joins, "joining");
-        coverage.add(
-            aws.rules_are_whole && !adoption.filters.is_empty(),
-            "security groups",
-        );
-        coverage.add(
-            false,
-            "whether the machines start Nomad; your TLS, ACLs and gossip key",
-        );
-        coverage
     }
 
-    fn add(&mut self, is_tested: bool, what: &str) {
+    /// Adds what the agents' program leaves open.
+    #[must_use]
+    pub fn with_engine(mut self, record: &Record) -> Self {
+        let is_other = record.spec.adoption.iter().any(|one| one.version.is_some());
+        let gap = record
+            .engine
+            .simulated
+            .then_some("real Nomad")
+            .or(is_other.then_some("your version of Nomad"));
+        self.not_tested.splice(0..0, gap.map(str::to_owned));
+        self
+    }
+
+    pub(crate) fn add(&mut self, is_tested: bool, what: &str) {
         let list = if is_tested {
             &mut self.tested
         } else {
@@ -68,13 +73,4 @@ impl Coverage {
         };
         list.push(what.to_owned());
     }
-}
-
-/// Names and Consul are replaced by the servers' addresses.
-fn joins_as_written(machine: &Machine) -> bool {
-    let is_kept = |text: &str| {
-        text.contains("provider=") || text.split(':').any(|host| host.parse::<Ipv4Addr>().is_ok())
-    };
-    let joins = machine.agent.joins();
-    !joins.is_empty() && joins.iter().all(|(text, _)| is_kept(text))
 }

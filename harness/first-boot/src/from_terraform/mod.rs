@@ -19,6 +19,8 @@ use rehearse_plan::aws::{
 use rehearse_plan::lint;
 use rehearse_terraform::{Configuration, Inputs};
 
+use crate::as_written::{AsWritten, Problem, System};
+
 pub use self::agents::read_agent_files;
 pub use self::configured_elsewhere::assume_roles;
 pub use self::coverage::Coverage;
@@ -36,6 +38,7 @@ pub struct FromOptions<'a> {
     pub only_region: Option<&'a str>,
     pub open_ports: bool,
     pub static_join: bool,
+    pub allow_failed_boot: bool,
 }
 
 /// Why a configuration gives no local cluster.
@@ -50,6 +53,9 @@ pub enum FromError {
     /// Its agents would not find each other.
     #[error("this cluster would not come up on AWS: {}", .0.join("\n  and: "))]
     NoJoin(Vec<String>),
+    /// It does not come up as it is written.
+    #[error(transparent)]
+    Boot(Problem),
     /// An option names a machine or a region that it does not have.
     #[error("{0}")]
     WrongOption(String),
@@ -70,6 +76,7 @@ impl FromError {
                 "rehearse up --from DIR --static-join    # uses the servers' addresses instead"
                     .to_owned(),
             ),
+            Self::Boot(_) => Some("rehearse up --from DIR --allow-failed-boot    # starts a secured cluster with your settings anyway".to_owned()),
             Self::WrongOption(_) => None,
         }
     }
@@ -82,6 +89,8 @@ pub struct Draft<'a> {
     aws: AwsCluster,
     /// What the user must know about how it was read.
     notes: Vec<String>,
+    /// The worst that `lint` says about its start.
+    finding: Option<Problem>,
 }
 
 impl<'a> Draft<'a> {
@@ -97,6 +106,7 @@ impl<'a> Draft<'a> {
             configuration,
             aws,
             notes,
+            finding: None,
         };
         draft.take(steps::BEFORE_BOOT)?;
         Ok(draft)
@@ -107,17 +117,41 @@ impl<'a> Draft<'a> {
         &mut self.aws
     }
 
+    /// Returns the empty results for [`read_agent_files`]. `image` is the user's image for user data.
+    #[must_use]
+    pub fn results(&self, image: Option<String>) -> BootResults {
+        let mut results = BootResults::new(image);
+        for machine in self.aws.machines.iter().filter(|_| results.image.is_none()) {
+            let system = System::of(&self.configuration, machine);
+            results
+                .systems
+                .extend(system.map(|system| (machine.address.clone(), system)));
+        }
+        results
+    }
+
     /// Takes the steps after user data was executed, and fills the specification with the agents.
     pub fn finish(
         mut self,
-        booted: BootSummary,
+        mut booted: BootSummary,
         spec: &mut ClusterSpec,
-    ) -> Result<Coverage, FromError> {
+    ) -> Result<(Coverage, Result<AsWritten, Problem>), FromError> {
+        let boots = std::mem::take(&mut booted.boots);
         let usual = booted.usual.clone();
         let denied = booted.denied(&self.aws);
         let by_image = booted.joined_by_image();
         self.notes.extend(booted.lines());
         self.take(steps::AFTER_BOOT)?;
+        let machines = match &self.finding {
+            Some(finding) if finding.is_fatal() => Err(finding.clone()),
+            _ => AsWritten::new(&self.configuration, &self.aws, self.options.dir, &boots),
+        };
+        if let Err(problem) = &machines
+            && problem.is_fatal()
+            && !self.options.allow_failed_boot
+        {
+            return Err(FromError::Boot(problem.clone()));
+        }
         let mut adoption = self.adopt(spec)?;
         if self.options.open_ports {
             adoption.filters.clear();
@@ -133,9 +167,10 @@ impl<'a> Draft<'a> {
                 return Err(FromError::NoJoin(problems));
             }
         }
-        let coverage = Coverage::of(&self.aws, &adoption, &usual);
+        let mut coverage = Coverage::of(&self.aws, &usual);
+        coverage.problem = self.finding.map(|finding| finding.to_string());
         spec.adoption = Some(adoption);
-        Ok(coverage)
+        Ok((coverage, machines))
     }
 
     fn take(&mut self, steps: &[steps::Step]) -> Result<(), FromError> {

@@ -7,6 +7,7 @@ use rehearse_cluster::backend::Folder;
 use serde::{Deserialize, Serialize};
 
 use super::agents::BootedAgent;
+use crate::as_written::System;
 use crate::{BootOptions, Subject};
 
 /// The agents that were set up, by the fingerprint of their machine's user data.
@@ -15,6 +16,9 @@ pub struct BootResults {
     /// The image in which the user data ran, if the user named one.
     pub image: Option<String>,
     agents: BTreeMap<String, BootedAgent>,
+    /// The systems of the machines with a public image, by their addresses.
+    #[serde(skip)]
+    pub(super) systems: BTreeMap<String, System>,
 }
 
 impl BootResults {
@@ -22,7 +26,7 @@ impl BootResults {
     pub fn new(image: Option<String>) -> Self {
         Self {
             image,
-            agents: BTreeMap::new(),
+            ..Self::default()
         }
     }
 

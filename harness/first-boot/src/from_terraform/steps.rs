@@ -3,17 +3,17 @@
 use rehearse_plan::lint::{self, Effect, Severity};
 
 use super::{Draft, FromError, assume_roles, take_out_others};
+use crate::as_written::Problem;
 
 pub(super) type Step = fn(&mut Draft<'_>) -> Result<(), FromError>;
 
 pub(super) const BEFORE_BOOT: &[Step] = &[
     check_that_terraform_accepts_it,
-    // Before any machine is left out, so that `rehearse lint` finds the same.
-    warn_if_it_may_not_start_on_aws,
     // Before machines without a role are left out.
     assume_missing_roles,
     leave_out_machines_without_agent,
     leave_out_named_machines,
+    find_what_no_boot_shows,
     note_outdated_syntax,
     fill_in_placeholders,
     // After the placeholders, which replace the files that only `terraform apply` creates.
@@ -50,18 +50,30 @@ fn refuse(draft: &Draft<'_>, reasons: Vec<String>) -> Result<(), FromError> {
     }
 }
 
-fn warn_if_it_may_not_start_on_aws(draft: &mut Draft<'_>) -> Result<(), FromError> {
+/// Rules of `lint` about things that are imitated here: AWS, cloud-init, the internet, and the user's own version.
+const UNSEEN_BY_BOOT: &[&str] = &[
+    "enterprise-without-licence",
+    "key-of-another-version",
+    "licence-not-written",
+    "no-way-out",
+    "user-data-ignored",
+    "user-data-not-base64",
+    "user-data-too-large",
+];
+
+fn find_what_no_boot_shows(draft: &mut Draft<'_>) -> Result<(), FromError> {
     let findings = lint::check(&draft.configuration, &draft.aws, &[]);
+    let mut errors = findings
+        .iter()
+        .filter(|one| one.severity == Severity::Error && one.effect == Effect::Start);
+    let text = |one: &lint::Finding| format!("{}  {}", one.message, one.site);
+    let fatal = errors
+        .clone()
+        .find(|one| UNSEEN_BY_BOOT.contains(&one.rule));
     // Outdated syntax has a note of its own.
-    let mut errors = findings.iter().filter(|one| one.rule != lint::OUTDATED);
-    let first = errors.find(|one| one.severity == Severity::Error && one.effect == Effect::Start);
-    draft.notes.extend(first.map(|first| {
-        format!(
-            "warning: this may not start on AWS: {} (`rehearse lint {}` shows why)",
-            first.message,
-            draft.options.dir.display()
-        )
-    }));
+    let other = errors.find(|one| one.rule != lint::OUTDATED);
+    let other = other.map(|one| Problem::Unknown(format!("`rehearse lint` finds: {}", text(one))));
+    draft.finding = fatal.map(|one| Problem::Fatal(text(one))).or(other);
     Ok(())
 }
 

@@ -1,11 +1,15 @@
 //! How `rehearse up --from` found the configuration of the agents, and what it prints about that.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
 use rehearse_nomad::spec::Role;
 use rehearse_plan::aws::{AwsCluster, Machine};
 use rehearse_terraform::value::Cause;
 
 use super::agents::BootedAgent;
 use crate::Subject;
+use crate::as_written::FirstBoot;
 use crate::machines::made_up_note;
 
 /// How the configuration of the agents was found.
@@ -27,6 +31,8 @@ pub struct BootSummary {
     pub(super) image_joins: bool,
     /// Machines whose agents got the usual configuration of their role, in place of the user's.
     pub(super) usual: Vec<String>,
+    /// What the user data did, by the addresses of the machines that nothing else sets up.
+    pub(super) boots: BTreeMap<String, Arc<FirstBoot>>,
 }
 
 impl BootSummary {

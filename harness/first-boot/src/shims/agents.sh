@@ -164,6 +164,15 @@ address_of() {
   case $1 in docker*) echo 172.17.0.1 ;; *) cat $dir/address ;; esac
 }
 
+# check_interface NAME: sets `interface` to the machine's. Fails if that is known, and NAME is that of other machines.
+check_interface() {
+  interface=$(cat $dir/interface 2> /dev/null) || { interface=ens5 && return; }
+  case $1 in
+    "$interface") ;;
+    eth0 | ens5 | enX0) refuse 1 "Device \"$1\" does not exist." "the interface of this machine is \`$interface\`" ;;
+  esac
+}
+
 # network WORDS...: prints the output of `ip`. The machine has one address.
 network() {
   case " $* " in
@@ -179,7 +188,8 @@ network() {
     esac
   done
   named_link=${link:-no}
-  link=${link:-ens5}
+  check_interface "$link"
+  link=${link:-$interface}
   address=$(address_of "$link")
   state='<BROADCAST,MULTICAST,UP,LOWER_UP> mtu 9001 qdisc mq state UP'
   hardware='link/ether 02:00:0a:00:00:07 brd ff:ff:ff:ff:ff:ff'
@@ -214,7 +224,8 @@ network() {
 
 # interfaces WORDS...: prints the output of `ifconfig`.
 interfaces() {
-  for link in "$@" ens5; do case $link in -*) ;; *) break ;; esac; done
+  check_interface "$1"
+  for link in "$@" "$interface"; do case $link in -*) ;; *) break ;; esac; done
   address=$(address_of "$link")
   # Older versions have another format. If a script expects that, its image has such a version.
   if grep -qs 'inet addr' $dir/parts/* $dir/put/*/* && ! grep -qs 'inet [^a]' $dir/parts/* $dir/put/*/*; then

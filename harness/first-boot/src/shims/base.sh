@@ -44,11 +44,20 @@ run() {
 # become USER LOGIN: sets HOME to the home folder of a user, and changes to that folder if LOGIN is `yes`. Sets `shell`
 # to the user's shell.
 become() {
+  export REHEARSE_USER="$1"
+  [ "$1" = root ] || echo "$1" >> $dir/became
   shell=$(command -v bash || echo sh)
   home=$(sed -n "s/^$1:[^:]*:[^:]*:[^:]*:[^:]*:\([^:]*\):.*/\1/p" $etc/passwd 2> /dev/null)
   [ -d "$home" ] || return 0
   export HOME="$home"
   [ $2 = no ] || cd "$home"
+}
+
+# refuse CODE MESSAGE REASON: fails as the real program would.
+refuse() {
+  echo "$2" >&2
+  echo "$3" >> $dir/refused
+  exit "$1"
 }
 
 # is_made_up FILE: whether a file is a shim for a program, or was "downloaded".
@@ -139,7 +148,7 @@ add_account() {
     echo "$me: '$name' already exists" >&2
     return 9
   fi
-  [ $kind = group ] || [ $with_home = no ] || mkdir -p "${home:-/home/$name}"
+  [ $kind = group ] || [ $with_home = no ] || [ -d "${home:=/home/$name}" ] || { mkdir -p "$home" && chown "$name:" "$home" 2> /dev/null; } || :
 }
 
 # domain_name: prints the machine's name. Names that AWS chooses have a domain.

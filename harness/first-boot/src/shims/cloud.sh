@@ -10,12 +10,16 @@ metadata() {
   case $path in */api/token) text=stand-in-token && return ;; esac
   if [ -e $dir/tokens-required ] && [ $token = no ]; then
     text='401 - Unauthorized' code=401
+    # Only machines with Xen send a text.
+    ! grep -qs ens5 $dir/interface || text=''
+    echo 'the metadata service needs a token, by `http_tokens` or by default of this image' >> $dir/refused
   elif [ -d "$path" ]; then
     text=$(cd "$path" && for item in *; do if [ -d "$item" ]; then echo "$item/"; else echo "$item"; fi; done)
   elif [ -f "$path" ]; then
     text=$(cat "$path")
   else
     text='404 - Not Found' code=404
+    case $path in */tags/*) ;; *) echo "$1" >> $dir/unanswered ;; esac
   fi
 }
 
@@ -290,7 +294,10 @@ aws_cli() {
     *configure\ get\ region*) metadata_at placement/region ;;
     # These print nothing, or lines that are not JSON.
     *configure\ * | *\ wait\ * | s3\ * | *\ s3\ *) ;;
-    *) [ $output_format = text ] || echo '{}' ;;
+    *)
+      case "$*" in *\ describe-* | *\ get-* | *\ list-*) echo "aws $1 $2" >> $dir/unanswered ;; esac
+      [ $output_format = text ] || echo '{}'
+      ;;
   esac
 }
 

@@ -68,6 +68,7 @@ case $me in
     ;;
   apt-get | apt | yum | dnf | microdnf | tdnf | zypper | apk | snap | pip | pip3 | apt-key | add-apt-repository | apt-add-repository | yum-config-manager | amazon-linux-extras)
     log_call install "$@"
+    [ ! -e $dir/needs-repository ] || check_repository "$@"
     case "$me $*" in 'apt-key '*' -') discard_input ;; esac
     case " $* " in
       *' install '* | *' add '*)
@@ -99,6 +100,11 @@ case $me in
     while case $1 in -*) true ;; *) false ;; esac do shift; done
     # In `service NAME start`, the name comes first.
     [ $me != service ] || [ $# -lt 2 ] || { last=$1 && set -- "$2" "$1"; }
+    # A running agent does not read its files again.
+    case $all in
+      *restart*nomad* | *nomad*restart* | *' reboot '*) rm -f $dir/at-start ;;
+      *nomad*) [ -e $dir/services/nomad ] || cat $etc/nomad.d/*.hcl $etc/nomad.d/*.json > $dir/at-start 2> /dev/null ;;
+    esac
     case "$1" in
       start | restart | reload-or-restart | try-restart)
         add_services services "$@"
@@ -272,6 +278,7 @@ case $me in
       kill -9 -1
     fi
     ;;
+  reboot | shutdown) log_call machine "$@" && rm -f $dir/at-start ;;
   # Colours for a terminal.
   tput | clear) ;;
   uuidgen) cat /proc/sys/kernel/random/uuid ;;
@@ -451,6 +458,7 @@ case $me in
         ;;
       agent)
         log_call start "$@"
+        [ $me != nomad ] || echo "${REHEARSE_USER:-root} $PWD" > $dir/started-by
         [ $me != vault ] || write_vault_files "$(option -config "$@")"
         ;;
       *)

@@ -201,6 +201,7 @@ package() {
         openjdk* | default-j* | java-*) set -- java ;;
         nfs-common | nfs-utils) set -- mount.nfs ;;
         dnsutils | bind9-* | bind-utils) set -- dig ;;
+        awscli* | aws-cli) set -- aws ;;
         net-tools) set -- netstat ;;
         nodejs*) set -- node ;;
         python3-pip) set -- pip3 ;;
@@ -214,16 +215,22 @@ package() {
       esac
       name=$(echo "$1" | sed -E 's/[=-][0-9].*//')
       add_folders "$name"
+      # Many packages bring it along.
+      case $name in curl | wget | gpg | gnupg* | jq | ca-* | apt-* | lsb-* | software-*) ;; *) ! grep -qs unzip $dir/absent || program unzip /usr/bin ;; esac
       command -v "$name" > /dev/null || program "$name" /usr/bin
       return
       ;;
   esac
   version=$(echo "$1" | sed -n 's/^nomad[a-z-]*[=-]\([0-9][0-9.]*\(+ent\)\{0,1\}\).*/\1/p')
   [ -z "$version" ] || echo "$version" > $dir/nomad-version
+  is_new=yes
+  [ ! -e /usr/bin/nomad ] || is_new=no
   program nomad /usr/bin
   account nomad
-  unit nomad
-  mkdir -p /etc/nomad.d /opt/nomad/data
+  mkdir -p /etc/nomad.d /opt/nomad/data /lib/systemd/system
+  [ -e /lib/systemd/system/nomad.service ] || printf '%s\n' '[Unit]' Description=Nomad '' '[Service]' User=root Group=root \
+    Type=notify EnvironmentFile=-/etc/nomad.d/nomad.env 'ExecStart=/usr/bin/nomad agent -config /etc/nomad.d' \
+    LimitNOFILE=65536 > /lib/systemd/system/nomad.service
   [ -e /etc/nomad.d/nomad.hcl ] || cat > /etc/nomad.d/nomad.hcl << 'HCL'
 data_dir  = "/opt/nomad/data"
 bind_addr = "0.0.0.0"
@@ -239,6 +246,28 @@ client {
 }
 HCL
   [ -e /etc/nomad.d/nomad.env ] || : > /etc/nomad.d/nomad.env
+  [ $is_new = no ] || chown -R nomad:nomad /etc/nomad.d /opt/nomad/data
+}
+
+# check_repository WORDS...: refuses HashiCorp's packages on a system that has not read a repository that may have them.
+check_repository() {
+  case "$me $* " in
+    *docker.com*) ;;
+    *-repository* | *config-manager*) : > $dir/has-repository ;;
+    apt*' update '* | yum* | dnf*)
+      if cat $etc/apt/sources.list $etc/apt/sources.list.d/* $etc/yum.repos.d/* 2> /dev/null | grep -E '://|stand-in' | grep -qv docker; then
+        : > $dir/has-repository
+      fi
+      ;;
+  esac
+  [ ! -e $dir/has-repository ] || return 0
+  for word in "$@"; do
+    case $word in *.deb | *.rpm) continue ;; nomad | nomad=* | nomad-[0-9e]*) ;; *) continue ;; esac
+    case "$me $* " in
+      apt*' install '*) refuse 100 "E: Unable to locate package ${word%%=*}" "add HashiCorp's repository first, and run \`apt-get update\`" ;;
+      yum*' install '* | dnf*' install '*) refuse 1 "No match for argument: $word" "add HashiCorp's repository first" ;;
+    esac
+  done
 }
 
 # git_clone WORDS...: `git clone`. Adds a program for each path of the repository that occurs in a script.

@@ -18,6 +18,7 @@
 //!   clients use different ports for their tasks.
 
 mod adopted;
+mod forced;
 mod hcl;
 mod key_fault;
 mod keys;
@@ -28,6 +29,8 @@ use semver::Version;
 
 use crate::spec::{AgentName, AgentPlan, ClusterSpec, RPC_PORT, Role, SERF_PORT};
 pub use adopted::substitutions;
+#[doc(hidden)]
+pub use forced::Forced;
 use hcl::{Tree, expression, list, quote};
 pub use key_fault::{KeyFault, KeyFaultKind, fault};
 use keys::Key;
@@ -237,26 +240,37 @@ pub fn render(
         }
         file.security(spec, agent);
     }
+    add_settings(&mut file.tree, spec, agent, version)?;
+    Ok(file.tree.write())
+}
+
+/// Adds the settings of `--set`, and those that jobs need.
+fn add_settings(
+    tree: &mut Tree,
+    spec: &ClusterSpec,
+    agent: &AgentPlan,
+    version: &Version,
+) -> Result<(), ConfigError> {
     for (key, value) in &spec.set {
         check_setting(key, version)?;
         // Settings for clients are left out on servers, and the other way round.
         let other = match agent.role {
-            Role::Server if adopted.is_some_and(|one| one.is_client) => &[],
+            Role::Server if spec.adoption.iter().any(|one| one.is_both(&agent.name)) => &[],
             Role::Server => ["client.", "plugin."].as_slice(),
             Role::Client => ["server.", "autopilot."].as_slice(),
         };
         if !other.iter().any(|block| key.starts_with(block)) {
-            file.tree.set(key, expression(value));
+            tree.set(key, expression(value));
         }
     }
     let own = spec.agent_settings.get(&agent.name);
     for (key, value) in own.into_iter().flatten() {
         // Leave out settings that this version does not support: jobs for this version do not need them either.
         if key == "datacenter" || check_setting(key, version).is_ok() {
-            file.tree.set(key, quote(value));
+            tree.set(key, quote(value));
         }
     }
-    Ok(file.tree.write())
+    Ok(())
 }
 
 /// Returns the folders that must exist before an agent's first start: those for its host volumes.

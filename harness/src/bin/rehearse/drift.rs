@@ -134,6 +134,11 @@ fn settings(files: &AgentFiles) -> Vec<Setting> {
 }
 
 async fn agents_here(cluster: &DockerCluster) -> Result<Vec<Agent>, Failure> {
+    if cluster.as_written().is_some() {
+        return Err(Failure::input(
+            "`--with` needs a cluster that was started without `--as-written`",
+        ));
+    }
     let mut agents = Vec::new();
     for record in &cluster.record().agents {
         let text = cluster.configuration(&record.plan.name).await?;

@@ -10,7 +10,9 @@ use time::OffsetDateTime;
 
 use super::{Attempt, UpError};
 use crate::agent_config;
+use crate::backend::as_written::OwnAgent;
 use crate::backend::folder::{AgentRecord, Phase, Record, ToolImage};
+use crate::backend::tool::ToolError;
 use crate::backend::{plan, proxy};
 use crate::docker::{
     DockerErrorKind, EngineFacts, NetworkPlan, SubnetTaken, Surroundings, free_loopback,
@@ -18,7 +20,7 @@ use crate::docker::{
 };
 use crate::engine::{License, Next, Program};
 use crate::owner::{Owner, now_secs};
-use crate::spec::{AgentPlan, Arch, CloudJoin, ClusterSpec, Role, Subnet};
+use crate::spec::{AgentName, AgentPlan, Arch, CloudJoin, ClusterSpec, Role, Subnet};
 use crate::tls::Authority;
 
 /// A planned cluster, with its names, addresses and keys.
@@ -27,6 +29,8 @@ pub(super) struct Planned {
     pub programs: BTreeMap<Arch, Program>,
     pub authority: Authority,
     pub gossip_key: String,
+    /// The agents that run with their own files.
+    pub own: BTreeMap<AgentName, OwnAgent>,
     pub license: Option<License>,
 }
 
@@ -116,6 +120,7 @@ impl Attempt<'_> {
                         programs,
                         authority,
                         gossip_key,
+                        own: BTreeMap::new(),
                         license: extras.license,
                     };
                     return Ok((network, planned));
@@ -127,6 +132,36 @@ impl Attempt<'_> {
             }
         }
         Err(refusal.map_or(UpError::Subnet(SubnetTaken), UpError::Docker))
+    }
+
+    pub(super) fn add_own_files(&self, planned: &mut Planned) -> Result<(), UpError> {
+        let Some(machines) = self.machines else {
+            return Ok(());
+        };
+        if let Some((_, program)) = planned.programs.iter().find(|(_, program)| !program.tools) {
+            let source = ToolError::NoTool {
+                image: program.image.clone(),
+            };
+            return Err(UpError::Ports {
+                agent: "the agents".to_owned(),
+                source,
+            });
+        }
+        let prepared =
+            machines.prepare(&planned.record, &planned.authority, &planned.gossip_key)?;
+        if let Some((authority, cli)) = prepared.usable_certificates() {
+            self.folder.write_cli(&self.spec.region, authority, cli)?;
+        }
+        self.folder.write_access(&prepared.access)?;
+        planned.own = prepared.agents;
+        let adopted = planned
+            .record
+            .spec
+            .adoption
+            .iter_mut()
+            .flat_map(|one| &mut one.agents);
+        adopted.for_each(|agent| agent.substitutions.clear());
+        Ok(())
     }
 
     fn record(

@@ -20,6 +20,7 @@ use futures::future::BoxFuture;
 use tokio::sync::Notify;
 
 use super::DockerCluster;
+use super::as_written::{self, Machines};
 use super::folder::{Folder, Lock, StateRoot};
 use super::plan::Common;
 use crate::docker::{DockerEngine, labels};
@@ -60,6 +61,28 @@ pub async fn bring_up(
     progress: &Progress,
     interrupt: BoxFuture<'_, ()>,
 ) -> Result<DockerCluster, UpError> {
+    bring_up_as_written(
+        (spec, None),
+        request,
+        options,
+        environment,
+        docker,
+        progress,
+        interrupt,
+    )
+    .await
+}
+
+/// Like [`bring_up`]. With machines, the agents run with the files that these have.
+pub async fn bring_up_as_written(
+    (spec, machines): (&ClusterSpec, Option<&dyn Machines>),
+    request: &EngineRequest,
+    options: &Options,
+    environment: &Environment,
+    docker: Arc<dyn DockerEngine>,
+    progress: &Progress,
+    interrupt: BoxFuture<'_, ()>,
+) -> Result<DockerCluster, UpError> {
     spec.validate()?;
     let adapted;
     let mut spec = spec;
@@ -75,6 +98,7 @@ pub async fn bring_up(
     let common = Common::new(spec, folder.path(), options.ephemeral);
     let attempt = Attempt {
         spec,
+        machines,
         request,
         options,
         environment,
@@ -113,6 +137,7 @@ pub async fn bring_up(
 /// One attempt to start a cluster.
 struct Attempt<'a> {
     spec: &'a ClusterSpec,
+    machines: Option<&'a dyn Machines>,
     request: &'a EngineRequest,
     options: &'a Options,
     environment: &'a Environment,
@@ -133,16 +158,21 @@ struct Attempt<'a> {
 impl Attempt<'_> {
     async fn run(&self) -> Result<DockerCluster, UpError> {
         let (facts, programs, extras) = self.prepare().await?;
-        let (network, planned) = self.lay_out(&facts, programs, extras).await?;
+        let (network, mut planned) = self.lay_out(&facts, programs, extras).await?;
+        self.add_own_files(&mut planned)?;
         let deaths = self.docker.deaths(&[(labels::RUN, Some(&self.common.run))]);
         let mut ends = deaths.filter(|death| {
             // Tools that run beside an agent also have its name in their labels. They are expected to end.
             std::future::ready(labels::is_agent(&death.labels))
         });
-        tokio::select! {
+        let outcome = tokio::select! {
             biased;
             outcome = self.make_and_wait(&network, &planned) => outcome,
             Some(death) = ends.next() => Err(self.died(&planned.record, &death).await),
+        };
+        if let (Err(_), Some(machines)) = (&outcome, self.machines) {
+            machines.failed(as_written::logs(self.docker.as_ref(), &planned.record).await);
         }
+        outcome
     }
 }

@@ -35,6 +35,7 @@ impl Attempt<'_> {
             cluster.record.no_containers = Some(why);
         }
         cluster.create_relay(self.common, network).await;
+        cluster.as_written = self.folder.read_access()?;
         cluster.record.phase = Phase::Ready;
         self.folder.write(&cluster.record)?;
         self.mark().await?;
@@ -167,17 +168,29 @@ impl Attempt<'_> {
             gossip_key: &planned.gossip_key,
             replication_token: replication.map(Token::secret),
         };
-        let files = plan::files(
-            &planned.record,
-            &agent.plan,
-            &planned.authority,
-            secrets,
-            planned.license.as_ref().map(License::text),
-        )?;
+        let own = planned.own.get(&agent.plan.name);
+        let license = planned.license.as_ref().map(License::text);
+        let files = match own {
+            Some(own) => own.files.clone(),
+            None => plan::files(
+                &planned.record,
+                &agent.plan,
+                &planned.authority,
+                secrets,
+                license,
+            )?,
+        };
         let program = &planned.programs[&agent.plan.arch];
         let mut agent = agent.clone();
         for tries_left in (0..plan::PORT_TRIES_MAX).rev() {
-            let container = plan::container(self.common, program, &agent, &planned.record, network);
+            let mut container =
+                plan::container(self.common, program, &agent, &planned.record, network);
+            if planned.record.spec.adoption.is_some()
+                && program.tools
+                && self.docker.processes().is_none()
+            {
+                plan::seal(&mut container, program, &agent, &planned.record, own);
+            }
             let made = self.docker.create_container(&container).await;
             let id = made.map_err(|error| self.name_taken(error))?;
             self.docker.upload(&id, files.clone()).await?;

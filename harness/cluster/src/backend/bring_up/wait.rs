@@ -82,9 +82,13 @@ impl Attempt<'_> {
                     .await
                     .map(|()| token)
             }
-            (_, secret) => {
-                conditions::first_time(cluster, secret, timeout, self.progress, &keep).await
-            }
+            (_, secret) => tokio::select! {
+                waited = conditions::first_time(cluster, secret, timeout, self.progress, &keep) => waited,
+                () = cluster.is_up_by_logs(true) => {
+                    cluster.note_judged_by_logs()?;
+                    Ok(self.folder.read_token().unwrap_or_else(|_| conditions::random_token())).inspect(keep)
+                }
+            },
         };
         match waited {
             Ok(token) => Ok(token),

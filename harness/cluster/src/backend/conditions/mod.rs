@@ -55,6 +55,8 @@ pub struct Unready {
 struct Agents<'a> {
     servers: Vec<(&'a AgentInfo, Api)>,
     clients: Vec<&'a AgentInfo>,
+    /// Whether their own files decide about drivers and eligibility.
+    are_as_written: bool,
 }
 
 impl<'a> Agents<'a> {
@@ -69,6 +71,7 @@ impl<'a> Agents<'a> {
         Self {
             servers: all().filter(role(Role::Server)).map(with_api).collect(),
             clients: all().filter(is_client).collect(),
+            are_as_written: cluster.as_written().is_some(),
         }
     }
 
@@ -80,7 +83,20 @@ impl<'a> Agents<'a> {
 
 /// Returns a new secret for the management token, if the version lets the caller choose it.
 pub(super) fn chosen_secret(version: &Version) -> Option<Token> {
-    (*version >= CHOSEN_SECRET_SINCE).then(|| Token::new(uuid::Uuid::new_v4().to_string()))
+    (*version >= CHOSEN_SECRET_SINCE).then(random_token)
+}
+
+pub(super) fn random_token() -> Token {
+    Token::new(uuid::Uuid::new_v4().to_string())
+}
+
+/// Returns the conditions that a cluster must meet.
+fn conditions_of(cluster: &DockerCluster) -> Vec<Condition> {
+    let mut all = all_for(&cluster.record.version);
+    all.retain(|one| {
+        *one != Condition::Acl || cluster.as_written().is_none_or(|access| access.has_acls)
+    });
+    all
 }
 
 /// Waits until the first region of a new cluster is ready, and returns its management token.
@@ -91,7 +107,7 @@ pub(super) async fn first_time(
     progress: &Progress,
     on_token: &(dyn Fn(&Token) + Sync),
 ) -> Result<Token, Unready> {
-    let tracker = Tracker::new(None, deadline, progress, &all_for(&cluster.record.version));
+    let tracker = Tracker::new(None, deadline, progress, &conditions_of(cluster));
     let agents = Agents::of(cluster, None);
     let after_token = async {
         let token = bootstrap(&tracker, &agents, secret).await?;
@@ -113,12 +129,7 @@ pub(super) async fn first_time_further(
     deadline: Duration,
     progress: &Progress,
 ) -> Result<(), Unready> {
-    let tracker = Tracker::new(
-        Some(region),
-        deadline,
-        progress,
-        &all_for(&cluster.record.version),
-    );
+    let tracker = Tracker::new(Some(region), deadline, progress, &conditions_of(cluster));
     let agents = Agents::of(cluster, Some(region));
     let after_token = async {
         access_control(&tracker, agents.with_token(token)).await?;
@@ -147,12 +158,7 @@ async fn again_in(
     deadline: Duration,
     progress: &Progress,
 ) -> Result<(), Unready> {
-    let tracker = Tracker::new(
-        region,
-        deadline,
-        progress,
-        &all_for(&cluster.record.version),
-    );
+    let tracker = Tracker::new(region, deadline, progress, &conditions_of(cluster));
     let agents = Agents::of(cluster, region);
     let known = access_control(&tracker, agents.with_token(token));
     // The servers still have the old state of the nodes, so each client must register again first.
@@ -199,7 +205,7 @@ async fn wait_with_token(
     let mut all: Vec<BoxFuture<'_, Result<(), PollError>>> = vec![
         Box::pin(voters(tracker, &servers)),
         Box::pin(autopilot(tracker, &servers)),
-        Box::pin(nodes(tracker, &servers, &agents.clients)),
+        Box::pin(nodes(tracker, &servers, agents)),
     ];
     if tracker.lock().contains_key(&Condition::RootKey) {
         all.push(Box::pin(root_key(tracker, &servers)));
@@ -246,6 +252,10 @@ async fn bootstrap(
     agents: &Agents<'_>,
     secret: Option<Token>,
 ) -> Result<Token, PollError> {
+    if !tracker.lock().contains_key(&Condition::Acl) {
+        // Without ACLs, Nomad ignores tokens.
+        return Ok(random_token());
+    }
     let turn = std::sync::atomic::AtomicUsize::new(0);
     let look = || {
         let number = turn.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
@@ -286,6 +296,9 @@ async fn access_control(
     tracker: &Tracker<'_>,
     servers: Vec<(&AgentInfo, Api)>,
 ) -> Result<(), PollError> {
+    if !tracker.lock().contains_key(&Condition::Acl) {
+        return Ok(());
+    }
     let look = || async {
         let checks = servers.iter().map(|(agent, api)| check_access(agent, api));
         try_join_all(checks).await.map(drop)
@@ -410,7 +423,7 @@ async fn root_key(tracker: &Tracker<'_>, servers: &[(&AgentInfo, Api)]) -> Resul
 async fn nodes(
     tracker: &Tracker<'_>,
     servers: &[(&AgentInfo, Api)],
-    clients: &[&AgentInfo],
+    agents: &Agents<'_>,
 ) -> Result<(), PollError> {
     let (agent, api) = &servers[0];
     let index = std::sync::atomic::AtomicU64::new(0);
@@ -425,12 +438,14 @@ async fn nodes(
             Unmet::from_error(agent, &error)
         })?;
         index.store(listed.index.unwrap_or(0), Relaxed);
-        for client in clients {
+        for client in &agents.clients {
             let node = listed
                 .value
                 .iter()
                 .find(|node| node.name == client.name.as_str());
-            if let Some(seen) = unready_node(node) {
+            let is_enough =
+                agents.are_as_written && node.is_some_and(|node| node.status == "ready");
+            if let Some(seen) = unready_node(node).filter(|_| !is_enough) {
                 let seen = format!("{} {seen}", client.called());
                 return Err(Unmet::not_yet(Some(client), seen));
             }

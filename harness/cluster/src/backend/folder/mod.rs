@@ -8,6 +8,7 @@
 //!                 management.token  the bootstrap token
 //!                 heal.journal      what runs have changed and not undone yet
 //!                 agents.json       configuration of agents that were adopted from elsewhere
+//!                 as-written.json   how to get into a cluster that runs with its own files
 //! STATE_ROOT/.locks/NAME.lock       held while a process creates, removes or tests the cluster
 //! ```
 
@@ -24,6 +25,7 @@ use std::path::{Path, PathBuf};
 
 use self::error::disk;
 use self::record::SCHEMA;
+use super::as_written::Access;
 use crate::spec::{Adopted, AdoptedSetting};
 
 pub use self::error::FolderError;
@@ -38,6 +40,8 @@ const SETTINGS_FILE: &str = "agents.json";
 
 /// The results of the user data from which the cluster was created.
 const BOOT_RESULTS_FILE: &str = "boot-results.json";
+
+const ACCESS_FILE: &str = "as-written.json";
 
 /// The folder of all clusters.
 #[derive(Clone, Debug)]
@@ -167,6 +171,25 @@ impl Folder {
         }
         let text = serde_json::to_string(&all).expect("settings are plain data");
         self.write_atomically(SETTINGS_FILE, &text)
+    }
+
+    pub(super) fn write_access(&self, access: &Access) -> Result<(), FolderError> {
+        self.write_atomically(
+            ACCESS_FILE,
+            &serde_json::to_string(access).expect("it is plain data"),
+        )
+    }
+
+    pub(super) fn read_access(&self) -> Result<Option<Access>, FolderError> {
+        let path = self.path.join(ACCESS_FILE);
+        if !path.exists() {
+            return Ok(None);
+        }
+        let read = serde_json::from_str(&self.read_text(&path)?);
+        read.map_err(|error| FolderError::Unreadable {
+            path,
+            reason: error.to_string(),
+        })
     }
 
     /// Writes a file completely or not at all.

@@ -41,12 +41,21 @@ impl Folder {
     ) -> Result<(), FolderError> {
         let tls = self.tls_folder();
         private_folder(&tls)?;
-        let (certificate, key) = tls::leaf_files(region, LeafKind::Cli);
-        private_file(&tls.join(tls::CA_FILE), &authority.pair().certificate)?;
         private_file(&tls.join(tls::CA_KEY_FILE), &authority.pair().key)?;
-        private_file(&tls.join(certificate), &cli.certificate)?;
-        private_file(&tls.join(key), &cli.key)?;
+        self.write_cli(region, &authority.pair().certificate, cli)?;
         self.write_gossip_key(gossip_key)
+    }
+
+    pub(in crate::backend) fn write_cli(
+        &self,
+        region: &str,
+        authority: &str,
+        cli: &Pair,
+    ) -> Result<(), FolderError> {
+        let files = self.cli_files(region);
+        private_file(&files.ca, authority)?;
+        private_file(&files.certificate, &cli.certificate)?;
+        private_file(&files.key, &cli.key)
     }
 
     /// Writes the licence.

@@ -17,7 +17,7 @@ use crate::spec::{
 };
 
 /// Keys with the addresses of the servers.
-const JOINING: &[&str] = &[
+pub(super) const JOINING: &[&str] = &[
     "server.server_join.retry_join",
     "server.server_join.start_join",
     "server.retry_join",
@@ -217,7 +217,7 @@ fn translate_address(
 }
 
 /// Replaces the original addresses of machines with those that they have here.
-fn replace_addresses(
+pub(super) fn replace_addresses(
     text: &str,
     spec: &ClusterSpec,
     plan: &[AgentPlan],

@@ -26,21 +26,16 @@ const USUAL: &[(&str, &str)] = &[
     ("no update check", "disable_update_check"),
 ];
 
-/// Returns the two lines that say what was tested, and what was not.
-pub fn tested(adoption: &Adoption, coverage: &Coverage, is_simulated: bool) -> String {
-    if coverage.own_agents == 0 {
-        return "tested: nothing of your agents\nnot tested: your configuration: no agent has it"
-            .to_owned();
-    }
-    let nomad = match (is_simulated, &adoption.version) {
-        (true, _) => "real Nomad; ",
-        (false, Some(_)) => "your version of Nomad; ",
-        (false, None) => "",
-    };
+/// Returns the last lines, which say what was tested, and what was not.
+pub fn tested(coverage: &Coverage) -> String {
+    let warning = coverage
+        .problem
+        .iter()
+        .map(|problem| format!("warning: {problem}\n"));
+    let (tested, not_tested) = (coverage.tested.join("; "), coverage.not_tested.join("; "));
     format!(
-        "tested: {}\nnot tested: {nomad}{}",
-        coverage.tested.join("; "),
-        coverage.not_tested.join("; ")
+        "{}tested: {tested}\nnot tested: {not_tested}",
+        warning.collect::<String>()
     )
 }
 
@@ -89,6 +84,13 @@ pub fn text(adoption: &Adoption, coverage: &Coverage, verbose: bool) -> String {
     if let Some(version) = &adoption.version {
         text.push_str(&format!("\n  {}", difference(version)));
     }
+    if !coverage.forced.is_empty() {
+        let keys: Vec<&str> = coverage.forced.iter().map(String::as_str).collect();
+        text.push_str(&format!(
+            "\n  booted as written, without root, and with other values only for: {}",
+            keys.join(", ")
+        ));
+    }
     text + &changed_keys(adoption, verbose)
 }
 
@@ -121,7 +123,7 @@ fn changed_keys(adoption: &Adoption, verbose: bool) -> String {
     if !usual.is_empty() {
         let names: Vec<&str> = usual.into_iter().map(|at| USUAL[at].0).collect();
         text.push_str(&format!(
-            "\n  changed as usual (see `--verbose`): {}",
+            "\n  changed in the secured cluster (see `--verbose`): {}",
             names.join(", ")
         ));
     }

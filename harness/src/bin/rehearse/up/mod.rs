@@ -1,21 +1,20 @@
 //! `rehearse up`.
 
 mod differences;
+mod from;
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::ExitCode;
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use clap::builder::FalseyValueParser;
 use futures::FutureExt as _;
-use nomad_harness::boot::from_terraform::{BootResults, Coverage, Draft, FromOptions};
-use nomad_harness::docker::DockerEngine;
+use nomad_harness::boot::from_terraform::Coverage;
 use nomad_harness::failure::Failure;
 use nomad_harness::jobs::{self, Outcome};
 use nomad_harness::runs::ignored_settings;
-use nomad_harness::spec::{Adoption, ClusterSpec, Role};
+use nomad_harness::spec::{Adoption, Role};
 use nomad_harness::target::docker::{DockerCluster, Options, bring_up};
 use nomad_harness::target::{AgentInfo, EngineInfo, Target as _};
 use rehearse_nomad::exit::Exit;
@@ -24,12 +23,10 @@ use serde::Serialize;
 use super::cluster_args::ClusterArgs;
 use super::engines::TargetArgs;
 use super::job::JobArgs;
-use super::live::Where;
 use super::names;
 use super::output::{self, Format};
 use super::plan::ValueArgs;
 use super::signals::interrupted;
-use super::user_data;
 use super::view::View;
 use crate::context::Context;
 
@@ -47,6 +44,12 @@ pub struct Args {
     /// configuration. Prints the settings that must differ here.
     #[arg(long, value_name = "DIR", conflicts_with_all = ["servers", "clients", "server_arch", "client_arch", "agent_arch", "region", "datacenter"])]
     from: Option<PathBuf>,
+    /// Keep the cluster that the configuration itself starts, with its own TLS and ACL settings.
+    #[arg(long, requires = "from", value_parser = FalseyValueParser::new())]
+    as_written: bool,
+    /// Start the secured cluster even if the configuration does not boot as it is written.
+    #[arg(long, requires = "from", conflicts_with = "as_written", hide_short_help = true, value_parser = FalseyValueParser::new())]
+    allow_failed_boot: bool,
     /// Image in which the machines' user data runs [default: one made from this machine's shell and
     /// common programs].
     #[arg(long, requires = "from", value_name = "REFERENCE")]
@@ -72,7 +75,7 @@ pub struct Args {
     /// If the cluster does not come up, keep its containers, to look at their logs.
     #[arg(long)]
     keep: bool,
-    /// Exit with 31 if the agents are simulated, or none has the configuration of `--from`.
+    /// Exit with 31 if the agents are simulated, or `--from` may not come up on AWS.
     #[arg(long, value_parser = FalseyValueParser::new())]
     strict: bool,
     /// Print each setting that differs from the configuration of `--from`.
@@ -92,6 +95,8 @@ struct Up<'a> {
     env: BTreeMap<&'static str, String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     adoption: Option<&'a Adoption>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    coverage: Option<&'a Coverage>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     jobs: &'a [Outcome],
 }
@@ -101,41 +106,49 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let start = Instant::now();
     let template = args.cluster.template()?;
     let (mut spec, request) = template.cluster(&args.name, &template.size_for_all());
-    let mut boot_results = BootResults::new(args.boot_image.clone());
-    let filled = match &args.from {
-        Some(from) => Some(fill_spec(&args, from, &mut spec, &mut boot_results, context).await?),
+    let mut source = match &args.from {
+        Some(dir) => Some(from::Source::read(&args, dir, &mut spec, context).await?),
         None => None,
     };
-    let (docker, coverage) = filled.unzip();
     let jobs = args.jobs.read(&mut spec, template.may_grow())?;
     // Finds invalid options before Docker is asked.
     spec.validate()
         .map_err(nomad_harness::target::docker::UpError::Spec)?;
-    let docker = match docker {
-        Some(docker) => docker,
-        None => args.target.engine(context).await?,
+    let (own, docker) = match &mut source {
+        Some(source) => (
+            source.boot(&args, &spec, &request, context).await?,
+            source.docker.clone(),
+        ),
+        None => (None, args.target.engine(context).await?),
     };
     let options = Options {
         timeout: args.cluster.timeout,
         keep: args.keep,
         ephemeral: false,
     };
-    let view = View::new();
-    let cluster = bring_up(
-        &spec,
-        &request,
-        &options,
-        &context.environment,
-        docker,
-        view.progress(),
-        interrupted().boxed(),
-    )
-    .await?;
-    drop(view);
+    let cluster = match own {
+        Some(cluster) => cluster,
+        None => {
+            let (view, environment) = (View::new(), &context.environment);
+            let (brief, stop) = (from::brief(&view, true), interrupted().boxed());
+            let progress = source.as_ref().map_or(view.progress(), |_| &brief);
+            bring_up(
+                &spec,
+                &request,
+                &options,
+                environment,
+                docker,
+                progress,
+                stop,
+            )
+            .await?
+        }
+    };
     let ready_after = start.elapsed();
-    if args.from.is_some() {
-        boot_results.write(cluster.folder());
-    }
+    let coverage = source.map(|source| {
+        source.results.write(cluster.folder());
+        source.coverage.with_engine(cluster.record())
+    });
     for warning in ignored_settings::warnings(&cluster).await {
         output::message(&format!("warning: {warning}"));
     }
@@ -148,13 +161,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         args.verbose,
         context.format,
     );
-    let weakness = match coverage.is_some_and(|one| one.own_agents == 0) {
-        true => Some("no agent has your configuration"),
-        false => cluster
-            .engine()
-            .simulated
-            .then_some("the agents are simulated"),
-    };
+    let weakness = weakness(&cluster, coverage.as_ref());
     match (jobs::exit_code(&jobs), weakness) {
         (Exit::Passed, Some(why)) if args.strict => {
             output::message(&format!("error: `--strict` was given, but {why}"));
@@ -164,34 +171,14 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     }
 }
 
-/// Fills the specification with the agents of a Terraform configuration. Returns the engine that ran their user data.
-async fn fill_spec(
-    args: &Args,
-    dir: &Path,
-    spec: &mut ClusterSpec,
-    results: &mut BootResults,
-    context: &Context,
-) -> Result<(Arc<dyn DockerEngine>, Coverage), Failure> {
-    if args.target.target == Some(Where::Process) {
-        let problem = "`--from` runs the machines' user data in a container: it needs Docker";
-        return Err(Failure::input(problem));
+/// Returns why `--strict` fails.
+fn weakness(cluster: &DockerCluster, coverage: Option<&Coverage>) -> Option<&'static str> {
+    let is_simulated = cluster.engine().simulated;
+    match coverage {
+        Some(Coverage { own_agents: 0, .. }) => Some("no agent has your configuration"),
+        Some(one) if one.problem.is_some() => Some("the cluster may not come up on AWS"),
+        _ => is_simulated.then_some("the agents are simulated"),
     }
-    let (configuration, aws, notes) = args.values.read_counted(dir, false)?;
-    let options = FromOptions {
-        dir,
-        inputs: args.values.inputs_for_placeholders(dir)?,
-        leave_out: &args.leave_out,
-        only_region: args.only_region.as_deref(),
-        open_ports: args.open_ports,
-        static_join: args.static_join,
-    };
-    let mut draft = Draft::new(configuration, aws, notes, options)?;
-    args.values.add_downloads(draft.machines())?;
-    let docker = context.docker().await?;
-    let booted =
-        user_data::read_agent_files(draft.machines(), dir, results, docker.as_ref(), context)
-            .await?;
-    Ok((docker, draft.finish(booted, spec)?))
 }
 
 fn report(
@@ -213,6 +200,7 @@ fn report(
             folder: cluster.folder().path().display().to_string(),
             env: variables,
             adoption: cluster.record().spec.adoption.as_ref(),
+            coverage,
             jobs,
         });
         return;
@@ -232,6 +220,7 @@ fn report(
     };
     let state = match coverage {
         Some(coverage) if coverage.own_agents == 0 => "runs without your configuration",
+        Some(coverage) if coverage.problem.is_some() => "runs here, but may not on AWS,",
         _ => "is ready",
     };
     output::text(&format!(
@@ -245,12 +234,8 @@ fn report(
         regions(cluster),
         cluster.engine().label(),
     ));
-    if let Some((adoption, coverage)) = from {
-        output::text(&differences::tested(
-            adoption,
-            coverage,
-            cluster.engine().simulated,
-        ));
+    if let Some(coverage) = coverage {
+        output::lines(&differences::tested(coverage));
     }
 }
 

@@ -1,0 +1,221 @@
+//! Clusters whose agents run with the files that their machines' user data left. Nothing of theirs is replaced, so the
+//! harness adapts to their TLS and ACLs.
+
+use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures::future::join_all;
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject as _;
+use serde::{Deserialize, Serialize};
+use x509_parser::prelude::{FromDer as _, GeneralName, X509Certificate};
+
+use super::tool::last_lines;
+use super::{DockerCluster, Record, UpError};
+use crate::docker::DockerEngine;
+use crate::nomad::{Api, ApiConfig, ApiError, SharedAddress};
+use crate::poll::rest;
+use crate::spec::{AgentName, Role};
+use crate::target::Target as _;
+use crate::tls::{Authority, Pair};
+
+pub use super::bring_up::bring_up_as_written;
+pub use super::plan::FilesError;
+
+/// The script that starts an agent. Its argument is the program.
+pub const START_FILE: &str = "/etc/rehearse/start";
+/// The user and the group of every agent.
+pub const USER: u32 = crate::engine::AGENT_USER;
+/// Where agents find the authority of the simulated AWS API.
+pub const TRUST_FILE: &str = super::responder::TRUST_FILE;
+
+const LOG_LINES: usize = 5000;
+const READ_LOGS_AGAIN: Duration = Duration::from_secs(1);
+
+/// The machines of a configuration, after their user data has run.
+pub trait Machines: Sync {
+    /// Returns their files, once addresses and program are known. The secrets are for those that only AWS knows.
+    fn prepare(
+        &self,
+        record: &Record,
+        authority: &Authority,
+        gossip_key: &str,
+    ) -> Result<Prepared, FilesError>;
+
+    /// Gets the agents' logs if the cluster does not come up.
+    fn failed(&self, logs: BTreeMap<AgentName, String>);
+}
+
+pub struct Prepared {
+    pub agents: BTreeMap<AgentName, OwnAgent>,
+    /// The authority, and a certificate that the agents accept.
+    pub certificates: Option<(String, Pair)>,
+    pub access: Access,
+}
+
+pub struct OwnAgent {
+    /// A tar archive, with [`START_FILE`].
+    pub files: Bytes,
+    pub data_dir: String,
+    pub hostname: String,
+    pub interface: String,
+    pub hosts: Vec<(String, Ipv4Addr)>,
+}
+
+/// How to get into the cluster. It is stored in the cluster's folder.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Access {
+    pub has_acls: bool,
+    /// For each agent that serves HTTPS, a name in its certificate.
+    pub tls_names: BTreeMap<AgentName, String>,
+    /// Whether an API stayed closed, so that only the logs showed that the cluster came up.
+    pub is_judged_by_logs: bool,
+}
+
+/// Returns a name that a certificate is valid for; without any, the address at which agents are reached.
+#[must_use]
+pub fn name_in(certificate: &str) -> String {
+    let name = || {
+        let der = CertificateDer::from_pem_slice(certificate.as_bytes()).ok()?;
+        let (_, parsed) = X509Certificate::from_der(&der).ok()?;
+        let names = parsed.subject_alternative_name().ok()??;
+        names
+            .value
+            .general_names
+            .iter()
+            .find_map(|name| match name {
+                GeneralName::DNSName(name) => Some(name.replace('*', "any")),
+                _ => None,
+            })
+    };
+    // An address would be used as it is, and lead away from this machine.
+    let is_name = |name: &String| {
+        let url = reqwest::Url::parse(&format!("https://{name}"));
+        url.is_ok_and(|url| {
+            url.domain()
+                .is_some_and(|domain| domain.eq_ignore_ascii_case(name))
+        })
+    };
+    name()
+        .filter(is_name)
+        .unwrap_or_else(|| Ipv4Addr::LOCALHOST.to_string())
+}
+
+impl Access {
+    /// Returns the client for an agent at a port of 127.0.0.1.
+    pub(super) fn api(
+        &self,
+        agent: &AgentName,
+        port: u16,
+        config: ApiConfig,
+    ) -> Result<Api, ApiError> {
+        let Some(name) = self.tls_names.get(agent) else {
+            return Api::new(config);
+        };
+        let addr = format!("https://{name}:{port}");
+        Api::at(
+            ApiConfig { addr, ..config },
+            SharedAddress::new((Ipv4Addr::LOCALHOST, port).into()),
+        )
+    }
+}
+
+impl Prepared {
+    /// Returns the certificates, unless no client can be made of them. The agents will say what is wrong with them.
+    pub(super) fn usable_certificates(&self) -> Option<&(String, Pair)> {
+        self.certificates.as_ref().filter(|(authority, pair)| {
+            Api::new(ApiConfig {
+                addr: "https://127.0.0.1".to_owned(),
+                ca_pem: authority.clone(),
+                cert_pem: pair.certificate.clone(),
+                key_pem: pair.key.clone(),
+                token: None,
+            })
+            .is_ok()
+        })
+    }
+}
+
+pub(super) async fn logs(
+    docker: &dyn DockerEngine,
+    record: &Record,
+) -> BTreeMap<AgentName, String> {
+    let logs = record.agents.iter().map(|agent| async {
+        (
+            agent.plan.name.clone(),
+            last_lines(docker, &agent.container, LOG_LINES).await,
+        )
+    });
+    join_all(logs).await.into_iter().collect()
+}
+
+impl DockerCluster {
+    /// Returns how to get into the cluster, if its agents run with their own files.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn as_written(&self) -> Option<&Access> {
+        self.as_written.as_ref()
+    }
+
+    /// Ends when an API is closed to the harness, and the logs show that the servers, and the clients if asked, have
+    /// formed a cluster. In other clusters, it never ends.
+    pub(super) async fn is_up_by_logs(&self, with_clients: bool) {
+        if self.as_written.is_none() {
+            return std::future::pending().await;
+        }
+        loop {
+            rest(READ_LOGS_AGAIN).await;
+            let logs = logs(self.docker.as_ref(), &self.record).await;
+            if self.logs_show_cluster(&logs, with_clients) && self.has_closed_api().await {
+                return;
+            }
+        }
+    }
+
+    fn logs_show_cluster(&self, logs: &BTreeMap<AgentName, String>, with_clients: bool) -> bool {
+        let logged = |agent: &AgentName, text: &str| logs[agent].contains(text);
+        let servers = || self.agents.iter().filter(|one| one.role == Role::Server);
+        let has_all = |leader: &AgentName| {
+            servers().all(|one| {
+                one.name == *leader || logged(leader, &format!("EventMemberJoin: {}.", one.name))
+            })
+        };
+        let is_both = |agent| {
+            self.record
+                .spec
+                .adoption
+                .iter()
+                .any(|one| one.is_both(agent))
+        };
+        let mut clients = self
+            .agents
+            .iter()
+            .filter(|one| one.role == Role::Client || is_both(&one.name));
+        servers().any(|one| logged(&one.name, "cluster leadership acquired") && has_all(&one.name))
+            && servers().all(|one| logged(&one.name, "Nomad agent started"))
+            && (!with_clients || clients.all(|one| logged(&one.name, "node registration complete")))
+    }
+
+    async fn has_closed_api(&self) -> bool {
+        let servers = self.agents.iter().filter(|one| one.role == Role::Server);
+        let answers =
+            join_all(servers.map(|one| async { self.api(&one.name).stale().leader().await })).await;
+        answers.iter().any(|answer| {
+            !matches!(
+                answer,
+                Ok(_) | Err(ApiError::Status { .. } | ApiError::TimedOut { .. })
+            )
+        })
+    }
+
+    /// Records that only the logs showed that the cluster came up.
+    pub(super) fn note_judged_by_logs(&self) -> Result<(), UpError> {
+        let access = Access {
+            is_judged_by_logs: true,
+            ..self.as_written.clone().unwrap_or_default()
+        };
+        Ok(self.folder.write_access(&access)?)
+    }
+}

@@ -1,0 +1,329 @@
+//! Says why the agents did not form a cluster, in their own words, and with the line in the user's files.
+
+use rehearse_cluster::backend::{Record, UpError};
+use rehearse_nomad::cause_of_end;
+use rehearse_nomad::spec::{
+    AgentName, PLACEHOLDER, RPC_PORT, Role, SERF_PORT, closed_line, is_closed,
+};
+use rehearse_plan::aws::Setting;
+
+use super::agent::{Agent, earlier_failures, is_join};
+use super::{AsWritten, Problem};
+
+/// Keys on which agents must agree, and whether that includes the clients.
+const SHARED: &[(&str, bool)] = &[
+    ("tls.rpc", true),
+    ("server.encrypt", false),
+    ("server.bootstrap_expect", false),
+    ("acl.enabled", false),
+];
+/// Parts of lines that are about this rehearsal, or only a consequence.
+const NOISE: &[&str] = &[
+    "consul",
+    "Consul",
+    "vault",
+    "plugin",
+    "fingerprint",
+    "driver_mgr",
+    "cgroup",
+    "http:",
+    "No cluster leader",
+    "mTLS is not",
+    "heartbeat timeout",
+    "nomad.autopilot",
+];
+/// Words in the agents' errors, each with a key that the error does not name.
+const ABOUT: &[(&str, &str)] = &[
+    ("x509", "tls.cert_file"),
+    ("certificate", "tls.cert_file"),
+    ("introduction", "server.client_introduction.enforcement"),
+    ("advertise", "bind_addr"),
+    ("data directory", "data_dir"),
+];
+const LINE_MAX: usize = 300;
+
+impl AsWritten {
+    /// Returns the error itself if it is not about the agents.
+    pub(super) fn explain(&self, mut error: UpError) -> Result<Problem, UpError> {
+        let Some((record, _)) = self.started.get() else {
+            return match error {
+                UpError::Ports { source, .. } => Ok(Problem::Unknown(source.to_string())),
+                error => Err(error),
+            };
+        };
+        let (text, doubt) = match &mut error {
+            // Higher codes come from a shell or a signal.
+            UpError::Died {
+                agent: name,
+                code: ..126,
+                log,
+                ..
+            } => self.cause_of_end(name, log, record),
+            UpError::NotReady {
+                agent,
+                unready,
+                closed,
+                ..
+            } => {
+                let between_servers = closed_line(Role::Server, Role::Server, &[]);
+                closed.retain(|line| {
+                    self.servers().count() > 1 || !line.starts_with(&between_servers)
+                });
+                let needed = [
+                    (Role::Server, RPC_PORT),
+                    (Role::Server, SERF_PORT),
+                    (Role::Client, RPC_PORT),
+                ];
+                let details = if needed
+                    .iter()
+                    .any(|(from, port)| is_closed(closed, *from, Role::Server, *port))
+                {
+                    self.group
+                        .iter()
+                        .map(|site| format!("\n  look at the security group  {site}"))
+                        .collect()
+                } else {
+                    closed.clear();
+                    self.details(agent.take())
+                };
+                *agent = None;
+                unready.missing.truncate(1);
+                (
+                    format!("{error}{details}"),
+                    self.doubt_about_joining(record),
+                )
+            }
+            _ => return Err(error),
+        };
+        let doubt = doubt.or_else(|| self.introduction_token());
+        Ok(Problem::new(
+            format!("{text}\n  judged by: {}", record.engine.label()),
+            doubt,
+        ))
+    }
+
+    /// Returns why an agent ended, and what is missing here that may explain it.
+    fn cause_of_end(
+        &self,
+        name: &AgentName,
+        log: &str,
+        record: &Record,
+    ) -> (String, Option<String>) {
+        let agent = &self.agents[name];
+        let cause = cause_of_end::cause(log).unwrap_or_else(|| shortened(log));
+        let setting = agent.blamed(&cause);
+        let place = match &setting {
+            Some(setting) => agent.lines.of_setting(setting),
+            None => {
+                let file = agent
+                    .machine
+                    .agent
+                    .paths()
+                    .into_iter()
+                    .min_by_key(|path| !cause.contains(path));
+                agent.lines.with(file.unwrap_or("nomad agent"))
+            }
+        };
+        let is_made_up = cause
+            .contains(PLACEHOLDER)
+            .then(|| "a value that only AWS knows".to_owned());
+        let earlier = earlier_failures(&agent.boot, &agent.lines);
+        (
+            format!("Nomad does not start on `{name}`: {cause}  {place}{earlier}"),
+            agent.doubt(record).or(is_made_up),
+        )
+    }
+
+    fn introduction_token(&self) -> Option<String> {
+        let mut texts = self
+            .agents
+            .values()
+            .filter_map(|agent| agent.machine.user_data.text.as_ref());
+        let has_one = texts.any(|text| {
+            text.to_lowercase()
+                .replace('-', "_")
+                .contains("intro_token")
+        });
+        has_one.then(|| "an introduction token".to_owned())
+    }
+
+    fn doubt_about_joining(&self, record: &Record) -> Option<String> {
+        self.agents.values().find_map(|agent| {
+            let is_foreign = |name: &String| {
+                name.contains('.')
+                    && !name.ends_with(".consul")
+                    && !agent.is_defined(name, &self.defined_names)
+            };
+            let name = agent.joined_names().into_iter().find(is_foreign);
+            let is_quiet = agent.text("log_level").is_some_and(|level| {
+                ["warn", "error", "off"].contains(&level.to_lowercase().as_str())
+            });
+            let is_closed = agent
+                .text("addresses.http")
+                .or(agent.text("bind_addr"))
+                .is_some_and(|at| at.starts_with("127."));
+            agent
+                .doubt(record)
+                .or(name.map(|name| format!("a DNS record for `{name}`")))
+                .or((is_quiet && is_closed)
+                    .then(|| "a way to its API, or a log at level `INFO`,".to_owned()))
+        })
+    }
+
+    /// Returns lines with what the agent and a server logged, and with the setting to look at.
+    fn details(&self, blamed: Option<AgentName>) -> String {
+        let servers = self
+            .agents
+            .iter()
+            .filter(|(_, agent)| agent.machine.role == Some(Role::Server));
+        let others = servers
+            .map(|(name, _)| name)
+            .filter(|name| Some(*name) != blamed.as_ref());
+        let names: Vec<&AgentName> = blamed.iter().chain(others).take(2).collect();
+        let logged = |name: &&AgentName| {
+            Some(format!(
+                "\n  `{name}` logged: {}",
+                complaint(self.logs.get()?.get(*name)?)?
+            ))
+        };
+        let logged: String = names.iter().filter_map(logged).collect();
+        let agents = || names.iter().map(|name| &self.agents[*name]);
+        let cause = self.contradiction().or_else(|| {
+            let about = agents().find_map(|agent| Some((agent, agent.about(&logged)?)));
+            let (agent, setting) = about
+                .or_else(|| agents().find_map(|agent| Some((agent, agent.join_setting()?))))?;
+            Some(format!(
+                "look at `{}`  {}",
+                setting.key,
+                agent.lines.of_setting(&setting)
+            ))
+        });
+        let earlier = agents()
+            .next()
+            .map(|agent| earlier_failures(&agent.boot, &agent.lines));
+        cause
+            .map(|cause| format!("\n  {cause}"))
+            .unwrap_or_default()
+            + &logged
+            + &earlier.unwrap_or_default()
+    }
+
+    /// Returns a setting that does not fit the other agents, or the names that exist.
+    fn contradiction(&self) -> Option<String> {
+        self.agents.iter().find_map(|(name, agent)| {
+            let place = |key: &str| Some(agent.lines.of_setting(&agent.machine.agent.get(key)?));
+            let is_server = |one: &Agent| one.machine.role == Some(Role::Server);
+            let differs = SHARED.iter().find_map(|(key, with_clients)| {
+                let value = |one: &Agent| one.text(key).filter(|text| text != "false");
+                let mut others = self
+                    .agents
+                    .iter()
+                    .filter(|(_, other)| *with_clients || is_server(agent) && is_server(other));
+                let (other, _) = others.find(|(_, other)| value(other) != value(agent))?;
+                Some(format!(
+                    "`{key}` differs between `{name}` and `{other}`  {}",
+                    place(key)?
+                ))
+            });
+            let elects = |one: &Agent| {
+                one.text("server.bootstrap_expect")
+                    .is_some_and(|count| count != "0")
+            };
+            let no_election = is_server(agent) && !self.servers().any(elects);
+            differs
+                .or(no_election.then(|| {
+                    format!(
+                        "no server has a `bootstrap_expect` above 0  {}",
+                        agent.lines.with("bootstrap_expect")
+                    )
+                }))
+                .or_else(|| {
+                    Some(format!(
+                        "several servers have the name `{}`  {}",
+                        self.shared_name(agent)?,
+                        place("name")?
+                    ))
+                })
+                .or_else(|| {
+                    let unknown = agent
+                        .joined_names()
+                        .into_iter()
+                        .find(|name| !agent.is_defined(name, &self.defined_names))?;
+                    Some(format!(
+                        "nothing in the configuration defines the name `{unknown}`  {}",
+                        place(&agent.join_setting()?.key)?
+                    ))
+                })
+        })
+    }
+}
+
+impl Agent {
+    /// Returns the setting of which an error repeats most.
+    fn blamed(&self, error: &str) -> Option<Setting> {
+        let error_words = error.to_lowercase().replace('_', " ");
+        let score = |setting: &Setting| {
+            let parts = setting
+                .key
+                .split('.')
+                .filter(|part| !["server", "client", "enabled", "config"].contains(part));
+            let named: usize = parts
+                .filter(|part| error_words.contains(&part.replace('_', " ")))
+                .map(str::len)
+                .sum();
+            let value = setting
+                .value
+                .to_text()
+                .filter(|text| text.len() > 3 && error.contains(text));
+            named + value.map_or(0, |text| text.len())
+        };
+        let settings = self.machine.agent.settings().into_iter().rev();
+        settings
+            .filter(|one| score(one) > 0)
+            .max_by_key(score)
+            .or_else(|| self.about(error))
+    }
+
+    fn about(&self, text: &str) -> Option<Setting> {
+        ABOUT
+            .iter()
+            .filter(|(word, _)| text.contains(word))
+            .find_map(|(_, key)| self.machine.agent.get(key))
+    }
+
+    fn join_setting(&self) -> Option<Setting> {
+        self.machine
+            .agent
+            .settings()
+            .into_iter()
+            .rfind(|one| is_join(&one.key))
+    }
+}
+
+/// Returns the first error in a log, or else the first warning.
+fn complaint(log: &str) -> Option<String> {
+    // Long values follow in lines of their own.
+    let log = log.replace("\n  error=\n", " ").replace("\n  | ", " ");
+    let lines = || {
+        log.lines()
+            .filter(|line| !NOISE.iter().any(|noise| line.contains(noise)))
+    };
+    let levels = [
+        "[ERROR]",
+        "\"@level\":\"error\",",
+        "[WARN]",
+        "\"@level\":\"warn\",",
+    ];
+    levels
+        .iter()
+        .find_map(|level| lines().find_map(|line| Some(shortened(line.split_once(level)?.1))))
+}
+
+fn shortened(text: &str) -> String {
+    text.split_whitespace()
+        .collect::<Vec<_>>()
+        .join(" ")
+        .chars()
+        .take(LINE_MAX)
+        .collect()
+}

@@ -1,0 +1,249 @@
+//! Turns a machine's disk into the files of its agent's container.
+//!
+//! Agents never run as root here. So the agent's user gets what the machine's user may use: its own files and those of
+//! its groups, or everything if it is root.
+
+use std::sync::LazyLock;
+
+use regex::Regex;
+use rehearse_cluster::backend::as_written::{START_FILE, USER};
+use rehearse_nomad::agent_config::{DATA_DIR, Forced, HOME_DIR};
+use rehearse_nomad::escape;
+use rehearse_nomad::spec::PLACEHOLDER;
+
+use super::agent::Agent;
+use crate::Kind;
+use crate::disk::{Content, Disk, Entry, is_in, parent};
+
+const OWNER: u64 = USER as u64;
+const FORCED_FILE: &str = "/etc/rehearse/forced.hcl";
+const OPTIONS_FILE: &str = "/etc/rehearse/options.hcl";
+
+/// What the container needs for itself.
+const OF_CONTAINER: &[&str] = &[
+    "/bin",
+    "/dev",
+    "/etc/group",
+    "/etc/hostname",
+    "/etc/hosts",
+    "/etc/ld.so.preload",
+    "/etc/mtab",
+    "/etc/nsswitch.conf",
+    "/etc/passwd",
+    "/etc/resolv.conf",
+    "/lib",
+    "/lib64",
+    "/proc",
+    "/rehearse",
+    "/sbin",
+    "/sys",
+    "/usr/bin",
+    "/usr/lib",
+    "/usr/lib64",
+    "/usr/local/bin",
+    "/usr/sbin",
+];
+
+/// A later file cannot switch this off.
+static SYSLOG: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"(enable_syslog"?\s*[=:]\s*)"?true"?"#).expect("a valid pattern")
+});
+
+/// Returns whether a system or a package may have this path, although the image for user data does not.
+pub(super) fn is_of_system(path: &str) -> bool {
+    let folders = [
+        "/dev",
+        "/etc",
+        "/lib",
+        "/proc",
+        "/run",
+        "/sys",
+        "/usr",
+        "/var/lib/docker",
+        "/var/log",
+    ];
+    path.is_empty() || is_in(path, &folders) && !path.contains("nomad")
+}
+
+impl Agent {
+    /// Returns where its volume is mounted. A missing or relative folder is left for the agent to refuse.
+    pub fn data_dir(&self) -> String {
+        let is_usable = |path: &String| {
+            !["", "/etc", "/usr"].contains(&path.as_str())
+                && !is_in(path, OF_CONTAINER)
+                && self.boot.ran.disk.text(path).is_none()
+        };
+        self.path("data_dir")
+            .filter(is_usable)
+            .unwrap_or_else(|| DATA_DIR.to_owned())
+    }
+
+    pub fn disk_here(&self, here: &Forced<'_>) -> Disk {
+        let mut disk = self.boot.ran.disk.clone();
+        let (user, groups) = (disk.id("/etc/passwd", &self.start.user), self.groups());
+        let is_root = user == Some(0);
+        // The agents' image gives this folder to their user.
+        disk.entries
+            .entry(HOME_DIR.to_owned())
+            .or_insert(Entry::new(0o755, 0, Content::Folder));
+        for path in self
+            .volumes()
+            .filter(|path| is_of_system(path) && !path.is_empty())
+        {
+            disk.entries
+                .entry(path)
+                .or_insert(Entry::new(0o755, 0, Content::Folder));
+        }
+        let files: Vec<String> = self.named_files().map(|(_, path)| path).collect();
+        disk.entries.retain(|path, entry| {
+            !is_in(path, OF_CONTAINER) && (files.contains(path) || !is_imitated_program(entry))
+        });
+        for entry in disk.entries.values_mut() {
+            entry.user = if is_root || Some(entry.user) == user {
+                OWNER
+            } else {
+                0
+            };
+            entry.group = if groups.contains(&entry.group) {
+                OWNER
+            } else {
+                0
+            };
+            match &mut entry.content {
+                Content::Text(text) => {
+                    *text = self.localize(&SYSLOG.replace_all(text, "${1}false"), here)
+                }
+                _ if is_root => entry.mode |= 0o100,
+                _ => {}
+            }
+            entry.mode |= if is_root { 0o600 } else { 0 };
+        }
+        let data = self.data_dir();
+        let may_create = is_root || may_create(&disk, &data);
+        add_folders(&mut disk, &data, if may_create { OWNER } else { 0 });
+        if is_root {
+            // Only root could create them directly in `/`.
+            let keys = [
+                "server.data_dir",
+                "client.state_dir",
+                "client.alloc_dir",
+                "client.alloc_mounts_dir",
+                "client.host_volumes_dir",
+            ];
+            let beside = format!("{}/alloc_mounts", parent(&data));
+            for path in keys.iter().filter_map(|key| self.path(key)).chain([beside]) {
+                add_folders(&mut disk, &path, OWNER);
+            }
+        }
+        disk
+    }
+
+    /// Returns the groups of its user: all that a command names together with that user.
+    fn groups(&self) -> Vec<u64> {
+        let (ran, user) = (&self.boot.ran, &self.start.user);
+        let calls = ran
+            .calls
+            .iter()
+            .filter(|call| call.kind == Kind::Account && call.words.contains(user));
+        let words = calls
+            .flat_map(|call| &call.words)
+            .chain([user])
+            .chain(&self.start.group);
+        words
+            .flat_map(|word| word.split([',', '=']))
+            .filter_map(|name| ran.disk.id("/etc/group", name))
+            .collect()
+    }
+
+    /// Adds the script that starts the agent, and the files that it names. Simulated agents get their options as a file.
+    pub fn add_start(
+        &self,
+        disk: &mut Disk,
+        here: &Forced<'_>,
+        forced: String,
+        is_simulated: bool,
+    ) {
+        let mut add = |path: &str, mode, text: String| {
+            disk.entries.insert(
+                path.to_owned(),
+                Entry::new(mode, OWNER, Content::Text(text)),
+            );
+        };
+        let mut words: Vec<String> = self
+            .start
+            .arguments
+            .iter()
+            .map(|word| self.localize(word, here))
+            .collect();
+        if is_simulated {
+            let mut options = crate::agent::options_file(&[words.clone()], Vec::new());
+            if words.iter().any(|word| word.starts_with("-dev")) && self.text("data_dir").is_none()
+            {
+                options += &format!("data_dir = \"{DATA_DIR}\"\n");
+            }
+            add(OPTIONS_FILE, 0o600, options);
+            let paths = crate::agent::config_options(&words)
+                .into_iter()
+                .chain([OPTIONS_FILE.to_owned()]);
+            words.truncate(1);
+            words.extend(paths.map(|path| format!("-config={path}")));
+        } else {
+            // It may have a name on its command line.
+            words.push(format!("-node={}", here.name));
+        }
+        words.push(format!("-config={FORCED_FILE}"));
+        let mut script = format!("cd {}\n", escape::shell(&self.start.folder));
+        // Other variables name proxies, keys and services that are not here.
+        for (name, value) in &self.start.environment {
+            if (name.starts_with("NOMAD_") || name == "VAULT_TOKEN")
+                && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
+            {
+                script += &format!("export {name}={}\n", escape::shell(value));
+            }
+        }
+        let words: Vec<String> = words.iter().map(|word| escape::shell(word)).collect();
+        add(
+            START_FILE,
+            0o600,
+            format!("{script}exec \"$1\" {}\n", words.join(" ")),
+        );
+        add(FORCED_FILE, 0o600, forced);
+        // Nomad runs `ip route` to find its interface.
+        add(
+            "/usr/local/bin/ip",
+            0o755,
+            format!(
+                "#!/bin/sh\necho default via 0.0.0.0 dev {}\n",
+                self.interface()
+            ),
+        );
+    }
+}
+
+/// Nomad would start it, if it is among its plugins.
+fn is_imitated_program(entry: &Entry) -> bool {
+    let is_made_up =
+        |text: &str| text.starts_with(PLACEHOLDER) || text.starts_with("#!/bin/sh\n# Shim for");
+    entry.mode & 0o111 != 0 && matches!(&entry.content, Content::Text(text) if is_made_up(text))
+}
+
+fn ancestors(path: &str) -> impl Iterator<Item = &str> {
+    std::iter::successors(Some(path), |path| Some(parent(path))).take_while(|path| !path.is_empty())
+}
+
+fn may_create(disk: &Disk, path: &str) -> bool {
+    ancestors(path)
+        .find_map(|path| disk.get(path))
+        .is_some_and(|folder| {
+            folder.user == OWNER
+                || folder.mode & if folder.group == OWNER { 0o020 } else { 0o002 } != 0
+        })
+}
+
+fn add_folders(disk: &mut Disk, path: &str, owner: u64) {
+    for path in ancestors(path).filter(|path| !is_in(path, OF_CONTAINER)) {
+        disk.entries
+            .entry(path.to_owned())
+            .or_insert(Entry::new(0o755, owner, Content::Folder));
+    }
+}

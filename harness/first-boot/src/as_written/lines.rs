@@ -1,0 +1,72 @@
+//! Finds the line in the user's files that is to blame.
+
+use rehearse_plan::aws::{Machine, Places, Setting};
+use rehearse_terraform::source::Site;
+
+/// The lines of a machine's user data, each with its place.
+pub(super) struct Lines {
+    lines: Vec<(String, Option<Site>)>,
+    user_data: Site,
+}
+
+impl Lines {
+    pub fn of(machine: &Machine, places: &Places) -> Self {
+        let text = machine.user_data.text.as_deref().unwrap_or_default();
+        let lines = text
+            .lines()
+            .map(|line| line.trim().to_owned())
+            .zip(places.locate(text));
+        Self {
+            lines: lines.collect(),
+            user_data: machine.user_data.site.clone(),
+        }
+    }
+
+    /// Returns the place of a line that ran. Values with several lines may have moved it.
+    pub fn at(&self, number: usize, text: &str) -> Site {
+        let same = self
+            .lines
+            .iter()
+            .zip(1..)
+            .filter(|((line, _), _)| line.ends_with(text));
+        let nearest = same
+            .min_by_key(|(_, at)| number.abs_diff(*at))
+            .map(|(line, _)| line);
+        let found = nearest.or(self.lines.get(number.saturating_sub(1)));
+        self.or_user_data(found.and_then(|(_, site)| site.clone()))
+    }
+
+    /// Returns the place of the last line with this text.
+    pub fn with(&self, text: &str) -> Site {
+        self.or_user_data(self.find(|line| line.contains(text)))
+    }
+
+    /// A value that the script computes only has a place on the machine.
+    pub fn of_setting(&self, setting: &Setting) -> Site {
+        let name = setting.key.rsplit('.').next().unwrap_or_default();
+        let is_in_source = self
+            .lines
+            .iter()
+            .any(|(_, site)| site.as_ref() == Some(&setting.site));
+        let sets = |line: &str| {
+            line.split(['=', ':'])
+                .next()
+                .is_some_and(|key| key.trim_matches([' ', '"']) == name)
+        };
+        self.find(sets)
+            .filter(|_| !is_in_source)
+            .unwrap_or_else(|| setting.site.clone())
+    }
+
+    fn find(&self, is_wanted: impl Fn(&str) -> bool) -> Option<Site> {
+        self.lines
+            .iter()
+            .rfind(|(line, _)| !line.starts_with('#') && is_wanted(line))?
+            .1
+            .clone()
+    }
+
+    fn or_user_data(&self, site: Option<Site>) -> Site {
+        site.unwrap_or_else(|| self.user_data.clone())
+    }
+}

@@ -1,0 +1,244 @@
+//! Boots a configuration as it is written: each agent starts only if its machine's user data started it, with the files,
+//! options and user that this left. The result is the verdict of `rehearse up --from`.
+
+mod agent;
+mod doubts;
+mod explain;
+mod files;
+mod lines;
+mod network;
+mod prepare;
+mod start;
+mod system;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::{Arc, OnceLock};
+
+use rehearse_cluster::backend::as_written::Access;
+use rehearse_cluster::backend::{Record, UpError};
+use rehearse_nomad::spec::AgentName;
+use rehearse_plan::aws::{AwsCluster, Places, Secrets};
+use rehearse_plan::lint;
+use rehearse_terraform::Configuration;
+use rehearse_terraform::source::Site;
+
+use self::agent::Agent;
+use self::lines::Lines;
+pub(crate) use self::system::System;
+use crate::container::Ran;
+use crate::from_terraform::Coverage;
+
+/// What a machine's user data did.
+pub(crate) struct FirstBoot {
+    pub ran: Ran,
+    pub system: Option<System>,
+    /// Whether it ran on an imitation of the machine's own image.
+    pub has_guessed_image: bool,
+    pub region: String,
+}
+
+/// Why a configuration did not come up as it is written.
+#[derive(Clone, Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum Problem {
+    #[error("this cluster would not come up on AWS: {0}")]
+    Fatal(String),
+    #[error("cannot tell whether this cluster would come up on AWS: {0}")]
+    Unknown(String),
+}
+
+impl Problem {
+    /// `doubt` is what the machine has on AWS, but not here.
+    fn new(text: String, doubt: Option<String>) -> Self {
+        match doubt {
+            Some(doubt) => Self::Unknown(format!(
+                "{text}\n  this may differ on AWS, because {doubt} is missing here"
+            )),
+            None => Self::Fatal(text),
+        }
+    }
+
+    #[must_use]
+    pub fn is_fatal(&self) -> bool {
+        matches!(self, Self::Fatal(_))
+    }
+
+    fn hiding(mut self, secrets: &Secrets) -> Self {
+        let (Self::Fatal(text) | Self::Unknown(text)) = &mut self;
+        *text = secrets.hide(text);
+        self
+    }
+}
+
+/// The machines of a configuration, which have all started their agents.
+pub struct AsWritten {
+    /// Whether the cluster stays, and jobs run on it.
+    pub is_kept: bool,
+    agents: BTreeMap<AgentName, Agent>,
+    defined_names: Vec<Option<String>>,
+    /// The place of the servers' security group.
+    group: Option<Site>,
+    secrets: Secrets,
+    /// The cluster, and the keys that it forced.
+    started: OnceLock<(Record, BTreeSet<String>)>,
+    logs: OnceLock<BTreeMap<AgentName, String>>,
+}
+
+impl AsWritten {
+    /// `boots` has the machines by their addresses. If several have a problem, a fatal one comes first.
+    pub(crate) fn new(
+        configuration: &Configuration,
+        aws: &AwsCluster,
+        dir: &Path,
+        boots: &BTreeMap<String, Arc<FirstBoot>>,
+    ) -> Result<Self, Problem> {
+        let (places, outside) = (Places::of(configuration, dir), outside(configuration));
+        let has_version = lint::nomad_version(configuration, aws).is_some();
+        let (mut agents, mut problems, mut secrets) =
+            (BTreeMap::new(), Vec::new(), aws.secrets.clone());
+        for machine in &aws.machines {
+            let Some(boot) = boots.get(&machine.address).cloned() else {
+                problems.push(Problem::Unknown(format!(
+                    "what sets up `{}` does not run here",
+                    machine.name
+                )));
+                continue;
+            };
+            secrets = secrets.and_of(machine.user_data.text.as_deref().unwrap_or_default());
+            let (lines, outside) = (Lines::of(machine, &places), outside.clone());
+            match agent::start_of(machine, &boot, &lines, outside.as_ref()) {
+                Ok(start) => {
+                    let (name, machine) = (AgentName(machine.name.to_string()), machine.clone());
+                    agents.insert(
+                        name,
+                        Agent {
+                            machine,
+                            boot,
+                            start,
+                            lines,
+                            outside,
+                            has_version,
+                        },
+                    );
+                }
+                Err(problem) => problems.push(problem),
+            }
+        }
+        if problems.is_empty() {
+            let doubt = agents.values().find_map(|agent| agent.boot.skipped_part());
+            let text = agents
+                .values()
+                .find_map(|agent| agent.cannot_join(configuration, aws));
+            problems.extend(text.map(|text| Problem::new(text, doubt)));
+        }
+        if let Some(problem) = problems
+            .into_iter()
+            .min_by_key(|problem| !problem.is_fatal())
+        {
+            return Err(problem.hiding(&secrets));
+        }
+        let defined_names = network::defined_names(configuration);
+        Ok(Self {
+            is_kept: false,
+            agents,
+            defined_names,
+            group: aws
+                .machines
+                .iter()
+                .flat_map(|one| &one.groups)
+                .find_map(|name| aws.groups.get(name))
+                .cloned(),
+            secrets,
+            started: OnceLock::new(),
+            logs: OnceLock::new(),
+        })
+    }
+
+    /// Returns why the agents did not come up, or the error itself if it is about something else.
+    pub fn problem(&self, error: UpError) -> Result<Problem, UpError> {
+        Ok(self.explain(error)?.hiding(&self.secrets))
+    }
+
+    /// Records what the boot has shown.
+    pub fn cover(&self, coverage: &mut Coverage, access: &Access) {
+        let Some((record, forced)) = self.started.get() else {
+            return;
+        };
+        let all = || self.agents.values();
+        let how = if access.is_judged_by_logs {
+            ", judged by their logs because an API is closed"
+        } else {
+            ""
+        };
+        coverage.tested = vec![format!(
+            "the user data and the start of {0} of {0} agents, as written{how}",
+            self.agents.len()
+        )];
+        coverage.not_tested = vec!["packages and downloads".to_owned()];
+        coverage.forced.clone_from(forced);
+        let has_names = all().any(|agent| {
+            agent
+                .joined_names()
+                .iter()
+                .any(|name| agent.is_defined(name, &self.defined_names))
+        });
+        coverage.add(
+            !has_names && !forced.iter().any(|key| agent::is_join(key)),
+            "joining",
+        );
+        let adoption = record.spec.adoption.iter();
+        let are_enforced =
+            { adoption }.all(|one| !one.filters.is_empty() || one.closed_there.is_empty());
+        coverage.add(are_enforced && coverage.knows_all_rules, "security groups");
+        if all().any(|agent| agent.is_on("tls.rpc") || agent.is_on("tls.http")) {
+            coverage.add(true, "your TLS settings");
+            coverage.add(!self.lacks_certificates(), "your certificates");
+        }
+        if self
+            .servers()
+            .any(|agent| agent.text("server.encrypt").is_some())
+        {
+            coverage.add(!self.lacks_gossip_key(), "your gossip key");
+        }
+        if access.has_acls {
+            coverage.add(!access.is_judged_by_logs, "that ACLs are on");
+        }
+        let mut gaps = BTreeSet::new();
+        for agent in all() {
+            let asks = agent
+                .boot
+                .ran
+                .calls
+                .iter()
+                .any(|call| call.kind == crate::Kind::Agent);
+            gaps.extend(asks.then(|| "the scripts' requests to agents".to_owned()));
+            gaps.extend(agent.boot.skipped_part().or(agent.boot.own_image()));
+            let data = &agent.machine.user_data;
+            let is_public = data
+                .text
+                .iter()
+                .any(|text| text.contains("public-ipv4") || text.contains(".public_ip"));
+            gaps.extend(is_public.then(|| "public addresses".to_owned()));
+            gaps.extend(agent.start.skipped.map(|key| format!("`{key}`")));
+            gaps.extend(
+                agent
+                    .assumed_interface()
+                    .map(|name| format!("that the interface is `{name}`")),
+            );
+            gaps.extend(agent.machine.agent.has_consul.then(|| "Consul".to_owned()));
+            gaps.extend(agent.is_on("vault.enabled").then(|| "Vault".to_owned()));
+        }
+        coverage.not_tested.extend(gaps);
+    }
+}
+
+/// Returns a part of the configuration that may change machines in a way that does not happen here.
+fn outside(configuration: &Configuration) -> Option<String> {
+    configuration.resources.iter().find_map(|one| {
+        let runs_commands = ["aws_ssm_association", "ssh_resource", "ansible_playbook"]
+            .contains(&one.id.kind.as_str());
+        (runs_commands || !one.provisioners.is_empty())
+            .then(|| format!("a real run of the commands of `{}`", one.address))
+    })
+}

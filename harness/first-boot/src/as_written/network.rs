@@ -1,0 +1,219 @@
+//! A machine's network: its interface, the names that it can look up, and how its agent finds the servers.
+
+use std::net::Ipv4Addr;
+use std::sync::LazyLock;
+
+use regex::Regex;
+use rehearse_nomad::agent_config::Forced;
+use rehearse_nomad::spec::{Adopted, Adoption, PLACEHOLDER, Role};
+use rehearse_plan::aws::{AwsCluster, Machine, distrusts_ec2};
+use rehearse_terraform::Configuration;
+
+use super::agent::Agent;
+
+static INTERFACE: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"\b(?:eth0|en[spX]\d[0-9s]{0,5})\b").expect("a valid pattern"));
+
+/// Returns the first parts of the names that the configuration adds to DNS; `None` for one that is not known.
+pub(super) fn defined_names(configuration: &Configuration) -> Vec<Option<String>> {
+    let records = configuration.resources.iter().filter(|one| {
+        one.id.kind.ends_with("_record") || one.id.kind == "aws_service_discovery_service"
+    });
+    records
+        .map(|one| Some(one.field("name")?.to_text()?.split('.').next()?.to_owned()))
+        .collect()
+}
+
+pub(super) fn hostname(address: impl ToString) -> String {
+    format!("ip-{}", address.to_string().replace('.', "-"))
+}
+
+impl Agent {
+    /// Returns why it could not join on AWS, if starting it here would not show that.
+    pub fn cannot_join(&self, configuration: &Configuration, aws: &AwsCluster) -> Option<String> {
+        static PUBLIC: LazyLock<Regex> =
+            LazyLock::new(|| Regex::new(r"(\w+)=.*public-ipv4").expect("a valid pattern"));
+        let name = &self.machine.name;
+        let asks_aws = self
+            .joins()
+            .iter()
+            .chain(&self.machine.agent.consul_joins)
+            .any(|text| text.contains("provider=aws") && !text.contains("access_key_id"));
+        if let Some(site) = distrusts_ec2(configuration, &self.machine)
+            .filter(|_| asks_aws && aws.machines.len() > 1)
+        {
+            return Some(format!(
+                "the role of `{name}` does not trust `ec2.amazonaws.com`, so it cannot search for servers  {site}"
+            ));
+        }
+        let region = |machine: &Machine| {
+            machine
+                .agent
+                .get("region")
+                .and_then(|one| one.value.to_text())
+                .unwrap_or_else(|| "global".to_owned())
+        };
+        let (own, of_servers) = (
+            region(&self.machine),
+            region(aws.of_role(Role::Server).next()?),
+        );
+        if own != of_servers
+            && !own.is_empty()
+            && !format!("{own}{of_servers}").contains(PLACEHOLDER)
+        {
+            return Some(format!(
+                "`{name}` is in the region `{own}`, but the servers are in `{of_servers}`  {}",
+                self.lines.with("region")
+            ));
+        }
+        // Here, the public address is the same as the private one.
+        let text = self.machine.user_data.run.as_deref()?;
+        let variable = PUBLIC.captures(text)?.get(1)?.as_str();
+        let is_bound =
+            |line: &str| line.replace([' ', '{', '}'], "") == format!("bind_addr=\"${variable}\"");
+        let is_own = self.text("bind_addr").as_ref() == aws.hosts.get(&self.machine.address);
+        let mut lines = text
+            .lines()
+            .filter(|line| line.contains("bind_addr"))
+            .peekable();
+        (is_own
+            && lines.peek().is_some()
+            && lines.all(is_bound)
+            && text.matches(&format!("{variable}=")).count() == 1)
+            .then(|| {
+                format!(
+                    "`{name}` listens on its public address, which no interface has  {}",
+                    self.lines.with("bind_addr")
+                )
+            })
+    }
+
+    /// Returns the interface that its settings name, if the machine's own is not known.
+    pub fn assumed_interface(&self) -> Option<String> {
+        let settings = self.machine.agent.settings();
+        let mut texts = settings.iter().filter_map(|one| one.value.to_text());
+        let named = texts.find_map(|text| Some(INTERFACE.find(&text)?.as_str().to_owned()));
+        named.filter(|_| self.known_interface().is_none())
+    }
+
+    fn known_interface(&self) -> Option<&'static str> {
+        self.boot.system?.interface
+    }
+
+    pub fn interface(&self) -> String {
+        self.assumed_interface()
+            .unwrap_or_else(|| self.known_interface().unwrap_or("ens5").to_owned())
+    }
+
+    /// Returns whether it finds the servers through something that is not here, such as Consul.
+    pub fn needs_addresses(&self, adopted: &Adopted, adoption: &Adoption) -> bool {
+        let is_alone = adopted.role == Role::Server
+            && adoption
+                .agents
+                .iter()
+                .filter(|one| one.role == Role::Server)
+                .count()
+                == 1;
+        let is_unanswered = |text: &String| {
+            text.contains('=') && adoption.answered().is_none() || text.contains(PLACEHOLDER)
+        };
+        let by_consul = adopted.by_consul && self.may_have_consul();
+        !is_alone
+            && (adoption.joined.is_some()
+                || by_consul
+                || self.joins().iter().any(is_unanswered)
+                || crate::agent::joins_later(&self.boot.ran))
+    }
+
+    fn may_have_consul(&self) -> bool {
+        let is_remote = self
+            .text("consul.address")
+            .is_some_and(|at| !at.contains("127.0.0.1") && !at.contains("localhost"));
+        let may_be_hidden = self
+            .boot
+            .skipped_part()
+            .or(self.boot.other_source())
+            .or(self.boot.own_image())
+            .is_some();
+        self.machine.agent.has_consul || self.joins().is_empty() && (is_remote || may_be_hidden)
+    }
+
+    /// Returns the names that it joins, except those of its hosts file and those that AWS gives to machines.
+    pub fn joined_names(&self) -> Vec<String> {
+        let own = self.boot.ran.disk.text("/etc/hosts").unwrap_or_default();
+        let hosts = self
+            .joins()
+            .into_iter()
+            .filter_map(|text| Some(text.split(':').next()?.to_owned()));
+        let is_other = |host: &String| {
+            !host.starts_with("ip-") && own.split_whitespace().all(|word| word != host)
+        };
+        hosts
+            .filter(|host| is_name(host) && is_other(host))
+            .collect()
+    }
+
+    pub fn is_defined(&self, name: &str, defined: &[Option<String>]) -> bool {
+        let is_it = |one: &Option<String>| {
+            one.as_deref()
+                .is_none_or(|first| first == "*" || name.split('.').next() == Some(first))
+        };
+        defined.iter().any(is_it)
+            || name.contains(PLACEHOLDER)
+            || name.ends_with(".consul") && self.machine.agent.has_consul
+    }
+
+    /// Returns its hosts file. A name that the configuration defines leads to all servers.
+    pub fn hosts(&self, here: &Forced<'_>, defined: &[Option<String>]) -> Vec<(String, Ipv4Addr)> {
+        let mut hosts = Vec::new();
+        let own = self.localize(
+            self.boot.ran.disk.text("/etc/hosts").unwrap_or_default(),
+            here,
+        );
+        for line in own.lines().filter_map(|line| line.split('#').next()) {
+            let mut words = line.split_whitespace();
+            if let Some(Ok(address)) = words.next().map(str::parse) {
+                hosts.extend(words.map(|name| (name.to_owned(), address)));
+            }
+        }
+        let mut names = self.joined_names();
+        names.retain(|name| self.is_defined(name, defined));
+        let domains = [
+            String::new(),
+            ".ec2.internal".to_owned(),
+            format!(".{}.compute.internal", self.boot.region),
+        ];
+        for other in here.plan {
+            hosts.extend(
+                domains
+                    .iter()
+                    .map(|domain| (hostname(other.address) + domain, other.address)),
+            );
+            hosts.extend(
+                names
+                    .iter()
+                    .filter(|_| other.role == Role::Server)
+                    .map(|name| (name.clone(), other.address)),
+            );
+        }
+        hosts.retain(|(name, _)| is_name(name));
+        hosts
+    }
+
+    /// Puts the containers' addresses, and the names that follow from them, in the place of the machines'.
+    pub fn localize(&self, text: &str, here: &Forced<'_>) -> String {
+        static NAME: LazyLock<Regex> =
+            LazyLock::new(|| Regex::new(r"\bip-(\d+-\d+-\d+-\d+)").expect("a valid pattern"));
+        let name = |found: &regex::Captures<'_>| {
+            hostname(here.with_addresses(&found[1].replace('-', ".")))
+        };
+        here.with_addresses(&NAME.replace_all(text, name))
+    }
+}
+
+fn is_name(text: &str) -> bool {
+    text.contains(|c: char| c.is_ascii_alphabetic())
+        && text
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || "-._".contains(c))
+}

@@ -1,0 +1,218 @@
+//! Fills in what only AWS knows, and gives the cluster the files of all agents.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rehearse_cluster::backend::Record;
+use rehearse_cluster::backend::as_written::{
+    Access, FilesError, Machines, OwnAgent, Prepared, TRUST_FILE, name_in,
+};
+use rehearse_nomad::agent_config::Forced;
+use rehearse_nomad::spec::{AgentName, AgentPlan, PLACEHOLDER, Role};
+use rehearse_nomad::tls::{Authority, Pair};
+
+use super::AsWritten;
+use super::agent::Agent;
+use super::network::hostname;
+use crate::disk::{Content, Disk, Entry};
+
+/// What the shims print as a new gossip key.
+const NEW_KEY: &str = "c3RhbmQtaW4gc3RhbmQtaW4gc3RhbmQtaW4gc3RhbmQ=";
+
+/// Returns whether a text contains a placeholder, plain or in base64.
+fn is_made_up(text: &str) -> bool {
+    text.contains(PLACEHOLDER) || text.contains(&NEW_KEY[..10]) && text != NEW_KEY
+}
+
+impl Machines for AsWritten {
+    fn prepare(
+        &self,
+        record: &Record,
+        authority: &Authority,
+        gossip_key: &str,
+    ) -> Result<Prepared, FilesError> {
+        let plan: Vec<AgentPlan> = record.agents.iter().map(|one| one.plan.clone()).collect();
+        let adoption = record
+            .spec
+            .adoption
+            .as_ref()
+            .expect("the cluster is from a configuration");
+        let mut prepared = Prepared {
+            agents: BTreeMap::new(),
+            certificates: None,
+            access: Access::default(),
+        };
+        let mut all_forced = BTreeSet::new();
+        let (lacks_certificates, lacks_key) = (self.lacks_certificates(), self.lacks_gossip_key());
+        for (planned, adopted) in plan.iter().zip(&adoption.agents) {
+            let agent = &self.agents[&planned.name];
+            let name = self
+                .shared_name(agent)
+                .unwrap_or_else(|| planned.name.to_string());
+            let here = Forced {
+                adopted,
+                spec: &record.spec,
+                plan: &plan,
+                agent: planned,
+                version: &record.version,
+                name: &name,
+                needs_addresses: agent.needs_addresses(adopted, adoption),
+                is_kept: self.is_kept,
+            };
+            let (forced, keys) = here.file()?;
+            all_forced.extend(keys);
+            all_forced.extend(
+                agent
+                    .is_on("enable_syslog")
+                    .then(|| "enable_syslog".to_owned()),
+            );
+            let mut disk = agent.disk_here(&here);
+            agent.fill_in_certificates(
+                &mut disk,
+                lacks_certificates,
+                authority,
+                &authority.agent_leaf(planned)?,
+            );
+            let key = match agent.text("server.encrypt") {
+                Some(_) if lacks_key => Some(gossip_key.to_owned()),
+                // Each machine makes its own. 32 hexadecimal digits are valid base64.
+                Some(key) if key == NEW_KEY => Some(uuid::Uuid::new_v4().simple().to_string()),
+                _ => None,
+            };
+            agent.add_start(&mut disk, &here, forced, record.engine.simulated);
+            key.inspect(|key| agent.replace_gossip_key(&mut disk, key));
+            let trusted = Content::Text(authority.pair().certificate.clone());
+            disk.entries
+                .insert(TRUST_FILE.to_owned(), Entry::new(0o644, 0, trusted));
+            agent.add_access(&mut prepared, planned, &disk);
+            let own = OwnAgent {
+                files: disk.archive().into(),
+                data_dir: agent.data_dir(),
+                hostname: hostname(planned.address),
+                interface: agent.interface(),
+                hosts: agent.hosts(&here, &self.defined_names),
+            };
+            prepared.agents.insert(planned.name.clone(), own);
+        }
+        self.started.get_or_init(|| (record.clone(), all_forced));
+        Ok(prepared)
+    }
+
+    fn failed(&self, logs: BTreeMap<AgentName, String>) {
+        self.logs.get_or_init(|| logs);
+    }
+}
+
+impl AsWritten {
+    /// Returns whether a certificate or key is made up. Then all must come from one new authority.
+    pub(super) fn lacks_certificates(&self) -> bool {
+        self.agents.values().any(|agent| {
+            agent.named_files().any(|(key, path)| {
+                key.starts_with("tls.") && agent.boot.ran.disk.text(&path).is_some_and(is_made_up)
+            })
+        })
+    }
+
+    pub(super) fn lacks_gossip_key(&self) -> bool {
+        self.servers().any(|agent| {
+            agent
+                .text("server.encrypt")
+                .is_some_and(|key| is_made_up(&key))
+        })
+    }
+
+    pub(super) fn servers(&self) -> impl Iterator<Item = &Agent> {
+        self.agents
+            .values()
+            .filter(|agent| agent.machine.role == Some(Role::Server))
+    }
+
+    /// Returns a server's name if another one has it on AWS, too. The user data of a group runs only once here, so a
+    /// name that it computes does not count.
+    pub(super) fn shared_name(&self, agent: &Agent) -> Option<String> {
+        let name = agent
+            .text("name")
+            .filter(|name| !name.is_empty() && agent.machine.role == Some(Role::Server))?;
+        let is_literal = agent
+            .machine
+            .user_data
+            .text
+            .as_ref()?
+            .contains(&format!("\"{name}\""));
+        let sharing = self
+            .servers()
+            .filter(|other| other.text("name").as_ref() == Some(&name))
+            .count();
+        (is_literal && sharing > 1).then_some(name)
+    }
+}
+
+impl Agent {
+    /// Files that are missing stay so, and the others keep their owners and modes.
+    fn fill_in_certificates(
+        &self,
+        disk: &mut Disk,
+        all_of_nomad: bool,
+        authority: &Authority,
+        leaf: &Pair,
+    ) {
+        let mut filled: BTreeMap<String, BTreeSet<(u8, &str)>> = BTreeMap::new();
+        for (key, path) in self.named_files() {
+            if disk
+                .text(&path)
+                .is_some_and(|text| is_made_up(text) || all_of_nomad && key.starts_with("tls."))
+            {
+                // One file may hold several.
+                filled
+                    .entry(path)
+                    .or_default()
+                    .insert(match key.rsplit('.').next() {
+                        Some("cert_file") => (0, &leaf.certificate),
+                        Some("key_file") => (1, &leaf.key),
+                        _ => (2, &authority.pair().certificate),
+                    });
+            }
+        }
+        for (path, parts) in filled {
+            let text = parts.into_iter().map(|(_, text)| text).collect();
+            disk.entries
+                .entry(path)
+                .and_modify(|file| file.content = Content::Text(text));
+        }
+    }
+
+    fn replace_gossip_key(&self, disk: &mut Disk, key: &str) {
+        let old = regex::escape(&self.text("server.encrypt").unwrap_or_default());
+        let Ok(setting) = regex::Regex::new(&format!(r#"(encrypt["'=: \t]+){old}"#)) else {
+            return;
+        };
+        for entry in disk.entries.values_mut().filter(|_| !old.is_empty()) {
+            if let Content::Text(text) = &mut entry.content {
+                *text = setting
+                    .replace_all(text, format!("${{1}}{key}"))
+                    .into_owned();
+            }
+        }
+    }
+
+    /// The harness shows the first agent's certificate, because a configuration rarely has one for people.
+    fn add_access(&self, prepared: &mut Prepared, planned: &AgentPlan, disk: &Disk) {
+        prepared.access.has_acls |= planned.role == Role::Server && self.is_on("acl.enabled");
+        if self.is_on("tls.http") {
+            let read = |key| {
+                self.path(key)
+                    .and_then(|path| disk.text(&path))
+                    .unwrap_or_default()
+                    .to_owned()
+            };
+            let [authority, certificate, key] =
+                ["tls.ca_file", "tls.cert_file", "tls.key_file"].map(read);
+            prepared
+                .access
+                .tls_names
+                .insert(planned.name.clone(), name_in(&certificate));
+            prepared
+                .certificates
+                .get_or_insert((authority, Pair { certificate, key }));
+        }
+    }
+}

@@ -1,0 +1,120 @@
+//! What is known about the public images of Ubuntu, Debian and Amazon Linux.
+
+use rehearse_plan::aws::{Fact, Machine, steps};
+use rehearse_terraform::Configuration;
+
+use crate::Subject;
+
+/// Parts of the images' names, each with its system. The first that matches counts.
+const NAMES: &[(&[&str], Family)] = &[
+    (
+        &["al2023-ami-20", "al2023-ami-kernel", "al2023-ami-*"],
+        Family::Amazon2023,
+    ),
+    (&["amzn2-ami-hvm", "amzn2-ami-kernel"], Family::Amazon2),
+    (&["noble", "24.04", "resolute", "26.04"], Family::Ubuntu(24)),
+    (&["jammy", "22.04"], Family::Ubuntu(22)),
+    (&["focal", "20.04", "bionic", "18.04"], Family::Ubuntu(20)),
+    (&["debian-12", "debian-13"], Family::Debian),
+];
+
+/// Types whose network card is in PCI slot 5. Newer ones, and those that are a whole machine, differ.
+const SLOT_5: &[&str] = &["t3", "t4g", "m5", "c5", "r5", "m6", "c6", "r6"];
+
+#[derive(Clone, Copy, PartialEq)]
+enum Family {
+    /// With the year of its release.
+    Ubuntu(u8),
+    Debian,
+    Amazon2,
+    Amazon2023,
+}
+
+/// The system of a machine with a public image.
+#[derive(Clone, Copy)]
+pub(crate) struct System {
+    family: Family,
+    /// `None` if it is not known for the machine's type.
+    pub interface: Option<&'static str>,
+    /// Whether the image asks for version 2 of the metadata service, and the configuration leaves it at that.
+    needs_tokens: bool,
+}
+
+impl System {
+    pub fn of(configuration: &Configuration, machine: &Machine) -> Option<Self> {
+        let (Fact::Unknown { expression, .. }, true) = (&machine.image, machine.is_stock) else {
+            return None;
+        };
+        let sources = configuration.resources.iter();
+        let sources = sources.filter(|one| expression.contains(&format!("{}.", one.address)));
+        let fields =
+            sources.flat_map(|one| ["filter", "name", "name_regex"].map(|name| one.field(name)));
+        let search: String = fields
+            .flatten()
+            .map(|value| value.to_json().to_string())
+            .collect();
+        let (_, family) = *NAMES
+            .iter()
+            .find(|(parts, _)| parts.iter().any(|part| search.contains(part)))?;
+        let is_recent = matches!(family, Family::Ubuntu(24) | Family::Amazon2023);
+        let kind = machine.instance_type.known().map_or("", String::as_str);
+        let interface = match family {
+            Family::Amazon2 => Some("eth0"),
+            Family::Ubuntu(..24) if kind.starts_with("t2.") => Some("eth0"),
+            _ if kind.starts_with("t2.") => Some("enX0"),
+            _ if kind.contains("metal") => None,
+            _ => SLOT_5
+                .iter()
+                .any(|start| kind.starts_with(start))
+                .then_some("ens5"),
+        };
+        Some(Self {
+            family,
+            interface,
+            needs_tokens: is_recent && machine.metadata.tokens == Fact::Absent,
+        })
+    }
+
+    /// Returns the machine with shims that refuse what this system refuses.
+    pub fn apply(self, subject: &Subject) -> Subject {
+        // `packages` of cloud-init is imitated with `apt-get`, and its repositories are not read.
+        let has_packages = steps(&subject.user_data)
+            .iter()
+            .any(|step| step.name == "packages");
+        let amazon = |version| {
+            format!("NAME=\"Amazon Linux\"\nID=amzn\nID_LIKE=fedora\nVERSION_ID={version}\n")
+        };
+        let (absent, release) = match self.family {
+            Family::Ubuntu(_) => (
+                "yum dnf yum-config-manager amazon-linux-extras unzip aws",
+                None,
+            ),
+            Family::Debian => ("yum dnf yum-config-manager amazon-linux-extras", None),
+            Family::Amazon2 => ("apt apt-get dpkg", Some(amazon(2))),
+            Family::Amazon2023 => ("apt apt-get dpkg amazon-linux-extras", Some(amazon(2023))),
+        };
+        let absent = if has_packages {
+            absent.replace("apt-get ", "")
+        } else {
+            absent.to_owned()
+        };
+        let facts = [
+            ("absent", Some(absent)),
+            ("os-release", release),
+            ("interface", self.interface.map(str::to_owned)),
+            ("tokens-required", self.needs_tokens.then(String::new)),
+            // Ubuntu had a package of its own until 20.04.
+            (
+                "needs-repository",
+                (self.family != Family::Ubuntu(20) && !has_packages).then(String::new),
+            ),
+        ];
+        let mut subject = subject.clone();
+        subject.answers.extend(
+            facts
+                .into_iter()
+                .filter_map(|(name, text)| Some((name.to_owned(), text?))),
+        );
+        subject
+    }
+}

@@ -1,0 +1,319 @@
+//! `rehearse up --from` boots a configuration as it is written, and calls it ready only if that works.
+
+mod mistakes;
+
+use std::net::TcpListener;
+
+use nomad_harness::spec::{Arch, ClusterSpec, Subnet};
+use nomad_harness::tls::Authority;
+
+use self::mistakes::{Mistake, OF_FILES, OF_JOINING, OF_SCRIPTS};
+use super::{Sandbox, needs};
+
+crate::tests! {
+    a_script_that_starts_no_agent_fails_with_its_line: [Docker],
+    files_that_stop_an_agent_fail_with_their_line: [Docker],
+    agents_that_form_no_cluster_fail_with_the_setting: [Docker],
+    nomad_itself_finds_the_same_mistakes: [Docker, Nomad, Nightly],
+    a_boot_that_is_not_known_to_work_is_never_called_ready: [Docker],
+    an_api_that_only_its_machine_can_reach_is_judged_by_the_logs: [Docker],
+    agents_cannot_leave_their_network_even_after_a_restart: [Docker],
+    nomad_itself_runs_with_the_users_certificates_and_refuses_foreign_ones: [Docker, Nomad],
+    nomad_itself_finds_its_servers_through_the_simulated_ec2: [Docker, Nomad],
+}
+
+/// A file, a text in it, and the new text, in which `@` is the old one.
+type Edit<'a> = (&'a str, &'a str, &'a str);
+
+const MAIN: &str = "main.tf";
+const SERVER: &str = "server.sh";
+const CLIENT: &str = "client.sh";
+const DATA: &str = "data_dir = \"/opt/nomad/data\"\n";
+const START: &str = "systemctl enable";
+const TLS: &str = r#"@tls {
+  http      = true
+  rpc       = true
+  ca_file   = "/etc/nomad.d/ca.pem"
+  cert_file = "/etc/nomad.d/cert.pem"
+  key_file  = "/etc/nomad.d/key.pem"
+  verify_https_client = true
+}
+"#;
+const SIMULATED: &str = "--engine=simulator";
+
+/// Starts one server and one client on Ubuntu, with changes. Returns exit code and output.
+async fn up(sandbox: &Sandbox, name: &str, edits: &[Edit<'_>], more: &[&str]) -> (i32, String) {
+    let dir = tempfile::tempdir().unwrap();
+    for (file, text) in [
+        (MAIN, include_str!("main.tf")),
+        (SERVER, include_str!("server.sh.tpl")),
+        (CLIENT, include_str!("client.sh.tpl")),
+    ] {
+        let mut text = text.to_owned();
+        for (_, old, new) in edits.iter().filter(|edit| edit.0 == file) {
+            assert!(text.contains(old), "{old}");
+            text = text.replacen(old, &new.replace('@', old), 1);
+        }
+        std::fs::write(dir.path().join(file), text).unwrap();
+    }
+    let (code, out, err) = sandbox
+        .run(&[&["up", name, "--from", dir.path().to_str().unwrap()], more].concat())
+        .await;
+    (code, err + &out)
+}
+
+fn nomad() -> String {
+    format!("--nomad-binary={}", needs::find::nomad().unwrap().display())
+}
+
+async fn assert_found(name: &str, mistakes: &[Mistake], more: &[&str]) {
+    let sandbox = Sandbox::new().await;
+    for (edits, expected) in mistakes {
+        let (code, text) = up(&sandbox, name, edits, more).await;
+        assert!(
+            code == 20 && expected.iter().all(|one| text.contains(one)),
+            "{expected:?}: {code}\n{text}"
+        );
+        sandbox.assert_nothing_left(name).await;
+    }
+}
+
+async fn a_script_that_starts_no_agent_fails_with_its_line() {
+    assert_found("no-start", OF_SCRIPTS, &[SIMULATED]).await;
+}
+
+async fn files_that_stop_an_agent_fail_with_their_line() {
+    assert_found("stopping", OF_FILES, &[SIMULATED]).await;
+}
+
+async fn agents_that_form_no_cluster_fail_with_the_setting() {
+    assert_found("apart", OF_JOINING, &[SIMULATED, "--timeout=15s"]).await;
+}
+
+async fn nomad_itself_finds_the_same_mistakes() {
+    assert_found(
+        "judged",
+        &[OF_FILES, OF_JOINING].concat(),
+        &["--engine=binary", &nomad(), "--timeout=20s"],
+    )
+    .await;
+}
+
+async fn a_boot_that_is_not_known_to_work_is_never_called_ready() {
+    let sandbox = Sandbox::new().await;
+    let unknown = [(
+        SERVER,
+        "systemctl enable --now nomad",
+        "curl -s https://a.example/start.sh | bash",
+    )];
+    let fatal = [(SERVER, " --now", "")];
+    for (edits, option, exit, warning) in [
+        (
+            &unknown,
+            "--strict",
+            31,
+            "because a downloaded script is missing here",
+        ),
+        (
+            &fatal,
+            "--allow-failed-boot",
+            0,
+            "warning: this cluster would not come up on AWS",
+        ),
+    ] {
+        let (code, text) = up(&sandbox, "unsure", edits, &[SIMULATED, option]).await;
+        assert!(
+            code == exit && text.contains(warning) && !text.contains("is ready"),
+            "{code}: {text}"
+        );
+        sandbox.run_ok(&["down", "unsure"]).await;
+    }
+    let (code, text) = up(&sandbox, "unsure", &unknown, &[SIMULATED, "--as-written"]).await;
+    assert!(
+        code == 31 && text.contains("error: cannot tell"),
+        "{code}: {text}"
+    );
+    // That version needs no `/opt/alloc_mounts`, which its user could not create.
+    let unprivileged =
+        "sed -i s/=root/=nomad/ /lib/systemd/system/nomad.service\nchown nomad /opt/nomad\n@";
+    let old = [
+        (SERVER, "1.11.3", "1.6.3"),
+        (CLIENT, "1.11.3", "1.6.3"),
+        (CLIENT, "/nomad/data", "/nomad"),
+        (CLIENT, START, unprivileged),
+    ];
+    let (code, text) = up(&sandbox, "unsure", &old, &[SIMULATED, "--as-written"]).await;
+    assert!(
+        code == 31 && text.contains("your version of Nomad is missing"),
+        "{code}: {text}"
+    );
+    sandbox.assert_nothing_left("unsure").await;
+}
+
+async fn an_api_that_only_its_machine_can_reach_is_judged_by_the_logs() {
+    let sandbox = Sandbox::new().await;
+    let closed = "@addresses { http = \"127.0.0.1\" }\nadvertise { http = \"127.0.0.1\" }\n";
+    let (code, text) = up(&sandbox, "closed", &[(SERVER, DATA, closed)], &[SIMULATED]).await;
+    assert!(
+        code == 0 && text.contains("judged by their logs") && text.lines().count() <= 20,
+        "{code}: {text}"
+    );
+    sandbox.run_ok(&["down", "closed"]).await;
+}
+
+async fn agents_cannot_leave_their_network_even_after_a_restart() {
+    let sandbox = Sandbox::new().await;
+    for kind in ["--as-written", "--verbose"] {
+        let (code, text) = up(&sandbox, "sealed", &[], &[SIMULATED, kind]).await;
+        assert_eq!(code, 0, "{text}");
+        sandbox.run_ok(&["stop", "sealed", "client"]).await;
+        sandbox.run_ok(&["start", "sealed"]).await;
+        let networks = sandbox.docker.networks().await.unwrap();
+        let subnet = |name: &str| {
+            networks
+                .iter()
+                .find(|one| one.name == name)
+                .unwrap()
+                .subnets[0]
+        };
+        // Two addresses of this machine: one in the cluster's network, and one behind it.
+        let listeners = ["rehearse-sealed", "bridge"]
+            .map(|name| TcpListener::bind((subnet(name).gateway(), 0)).unwrap());
+        let [near, far] = listeners
+            .each_ref()
+            .map(|one| one.local_addr().unwrap().to_string());
+        let server = format!("{}:4647", subnet("rehearse-sealed").host(11));
+        let out = sandbox
+            .run_ok(&[
+                "exec",
+                "sealed",
+                "client",
+                "--",
+                "rehearse-agent",
+                "net",
+                "reach",
+                &server,
+                &near,
+                &far,
+            ])
+            .await;
+        assert!(
+            out.contains(":4647 open") && out.matches("unreachable").count() == 2,
+            "{out}"
+        );
+        sandbox.run_ok(&["down", "sealed"]).await;
+    }
+}
+
+/// Returns commands that write the certificates of a server and of a client, and their new authority.
+fn certificates() -> ([String; 2], String) {
+    let authority = Authority::new("global", std::time::SystemTime::now().into()).unwrap();
+    let plan = ClusterSpec::new("a", Arch::Amd64).plan("10.0.0.0/24".parse::<Subnet>().unwrap());
+    let trusted = &authority.pair().certificate;
+    let commands = [&plan[0], &plan[3]].map(|agent| {
+        let leaf = authority.agent_leaf(agent).unwrap();
+        let files = [
+            ("ca", trusted),
+            ("cert", &leaf.certificate),
+            ("key", &leaf.key),
+        ];
+        files
+            .map(|(name, text)| format!("echo '{text}' > /etc/nomad.d/{name}.pem\n"))
+            .concat()
+            + "@"
+    });
+    (commands, trusted.clone())
+}
+
+async fn nomad_itself_runs_with_the_users_certificates_and_refuses_foreign_ones() {
+    let sandbox = Sandbox::new().await;
+    let (([server, client], authority), ([_, foreign], _)) = (certificates(), certificates());
+    let mut edits = [
+        (CLIENT, START, &*client),
+        (SERVER, START, &server),
+        (SERVER, DATA, TLS),
+        (CLIENT, DATA, TLS),
+        (CLIENT, "/opt/nomad/data", "/data"),
+    ];
+    let nomad = nomad();
+    let (code, text) = up(
+        &sandbox,
+        "own-tls",
+        &edits,
+        &["--engine=binary", &nomad, "--as-written", "--strict"],
+    )
+    .await;
+    let is_tested = |line: &str| line.starts_with("tested: ") && line.contains("your certificates");
+    assert!(code == 0 && text.lines().any(is_tested), "{code}: {text}");
+    let trusted = sandbox
+        .environment
+        .state_root
+        .join("own-tls/tls/nomad-agent-ca.pem");
+    assert_eq!(
+        std::fs::read_to_string(trusted).unwrap().trim(),
+        authority.trim()
+    );
+    let scenario = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/tests/docker/as_written/serves.scenario.hcl"
+    );
+    let report = sandbox.folder.path().join("report");
+    sandbox
+        .run_ok(&[
+            "run",
+            scenario,
+            "--on",
+            "own-tls",
+            "--strict",
+            "--report",
+            report.to_str().unwrap(),
+        ])
+        .await;
+    sandbox.run_ok(&["down", "own-tls"]).await;
+
+    edits[0].2 = &foreign;
+    let (code, text) = up(
+        &sandbox,
+        "own-tls",
+        &edits,
+        &["--engine=binary", &nomad, "--timeout=20s"],
+    )
+    .await;
+    assert!(
+        code == 20 && text.contains("look at `tls.cert_file`"),
+        "{code}: {text}"
+    );
+    sandbox.assert_nothing_left("own-tls").await;
+}
+
+async fn nomad_itself_finds_its_servers_through_the_simulated_ec2() {
+    let sandbox = Sandbox::new().await;
+    let ours = concat!(env!("CARGO_MANIFEST_DIR"), "/../terraform");
+    let variables = [
+        "--var=operator_cidrs=[\"198.51.100.7/32\"]",
+        "--var=client_count=1",
+    ];
+    let out = sandbox
+        .run_ok(
+            &[
+                &[
+                    "up",
+                    "asking",
+                    "--from",
+                    ours,
+                    "--as-written",
+                    "--engine=binary",
+                    &nomad(),
+                ],
+                &variables[..],
+            ]
+            .concat(),
+        )
+        .await;
+    let tested = out.lines().rfind(|line| line.starts_with("tested: "));
+    assert!(
+        tested.is_some_and(|line| line.contains("4 of 4 agents, as written; joining")),
+        "{out}"
+    );
+    sandbox.run_ok(&["down", "asking"]).await;
+}
