@@ -31,6 +31,8 @@ pub(crate) struct Defects {
     pub(crate) panics: Option<&'static str>,
     /// Faults are accepted, but change nothing.
     pub(crate) ignores_faults: bool,
+    /// Reading a network with a fault takes longer than an effect may take to show.
+    pub(crate) shows_network_slowly: bool,
     /// Healing a network fault leaves a route behind.
     pub(crate) residue: bool,
 }

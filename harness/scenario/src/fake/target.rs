@@ -227,7 +227,11 @@ impl Target for FakeTarget {
     async fn network_state(&self, agent: &AgentName) -> Result<String, ControlError> {
         // This takes some time, as with Docker, so that tests can check that nothing waits for it.
         poll::rest(Duration::from_millis(20)).await;
-        Ok(lock(&self.cluster).network[agent].clone())
+        let state = lock(&self.cluster).network[agent].clone();
+        if lock(&self.cluster).defects.shows_network_slowly && state.contains("blackhole") {
+            poll::rest(Duration::from_secs(16)).await;
+        }
+        Ok(state)
     }
 
     async fn restart_engine(&self) -> Result<(), ControlError> {

@@ -55,6 +55,10 @@ impl Unchecked {
                 false => Look::NotYet("no effect".to_owned()),
             }
         };
+        // On a slow machine, one look at an agent's network takes longer than an effect may.
+        if look().await == Look::Done(()) {
+            return Ok(());
+        }
         let seen = eventually(scene.allowed(SHOWS_WITHIN), LOOK_AGAIN, "an effect", look).await;
         seen.map_err(|_| match fault {
             Fault::Ec2Away => {

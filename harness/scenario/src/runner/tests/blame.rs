@@ -173,3 +173,15 @@ async fn a_fault_without_effect_makes_the_run_inconclusive() {
         });
     futures::future::join_all(runs).await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_effect_counts_even_if_it_takes_long_to_look_at_it() {
+    let target = fake(Defects {
+        shows_network_slowly: true,
+        ..Defects::default()
+    })
+    .await;
+    let steps = vec![inject(Fault::Detach, 2)];
+    let report = run(&scenario(steps), &target, Options::with_seed(1)).await;
+    assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
+}
