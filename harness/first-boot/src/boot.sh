@@ -124,7 +124,7 @@ done
 collect_disk() {
   {
     ls /etc/passwd /etc/group /etc/hosts /rehearse/services/* /rehearse/enabled/*
-    for name in log failed.trace absent refused unanswered became started-by at-start; do ls /rehearse/$name; done
+    for name in log failed.trace absent refused unanswered became started-by at-start; do find /rehearse/$name; done
     find / -xdev -mindepth 1 \( -path /rehearse -o -path /proc -o -path /sys -o -path /dev \) -prune \
       -o \( -type d -o -type l -o -type f -size -1025k \( -cnewer mark -o -path '*nomad*' \) \) -print
     # Only the name of a larger program matters.

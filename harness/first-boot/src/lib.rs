@@ -139,7 +139,7 @@ impl Subject {
     #[must_use]
     pub fn hostname(&self) -> String {
         let address = self.answers.get("address").map_or("", String::as_str);
-        format!("ip-{}", address.replace('.', "-"))
+        subjects::hostname(address)
     }
 
     /// Returns whether only user data configures the machine.

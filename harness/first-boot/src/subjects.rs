@@ -302,7 +302,7 @@ fn id(machine: &CloudMachine, number: usize) -> String {
 /// Returns EC2's answers about a machine, each with its path in the machine's folder.
 fn ec2_answers(machine: &CloudMachine, id: &str) -> Vec<(String, String)> {
     let address = machine.address.to_string();
-    let host = format!("ip-{}.ec2.internal", address.replace('.', "-"));
+    let host = format!("{}.ec2.internal", hostname(&address));
     let mut answers = vec![
         ("json".to_owned(), instance_json(machine, id, &host)),
         ("id".to_owned(), id.to_owned()),
@@ -367,4 +367,9 @@ fn instance_json(machine: &CloudMachine, id: &str, host: &str) -> String {
         "Tags": tags,
     })
     .to_string()
+}
+
+/// Returns the name that AWS gives the machine with this address.
+pub(crate) fn hostname(address: impl ToString) -> String {
+    format!("ip-{}", address.to_string().replace('.', "-"))
 }

@@ -22,6 +22,7 @@ use crate::target::Target as _;
 use crate::tls::{Authority, Pair};
 
 pub use super::bring_up::bring_up_as_written;
+pub use super::bring_up::error::blocking_rule;
 pub use super::plan::FilesError;
 
 /// The script that starts an agent. Its argument is the program.
@@ -167,7 +168,11 @@ impl DockerCluster {
         }
         loop {
             rest(READ_LOGS_AGAIN).await;
+            if !self.has_closed_api().await {
+                continue;
+            }
             let logs = logs(self.docker.as_ref(), &self.record).await;
+            // An API that was only starting may be open by now.
             if self.logs_show_cluster(&logs, with_clients) && self.has_closed_api().await {
                 return;
             }

@@ -37,7 +37,7 @@ pub fn agent_files(booted: &Booted) -> Vec<(String, String)> {
 }
 
 /// Returns whether an agent that is started with `-config PATH` reads a file. Subfolders are ignored.
-fn is_read(path: &str, config_path: &str) -> bool {
+pub(crate) fn is_read(path: &str, config_path: &str) -> bool {
     let config_path = config_path.trim_end_matches('/');
     if path == config_path {
         return true;

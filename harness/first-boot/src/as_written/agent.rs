@@ -1,5 +1,6 @@
 //! A machine whose user data has started an agent, or the reason why it has not.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use rehearse_nomad::spec::PLACEHOLDER;
@@ -10,7 +11,6 @@ use super::lines::Lines;
 use super::start::{self, NoStart, Start};
 use super::{FirstBoot, Problem};
 use crate::Kind;
-use crate::agent::PACKAGE_CONFIGURATION;
 
 pub(super) struct Agent {
     pub machine: Machine,
@@ -21,6 +21,8 @@ pub(super) struct Agent {
     pub outside: Option<String>,
     /// Whether the configuration names a version of Nomad.
     pub has_version: bool,
+    /// Its files that changed after its start, as they were then. `None` for a new file.
+    pub late: BTreeMap<String, Option<String>>,
 }
 
 /// Returns how a machine starts its agent.
@@ -140,16 +142,7 @@ fn cannot_work(machine: &Machine, boot: &FirstBoot, lines: &Lines) -> Option<Str
             lines.with("_linux_")
         ));
     }
-    let (files, package) = (crate::agent_files(ran), PACKAGE_CONFIGURATION.trim());
-    let is_changed = files
-        .iter()
-        .any(|(path, text)| path.starts_with("/etc/nomad.d/") && text.trim() != package);
-    if ran.disk.noted("at-start") == package && is_changed {
-        return Some(format!(
-            "starts Nomad before it writes its configuration, and does not restart it  {}",
-            lines.with("systemctl")
-        ));
-    }
+    let files = crate::agent_files(ran);
     let is_made_up = files.iter().any(|(_, text)| text.contains(PLACEHOLDER));
     match machine.agent.unreadable.first() {
         _ if is_made_up => None,

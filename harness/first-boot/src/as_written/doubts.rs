@@ -185,6 +185,7 @@ impl Agent {
             (theirs.major, theirs.minor) < (1, 8).min((record.version.major, record.version.minor))
         });
         boot.skipped_part()
+            .or(self.may_read_again())
             .or(is_older.then(|| "your version of Nomad".to_owned()))
             .or(self.start.skipped.map(|key| format!("`{key}` of its unit")))
             .or(lacks_file.then(of_files).flatten())

@@ -1,10 +1,9 @@
 //! Says why the agents did not form a cluster, in their own words, and with the line in the user's files.
 
+use rehearse_cluster::backend::as_written::blocking_rule;
 use rehearse_cluster::backend::{Record, UpError};
 use rehearse_nomad::cause_of_end;
-use rehearse_nomad::spec::{
-    AgentName, PLACEHOLDER, RPC_PORT, Role, SERF_PORT, closed_line, is_closed,
-};
+use rehearse_nomad::spec::{AgentName, PLACEHOLDER, Role, closed_line};
 use rehearse_plan::aws::Setting;
 
 use super::agent::{Agent, earlier_failures, is_join};
@@ -69,15 +68,7 @@ impl AsWritten {
                 closed.retain(|line| {
                     self.servers().count() > 1 || !line.starts_with(&between_servers)
                 });
-                let needed = [
-                    (Role::Server, RPC_PORT),
-                    (Role::Server, SERF_PORT),
-                    (Role::Client, RPC_PORT),
-                ];
-                let details = if needed
-                    .iter()
-                    .any(|(from, port)| is_closed(closed, *from, Role::Server, *port))
-                {
+                let details = if !blocking_rule(closed).is_empty() {
                     self.group
                         .iter()
                         .map(|site| format!("\n  look at the security group  {site}"))
@@ -130,7 +121,10 @@ impl AsWritten {
         let earlier = earlier_failures(&agent.boot, &agent.lines);
         (
             format!("Nomad does not start on `{name}`: {cause}  {place}{earlier}"),
-            agent.doubt(record).or(is_made_up),
+            agent
+                .doubt(record)
+                .or(is_made_up)
+                .or(agent.late_change().map(|_| super::late::RESTART.to_owned())),
         )
     }
 
@@ -188,7 +182,8 @@ impl AsWritten {
         };
         let logged: String = names.iter().filter_map(logged).collect();
         let agents = || names.iter().map(|name| &self.agents[*name]);
-        let cause = self.contradiction().or_else(|| {
+        let late = agents().find_map(Agent::late_change);
+        let cause = late.or_else(|| self.contradiction()).or_else(|| {
             let about = agents().find_map(|agent| Some((agent, agent.about(&logged)?)));
             let (agent, setting) = about
                 .or_else(|| agents().find_map(|agent| Some((agent, agent.join_setting()?))))?;

@@ -82,6 +82,22 @@ impl Agent {
         let mut disk = self.boot.ran.disk.clone();
         let (user, groups) = (disk.id("/etc/passwd", &self.start.user), self.groups());
         let is_root = user == Some(0);
+        for (path, text) in &self.late {
+            let path = disk.resolve(path);
+            let file = disk
+                .entries
+                .remove(&path)
+                .unwrap_or(Entry::new(0o644, 0, Content::Folder));
+            disk.entries.extend(text.clone().map(|text| {
+                (
+                    path,
+                    Entry {
+                        content: Content::Text(text),
+                        ..file
+                    },
+                )
+            }));
+        }
         // The agents' image gives this folder to their user.
         disk.entries
             .entry(HOME_DIR.to_owned())

@@ -5,6 +5,8 @@ mod agent;
 mod doubts;
 mod explain;
 mod files;
+mod firewall;
+mod late;
 mod lines;
 mod network;
 mod prepare;
@@ -107,20 +109,20 @@ impl AsWritten {
             };
             secrets = secrets.and_of(machine.user_data.text.as_deref().unwrap_or_default());
             let (lines, outside) = (Lines::of(machine, &places), outside.clone());
-            match agent::start_of(machine, &boot, &lines, outside.as_ref()) {
-                Ok(start) => {
-                    let (name, machine) = (AgentName(machine.name.to_string()), machine.clone());
-                    agents.insert(
-                        name,
-                        Agent {
-                            machine,
-                            boot,
-                            start,
-                            lines,
-                            outside,
-                            has_version,
-                        },
-                    );
+            let agent =
+                agent::start_of(machine, &boot, &lines, outside.as_ref()).map(|start| Agent {
+                    machine: machine.clone(),
+                    boot,
+                    start,
+                    lines,
+                    outside,
+                    has_version,
+                    late: BTreeMap::new(),
+                });
+            match agent.and_then(Agent::without_late_changes) {
+                Ok(agent) => {
+                    problems.extend(agent.closed_by_firewall(aws));
+                    agents.insert(AgentName(machine.name.to_string()), agent);
                 }
                 Err(problem) => problems.push(problem),
             }
@@ -204,32 +206,47 @@ impl AsWritten {
         if access.has_acls {
             coverage.add(!access.is_judged_by_logs, "that ACLs are on");
         }
-        let mut gaps = BTreeSet::new();
-        for agent in all() {
-            let asks = agent
-                .boot
-                .ran
-                .calls
-                .iter()
-                .any(|call| call.kind == crate::Kind::Agent);
-            gaps.extend(asks.then(|| "the scripts' requests to agents".to_owned()));
-            gaps.extend(agent.boot.skipped_part().or(agent.boot.own_image()));
-            let data = &agent.machine.user_data;
-            let is_public = data
-                .text
-                .iter()
-                .any(|text| text.contains("public-ipv4") || text.contains(".public_ip"));
-            gaps.extend(is_public.then(|| "public addresses".to_owned()));
-            gaps.extend(agent.start.skipped.map(|key| format!("`{key}`")));
-            gaps.extend(
-                agent
-                    .assumed_interface()
-                    .map(|name| format!("that the interface is `{name}`")),
-            );
-            gaps.extend(agent.machine.agent.has_consul.then(|| "Consul".to_owned()));
-            gaps.extend(agent.is_on("vault.enabled").then(|| "Vault".to_owned()));
-        }
+        let gaps: BTreeSet<String> = all().flat_map(Agent::gaps).collect();
         coverage.not_tested.extend(gaps);
+    }
+}
+
+impl Agent {
+    /// Returns what its boot here does not show.
+    fn gaps(&self) -> Vec<String> {
+        let mut gaps = Vec::new();
+        let asks = self
+            .boot
+            .ran
+            .calls
+            .iter()
+            .any(|call| call.kind == crate::Kind::Agent);
+        gaps.extend(asks.then(|| "the scripts' requests to agents".to_owned()));
+        gaps.extend(self.boot.skipped_part().or(self.boot.own_image()));
+        let data = &self.machine.user_data;
+        let is_public = data
+            .text
+            .iter()
+            .any(|text| text.contains("public-ipv4") || text.contains(".public_ip"));
+        gaps.extend(is_public.then(|| "public addresses".to_owned()));
+        gaps.extend(self.start.skipped.map(|key| format!("`{key}`")));
+        gaps.extend(
+            self.assumed_interface()
+                .map(|name| format!("that the interface is `{name}`")),
+        );
+        gaps.extend(self.machine.agent.has_consul.then(|| "Consul".to_owned()));
+        gaps.extend(self.is_on("vault.enabled").then(|| "Vault".to_owned()));
+
+        gaps.extend(
+            self.has_firewall()
+                .then(|| "the machines' own firewalls".to_owned()),
+        );
+        gaps.extend(
+            self.late
+                .keys()
+                .map(|path| format!("the changes of {path} after Nomad has started")),
+        );
+        gaps
     }
 }
 

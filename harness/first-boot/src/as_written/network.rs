@@ -6,10 +6,11 @@ use std::sync::LazyLock;
 use regex::Regex;
 use rehearse_nomad::agent_config::Forced;
 use rehearse_nomad::spec::{Adopted, Adoption, PLACEHOLDER, Role};
-use rehearse_plan::aws::{AwsCluster, Machine, distrusts_ec2};
+use rehearse_plan::aws::{AwsCluster, distrusts_ec2};
 use rehearse_terraform::Configuration;
 
 use super::agent::Agent;
+use crate::subjects::hostname;
 
 static INTERFACE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\b(?:eth0|en[spX]\d[0-9s]{0,5})\b").expect("a valid pattern"));
@@ -22,10 +23,6 @@ pub(super) fn defined_names(configuration: &Configuration) -> Vec<Option<String>
     records
         .map(|one| Some(one.field("name")?.to_text()?.split('.').next()?.to_owned()))
         .collect()
-}
-
-pub(super) fn hostname(address: impl ToString) -> String {
-    format!("ip-{}", address.to_string().replace('.', "-"))
 }
 
 impl Agent {
@@ -46,17 +43,8 @@ impl Agent {
                 "the role of `{name}` does not trust `ec2.amazonaws.com`, so it cannot search for servers  {site}"
             ));
         }
-        let region = |machine: &Machine| {
-            machine
-                .agent
-                .get("region")
-                .and_then(|one| one.value.to_text())
-                .unwrap_or_else(|| "global".to_owned())
-        };
-        let (own, of_servers) = (
-            region(&self.machine),
-            region(aws.of_role(Role::Server).next()?),
-        );
+        let own = self.machine.region_of_nomad();
+        let of_servers = aws.of_role(Role::Server).next()?.region_of_nomad();
         if own != of_servers
             && !own.is_empty()
             && !format!("{own}{of_servers}").contains(PLACEHOLDER)

@@ -12,8 +12,8 @@ use rehearse_nomad::tls::{Authority, Pair};
 
 use super::AsWritten;
 use super::agent::Agent;
-use super::network::hostname;
 use crate::disk::{Content, Disk, Entry};
+use crate::subjects::hostname;
 
 /// What the shims print as a new gossip key.
 const NEW_KEY: &str = "c3RhbmQtaW4gc3RhbmQtaW4gc3RhbmQtaW4gc3RhbmQ=";

@@ -142,7 +142,7 @@ impl<'a> Draft<'a> {
         let by_image = booted.joined_by_image();
         self.notes.extend(booted.lines());
         self.take(steps::AFTER_BOOT)?;
-        let machines = match &self.finding {
+        let mut machines = match &self.finding {
             Some(finding) if finding.is_fatal() => Err(finding.clone()),
             _ => AsWritten::new(&self.configuration, &self.aws, self.options.dir, &boots),
         };
@@ -158,13 +158,17 @@ impl<'a> Draft<'a> {
         }
         adoption.joined = joined_by_script(&self.aws).or(by_image);
         if self.options.static_join {
-            join_by_addresses(&mut adoption);
+            join_by_addresses(&mut adoption, "--static-join");
         } else if adoption.joined.is_none() {
             let mut problems = join_problems(&adoption);
             problems.extend(consul_join_problems(&self.configuration, &self.aws));
             problems.extend(denied);
             if !problems.is_empty() {
-                return Err(FromError::NoJoin(problems));
+                if !self.options.allow_failed_boot {
+                    return Err(FromError::NoJoin(problems));
+                }
+                machines = Err(Problem::Fatal(problems.join("\n  and: ")));
+                join_by_addresses(&mut adoption, "--allow-failed-boot");
             }
         }
         let mut coverage = Coverage::of(&self.aws, &usual);
@@ -209,8 +213,8 @@ impl<'a> Draft<'a> {
     }
 }
 
-fn join_by_addresses(adoption: &mut Adoption) {
-    let why = "because of `--static-join`".to_owned();
+fn join_by_addresses(adoption: &mut Adoption, option: &str) {
+    let why = format!("because of `{option}`");
     if let Some(CloudJoin::Answered(_)) = adoption.cloud {
         adoption.cloud = Some(CloudJoin::Replaced(why.clone()));
     }

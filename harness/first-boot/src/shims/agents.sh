@@ -326,3 +326,12 @@ write_vault_files() {
     done
   done
 }
+
+# copy_files_at_start: keeps what Nomad reads now. A running agent does not read its files again.
+copy_files_at_start() {
+  rm -rf $dir/at-start
+  for folder in $etc/nomad.d $etc/nomad $etc/nomad/config /opt/nomad/config; do
+    mkdir -p "$dir/at-start$folder/copied"
+    cp "$folder"/*.hcl "$folder"/*.json "$dir/at-start$folder" 2> /dev/null || :
+  done
+}

@@ -100,10 +100,12 @@ case $me in
     while case $1 in -*) true ;; *) false ;; esac do shift; done
     # In `service NAME start`, the name comes first.
     [ $me != service ] || [ $# -lt 2 ] || { last=$1 && set -- "$2" "$1"; }
-    # A running agent does not read its files again.
     case $all in
-      *restart*nomad* | *nomad*restart* | *' reboot '*) rm -f $dir/at-start ;;
-      *nomad*) [ -e $dir/services/nomad ] || cat $etc/nomad.d/*.hcl $etc/nomad.d/*.json > $dir/at-start 2> /dev/null ;;
+      *' reboot '*) rm -rf $dir/at-start ;;
+      *restart*nomad* | *nomad*restart*) copy_files_at_start ;;
+      *nomad*)
+        case "$1$all" in start* | *enable*' --now '*) [ -e $dir/services/nomad ] || copy_files_at_start ;; esac
+        ;;
     esac
     case "$1" in
       start | restart | reload-or-restart | try-restart)
@@ -278,7 +280,7 @@ case $me in
       kill -9 -1
     fi
     ;;
-  reboot | shutdown) log_call machine "$@" && rm -f $dir/at-start ;;
+  reboot | shutdown) log_call machine "$@" && rm -rf $dir/at-start ;;
   # Colours for a terminal.
   tput | clear) ;;
   uuidgen) cat /proc/sys/kernel/random/uuid ;;
@@ -458,7 +460,7 @@ case $me in
         ;;
       agent)
         log_call start "$@"
-        [ $me != nomad ] || echo "${REHEARSE_USER:-root} $PWD" > $dir/started-by
+        [ $me != nomad ] || { echo "${REHEARSE_USER:-root} $PWD" > $dir/started-by && copy_files_at_start; }
         [ $me != vault ] || write_vault_files "$(option -config "$@")"
         ;;
       *)

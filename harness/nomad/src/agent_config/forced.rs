@@ -51,11 +51,13 @@ impl Forced<'_> {
             wanted.push(("server.num_schedulers", 1.to_string()));
         }
         if self.agent.role == Role::Client || self.adopted.is_client {
-            let denied = "env_aws,env_azure,env_digitalocean,env_gce,consul,vault";
             wanted.extend([
                 ("client.cpu_total_compute", CLIENT_COMPUTE_MHZ.to_string()),
                 ("client.memory_total_mb", CLIENT_MEMORY_MB.to_string()),
-                ("client.options.fingerprint.denylist", quote(denied)),
+                (
+                    "client.options.fingerprint.denylist",
+                    quote(super::DENIED_FINGERPRINTS),
+                ),
             ]);
             wanted.extend(
                 self.is_kept

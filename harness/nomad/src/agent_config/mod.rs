@@ -56,6 +56,8 @@ const ALLOC_MOUNTS_DIR: &str = "/opt/nomad/data/alloc_mounts";
 pub const CLIENT_COMPUTE_MHZ: u32 = 4000;
 /// Memory of one client in MiB.
 pub const CLIENT_MEMORY_MB: u32 = 4096;
+/// Clients would wait for services that are not here.
+const DENIED_FINGERPRINTS: &str = "env_aws,env_azure,env_digitalocean,env_gce,consul,vault";
 /// Disk of one client in MiB.
 const CLIENT_DISK_MB: u32 = 20_480;
 /// From this version on, Nomad ignores `client.disk_free_mb`, and prints a warning about it at each
@@ -408,10 +410,7 @@ impl File<'_> {
             false => "raw_exec,docker,mock_driver",
         };
         self.text("client.options.driver.allowlist", drivers);
-        self.text(
-            "client.options.fingerprint.denylist",
-            "env_aws,env_azure,env_digitalocean,env_gce,consul,vault",
-        );
+        self.text("client.options.fingerprint.denylist", DENIED_FINGERPRINTS);
         self.flag("plugin.raw_exec.config.enabled", true);
         if !agent.address.is_loopback() {
             self.flag("plugin.docker.config.volumes.enabled", true);

@@ -16,6 +16,10 @@ pub const OF_SCRIPTS: &[Mistake] = &[
     (&[(SERVER, "nomad=1.11.3-1", "nomad-enterprise=1.11.3+ent-1")], &["without a licence"]),
     (&[(CLIENT, "cat >", "systemctl start nomad\n@")], &["before it writes its configuration"]),
     (&[(CLIENT, START, "sed -i s,/usr/bin,/usr/local/bin, /lib/systemd/system/nomad.service\n@")], &["`ExecStart=/usr/local/bin/nomad`, which does not exist"]),
+    (&[(SERVER, START, "ufw allow ssh\nufw --force enable\n@")], &["closes port 4647", "server.sh:15"]),
+    (&[(SERVER, START, "curl -O https://a.example/nomad_1.11.3_linux_arm64.zip\n@")], &["downloads Nomad for `arm64`", "server.sh:14"]),
+    (&[(SERVER, START, "echo User=nobody2 >> /lib/systemd/system/nomad.service\n@")], &["`User=nobody2`, which does not exist"]),
+    (&[(SERVER, START, "sed -i '1a Requires=consul.service' /lib/systemd/system/nomad.service\n@")], &["Consul has no unit"]),
     (&[(CLIENT, ENABLED, "")], &["no file that enables `server` or `client`"]),
     (&[(CLIENT, DATA, "@region = \"eu\"\n")], &["the servers are in `global`", "client.sh:9"]),
     (&[(CLIENT, "cat >", "IP=$(ec2metadata --public-ipv4)\n@"), (CLIENT, "'END'", "END\nbind_addr = \"$IP\"")], &["its public address", "client.sh:9"]),
@@ -45,6 +49,7 @@ pub const OF_FILES: &[Mistake] = &[
 /// The agents run, but form no cluster.
 #[rustfmt::skip]
 pub const OF_JOINING: &[Mistake] = &[
+    (&[(CLIENT, "${server}", "127.0.0.1"), (CLIENT, "--now nomad", "@\nsed -i s/127.0.0.1/${server}/ /etc/nomad.d/nomad.hcl")], &["after Nomad has started", "client.sh:15"]),
     // It is also the name of the server's agent.
     (&[(CLIENT, "${server}", "server")], &["defines the name `server`", "client.sh:11"]),
     (&[(SERVER, DATA, TLS), (SERVER, START, "for f in ca cert key; do curl -o /etc/nomad.d/$f.pem https://a.example/$f; done\n@")], &["`tls.rpc` differs", "server.sh:11"]),

@@ -16,6 +16,7 @@ crate::tests! {
     agents_that_form_no_cluster_fail_with_the_setting: [Docker],
     nomad_itself_finds_the_same_mistakes: [Docker, Nomad, Nightly],
     a_boot_that_is_not_known_to_work_is_never_called_ready: [Docker],
+    harmless_firewalls_and_late_changes_are_listed_as_not_tested: [Docker],
     an_api_that_only_its_machine_can_reach_is_judged_by_the_logs: [Docker],
     agents_cannot_leave_their_network_even_after_a_restart: [Docker],
     nomad_itself_runs_with_the_users_certificates_and_refuses_foreign_ones: [Docker, Nomad],
@@ -148,6 +149,33 @@ async fn a_boot_that_is_not_known_to_work_is_never_called_ready() {
         "{code}: {text}"
     );
     sandbox.assert_nothing_left("unsure").await;
+}
+
+async fn harmless_firewalls_and_late_changes_are_listed_as_not_tested() {
+    let sandbox = Sandbox::new().await;
+    let edits = [
+        (
+            SERVER,
+            "--now nomad",
+            "@\nufw allow 4646:4648/tcp\nufw enable\necho 'log_level = \"DEBUG\"' > /etc/nomad.d/log.hcl",
+        ),
+        (CLIENT, "${server}", "127.0.0.1"),
+        (
+            CLIENT,
+            "--now nomad",
+            "@\nsed -i s/127.0.0.1/${server}/ /etc/nomad.d/nomad.hcl\nsystemctl restart nomad",
+        ),
+    ];
+    let (code, text) = up(&sandbox, "harmless", &edits, &[SIMULATED, "--as-written"]).await;
+    let (_, gaps) = text.split_once("not tested: ").expect(&text);
+    assert!(
+        code == 0
+            && gaps.contains("firewalls")
+            && gaps.contains("log.hcl")
+            && !gaps.contains("nomad.hcl"),
+        "{code}: {text}"
+    );
+    sandbox.run_ok(&["down", "harmless"]).await;
 }
 
 async fn an_api_that_only_its_machine_can_reach_is_judged_by_the_logs() {

@@ -162,8 +162,7 @@ impl UpError {
                 Some("rehearse up ...    # without --data-size, or without --image".to_owned())
             }
             Self::Ports { .. } => Some(
-                "rehearse up ... --open-ports    # starts the agents without packet filters"
-                    .to_owned(),
+"rehearse doctor    # tests packet filters".to_owned(),
             ),
             Self::Responder(_) => Some(
                 "rehearse up ... --static-join    # uses the servers' addresses instead of `provider=aws`"
@@ -263,7 +262,8 @@ fn unready_text(
 }
 
 /// Returns the cause if security groups block ports that every cluster needs.
-fn blocking_rule(closed: &[String]) -> &'static str {
+#[must_use]
+pub fn blocking_rule(closed: &[String]) -> &'static str {
     let closed_for = |from: Role, port: u16| is_closed(closed, from, Role::Server, port);
     if closed_for(Role::Server, RPC_PORT) || closed_for(Role::Server, SERF_PORT) {
         ": its security groups close ports that the servers need between each other"

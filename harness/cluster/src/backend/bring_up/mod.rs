@@ -1,7 +1,7 @@
 //! Starts a cluster in four phases: [`prepare`], [`layout`], [`start`] and [`wait`]. After an error, an interrupt or a
 //! panic, [`undo`] removes everything that was created. After a SIGKILL, a sweep finds the rest by its labels.
 
-mod error;
+pub(super) mod error;
 mod hint;
 mod layout;
 mod prepare;

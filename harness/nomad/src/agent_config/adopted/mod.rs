@@ -404,10 +404,9 @@ impl Changes<'_> {
         if *self.version < DISK_FREE_IGNORED {
             self.set("client.disk_free_mb", CLIENT_DISK_MB.to_string(), why);
         }
-        let denied = "env_aws,env_azure,env_digitalocean,env_gce,consul,vault";
         self.set(
             "client.options.fingerprint.denylist",
-            quote(denied),
+            quote(super::DENIED_FINGERPRINTS),
             "there is no cloud here",
         );
         self.set(

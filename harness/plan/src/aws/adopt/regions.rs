@@ -13,7 +13,7 @@ impl AwsCluster {
     /// Keeps only the machines that belong to a running cluster, by its Nomad region. If all servers have the same one,
     /// keeps those that [`keep_region`](Self::keep_region) would choose. Returns a message about it.
     pub fn keep_region_of_cluster(&mut self, nomad_region: &str) -> Option<String> {
-        let several = self.servers_by(region_of_nomad).len() > 1;
+        let several = self.servers_by(Machine::region_of_nomad).len() > 1;
         self.keep_region(several.then_some(nomad_region)).ok()?
     }
 
@@ -24,18 +24,18 @@ impl AwsCluster {
     ///
     /// If there is no such region.
     pub fn keep_region(&mut self, wanted: Option<&str>) -> Result<Option<String>, String> {
-        let by_nomad = self.servers_by(region_of_nomad);
+        let by_nomad = self.servers_by(Machine::region_of_nomad);
         let by_aws = self.servers_by(region_of_aws);
         let (servers, region_of): (_, fn(&Machine) -> String) = match by_nomad.len() {
             0 | 1 => (by_aws, region_of_aws),
-            _ => (by_nomad, region_of_nomad),
+            _ => (by_nomad, Machine::region_of_nomad),
         };
         let names: Vec<String> = servers.keys().map(|name| format!("`{name}`")).collect();
         let names = names.join(", ");
         let chosen = match wanted {
             Some(wanted) => {
                 let is_in_wanted_region =
-                    |one: &Machine| region_of_aws(one) == wanted || region_of_nomad(one) == wanted;
+                    |one: &Machine| region_of_aws(one) == wanted || one.region_of_nomad() == wanted;
                 let found = self
                     .of_role(Role::Server)
                     .find(|one| is_in_wanted_region(one));
@@ -87,8 +87,12 @@ fn region_of_aws(machine: &Machine) -> String {
     machine.region.to_string()
 }
 
-fn region_of_nomad(machine: &Machine) -> String {
-    setting_text(machine, "region").unwrap_or_else(|| DEFAULT_REGION.to_owned())
+impl Machine {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn region_of_nomad(&self) -> String {
+        setting_text(self, "region").unwrap_or_else(|| DEFAULT_REGION.to_owned())
+    }
 }
 
 fn setting_text(machine: &Machine, key: &str) -> Option<String> {
