@@ -11,7 +11,8 @@
 #   tests                the tests without real Nomad, including the slow ones: every scenario on simulated agents,
 #                        every planted defect, and a cluster with a hundred clients
 #   ignored-tests        the tests marked `#[ignore]`, such as 200 random histories of a cluster with faults
-#   nomad-tests          on real Nomad: all situations in which a check or a boot must fail, and all documented commands
+#   nomad-tests          on real Nomad: all situations in which a check or a boot must fail, all documented commands,
+#                        and Consul and Vault
 #   scenarios-VERSION    all scenarios on real Nomad
 #   conformance-VERSION  the conformance suite on real Nomad
 #   upgrade-OLD-NEW      the scenarios that upgrade a cluster
@@ -98,6 +99,7 @@ run_scenarios() {
     "${upgrades[@]}" "${of_processes[@]}"       # they have their own runs
     clock-jumps identity-renewal-after-failover # only simulated agents have their own clocks
     engine-restart                              # it would end all containers of this machine
+    consul-{leader-lost,quorum-lost,agent-restarts} vault-away secret-changes # `nomad-tests` runs them
   )
   ! may_lack netem || skipped+=(lossy-line slow-line)
   [ "$version" != 1.7.7 ] || skipped+=(disconnect-and-reconcile) # it needs Nomad 1.8
@@ -151,8 +153,10 @@ run_part() {
     ignored) run_tests --run-ignored only -E 'not binary(/^(aws|docker|processes|scenarios|terraform_oracle)$/)' ;;
     nomad)
       nomad=$(ci/nomad.sh)
+      may_lack consul || ci/consul.sh >/dev/null
+      may_lack vault || ci/vault.sh >/dev/null
       REHEARSE_NOMAD_BINARY=$nomad REHEARSE_REQUIRE=$required,nightly \
-        run_tests -E 'binary(docker) and test(/^(as_written|checks|documents)::.*nomad_itself/)'
+        run_tests -E 'binary(docker) and test(/^(as_written|checks|companions|documents)::.*nomad_itself/)'
       ;;
     shop) run_shop ;;
     terraform) ci/terraform-changes.sh ;;

@@ -68,7 +68,7 @@ jobs:
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
       - env:
-          REHEARSE_REQUIRE: all
+          REHEARSE_REQUIRE: all,-consul,-vault # ci/consul.sh needs Debian
         run: REHEARSE_NOMAD_BINARY=$(ci/nomad.sh) ci/test.sh nomad
       - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0

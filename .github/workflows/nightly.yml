@@ -38,8 +38,8 @@ jobs:
       - env:
           PART: ${{ matrix.part }}
           # A test that cannot run fails, with these exceptions: the job does not run as root, the kernel may have no
-          # netem, and agents on s390x run in the cells.
-          REHEARSE_REQUIRE: all,-namespaces,-netem,-emulation
+          # netem, agents on s390x run in the cells, and ci/consul.sh needs Debian.
+          REHEARSE_REQUIRE: all,-namespaces,-netem,-emulation,-consul,-vault
         run: ci/nightly.sh "$PART"
       - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0

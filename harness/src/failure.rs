@@ -12,6 +12,7 @@ use crate::engine::EngineError;
 use crate::excerpt::Excerpts;
 use crate::scenario::Problem;
 use crate::target::aws::{AccessError, AttachmentError, JournalError, LeverError};
+use crate::target::docker::companions::CompanionError;
 use crate::target::docker::{FolderError, LifecycleError, OpenError, SweepError, UpError};
 use crate::{causes, escape};
 
@@ -170,6 +171,12 @@ impl From<UpError> for Failure {
             | UpError::NameTaken { .. } => Exit::WrongInput,
             UpError::Folder(error) => folder_code(error),
             UpError::Engine(error) => engine_code(error),
+            UpError::Companion(error) => match error {
+                CompanionError::Program { source, .. } => engine_code(source),
+                CompanionError::Release { .. } => Exit::MachineProblem,
+                CompanionError::Ended { .. } | CompanionError::NotReady(_) => Exit::NotUp,
+                _ => Exit::WrongInput,
+            },
             UpError::Died { .. } | UpError::NotReady { .. } => Exit::NotUp,
             UpError::Interrupted { .. } => Exit::Interrupted,
             _ => Exit::MachineProblem,
@@ -198,7 +205,7 @@ impl From<LifecycleError> for Failure {
             | LifecycleError::NoAgent { .. }
             | LifecycleError::InUse { .. } => Exit::WrongInput,
             LifecycleError::Folder(error) => folder_code(error),
-            LifecycleError::NotReady { .. } => Exit::NotUp,
+            LifecycleError::NotReady { .. } | LifecycleError::Companion(_) => Exit::NotUp,
             _ => Exit::MachineProblem,
         };
         Self::new(code, error.hint(), error)

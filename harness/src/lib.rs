@@ -36,10 +36,10 @@ pub mod terraform {
 
 #[cfg(feature = "testcontainers")]
 pub use rehearse_cluster::dev_agent;
-pub use rehearse_cluster::{Agent, Cluster, ClusterBuilder};
+pub use rehearse_cluster::{Agent, Cluster, ClusterBuilder, Source};
 pub use rehearse_conformance as conformance;
 pub use rehearse_nomad::client as nomad;
-pub use rehearse_nomad::{directory, measure, poll, spec, time_scale, timeline};
+pub use rehearse_nomad::{companion, directory, measure, poll, spec, time_scale, timeline};
 pub use rehearse_scenario::{fault, pick, probe, report, runner, scenario, step, workload};
 
 #[doc(hidden)]

@@ -27,8 +27,14 @@ const SEED: u64 = 1;
 /// The scenarios that every test run includes. The first two are those of the README.
 const QUICK: [&str; 3] = ["leader-failover", "job-rollout", "mutual-tls-refusals"];
 
-/// What these clusters never have. Simulated agents support one region, and no test may end other people's containers.
-const NEVER: [Capability; 2] = [Capability::Federation, Capability::RestartEngine];
+/// What these clusters never have. Simulated agents support one region, without Consul and Vault, and no test may end
+/// other people's containers.
+const NEVER: [Capability; 4] = [
+    Capability::Federation,
+    Capability::Consul,
+    Capability::Vault,
+    Capability::RestartEngine,
+];
 
 /// What only clusters of plain processes have.
 const OF_PROCESSES: [Capability; 2] = [Capability::Readdress, Capability::Ec2];

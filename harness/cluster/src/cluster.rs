@@ -3,10 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::backend::companions::CompanionRequest;
 use crate::backend::{
-    DockerCluster, LifecycleError, Options, StateRoot, UpError, bring_up, tear_down,
+    DockerCluster, LifecycleError, Options, StateRoot, UpError, bring_up_with, tear_down,
 };
+use crate::companion::Companion;
 use crate::docker::{self, ConnectError, DockerEngine};
+use crate::engine::companion::Source;
 use crate::engine::{EngineKind, EngineRequest};
 use crate::environment::Environment;
 use crate::nomad::{Api, ApiError};
@@ -43,6 +46,7 @@ pub struct ClusterBuilder {
     arch: Option<Arch>,
     role_archs: Vec<(Role, Arch)>,
     engine: EngineRequest,
+    companions: CompanionRequest,
     settings: Vec<(String, String)>,
     data_size: Option<DataSize>,
     timeout: Option<Duration>,
@@ -64,6 +68,7 @@ impl Default for ClusterBuilder {
             arch: None,
             role_archs: Vec::new(),
             engine: EngineRequest::default(),
+            companions: CompanionRequest::default(),
             settings: Vec::new(),
             data_size: None,
             timeout: None,
@@ -134,6 +139,18 @@ impl ClusterBuilder {
     /// Sets where the agents' program comes from, with a version, a binary or an image.
     pub fn engine_request(mut self, request: EngineRequest) -> Self {
         self.engine = request;
+        self
+    }
+
+    /// Runs real Consul on every machine. It needs real Nomad, and Docker.
+    pub fn consul(mut self, source: Source) -> Self {
+        self.companions.consul = Some(source);
+        self
+    }
+
+    /// Runs a real Vault server. It needs real Nomad, and Docker.
+    pub fn vault(mut self, source: Source) -> Self {
+        self.companions.vault = Some(source);
         self
     }
 
@@ -230,8 +247,8 @@ impl ClusterBuilder {
             keep: false,
             ephemeral: true,
         };
-        let inner = bring_up(
-            &spec,
+        let inner = bring_up_with(
+            (&spec, &self.companions, None),
             &self.engine,
             &options,
             &self.environment,
@@ -315,6 +332,15 @@ impl Cluster {
 
     pub fn clients(&self) -> impl Iterator<Item = Agent<'_>> {
         self.agents().filter(|agent| agent.role() == Role::Client)
+    }
+
+    /// Returns a process of Consul or Vault, e.g. `consul.server-1` or `vault.server`.
+    #[must_use]
+    pub fn companion(&self, name: &str) -> Option<Companion> {
+        self.inner
+            .companions()
+            .into_iter()
+            .find(|one| one.name.as_str() == name)
     }
 
     /// Returns the agent with this name, e.g. `server-1`.

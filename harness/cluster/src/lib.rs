@@ -43,6 +43,7 @@ pub mod process;
 pub mod progress;
 
 pub use rehearse_nomad::client as nomad;
+pub use rehearse_nomad::companion;
 use rehearse_nomad::{advisories, cause_of_end};
 #[doc(hidden)]
 pub use rehearse_nomad::{
@@ -53,7 +54,7 @@ pub use rehearse_nomad::{
 #[doc(inline)]
 pub use self::{
     cluster::{Agent, Cluster, ClusterBuilder, StartError},
-    engine::EngineKind,
+    engine::{EngineKind, companion::Source},
     nomad::{Api, ApiError},
     spec::{AgentName, Arch, Role},
     target::{AgentState, ControlError},

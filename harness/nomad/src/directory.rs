@@ -9,6 +9,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use crate::client::types::{AllocStub, TaskState};
 use crate::client::{Api, ApiError};
+use crate::companion::Companion;
 use crate::relay::Relay;
 use crate::spec::{AgentName, Role, other_address};
 use crate::target::{AgentInfo, Target};
@@ -28,6 +29,7 @@ pub struct Directory {
     entries: Arc<Vec<Entry>>,
     /// The agents that [`Directory::without`] has removed.
     left_out: Arc<Vec<Entry>>,
+    companions: Arc<Vec<Companion>>,
     /// When all tasks of a client had ended together with it.
     tasks_ended: Arc<BTreeMap<AgentName, SystemTime>>,
 }
@@ -43,13 +45,23 @@ impl Directory {
             info: info.clone(),
             api: target.api(&info.name),
         };
-        Self::new(target.agents().iter().map(entry).collect())
+        Self {
+            companions: target.companions().into(),
+            ..Self::new(target.agents().iter().map(entry).collect())
+        }
+    }
+
+    /// Returns the processes of Consul and Vault.
+    #[must_use]
+    pub fn companions(&self) -> &[Companion] {
+        &self.companions
     }
 
     fn new(entries: Vec<Entry>) -> Self {
         Self {
             entries: Arc::new(entries),
             left_out: Arc::default(),
+            companions: Arc::default(),
             tasks_ended: Arc::default(),
         }
     }
@@ -61,7 +73,15 @@ impl Directory {
         let (mut left_out, kept): (Vec<_>, _) =
             entries.partition(|entry| names.contains(&entry.info.name));
         left_out.extend(self.left_out.iter().cloned());
+        let mut companions = self.companions.to_vec();
+        companions.retain(|one| {
+            !one.machine
+                .iter()
+                .chain([&one.name])
+                .any(|name| names.contains(name))
+        });
         Self {
+            companions: companions.into(),
             entries: Arc::new(kept),
             left_out: Arc::new(left_out),
             ..self.clone()

@@ -13,6 +13,7 @@ pub mod cause_of_end;
 #[doc(hidden)]
 pub mod causes;
 pub mod client;
+pub mod companion;
 pub mod directory;
 #[doc(hidden)]
 pub mod emulation;

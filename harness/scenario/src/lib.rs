@@ -29,8 +29,8 @@ mod fake;
 
 use rehearse_nomad::client as nomad;
 use rehearse_nomad::{
-    agent_config, cause_of_end, causes, directory, escape, exit, journal, measure, owner, poll,
-    slowness, spec, spelling, spent, target, time_scale, timeline,
+    agent_config, cause_of_end, causes, companion, directory, escape, exit, journal, measure,
+    owner, poll, slowness, spec, spelling, spent, target, time_scale, timeline,
 };
 
 /// The former name of [`adapt`].

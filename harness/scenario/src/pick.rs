@@ -8,11 +8,13 @@ use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, SliceRandom};
 use serde::{Deserialize, Serialize};
 
+use crate::companion::{Product, consul_leader};
 use crate::directory::Directory;
 use crate::grammar::{Arg, Args, Type, Word};
 use crate::poll::{self, PollError};
 use crate::probe::leader;
 use crate::spec::{AgentName, Role};
+use crate::target::Capability;
 
 /// A way to choose agents.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,6 +47,17 @@ pub enum Pick {
     Each,
     /// The agents that were chosen by the last step that chose any.
     Last,
+    /// Consul's leader.
+    ConsulLeader,
+    /// The smallest random majority of Consul's servers.
+    ConsulMajority,
+    /// The Consul agent on the client that runs the first running allocation of a job.
+    ConsulBeside {
+        /// The job.
+        job: String,
+    },
+    /// The Vault server.
+    Vault,
 }
 
 /// The syntax of all ways to choose agents.
@@ -128,6 +141,36 @@ pub const PICKS: &[Word<Pick>] = &[
         takes: &[],
         build: |_| Pick::Last,
     },
+    Word {
+        name: "consul_leader",
+        about: "Consul's leader, without the Nomad server beside it",
+        args: &[],
+        takes: &[],
+        build: |_| Pick::ConsulLeader,
+    },
+    Word {
+        name: "consul_majority",
+        about: "random Consul servers: just more than half",
+        args: &[],
+        takes: &[],
+        build: |_| Pick::ConsulMajority,
+    },
+    Word {
+        name: "consul_beside",
+        about: "the Consul agent on the client that `node_running` chooses",
+        args: &[Arg::required("job", Type::Job, "which job")],
+        takes: &[],
+        build: |args| Pick::ConsulBeside {
+            job: args.text("job"),
+        },
+    },
+    Word {
+        name: "vault",
+        about: "the Vault server",
+        args: &[],
+        takes: &[],
+        build: |_| Pick::Vault,
+    },
 ];
 
 /// The internal name for a choice by names, which is written as the names themselves: `"server-1"`, or
@@ -145,6 +188,24 @@ pub(crate) fn role(args: &Args, name: &str) -> Option<Role> {
 }
 
 impl Pick {
+    /// Returns whose processes it chooses, unless these are Nomad's.
+    pub(crate) fn product(&self) -> Option<Product> {
+        match self {
+            Self::ConsulLeader | Self::ConsulMajority | Self::ConsulBeside { .. } => {
+                Some(Product::Consul)
+            }
+            Self::Vault => Some(Product::Vault),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn needs(&self) -> Option<Capability> {
+        self.product().map(|product| match product {
+            Product::Consul => Capability::Consul,
+            Product::Vault => Capability::Vault,
+        })
+    }
+
     /// Converts a word of [`PICKS`], or [`BY_NAME`], with its arguments.
     ///
     /// # Panics
@@ -176,6 +237,10 @@ impl fmt::Display for Pick {
                 f.write_str(&quoted.join(", "))
             }
             Self::NodeRunning { job } => write!(f, "a node running `{job}`"),
+            Self::ConsulLeader => f.write_str("Consul's leader"),
+            Self::ConsulMajority => f.write_str("a majority of Consul's servers"),
+            Self::ConsulBeside { job } => write!(f, "a Consul agent beside `{job}`"),
+            Self::Vault => f.write_str("Vault"),
             Self::Each => f.write_str("each"),
             Self::Last => f.write_str("the same agents"),
         }
@@ -196,6 +261,9 @@ pub enum PickError {
         /// The existing agents.
         known: String,
     },
+    /// The step does not work on Consul or Vault.
+    #[error("`{0}` is not an agent of Nomad: only `inject` and `restart` work on it")]
+    NotNomad(AgentName),
     /// The job has no running allocation.
     #[error("no running allocation of `{job}`: {seen}")]
     RunsNowhere {
@@ -248,7 +316,10 @@ impl Pick {
                 all
             }
             Self::Named(wanted) => {
-                let known = |name: &&AgentName| agents.get(name).is_some();
+                let known = |name: &&AgentName| {
+                    agents.get(name).is_some()
+                        || agents.companions().iter().any(|one| one.name == **name)
+                };
                 let found: Vec<_> = wanted.iter().filter(known).cloned().collect();
                 if found.len() == wanted.len() {
                     found
@@ -257,6 +328,9 @@ impl Pick {
                 }
             }
             Self::NodeRunning { job } => vec![first_node_running(agents, job).await?],
+            Self::ConsulLeader | Self::ConsulMajority | Self::ConsulBeside { .. } | Self::Vault => {
+                self.choose_companions(agents, rng).await?
+            }
             // The caller has already replaced these by names.
             Self::Each | Self::Last => Vec::new(),
         };
@@ -272,6 +346,38 @@ impl Pick {
             });
         }
         Ok(chosen)
+    }
+
+    async fn choose_companions(
+        &self,
+        agents: &Directory,
+        rng: &mut StdRng,
+    ) -> Result<Vec<AgentName>, PickError> {
+        let mut all = agents.companions().to_vec();
+        all.retain(|one| Some(one.product) == self.product());
+        match self {
+            Self::ConsulLeader if !all.is_empty() => {
+                let leader = poll::eventually(
+                    LEADER_WITHIN,
+                    Duration::from_millis(50),
+                    "Consul has a leader",
+                    || consul_leader(&all),
+                );
+                return Ok(vec![
+                    leader.await.map_err(PickError::NoLeader)?.name.clone(),
+                ]);
+            }
+            Self::ConsulBeside { job } => {
+                let machine = Some(first_node_running(agents, job).await?);
+                all.retain(|one| one.machine == machine);
+            }
+            _ => all.retain(|one| one.is_server),
+        }
+        Ok(choose_some(
+            all.into_iter().map(|one| one.name).collect(),
+            rng,
+            |all| all / 2 + 1,
+        ))
     }
 }
 

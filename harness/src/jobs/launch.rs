@@ -12,6 +12,7 @@ use super::progress::{Ending, JobProgress};
 use crate::adapt::{
     self, AdaptedJob, ClusterFeatures, Difference, Image, ParsedJob, Prepared, Variables,
 };
+use crate::companion::SecretError;
 use crate::docker::Login;
 use crate::escape;
 use crate::failure::Failure;
@@ -214,8 +215,31 @@ pub async fn adapted(
             what,
         }));
     adapted.differences.splice(0..0, differences);
+    fill_companions(site, name, &mut adapted).await?;
     given.check(name, &adapted)?;
     Ok(adapted)
+}
+
+/// Uses Vault, and the Consul agent beside a running server.
+async fn fill_companions(
+    site: &Site<'_>,
+    file: &str,
+    adapted: &mut AdaptedJob,
+) -> Result<(), Failure> {
+    let mut all = site.target.companions();
+    all.retain(|one| {
+        one.machine
+            .iter()
+            .all(|name| site.target.api(name).addr() == site.api.addr())
+    });
+    adapt::fill_companions(adapted, &all)
+        .await
+        .map_err(|error| match error {
+            SecretError::Api(error) => {
+                Failure::environment(error).hint(format!("rehearse status {}", site.target.name()))
+            }
+            error => Failure::input(format!("{file}: {error}")),
+        })
 }
 
 /// Creates the variables that a job's templates need.

@@ -10,8 +10,9 @@ use crate::engine::EngineRequest;
 use crate::failure::Failure;
 use crate::spec::ClusterSpec;
 use crate::target::Target as _;
+use crate::target::docker::companions::{CompanionError, CompanionRequest};
 use crate::target::docker::{
-    DockerCluster, Lock, Options, StateRoot, UpError, bring_up, tear_down,
+    DockerCluster, Lock, Options, StateRoot, UpError, bring_up_with, tear_down,
 };
 
 pub struct ClusterSlot<'o> {
@@ -106,12 +107,17 @@ impl<'o> ClusterSlot<'o> {
             // `sweep` must not remove a kept cluster after this process has ended.
             ephemeral: !self.options.keep_failed,
         };
-        let mut created = self.bring_up(&spec, &request, &options).await;
-        if let Err(UpError::NoFederation { .. }) = created
+        let mut created = self
+            .bring_up(&spec, &template.companions, &request, &options)
+            .await;
+        if let Err(UpError::NoFederation { .. } | UpError::Companion(CompanionError::Regions)) =
+            created
             && !size.regions.is_empty()
         {
             spec.further_regions.clear();
-            created = self.bring_up(&spec, &request, &options).await;
+            created = self
+                .bring_up(&spec, &template.companions, &request, &options)
+                .await;
         }
         created.map_err(|error| match error {
             UpError::Interrupted { .. } => NoCluster::Interrupted,
@@ -122,13 +128,14 @@ impl<'o> ClusterSlot<'o> {
     async fn bring_up(
         &self,
         spec: &ClusterSpec,
+        companions: &CompanionRequest,
         request: &EngineRequest,
         options: &Options,
     ) -> Result<DockerCluster, UpError> {
         let view = self.options.reporter.printer().view();
         let interrupt = self.options.interrupt.clone();
-        bring_up(
-            spec,
+        bring_up_with(
+            (spec, companions, None),
             request,
             options,
             self.options.environment,

@@ -15,6 +15,7 @@ use self::reporter::FILES;
 pub use self::reporter::{Reporter, Summary};
 pub use self::template::{ClusterTemplate, Size};
 pub use self::workers::{ClusterSource, RunOptions, run_all};
+use crate::companion::Product;
 use crate::escape;
 use crate::failure::Failure;
 use crate::progress::Progress;
@@ -80,7 +81,7 @@ pub fn prepare_folder(folder: &std::path::Path) -> Result<(), Failure> {
     reporter::clear(folder)
 }
 
-/// Returns the variables that Nomad's command line and its API clients read.
+/// Returns the variables that the command lines and API clients of Nomad, Consul and Vault read.
 pub fn nomad_variables(
     cluster: &DockerCluster,
     agent: &AgentInfo,
@@ -98,6 +99,26 @@ pub fn nomad_variables(
         ("NOMAD_CLIENT_CERT", files.certificate.display().to_string()),
         ("NOMAD_CLIENT_KEY", files.key.display().to_string()),
     ]);
+    for one in cluster
+        .companions()
+        .iter()
+        .filter(|one| one.machine.iter().all(|name| *name == agent.name))
+    {
+        let names = match one.product {
+            Product::Consul => ["CONSUL_HTTP_ADDR", "CONSUL_HTTP_TOKEN", "CONSUL_CACERT"],
+            Product::Vault => ["VAULT_ADDR", "VAULT_TOKEN", "VAULT_CACERT"],
+        };
+        let authority = cluster
+            .folder()
+            .companions_authority()
+            .display()
+            .to_string();
+        all.extend(names.into_iter().zip([
+            one.api_addr(),
+            one.token.secret().to_owned(),
+            authority,
+        ]));
+    }
     let name = cluster
         .as_written()
         .and_then(|access| access.tls_names.get(&agent.name));

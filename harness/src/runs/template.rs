@@ -5,6 +5,7 @@ use std::time::Duration;
 use crate::engine::{EngineKind, EngineRequest};
 use crate::scenario::Scenario;
 use crate::spec::{Arch, ClusterSpec, DataSize, Role};
+use crate::target::docker::companions::CompanionRequest;
 use crate::time_scale::TimeScale;
 
 /// What the user has chosen for new clusters.
@@ -16,6 +17,7 @@ pub struct ClusterTemplate {
     /// Everything but the name and the numbers of agents.
     pub spec: ClusterSpec,
     pub request: EngineRequest,
+    pub companions: CompanionRequest,
     /// How long a cluster may take to be ready.
     pub timeout: Option<Duration>,
 }

@@ -247,6 +247,22 @@ async fn with_jobs(
             notes: Vec::new(),
         },
     };
+    let secrets = &mut with_jobs.extras.secrets;
+    secrets.extend(
+        cluster
+            .companions()
+            .iter()
+            .map(|one| one.token.secret().to_owned()),
+    );
+    if let ClusterSource::New { template, .. } = options.clusters {
+        secrets.extend(
+            template
+                .companions
+                .secrets
+                .values()
+                .flat_map(|one| one.values().cloned()),
+        );
+    }
     let only_checks =
         options.watched.is_some_and(Watched::has_check) && scenario.first_command().is_none();
     if options.allow_commands || only_checks {

@@ -4,7 +4,7 @@
 //! - `# failed: TEXT`, `# inconclusive: TEXT` or `# passed`: how its last step must end, and a part of the reason.
 //!   Measurements are checked with limits that only the fault can reach, so their scenarios pass.
 //! - `# options: ...`, optional: further options of `rehearse run`.
-//! - `# nightly`, optional: it waits for one of Nomad's long timers.
+//! - `# nightly`, optional: it waits for one of Nomad's long timers, or needs Consul.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -13,6 +13,7 @@ use nomad_harness::probe::PROBES;
 use nomad_harness::process;
 use nomad_harness::report::Report;
 use nomad_harness::scenario::{self, ENDING, Scenario};
+use nomad_harness::target::Capability;
 use nomad_harness::workload::WORKLOADS;
 
 use crate::Sandbox;
@@ -30,6 +31,10 @@ impl Check {
     fn comment(&self, start: &str) -> Option<&str> {
         let mut lines = self.text.lines();
         lines.find_map(|line| line.strip_prefix("# ")?.strip_prefix(start))
+    }
+
+    fn needs_consul(&self) -> bool {
+        self.scenario.needs().contains(&Capability::Consul)
     }
 
     /// Returns the expected verdict of the last step, and a part of the reason.
@@ -64,6 +69,9 @@ pub(crate) fn tests() -> Vec<Test> {
         let mut needs = vec![Need::Agents, Need::Nomad];
         let has_own_networks = (check.scenario.needs().into_iter()).any(process::needs_namespaces);
         needs.extend(has_own_networks.then_some(Need::Namespaces));
+        if check.needs_consul() {
+            needs.extend([Need::Docker, Need::Consul]);
+        }
         needs.extend(check.comment("nightly").map(|_| Need::Nightly));
         Test::new(&name, &needs, move || run(check))
     };
@@ -77,7 +85,10 @@ pub(crate) fn tests() -> Vec<Test> {
 }
 
 async fn run(check: Check) {
-    let sandbox = Sandbox::without_docker().await;
+    let sandbox = match check.needs_consul() {
+        true => Sandbox::new().await,
+        false => Sandbox::without_docker().await,
+    };
     let mut command = sandbox.rehearse();
     command
         .args(["run", "--engine", "binary", "--format", "json"])
@@ -86,6 +97,7 @@ async fn run(check: Check) {
         .args(check.comment("options:").unwrap_or("").split_whitespace())
         .arg("--nomad-binary")
         .arg(find::nomad().expect("the test needs it"))
+        .args(check.needs_consul().then(crate::companions::consul))
         .arg("--report")
         .arg(sandbox.folder.path().join("report"))
         .arg(&check.path);

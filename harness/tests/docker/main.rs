@@ -12,6 +12,7 @@ mod by_hand;
 mod checks;
 mod cli;
 mod command;
+mod companions;
 mod conformance;
 mod containers;
 mod documents;
@@ -64,6 +65,8 @@ fn main() {
         checks::tests(),
         cli::tests(),
         command::tests(),
+        companions::tests(),
+        companions::scenarios::tests(),
         conformance::tests(),
         containers::tests(),
         documents::tests(),

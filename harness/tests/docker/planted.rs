@@ -236,6 +236,7 @@ fn the_scenario_of_every_outage_has_a_defect_that_it_finds() {
     let more = OUTAGES.iter().map(|(name, ..)| *name);
     let all: BTreeSet<&str> = in_table
         .chain(more)
+        .chain(super::companions::scenarios::UNPROTECTED.map(|(name, ..)| name))
         .chain(NEVER_TRIED.iter().copied())
         .collect();
     let missing: Vec<_> = outages.difference(&all).collect();

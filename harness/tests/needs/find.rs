@@ -27,6 +27,8 @@ pub(super) async fn look_for(need: Need) -> Result<(), String> {
         Need::Limits => limits(),
         Need::Netem => netem(),
         Need::Nomad => nomad().map(drop),
+        Need::Consul => consul().map(drop),
+        Need::Vault => vault().map(drop),
         Need::Moto => moto().map(drop),
         Need::Terraform => terraform().map(drop),
         Need::Providers => providers().map(drop),
@@ -155,6 +157,20 @@ pub fn nomad_engine() -> EngineRequest {
         binaries: [(arch, nomad().unwrap())].into(),
         ..EngineRequest::default()
     }
+}
+
+/// Returns real Consul.
+pub fn consul() -> Result<PathBuf, String> {
+    let found = cached("consul-1.8.7", "usr/bin/consul")
+        .or_else(|| Environment::of_process().find_program("consul"));
+    found.ok_or_else(|| "Consul is not installed (hint: ci/consul.sh)".to_owned())
+}
+
+/// Returns real Vault.
+pub fn vault() -> Result<PathBuf, String> {
+    let found = cached("vault-1.21", "bin/vault")
+        .or_else(|| Environment::of_process().find_program("vault"));
+    found.ok_or_else(|| "Vault is not installed (hint: ci/vault.sh)".to_owned())
 }
 
 /// Returns moto's server.

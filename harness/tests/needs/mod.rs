@@ -34,6 +34,10 @@ pub enum Need {
     Netem,
     /// Real Nomad, in `REHEARSE_NOMAD_BINARY`.
     Nomad,
+    /// Real Consul.
+    Consul,
+    /// Real Vault.
+    Vault,
     /// moto, a simulated AWS API.
     Moto,
     /// The command `terraform`.
@@ -45,7 +49,7 @@ pub enum Need {
 }
 
 impl Need {
-    const ALL: [Self; 13] = [
+    const ALL: [Self; 15] = [
         Self::Agents,
         Self::Docker,
         Self::Routes,
@@ -55,6 +59,8 @@ impl Need {
         Self::Limits,
         Self::Netem,
         Self::Nomad,
+        Self::Consul,
+        Self::Vault,
         Self::Moto,
         Self::Terraform,
         Self::Providers,

@@ -35,6 +35,7 @@ $NOMAD_PORT_http:
   /health       200
   /wait/500ms   answers after that time
 SIGTERM or SIGINT: finishes the requests that it has begun, and exits with 0.
+  -version-file reads its version from this file, for each request
   -start-delay  waits before it listens
   -fail-after   exits by itself after that time, with -exit (1)
   -exit         without -fail-after: exits at once with that code, serving nothing";
@@ -59,6 +60,7 @@ pub struct Whoami {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Options {
     version: String,
+    version_file: Option<String>,
     port: Option<u16>,
     start_delay: Duration,
     fail_after: Option<Duration>,
@@ -106,7 +108,15 @@ fn parse(args: &[String]) -> Result<Options, String> {
             Some((flag, value)) => (flag, Some(value.to_owned())),
             None => (flag, None),
         };
-        let known = ["version", "port", "start-delay", "fail-after", "exit"].contains(&flag);
+        let known = [
+            "version",
+            "version-file",
+            "port",
+            "start-delay",
+            "fail-after",
+            "exit",
+        ]
+        .contains(&flag);
         if !arg.starts_with('-') || !known {
             return Err(format!("unknown argument `{arg}`"));
         }
@@ -116,6 +126,7 @@ fn parse(args: &[String]) -> Result<Options, String> {
         let time = || duration::parse(&value).map(nanos);
         match flag {
             "version" => options.version = value,
+            "version-file" => options.version_file = Some(value),
             "port" => options.port = Some(number(flag, &value)?),
             "start-delay" => options.start_delay = time()?,
             "fail-after" => options.fail_after = Some(time()?),
@@ -141,6 +152,7 @@ fn number<T: std::str::FromStr>(flag: &str, value: &str) -> Result<T, String> {
 
 struct Served {
     whoami: Whoami,
+    version_file: Option<String>,
     requests: AtomicU64,
 }
 
@@ -200,6 +212,7 @@ async fn serve(options: Options) -> ExitCode {
     say(&format!("{name} started, listening on port {port}"));
     let served = Arc::new(Served {
         whoami,
+        version_file: options.version_file,
         requests: AtomicU64::new(0),
     });
     let (ended, mut reason) = tokio::sync::watch::channel("");
@@ -268,7 +281,15 @@ fn router(served: Arc<Served>) -> Router {
 
 async fn answer(State(served): State<Arc<Served>>) -> Json<Whoami> {
     served.requests.fetch_add(1, Ordering::Relaxed);
+    let of_file = served
+        .version_file
+        .as_ref()
+        .and_then(|path| std::fs::read_to_string(path).ok());
     Json(Whoami {
+        version: of_file.map_or_else(
+            || served.whoami.version.clone(),
+            |text| text.trim().to_owned(),
+        ),
         time: clock::rfc3339(clock::now()),
         ..served.whoami.clone()
     })
@@ -297,6 +318,7 @@ mod tests {
     fn options_can_have_one_or_two_dashes() {
         let expected = Options {
             version: "2".to_owned(),
+            version_file: None,
             port: Some(80),
             start_delay: Duration::ZERO,
             fail_after: Some(Duration::from_secs(2)),

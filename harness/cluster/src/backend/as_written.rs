@@ -21,7 +21,6 @@ use crate::spec::{AgentName, Role};
 use crate::target::Target as _;
 use crate::tls::{Authority, Pair};
 
-pub use super::bring_up::bring_up_as_written;
 pub use super::bring_up::error::blocking_rule;
 pub use super::plan::FilesError;
 
@@ -45,7 +44,7 @@ pub trait Machines: Sync {
         gossip_key: &str,
     ) -> Result<Prepared, FilesError>;
 
-    /// Gets the agents' logs if the cluster does not come up.
+    /// Gets the logs of the agents, and of their Consul agents, if the cluster does not come up.
     fn failed(&self, logs: BTreeMap<AgentName, String>);
 }
 
@@ -63,6 +62,13 @@ pub struct OwnAgent {
     pub hostname: String,
     pub interface: String,
     pub hosts: Vec<(String, Ipv4Addr)>,
+    pub consul: Option<OwnConsul>,
+}
+
+/// The Consul agent that a machine starts.
+pub struct OwnConsul {
+    pub files: Bytes,
+    pub arguments: Vec<String>,
 }
 
 /// How to get into the cluster. It is stored in the cluster's folder.

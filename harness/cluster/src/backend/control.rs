@@ -110,6 +110,7 @@ impl DockerCluster {
         let container = self.container(agent);
         self.docker.stop_container(container, secs).await?;
         let is_late = started.elapsed() >= limit;
+        self.let_consul_follow(agent).await?;
         let state = self.agent_state(agent).await?;
         let was_killed = matches!(
             state,
@@ -180,7 +181,16 @@ impl Target for DockerCluster {
             ),
             None => adoption.note(),
         };
-        adoption.map(note).collect()
+        let companions = self
+            .companions_label()
+            .map(|label| format!("with real {label}"));
+        adoption.map(note).chain(companions).collect()
+    }
+
+    /// The harness has no way into a Consul with the user's files.
+    fn companions(&self) -> Vec<crate::companion::Companion> {
+        let usable = self.members.iter().filter(|_| self.as_written.is_none());
+        usable.map(|one| one.companion.clone()).collect()
     }
 
     fn disk(&self) -> Option<&Path> {
@@ -211,9 +221,10 @@ impl Target for DockerCluster {
         let act = async {
             let container = self.container(agent);
             self.docker.kill_container(container).await?;
-            self.docker.wait_container(container).await
+            self.docker.wait_container(container).await?;
+            self.let_consul_follow(agent).await
         };
-        act.await.map(drop).map_err(self.failed("kill", agent))
+        act.await.map_err(self.failed("kill", agent))
     }
 
     async fn stop(&self, agent: &AgentName) -> Result<(), ControlError> {
@@ -253,7 +264,11 @@ impl Target for DockerCluster {
                 {
                     rest(FREEZE_INTERVAL).await;
                 }
-                outcome => return outcome.map_err(self.failed("pause", agent)),
+                outcome => {
+                    return outcome
+                        .and(self.let_consul_follow(agent).await)
+                        .map_err(self.failed("pause", agent));
+                }
             }
         }
     }
@@ -261,7 +276,9 @@ impl Target for DockerCluster {
     async fn resume(&self, agent: &AgentName) -> Result<(), ControlError> {
         self.expect("resume", agent, AgentState::Paused).await?;
         let outcome = self.docker.unpause_container(self.container(agent)).await;
-        outcome.map_err(self.failed("resume", agent))
+        outcome
+            .and(self.let_consul_follow(agent).await)
+            .map_err(self.failed("resume", agent))
     }
 
     async fn isolate(&self, agent: &AgentName, peers: &[AgentName]) -> Result<(), ControlError> {
@@ -510,7 +527,11 @@ impl Target for DockerCluster {
 
     async fn engine_is_back(&self) -> Result<(), ControlError> {
         let outcome = self.wait_for_engine().await;
-        outcome.map_err(self.failed("reach the engine of", &all_agents()))
+        outcome.map_err(self.failed("reach the engine of", &all_agents()))?;
+        for vault in self.members.iter().filter(|one| one.machine.is_none()) {
+            self.start(&vault.name).await?;
+        }
+        Ok(())
     }
 
     fn next_version(&self) -> Option<Version> {

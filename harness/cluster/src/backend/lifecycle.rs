@@ -111,6 +111,9 @@ pub enum LifecycleError {
     /// The container that answers in place of AWS does not work.
     #[error("cannot start the replacement for EC2 and the metadata service")]
     Responder(#[source] ToolError),
+    /// Consul or Vault did not become ready again.
+    #[error(transparent)]
+    Companion(#[from] Box<super::companions::CompanionError>),
     /// The cluster did not become ready again.
     #[error("cluster `{name}` is not ready {:.1} s after it was started{}", .unready.after.as_secs_f64(), missing(.unready))]
     NotReady {
@@ -169,6 +172,7 @@ impl LifecycleError {
             }
             Self::Docker(error) | Self::Agent { source: error, .. } => error.hint(),
             Self::Sweep(error) => error.hint(),
+            Self::Companion(error) => error.hint(),
             Self::Ended {
                 emulation: Some(_), ..
             } => Some("rehearse doctor    # shows how to fix the emulation".to_owned()),
@@ -285,7 +289,27 @@ impl DockerCluster {
     /// # Errors
     /// [`LifecycleError::NoAgent`].
     pub fn named(&self, names: &[String]) -> Result<Vec<AgentName>, LifecycleError> {
-        let all: Vec<AgentName> = self.agents.iter().map(|agent| agent.name.clone()).collect();
+        self.named_among(
+            names,
+            self.agents.iter().map(|agent| agent.name.clone()).collect(),
+        )
+    }
+
+    /// Like [`DockerCluster::named`], including Consul and Vault.
+    pub fn named_with_companions(
+        &self,
+        names: &[String],
+    ) -> Result<Vec<AgentName>, LifecycleError> {
+        let mut all = self.named(&[])?;
+        all.extend(self.members.iter().map(|one| one.name.clone()));
+        self.named_among(names, all)
+    }
+
+    fn named_among(
+        &self,
+        names: &[String],
+        all: Vec<AgentName>,
+    ) -> Result<Vec<AgentName>, LifecycleError> {
         if names.is_empty() {
             return Ok(all);
         }
@@ -350,8 +374,19 @@ impl DockerCluster {
             let agent = self.agent(name);
             agent.is_some_and(|agent| agent.role == Role::Server)
         };
-        let (servers, clients): (Vec<&AgentName>, Vec<&AgentName>) =
-            agents.iter().partition(is_server);
+        let (servers, clients): (Vec<&AgentName>, Vec<&AgentName>) = agents
+            .iter()
+            .filter(|name| self.agent(name).is_some())
+            .partition(is_server);
+        // A Consul agent also starts with its machine.
+        let members = agents.iter().filter_map(|name| self.member(name));
+        for member in members.filter(|one| one.machine.iter().all(|name| !agents.contains(name))) {
+            self.first_error(
+                [&member.name],
+                vec![self.start_member(member).await],
+                "start",
+            )?;
+        }
         self.start_responder()
             .await
             .map_err(LifecycleError::Responder)?;
@@ -455,6 +490,7 @@ impl DockerCluster {
                 ToolError::DataGone => LifecycleError::DataGone {
                     cluster: self.record.spec.name.clone(),
                 },
+                ToolError::Companion(error) => error.into(),
                 source => LifecycleError::Ports { agent, source },
             })?;
         }
@@ -476,7 +512,8 @@ impl DockerCluster {
             .map_err(|unready| LifecycleError::NotReady {
                 name: self.record.spec.name.clone(),
                 unready,
-            })
+            })?;
+        Ok(self.wait_for_companions().await.map_err(Box::new)?)
     }
 
     /// Removes the whole cluster.

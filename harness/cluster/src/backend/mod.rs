@@ -7,6 +7,7 @@ pub mod as_written;
 mod authority;
 mod bring_up;
 mod certificates;
+pub mod companions;
 mod conditions;
 mod configuration;
 mod control;
@@ -36,7 +37,7 @@ use crate::target::{AgentInfo, Capability, EngineInfo};
 
 use addresses::Moved;
 
-pub use bring_up::{Options, UpError, bring_up};
+pub use bring_up::{Options, UpError, bring_up, bring_up_with};
 pub use certificates::PaperError;
 pub use conditions::{Missing, Unready};
 pub use engine_restart::RestartError;
@@ -58,6 +59,8 @@ pub struct DockerCluster {
     /// Whether runs record their changes in a journal.
     keeps_journal: bool,
     as_written: Option<as_written::Access>,
+    stored: companions::Stored,
+    members: Vec<companions::Member>,
     moved: Moved,
     /// When this process last started each agent again.
     restarts: Mutex<BTreeMap<AgentName, SystemTime>>,
@@ -194,8 +197,15 @@ impl DockerCluster {
             }
             apis.insert(agent.name.clone(), api);
         }
-        let capabilities = capabilities(docker.as_ref(), &record);
+        let mut capabilities = capabilities(docker.as_ref(), &record);
+        let stored = folder.read_companions().map_err(OpenOrFolder::Folder)?;
+        capabilities.extend(
+            (stored.consul.is_some() && as_written.is_none()).then_some(Capability::Consul),
+        );
+        capabilities.extend(stored.vault.is_some().then_some(Capability::Vault));
         Ok(Self {
+            members: stored.members(&record).map_err(OpenOrFolder::Api)?,
+            stored,
             docker,
             record,
             folder,
@@ -262,6 +272,9 @@ impl DockerCluster {
     /// If there is no such agent. Use names from [`Record::agents`].
     #[must_use]
     pub fn container(&self, agent: &AgentName) -> &str {
+        if let Some(member) = self.member(agent) {
+            return &member.container;
+        }
         let record = self.record.agents.iter().find(|a| a.plan.name == *agent);
         &record
             .expect("agents are named from the cluster's own list")

@@ -28,6 +28,9 @@ pub enum ToolError {
     /// The agents' data were in memory and are lost.
     #[error("the agents' data were in memory and are lost")]
     DataGone,
+    /// Vault could not be unsealed.
+    #[error(transparent)]
+    Companion(#[from] Box<super::companions::CompanionError>),
     /// The tool reported an error.
     #[error("`{command}` failed with exit code {code}: {said}")]
     Failed {
@@ -120,7 +123,12 @@ impl DockerCluster {
     /// Starts the agent's container, and blocks the ports that its security groups block. The agent
     /// waits for this.
     pub(super) async fn start_container(&self, agent: &AgentName) -> Result<(), ToolError> {
+        if let Some(member) = self.member(agent) {
+            return self.start_member(member).await;
+        }
         self.check_data().await?;
+        // If Nomad has ended by itself, Consul is still in its old network.
+        self.let_consul_follow(agent).await?;
         if self
             .agent(agent)
             .is_some_and(|one| one.role == Role::Client)
@@ -131,7 +139,11 @@ impl DockerCluster {
             self.restarts().insert(agent.clone(), ended);
         }
         self.docker.start_container(self.container(agent)).await?;
-        self.close_ports(agent).await
+        self.close_ports(agent).await?;
+        match self.consul_of(agent) {
+            Some(consul) => self.start_member(consul).await,
+            None => Ok(()),
+        }
     }
 
     /// Blocks the ports that the security groups of an adopted agent block, and its way out. This is necessary after

@@ -27,6 +27,9 @@ pub enum UpgradeError {
     /// The image for the upgrade was removed.
     #[error("image `{image}` for the upgrade was removed: `rehearse up` creates it again")]
     NoImage { image: String },
+    /// The Consul agent on its machine did not start again.
+    #[error(transparent)]
+    Consul(#[from] Box<super::UpError>),
     /// Its files could not be created.
     #[error(transparent)]
     Files(#[from] FilesError),
@@ -85,9 +88,20 @@ impl DockerCluster {
         self.stop_container(agent, STOP_WITHIN).await?;
         // Its volume has a name, so it is kept.
         docker.remove_container(&own.container).await?;
+        if let Some(consul) = self.consul_of(agent) {
+            docker.remove_container(&consul.container).await?;
+        }
+        self.share_with_consul(agent, &mut container)?;
         let id = docker.create_container(&container).await?;
         docker.upload(&id, files).await?;
+        self.connect_to_companions(&id).await?;
+        self.create_consul(&common, agent, None)
+            .await
+            .map_err(Box::new)?;
         self.start_container(agent).await?;
+        self.start_new_consul(agent, &().into())
+            .await
+            .map_err(Box::new)?;
         Ok(self.record_upgrade(agent, &program.image)?)
     }
 

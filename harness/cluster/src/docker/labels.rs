@@ -77,3 +77,5 @@ pub const EPHEMERAL: &str = "rehearse.ephemeral";
 /// On the volume that marks a cluster as ready. A separate object is needed, because labels cannot be
 /// changed later.
 pub const READY: &str = "rehearse.ready";
+/// On the containers of Consul and Vault: their name, e.g. `consul.client-1`.
+pub(crate) const COMPANION: &str = "rehearse.companion";

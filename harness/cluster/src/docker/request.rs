@@ -52,8 +52,13 @@ fn host(plan: &ContainerPlan) -> models::HostConfig {
         // Docker would pass unknown names on to this machine's name servers.
         dns: plan
             .labels
-            .contains_key(super::labels::SEALED)
-            .then(|| vec!["127.0.0.1".to_owned()]),
+            .get(rehearse_tools::docker::DNS)
+            .cloned()
+            .or(plan
+                .labels
+                .get(super::labels::SEALED)
+                .map(|_| "127.0.0.1".to_owned()))
+            .map(|server| vec![server]),
         network_mode: plan.network.mode(),
         port_bindings: Some(ports),
         mounts: Some(plan.volumes.iter().map(mount).chain(socket).collect()),

@@ -238,7 +238,7 @@ fn program(
 }
 
 /// Returns whether programs for the containers also run on this machine.
-fn is_native(context: &EngineContext<'_>) -> bool {
+pub(super) fn is_native(context: &EngineContext<'_>) -> bool {
     cfg!(target_os = "linux") && Arch::host() == Some(context.arch)
 }
 
@@ -269,15 +269,26 @@ async fn native_version(context: &EngineContext<'_>, path: &Path) -> Result<Vers
 
 /// Parses the output of `nomad version`: `Nomad v1.8.3`, followed by `(revision)` in older versions.
 pub(super) fn read_version(subject: &str, output: &str) -> Result<Version, EngineError> {
+    version_in("Nomad", output).map_err(|said| EngineError::NotNomad {
+        subject: subject.to_owned(),
+        said,
+    })
+}
+
+/// Returns the version that one of HashiCorp's programs has printed, or else the beginning of its output.
+pub(super) fn version_in(product: &str, output: &str) -> Result<Version, String> {
     let first = output.lines().find(|line| !line.trim().is_empty());
     let read = |line: &str| {
-        let word = line.strip_prefix("Nomad v")?.split_whitespace().next()?;
+        let word = line
+            .strip_prefix(product)?
+            .strip_prefix(" v")?
+            .split([' ', ','])
+            .next()?;
         Version::parse(word).ok()
     };
-    first.and_then(read).ok_or_else(|| EngineError::NotNomad {
-        subject: subject.to_owned(),
-        said: first.unwrap_or("nothing").chars().take(120).collect(),
-    })
+    first
+        .and_then(read)
+        .ok_or_else(|| first.unwrap_or("nothing").chars().take(120).collect())
 }
 
 #[cfg(test)]

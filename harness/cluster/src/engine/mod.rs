@@ -4,6 +4,7 @@
 mod assembly;
 mod binary;
 mod cloud;
+pub mod companion;
 mod elf;
 #[cfg(all(feature = "simulator", target_os = "linux"))]
 mod embedded;
@@ -192,6 +193,19 @@ pub(crate) struct EngineContext<'a> {
 }
 
 impl EngineContext<'_> {
+    fn report_download(
+        &self,
+        release::Progress {
+            stage,
+            received,
+            total,
+        }: release::Progress,
+    ) {
+        if stage == release::Stage::Downloading {
+            self.progress.report(Event::Download { received, total });
+        }
+    }
+
     fn time_limit(&self) -> Duration {
         self.timeout.unwrap_or_default().max(ANSWER_MAX)
     }
@@ -493,14 +507,7 @@ async fn from_release(
     if release::available(&version, context.arch).is_ok() {
         report_cautions(&version, context.progress);
     }
-    let report = |progress: release::Progress| {
-        if progress.stage == release::Stage::Downloading {
-            context.progress.report(Event::Download {
-                received: progress.received,
-                total: progress.total,
-            });
-        }
-    };
+    let report = |progress| context.report_download(progress);
     let path = request
         .releases()
         .fetch(&version, context.arch, &report)

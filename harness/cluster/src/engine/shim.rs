@@ -11,7 +11,7 @@ pub(super) fn is_shim(path: &Path) -> bool {
     folder.ends_with("shims") || folder == Path::new("/snap/bin")
 }
 
-/// Returns the Nomad that a shim would start in the current folder. Returns any other path unchanged.
+/// Returns the program that a shim would start in the current folder. Returns any other path unchanged.
 pub(super) async fn resolve(context: &EngineContext<'_>, path: PathBuf) -> PathBuf {
     if !is_shim(&path) {
         return path;
@@ -25,7 +25,8 @@ pub(super) async fn resolve(context: &EngineContext<'_>, path: PathBuf) -> PathB
     };
     let mut which = tokio::process::Command::new(manager);
     let which = which
-        .args(["which", "nomad"])
+        .arg("which")
+        .args(path.file_name())
         .stdin(Stdio::null())
         .kill_on_drop(true);
     match tokio::time::timeout(context.time_limit(), which.output()).await {

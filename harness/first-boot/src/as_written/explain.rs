@@ -1,8 +1,10 @@
 //! Says why the agents did not form a cluster, in their own words, and with the line in the user's files.
 
 use rehearse_cluster::backend::as_written::blocking_rule;
+use rehearse_cluster::backend::companions::CompanionError;
 use rehearse_cluster::backend::{Record, UpError};
 use rehearse_nomad::cause_of_end;
+use rehearse_nomad::companion::Product;
 use rehearse_nomad::spec::{AgentName, PLACEHOLDER, Role, closed_line};
 use rehearse_plan::aws::Setting;
 
@@ -84,6 +86,13 @@ impl AsWritten {
                     self.doubt_about_joining(record),
                 )
             }
+            UpError::Companion(CompanionError::Ended { name, log, .. }) => (
+                format!(
+                    "`{name}` does not start: {}",
+                    complaint(log).unwrap_or_else(|| shortened(log))
+                ),
+                Some("your version of Consul".to_owned()),
+            ),
             _ => return Err(error),
         };
         let doubt = doubt.or_else(|| self.introduction_token());
@@ -180,7 +189,8 @@ impl AsWritten {
                 complaint(self.logs.get()?.get(*name)?)?
             ))
         };
-        let logged: String = names.iter().filter_map(logged).collect();
+        let consul = Product::Consul.on(names.first().copied());
+        let logged: String = names.iter().chain([&&consul]).filter_map(logged).collect();
         let agents = || names.iter().map(|name| &self.agents[*name]);
         let late = agents().find_map(Agent::late_change);
         let cause = late.or_else(|| self.contradiction()).or_else(|| {

@@ -15,7 +15,7 @@ use super::agent::Agent;
 use crate::Kind;
 use crate::disk::{Content, Disk, Entry, is_in, parent};
 
-const OWNER: u64 = USER as u64;
+pub(super) const OWNER: u64 = USER as u64;
 const FORCED_FILE: &str = "/etc/rehearse/forced.hcl";
 const OPTIONS_FILE: &str = "/etc/rehearse/options.hcl";
 
@@ -256,7 +256,7 @@ fn may_create(disk: &Disk, path: &str) -> bool {
         })
 }
 
-fn add_folders(disk: &mut Disk, path: &str, owner: u64) {
+pub(super) fn add_folders(disk: &mut Disk, path: &str, owner: u64) {
     for path in ancestors(path).filter(|path| !is_in(path, OF_CONTAINER)) {
         disk.entries
             .entry(path.to_owned())

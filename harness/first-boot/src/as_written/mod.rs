@@ -2,6 +2,7 @@
 //! options and user that this left. The result is the verdict of `rehearse up --from`.
 
 mod agent;
+mod consul;
 mod doubts;
 mod explain;
 mod files;
@@ -26,6 +27,7 @@ use rehearse_terraform::Configuration;
 use rehearse_terraform::source::Site;
 
 use self::agent::Agent;
+use self::consul::Consul;
 use self::lines::Lines;
 pub(crate) use self::system::System;
 use crate::container::Ran;
@@ -79,6 +81,7 @@ pub struct AsWritten {
     pub is_kept: bool,
     agents: BTreeMap<AgentName, Agent>,
     defined_names: Vec<Option<String>>,
+    consul: Consul,
     /// The place of the servers' security group.
     group: Option<Site>,
     secrets: Secrets,
@@ -143,6 +146,7 @@ impl AsWritten {
         let defined_names = network::defined_names(configuration);
         Ok(Self {
             is_kept: false,
+            consul: Consul::NotGiven,
             agents,
             defined_names,
             group: aws
@@ -206,6 +210,12 @@ impl AsWritten {
         if access.has_acls {
             coverage.add(!access.is_judged_by_logs, "that ACLs are on");
         }
+        match &self.consul {
+            _ if !all().any(|agent| agent.machine.agent.has_consul) => {}
+            Consul::NotGiven => coverage.add(false, "Consul (`--consul` runs it)"),
+            Consul::LeftOut(why) => coverage.add(false, &format!("your Consul ({why})")),
+            Consul::Runs(_) => coverage.add(true, "the start of your Consul agents"),
+        }
         let gaps: BTreeSet<String> = all().flat_map(Agent::gaps).collect();
         coverage.not_tested.extend(gaps);
     }
@@ -234,7 +244,6 @@ impl Agent {
             self.assumed_interface()
                 .map(|name| format!("that the interface is `{name}`")),
         );
-        gaps.extend(self.machine.agent.has_consul.then(|| "Consul".to_owned()));
         gaps.extend(self.is_on("vault.enabled").then(|| "Vault".to_owned()));
 
         gaps.extend(

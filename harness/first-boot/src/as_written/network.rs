@@ -94,7 +94,12 @@ impl Agent {
     }
 
     /// Returns whether it finds the servers through something that is not here, such as Consul.
-    pub fn needs_addresses(&self, adopted: &Adopted, adoption: &Adoption) -> bool {
+    pub fn needs_addresses(
+        &self,
+        adopted: &Adopted,
+        adoption: &Adoption,
+        runs_consul: bool,
+    ) -> bool {
         let is_alone = adopted.role == Role::Server
             && adoption
                 .agents
@@ -105,7 +110,7 @@ impl Agent {
         let is_unanswered = |text: &String| {
             text.contains('=') && adoption.answered().is_none() || text.contains(PLACEHOLDER)
         };
-        let by_consul = adopted.by_consul && self.may_have_consul();
+        let by_consul = adopted.by_consul && !runs_consul && self.may_have_consul();
         !is_alone
             && (adoption.joined.is_some()
                 || by_consul

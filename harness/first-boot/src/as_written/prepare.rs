@@ -19,7 +19,7 @@ use crate::subjects::hostname;
 const NEW_KEY: &str = "c3RhbmQtaW4gc3RhbmQtaW4gc3RhbmQtaW4gc3RhbmQ=";
 
 /// Returns whether a text contains a placeholder, plain or in base64.
-fn is_made_up(text: &str) -> bool {
+pub(super) fn is_made_up(text: &str) -> bool {
     text.contains(PLACEHOLDER) || text.contains(&NEW_KEY[..10]) && text != NEW_KEY
 }
 
@@ -55,7 +55,7 @@ impl Machines for AsWritten {
                 agent: planned,
                 version: &record.version,
                 name: &name,
-                needs_addresses: agent.needs_addresses(adopted, adoption),
+                needs_addresses: agent.needs_addresses(adopted, adoption, self.runs_consul()),
                 is_kept: self.is_kept,
             };
             let (forced, keys) = here.file()?;
@@ -72,12 +72,7 @@ impl Machines for AsWritten {
                 authority,
                 &authority.agent_leaf(planned)?,
             );
-            let key = match agent.text("server.encrypt") {
-                Some(_) if lacks_key => Some(gossip_key.to_owned()),
-                // Each machine makes its own. 32 hexadecimal digits are valid base64.
-                Some(key) if key == NEW_KEY => Some(uuid::Uuid::new_v4().simple().to_string()),
-                _ => None,
-            };
+            let key = agent.other_gossip_key(lacks_key.then_some(gossip_key));
             agent.add_start(&mut disk, &here, forced, record.engine.simulated);
             key.inspect(|key| agent.replace_gossip_key(&mut disk, key));
             let trusted = Content::Text(authority.pair().certificate.clone());
@@ -90,6 +85,10 @@ impl Machines for AsWritten {
                 hostname: hostname(planned.address),
                 interface: agent.interface(),
                 hosts: agent.hosts(&here, &self.defined_names),
+                consul: self
+                    .runs_consul()
+                    .then(|| agent.own_consul(disk, &here))
+                    .flatten(),
             };
             prepared.agents.insert(planned.name.clone(), own);
         }
@@ -178,6 +177,15 @@ impl Agent {
                 .entry(path)
                 .and_modify(|file| file.content = Content::Text(text));
         }
+    }
+
+    /// Returns the key that replaces a made-up one. `shared` is for a key that only AWS knows.
+    fn other_gossip_key(&self, shared: Option<&str>) -> Option<String> {
+        let is_new = self.text("server.encrypt")? == NEW_KEY;
+        // Each machine makes its own. 32 hexadecimal digits are valid base64.
+        shared
+            .map(str::to_owned)
+            .or(is_new.then(|| uuid::Uuid::new_v4().simple().to_string()))
     }
 
     fn replace_gossip_key(&self, disk: &mut Disk, key: &str) {

@@ -89,6 +89,24 @@ pub(super) fn find(disk: &Disk, with_enabled: bool) -> Result<Start, NoStart> {
     })
 }
 
+/// Returns the arguments with which the machine starts Consul, from `agent` on.
+pub(super) fn of_consul(disk: &Disk) -> Option<Vec<String>> {
+    let direct = log::read(disk.noted("log"))
+        .into_iter()
+        .rfind(|call| call.kind == Kind::Start && call.program == "consul");
+    let mut units = disk
+        .names("/rehearse/services")
+        .into_iter()
+        .filter_map(|name| Unit::read(disk, name));
+    direct.map(|call| call.words).or_else(|| {
+        units.find_map(|unit| {
+            let words = words(unit.all("ExecStart").last()?, &unit.environment(disk));
+            (words.first()?.ends_with("consul") && words.get(1)? == "agent")
+                .then(|| words[1..].to_vec())
+        })
+    })
+}
+
 /// Returns a unit that the script writes and starts, and that may prepare the agent or start it.
 pub(super) fn other_unit(disk: &Disk) -> Option<&str> {
     disk.names("/rehearse/services").into_iter().find(|name| {

@@ -14,7 +14,8 @@ use std::path::{Path, PathBuf};
 
 use rehearse_nomad::spec::{Adoption, CloudJoin, ClusterSpec, Role, Substitution};
 use rehearse_plan::aws::{
-    AwsCluster, adopt, consul_join_problems, join_problems, joined_by_script,
+    AwsCluster, adopt, cloud_join_with_consul, consul_join_problems, join_problems,
+    joined_by_script,
 };
 use rehearse_plan::lint;
 use rehearse_terraform::{Configuration, Inputs};
@@ -39,6 +40,8 @@ pub struct FromOptions<'a> {
     pub open_ports: bool,
     pub static_join: bool,
     pub allow_failed_boot: bool,
+    /// Whether there is a program for the machines' Consul agents.
+    pub has_consul: bool,
 }
 
 /// Why a configuration gives no local cluster.
@@ -152,6 +155,10 @@ impl<'a> Draft<'a> {
         {
             return Err(FromError::Boot(problem.clone()));
         }
+        if let (Ok(machines), true) = (&mut machines, self.options.has_consul) {
+            machines.add_consul(cloud_join_with_consul(&self.configuration, &self.aws));
+        }
+        let denied = denied.filter(|_| !machines.as_ref().is_ok_and(AsWritten::runs_consul));
         let mut adoption = self.adopt(spec)?;
         if self.options.open_ports {
             adoption.filters.clear();

@@ -179,7 +179,10 @@ package() {
       program "$name" /usr/bin
       account "$name"
       unit "$name"
+      [ $name != consul ] || grep -q ExecStart /lib/systemd/system/consul.service \
+        || echo 'ExecStart=/usr/bin/consul agent -config-dir=/etc/consul.d/' >> /lib/systemd/system/consul.service
       mkdir -p "/etc/$name.d" "/opt/$name"
+      [ $name != consul ] || [ -e /etc/consul.d/consul.hcl ] || echo 'data_dir = "/opt/consul"' > /etc/consul.d/consul.hcl
       [ $name != vault ] || mkdir -p /opt/vault/data /opt/vault/tls
       [ -e "/etc/$name.d/$name.hcl" ] || echo "# The configuration that comes with the package." > "/etc/$name.d/$name.hcl"
       return

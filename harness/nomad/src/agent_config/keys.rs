@@ -25,7 +25,10 @@ pub(super) struct Key {
 impl Key {
     /// Returns the key with this path; `None` if no version of Nomad has it.
     pub(super) fn find(path: &str) -> Option<&'static Self> {
-        KEYS.iter().find(|key| key.names(path))
+        let of_companions = OTHER_KEYS
+            .iter()
+            .filter(|_| crate::companion::Product::of(path).is_some());
+        KEYS.iter().chain(of_companions).find(|key| key.names(path))
     }
 
     /// Returns whether some version of Nomad reads the key with this path.
@@ -106,8 +109,8 @@ const fn until(major: u64, minor: u64, patch: u64, path: &'static str) -> Key {
     }
 }
 
-/// Keys that Nomad reads, but that are never written or set here. They configure what a test cluster
-/// does not have (cloud accounts, Consul, Vault, folders, networks), or are older forms of other keys.
+/// Keys that Nomad reads, but that configure what a test cluster does not have (cloud accounts, folders, networks), or
+/// are older forms of other keys. Only those of Consul and Vault can be set.
 pub(super) const OTHER_KEYS: &[Key] = &[
     key("audit.enabled"),
     key("audit.filter.*.endpoints"),

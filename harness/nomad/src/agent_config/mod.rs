@@ -18,6 +18,7 @@
 //!   clients use different ports for their tasks.
 
 mod adopted;
+pub mod companions;
 mod forced;
 mod hcl;
 mod key_fault;

@@ -49,10 +49,19 @@ pub enum Capability {
     Readdress,
     /// Simulate the EC2 API for agents.
     Ec2,
+    /// Run real Consul beside Nomad.
+    Consul,
+    /// Run real Vault beside Nomad.
+    Vault,
 }
 
 impl Capability {
-    /// All capabilities.
+    /// Returns all capabilities.
+    pub fn all() -> impl Iterator<Item = Self> {
+        Self::ALL.into_iter().chain([Self::Consul, Self::Vault])
+    }
+
+    /// The capabilities that concern Nomad alone. [`Capability::all`] has the others, too.
     pub const ALL: [Self; 21] = [
         Self::Kill,
         Self::StopStart,
@@ -81,6 +90,8 @@ impl Capability {
     #[must_use]
     pub fn how_to_enable(self) -> Option<&'static str> {
         match self {
+            Self::Consul => Some("rehearse run --consul, with real Nomad"),
+            Self::Vault => Some("rehearse run --vault, with real Nomad"),
             Self::Fill => Some("rehearse up --data-size 1GiB"),
             Self::RestartEngine => Some(
                 "rehearse run --restart-engine-with 'sudo systemctl restart docker', which stops \

@@ -14,6 +14,7 @@ use async_trait::async_trait;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
+use crate::companion::Companion;
 use crate::spec::{AgentName, Arch, Role};
 use crate::tls::Pair;
 
@@ -172,6 +173,10 @@ pub trait Target: Send + Sync {
     fn engine(&self) -> &EngineInfo;
     /// Returns the agents, servers first.
     fn agents(&self) -> &[AgentInfo];
+    /// Returns the processes of Consul and Vault, if the cluster has any.
+    fn companions(&self) -> Vec<Companion> {
+        Vec::new()
+    }
     /// Returns the agent of this name.
     fn agent(&self, name: &AgentName) -> Option<&AgentInfo> {
         self.agents().iter().find(|agent| agent.name == *name)

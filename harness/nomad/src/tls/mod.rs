@@ -227,6 +227,24 @@ impl Authority {
         })
     }
 
+    /// Creates the certificate of Consul or Vault, for both ends of a connection. It is also valid on this machine.
+    pub fn companion_leaf(&self, names: &[&str], address: Ipv4Addr) -> Result<Pair, TlsError> {
+        let all = names
+            .iter()
+            .chain(&["localhost"])
+            .map(|name| (*name).to_owned())
+            .collect();
+        let usages = [
+            ExtendedKeyUsagePurpose::ServerAuth,
+            ExtendedKeyUsagePurpose::ClientAuth,
+        ];
+        let signed = self.sign(names[0], all, &[Ipv4Addr::LOCALHOST, address], &usages);
+        signed.map_err(|source| TlsError {
+            what: format!("certificate of `{}`", names[0]),
+            source,
+        })
+    }
+
     fn sign(
         &self,
         name: &str,

@@ -34,6 +34,8 @@ pub use self::machines::processors::arch_of;
 pub use self::machines::setup::Setup;
 pub use self::machines::{Disk, Machine, Metadata, Rollout, UserData};
 pub use self::needed::affects_output;
+#[doc(hidden)]
+pub use self::network::cloud::cloud_join_with_consul;
 pub use self::network::consul::consul_join_problems;
 pub use self::network::firewall::{Direction, Peer, Rule};
 pub use self::network::joining::{join_problems, joined_by_script};

@@ -4,6 +4,7 @@
 //! by Nomad's own, a bridge network by the clients' network. Each replacement is reported as a
 //! [`Difference`], so that it is clear what a result proves.
 
+mod companions;
 mod containers;
 mod features;
 pub(crate) mod json;
@@ -31,6 +32,7 @@ use rehearse_jobspec::{hcl_text, types};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+pub use companions::fill_companions;
 pub use containers::{Image, Login};
 pub use features::ClusterFeatures;
 pub use prepared::{Prepared, prepare};

@@ -76,6 +76,7 @@ pub(super) fn fit(
                     }
                 }
             }
+            without_connect(service, &network, &place, notes);
             fit_checks(service, is_replaced, &place, notes);
         }
     };
@@ -93,7 +94,7 @@ pub(super) fn fit(
             for what in uses_of_consul(task) {
                 notes.add(
                     &format!("{place}.{name}"),
-                    format!("{what}, because there is no Consul here"),
+                    format!("{what}, because there is no Consul here (`--consul` adds it)"),
                 );
             }
         }
@@ -146,6 +147,36 @@ fn uses_of_consul(task: &Value) -> BTreeSet<String> {
     uses
 }
 
+/// Removes from a Consul service what needs Envoy, or a network that clients cannot create here.
+fn without_connect(service: &mut Value, network: &Value, place: &str, notes: &mut Notes) {
+    if text(service, "Provider") == "nomad" {
+        return;
+    }
+    let name = text(service, "Name").to_owned();
+    if !service["Connect"].is_null() {
+        notes.add(
+            place,
+            format!("service `{name}`: plain connections in place of Consul Connect"),
+        );
+        remove_fields(service, &["Connect", "Kind"]);
+        check_own_port(service, network, place, notes);
+    }
+    let mut use_client_address = |of: &mut Value| {
+        remove_fields(of, &["Expose"]);
+        if text(of, "AddressMode").starts_with("alloc") {
+            notes.add(
+                place,
+                format!("service `{name}`: has the address of its client, not of its allocation"),
+            );
+            remove_fields(of, &["AddressMode"]);
+        }
+    };
+    use_client_address(service);
+    list_mut(service, "Checks")
+        .iter_mut()
+        .for_each(use_client_address);
+}
+
 /// Changes checks of ports that only Connect has, because its proxies do not run here.
 fn check_own_port(service: &mut Value, network: &Value, place: &str, notes: &mut Notes) {
     let name = text(service, "Name").to_owned();
@@ -169,17 +200,24 @@ fn check_own_port(service: &mut Value, network: &Value, place: &str, notes: &mut
 
 /// Removes or changes checks that Nomad does not support, or that the built-in workload would not pass.
 fn fit_checks(service: &mut Value, is_replaced: bool, place: &str, notes: &mut Notes) {
-    if text(service, "Provider") != "nomad" {
+    if text(service, "Provider") != "nomad" && !is_replaced {
         return;
     }
     let name = text(service, "Name").to_owned();
+    let owner = if service["Provider"] == "nomad" {
+        "Nomad services"
+    } else {
+        "stand-ins"
+    };
     let Some(Value::Array(checks)) = service.get_mut("Checks") else {
         return;
     };
     checks.retain(|check| {
         let script = text(check, "Type").eq_ignore_ascii_case("script");
         if script {
-            let what = format!("service `{name}`: its script check is left out, because Nomad services cannot have one");
+            let what = format!(
+                "service `{name}`: its script check is left out, because {owner} cannot have one"
+            );
             notes.add(place, what);
         }
         !script

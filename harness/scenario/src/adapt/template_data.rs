@@ -31,7 +31,7 @@ const SERVICES_SINCE: Version = Version::new(1, 3, 0);
 pub(super) const MADE_UP: &str = "made-up";
 
 /// Returns the environment variables of a task that are known before it is placed.
-fn known_env(task: &Value, job: &str, group: &str) -> BTreeMap<String, String> {
+pub(super) fn known_env(task: &Value, job: &str, group: &str) -> BTreeMap<String, String> {
     let own = task["Env"].as_object().into_iter().flatten();
     let own = own.filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned())));
     let own = own.filter(|(_, value)| !value.contains("${"));
@@ -71,19 +71,7 @@ pub(super) fn fit(
         for call in calls.iter().rev() {
             if call.function == "nomadVar" {
                 collect_variable(call, variables, &mut made_up);
-            } else if let Some(mut new) =
-                replacement(call, &read.embedded_tmpl, features, &mut made_up)
-            {
-                // In a template of environment variables, a key on a line of its own contains `NAME=value`
-                // lines.
-                let before = read
-                    .embedded_tmpl
-                    .get(..call.span.start)
-                    .unwrap_or_default();
-                let line = before.rsplit('\n').next().unwrap_or_default();
-                if read.envvars && call.function == "key" && !line.contains('=') {
-                    new = go_string(&format!("EXAMPLE={MADE_UP}"));
-                }
+            } else if let Some(new) = replacement(call, &read, features, &mut made_up) {
                 read.embedded_tmpl.replace_range(call.span.clone(), &new);
             }
         }
@@ -95,15 +83,15 @@ pub(super) fn fit(
 
 /// What was made up for a task, for the notes.
 #[derive(Default)]
-struct MadeUp {
-    secrets: BTreeSet<String>,
-    keys: BTreeSet<String>,
+pub(super) struct MadeUp {
+    pub secrets: BTreeSet<String>,
+    pub keys: BTreeSet<String>,
     others: BTreeSet<String>,
     variables: BTreeSet<String>,
 }
 
 impl MadeUp {
-    fn add_notes(&self, place: &str, notes: &mut Notes) {
+    pub fn add_notes(&self, place: &str, notes: &mut Notes) {
         let names = |of: &BTreeSet<String>| of.iter().cloned().collect::<Vec<_>>().join("`, `");
         for (of, what, so) in [
             (&self.secrets, "Vault secrets", "made up"),
@@ -134,7 +122,7 @@ fn parse_json_call(answer: &Value) -> String {
 /// Returns the text that replaces a call; `None` if the call stays.
 fn replacement(
     call: &Call,
-    text: &str,
+    template: &Template,
     features: &ClusterFeatures,
     made_up: &mut MadeUp,
 ) -> Option<String> {
@@ -142,11 +130,16 @@ fn replacement(
     let argument = |at: usize| {
         call.argument_spans
             .get(at)
-            .and_then(|span| text.get(span.clone()))
+            .and_then(|span| template.embedded_tmpl.get(span.clone()))
     };
     let none = || "parseJSON \"[]\"".to_owned();
-    let of_vault = ["secret", "secrets", "pkiCert"].contains(&call.function.as_str());
-    if of_vault && features.has("vault.version") || !of_vault && features.has_consul() {
+    let is_answered = match call.function.as_str() {
+        // More arguments make it a write, e.g. for a certificate. Vault has only key/value stores here.
+        "secret" | "secrets" => features.has("vault.version") && call.arguments.len() < 2,
+        "pkiCert" | "connect" | "caLeaf" | "caRoots" => false,
+        _ => features.has_consul(),
+    };
+    if is_answered {
         return None;
     }
     Some(match call.function.as_str() {
@@ -159,8 +152,7 @@ fn replacement(
         }
         "key" => {
             made_up.keys.insert(first);
-            let answer = call.answer.as_str();
-            go_string(answer.unwrap_or(MADE_UP))
+            go_string(&made_up_key(call, template))
         }
         "keyOrDefault" => {
             made_up.keys.insert(first);
@@ -191,6 +183,19 @@ fn replacement(
             none()
         }
     })
+}
+
+/// Returns a value for a key of Consul. In a template of environment variables, a key on a line of its own contains
+/// `NAME=value` lines.
+pub(super) fn made_up_key(call: &Call, template: &Template) -> String {
+    let before = template
+        .embedded_tmpl
+        .get(..call.span.start)
+        .unwrap_or_default();
+    match template.envvars && !before.rsplit('\n').next().unwrap_or_default().contains('=') {
+        true => format!("EXAMPLE={MADE_UP}"),
+        false => call.answer.as_str().unwrap_or(MADE_UP).to_owned(),
+    }
 }
 
 /// Returns the name in `tag.name@datacenter~near|filter`.

@@ -1,7 +1,8 @@
-//! Replaces the proxy of Consul Connect by a small program that forwards plain connections to Nomad services.
+//! Replaces the proxy of Consul Connect by a small program that forwards plain connections.
 
 use serde_json::{Value, json};
 
+use super::containers::NETWORK_TASK;
 use super::json::{list, list_mut, text};
 use super::tasks::{DOCKER, PROGRAM};
 use super::{ClusterFeatures, Notes};
@@ -52,7 +53,7 @@ pub(super) fn fit(
     let network = tasks
         .clone()
         .filter(stays)
-        .find(|task| text(task, "Driver") == DOCKER)
+        .find(|task| text(task, "Driver") == DOCKER && text(task, "Name") != NETWORK_TASK)
         .map(|task| text(&task["Config"], "network_mode").to_owned());
     if all.is_empty() || !tasks.clone().any(|task| stays(&task)) {
         return;
@@ -66,11 +67,16 @@ pub(super) fn fit(
     );
     set_env(group, &all);
     let file = |one: &Upstream| format!("local/upstream-{}", one.port);
+    let function = if features.has_consul() {
+        "service"
+    } else {
+        "nomadService"
+    };
     let template = |one: &Upstream| {
         let name = json!(one.service);
         json!({
             "DestPath": file(one),
-            "EmbeddedTmpl": format!("{{{{ range nomadService {name} }}}}{{{{ .Address }}}}:{{{{ .Port }}}}\n{{{{ end }}}}"),
+            "EmbeddedTmpl": format!("{{{{ range {function} {name} }}}}{{{{ .Address }}}}:{{{{ .Port }}}}\n{{{{ end }}}}"),
             "ChangeMode": "noop",
         })
     };
@@ -104,7 +110,7 @@ pub(super) fn fit(
         // It comes after the task that owns the network, if there is one.
         let at = tasks
             .iter()
-            .take_while(|task| text(task, "Name") == super::containers::NETWORK_TASK);
+            .take_while(|task| text(task, "Name") == NETWORK_TASK);
         tasks.insert(at.count(), task);
     }
 }
@@ -143,8 +149,9 @@ mod tests {
             ..ClusterFeatures::default()
         };
         let mut adapted = group.clone();
+        adapted["Tasks"] = json!([{ "Name": NETWORK_TASK, "Driver": "docker" }, group["Tasks"][0]]);
         fit(&mut adapted, &[], &features, &mut Notes::default());
-        let [proxy, app] = list(&adapted, "Tasks") else {
+        let [_, proxy, app] = list(&adapted, "Tasks") else {
             panic!("one more task: {adapted:#}");
         };
         assert_eq!(

@@ -21,6 +21,7 @@ mod partition;
 mod pause;
 mod restart;
 mod restart_engine;
+mod seal;
 mod shape;
 mod starve;
 mod stop;
@@ -33,6 +34,7 @@ use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
 
 use self::trace::Effect;
+use crate::companion::Product;
 use crate::spec::AgentName;
 use crate::target::{AgentInfo, AgentState, Capability, ControlError, Target};
 
@@ -49,7 +51,7 @@ macro_rules! faults {
         }
 
         /// All faults, for scripts, messages and the reference.
-        pub const FAULTS: [Fault; [$(stringify!($name)),+].len()] = [$(Fault::$name),+];
+        pub const ALL_FAULTS: &[Fault] = &[$(Fault::$name),+];
 
         impl Fault {
             fn action(self) -> &'static dyn FaultAction {
@@ -121,7 +123,12 @@ faults! {
     Clock => clock::Clock,
     /// Replaces it by a new agent that cannot find the servers. Healing gives it their addresses.
     Ec2Away => ec2_away::Ec2Away,
+    /// Seals Vault. Healing unseals it.
+    Seal => seal::Seal,
 }
+
+/// The first faults of [`ALL_FAULTS`]. Their number is a part of this type, so it cannot grow.
+pub const FAULTS: [Fault; 29] = *ALL_FAULTS.first_chunk().unwrap();
 
 /// Describes a fault.
 struct FaultInfo {
@@ -170,7 +177,10 @@ impl Fault {
     /// Returns the fault with this name.
     #[must_use]
     pub fn named(name: &str) -> Option<Self> {
-        FAULTS.into_iter().find(|fault| fault.name() == name)
+        ALL_FAULTS
+            .iter()
+            .copied()
+            .find(|fault| fault.name() == name)
     }
 
     /// Returns the capability that the target must have; `None` if the HTTP API is enough.
@@ -184,6 +194,18 @@ impl Fault {
     #[must_use]
     pub fn is_of_network(self) -> bool {
         matches!(self.effect(), Effect::Filter | Effect::Queue)
+    }
+
+    /// Returns why it does not work on this product; `None` stands for Nomad.
+    pub(crate) fn misfit(self, product: Option<Product>) -> Option<String> {
+        match (self, product) {
+            (Self::Seal, Some(Product::Vault)) => None,
+            (Self::Seal, _) => Some("`seal` is for Vault".to_owned()),
+            (Self::Kill | Self::Stop | Self::Restart | Self::Pause, _) | (_, None) => None,
+            (_, Some(product)) => Some(format!(
+                "`{self}` is for Nomad's agents: {product} takes `kill`, `stop`, `restart` and `pause`"
+            )),
+        }
     }
 
     /// Returns whether it can keep clients and servers from talking to each other.
@@ -259,7 +281,7 @@ mod tests {
 
     #[test]
     fn names_match_the_json() {
-        for fault in FAULTS {
+        for &fault in ALL_FAULTS {
             let json = serde_json::to_string(&fault).expect("plain data");
             assert_eq!(json, format!("\"{}\"", fault.name()));
         }

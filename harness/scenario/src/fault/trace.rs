@@ -38,7 +38,9 @@ impl Fault {
                 | C::Federation
                 | C::Clock
                 | C::Readdress
-                | C::Ec2,
+                | C::Ec2
+                | C::Consul
+                | C::Vault,
             )
             | None => Effect::Other,
         }

@@ -126,7 +126,8 @@ fn loss_by_faults(steps: &[Step]) -> Loss {
                 Pick::All(Role::Client)
                 | Pick::Everyone
                 | Pick::Any(Role::Client)
-                | Pick::NodeRunning { .. },
+                | Pick::NodeRunning { .. }
+                | Pick::ConsulBeside { .. },
             ) => Loss::NoGap,
             Some(Pick::Named(names))
                 if names.iter().any(|name| name.as_str().contains("client")) =>

@@ -19,6 +19,8 @@ use crate::workload::{Workload, rollout};
 pub(super) const SAMPLE_JOB: &str = "whoami";
 /// Its next version.
 pub(super) const SAMPLE_JOB_V2: &str = "whoami-v2";
+/// The sample job with Consul and with Vault. If one is submitted again, that is its next version.
+const WITH_COMPANIONS: [&str; 2] = ["whoami-consul", "whoami-vault"];
 /// How long canaries may take to be healthy, besides the times in their file.
 const CANARIES_WITHIN: Duration = Duration::from_secs(90);
 
@@ -44,7 +46,7 @@ pub(super) fn all_steps(steps: &[Step]) -> Box<dyn Iterator<Item = &Step> + '_> 
 }
 
 pub(super) fn submits(step: &Step, job: &str) -> bool {
-    matches!(step, Step::Submit { name, .. } if name == job)
+    matches!(step, Step::Submit { name, .. } if name == job || job == SAMPLE_JOB && WITH_COMPANIONS.contains(&name.as_str()))
 }
 
 pub(super) fn is_sample_load(step: &Step) -> bool {
@@ -64,6 +66,7 @@ pub(super) struct Replacement<'a> {
     jobs: Vec<&'a OwnJob>,
     /// What a load may lose if its script calls it tolerant.
     tolerated: Loss,
+    is_submitted: bool,
     /// Whether the next version has been submitted.
     is_updated: bool,
     /// The measurements that replace each one of the script, some with a highest value of their own.
@@ -76,6 +79,7 @@ impl<'a> Replacement<'a> {
             application,
             jobs: application.services().collect(),
             tolerated,
+            is_submitted: false,
             is_updated: false,
             measures: BTreeMap::new(),
         }
@@ -90,14 +94,15 @@ impl<'a> Replacement<'a> {
 
     fn step(&mut self, step: &Step) -> Vec<Step> {
         match step {
-            Step::Submit { name, to: None, .. } if name == SAMPLE_JOB => {
-                let register = |job: &&OwnJob| Step::Register {
-                    id: job.id.clone(),
-                    job: job.first.job.clone(),
-                };
-                self.is_updated = false;
-                self.jobs.iter().map(register).collect()
+            Step::Secret { path, .. } if !self.is_submitted && path.ends_with(SAMPLE_JOB) => {
+                Vec::new()
             }
+            Step::Submit { name, .. }
+                if self.is_submitted && WITH_COMPANIONS.contains(&name.as_str()) =>
+            {
+                self.update()
+            }
+            Step::Submit { to: None, .. } if submits(step, SAMPLE_JOB) => self.register(),
             Step::Submit { name, to: None, .. } if name == SAMPLE_JOB_V2 => self.update(),
             Step::Expect {
                 that,
@@ -158,6 +163,15 @@ impl<'a> Replacement<'a> {
             }
             other => vec![self.adapt(other.clone())],
         }
+    }
+
+    fn register(&mut self) -> Vec<Step> {
+        let register = |job: &&OwnJob| Step::Register {
+            id: job.id.clone(),
+            job: job.first.job.clone(),
+        };
+        (self.is_submitted, self.is_updated) = (true, false);
+        self.jobs.iter().map(register).collect()
     }
 
     fn replacement_time(&self) -> Duration {
@@ -257,6 +271,18 @@ impl<'a> Replacement<'a> {
         match that {
             _ if that.job() != Some(SAMPLE_JOB) => vec![that.clone()],
             Condition::Version { .. } => vec![that.clone()],
+            Condition::ConsulServices { .. } => {
+                let is_listed = |job: &&OwnJob| {
+                    !crate::probe::consul_services::of_job(&job.first.job).is_empty()
+                };
+                // If no job has a Consul service, the check says so.
+                let has_none = !jobs.clone().any(is_listed);
+                jobs.filter(|job| has_none || is_listed(job))
+                    .map(|job| Condition::ConsulServices {
+                        job: job.id.clone(),
+                    })
+                    .collect()
+            }
             Condition::SameAllocations { restarts, .. } => jobs
                 .map(|job| Condition::SameAllocations {
                     job: job.id.clone(),
@@ -347,7 +373,7 @@ impl<'a> Replacement<'a> {
 
     /// Adapts a step, and the steps inside it, to the nodes of the jobs and to the time that they need.
     fn adapt(&mut self, mut step: Step) -> Step {
-        if let (Some(Pick::NodeRunning { job }), Some(aim)) =
+        if let (Some(Pick::NodeRunning { job } | Pick::ConsulBeside { job }), Some(aim)) =
             (step.agents_mut(), self.application.aimed_at())
             && job == SAMPLE_JOB
         {

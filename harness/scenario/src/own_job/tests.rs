@@ -130,6 +130,7 @@ fn built_in_scenarios_watch_the_user_job_or_say_why_not() {
         "periodic-over-failover",
         "progress-deadline",
         "scale-up-down",
+        "secret-changes",
         "server-upgrade",
         "servers-replaced",
         "spread-and-constraints",

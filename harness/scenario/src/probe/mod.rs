@@ -5,6 +5,8 @@ pub mod allocations;
 mod any_certificate;
 pub mod canaries;
 pub mod completed;
+mod consul_leader;
+pub(crate) mod consul_services;
 pub mod deployment;
 pub mod drained;
 pub mod http;
@@ -29,6 +31,7 @@ use crate::grammar::Word;
 use crate::own_job::{Endpoint, Expected, OwnService};
 use crate::poll::Look;
 use crate::spec::Role;
+use crate::target::Capability;
 
 pub use self::request::Request;
 
@@ -227,6 +230,20 @@ probes! {
         None => write!(f, "{instances} instances of `{job}` answering"),
     };
 
+    /// All Consul servers that should run report the same leader, which has a quorum.
+    ConsulLeader by consul_leader,
+        looks: consul_leader::look(agents).await,
+        says: f.write_str("one leader on all running Consul servers");
+
+    /// Consul lists exactly the running instances of a job as healthy.
+    ConsulServices {
+        /// The job.
+        job: String,
+    } by consul_services,
+        job: job,
+        looks: consul_services::look(agents, job).await,
+        says: write!(f, "exactly the running instances of `{job}` healthy in Consul");
+
     /// All instances of a job of the user run, and their services answer. It cannot be written in scripts.
     OwnServices {
         /// The job.
@@ -264,6 +281,13 @@ probes! {
     },
     looks: own_services::look_at_answers(agents, endpoint, request).await,
     says: write!(f, "`{}` answering `{request}`", endpoint.service.name);
+}
+
+impl Condition {
+    pub(crate) fn needs(&self) -> Option<Capability> {
+        matches!(self, Self::ConsulLeader | Self::ConsulServices { .. })
+            .then_some(Capability::Consul)
+    }
 }
 
 /// Returns the wanted number; default: the number of agents with this role. `agents` contains only those

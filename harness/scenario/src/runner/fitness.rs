@@ -8,22 +8,31 @@ use crate::cause_of_end;
 use crate::directory::Directory;
 use crate::poll::{self, PollError};
 use crate::probe::Condition;
-use crate::spec::Role;
+use crate::spec::{AgentName, Role};
 use crate::step::Scene;
-use crate::target::{AgentState, Target};
+use crate::target::{AgentState, Capability, Target};
 
 /// How long a cluster may take to become healthy. Autopilot considers a restarted server healthy after 10 s,
 /// a client needs at most 10 s, and there may be an election first. These are times of Nomad's normal timers.
 const WITHIN: Duration = Duration::from_secs(60);
 const INTERVAL: Duration = Duration::from_millis(100);
 
+/// Returns the names of the agents, and of Consul and Vault.
+pub(super) fn processes(target: &dyn Target) -> Vec<AgentName> {
+    let agents = target.agents().iter().map(|one| one.name.clone());
+    agents
+        .chain(target.companions().into_iter().map(|one| one.name))
+        .collect()
+}
+
 /// Returns a description of the agents whose processes do not run. Waiting does not help in this case.
 pub(super) async fn not_running(target: &dyn Target) -> Option<String> {
-    let looks = target.agents().iter().map(|agent| async {
+    let names = processes(target);
+    let looks = names.iter().map(|name| async move {
         // A target that does not answer proves nothing. The health check afterwards will show the problem.
-        match target.state(&agent.name).await.ok()? {
-            AgentState::Paused => Some(format!("`{}` is paused", agent.name)),
-            state => cause_of_end::describe(target, &agent.name, &state).await,
+        match target.state(name).await.ok()? {
+            AgentState::Paused => Some(format!("`{name}` is paused")),
+            state => cause_of_end::describe(target, name, &state).await,
         }
     });
     let found: Vec<String> = join_all(looks).await.into_iter().flatten().collect();
@@ -57,7 +66,11 @@ async fn wait_for(scene: &Scene<'_>, agents: &Directory) -> Result<(), PollError
             ready: Some(agents.of_role(Role::Client).count()),
         },
     ];
-    for condition in conditions {
+    let has_consul = scene.target.capabilities().contains(&Capability::Consul);
+    for condition in conditions
+        .into_iter()
+        .chain(has_consul.then_some(Condition::ConsulLeader))
+    {
         wait_until(scene, agents, &condition).await?;
     }
     Ok(())

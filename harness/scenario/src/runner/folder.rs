@@ -137,12 +137,12 @@ impl Folder {
             write_file(folder, "allocations.json", &(text + "\n"))?;
         }
         if matches!(report.verdict, Verdict::Failed | Verdict::Inconclusive) {
-            for agent in target.agents() {
-                let log = match target.logs(&agent.name, LOG_LINES).await {
+            for name in super::fitness::processes(target) {
+                let log = match target.logs(&name, LOG_LINES).await {
                     Ok(log) => log,
                     Err(error) => format!("(no log: {})\n", with_causes(&error)),
                 };
-                write_file(folder, &format!("{}.log", agent.name), &log)?;
+                write_file(folder, &format!("{name}.log"), &log)?;
             }
         }
         Ok(())

@@ -36,6 +36,9 @@ const SCRIPTS: &[(&str, &str)] = embedded!["scenarios", ".scenario.hcl":
     "clock-jumps",
     "cluster-stop-start",
     "cold-start-of-everything",
+    "consul-agent-restarts",
+    "consul-leader-lost",
+    "consul-quorum-lost",
     "corrupt-raft-log",
     "disconnect-and-reconcile",
     "ec2-api-away",
@@ -66,6 +69,7 @@ const SCRIPTS: &[(&str, &str)] = embedded!["scenarios", ".scenario.hcl":
     "quorum-loss-and-recovery",
     "rolling-restart",
     "scale-up-down",
+    "secret-changes",
     "server-upgrade",
     "servers-replaced",
     "slow-follower",
@@ -77,6 +81,7 @@ const SCRIPTS: &[(&str, &str)] = embedded!["scenarios", ".scenario.hcl":
     "thousand-dispatches",
     "two-regions",
     "upgrade-keeps-everything",
+    "vault-away",
     "wrong-gossip-key",
     "zone-loss",
 ];
@@ -96,6 +101,7 @@ const JOBS: &[(&str, &str)] = embedded!["jobs", ".nomad.hcl":
     "sysbatch",
     "template",
     "whoami",
+    "whoami-consul",
     "whoami-disconnect",
     "whoami-docker",
     "whoami-exec",
@@ -103,6 +109,7 @@ const JOBS: &[(&str, &str)] = embedded!["jobs", ".nomad.hcl":
     "whoami-service",
     "whoami-v2",
     "whoami-v2-fails",
+    "whoami-vault",
     "yearly",
 ];
 

@@ -1,6 +1,6 @@
 //! Generates `docs/scenario-reference.md` from the tables of the language.
 
-use crate::fault::FAULTS;
+use crate::fault::ALL_FAULTS;
 use crate::grammar::{Arg, Need, Word};
 use crate::pick::PICKS;
 use crate::probe::PROBES;
@@ -25,9 +25,7 @@ pub fn reference() -> String {
         .collect();
     text.push_str(&format!("{}\n\n", jobs.join(", ")));
     text.push_str("## Capabilities\n\n");
-    let words = Capability::ALL
-        .iter()
-        .map(|one| format!("`{}`", one.word()));
+    let words = Capability::all().map(|one| format!("`{}`", one.word()));
     let words: Vec<_> = words.collect();
     text.push_str(&format!("{}\n", words.join(", ")));
     text
@@ -78,7 +76,7 @@ fn write_probes(text: &mut String) {
 fn write_faults(text: &mut String) {
     text.push_str("## Faults\n\nWhat `inject` can do, and `heal` undoes. A cluster or machine without the capability skips the scenario.\n\n");
     text.push_str("| Fault | What it does | Capability |\n|---|---|---|\n");
-    for fault in FAULTS {
+    for &fault in ALL_FAULTS {
         let needs = fault.needs().map(|one| format!("`{}`", one.word()));
         text.push_str(&format!(
             "| `{}` | {} | {} |\n",

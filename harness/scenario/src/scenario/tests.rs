@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use super::*;
-use crate::fault::{FAULTS, Fault};
+use crate::fault::{ALL_FAULTS, Fault};
 use crate::grammar::{Arg, Type};
 use crate::pick::PICKS;
 use crate::probe::PROBES;
@@ -151,7 +151,7 @@ fn every_word_is_documented_and_every_example_is_valid() {
         .map(|word| word.name)
         .chain(WORKLOADS.iter().map(|word| word.name))
         .chain(PICKS.iter().map(|word| word.name))
-        .chain(FAULTS.iter().map(|fault| fault.name()));
+        .chain(ALL_FAULTS.iter().map(|fault| fault.name()));
     for name in names {
         assert!(reference.contains(&format!("`{name}")), "{name}");
     }
@@ -199,10 +199,11 @@ fn every_probe_workload_fault_and_pick_can_be_parsed() {
         let steps = format!("start \"{}\" {{\n{args}}}\nstop {{}}", word.name);
         with_steps(&steps).unwrap_or_else(|error| panic!("{}: {error}", word.name));
     }
-    for fault in FAULTS {
+    for &fault in ALL_FAULTS {
         let on = match fault {
             Fault::WrongGossipKey => "any(server)",
             Fault::RestartEngine => "everyone",
+            Fault::Seal => "vault",
             _ => "any(client)",
         };
         let steps = format!("inject \"{fault}\" {{\non = {on}\n}}\nheal \"{fault}\" {{}}");

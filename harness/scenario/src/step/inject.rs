@@ -5,6 +5,7 @@ use futures::future::join_all;
 use super::evidence::{self, Unchecked};
 use super::options::{self, with_options};
 use super::{Choice, Form, Injection, Label, Scene, Step, StepError};
+use crate::companion::Product;
 use crate::fault::Fault;
 use crate::grammar::{Arg, Type};
 use crate::pick::Pick;
@@ -37,7 +38,7 @@ pub(super) const FORM: Form = Form {
 };
 
 pub(super) async fn run(scene: &Scene<'_>, fault: Fault, on: &Pick) -> Result<String, StepError> {
-    let picked = scene.pick(on).await?;
+    let picked = scene.pick_for_fault(on).await?;
     inject_into(scene, fault, &picked).await
 }
 
@@ -47,7 +48,7 @@ pub(crate) async fn inject_and_check(
     fault: Fault,
     on: &Pick,
 ) -> Result<Vec<AgentName>, StepError> {
-    let picked = scene.pick(on).await?;
+    let picked = scene.pick_for_fault(on).await?;
     inject_into(scene, fault, &picked).await?;
     for agent in &picked {
         evidence::check_agent(scene, agent).await;
@@ -68,6 +69,12 @@ pub(super) async fn inject_into(
     fault: Fault,
     picked: &[AgentName],
 ) -> Result<String, StepError> {
+    if let Some(why) = picked
+        .iter()
+        .find_map(|name| fault.misfit(Product::of(name.as_str())))
+    {
+        return Err(StepError::Inconclusive { why });
+    }
     let entries = scene.ledger.entries();
     let conflicting = entries.iter().find(|entry| {
         fault.is_of_network() && entry.fault.is_of_network() && picked.contains(&entry.agent)

@@ -37,6 +37,7 @@ mod rotate;
 mod scale;
 mod scene;
 mod seconds;
+mod secret;
 mod signal;
 mod skip_time;
 mod snapshot;
@@ -118,6 +119,7 @@ steps! {
         #[serde(skip_serializing_if = "Option::is_none", default)]
         measured_as: Option<String>,
     } as expect::FORM,
+    needs: that.needs(),
     does: expect::run(scene, that, *within, measured_as.as_deref()).await,
     says: write!(f, "expect {that} within {} s", within.as_secs_f64());
 
@@ -130,6 +132,7 @@ steps! {
         #[serde(with = "seconds")]
         lasting: Duration,
     } as hold::FORM,
+    needs: that.as_ref().and_then(Condition::needs),
     does: hold::run(scene, that.as_ref(), *lasting).await,
     says: match that {
         Some(that) => write!(f, "expect {that} for {} s", lasting.as_secs_f64()),
@@ -149,6 +152,7 @@ steps! {
         #[serde(with = "seconds")]
         lasting: Duration,
     },
+    needs: that.needs(),
     does: hold::never(scene, that, *lasting).await,
     says: write!(f, "expect never {that} for {} s", lasting.as_secs_f64());
 
@@ -159,7 +163,7 @@ steps! {
         /// The agents.
         on: Pick,
     } as inject::FORM,
-    needs: fault.needs(),
+    needs: fault.needs().into_iter().chain(on.needs()),
     interruptible: false,
     disturbs: true,
     agents: on,
@@ -186,7 +190,7 @@ steps! {
         /// The agents.
         on: Pick,
     } as restart::FORM,
-    needs: Fault::Restart.needs(),
+    needs: Fault::Restart.needs().into_iter().chain(on.needs()),
     interruptible: false,
     disturbs: true,
     agents: on,
@@ -365,6 +369,18 @@ steps! {
     agents: to,
     does: transfer::run(scene, to).await,
     says: write!(f, "transfer leadership to {to}");
+
+    /// Sets keys of a secret in Vault.
+    Secret {
+        /// Its path.
+        path: String,
+        /// The keys and their values.
+        #[serde(skip_serializing, default)]
+        values: BTreeMap<String, String>,
+    } as secret::FORM,
+        needs: [Capability::Vault],
+        does: secret::run(scene, path, values).await,
+        says: write!(f, "write the secret `{path}`");
 
     /// Takes a snapshot of the servers' state.
     Snapshot as snapshot::SNAPSHOT,

@@ -27,7 +27,7 @@ pub(super) const FORM: Form = Form {
 };
 
 pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepError> {
-    let picked = scene.pick(on).await?;
+    let picked = scene.pick_for_fault(on).await?;
     let seen = inject::inject_into(scene, Fault::Restart, &picked).await?;
     for agent in picked {
         scene.mark_healed(&Injection {

@@ -14,6 +14,7 @@ use serde_json::Value;
 
 use super::journal::Journal;
 use super::{Injection, Ledger, StepError, StepOptions, measure_in};
+use crate::companion::Product;
 use crate::directory::Directory;
 use crate::fault::Fault;
 use crate::journal::JournalError;
@@ -245,7 +246,10 @@ impl<'t> Scene<'t> {
     pub fn untouched(&self) -> Directory {
         let names = self.agents.all().iter();
         let names = names.map(|entry| entry.info.name.clone()).collect();
-        self.agents.without(&self.ledger.touched_of(&names))
+        let mut touched = self.ledger.touched();
+        touched.retain(|name| Product::of(name.as_str()).is_some());
+        touched.extend(self.ledger.touched_of(&names));
+        self.agents.without(&touched)
     }
 
     /// Returns the agents that can be asked about the cluster's state: those without an active fault. If all
@@ -288,6 +292,15 @@ impl<'t> Scene<'t> {
     /// # Errors
     /// [`PickError`].
     pub(super) async fn pick(&self, pick: &Pick) -> Result<Vec<AgentName>, PickError> {
+        let picked = self.pick_for_fault(pick).await?;
+        match picked.iter().find(|name| self.agents.get(name).is_none()) {
+            Some(name) => Err(PickError::NotNomad(name.clone())),
+            None => Ok(picked),
+        }
+    }
+
+    /// Like [`Scene::pick`], including Consul and Vault.
+    pub(super) async fn pick_for_fault(&self, pick: &Pick) -> Result<Vec<AgentName>, PickError> {
         // Take a separate random generator before anything is awaited. So steps that run at the same time get
         // the same random numbers in each run with the same seed.
         let mut rng = StdRng::from_rng(&mut self.lock().rng);

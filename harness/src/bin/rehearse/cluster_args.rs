@@ -96,6 +96,8 @@ pub struct ClusterArgs {
     /// Extra agent configuration, e.g. `server.raft_multiplier=2`. May be repeated.
     #[arg(long, value_name = "KEY=VALUE")]
     set: Vec<String>,
+    #[command(flatten)]
+    pub companions: super::companion_args::CompanionArgs,
 }
 
 impl ClusterArgs {
@@ -175,6 +177,7 @@ impl ClusterArgs {
             role_archs: role_archs.collect(),
             spec,
             request,
+            companions: self.companions.request()?,
             timeout: self.timeout,
         })
     }

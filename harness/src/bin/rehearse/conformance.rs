@@ -9,7 +9,7 @@ use nomad_harness::failure::Failure;
 use nomad_harness::progress::Progress;
 use nomad_harness::runner::Interrupt;
 use nomad_harness::target::docker::{
-    DockerCluster, Options as UpOptions, UpError, bring_up, tear_down,
+    DockerCluster, Options as UpOptions, UpError, bring_up_with, tear_down,
 };
 use nomad_harness::target::{AgentState, Target as _};
 use rehearse_nomad::exit::Exit;
@@ -100,8 +100,9 @@ async fn create(
         ephemeral: true,
     };
     let view = View::new();
-    let cluster = bring_up(
-        &spec,
+    let companions = args.cluster.companions.request()?;
+    let cluster = bring_up_with(
+        (&spec, &companions, None),
         &request,
         &options,
         &context.environment,

@@ -41,6 +41,11 @@ const HEADINGS: &[(&str, &str, &str)] = &[
         "engine releases release-key license time-scale upgrade-to image base-image",
     ),
     (
+        "Consul and Vault",
+        "",
+        "consul consul-binary consul-version consul-key vault vault-binary vault-version vault-secret",
+    ),
+    (
         "Your jobs",
         "job request",
         "job-var job-var-file nomad-var host-volume real-only job-timeout new-version request-header request-expect check aim pull",

@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser as _};
 use nomad_harness::failure::Failure;
-use nomad_harness::fault::{FAULTS, Fault};
+use nomad_harness::fault::{ALL_FAULTS, Fault};
 use nomad_harness::pick::Pick;
 use nomad_harness::runner;
 use nomad_harness::spec::Role;
@@ -25,7 +25,7 @@ pub struct Args {
     #[arg(value_parser = faults(), hide_possible_values = true)]
     fault: Fault,
     /// Names of agents, or one of: leader, follower, followers, minority, majority, servers,
-    /// clients, everyone.
+    /// clients, everyone, consul-leader.
     #[arg(required = true)]
     agents: Vec<String>,
     #[command(flatten)]
@@ -33,7 +33,11 @@ pub struct Args {
 }
 
 fn faults() -> impl clap::builder::TypedValueParser<Value = Fault> {
-    let names = PossibleValuesParser::new(FAULTS.map(|fault| PossibleValue::new(fault.name())));
+    let names = PossibleValuesParser::new(
+        ALL_FAULTS
+            .iter()
+            .map(|fault| PossibleValue::new(fault.name())),
+    );
     names.map(|name| Fault::named(&name).expect("it is one of the names"))
 }
 
@@ -46,6 +50,7 @@ fn group(word: &str) -> Option<Pick> {
         "majority" => Pick::Majority,
         "servers" => Pick::All(Role::Server),
         "clients" => Pick::All(Role::Client),
+        "consul-leader" => Pick::ConsulLeader,
         "everyone" => Pick::Everyone,
         _ => return None,
     })
@@ -66,7 +71,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     agents.dedup();
     let on = match group(&agents[0]).filter(|_| agents.len() == 1) {
         Some(group) => group,
-        None => Pick::Named(cluster.named(&agents)?),
+        None => Pick::Named(cluster.named_with_companions(&agents)?),
     };
     if let Some(needed) = fault.needs() {
         if !cluster.capabilities().contains(&needed) {

@@ -29,7 +29,7 @@ pub struct Args {
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let selected = context.selection(&args.names, args.by_option.cluster.as_ref())?;
     let cluster = context.open_any(selected.cluster).await?;
-    let agents = cluster.named(&selected.agents)?;
+    let agents = cluster.named_with_companions(&selected.agents)?;
     let several = agents.len() > 1;
     let width = agents
         .iter()

@@ -2,6 +2,7 @@
 #![deny(clippy::print_stdout, clippy::print_stderr)] // they panic when a pipe is closed
 
 mod cluster_args;
+mod companion_args;
 mod compare;
 mod completions;
 mod config;

@@ -88,9 +88,11 @@ pub struct Selection {
 /// Splits names into at most one cluster and any number of agents. `adopted` are the agents of the cluster if they
 /// come from a Terraform configuration.
 pub fn parse(names: &[String], adopted: &[String]) -> Result<ParsedNames, Failure> {
-    let (agents, clusters): (Vec<&String>, Vec<&String>) = names
-        .iter()
-        .partition(|name| is_agent(name) || adopted.contains(name));
+    let (agents, clusters): (Vec<&String>, Vec<&String>) = names.iter().partition(|name| {
+        is_agent(name)
+            || nomad_harness::companion::Product::of(name).is_some()
+            || adopted.contains(name)
+    });
     let examples = match adopted {
         [] => "`server-1`, `client-2`, ...".to_owned(),
         _ => format!("`{}`", adopted.join("`, `")),

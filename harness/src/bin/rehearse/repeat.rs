@@ -59,12 +59,13 @@ pub fn options(matches: &ArgMatches) -> String {
 fn without_secret(option: &str, value: &str) -> String {
     let separator = match option {
         "--request-header" => ':',
-        "--nomad-var" | "--job-var" => '=',
+        "--nomad-var" | "--job-var" | "--consul-key" | "--vault-secret" => '=',
         _ => return value.to_owned(),
     };
     let name = value.split(separator).next().unwrap_or_default();
     let key = name.rsplit(':').next().unwrap_or(name).to_lowercase();
-    match names_a_secret(&key)
+    match option == "--vault-secret"
+        || names_a_secret(&key)
         || ["authorization", "cookie", "key"]
             .iter()
             .any(|end| key.ends_with(end))

@@ -41,7 +41,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let start = Instant::now();
     let selected = context.selection(&args.names, args.by_option.cluster.as_ref())?;
     let cluster = context.open_complete(&selected.cluster).await?;
-    let agents = cluster.named(&selected.agents)?;
+    let agents = cluster.named_with_companions(&selected.agents)?;
     // The lock fails if a scenario is running: its faults must stay.
     let _lock = context.root().lock_if_possible(&selected.cluster)?;
     let (running, started) = by_state(&cluster, agents.clone()).await?;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::process::ExitCode;
 use std::time::Duration;
 
+use nomad_harness::companion::{Companion, Product};
 use nomad_harness::failure::Failure;
 use nomad_harness::nomad::types::{AutopilotHealth, Members, NodeStub, RaftConfiguration};
 use nomad_harness::nomad::{Api, ApiError, Query};
@@ -35,6 +36,8 @@ struct Status {
     name: String,
     engine: nomad_harness::target::EngineInfo,
     agents: Vec<AgentRow>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    companions: Vec<CompanionRow>,
     /// The state as a server of the (first) region reports it. `None` if no server answers.
     nomad: Option<Nomad>,
     /// The same for each further region.
@@ -47,6 +50,52 @@ struct AgentRow {
     #[serde(flatten)]
     info: nomad_harness::target::AgentInfo,
     process: AgentState,
+}
+
+#[derive(Serialize)]
+struct CompanionRow {
+    #[serde(flatten)]
+    info: Companion,
+    process: AgentState,
+    /// For example `leader` or `sealed`.
+    state: &'static str,
+}
+
+async fn companions(cluster: &DockerCluster) -> Result<Vec<CompanionRow>, Failure> {
+    let rows = cluster.companions().into_iter().map(|info| async {
+        let process = cluster
+            .state(&info.name)
+            .await
+            .map_err(Failure::environment)?;
+        let state = match process {
+            AgentState::Running => state_of(&info).await.unwrap_or("no answer"),
+            _ => "",
+        };
+        Ok(CompanionRow {
+            info,
+            process,
+            state,
+        })
+    });
+    futures::future::try_join_all(rows).await
+}
+
+async fn state_of(one: &Companion) -> Result<&'static str, ApiError> {
+    Ok(match one.product {
+        Product::Vault if one.get("sys/seal-status").await?["sealed"] == true => "sealed",
+        Product::Vault => "unsealed",
+        Product::Consul => match one
+            .get("status/leader")
+            .await?
+            .as_str()
+            .and_then(|at| at.split_once(':'))
+        {
+            None => "no leader",
+            Some((address, _)) if address == one.address.to_string() => "leader",
+            Some(_) if one.is_server => "follower",
+            Some(_) => "client",
+        },
+    })
 }
 
 /// The state of a region, as one server reports it.
@@ -106,6 +155,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let status = Status {
         name,
         engine: cluster.engine().clone(),
+        companions: companions(&cluster).await?,
         nomad: query_region(&cluster, &agents, None).await,
         regions,
         agents,
@@ -186,6 +236,26 @@ impl Status {
             &["Agent", "Process", "Arch", "Address", "API"],
             &rows,
         ));
+        let cells = |CompanionRow {
+                         info,
+                         process,
+                         state,
+                     }: &CompanionRow| {
+            vec![
+                info.name.to_string(),
+                process_text(process),
+                info.version.to_string(),
+                (*state).to_owned(),
+                info.api_addr(),
+            ]
+        };
+        let rows: Vec<Vec<String>> = self.companions.iter().map(cells).collect();
+        if !rows.is_empty() {
+            parts.push(output::table(
+                &["Beside Nomad", "Process", "Version", "State", "API"],
+                &rows,
+            ));
+        }
         let exited_with_1 =
             |row: &AgentRow| matches!(row.process, AgentState::Exited { code: 1, .. });
         if self.agents.iter().any(exited_with_1) {
@@ -208,20 +278,23 @@ impl Status {
     }
 }
 
+fn process_text(process: &AgentState) -> String {
+    match process {
+        AgentState::Running => "running".to_owned(),
+        AgentState::Paused => "paused".to_owned(),
+        AgentState::Exited {
+            oom_killed: true, ..
+        } => "out of memory".to_owned(),
+        AgentState::Exited { code, .. } => format!("exited ({code})"),
+        AgentState::Gone => "gone".to_owned(),
+    }
+}
+
 impl AgentRow {
     fn cells(&self) -> Vec<String> {
-        let process = match &self.process {
-            AgentState::Running => "running".to_owned(),
-            AgentState::Paused => "paused".to_owned(),
-            AgentState::Exited {
-                oom_killed: true, ..
-            } => "out of memory".to_owned(),
-            AgentState::Exited { code, .. } => format!("exited ({code})"),
-            AgentState::Gone => "gone".to_owned(),
-        };
         vec![
             self.info.name.to_string(),
-            process,
+            process_text(&self.process),
             self.info.platform(),
             self.info.address.to_string(),
             self.info.api_addr.clone(),

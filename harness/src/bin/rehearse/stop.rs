@@ -24,7 +24,7 @@ pub struct Args {
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let selected = context.selection(&args.names, args.by_option.cluster.as_ref())?;
     let cluster = context.open(&selected.cluster).await?;
-    let agents = cluster.named(&selected.agents)?;
+    let agents = cluster.named_with_companions(&selected.agents)?;
     // Commands that change a cluster normally wait for its lock. A run can take too long for that, so only warn.
     let lock = context.root().lock_if_possible(&selected.cluster);
     if let Err(FolderError::Busy { pid, .. }) = &lock {

@@ -21,6 +21,7 @@ crate::tests! {
     agents_cannot_leave_their_network_even_after_a_restart: [Docker],
     nomad_itself_runs_with_the_users_certificates_and_refuses_foreign_ones: [Docker, Nomad],
     nomad_itself_finds_its_servers_through_the_simulated_ec2: [Docker, Nomad],
+    nomad_itself_joins_through_the_users_consul_only_if_that_works: [Docker, Nomad, Consul, Nightly],
 }
 
 /// A file, a text in it, and the new text, in which `@` is the old one.
@@ -344,4 +345,44 @@ async fn nomad_itself_finds_its_servers_through_the_simulated_ec2() {
         "{out}"
     );
     sandbox.run_ok(&["down", "asking"]).await;
+}
+
+async fn nomad_itself_joins_through_the_users_consul_only_if_that_works() {
+    let sandbox = Sandbox::new().await;
+    let consul = |settings: &str| {
+        format!(
+            "apt-get install -y consul=1.8.7-1\ncat > /etc/consul.d/consul.hcl <<'END'\ndata_dir = \"/opt/consul\"\n{settings}\nEND\nsystemctl enable --now consul\n@"
+        )
+    };
+    let options = [
+        "--engine=binary",
+        &nomad(),
+        &super::companions::consul(),
+        "--as-written",
+        "--timeout=60s",
+    ];
+    for (mistake, exit, expected) in [
+        ("", 0, "as written; joining;"),
+        ("datacenter = \"other\"", 20, "Consul"),
+        ("retry_joins = []", 20, "retry_joins"),
+    ] {
+        let (server, client) = (
+            consul("server = true\nbootstrap_expect = 1"),
+            consul(&format!("retry_join = [\"${{server}}\"]\n{mistake}")),
+        );
+        let edits = [
+            (SERVER, START, &*server),
+            (CLIENT, "  servers = [\"${server}\"]\n", ""),
+            (CLIENT, START, &client),
+        ];
+        let (code, text) = up(&sandbox, "own-consul", &edits, &options).await;
+        eprintln!("{text}");
+        let verdict = text.split("not tested:").next().unwrap();
+        assert!(
+            code == exit && verdict.contains(expected),
+            "{mistake}: {code}"
+        );
+        sandbox.run(&["down", "own-consul"]).await;
+        sandbox.assert_nothing_left("own-consul").await;
+    }
 }

@@ -54,6 +54,7 @@ const SESSIONS: &[&[&str]] = &[
         "docs/without-docker.md",
         "docs/jobs.md",
         "docs/your-jobs.md",
+        "docs/consul-vault.md",
         "docs/writing-scenarios.md",
         "docs/running-scenarios.md",
         "docs/fleet.md",

@@ -71,16 +71,30 @@ pub(super) struct Reply {
     pub(super) resolved: BTreeMap<String, PathBuf>,
 }
 
-/// Runs commands until the input ends.
-pub(super) fn run() -> Result<(), String> {
+pub(super) fn run(work: impl Future<Output = io::Result<()>>) -> Result<(), String> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build();
     let runtime = runtime.map_err(|error| format!("no runtime: {error}"))?;
-    runtime.block_on(serve()).map_err(|error| error.to_string())
+    runtime.block_on(work).map_err(|error| error.to_string())
 }
 
-async fn serve() -> io::Result<()> {
+/// `docker dns`: forwards the usual port of DNS to that of the Consul agent on this machine.
+pub(super) async fn forward_dns() -> io::Result<()> {
+    crate::allow_all_open_files();
+    let ports = [true, false].map(|udp| Port {
+        udp,
+        ip: String::new(),
+        port: 53,
+        to: 8600,
+    });
+    let opened = Opened::new(&ports).await.map_err(io::Error::other)?;
+    opened.target.send_replace(Some(Ipv4Addr::LOCALHOST));
+    std::future::pending().await
+}
+
+/// Runs commands until the input ends.
+pub(super) async fn serve() -> io::Result<()> {
     let mut lines = lines();
     let mut open = HashMap::new();
     while let Some(line) = lines.recv().await {

@@ -53,14 +53,19 @@ pub const ENGINE_VERSION: &str = "REHEARSE_ENGINE_VERSION";
 pub const SOCKET: &str = "docker.sock";
 
 const USAGE: &str = "usage: docker proxy -run RUN -network NAME -image IMAGE [-no-pull]
-       docker inside";
+       docker inside
+       docker dns";
+
+/// The label of a client with the name server for itself and its containers.
+pub const DNS: &str = "rehearse.dns";
 
 /// Runs this part of the program. `args` are the arguments after `docker`.
 #[must_use]
 pub fn run(args: &[String]) -> ExitCode {
     let outcome = match args.split_first() {
         Some((word, rest)) if word == "proxy" => proxy::run(rest),
-        Some((word, [])) if word == "inside" => inside::run(),
+        Some((word, [])) if word == "inside" => inside::run(inside::serve()),
+        Some((word, [])) if word == "dns" => inside::run(inside::forward_dns()),
         _ => Err(USAGE.to_owned()),
     };
     match outcome {

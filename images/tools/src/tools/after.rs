@@ -14,6 +14,9 @@
 //! Nomad's driver looks for it once, and then again half a minute later. Running tasks that it should
 //! recover would fail in between.
 //!
+//! With `-file`, it first waits for this file without a time limit. With `-dns`, it starts `docker dns` beside the
+//! command.
+//!
 //! If the agent has run here before, there is another problem: its old process IDs. When a real Nomad
 //! client starts again, it looks for its tasks' helper processes by their IDs. If such a process does
 //! not answer, the client (or rather `go-plugin`) kills it. On a machine, the ID is usually unused by
@@ -73,6 +76,8 @@ pub(super) enum AfterError {
 struct Options {
     filtered: bool,
     sealed: bool,
+    dns: bool,
+    file: Option<PathBuf>,
     socket: Option<PathBuf>,
     unless: Option<PathBuf>,
     tcp: Vec<SocketAddr>,
@@ -94,6 +99,15 @@ pub(super) fn run(args: &[String]) -> Result<Infallible, AfterError> {
         .enable_all()
         .build()
         .map_err(failed)?;
+    if options.dns {
+        Command::new(crate::BUILT_IN)
+            .args(["docker", "dns"])
+            .spawn()
+            .map_err(failed)?;
+    }
+    while options.file.as_ref().is_some_and(|path| !path.exists()) {
+        runtime.block_on(async { clock::sleep(RETRY_INTERVAL).await });
+    }
     if options.filtered || options.sealed {
         runtime.block_on(wait_for_filter(options.sealed))?;
     }
@@ -171,6 +185,8 @@ fn parse(args: &[String]) -> Result<Options, AfterError> {
         let mut value = || args.next().ok_or_else(|| usage("a value is missing"));
         match arg.as_str() {
             "-filtered" => options.filtered = true,
+            "-dns" => options.dns = true,
+            "-file" => options.file = Some(PathBuf::from(value()?)),
             "-sealed" => options.sealed = true,
             "-socket" => options.socket = Some(PathBuf::from(value()?)),
             "-unless" => options.unless = Some(PathBuf::from(value()?)),

@@ -49,6 +49,9 @@ pub enum UpError {
     /// The cluster's folder cannot be used, or another process works on the same cluster.
     #[error(transparent)]
     Folder(#[from] FolderError),
+    /// Consul or Vault does not run.
+    #[error(transparent)]
+    Companion(#[from] crate::backend::companions::CompanionError),
     /// There is no program for the agents.
     #[error(transparent)]
     Engine(#[from] EngineError),
@@ -151,6 +154,7 @@ impl UpError {
             Self::Broken { name, .. } => Some(lifecycle::recreate_hint(name)),
             Self::Folder(error) => error.hint(),
             Self::Engine(error) => error.hint(),
+            Self::Companion(error) => error.hint(),
             Self::Emulation { hint, .. } => hint.clone(),
             Self::NoFederation { .. } => Some(
                 "rehearse up --region REGION    # or --engine binary, release, image".to_owned(),

@@ -197,6 +197,11 @@ impl Attempt<'_> {
             adoption.cloud = extras.cloud;
         }
         let mut spec = declared(&requested, &main.version, &plan);
+        for adopted in spec.adoption.iter_mut().flat_map(|one| &mut one.agents) {
+            adopted
+                .substitutions
+                .retain(|one| self.companions.vault.is_none() || one.key != "vault.enabled");
+        }
         let slow = |agent: &AgentRecord| agent.emulated && agent.plan.role == Role::Server;
         if agents.iter().any(slow) {
             plan::slow_down(&mut spec);

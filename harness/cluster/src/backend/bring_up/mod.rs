@@ -1,6 +1,7 @@
 //! Starts a cluster in four phases: [`prepare`], [`layout`], [`start`] and [`wait`]. After an error, an interrupt or a
 //! panic, [`undo`] removes everything that was created. After a SIGKILL, a sweep finds the rest by its labels.
 
+mod companions;
 pub(super) mod error;
 mod hint;
 mod layout;
@@ -17,10 +18,11 @@ use std::time::Duration;
 use futures::FutureExt as _;
 use futures::StreamExt as _;
 use futures::future::BoxFuture;
-use tokio::sync::Notify;
+use tokio::sync::{Notify, OnceCell};
 
 use super::DockerCluster;
 use super::as_written::{self, Machines};
+use super::companions::CompanionRequest;
 use super::folder::{Folder, Lock, StateRoot};
 use super::plan::Common;
 use crate::docker::{DockerEngine, labels};
@@ -61,8 +63,8 @@ pub async fn bring_up(
     progress: &Progress,
     interrupt: BoxFuture<'_, ()>,
 ) -> Result<DockerCluster, UpError> {
-    bring_up_as_written(
-        (spec, None),
+    bring_up_with(
+        (spec, &CompanionRequest::default(), None),
         request,
         options,
         environment,
@@ -73,9 +75,9 @@ pub async fn bring_up(
     .await
 }
 
-/// Like [`bring_up`]. With machines, the agents run with the files that these have.
-pub async fn bring_up_as_written(
-    (spec, machines): (&ClusterSpec, Option<&dyn Machines>),
+/// Like [`bring_up`], with Consul and Vault. With machines, the agents run with the files that these have.
+pub async fn bring_up_with(
+    (spec, companions, machines): (&ClusterSpec, &CompanionRequest, Option<&dyn Machines>),
     request: &EngineRequest,
     options: &Options,
     environment: &Environment,
@@ -99,6 +101,8 @@ pub async fn bring_up_as_written(
     let attempt = Attempt {
         spec,
         machines,
+        companions,
+        consul_tokens: OnceCell::new(),
         request,
         options,
         environment,
@@ -138,6 +142,8 @@ pub async fn bring_up_as_written(
 struct Attempt<'a> {
     spec: &'a ClusterSpec,
     machines: Option<&'a dyn Machines>,
+    companions: &'a CompanionRequest,
+    consul_tokens: OnceCell<()>,
     request: &'a EngineRequest,
     options: &'a Options,
     environment: &'a Environment,
@@ -158,12 +164,16 @@ struct Attempt<'a> {
 impl Attempt<'_> {
     async fn run(&self) -> Result<DockerCluster, UpError> {
         let (facts, programs, extras) = self.prepare().await?;
+        let companions = self.get_companions(&facts, &programs).await?;
         let (network, mut planned) = self.lay_out(&facts, programs, extras).await?;
+        companions.map_or(Ok(()), |stored| self.folder.write_companions(&stored))?;
         self.add_own_files(&mut planned)?;
         let deaths = self.docker.deaths(&[(labels::RUN, Some(&self.common.run))]);
         let mut ends = deaths.filter(|death| {
             // Tools that run beside an agent also have its name in their labels. They are expected to end.
-            std::future::ready(labels::is_agent(&death.labels))
+            std::future::ready(
+                labels::is_agent(&death.labels) || death.labels.contains_key(labels::COMPANION),
+            )
         });
         let outcome = tokio::select! {
             biased;
@@ -171,7 +181,14 @@ impl Attempt<'_> {
             Some(death) = ends.next() => Err(self.died(&planned.record, &death).await),
         };
         if let (Err(_), Some(machines)) = (&outcome, self.machines) {
-            machines.failed(as_written::logs(self.docker.as_ref(), &planned.record).await);
+            let mut logs = as_written::logs(self.docker.as_ref(), &planned.record).await;
+            for consul in self.folder.read_companions()?.members(&planned.record)? {
+                logs.insert(
+                    consul.name.clone(),
+                    super::tool::log_end(self.docker.as_ref(), &consul.container).await,
+                );
+            }
+            machines.failed(logs);
         }
         outcome
     }

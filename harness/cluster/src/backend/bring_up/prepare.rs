@@ -57,7 +57,7 @@ impl Attempt<'_> {
         Ok((facts, programs, extras))
     }
 
-    fn supply<'a>(&'a self, progress: &'a Progress) -> Supply<'a> {
+    pub(super) fn supply<'a>(&'a self, progress: &'a Progress) -> Supply<'a> {
         let mut supply = Supply::new(self.environment, self.docker.as_ref(), progress);
         (supply.pull, supply.timeout) = (self.spec.pull, self.options.timeout);
         supply

@@ -21,7 +21,8 @@ impl Attempt<'_> {
         network: &str,
         planned: &Planned,
     ) -> Result<DockerCluster, UpError> {
-        let cluster = self.assemble(planned.record.clone())?;
+        let mut cluster = self.assemble(planned.record.clone())?;
+        cluster.create_vault(self.common, network).await?;
         self.answer_for_aws(&cluster, network, planned).await?;
         self.keep_data(planned).await?;
         let regions = async {
@@ -34,6 +35,7 @@ impl Attempt<'_> {
         if let Some(why) = refusal {
             cluster.record.no_containers = Some(why);
         }
+        cluster.finish_companions(self.companions).await?;
         cluster.create_relay(self.common, network).await;
         cluster.as_written = self.folder.read_access()?;
         cluster.record.phase = Phase::Ready;
@@ -191,9 +193,11 @@ impl Attempt<'_> {
             {
                 plan::seal(&mut container, program, &agent, &planned.record, own);
             }
+            cluster.share_with_consul(&agent.plan.name, &mut container)?;
             let made = self.docker.create_container(&container).await;
             let id = made.map_err(|error| self.name_taken(error))?;
             self.docker.upload(&id, files.clone()).await?;
+            cluster.connect_to_companions(&id).await?;
             match self.docker.start_container(&id).await {
                 Ok(()) => {
                     let name = &agent.plan.name;
@@ -202,6 +206,9 @@ impl Attempt<'_> {
                         agent: agent.info().called(),
                         source,
                     })?;
+                    let consul = own.and_then(|own| own.consul.as_ref());
+                    cluster.create_consul(self.common, name, consul).await?;
+                    cluster.start_new_consul(name, &self.consul_tokens).await?;
                     self.progress.tell(Event::Started {
                         agent: agent.plan.name.clone(),
                     });

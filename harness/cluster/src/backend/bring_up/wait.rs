@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use super::{Attempt, UpError};
 use crate::backend::DockerCluster;
+use crate::backend::companions::CompanionError;
 use crate::backend::conditions::{self, Unready};
 use crate::backend::folder::Record;
 use crate::backend::tool::{last_lines, log_end};
@@ -14,7 +15,7 @@ use crate::progress::Event;
 use crate::spec::AgentName;
 
 /// How long a cluster of this machine's architecture may take until it is ready, by default.
-const TIMEOUT: Duration = Duration::from_secs(60);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The result of waiting while containers start.
 pub(super) enum Waited {
@@ -74,7 +75,14 @@ impl Attempt<'_> {
                 self.progress.tell(Event::Note(error.to_string()));
             }
         };
-        let default_timeout = || cluster.record.engine.slowness.allowed(TIMEOUT);
+        // Agents that find each other through Consul pause for half a minute between their attempts.
+        let usual = TIMEOUT
+            * if self.companions.consul.is_some() {
+                3
+            } else {
+                1
+            };
+        let default_timeout = || cluster.record.engine.slowness.allowed(usual);
         let timeout = self.options.timeout.unwrap_or_else(default_timeout);
         let waited = match (region, secret) {
             (Some(region), Some(token)) => {
@@ -103,12 +111,21 @@ impl Attempt<'_> {
         let called = known.map_or_else(|| format!("`{agent}`"), |known| known.info().called());
         // The engine reports the end before it has saved the last lines of the log.
         drop(self.docker.wait_container(&death.container).await);
+        let log = last_lines(self.docker.as_ref(), &death.container, LINES_READ).await;
+        if let Some(name) = death.labels.get(labels::COMPANION).cloned().map(AgentName) {
+            return CompanionError::Ended {
+                name,
+                code: death.code,
+                log,
+            }
+            .into();
+        }
         UpError::Died {
             cluster: self.spec.name.clone(),
             agent,
             called,
             code: death.code,
-            log: last_lines(self.docker.as_ref(), &death.container, LINES_READ).await,
+            log,
         }
     }
 

@@ -9,6 +9,7 @@
 //!                 heal.journal      what runs have changed and not undone yet
 //!                 agents.json       configuration of agents that were adopted from elsewhere
 //!                 as-written.json   how to get into a cluster that runs with its own files
+//!                 companions.json   programs, ports, keys and tokens of Consul and Vault
 //! STATE_ROOT/.locks/NAME.lock       held while a process creates, removes or tests the cluster
 //! ```
 
@@ -26,6 +27,7 @@ use std::path::{Path, PathBuf};
 use self::error::disk;
 use self::record::SCHEMA;
 use super::as_written::Access;
+use super::companions::Stored;
 use crate::spec::{Adopted, AdoptedSetting};
 
 pub use self::error::FolderError;
@@ -42,6 +44,7 @@ const SETTINGS_FILE: &str = "agents.json";
 const BOOT_RESULTS_FILE: &str = "boot-results.json";
 
 const ACCESS_FILE: &str = "as-written.json";
+const COMPANIONS_FILE: &str = "companions.json";
 
 /// The folder of all clusters.
 #[derive(Clone, Debug)]
@@ -181,9 +184,34 @@ impl Folder {
     }
 
     pub(super) fn read_access(&self) -> Result<Option<Access>, FolderError> {
-        let path = self.path.join(ACCESS_FILE);
+        self.read_or_default(ACCESS_FILE)
+    }
+
+    pub(super) fn write_companions(&self, stored: &Stored) -> Result<(), FolderError> {
+        private_file(&self.companions_authority(), &stored.authority)?;
+        self.write_atomically(
+            COMPANIONS_FILE,
+            &serde_json::to_string(stored).expect("it is plain data"),
+        )
+    }
+
+    pub(super) fn read_companions(&self) -> Result<Stored, FolderError> {
+        self.read_or_default(COMPANIONS_FILE)
+    }
+
+    /// Returns the path of the authority of Consul and Vault.
+    #[must_use]
+    pub fn companions_authority(&self) -> PathBuf {
+        self.path.join("tls/companions-ca.pem")
+    }
+
+    fn read_or_default<T: Default + serde::de::DeserializeOwned>(
+        &self,
+        name: &str,
+    ) -> Result<T, FolderError> {
+        let path = self.path.join(name);
         if !path.exists() {
-            return Ok(None);
+            return Ok(T::default());
         }
         let read = serde_json::from_str(&self.read_text(&path)?);
         read.map_err(|error| FolderError::Unreadable {

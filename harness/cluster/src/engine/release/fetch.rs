@@ -26,6 +26,8 @@ pub(super) const INCLUDED_KEY: &[u8] = include_bytes!("hashicorp.asc");
 /// HashiCorp also publishes the signature with the key's short ID in its name.
 const SHORT_KEY_ID: &str = "72D7468F";
 
+const NOMAD: &str = "nomad";
+
 impl ReleaseSource {
     /// Reads the settings from the environment: `REHEARSE_RELEASES` (base address, for mirrors),
     /// `REHEARSE_RELEASE_KEY` (a file), `REHEARSE_RELEASE_KEY_ADDRESS`, `XDG_CACHE_HOME`.
@@ -56,7 +58,7 @@ impl ReleaseSource {
     /// Returns the program of a release if it is in the cache. Does not use the network.
     #[must_use]
     pub fn cached(&self, version: &Version, arch: Arch) -> Option<PathBuf> {
-        unpack::cached(&self.folder(version, arch).ok()?)
+        unpack::cached(&self.folder(NOMAD, version, arch).ok()?, NOMAD)
     }
 
     /// Returns the cached versions for an architecture, oldest first.
@@ -112,21 +114,35 @@ impl ReleaseSource {
         progress: OnProgress<'_>,
     ) -> Result<PathBuf, ReleaseError> {
         available(version, arch)?;
-        let folder = self.folder(version, arch)?;
-        if let Some(program) = unpack::cached(&folder) {
+        self.fetch_product(NOMAD, version, arch, progress).await
+    }
+
+    /// Does the same for any of HashiCorp's programs.
+    pub(crate) async fn fetch_product(
+        &self,
+        name: &'static str,
+        version: &Version,
+        arch: Arch,
+        progress: OnProgress<'_>,
+    ) -> Result<PathBuf, ReleaseError> {
+        let folder = self.folder(name, version, arch)?;
+        if let Some(program) = unpack::cached(&folder, name) {
             return Ok(program);
         }
         let lock = self.lock(&folder, progress).await?;
-        if let Some(program) = unpack::cached(&folder) {
+        if let Some(program) = unpack::cached(&folder, name) {
             return Ok(program);
         }
-        let program = self.fetch_locked(version, arch, &folder, progress).await;
+        let program = self
+            .fetch_locked(name, version, arch, &folder, progress)
+            .await;
         drop(lock);
         program
     }
 
     async fn fetch_locked(
         &self,
+        name: &'static str,
         version: &Version,
         arch: Arch,
         folder: &Path,
@@ -134,21 +150,21 @@ impl ReleaseSource {
     ) -> Result<PathBuf, ReleaseError> {
         at(progress, Stage::Verifying);
         let fetcher = Fetcher::new(self.connect_timeout, self.stall_timeout)?;
-        let sums = self.verified_sums(&fetcher, version).await?;
-        let file = format!("nomad_{version}_linux_{arch}.zip");
+        let sums = self.verified_sums(&fetcher, name, version).await?;
+        let file = format!("{name}_{version}_linux_{arch}.zip");
         let expected = sum_of(&sums, &file).ok_or_else(|| ReleaseError::NotBuilt {
             version: version.clone(),
             arch,
             base: shown(self.base()),
-            others: linux_builds(&sums, version),
+            others: linux_builds(&sums, name, version),
         })?;
         // The name contains the checksum, so that the partial file of another zip is never continued.
         let part = folder.join(format!("{file}.{}.part", &expected[..16]));
-        let url = format!("{}/nomad/{version}/{file}", self.base());
+        let url = format!("{}/{name}/{version}/{file}", self.base());
         self.download_zip(&fetcher, &url, &part, &expected, progress)
             .await?;
         let (zip, to, key) = (part.clone(), folder.to_owned(), self.fingerprint.clone());
-        let program = blocking(move || unpack::unpack(&zip, &to, &expected, &key)).await;
+        let program = blocking(move || unpack::unpack(&zip, name, &to, &expected, &key)).await;
         // The zip file is no longer needed, or cannot be used. After a disk error it is kept for the
         // next attempt.
         if !matches!(program, Err(UnpackError::Disk { .. })) {
@@ -201,9 +217,13 @@ impl ReleaseSource {
     async fn verified_sums(
         &self,
         fetcher: &Fetcher,
+        name: &str,
         version: &Version,
     ) -> Result<String, ReleaseError> {
-        let base = format!("{}/nomad/{version}/nomad_{version}_SHA256SUMS", self.base());
+        let base = format!(
+            "{}/{name}/{version}/{name}_{version}_SHA256SUMS",
+            self.base()
+        );
         let sums = match fetcher.get_small(&base, SMALL_FILE_MAX).await {
             Err(DownloadError::NotFound { .. }) => {
                 return Err(ReleaseError::NoSuchVersion {
@@ -315,8 +335,9 @@ impl ReleaseSource {
         self.cache.as_deref().ok_or(ReleaseError::NoCache)
     }
 
-    fn folder(&self, version: &Version, arch: Arch) -> Result<PathBuf, ReleaseError> {
-        let releases = self.cache()?.join("releases");
+    fn folder(&self, name: &str, version: &Version, arch: Arch) -> Result<PathBuf, ReleaseError> {
+        let mut releases = self.cache()?.join("releases");
+        releases.extend((name != NOMAD).then_some(name));
         Ok(releases.join(version.to_string()).join(arch.to_string()))
     }
 
@@ -366,8 +387,8 @@ fn sum_of(sums: &str, file: &str) -> Option<String> {
 }
 
 /// Lists the architectures in the checksums.
-fn linux_builds(sums: &str, version: &Version) -> String {
-    let prefix = format!("nomad_{version}_linux_");
+fn linux_builds(sums: &str, name: &str, version: &Version) -> String {
+    let prefix = format!("{name}_{version}_linux_");
     let builds: Vec<String> = sums
         .split_whitespace()
         .filter_map(|word| word.strip_prefix(&prefix)?.strip_suffix(".zip"))

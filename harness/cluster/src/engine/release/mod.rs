@@ -127,7 +127,7 @@ pub enum ReleaseError {
         others: String,
     },
     /// The checksums have no signature.
-    #[error("the checksums of Nomad `{version}` at {base} have no signature")]
+    #[error("the checksums of version `{version}` at {base} have no signature")]
     NoSignature {
         /// The requested version.
         version: Version,
@@ -135,7 +135,7 @@ pub enum ReleaseError {
         base: String,
     },
     /// The key cannot be used, or did not make the signature.
-    #[error("cannot verify the checksums of Nomad with the key from {origin}")]
+    #[error("cannot verify the checksums with the key from {origin}")]
     Untrusted {
         /// Where the key comes from.
         origin: String,

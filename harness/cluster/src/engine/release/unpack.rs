@@ -10,9 +10,6 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-/// Name of the program, in the zip and in the cache.
-const PROGRAM: &str = "nomad";
-
 /// Name of the record.
 const RECORD: &str = "release.json";
 
@@ -45,7 +42,7 @@ pub enum UnpackError {
         source: zip::result::ZipError,
     },
     /// The program is too large.
-    #[error("`{PROGRAM}` in `{}` is larger than the limit of {LARGEST} bytes", .path.display())]
+    #[error("the program in `{}` is larger than the limit of {LARGEST} bytes", .path.display())]
     TooLarge {
         /// The zip file.
         path: PathBuf,
@@ -62,9 +59,9 @@ pub enum UnpackError {
 }
 
 /// Returns the program in a folder of the cache, if it is complete.
-pub(super) fn cached(folder: &Path) -> Option<PathBuf> {
+pub(super) fn cached(folder: &Path, name: &str) -> Option<PathBuf> {
     let record: Record = serde_json::from_slice(&fs::read(folder.join(RECORD)).ok()?).ok()?;
-    let program = folder.join(PROGRAM);
+    let program = folder.join(name);
     let metadata = fs::metadata(&program).ok()?;
     (metadata.is_file() && metadata.len() == record.length).then_some(program)
 }
@@ -79,13 +76,14 @@ pub(super) fn sha256(path: &Path) -> io::Result<String> {
 /// Unpacks the program into its folder, makes it executable and writes its record.
 pub(super) fn unpack(
     zip: &Path,
+    name: &str,
     folder: &Path,
     zip_sha256: &str,
     key: &str,
 ) -> Result<PathBuf, UnpackError> {
-    let program = folder.join(PROGRAM);
-    let fresh = folder.join(format!("{PROGRAM}.{}.tmp", uuid::Uuid::new_v4().simple()));
-    let outcome = write_program(zip, &fresh).and_then(|(sha256, length)| {
+    let program = folder.join(name);
+    let fresh = folder.join(format!("{name}.{}.tmp", uuid::Uuid::new_v4().simple()));
+    let outcome = write_program(zip, name, &fresh).and_then(|(sha256, length)| {
         let record = Record {
             zip_sha256: zip_sha256.to_owned(),
             sha256,
@@ -106,7 +104,7 @@ pub(super) fn unpack(
     outcome.map(|()| program)
 }
 
-fn write_program(zip: &Path, to: &Path) -> Result<(String, u64), UnpackError> {
+fn write_program(zip: &Path, name: &str, to: &Path) -> Result<(String, u64), UnpackError> {
     let unreadable = |source| UnpackError::Zip {
         path: zip.to_owned(),
         source,
@@ -117,7 +115,7 @@ fn write_program(zip: &Path, to: &Path) -> Result<(String, u64), UnpackError> {
     };
     let file = File::open(zip).map_err(disk(zip))?;
     let mut archive = zip::ZipArchive::new(file).map_err(unreadable)?;
-    let mut entry = archive.by_name(PROGRAM).map_err(unreadable)?;
+    let mut entry = archive.by_name(name).map_err(unreadable)?;
     let mut out = File::create_new(to).map_err(disk(to))?;
     let (mut hash, mut length) = (Sha256::new(), 0u64);
     let mut buffer = vec![0; 1 << 16];

@@ -25,7 +25,31 @@ const UNSUPPORTED_ARGUMENTS: &[(&str, &str)] = &[
 
 /// Returns how the agents find their servers here; `None` if no agent asks a cloud.
 pub(crate) fn cloud_join(configuration: &Configuration, cluster: &AwsCluster) -> Option<CloudJoin> {
-    let texts: BTreeSet<String> = cluster.machines.iter().flat_map(join_texts).collect();
+    answers_to(
+        configuration,
+        cluster,
+        cluster.machines.iter().flat_map(join_texts).collect(),
+    )
+}
+
+/// Like [`cloud_join`], also for the machines' Consul agents.
+pub fn cloud_join_with_consul(
+    configuration: &Configuration,
+    cluster: &AwsCluster,
+) -> Option<CloudJoin> {
+    let texts = |one: &Machine| [join_texts(one), one.agent.consul_joins.clone()].concat();
+    answers_to(
+        configuration,
+        cluster,
+        cluster.machines.iter().flat_map(texts).collect(),
+    )
+}
+
+fn answers_to(
+    configuration: &Configuration,
+    cluster: &AwsCluster,
+    texts: BTreeSet<String>,
+) -> Option<CloudJoin> {
     if texts.is_empty() {
         return None;
     }

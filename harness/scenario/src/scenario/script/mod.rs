@@ -242,13 +242,13 @@ impl Reader<'_> {
             self.add_problem(attribute.value.span(), message);
             return found;
         };
-        let words: Vec<_> = Capability::ALL.iter().map(|one| one.word()).collect();
+        let words: Vec<_> = Capability::all().map(|one| one.word()).collect();
         for item in items {
             let word = self.evaluate(item);
             let word = word.as_ref().and_then(|value| value.as_str());
             let word = word.unwrap_or_default();
-            match Capability::ALL.iter().find(|one| one.word() == word) {
-                Some(capability) => drop(found.insert(*capability)),
+            match Capability::all().find(|one| one.word() == word) {
+                Some(capability) => drop(found.insert(capability)),
                 None => {
                     let hint = suggest(word, words.iter().map(String::as_str));
                     self.add_problem(item.span(), format!("unknown capability `{word}`{hint}"));

@@ -3,7 +3,7 @@
 use hcl_edit::Span as _;
 use hcl_edit::structure::{Block, Body};
 
-use crate::fault::{FAULTS, Fault};
+use crate::fault::{ALL_FAULTS, Fault};
 use crate::grammar::{Arg, Args, Word, suggest};
 use crate::pick::{self, Pick};
 use crate::probe::PROBES;
@@ -116,7 +116,7 @@ impl Reader<'_> {
             }
             Label::Fault => {
                 let Some(fault) = Fault::named(text) else {
-                    let hint = suggest(text, FAULTS.iter().map(|fault| fault.name()));
+                    let hint = suggest(text, ALL_FAULTS.iter().map(|fault| fault.name()));
                     self.add_problem(place, format!("unknown fault `{text}`{hint}"));
                     return None;
                 };
@@ -315,6 +315,9 @@ impl Reader<'_> {
         };
         if fault == Fault::RestartEngine && pick != Pick::Everyone {
             let message = format!("`{fault}` affects every agent: use `on = everyone`");
+            self.add_problem(on.value.span(), message);
+        }
+        if let Some(message) = fault.misfit(pick.product()).filter(|_| pick != Pick::Last) {
             self.add_problem(on.value.span(), message);
         }
         if client && fault == Fault::WrongGossipKey {

@@ -15,6 +15,7 @@ use nomad_harness::failure::Failure;
 
 use crate::context::Context;
 
+pub use self::variables::values_by_path;
 pub use options::{JobArgs, WatchArgs};
 
 /// Check job files, run them on a cluster, and watch them.

@@ -44,7 +44,7 @@ impl FileArgs {
     fn given(&self) -> Result<Given, Failure> {
         Ok(Given {
             values: variables::values(&self.job_var, &self.job_var_file)?,
-            variables: variables::nomad_variables(&self.nomad_var)?,
+            variables: variables::values_by_path("--nomad-var", &self.nomad_var)?,
             real_only: self.real_only,
             volume_clients: variables::volume_clients(&self.host_volume)?,
             terraform_environment: terraform_environment(),

@@ -64,7 +64,7 @@ pub async fn api(name: &str, context: &Context) -> Result<(DockerCluster, Api), 
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let given = Given {
         values: args.variables.values()?,
-        variables: super::variables::nomad_variables(&args.nomad_var)?,
+        variables: super::variables::values_by_path("--nomad-var", &args.nomad_var)?,
         real_only: args.real_only,
         volume_clients: super::variables::volume_clients(&args.host_volume)?,
         terraform_environment: crate::plan::terraform_environment(),

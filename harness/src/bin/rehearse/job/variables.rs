@@ -73,8 +73,8 @@ pub fn volume_clients(texts: &[String]) -> Result<BTreeMap<String, Vec<String>>,
         .collect())
 }
 
-/// Parses values of Nomad variables: `PATH:KEY=VALUE`.
-pub fn nomad_variables(texts: &[String]) -> Result<Variables, Failure> {
+/// Parses values of Nomad variables or of secrets: `PATH:KEY=VALUE`.
+pub fn values_by_path(option: &str, texts: &[String]) -> Result<Variables, Failure> {
     let mut variables = Variables::new();
     for text in texts {
         let parts = text.split_once(':').and_then(|(path, rest)| {
@@ -85,7 +85,7 @@ pub fn nomad_variables(texts: &[String]) -> Result<Variables, Failure> {
         let (path, key, value) = parts.ok_or_else(|| {
             let path = text.split([':', '=']).next().unwrap_or_default();
             Failure::input(format!(
-                "invalid `--nomad-var {path}...`: expected `PATH:KEY=VALUE`"
+                "invalid `{option} {path}...`: expected `PATH:KEY=VALUE`"
             ))
         })?;
         let items = variables.entry(path.to_owned()).or_default();

@@ -11,8 +11,7 @@ use nomad_harness::engine::EngineRequest;
 use nomad_harness::failure::Failure;
 use nomad_harness::progress::{Event, Progress};
 use nomad_harness::spec::{Arch, ClusterSpec};
-use nomad_harness::target::docker::as_written::bring_up_as_written;
-use nomad_harness::target::docker::{DockerCluster, Options, StateRoot, tear_down};
+use nomad_harness::target::docker::{DockerCluster, Options, StateRoot, bring_up_with, tear_down};
 
 use super::Args;
 use crate::context::Context;
@@ -41,6 +40,12 @@ impl Source {
             let problem = "`--from` runs the machines' user data in a container: it needs Docker";
             return Err(Failure::input(problem));
         }
+        let companions = args.cluster.companions.request()?;
+        if args.as_written && (companions.vault.is_some() || !companions.keys.is_empty()) {
+            return Err(Failure::input(
+                "`--as-written` runs only what your files start: leave out `--vault` and `--consul-key`",
+            ));
+        }
         let (configuration, aws, notes) = args.values.read_counted(dir, false)?;
         let options = FromOptions {
             dir,
@@ -50,6 +55,7 @@ impl Source {
             open_ports: args.open_ports,
             static_join: args.static_join,
             allow_failed_boot: args.allow_failed_boot,
+            has_consul: companions.consul.is_some(),
         };
         let mut draft = Draft::new(configuration, aws, notes, options)?;
         args.values.add_downloads(draft.machines())?;
@@ -100,8 +106,9 @@ impl Source {
                     (&context.environment, View::new(), Progress::silent());
                 let progress = brief(&view, args.as_written);
                 let (docker, interrupt) = (self.docker.clone(), interrupted().boxed());
-                match bring_up_as_written(
-                    (spec, Some(machines)),
+                let (own, companions) = machines.cluster(spec, &args.cluster.companions.request()?);
+                match bring_up_with(
+                    (&own, &companions, Some(machines)),
                     request,
                     &options,
                     environment,

@@ -15,7 +15,7 @@ use nomad_harness::failure::Failure;
 use nomad_harness::jobs::{self, Outcome};
 use nomad_harness::runs::ignored_settings;
 use nomad_harness::spec::{Adoption, Role};
-use nomad_harness::target::docker::{DockerCluster, Options, bring_up};
+use nomad_harness::target::docker::{DockerCluster, Options, bring_up_with};
 use nomad_harness::target::{AgentInfo, EngineInfo, Target as _};
 use rehearse_nomad::exit::Exit;
 use serde::Serialize;
@@ -132,8 +132,8 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
             let (view, environment) = (View::new(), &context.environment);
             let (brief, stop) = (from::brief(&view, true), interrupted().boxed());
             let progress = source.as_ref().map_or(view.progress(), |_| &brief);
-            bring_up(
-                &spec,
+            bring_up_with(
+                (&spec, &template.companions, None),
                 &request,
                 &options,
                 environment,
@@ -232,7 +232,11 @@ fn report(
         counted(cluster, Role::Server),
         counted(cluster, Role::Client),
         regions(cluster),
-        cluster.engine().label(),
+        cluster.engine().label()
+            + &cluster
+                .companions_label()
+                .map(|label| format!(", {label}"))
+                .unwrap_or_default(),
     ));
     if let Some(coverage) = coverage {
         output::lines(&differences::tested(coverage));

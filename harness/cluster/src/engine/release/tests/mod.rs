@@ -90,6 +90,22 @@ async fn a_release_is_fetched_verified_and_made_executable() {
 }
 
 #[tokio::test]
+async fn consul_has_its_own_addresses_and_its_own_place_in_the_cache() {
+    let key = SigningKey::generate();
+    let server = Server::start(&key, PROGRAM).await;
+    let cache = tempfile::tempdir().unwrap();
+    let source = source(&server, cache.path(), &key);
+    let consul = source
+        .fetch_product("consul", &VERSION, Arch::Amd64, &quiet)
+        .await
+        .unwrap();
+    assert!(server.requests().iter().all(|path| !path.contains("nomad")));
+    let nomad = fetch(&source).await.unwrap();
+    assert_eq!(std::fs::read(consul).unwrap(), b"Consul");
+    assert_eq!(std::fs::read(nomad).unwrap(), PROGRAM);
+}
+
+#[tokio::test]
 async fn a_cached_release_needs_no_network() {
     let key = SigningKey::generate();
     let server = Server::start(&key, PROGRAM).await;

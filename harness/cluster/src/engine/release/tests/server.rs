@@ -55,12 +55,14 @@ impl Server {
         zip.write_all(b"a licence").unwrap();
         zip.start_file("nomad", options).unwrap();
         zip.write_all(program).unwrap();
+        zip.start_file("consul", options).unwrap();
+        zip.write_all(b"Consul").unwrap();
         Self::start_with_zip(key, zip.finish().unwrap().into_inner()).await
     }
 
     pub(super) async fn start_with_zip(key: &SigningKey, zip: Vec<u8>) -> Self {
         let sums = format!(
-            "{}  nomad_1.8.3_darwin_arm64.zip\n{:x}  {ZIP}\n",
+            "{}  nomad_1.8.3_darwin_arm64.zip\n{1:x}  {ZIP}\n{1:x}  consul_1.8.3_linux_amd64.zip\n",
             "0".repeat(64),
             Sha256::digest(&zip)
         );
@@ -203,7 +205,8 @@ async fn handle_connection(stream: TcpStream, tree: Arc<Tree>) {
 
 fn answer(tree: &Tree, behaviour: &Behaviour, path: &str, range: Option<&str>) -> Answer {
     const SUMS: &str = "/nomad/1.8.3/nomad_1.8.3_SHA256SUMS";
-    match path {
+    let path = path.replace("/consul/1.8.3/consul_", "/nomad/1.8.3/nomad_");
+    match path.as_str() {
         "/pgp-key.txt" => Answer::whole(tree.key.clone()),
         "/nomad/1.8.3/nomad_1.8.3_linux_amd64.zip" => zip(tree, behaviour, range),
         SUMS if behaviour.spoil_sums => Answer::whole(tree.sums.replace('0', "1")),

@@ -179,12 +179,7 @@ pub(super) fn rewrite(
     }
     if network == client.network {
         labels.insert(NETWORK.to_owned(), json!(network));
-        // As for agents: with the host's setting, a task of an isolated client may still receive packets.
-        if let Value::Object(all) = rewriting.host.entry("Sysctls").or_insert(Value::Null) {
-            all.insert(STRICT_FILTER.to_owned(), json!("1"));
-        } else {
-            rewriting.host["Sysctls"] = json!({ STRICT_FILTER: "1" });
-        }
+        rewriting.fit_to_cluster_network();
     }
     let Rewriting {
         joins,
@@ -233,6 +228,19 @@ struct Rewriting<'h> {
 }
 
 impl Rewriting<'_> {
+    fn fit_to_cluster_network(&mut self) {
+        // As for agents: with the host's setting, a task of an isolated client may still receive packets.
+        if let Value::Object(all) = self.host.entry("Sysctls").or_insert(Value::Null) {
+            all.insert(STRICT_FILTER.to_owned(), json!("1"));
+        } else {
+            self.host["Sysctls"] = json!({ STRICT_FILTER: "1" });
+        }
+        let server = self.client.labels.get(crate::docker::DNS);
+        if let Some(server) = server.filter(|_| self.host.get("Dns").is_none_or(is_empty)) {
+            self.host.insert("Dns".to_owned(), json!([server]));
+        }
+    }
+
     /// Adds one setting.
     fn add(&mut self, key: &str, value: Value) -> Result<(), Refusal> {
         match key {

@@ -1,0 +1,83 @@
+//! Gets Consul and Vault for a new cluster, and checks that it can have them.
+
+use std::collections::BTreeMap;
+
+use super::layout::main_program;
+use super::{Attempt, UpError};
+use crate::backend::companions::{CompanionError, CompanionRequest, Stored};
+use crate::companion::Product;
+use crate::docker::EngineFacts;
+use crate::engine::{BUILT_IN, EngineError, Program};
+use crate::spec::Arch;
+
+impl Attempt<'_> {
+    pub(super) async fn get_companions(
+        &self,
+        facts: &EngineFacts,
+        programs: &BTreeMap<Arch, Program>,
+    ) -> Result<Option<Stored>, UpError> {
+        let (
+            CompanionRequest {
+                consul,
+                vault,
+                keys,
+                secrets,
+            },
+            nomad,
+        ) = (self.companions, main_program(programs));
+        let refuse = |why: String| Err(CompanionError::Unusable(why).into());
+        let oldest = CompanionRequest::IDENTITIES_SINCE;
+        match () {
+            () if consul.is_none() && !keys.is_empty() => {
+                return refuse("`--consul-key` needs `--consul`".to_owned());
+            }
+            () if vault.is_none() && !secrets.is_empty() => {
+                return refuse("`--vault-secret` needs `--vault`".to_owned());
+            }
+            () if consul.is_none() && vault.is_none() => return Ok(None),
+            () if nomad.info.simulated => return Err(CompanionError::Simulated.into()),
+            () if !self.spec.further_regions.is_empty() => {
+                return Err(CompanionError::Regions.into());
+            }
+            () if self.docker.processes().is_some() => {
+                return Err(EngineError::NeedsContainers {
+                    what: "Consul or Vault".to_owned(),
+                }
+                .into());
+            }
+            () if vault.is_some() && nomad.version < oldest => {
+                return refuse(format!(
+                    "Vault needs Nomad {oldest} or later here, but this is {}",
+                    nomad.version
+                ));
+            }
+            () if consul.is_some() && programs.values().any(|one| !one.tools) => {
+                return refuse(format!("Consul needs `{BUILT_IN}` in the agents' image"));
+            }
+            () => {}
+        }
+        let (supply, arch) = (
+            self.supply(self.progress),
+            facts.arch.parse().unwrap_or(self.spec.arch),
+        );
+        let mut installed = [None, None];
+        for (slot, (product, source)) in installed
+            .iter_mut()
+            .zip([(Product::Consul, consul), (Product::Vault, vault)])
+        {
+            if let Some(source) = source {
+                *slot = Some(
+                    supply
+                        .companion(product, source, self.request, arch)
+                        .await?,
+                );
+            }
+        }
+        let [consul, vault] = installed;
+        Ok(Some(Stored::new(
+            consul,
+            vault,
+            self.options.timeout.unwrap_or(super::wait::TIMEOUT),
+        )?))
+    }
+}

@@ -1,0 +1,261 @@
+//! Configures and starts Consul: a server beside each Nomad server, and an agent on each client.
+
+use semver::Version;
+use serde_json::{Value, json};
+use tokio::sync::OnceCell;
+
+use super::{CompanionError, Member};
+use crate::backend::as_written::OwnConsul;
+use crate::backend::plan::Common;
+use crate::backend::{DockerCluster, FolderError, UpError};
+use crate::companion::{Product, ROLE};
+use crate::docker::{Attachment, ContainerPlan, PublishedPort, archive};
+use crate::engine::{AGENT_USER, BUILT_IN};
+use crate::nomad::Token;
+use crate::spec::AgentName;
+
+const HTTPS_PORT: u16 = 8501;
+/// Nomad waits for this file. If it does not find Consul at its start, it only looks again after 15 s.
+const READY_FILE: &str = "/etc/rehearse/consul-is-ready";
+const ANONYMOUS: &str = "acl/token/00000000-0000-0000-0000-000000000002";
+/// Docker's name server, in every container.
+const DOCKER_DNS: &str = "127.0.0.11";
+const TLS_BLOCK_SINCE: Version = Version::new(1, 12, 0);
+const INITIAL_MANAGEMENT_SINCE: Version = Version::new(1, 11, 0);
+
+impl DockerCluster {
+    /// Returns the Consul agent on the machine of a Nomad agent.
+    pub(in crate::backend) fn consul_of(&self, agent: &AgentName) -> Option<&Member> {
+        self.member(&Product::Consul.on(Some(agent)))
+    }
+
+    /// Makes the container of a Nomad agent wait for Consul, publish its API, and use its DNS.
+    pub(in crate::backend) fn share_with_consul(
+        &self,
+        agent: &AgentName,
+        plan: &mut ContainerPlan,
+    ) -> Result<(), FolderError> {
+        let Some(member) = self.consul_of(agent) else {
+            return Ok(());
+        };
+        let mut wait = vec![
+            BUILT_IN,
+            "after",
+            "-file",
+            READY_FILE,
+            "-tcp",
+            "127.0.0.1:8500",
+        ];
+        if self.as_written.is_none() {
+            plan.ports.push(PublishedPort {
+                container: HTTPS_PORT,
+                host: self.new_port(member)?,
+            });
+            // Servers keep the name servers of this machine, and look up other names for the clients.
+            if !member.is_server || self.record.spec.adoption.is_some() {
+                wait.push("-dns");
+                plan.labels.insert(
+                    rehearse_tools::docker::DNS.to_owned(),
+                    member.address.to_string(),
+                );
+                plan.sysctls.insert(
+                    "net.ipv4.ip_unprivileged_port_start".to_owned(),
+                    "0".to_owned(),
+                );
+            }
+        }
+        plan.command
+            .splice(0..0, wait.into_iter().chain(["--"]).map(str::to_owned));
+        Ok(())
+    }
+
+    /// Creates the Consul agent for the container of a Nomad agent.
+    pub(in crate::backend) async fn create_consul(
+        &self,
+        common: &Common,
+        agent: &AgentName,
+        own: Option<&OwnConsul>,
+    ) -> Result<(), UpError> {
+        let Some(member) = self.consul_of(agent) else {
+            return Ok(());
+        };
+        let (mut plan, files) = match own {
+            Some(own) => (member.plan(common, &own.arguments), own.files.clone()),
+            None => {
+                let datacenter = self.record.spec.datacenter.to_lowercase().replace('.', "-");
+                let name = format!(
+                    "{}.{datacenter}.consul",
+                    if member.is_server { "server" } else { "client" }
+                );
+                let files = self.stored.files(
+                    member,
+                    &self.consul_configuration(member, &datacenter),
+                    &[&name],
+                )?;
+                (
+                    member.plan(common, ["agent", "-config-dir=/etc/consul.d"]),
+                    files,
+                )
+            }
+        };
+        plan.network = Attachment::Shared {
+            container: self.container(agent).to_owned(),
+        };
+        if own.is_none() {
+            // Its data outlive the container, which an upgrade of Nomad replaces.
+            let (name, path) = (member.container.clone(), "/opt/consul".to_owned());
+            plan.volumes.push(crate::docker::VolumePlan {
+                name,
+                path,
+                labels: plan.labels.clone(),
+                size: None,
+            });
+        }
+        let id = self.docker.create_container(&plan).await?;
+        Ok(self.docker.upload(&id, files).await?)
+    }
+
+    /// Starts a new Consul agent, and lets Nomad start when it works. The first call creates the tokens.
+    pub(in crate::backend) async fn start_new_consul(
+        &self,
+        agent: &AgentName,
+        tokens: &OnceCell<()>,
+    ) -> Result<(), UpError> {
+        let Some(member) = self.consul_of(agent) else {
+            return Ok(());
+        };
+        // A client would remember for 30 s that its token does not exist.
+        if member.is_server || self.as_written.is_some() {
+            self.docker.start_container(&member.container).await?;
+        }
+        if self.as_written.is_none() {
+            tokens
+                .get_or_try_init(|| self.create_consul_tokens())
+                .await?;
+            self.docker.start_container(&member.container).await?;
+            self.wait_for_consul(member).await?;
+        }
+        let file = archive::upload(AGENT_USER, &[], &[(READY_FILE.to_owned(), "")]);
+        Ok(self.docker.upload(self.container(agent), file).await?)
+    }
+
+    /// Waits until Nomad's token works at this agent, and the catalog lists the agent as alive.
+    pub(super) async fn wait_for_consul(&self, member: &Member) -> Result<(), CompanionError> {
+        let mut as_nomad = member.companion.clone();
+        as_nomad.token = Token::new(self.stored.agent_token.clone());
+        let path = format!(
+            "health/node/{}",
+            member.machine.as_ref().map_or("", AgentName::as_str)
+        );
+        let has_joined = || async {
+            let checks = as_nomad
+                .get(&path)
+                .await
+                .map_err(|error| error.to_string())?;
+            let is_alive =
+                |check: &Value| check["CheckID"] == "serfHealth" && check["Status"] == "passing";
+            checks
+                .as_array()
+                .into_iter()
+                .flatten()
+                .any(is_alive)
+                .then_some(())
+                .ok_or("the catalog does not list it as alive".to_owned())
+        };
+        self.stored
+            .until_done(&format!("`{}` has joined", member.name), has_joined)
+            .await
+    }
+
+    /// Anyone may read, as DNS and templates do without a token. Only agents may write.
+    async fn create_consul_tokens(&self) -> Result<(), CompanionError> {
+        let rules = |access: &str| {
+            ["agent", "key", "node", "service", "session"]
+                .map(|kind| format!("{kind}_prefix \"\" {{ policy = \"{access}\" }}\n"))
+                .concat()
+        };
+        let writes = [
+            (
+                "acl/policy",
+                json!({ "Name": "read", "Rules": rules("read") }),
+            ),
+            (
+                "acl/policy",
+                json!({ "Name": ROLE, "Rules": rules("write") }),
+            ),
+            (ANONYMOUS, json!({ "Policies": [{ "Name": "read" }] })),
+            (
+                "acl/token",
+                json!({ "SecretID": self.stored.agent_token, "Policies": [{ "Name": ROLE }] }),
+            ),
+        ];
+        self.set_up(Product::Consul, &writes).await
+    }
+
+    fn consul_configuration(&self, member: &Member, datacenter: &str) -> Value {
+        let (stored, spec) = (&self.stored, &self.record.spec);
+        let servers = || {
+            self.members
+                .iter()
+                .filter(|one| one.product == Product::Consul && one.is_server)
+        };
+        let others: Vec<_> = servers()
+            .map(|one| one.address)
+            .filter(|address| *address != member.address)
+            .collect();
+        let mut all = json!({
+            "node_name": member.machine,
+            "datacenter": datacenter,
+            "primary_datacenter": datacenter,
+            "data_dir": "/opt/consul",
+            "bind_addr": member.address,
+            "client_addr": "0.0.0.0",
+            "ports": { "https": HTTPS_PORT },
+            "retry_join": others,
+            "retry_interval": "1s",
+            "encrypt": stored.gossip_key,
+            "disable_update_check": true,
+            "acl": { "enabled": true, "default_policy": "deny", "tokens": { "agent": stored.agent_token } },
+        });
+        all["recursors"] = match member.is_server {
+            // Agents from `--from` have no way out.
+            _ if spec.adoption.is_some() => json!([]),
+            true => json!([DOCKER_DNS]),
+            false => servers()
+                .map(|one| format!("{}:8600", one.address))
+                .collect(),
+        };
+        if member.is_server {
+            let first = if member.version < INITIAL_MANAGEMENT_SINCE {
+                "master"
+            } else {
+                "initial_management"
+            };
+            all["acl"]["tokens"] =
+                json!({ first: stored.consul_token, "agent": stored.consul_token });
+            all["server"] = json!(true);
+            all["bootstrap_expect"] = json!(spec.servers);
+            all["autopilot"] = json!({ "min_quorum": spec.servers });
+            // The value for production. The default is for very small machines.
+            all["performance"] = json!({ "raft_multiplier": 1 });
+        }
+        add_tls(&mut all, &member.version);
+        all
+    }
+}
+
+fn add_tls(all: &mut Value, version: &Version) {
+    let defaults = if *version < TLS_BLOCK_SINCE {
+        all["verify_incoming_rpc"] = json!(true);
+        all["verify_server_hostname"] = json!(true);
+        all
+    } else {
+        all["tls"]["internal_rpc"] =
+            json!({ "verify_incoming": true, "verify_server_hostname": true });
+        &mut all["tls"]["defaults"]
+    };
+    defaults["verify_outgoing"] = json!(true);
+    for name in ["ca", "cert", "key"] {
+        defaults[format!("{name}_file")] = json!(format!("/etc/consul.d/{name}.pem"));
+    }
+}

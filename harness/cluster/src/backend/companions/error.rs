@@ -1,0 +1,58 @@
+//! Why Consul or Vault does not run.
+
+use semver::Version;
+
+use crate::backend::bring_up::last_text;
+use crate::companion::{Product, SecretError};
+use crate::engine::{EngineError, ReleaseError};
+use crate::poll::PollError;
+use crate::spec::AgentName;
+
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum CompanionError {
+    #[error("Consul and Vault need real Nomad, but the agents are simulated")]
+    Simulated,
+    #[error("a cluster with Consul or Vault has only one region")]
+    Regions,
+    /// The program does not fit the request or the cluster.
+    #[error("{0}")]
+    Unusable(String),
+    #[error("cannot use this {product}")]
+    Program {
+        product: Product,
+        source: Box<EngineError>,
+    },
+    #[error("cannot get the release of {product} {version}")]
+    Release {
+        product: Product,
+        version: Version,
+        source: Box<ReleaseError>,
+    },
+    #[error("`{name}` ended with exit code {code} while the cluster was starting{}", last_text(.name, .log))]
+    Ended {
+        name: AgentName,
+        code: i64,
+        log: String,
+    },
+    #[error(transparent)]
+    NotReady(#[from] PollError),
+    #[error(transparent)]
+    Secret(#[from] SecretError),
+}
+
+impl CompanionError {
+    #[must_use]
+    pub fn hint(&self) -> Option<String> {
+        match self {
+            Self::Simulated => Some(
+                "rehearse up --engine binary --nomad-binary PATH    # or --engine release"
+                    .to_owned(),
+            ),
+            Self::Program { product, .. } | Self::Release { product, .. } => {
+                Some(format!("rehearse up --{}-binary PATH", product.command()))
+            }
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,146 @@
+//! Waits until Consul and Vault work, and starts and ends them with their machines.
+
+use semver::Version;
+use serde_json::{Value, json};
+
+use super::{CompanionError, CompanionRequest, Member, vault};
+use crate::backend::DockerCluster;
+use crate::backend::tool::ToolError;
+use crate::companion::Product;
+use crate::docker::{ContainerState, DockerError};
+use crate::nomad::ApiError;
+use crate::spec::AgentName;
+use crate::target::Target as _;
+
+impl CompanionRequest {
+    /// The first Nomad whose tasks log in to Vault and Consul with their identities.
+    pub(in crate::backend) const IDENTITIES_SINCE: Version = Version::new(1, 7, 0);
+}
+
+impl DockerCluster {
+    /// Sends writes to Consul or Vault, if the cluster has it.
+    pub(super) async fn set_up(
+        &self,
+        product: Product,
+        writes: &[(&str, Value)],
+    ) -> Result<(), CompanionError> {
+        for (member, (path, body)) in self.first(product).into_iter().cycle().zip(writes) {
+            self.stored
+                .until_done(&format!("{product} is set up"), || member.put(path, body))
+                .await?;
+        }
+        Ok(())
+    }
+
+    /// Does what needs a running Nomad, and writes the user's values.
+    pub(in crate::backend) async fn finish_companions(
+        &self,
+        request: &CompanionRequest,
+    ) -> Result<(), CompanionError> {
+        if self.companions().is_empty() {
+            return Ok(());
+        }
+        if self.record.version >= CompanionRequest::IDENTITIES_SINCE {
+            self.trust_identities().await?;
+        }
+        if let Some(vault) = self.first(Product::Vault) {
+            for (path, values) in &request.secrets {
+                vault.set_secret(path, values).await?;
+            }
+            let service = json!({ "Service": "vault", "Port": vault::PORT, "Tags": ["active"] });
+            let entry =
+                json!({ "Node": "vault-server", "Address": vault.address, "Service": service });
+            self.set_up(Product::Consul, &[("catalog/register", entry)])
+                .await?;
+        }
+        for (consul, (key, value)) in self
+            .first(Product::Consul)
+            .into_iter()
+            .cycle()
+            .zip(&request.keys)
+        {
+            self.stored
+                .until_done("Consul has your keys", || consul.set_key(key, value))
+                .await?;
+        }
+        self.wait_for_companions().await
+    }
+
+    /// Waits until every client has found them. Until then, jobs would get made-up answers.
+    pub(in crate::backend) async fn wait_for_companions(&self) -> Result<(), CompanionError> {
+        if self.companions().is_empty() {
+            return Ok(());
+        }
+        for member in self
+            .members
+            .iter()
+            .filter(|one| one.product == Product::Consul)
+        {
+            self.wait_for_consul(member).await?;
+        }
+        let are_found = || async {
+            self.not_found()
+                .await
+                .map_err(|error| error.to_string())?
+                .map_or(Ok(()), Err)
+        };
+        self.stored
+            .until_done("the clients work with Consul and Vault", are_found)
+            .await
+    }
+
+    async fn not_found(&self) -> Result<Option<String>, ApiError> {
+        let api = self.api(&self.agents[0].name);
+        for stub in api
+            .nodes()
+            .await?
+            .into_iter()
+            .filter(|stub| stub.status == "ready")
+        {
+            let attributes = api.node(&stub.id).await?.attributes;
+            let is_missing = |one: &&Member| {
+                !attributes.contains_key(&format!("{}.version", one.product.command()))
+            };
+            if let Some(missing) = self.members.iter().find(is_missing) {
+                return Ok(Some(format!(
+                    "`{}` has not found {}",
+                    stub.name, missing.product
+                )));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Starts a companion, or lets a paused one continue. Vault is unsealed.
+    pub(in crate::backend) async fn start_member(&self, member: &Member) -> Result<(), ToolError> {
+        match self.docker.container(&member.container).await?.state {
+            ContainerState::Paused => self.docker.unpause_container(&member.container).await?,
+            _ => self.docker.start_container(&member.container).await?,
+        }
+        if member.product == Product::Vault {
+            self.unseal().await.map_err(Box::new)?;
+        }
+        Ok(())
+    }
+
+    /// Brings the Consul agent on a machine into the state of its Nomad agent. A Consul agent that has ended stays so.
+    pub(in crate::backend) async fn let_consul_follow(
+        &self,
+        agent: &AgentName,
+    ) -> Result<(), DockerError> {
+        use ContainerState::{Exited, Paused, Running};
+        let Some(Member { container, .. }) = self.consul_of(agent) else {
+            return Ok(());
+        };
+        let docker = &self.docker;
+        match (
+            docker.container(self.container(agent)).await?.state,
+            docker.container(container).await?.state,
+        ) {
+            (Paused, Running) => docker.pause_container(container).await,
+            (Running, Paused) => docker.unpause_container(container).await,
+            (Exited { .. }, Running | Paused) => docker.stop_container(container, 0).await,
+            _ => Ok(()),
+        }
+    }
+}

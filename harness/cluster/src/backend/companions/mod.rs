@@ -1,0 +1,286 @@
+//! Real Consul and Vault in a cluster. Each Consul agent has a container in the network of a Nomad agent, so the two
+//! are one machine: they share addresses and network faults, and end together. Vault is a machine of its own.
+
+mod consul;
+mod error;
+mod identity;
+mod lifecycle;
+mod vault;
+
+use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
+use std::time::Duration;
+
+use base64::Engine as _;
+use serde::{Deserialize, Serialize};
+use time::OffsetDateTime;
+
+pub use self::error::CompanionError;
+use super::plan::{Common, free_ports};
+use super::{DockerCluster, FolderError, Record};
+use crate::agent_config::companions as settings;
+use crate::companion::{Companion, Product};
+use crate::docker::{ContainerPlan, DockerError, archive, labels};
+use crate::engine::AGENT_USER;
+use crate::engine::companion::{Installed, Source, path_of};
+use crate::nomad::{Api, ApiConfig, ApiError, SharedAddress, Token};
+use crate::poll::{Look, eventually};
+use crate::spec::AgentName;
+use crate::tls::{Authority, Pair, TlsError};
+
+/// The host part of Vault's address.
+const VAULT_HOST: u32 = 6;
+const LOOK_AGAIN: Duration = Duration::from_millis(100);
+
+/// Which of the two a new cluster gets, and their first values.
+#[derive(Clone, Default)]
+#[non_exhaustive]
+pub struct CompanionRequest {
+    pub consul: Option<Source>,
+    pub vault: Option<Source>,
+    pub keys: BTreeMap<String, String>,
+    pub secrets: BTreeMap<String, BTreeMap<String, String>>,
+}
+
+impl std::fmt::Debug for CompanionRequest {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("CompanionRequest")
+            .field("consul", &self.consul)
+            .field("vault", &self.vault)
+            .finish_non_exhaustive()
+    }
+}
+
+/// What the cluster's folder keeps about them. Most of it is secret.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Stored {
+    pub consul: Option<Installed>,
+    pub vault: Option<Installed>,
+    /// How long each step of their start may take.
+    within: Duration,
+    /// It is not Nomad's authority, whose API would accept all of its certificates.
+    pub authority: String,
+    authority_key: String,
+    gossip_key: String,
+    consul_token: String,
+    /// For the agents of Consul and of Nomad.
+    agent_token: String,
+    vault_token: String,
+    unseal_key: String,
+    /// The ports of their APIs on 127.0.0.1.
+    ports: BTreeMap<AgentName, u16>,
+}
+
+impl Stored {
+    pub fn new(
+        consul: Option<Installed>,
+        vault: Option<Installed>,
+        within: Duration,
+    ) -> Result<Self, TlsError> {
+        let Pair { certificate, key } = Authority::new("", OffsetDateTime::now_utc())?
+            .pair()
+            .clone();
+        Ok(Self {
+            consul,
+            vault,
+            within,
+            authority: certificate,
+            authority_key: key,
+            gossip_key: base64::engine::general_purpose::STANDARD
+                .encode(rand::random::<[u8; 32]>()),
+            consul_token: uuid::Uuid::new_v4().to_string(),
+            agent_token: uuid::Uuid::new_v4().to_string(),
+            ..Self::default()
+        })
+    }
+
+    /// Returns Vault first, then Consul's servers.
+    pub fn members(&self, record: &Record) -> Result<Vec<Member>, ApiError> {
+        let vault = self
+            .vault
+            .iter()
+            .map(|program| (Product::Vault, program, None, &self.vault_token));
+        let consul = record.agents.iter().filter_map(|agent| {
+            Some((
+                Product::Consul,
+                self.consul.as_ref()?,
+                Some(&agent.plan),
+                &self.consul_token,
+            ))
+        });
+        let members = vault
+            .chain(consul)
+            .map(|(product, program, machine, token)| {
+                let name = product.on(machine.map(|one| &one.name));
+                let place = SharedAddress::new(
+                    (
+                        Ipv4Addr::LOCALHOST,
+                        self.ports.get(&name).copied().unwrap_or(0),
+                    )
+                        .into(),
+                );
+                let config = ApiConfig {
+                    addr: "https://localhost".to_owned(),
+                    ca_pem: self.authority.clone(),
+                    cert_pem: String::new(),
+                    key_pem: String::new(),
+                    token: None,
+                };
+                let address = machine.map_or(record.subnet.host(VAULT_HOST), |one| one.address);
+                let (api, token) = (Api::at(config, place.clone())?, Token::new(token.clone()));
+                Ok(Member {
+                    companion: Companion::new(
+                        product,
+                        program.version.clone(),
+                        address,
+                        machine,
+                        api,
+                        token,
+                    ),
+                    container: format!("rehearse-{}.{name}", record.spec.name),
+                    program: program.clone(),
+                    place,
+                })
+            });
+        members.collect()
+    }
+
+    /// Returns an archive with a configuration, a certificate for these names, and a folder for the data.
+    fn files(
+        &self,
+        member: &Member,
+        configuration: &serde_json::Value,
+        names: &[&str],
+    ) -> Result<bytes::Bytes, TlsError> {
+        let pair = Pair {
+            certificate: self.authority.clone(),
+            key: self.authority_key.clone(),
+        };
+        let leaf = Authority::of_pair("", pair, OffsetDateTime::now_utc())?
+            .companion_leaf(names, member.address)?;
+        let (command, text) = (member.product.command(), format!("{configuration:#}"));
+        let (folder, data) = (format!("/etc/{command}.d"), format!("/opt/{command}"));
+        let files = [
+            ("main.json", &text),
+            ("ca.pem", &self.authority),
+            ("cert.pem", &leaf.certificate),
+            ("key.pem", &leaf.key),
+        ];
+        let files = files.map(|(name, text)| (format!("{folder}/{name}"), text.as_str()));
+        Ok(archive::upload(
+            AGENT_USER,
+            &[(&folder, 0o700), (&data, 0o700)],
+            &files,
+        ))
+    }
+
+    /// Repeats a request until it succeeds. Both programs answer with many kinds of errors while they start.
+    async fn until_done<T, E: ToString, F: Future<Output = Result<T, E>>>(
+        &self,
+        what: &str,
+        request: impl Fn() -> F,
+    ) -> Result<T, CompanionError> {
+        let look = || async {
+            request()
+                .await
+                .map_or_else(|error| Look::NotYet(error.to_string()), Look::Done)
+        };
+        Ok(eventually(self.within, LOOK_AGAIN, what, look).await?)
+    }
+}
+
+/// A companion with its container.
+pub(super) struct Member {
+    pub companion: Companion,
+    pub container: String,
+    program: Installed,
+    place: SharedAddress,
+}
+
+impl std::ops::Deref for Member {
+    type Target = Companion;
+
+    fn deref(&self) -> &Companion {
+        &self.companion
+    }
+}
+
+impl Member {
+    fn plan(
+        &self,
+        common: &Common,
+        arguments: impl IntoIterator<Item = impl Into<String>>,
+    ) -> ContainerPlan {
+        let command =
+            std::iter::once(path_of(self.product)).chain(arguments.into_iter().map(Into::into));
+        let mut plan = ContainerPlan::alone(
+            self.container.clone(),
+            self.program.image.clone(),
+            self.program.arch.platform(),
+            command.collect(),
+        );
+        (plan.user, plan.init) = (AGENT_USER.to_string(), true);
+        plan.env = vec!["CHECKPOINT_DISABLE=1".to_owned()];
+        plan.labels = common.labels.clone();
+        // After an upgrade, these are the labels of an agent.
+        plan.labels.retain(|key, _| {
+            ![labels::AGENT, labels::SEALED, rehearse_tools::docker::DNS].contains(&key.as_str())
+        });
+        plan.labels
+            .insert(labels::ROLE.to_owned(), self.product.command().to_owned());
+        plan.labels
+            .insert(labels::COMPANION.to_owned(), self.name.to_string());
+        plan
+    }
+}
+
+impl DockerCluster {
+    pub(super) fn member(&self, name: &AgentName) -> Option<&Member> {
+        self.members.iter().find(|one| one.name == *name)
+    }
+
+    /// Returns Vault, or the first server of Consul.
+    fn first(&self, product: Product) -> Option<&Member> {
+        self.members.iter().find(|one| one.product == product)
+    }
+
+    /// Chooses the port of a companion's API, and stores it.
+    fn new_port(&self, member: &Member) -> Result<u16, FolderError> {
+        let port = free_ports(1).first().copied().unwrap_or(0);
+        let mut stored = self.folder.read_companions()?;
+        stored.ports.insert(member.name.clone(), port);
+        self.folder.write_companions(&stored)?;
+        member.place.move_to((Ipv4Addr::LOCALHOST, port).into());
+        Ok(port)
+    }
+
+    /// Gives the new container of a Nomad agent its settings for them.
+    pub(super) async fn connect_to_companions(&self, container: &str) -> Result<(), DockerError> {
+        if self.members.is_empty() || self.as_written.is_some() {
+            return Ok(());
+        }
+        let token = self
+            .first(Product::Consul)
+            .map(|_| self.stored.agent_token.as_str());
+        let vault = self.first(Product::Vault).map(vault::address);
+        let text = settings::text(&self.record.spec, token, vault.as_deref());
+        let files = [
+            (settings::FILE.to_owned(), text.as_str()),
+            (settings::AUTHORITY_FILE.to_owned(), &self.stored.authority),
+        ];
+        self.docker
+            .upload(container, archive::upload(AGENT_USER, &[], &files))
+            .await
+    }
+
+    /// Returns e.g. `Consul 1.8.7 and Vault 1.21.4`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn companions_label(&self) -> Option<String> {
+        let all = [Product::Consul, Product::Vault]
+            .into_iter()
+            .filter_map(|product| self.first(product));
+        all.map(|one| format!("{} {}", one.product, one.version))
+            .reduce(|one, other| format!("{one} and {other}"))
+    }
+}

@@ -1,0 +1,63 @@
+//! Requests to Consul.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+
+use super::{Companion, Product, encoded};
+use crate::client::{ApiError, Exchange};
+use crate::poll::Look;
+
+impl Companion {
+    /// Sets a key of Consul.
+    ///
+    /// # Errors
+    /// [`ApiError`].
+    pub async fn set_key(&self, key: &str, value: &str) -> Result<(), ApiError> {
+        self.send(Exchange::new("PUT", &format!("kv/{}", encoded(key))).raw(value))
+            .await
+            .map(drop)
+    }
+
+    /// Sets a key of Consul unless it exists. Returns whether it has this value then.
+    #[doc(hidden)]
+    pub async fn fill_key(&self, key: &str, value: &str) -> Result<bool, ApiError> {
+        let path = format!("kv/{}", encoded(key));
+        self.send(Exchange::new("PUT", &format!("{path}?cas=0")).raw(value))
+            .await?;
+        Ok(self.get(&path).await?[0]["Value"] == STANDARD.encode(value))
+    }
+}
+
+/// Checks that all Consul servers among these name the same leader, that it is one of them, and that it has a quorum.
+pub async fn consul_leader(all: &[Companion]) -> Look<&Companion> {
+    let servers: Vec<&Companion> = all
+        .iter()
+        .filter(|one| one.product == Product::Consul && one.is_server)
+        .collect();
+    let mut leader: Option<&Companion> = None;
+    for server in &servers {
+        let named = match server.get("status/leader").await {
+            Ok(named) => named.as_str().unwrap_or_default().to_owned(),
+            Err(error) => return Look::Silent(format!("`{}`: {error}", server.name)),
+        };
+        match servers
+            .iter()
+            .find(|one| named.starts_with(&format!("{}:", one.address)))
+        {
+            Some(found) if leader.is_none_or(|other| other.name == found.name) => {
+                leader = Some(found)
+            }
+            _ if named.is_empty() => {
+                return Look::NotYet(format!("`{}` knows no leader", server.name));
+            }
+            _ => return Look::NotYet(format!("`{}` still names {named}", server.name)),
+        }
+    }
+    let Some(leader) = leader else {
+        return Look::NotYet("no Consul server runs".to_owned());
+    };
+    match leader.get("catalog/services?consistent").await {
+        Ok(_) => Look::Done(leader),
+        Err(error) => Look::NotYet(format!("`{}`: {error}", leader.name)),
+    }
+}

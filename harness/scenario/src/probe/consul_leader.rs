@@ -1,0 +1,23 @@
+//! Checks whether Consul has a leader.
+
+use super::Condition;
+use crate::companion::consul_leader;
+use crate::directory::Directory;
+use crate::grammar::Word;
+use crate::poll::Look;
+
+pub(super) const WORD: Word<Condition> = Word {
+    name: "consul_leader",
+    about: "all Consul servers without a fault name the same leader, which has a quorum",
+    args: &[],
+    takes: &[],
+    build: |_| Condition::ConsulLeader,
+};
+
+pub(super) async fn look(agents: &Directory) -> Look<String> {
+    match consul_leader(agents.companions()).await {
+        Look::Done(leader) => Look::Done(format!("`{}` leads", leader.name)),
+        Look::NotYet(seen) | Look::Never(seen) => Look::NotYet(seen),
+        Look::Silent(why) => Look::Silent(why),
+    }
+}
