@@ -1,16 +1,15 @@
-# Clients are upgraded one after the other. Each restart takes less than `heartbeat_grace` (10 s), so no node
-# is reported as lost, and no allocation moves. In a container, tasks end with their agent and start again on
-# the same node. Under systemd, they would keep running.
+# After the servers, the clients are upgraded one after the other, as under systemd: tasks keep running, and the new
+# agent attaches to them. Each restart takes less than `heartbeat_grace` (10 s), so no node is reported as lost.
 
 scenario "client-upgrade" {
-  description = "the clients are upgraded one after the other: each keeps its node ID and its allocations"
+  description = "the clients are upgraded in place, one after the other: each keeps its node ID and its running tasks, and no request is lost"
 
   incident {
     what = "A client was restarted, and its allocations were lost."
     link = "https://github.com/hashicorp/nomad/issues/9705"
   }
 
-  # A restart of a container takes a second or two, and must stay below `heartbeat_grace`.
+  # A restart of an agent takes a second or two, and must stay below `heartbeat_grace`.
   needs {
     max_time_scale = 1
   }
@@ -26,33 +25,44 @@ scenario "client-upgrade" {
     within = "90s"
   }
 
+  # Nomad does not support clients that are newer than their servers.
+  upgrade {
+    on = all(server)
+  }
+  expect "leader" {
+    within = "60s"
+  }
+  expect "service" {
+    job       = "whoami"
+    port      = "http"
+    instances = 3
+    within    = "30s"
+  }
+  start "load" {
+    job  = "whoami"
+    port = "http"
+    rate = 20
+  }
+
   for_each {
     agents = all(client)
 
     upgrade {
-      on = each
+      on         = each
+      keep_tasks = true
     }
+  }
 
-    # A client registers again at once. If the first attempt fails, it tries again after 15 to 30 s.
-    expect "nodes" {
-      within = "60s"
-    }
-    expect "same_allocations" {
-      job      = "whoami"
-      running  = 3
-      restarts = true
-      within   = "60s"
-    }
+  expect "nodes" {
+    within = "60s"
   }
 
   # Long enough for Nomad to notice a missing node: a heartbeat every 10 to 20 s, and 10 s of grace.
-  hold {
-    lasting = "30s"
-  }
   expect "same_allocations" {
-    job      = "whoami"
-    running  = 3
-    restarts = true
-    within   = "60s"
+    job        = "whoami"
+    running    = 3
+    throughout = "30s"
   }
+
+  stop {}
 }

@@ -33,6 +33,7 @@ mod regions;
 mod scale;
 mod skipping;
 mod starts;
+mod upgrades;
 
 use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
@@ -87,6 +88,7 @@ fn main() {
         scale::tests(),
         skipping::tests(),
         starts::tests(),
+        upgrades::tests(),
     ])
 }
 

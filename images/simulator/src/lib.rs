@@ -63,6 +63,7 @@ const PARTS: &[(&str, Part)] = &[
     ("data", tools::data),
     ("df", tools::df),
     ("after", tools::after),
+    ("unit", tools::unit::run),
     ("cloud", cloud::run),
     ("docker", docker::run),
     ("relay", rehearse_tools::relay::run),

@@ -212,6 +212,12 @@ impl Target for DockerCluster {
     }
 
     async fn state(&self, agent: &AgentName) -> Result<AgentState, ControlError> {
+        if let Some(code) = self.code_of_stopped(agent).await {
+            return Ok(AgentState::Exited {
+                code,
+                oom_killed: false,
+            });
+        }
         self.agent_state(agent)
             .await
             .map_err(self.failed("get the state of", agent))
@@ -239,6 +245,27 @@ impl Target for DockerCluster {
             Some(killed) => Err(self.failed("cleanly stop", agent)(killed)),
             None => Ok(()),
         }
+    }
+
+    async fn stop_keeping_tasks(
+        &self,
+        agent: &AgentName,
+        limit: Duration,
+    ) -> Result<(), ControlError> {
+        self.expect("stop", agent, AgentState::Running).await?;
+        let killed = self
+            .stop_agent_alone(agent, limit)
+            .await
+            .map_err(self.failed("stop", agent))?;
+        killed
+            .map_or(Ok(()), Err)
+            .map_err(self.failed("cleanly stop", agent))
+    }
+
+    async fn install_upgrade(&self, agent: &AgentName) -> Result<(), ControlError> {
+        self.install_next(agent)
+            .await
+            .map_err(self.failed("upgrade", agent))
     }
 
     async fn tasks_ended_at(&self, agent: &AgentName) -> Option<SystemTime> {

@@ -13,6 +13,7 @@ mod configuration;
 mod control;
 mod engine_restart;
 mod folder;
+mod keep_tasks;
 mod lifecycle;
 mod missing;
 mod order;
@@ -203,6 +204,15 @@ impl DockerCluster {
             (stored.consul.is_some() && as_written.is_none()).then_some(Capability::Consul),
         );
         capabilities.extend(stored.vault.is_some().then_some(Capability::Vault));
+        let programs = folder.read_programs().map_err(OpenOrFolder::Folder)?;
+        if as_written.is_none() && !programs.is_empty() {
+            capabilities.extend(
+                programs
+                    .values()
+                    .all(|one| one.tools)
+                    .then_some(Capability::KeepTasks),
+            );
+        }
         Ok(Self {
             members: stored.members(&record).map_err(OpenOrFolder::Api)?,
             stored,

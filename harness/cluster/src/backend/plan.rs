@@ -168,7 +168,10 @@ fn command(
     if wait.is_empty() || !program.tools {
         return program.command.clone();
     }
-    let mut command = vec![BUILT_IN.to_owned(), "after".to_owned()];
+    let unit = [BUILT_IN, "unit", CONFIG_DIR, "--"]
+        .into_iter()
+        .filter(|_| role == Role::Client && own.is_none());
+    let mut command: Vec<String> = unit.chain([BUILT_IN, "after"]).map(str::to_owned).collect();
     command.extend(wait);
     command.push("--".to_owned());
     match own {

@@ -31,6 +31,12 @@ pub enum ToolError {
     /// Vault could not be unsealed.
     #[error(transparent)]
     Companion(#[from] Box<super::companions::CompanionError>),
+    /// The cluster's folder cannot be used.
+    #[error(transparent)]
+    Folder(#[from] super::FolderError),
+    /// The agent did not stop or start in its container.
+    #[error(transparent)]
+    Late(#[from] crate::poll::PollError),
     /// The tool reported an error.
     #[error("`{command}` failed with exit code {code}: {said}")]
     Failed {
@@ -127,6 +133,7 @@ impl DockerCluster {
             return self.start_member(member).await;
         }
         self.check_data().await?;
+        self.start_if_stopped_alone(agent).await?;
         // If Nomad has ended by itself, Consul is still in its old network.
         self.let_consul_follow(agent).await?;
         if self
@@ -215,7 +222,7 @@ impl DockerCluster {
         self.run_once(&plan).await
     }
 
-    fn tool_plan(
+    pub(super) fn tool_plan(
         &self,
         agent: &AgentName,
         tool: &str,

@@ -1,16 +1,19 @@
-//! Upgrades an agent: replaces its container with one from another image, with the same data, address,
-//! name and port.
+//! Upgrades an agent, with the same data, address, name and port. Either its container is replaced, or only the program
+//! in it, so that its tasks keep running.
 
 use std::sync::{Mutex, PoisonError};
 
+use bytes::Bytes;
+use rehearse_tools::tools::unit::ENVIRONMENT;
+
 use super::DockerCluster;
 use super::certificates::PaperError;
-use super::folder::{AgentRecord, FolderError};
+use super::folder::{AgentRecord, FolderError, Record};
 use super::plan::{self, Common, FilesError};
 use super::tool::ToolError;
-use crate::agent_config::Secrets;
-use crate::docker::{DockerError, DockerErrorKind, EngineSaid, labels};
-use crate::engine::Next;
+use crate::agent_config::{CONFIG_DIR, Secrets};
+use crate::docker::{DockerError, DockerErrorKind, EngineSaid, archive, labels};
+use crate::engine::{NOMAD, Next, Program};
 use crate::nomad::Token;
 use crate::spec::AgentName;
 use crate::target::{CertificateKind, STOP_WITHIN};
@@ -27,6 +30,9 @@ pub enum UpgradeError {
     /// The image for the upgrade was removed.
     #[error("image `{image}` for the upgrade was removed: `rehearse up` creates it again")]
     NoImage { image: String },
+    /// The new program cannot be copied into a running container.
+    #[error("`{0}` has no program `nomad` in /usr/local/bin, /usr/bin or /bin")]
+    NoProgram(String),
     /// The Consul agent on its machine did not start again.
     #[error(transparent)]
     Consul(#[from] Box<super::UpError>),
@@ -50,59 +56,148 @@ pub enum UpgradeError {
 impl DockerCluster {
     /// Stops the agent and starts it with the program for the upgrade.
     pub(super) async fn replace_program(&self, agent: &AgentName) -> Result<(), UpgradeError> {
-        let next = self.record.next.as_ref().ok_or(UpgradeError::NoVersion)?;
-        let own = self.agent_record(agent);
-        let program = &next.programs[&own.plan.arch];
         // Do everything first that can fail without changing anything.
-        let mut record = self.record.clone();
-        record.version = program.version.clone();
-        let gossip_key = self.folder.read_gossip_key()?;
-        let authority = self.authority_for(CertificateKind::Own)?;
-        let license = self.folder.read_license()?;
-        let license = license.as_deref();
-        let token = self.replication_token(&own.plan)?;
-        let secrets = Secrets {
-            gossip_key: &gossip_key,
-            replication_token: token.as_ref().map(Token::secret),
-        };
-        let files = plan::files(&record, &own.plan, &authority, secrets, license)?;
-        let labels = self.docker.container(&own.container).await?.labels;
-        let common = Common {
-            cluster: record.spec.name.clone(),
-            run: record.run.clone(),
-            labels,
-        };
-        let network = self.network().await?;
-        let mut container = plan::container(&common, program, own, &record, &network);
-        if common.labels.contains_key(labels::SEALED) {
-            plan::seal(&mut container, program, own, &record, None);
+        let (program, record) = self.next_for(agent).await?;
+        let own = self.agent_record(agent);
+        let (files, common) = (self.files_for(&record, own)?, self.common_of(agent).await?);
+        self.stop_container(agent, STOP_WITHIN).await?;
+        // Its volume has a name, so it is kept.
+        self.docker.remove_container(&own.container).await?;
+        if let Some(consul) = self.consul_of(agent) {
+            self.docker.remove_container(&consul.container).await?;
         }
+        self.create_and_start(&common, program, agent, files)
+            .await?;
+        Ok(self.record_upgrade(agent, &program.image)?)
+    }
 
-        let docker = &self.docker;
+    /// Puts the new program and its files into the agent's container, for its next start.
+    pub(super) async fn install_next(&self, agent: &AgentName) -> Result<(), UpgradeError> {
+        let (program, record) = self.next_for(agent).await?;
+        let own = self.agent_record(agent);
+        let files = self.files_for(&record, own)?;
+        if !program.info.simulated {
+            let nomad = self
+                .read_nomad(agent, program)
+                .await?
+                .ok_or_else(|| UpgradeError::NoProgram(program.image.clone()))?;
+            self.docker
+                .upload(
+                    &own.container,
+                    archive::of_files(0, 0o755, [(NOMAD, &nomad[..])]),
+                )
+                .await?;
+        }
+        self.docker.upload(&own.container, files).await?;
+        self.write_files(
+            agent,
+            &[(
+                format!("{CONFIG_DIR}/{ENVIRONMENT}"),
+                &program.env.join("\n"),
+            )],
+        )
+        .await?;
+        Ok(self.record_upgrade(agent, &own.image)?)
+    }
+
+    async fn read_nomad(
+        &self,
+        agent: &AgentName,
+        program: &Program,
+    ) -> Result<Option<Vec<u8>>, ToolError> {
+        if self.docker.processes().is_some() {
+            return Ok(tokio::fs::read(&program.image).await.ok());
+        }
+        let mut plan = self.tool_plan(agent, "copy", &[])?;
+        (plan.image, plan.platform) = (program.image.clone(), self.plan(agent).arch.platform());
+        let (id, mut found) = (self.docker.create_container(&plan).await?, None);
+        for path in [NOMAD, "/usr/bin/nomad", "/bin/nomad"] {
+            if found.is_none() {
+                found = self
+                    .docker
+                    .download(&id, path)
+                    .await
+                    .ok()
+                    .and_then(|tar| archive::downloaded(&tar));
+            }
+        }
+        self.docker.remove_container(&id).await?;
+        Ok(found)
+    }
+
+    /// Returns the agent's next program, and the cluster with that version.
+    async fn next_for(&self, agent: &AgentName) -> Result<(&Program, Record), UpgradeError> {
+        let program = &self.next().ok_or(UpgradeError::NoVersion)?.programs[&self.plan(agent).arch];
         // The image was not used since `rehearse up`, and may have been removed.
-        if docker.image(&program.image).await?.is_none() {
+        if self.docker.image(&program.image).await?.is_none() {
             return Err(UpgradeError::NoImage {
                 image: program.image.clone(),
             });
         }
-        self.stop_container(agent, STOP_WITHIN).await?;
-        // Its volume has a name, so it is kept.
-        docker.remove_container(&own.container).await?;
-        if let Some(consul) = self.consul_of(agent) {
-            docker.remove_container(&consul.container).await?;
+        Ok((
+            program,
+            Record {
+                version: program.version.clone(),
+                ..self.record.clone()
+            },
+        ))
+    }
+
+    pub(super) fn files_for(
+        &self,
+        record: &Record,
+        own: &AgentRecord,
+    ) -> Result<Bytes, UpgradeError> {
+        let token = self.replication_token(&own.plan)?;
+        let secrets = Secrets {
+            gossip_key: &self.folder.read_gossip_key()?,
+            replication_token: token.as_ref().map(Token::secret),
+        };
+        let (authority, license) = (
+            self.authority_for(CertificateKind::Own)?,
+            self.folder.read_license()?,
+        );
+        Ok(plan::files(
+            record,
+            &own.plan,
+            &authority,
+            secrets,
+            license.as_deref(),
+        )?)
+    }
+
+    pub(super) async fn common_of(&self, agent: &AgentName) -> Result<Common, DockerError> {
+        Ok(Common {
+            cluster: self.record.spec.name.clone(),
+            run: self.record.run.clone(),
+            labels: self.docker.container(self.container(agent)).await?.labels,
+        })
+    }
+
+    pub(super) async fn create_and_start(
+        &self,
+        common: &Common,
+        program: &Program,
+        agent: &AgentName,
+        files: Bytes,
+    ) -> Result<(), UpgradeError> {
+        let (own, record) = (self.agent_record(agent), &self.record);
+        let mut container = plan::container(common, program, own, record, &self.network().await?);
+        if common.labels.contains_key(labels::SEALED) {
+            plan::seal(&mut container, program, own, record, None);
         }
         self.share_with_consul(agent, &mut container)?;
-        let id = docker.create_container(&container).await?;
-        docker.upload(&id, files).await?;
+        let id = self.docker.create_container(&container).await?;
+        self.docker.upload(&id, files).await?;
         self.connect_to_companions(&id).await?;
-        self.create_consul(&common, agent, None)
+        self.create_consul(common, agent, None)
             .await
             .map_err(Box::new)?;
         self.start_container(agent).await?;
-        self.start_new_consul(agent, &().into())
+        Ok(self
+            .start_new_consul(agent, &().into())
             .await
-            .map_err(Box::new)?;
-        Ok(self.record_upgrade(agent, &program.image)?)
+            .map_err(Box::new)?)
     }
 
     /// Returns the version that agents can be upgraded to.

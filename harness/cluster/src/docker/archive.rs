@@ -391,18 +391,59 @@ pub(crate) fn named(path: &Path, error: &io::Error) -> io::Error {
 
 /// Returns the text of a file that was downloaded from a container, if it is a plain file.
 pub(crate) fn downloaded_text(archive: &[u8]) -> Option<String> {
-    let mut archive = tar::Archive::new(archive);
-    let file = archive.entries().ok()?.next()?.ok()?;
-    let is_file = file.header().entry_type().is_file();
-    io::read_to_string(file).ok().filter(|_| is_file)
+    String::from_utf8(downloaded(archive)?).ok()
+}
+
+pub(crate) fn downloaded(archive: &[u8]) -> Option<Vec<u8>> {
+    let (mut archive, mut bytes) = (tar::Archive::new(archive), Vec::new());
+    let mut file = archive.entries().ok()?.next()?.ok()?;
+    io::Read::read_to_end(&mut file, &mut bytes).ok()?;
+    file.header().entry_type().is_file().then_some(bytes)
+}
+
+/// Returns a tar archive of files that need not be text.
+pub(crate) fn of_files<'a>(
+    owner: u32,
+    mode: u32,
+    files: impl IntoIterator<Item = (&'a str, &'a [u8])>,
+) -> Bytes {
+    pack(
+        owner,
+        files
+            .into_iter()
+            .map(|(path, data)| (path.to_owned(), mode, tar::EntryType::Regular, data)),
+    )
 }
 
 /// Returns a tar archive of files and folders, for a container that was not started yet. Everything
 /// belongs to `owner`.
 #[must_use]
 pub fn upload(owner: u32, folders: &[(&str, u32)], files: &[(String, &str)]) -> Bytes {
+    let folders = folders.iter().map(|(path, mode)| {
+        (
+            format!("{path}/"),
+            *mode,
+            tar::EntryType::Directory,
+            &[][..],
+        )
+    });
+    let files = files.iter().map(|(path, text)| {
+        (
+            path.clone(),
+            0o600,
+            tar::EntryType::Regular,
+            text.as_bytes(),
+        )
+    });
+    pack(owner, folders.chain(files))
+}
+
+fn pack<'a>(
+    owner: u32,
+    entries: impl Iterator<Item = (String, u32, tar::EntryType, &'a [u8])>,
+) -> Bytes {
     let mut tar = tar::Builder::new(Vec::new());
-    let mut append = |path: &str, mode: u32, entry_type: tar::EntryType, data: &[u8]| {
+    for (path, mode, entry_type, data) in entries {
         let mut header = tar::Header::new_gnu();
         header.set_entry_type(entry_type);
         header.set_mode(mode);
@@ -413,12 +454,6 @@ pub fn upload(owner: u32, folders: &[(&str, u32)], files: &[(String, &str)]) -> 
         let path = path.trim_start_matches('/');
         tar.append_data(&mut header, path, data)
             .expect("a vector takes any tar, and the paths are short");
-    };
-    for (path, mode) in folders {
-        append(&format!("{path}/"), *mode, tar::EntryType::Directory, &[]);
-    }
-    for (path, text) in files {
-        append(path, 0o600, tar::EntryType::Regular, text.as_bytes());
     }
     let bytes = tar.into_inner().expect("a vector takes any tar");
     bytes.into()

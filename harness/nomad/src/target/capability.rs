@@ -53,15 +53,19 @@ pub enum Capability {
     Consul,
     /// Run real Vault beside Nomad.
     Vault,
+    /// Stop a client's agent while its tasks keep running.
+    KeepTasks,
 }
 
 impl Capability {
     /// Returns all capabilities.
     pub fn all() -> impl Iterator<Item = Self> {
-        Self::ALL.into_iter().chain([Self::Consul, Self::Vault])
+        Self::ALL
+            .into_iter()
+            .chain([Self::Consul, Self::Vault, Self::KeepTasks])
     }
 
-    /// The capabilities that concern Nomad alone. [`Capability::all`] has the others, too.
+    /// Most capabilities. Its length is part of its type, so it cannot grow. [`Capability::all`] has the others, too.
     pub const ALL: [Self; 21] = [
         Self::Kill,
         Self::StopStart,
@@ -92,6 +96,7 @@ impl Capability {
         match self {
             Self::Consul => Some("rehearse run --consul, with real Nomad"),
             Self::Vault => Some("rehearse run --vault, with real Nomad"),
+            Self::KeepTasks => Some("a new cluster on this machine, without --as-written"),
             Self::Fill => Some("rehearse up --data-size 1GiB"),
             Self::RestartEngine => Some(
                 "rehearse run --restart-engine-with 'sudo systemctl restart docker', which stops \

@@ -218,6 +218,14 @@ pub trait Target: Send + Sync {
     async fn stop_within(&self, agent: &AgentName, _: Duration) -> Result<(), ControlError> {
         self.stop(agent).await
     }
+    /// Like [`Target::stop_within`] for a client, but its tasks keep running.
+    async fn stop_keeping_tasks(&self, agent: &AgentName, _: Duration) -> Result<(), ControlError> {
+        Err(ControlError::unsupported("keep the tasks of", agent))
+    }
+    /// Gives a running client the version of [`Target::upgrade`], for its next start.
+    async fn install_upgrade(&self, agent: &AgentName) -> Result<(), ControlError> {
+        Err(ControlError::unsupported("upgrade", agent))
+    }
     /// Returns the last time at which all tasks of a client had ended together with it: now, if it does not run.
     /// Returns `None` if that has not happened, or is not known.
     async fn tasks_ended_at(&self, _: &AgentName) -> Option<SystemTime> {

@@ -39,6 +39,7 @@ impl Fault {
                 | C::Clock
                 | C::Readdress
                 | C::Ec2
+                | C::KeepTasks
                 | C::Consul
                 | C::Vault,
             )

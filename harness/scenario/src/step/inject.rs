@@ -25,6 +25,7 @@ pub(super) const FORM: Form = Form {
             "for `stop` and `restart`: how long an agent may take to end after SIGTERM. Then it is killed, and the \
              step fails. Default: 90 s",
         ),
+        options::KEEP_TASKS,
     ],
     choice: Choice::Free,
     steps: false,

@@ -544,12 +544,9 @@ steps! {
         /// The step.
         inner: Box<Step>,
     },
-    needs: inner.needs(),
+    needs: inner.needs().into_iter().chain(options.keep_tasks.then_some(Capability::KeepTasks)),
     does: Box::pin(inner.run(&scene.with_options(*options), place)).await,
-    says: match options.stop_within {
-        Some(limit) => write!(f, "{inner} within {} s", limit.as_secs_f64()),
-        None => write!(f, "{inner}, as fast as they finish"),
-    };
+    says: write!(f, "{inner}{options}");
 }
 
 /// The former name of [`StepPosition`].

@@ -7,13 +7,20 @@ use serde::{Deserialize, Serialize};
 
 use super::{Scene, Step, StepError};
 use crate::grammar::{Arg, Args, Type};
-use crate::spec::AgentName;
+use crate::spec::{AgentName, Role};
 
 /// The argument of steps that stop agents.
 pub(super) const STOP_WITHIN: Arg = Arg::optional(
     "within",
     Type::Duration,
     "how long an agent may take to end after SIGTERM. Then it is killed, and the step fails. Default: 90 s",
+);
+
+pub(super) const KEEP_TASKS: Arg = Arg::optional(
+    "keep_tasks",
+    Type::Flag,
+    "`true`: only a client's agent stops, as under systemd, and attaches to its tasks again when it starts. Default: \
+     the tasks end, too, as when the machine stops",
 );
 
 /// Further arguments of a step.
@@ -26,6 +33,32 @@ pub struct StepOptions {
     pub stop_within: Option<Duration>,
     /// Whether jobs are dispatched only as fast as they finish.
     pub paced: bool,
+    /// Whether the tasks of a client keep running while its agent is stopped.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub keep_tasks: bool,
+}
+
+/// Continues the description of a step.
+impl std::fmt::Display for StepOptions {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        if let Some(limit) = self.stop_within {
+            write!(f, " within {} s", limit.as_secs_f64())?;
+        }
+        match (self.paced, self.keep_tasks) {
+            (true, _) => f.write_str(", as fast as they finish"),
+            (_, true) => f.write_str(", keeping the tasks"),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Returns whether the current step leaves the tasks of this agent running.
+pub(super) fn keeps_tasks(scene: &Scene<'_>, agent: &AgentName) -> bool {
+    scene.options.keep_tasks
+        && scene
+            .target
+            .agent(agent)
+            .is_some_and(|one| one.role == Role::Client)
 }
 
 /// Returns the step with the options among these arguments.
@@ -33,6 +66,7 @@ pub(super) fn with_options(step: Step, args: &Args) -> Step {
     let options = StepOptions {
         stop_within: args.opt_duration("within"),
         paced: args.opt_flag("paced").unwrap_or(false),
+        keep_tasks: args.opt_flag("keep_tasks").unwrap_or(false),
     };
     if options == StepOptions::default() {
         return step;
@@ -47,6 +81,10 @@ pub(super) fn with_options(step: Step, args: &Args) -> Step {
 pub(super) async fn stop(scene: &Scene<'_>, agent: &AgentName) -> Result<(), StepError> {
     let target = scene.target;
     match scene.options.stop_within {
+        limit if keeps_tasks(scene, agent) => {
+            let limit = scene.allowed(limit.unwrap_or(crate::target::STOP_WITHIN));
+            target.stop_keeping_tasks(agent, limit).await?;
+        }
         Some(limit) => target.stop_within(agent, scene.allowed(limit)).await?,
         None => target.stop(agent).await?,
     }

@@ -1,6 +1,6 @@
 //! Stops agents cleanly and starts them again, e.g. as in an upgrade.
 
-use super::options::{STOP_WITHIN, with_options};
+use super::options::{KEEP_TASKS, STOP_WITHIN, with_options};
 use super::{Choice, Form, Injection, Label, Scene, Step, StepError, inject};
 use crate::fault::Fault;
 use crate::grammar::{Arg, Type};
@@ -14,6 +14,7 @@ pub(super) const FORM: Form = Form {
     args: &[
         Arg::required("on", Type::Agents, "which agents"),
         STOP_WITHIN,
+        KEEP_TASKS,
     ],
     choice: Choice::Free,
     steps: false,

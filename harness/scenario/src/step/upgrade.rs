@@ -1,16 +1,23 @@
 //! Upgrades agents to another version.
 
+use std::time::Duration;
+
 use futures::future::join_all;
 
-use super::options::{self, STOP_WITHIN, with_options};
+use super::options::{self, KEEP_TASKS, STOP_WITHIN, with_options};
 use super::{Choice, Form, Injection, Label, Scene, Step, StepError};
 use crate::fault::Fault;
 use crate::grammar::{Arg, Type};
 use crate::pick::Pick;
+use crate::poll::{Look, eventually};
+use crate::spec::AgentName;
 use crate::target::AgentState;
 use crate::timeline::Kind;
 
 const TIMELINE_NAME: &str = "upgrade";
+/// If a client's first registration fails, it tries again after 15 to 30 s.
+const REGISTERS_WITHIN: Duration = Duration::from_secs(60);
+const INTERVAL: Duration = Duration::from_millis(100);
 
 pub(super) const FORM: Form = Form {
     name: "upgrade",
@@ -21,6 +28,7 @@ pub(super) const FORM: Form = Form {
     args: &[
         Arg::required("on", Type::Agents, "which agents"),
         STOP_WITHIN,
+        KEEP_TASKS,
     ],
     choice: Choice::Free,
     steps: false,
@@ -49,11 +57,20 @@ pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepErro
             .await?;
     }
     let upgraded = join_all(picked.iter().map(|agent| async move {
+        let in_place = options::keeps_tasks(scene, agent);
+        if in_place {
+            target.install_upgrade(agent).await?;
+        }
         // A target would not report that it had to kill the agent.
         if target.state(agent).await? == AgentState::Running {
             options::stop(scene, agent).await?;
         }
-        target.upgrade(agent).await?;
+        if in_place {
+            target.start(agent).await?;
+            wait_for_new_version(scene, agent).await?;
+        } else {
+            target.upgrade(agent).await?;
+        }
         recorder.record(Kind::Injected, Some(agent), TIMELINE_NAME);
         recorder.record(Kind::Healed, Some(agent), TIMELINE_NAME);
         Ok::<(), StepError>(())
@@ -70,4 +87,29 @@ pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepErro
         });
     }
     Ok(format!("{} started as {version}", words.join(", ")))
+}
+
+/// Shows that the new program runs. It attaches to its tasks before it registers.
+async fn wait_for_new_version(scene: &Scene<'_>, client: &AgentName) -> Result<(), StepError> {
+    let version = scene
+        .target
+        .next_version()
+        .map(|one| one.to_string())
+        .unwrap_or_default();
+    let what = format!("`{client}` registered with version {version}");
+    let agents = scene.agents_to_ask(&what)?;
+    let look = || async {
+        match agents.ask(|api| async move { api.nodes().await }).await {
+            Ok(all)
+                if all
+                    .iter()
+                    .any(|node| node.name == client.as_str() && node.version == version) =>
+            {
+                Look::Done(())
+            }
+            Ok(_) => Look::NotYet("it has not".to_owned()),
+            Err(error) => Look::failed(&error),
+        }
+    };
+    Ok(eventually(scene.allowed(REGISTERS_WITHIN), INTERVAL, &what, look).await?)
 }

@@ -32,6 +32,7 @@ use nix::unistd::Pid;
 pub use groups::{GROUPS, group_folders, groups, remove_groups};
 pub use guard::guard;
 pub use namespaces::{HOLDER, namespaces};
+pub(crate) use supervise::SUPERVISOR;
 pub use supervise::{end_with_supervisor, supervise};
 
 use crate::proc::{ProcessHandle, ProcessStat};

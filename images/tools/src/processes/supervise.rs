@@ -17,7 +17,7 @@ use super::{AgentProcess, ENDED, STARTED, groups, lock, note, write};
 use crate::proc::ProcessStat;
 
 /// The environment variable with the ID of a process's supervisor.
-const SUPERVISOR: &str = "REHEARSE_SUPERVISOR";
+pub(crate) const SUPERVISOR: &str = "REHEARSE_SUPERVISOR";
 
 /// Runs this part of the program. It prints `started` after the command was started, or the error.
 #[must_use]
@@ -61,10 +61,10 @@ fn run(folder: &Path, address: Option<&str>, program: &str, args: &[String]) -> 
         .create(true)
         .append(true)
         .open(folder.join("log"))?;
-    let child = Command::new(program)
+    let mut child = Command::new(program)
         .args(args)
         .env(SUPERVISOR, std::process::id().to_string())
-        .stdin(Stdio::null())
+        .stdin(Stdio::piped())
         .stdout(log.try_clone()?)
         .stderr(log)
         .spawn()?;
@@ -73,6 +73,8 @@ fn run(folder: &Path, address: Option<&str>, program: &str, args: &[String]) -> 
         kill(Pid::from_raw(pid), Signal::SIGKILL)?;
         return Err(error);
     }
+    // `unit` waits for this.
+    drop(child.stdin.take());
     let noted = note(folder, pid);
     // When an agent is removed, its folder is removed first. When the whole run is ended, a file is
     // written first, and the agents are searched after this. That file is removed last.

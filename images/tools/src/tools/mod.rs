@@ -4,6 +4,8 @@ mod after;
 mod data;
 mod df;
 pub(crate) mod net;
+#[doc(hidden)]
+pub mod unit;
 
 use std::process::ExitCode;
 

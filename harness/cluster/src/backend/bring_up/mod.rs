@@ -167,6 +167,7 @@ impl Attempt<'_> {
         let companions = self.get_companions(&facts, &programs).await?;
         let (network, mut planned) = self.lay_out(&facts, programs, extras).await?;
         companions.map_or(Ok(()), |stored| self.folder.write_companions(&stored))?;
+        self.folder.write_programs(&planned.programs)?;
         self.add_own_files(&mut planned)?;
         let deaths = self.docker.deaths(&[(labels::RUN, Some(&self.common.run))]);
         let mut ends = deaths.filter(|death| {

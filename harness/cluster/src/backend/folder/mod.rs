@@ -10,6 +10,8 @@
 //!                 agents.json       configuration of agents that were adopted from elsewhere
 //!                 as-written.json   how to get into a cluster that runs with its own files
 //!                 companions.json   programs, ports, keys and tokens of Consul and Vault
+//!                 programs.json     how the agents are started
+//!                 AGENT.stopped     exists while only this agent is stopped, not its machine
 //! STATE_ROOT/.locks/NAME.lock       held while a process creates, removes or tests the cluster
 //! ```
 
@@ -28,7 +30,8 @@ use self::error::disk;
 use self::record::SCHEMA;
 use super::as_written::Access;
 use super::companions::Stored;
-use crate::spec::{Adopted, AdoptedSetting};
+use crate::engine::Program;
+use crate::spec::{Adopted, AdoptedSetting, AgentName, Arch};
 
 pub use self::error::FolderError;
 pub use self::lock::Lock;
@@ -44,6 +47,7 @@ const SETTINGS_FILE: &str = "agents.json";
 const BOOT_RESULTS_FILE: &str = "boot-results.json";
 
 const ACCESS_FILE: &str = "as-written.json";
+const PROGRAMS_FILE: &str = "programs.json";
 const COMPANIONS_FILE: &str = "companions.json";
 
 /// The folder of all clusters.
@@ -185,6 +189,37 @@ impl Folder {
 
     pub(super) fn read_access(&self) -> Result<Option<Access>, FolderError> {
         self.read_or_default(ACCESS_FILE)
+    }
+
+    pub(super) fn write_programs(
+        &self,
+        programs: &BTreeMap<Arch, Program>,
+    ) -> Result<(), FolderError> {
+        self.write_atomically(
+            PROGRAMS_FILE,
+            &serde_json::to_string(programs).expect("it is plain data"),
+        )
+    }
+
+    /// Clusters of earlier versions have none. Their clients do not run in a `unit`.
+    pub(super) fn read_programs(&self) -> Result<BTreeMap<Arch, Program>, FolderError> {
+        self.read_or_default(PROGRAMS_FILE)
+    }
+
+    pub(super) fn is_agent_stopped(&self, agent: &AgentName) -> bool {
+        self.path.join(format!("{agent}.stopped")).exists()
+    }
+
+    pub(super) fn set_agent_stopped(
+        &self,
+        agent: &AgentName,
+        is_stopped: bool,
+    ) -> Result<(), FolderError> {
+        let path = self.path.join(format!("{agent}.stopped"));
+        match is_stopped {
+            true => private_file(&path, ""),
+            false => std::fs::remove_file(&path).map_err(disk("remove", &path)),
+        }
     }
 
     pub(super) fn write_companions(&self, stored: &Stored) -> Result<(), FolderError> {

@@ -121,7 +121,7 @@ impl Reader<'_> {
                     return None;
                 };
                 if !matches!(fault, Fault::Stop | Fault::Restart) {
-                    known.retain(|arg| arg.name != "within");
+                    known.retain(|arg| !["within", "keep_tasks"].contains(&arg.name));
                 }
                 let args = self.parse_arguments(block, known, Some(text));
                 Some((Some(Object::Fault(fault)), args))

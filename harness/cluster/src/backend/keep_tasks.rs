@@ -1,0 +1,82 @@
+//! Stops and starts only the agent of a client, through the tool `unit`. Its container and its tasks keep running.
+
+use std::time::Duration;
+
+use rehearse_tools::tools::unit::STOPPED;
+
+use super::DockerCluster;
+use super::tool::ToolError;
+use crate::agent_config::CONFIG_DIR;
+use crate::poll::{Look, PollError, eventually};
+use crate::spec::AgentName;
+use crate::target::{Killed, STOP_WITHIN};
+
+const LOOK_AGAIN: Duration = Duration::from_millis(50);
+
+impl DockerCluster {
+    /// Returns the exit code of an agent that has ended in a running container.
+    pub(super) async fn code_of_stopped(&self, agent: &AgentName) -> Option<i64> {
+        // This is asked every second, and reading a container's file is slow.
+        self.folder.is_agent_stopped(agent).then_some(())?;
+        self.read_file(agent, &format!("{CONFIG_DIR}/{STOPPED}"))
+            .await
+            .ok()?
+            .parse()
+            .ok()
+    }
+
+    pub(super) async fn stop_agent_alone(
+        &self,
+        agent: &AgentName,
+        limit: Duration,
+    ) -> Result<Option<Killed>, ToolError> {
+        self.folder.set_agent_stopped(agent, true)?;
+        self.docker
+            .signal_container(self.container(agent), "USR1")
+            .await?;
+        if self.wait_until_stopped_is(true, agent, limit).await.is_ok() {
+            return Ok(None);
+        }
+        self.docker
+            .signal_container(self.container(agent), "USR1")
+            .await?;
+        self.wait_until_stopped_is(true, agent, STOP_WITHIN).await?;
+        Ok(Some(Killed(limit)))
+    }
+
+    /// Does nothing to other agents.
+    pub(super) async fn start_if_stopped_alone(&self, agent: &AgentName) -> Result<(), ToolError> {
+        if !self.folder.is_agent_stopped(agent) {
+            return Ok(());
+        }
+        if self.runs(self.container(agent)).await {
+            self.docker
+                .signal_container(self.container(agent), "USR2")
+                .await?;
+            self.wait_until_stopped_is(false, agent, STOP_WITHIN)
+                .await?;
+        }
+        Ok(self.folder.set_agent_stopped(agent, false)?)
+    }
+
+    async fn wait_until_stopped_is(
+        &self,
+        wanted: bool,
+        agent: &AgentName,
+        within: Duration,
+    ) -> Result<(), PollError> {
+        let look = || async {
+            match self.code_of_stopped(agent).await.is_some() == wanted {
+                true => Look::Done(()),
+                false => Look::NotYet("no change".to_owned()),
+            }
+        };
+        eventually(
+            within,
+            LOOK_AGAIN,
+            if wanted { "its end" } else { "its start" },
+            look,
+        )
+        .await
+    }
+}
