@@ -16,6 +16,7 @@
 #   scenarios-VERSION    all scenarios on real Nomad
 #   conformance-VERSION  the conformance suite on real Nomad
 #   upgrade-OLD-NEW      the scenarios that upgrade a cluster
+#   versions             the tests that compare versions of Nomad: known bugs, and upgrades of snapshots
 #   shop                 the application in jobs/shop on real Nomad, with requests through its proxy
 #   terraform            changes of terraform/, and roll.sh, on a simulated AWS API
 #   macos                compiles the command for macOS
@@ -32,7 +33,7 @@ parts=(
   scenarios-{1.7.7,1.9.7,1.11.3}
   conformance-{1.7.7,1.9.7,1.11.3}
   upgrade-1.7.7-1.9.7 upgrade-1.9.7-1.11.3
-  shop terraform macos vm
+  versions shop terraform macos vm
 )
 upgrades=(server-upgrade client-upgrade upgrade-keeps-everything)
 of_processes=(servers-replaced new-addresses ec2-api-away) # containers cannot run them
@@ -157,6 +158,10 @@ run_part() {
       may_lack vault || ci/vault.sh >/dev/null
       REHEARSE_NOMAD_BINARY=$nomad REHEARSE_REQUIRE=$required,nightly \
         run_tests -E 'binary(docker) and test(/^(as_written|checks|companions|documents)::.*nomad_itself/)'
+      ;;
+    versions)
+      for new in 1.7.7 1.9.7 1.11.3; do nomad=$(ci/nomad.sh "$new"); done
+      REHEARSE_NOMAD_BINARY=$nomad REHEARSE_REQUIRE=$required,nightly run_tests -E 'binary(docker) and test(/^upgrades::/)'
       ;;
     shop) run_shop ;;
     terraform) ci/terraform-changes.sh ;;

@@ -24,6 +24,7 @@ jobs:
           - conformance-1.11.3
           - upgrade-1.7.7-1.9.7
           - upgrade-1.9.7-1.11.3
+          - versions
           - shop
           - terraform
           - macos

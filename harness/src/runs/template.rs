@@ -1,5 +1,6 @@
 //! Describes new clusters. What the user has left open depends on the scenario.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::engine::{EngineKind, EngineRequest};
@@ -37,6 +38,8 @@ pub struct Size {
     pub data_size: Option<DataSize>,
     /// For agents that are plain processes: give each a separate network, disk and limits, so that all faults work.
     pub all_faults: bool,
+    /// Settings of the agents that a scenario requires.
+    pub set: BTreeMap<String, String>,
 }
 
 impl Default for Size {
@@ -48,6 +51,7 @@ impl Default for Size {
             time_scale: TimeScale::default(),
             data_size: None,
             all_faults: false,
+            set: BTreeMap::new(),
         }
     }
 }
@@ -68,7 +72,14 @@ impl ClusterTemplate {
             scenario.clients,
             self.request.time_scale.min(max_time_scale),
         );
+        let exact = scenario.exact_cluster();
+        let count = |given: Option<u16>, exact: Option<usize>| {
+            given.or(exact.map(|count| count.try_into().unwrap_or(u16::MAX)))
+        };
         let size = Size {
+            servers: count(self.servers, exact.servers).unwrap_or(size.servers),
+            clients: count(self.clients, exact.clients).unwrap_or(size.clients),
+            set: exact.set,
             data_size: size.data_size.or_else(|| scenario.data_size()),
             ..size
         };
@@ -95,6 +106,7 @@ impl ClusterTemplate {
             time_scale,
             data_size: self.spec.data_size,
             all_faults: false,
+            set: BTreeMap::new(),
         }
     }
 
@@ -127,6 +139,7 @@ impl ClusterTemplate {
             (spec.region, spec.further_regions) = (first.clone(), further.to_vec());
         }
         (spec.data_size, spec.all_faults) = (size.data_size, size.all_faults);
+        spec.set = size.set.clone().into_iter().chain(spec.set).collect();
         for (role, arch) in &self.role_archs {
             spec.set_role_arch(*role, *arch);
         }

@@ -4,7 +4,7 @@
 //! - `# failed: TEXT`, `# inconclusive: TEXT` or `# passed`: how its last step must end, and a part of the reason.
 //!   Measurements are checked with limits that only the fault can reach, so their scenarios pass.
 //! - `# options: ...`, optional: further options of `rehearse run`.
-//! - `# nightly`, optional: it waits for one of Nomad's long timers, or needs Consul.
+//! - `# nightly`, optional: it is left out of the gate, e.g. because it waits for one of Nomad's long timers.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

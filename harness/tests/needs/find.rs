@@ -27,6 +27,9 @@ pub(super) async fn look_for(need: Need) -> Result<(), String> {
         Need::Limits => limits(),
         Need::Netem => netem(),
         Need::Nomad => nomad().map(drop),
+        Need::Versions => ["1.7.7", "1.9.7", "1.11.3"]
+            .iter()
+            .try_for_each(|version| nomad_of(version).map(drop)),
         Need::Consul => consul().map(drop),
         Need::Vault => vault().map(drop),
         Need::Moto => moto().map(drop),
@@ -157,6 +160,13 @@ pub fn nomad_engine() -> EngineRequest {
         binaries: [(arch, nomad().unwrap())].into(),
         ..EngineRequest::default()
     }
+}
+
+/// Returns the path of this version of Nomad.
+pub fn nomad_of(version: &str) -> Result<String, String> {
+    let found =
+        cached(&format!("nomad-{version}"), "bin/nomad").map(|path| path.display().to_string());
+    found.ok_or_else(|| format!("Nomad {version} is not installed (hint: ci/nomad.sh {version})"))
 }
 
 /// Returns real Consul.

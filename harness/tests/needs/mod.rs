@@ -34,6 +34,8 @@ pub enum Need {
     Netem,
     /// Real Nomad, in `REHEARSE_NOMAD_BINARY`.
     Nomad,
+    /// Nomad 1.7.7, 1.9.7 and 1.11.3.
+    Versions,
     /// Real Consul.
     Consul,
     /// Real Vault.
@@ -49,7 +51,7 @@ pub enum Need {
 }
 
 impl Need {
-    const ALL: [Self; 15] = [
+    const ALL: [Self; 16] = [
         Self::Agents,
         Self::Docker,
         Self::Routes,
@@ -59,6 +61,7 @@ impl Need {
         Self::Limits,
         Self::Netem,
         Self::Nomad,
+        Self::Versions,
         Self::Consul,
         Self::Vault,
         Self::Moto,

@@ -44,7 +44,7 @@ impl DockerCluster {
     /// From now on, signs with this authority, and calls the agents with its certificate.
     pub(super) fn take_up_authority(&self, signer: &Signer) -> Result<(), AuthorityError> {
         let Signer { authority, caller } = signer;
-        for api in self.apis.values() {
+        for api in self.apis.values().chain(self.latest().apis.values()) {
             api.believe(&authority.certificate, (&caller.certificate, &caller.key))?;
         }
         let region = &self.record.spec.region;

@@ -122,9 +122,6 @@ impl DockerCluster {
     }
 
     pub(super) fn plan(&self, agent: &AgentName) -> &AgentPlan {
-        let found = self.record.agents.iter().find(|a| a.plan.name == *agent);
-        &found
-            .expect("agents are named from the cluster's own list")
-            .plan
+        &self.agent_record(agent).plan
     }
 }

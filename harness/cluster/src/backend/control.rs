@@ -150,7 +150,7 @@ impl DockerCluster {
     fn addresses(&self, peers: &[AgentName]) -> Vec<String> {
         let named = |agent: &&AgentInfo| peers.contains(&agent.name);
         let address = |agent: &AgentInfo| agent.address.to_string();
-        self.agents.iter().filter(named).map(address).collect()
+        self.agents().iter().filter(named).map(address).collect()
     }
 }
 
@@ -165,7 +165,19 @@ impl Target for DockerCluster {
     }
 
     fn agents(&self) -> &[AgentInfo] {
-        &self.agents
+        &self.latest().agents
+    }
+
+    fn setting(&self, key: &str) -> Option<&str> {
+        self.record.spec.set.get(key).map(String::as_str)
+    }
+
+    async fn add_client(&self) -> Result<AgentName, ControlError> {
+        self.grow().await.map_err(|source| ControlError {
+            action: "add a client to",
+            agent: format!("cluster `{}`", self.name()),
+            source,
+        })
     }
 
     fn regions(&self) -> Vec<&str> {
@@ -189,7 +201,11 @@ impl Target for DockerCluster {
 
     /// The harness has no way into a Consul with the user's files.
     fn companions(&self) -> Vec<crate::companion::Companion> {
-        let usable = self.members.iter().filter(|_| self.as_written.is_none());
+        let usable = self
+            .latest()
+            .members
+            .iter()
+            .filter(|_| self.as_written.is_none());
         usable.map(|one| one.companion.clone()).collect()
     }
 
@@ -206,7 +222,7 @@ impl Target for DockerCluster {
     }
 
     fn api(&self, agent: &AgentName) -> Api {
-        let api = self.apis.get(agent);
+        let api = self.latest().apis.get(agent);
         api.expect("agents are named from the cluster's own list")
             .clone()
     }

@@ -13,6 +13,7 @@ mod configuration;
 mod control;
 mod engine_restart;
 mod folder;
+mod grow;
 mod keep_tasks;
 mod lifecycle;
 mod missing;
@@ -62,6 +63,7 @@ pub struct DockerCluster {
     as_written: Option<as_written::Access>,
     stored: companions::Stored,
     members: Vec<companions::Member>,
+    grown: std::sync::OnceLock<Box<Self>>,
     moved: Moved,
     /// When this process last started each agent again.
     restarts: Mutex<BTreeMap<AgentName, SystemTime>>,
@@ -206,6 +208,11 @@ impl DockerCluster {
         capabilities.extend(stored.vault.is_some().then_some(Capability::Vault));
         let programs = folder.read_programs().map_err(OpenOrFolder::Folder)?;
         if as_written.is_none() && !programs.is_empty() {
+            let spec = &record.spec;
+            let can_grow = spec.adoption.is_none()
+                && spec.data_size.is_none()
+                && spec.further_regions.is_empty();
+            capabilities.extend(can_grow.then_some(Capability::AddClient));
             capabilities.extend(
                 programs
                     .values()
@@ -225,6 +232,7 @@ impl DockerCluster {
             restart_engine_with: None,
             keeps_journal: false,
             as_written,
+            grown: std::sync::OnceLock::new(),
             moved: Moved::default(),
             restarts: Mutex::default(),
         })
@@ -285,10 +293,7 @@ impl DockerCluster {
         if let Some(member) = self.member(agent) {
             return &member.container;
         }
-        let record = self.record.agents.iter().find(|a| a.plan.name == *agent);
-        &record
-            .expect("agents are named from the cluster's own list")
-            .container
+        &self.agent_record(agent).container
     }
 }
 
@@ -312,6 +317,8 @@ fn capabilities(docker: &dyn DockerEngine, record: &Record) -> BTreeSet<Capabili
     }
     if record.engine.simulated {
         capabilities.insert(Capability::Clock);
+    } else {
+        capabilities.insert(Capability::RealNomad);
     }
     if docker.processes().is_some() {
         // Tests that do not work here report why.

@@ -225,8 +225,13 @@ impl DockerCluster {
         self.folder.write(&record)
     }
 
-    fn agent_record(&self, agent: &AgentName) -> &AgentRecord {
-        let found = self.record.agents.iter().find(|a| a.plan.name == *agent);
+    pub(super) fn agent_record(&self, agent: &AgentName) -> &AgentRecord {
+        let found = self
+            .latest()
+            .record
+            .agents
+            .iter()
+            .find(|a| a.plan.name == *agent);
         found.expect("agents are named from the cluster's own list")
     }
 

@@ -55,14 +55,22 @@ pub enum Capability {
     Vault,
     /// Stop a client's agent while its tasks keep running.
     KeepTasks,
+    /// Start one more client.
+    AddClient,
+    /// Run Nomad itself on this machine, not simulated agents.
+    RealNomad,
 }
 
 impl Capability {
     /// Returns all capabilities.
     pub fn all() -> impl Iterator<Item = Self> {
-        Self::ALL
-            .into_iter()
-            .chain([Self::Consul, Self::Vault, Self::KeepTasks])
+        Self::ALL.into_iter().chain([
+            Self::Consul,
+            Self::Vault,
+            Self::KeepTasks,
+            Self::AddClient,
+            Self::RealNomad,
+        ])
     }
 
     /// Most capabilities. Its length is part of its type, so it cannot grow. [`Capability::all`] has the others, too.
@@ -97,6 +105,10 @@ impl Capability {
             Self::Consul => Some("rehearse run --consul, with real Nomad"),
             Self::Vault => Some("rehearse run --vault, with real Nomad"),
             Self::KeepTasks => Some("a new cluster on this machine, without --as-written"),
+            Self::AddClient => Some(
+                "a new cluster on this machine with one region, without --from, --data-size or --snapshot",
+            ),
+            Self::RealNomad => Some("rehearse run --nomad-binary PATH"),
             Self::Fill => Some("rehearse up --data-size 1GiB"),
             Self::RestartEngine => Some(
                 "rehearse run --restart-engine-with 'sudo systemctl restart docker', which stops \

@@ -190,6 +190,14 @@ pub trait Target: Send + Sync {
     fn regions(&self) -> Vec<&str> {
         Vec::new()
     }
+    /// Returns the value that the agents were given for a setting, as by `--set`.
+    fn setting(&self, _key: &str) -> Option<&str> {
+        None
+    }
+    /// Starts one more client. From then on, [`Target::agents`] lists it.
+    async fn add_client(&self) -> Result<AgentName, ControlError> {
+        Err(ControlError::unsupported("add a client to", &all_agents()))
+    }
     /// Returns notes for all reports, e.g. differences from the cluster that it imitates.
     fn notes(&self) -> Vec<String> {
         Vec::new()

@@ -40,6 +40,8 @@ impl Fault {
                 | C::Readdress
                 | C::Ec2
                 | C::KeepTasks
+                | C::AddClient
+                | C::RealNomad
                 | C::Consul
                 | C::Vault,
             )

@@ -270,7 +270,10 @@ impl<'a> Replacement<'a> {
         let jobs = self.jobs.iter();
         match that {
             _ if that.job() != Some(SAMPLE_JOB) => vec![that.clone()],
-            Condition::Version { .. } => vec![that.clone()],
+            Condition::Version { .. }
+            | Condition::TaskEvent { .. }
+            | Condition::TaskOutput { .. }
+            | Condition::FailedAllocations { .. } => vec![that.clone()],
             Condition::ConsulServices { .. } => {
                 let is_listed = |job: &&OwnJob| {
                     !crate::probe::consul_services::of_job(&job.first.job).is_empty()

@@ -18,6 +18,7 @@ pub mod own_services;
 pub(crate) mod request;
 pub mod same_allocations;
 pub mod service;
+mod tasks;
 pub mod version;
 pub mod versions;
 pub mod voters;
@@ -40,10 +41,10 @@ pub use self::request::Request;
 macro_rules! probes {
     (($agents:ident, $f:ident) $(
         $(#[$doc:meta])* $name:ident $({ $($(#[$of:meta])* $field:ident: $kind:ty,)+ })?
-        $(by $module:ident)?, $(job: $job:ident,)? looks: $look:expr, says: $says:expr;
+        $(by $module:ident)? $(as $word:path)?, $(job: $job:ident,)? looks: $look:expr, says: $says:expr;
     )+) => {
         /// The syntax of all probes.
-        pub const PROBES: &[Word<Condition>] = &[$($($module::WORD,)?)+];
+        pub const PROBES: &[Word<Condition>] = &[$($($module::WORD,)? $($word,)?)+];
 
         /// A condition that can be true or false.
         #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -230,19 +231,62 @@ probes! {
         None => write!(f, "{instances} instances of `{job}` answering"),
     };
 
+    /// A task of a job has had an event with a text.
+    TaskEvent {
+        /// The job.
+        job: String,
+        /// The text.
+        contains: String,
+    } as tasks::EVENT,
+    job: job,
+    looks: tasks::or_error(tasks::event(agents, job, contains).await),
+    says: write!(f, "an event of `{job}` with `{contains}`");
+
+    /// This many allocations of a job have failed.
+    FailedAllocations {
+        /// The job.
+        job: String,
+        /// How many.
+        count: usize,
+    } as tasks::FAILED,
+    job: job,
+    looks: tasks::or_error(tasks::failed(agents, job, *count).await),
+    says: write!(f, "{count} failed allocations of `{job}`");
+
+    /// A task of a job has written a text.
+    TaskOutput {
+        /// The job.
+        job: String,
+        /// The text.
+        contains: String,
+    } as tasks::OUTPUT,
+    job: job,
+    looks: tasks::or_error(tasks::output(agents, job, contains).await),
+    says: write!(f, "`{contains}` in the output of `{job}`");
+
+    /// Nomad lists this many instances of a service.
+    Registered {
+        /// Its name.
+        service: String,
+        /// How many.
+        instances: usize,
+    } as tasks::REGISTERED,
+    looks: tasks::or_error(tasks::registered(agents, service, *instances).await),
+    says: write!(f, "{instances} registered instances of `{service}`");
+
     /// All Consul servers that should run report the same leader, which has a quorum.
     ConsulLeader by consul_leader,
-        looks: consul_leader::look(agents).await,
-        says: f.write_str("one leader on all running Consul servers");
+    looks: consul_leader::look(agents).await,
+    says: f.write_str("one leader on all running Consul servers");
 
     /// Consul lists exactly the running instances of a job as healthy.
     ConsulServices {
         /// The job.
         job: String,
     } by consul_services,
-        job: job,
-        looks: consul_services::look(agents, job).await,
-        says: write!(f, "exactly the running instances of `{job}` healthy in Consul");
+    job: job,
+    looks: consul_services::look(agents, job).await,
+    says: write!(f, "exactly the running instances of `{job}` healthy in Consul");
 
     /// All instances of a job of the user run, and their services answer. It cannot be written in scripts.
     OwnServices {

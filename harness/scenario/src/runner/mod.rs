@@ -172,6 +172,7 @@ async fn play(
         report.reason = Some(reason);
         return finish(report, (&recorder, &[]), folder, target).await;
     }
+    report.notes.extend(scenario.note_on_size(target));
     let journal = match begin_journal(scenario, target) {
         Ok(journal) => journal,
         Err(error) => {

@@ -78,6 +78,9 @@ impl Reader<'_> {
 
     fn read_job_file(&mut self, path: &str, place: Span) -> Option<(String, String, String)> {
         let Some(folder) = self.folder else {
+            if let Some((name, text)) = library::find_job_file(path) {
+                return Some((path.to_owned(), name.to_owned(), text.to_owned()));
+            }
             self.add_problem(place, "a built-in scenario can only use built-in jobs");
             return None;
         };

@@ -86,6 +86,31 @@ const SCRIPTS: &[(&str, &str)] = embedded!["scenarios", ".scenario.hcl":
     "zone-loss",
 ];
 
+/// The name that selects the scripts for known bugs of Nomad.
+const BUGS: &str = "bugs";
+
+/// These fail on the versions that have the bug, so they only run if they are asked for.
+const BUG_SCRIPTS: &[(&str, &str)] = embedded!["scenarios/bugs", ".scenario.hcl":
+    "bug-batch-lost",
+    "bug-not-stopped-when-cut-off",
+    "bug-paused-deadline",
+    "bug-restart-block-ignored",
+    "bug-script-after-restart",
+    "bug-service-dropped",
+];
+
+const BUG_JOBS: &[(&str, &str)] = embedded!["scenarios/bugs", ".nomad.hcl":
+    "fenced", "listed", "long", "paused", "policy", "scripted",
+];
+
+/// Returns the name and the text of a job file beside the scripts for bugs.
+pub(super) fn find_job_file(path: &str) -> Option<(&'static str, &'static str)> {
+    BUG_JOBS
+        .iter()
+        .copied()
+        .find(|(name, _)| path.strip_suffix(".nomad.hcl") == Some(name))
+}
+
 /// The built-in jobs.
 const JOBS: &[(&str, &str)] = embedded!["jobs", ".nomad.hcl":
     "apart",
@@ -192,13 +217,17 @@ impl Script {
 /// Returns the built-in scripts.
 #[must_use]
 pub fn built_in_scripts() -> Vec<Script> {
+    as_scripts(SCRIPTS)
+}
+
+fn as_scripts(all: &[(&str, &str)]) -> Vec<Script> {
     let script = |(name, text): &(&str, &str)| Script {
         name: (*name).to_owned(),
         file: format!("builtin/{name}{ENDING}"),
         text: (*text).to_owned(),
         folder: None,
     };
-    SCRIPTS.iter().map(script).collect()
+    all.iter().map(script).collect()
 }
 
 /// Returns the built-in scenarios, with the default values of their variables.
@@ -293,6 +322,10 @@ fn find_by_name(pattern: &str, known: &[Script]) -> Result<Vec<Script>, LibraryE
     if found.is_empty() && pattern == OUTAGES {
         found = scripts_where(&incident::has_incident);
     }
+    if found.is_empty() {
+        found = as_scripts(BUG_SCRIPTS);
+        found.retain(|script| pattern == BUGS || matches(pattern, &script.name));
+    }
     if !found.is_empty() {
         return Ok(found);
     }
@@ -300,7 +333,7 @@ fn find_by_name(pattern: &str, known: &[Script]) -> Result<Vec<Script>, LibraryE
     let part = names().find(|name| name.contains(pattern));
     let hint = match part {
         Some(part) => format!(" (did you mean `{part}`?)"),
-        None => suggest(pattern, names().chain([OUTAGES])),
+        None => suggest(pattern, names().chain([OUTAGES, BUGS])),
     };
     Err(LibraryError::Unmatched {
         pattern: pattern.to_owned(),
@@ -385,6 +418,23 @@ mod tests {
         // A script with this name takes precedence over the group.
         write(OUTAGES, "scenario \"outages\" {}\n");
         assert_eq!(outages().collect::<Vec<_>>(), [OUTAGES]);
+    }
+
+    #[test]
+    fn the_scripts_for_bugs_are_valid_and_run_only_when_asked_for() {
+        let folder = tempfile::tempdir().expect("a folder of our own");
+        let find =
+            |pattern: &str| chosen(&[pattern.to_owned()], folder.path()).expect("there are some");
+        assert_eq!(find(BUGS).len(), BUG_SCRIPTS.len());
+        for script in find(BUGS) {
+            let scenario = script.read(&BTreeMap::new()).expect("it is valid");
+            assert!(
+                scenario
+                    .needs()
+                    .contains(&crate::target::Capability::RealNomad)
+            );
+            assert!(!find("*").contains(&script) && !find(OUTAGES).contains(&script));
+        }
     }
 
     #[test]

@@ -24,7 +24,7 @@ use semver::{Version, VersionReq};
 use serde::{Deserialize, Serialize};
 
 use crate::spec::{DataSize, Role};
-use crate::step::Step;
+use crate::step::{ExactCluster, Step};
 use crate::target::{Capability, Target};
 use crate::time_scale::TimeScale;
 
@@ -113,6 +113,35 @@ impl Scenario {
         of_steps.chain(own).chain(further).collect()
     }
 
+    /// Returns what its step `cluster` asks for.
+    #[must_use]
+    pub fn exact_cluster(&self) -> ExactCluster {
+        match self.steps.first() {
+            Some(Step::Cluster(wanted)) => wanted.clone(),
+            _ => ExactCluster::default(),
+        }
+    }
+
+    /// Returns a note if the scenario needs fewer agents than usual, and has got more.
+    pub(crate) fn note_on_size(&self, target: &dyn Target) -> Option<String> {
+        let count = |role| {
+            target
+                .agents()
+                .iter()
+                .filter(|one| one.role == role && one.region.is_none())
+                .count()
+        };
+        let larger = [(Role::Server, self.servers), (Role::Client, self.clients)]
+            .into_iter()
+            .filter(|&(role, needed)| needed < count(role).min(3));
+        let larger = larger
+            .map(|(role, needed)| format!("{} {role}s, not {needed}", count(role)))
+            .reduce(|one, other| format!("{one}, and {other}"))?;
+        Some(format!(
+            "the cluster has {larger}: `needs` is a minimum, and `cluster` is exact"
+        ))
+    }
+
     /// Returns the first command that it would run on this machine.
     #[doc(hidden)]
     #[must_use]
@@ -188,6 +217,16 @@ impl Scenario {
                 "scenario `{}` needs Nomad {wanted}; cluster `{}` runs {version}",
                 self.name,
                 target.name()
+            ));
+        }
+        self.missing_agents(target)
+    }
+
+    fn missing_agents(&self, target: &dyn Target) -> Option<String> {
+        if let Some(what) = self.exact_cluster().missing_on(target) {
+            return Some(format!(
+                "scenario `{}` needs a cluster with {what}",
+                self.name
             ));
         }
         let there = target.regions();

@@ -49,6 +49,10 @@ pub(super) struct Reader<'a> {
     pub(super) injected: Vec<Fault>,
     /// A fault that all servers currently have, and that prevents them from answering.
     pub(super) silenced_by: Option<Fault>,
+    /// The names of the values that were saved so far, and whether the current step may use them.
+    pub(super) saved: (BTreeSet<String>, bool),
+    /// Whether there was a step so far.
+    pub(super) has_steps: bool,
     /// Whether a snapshot was taken so far.
     pub(super) snapshot: bool,
     /// Whether a step has chosen agents so far.
@@ -83,6 +87,8 @@ impl<'a> Reader<'a> {
             running: Vec::new(),
             injected: Vec::new(),
             silenced_by: None,
+            saved: Default::default(),
+            has_steps: false,
             snapshot: false,
             has_picked: false,
             for_each_depth: 0,

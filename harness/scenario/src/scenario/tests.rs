@@ -55,6 +55,7 @@ fn every_built_in_script_is_valid_formatted_and_listed_once() {
                 .into_owned()
         })
         .collect();
+    files.retain(|name| name != "bugs");
     files.sort();
     let mut known: Vec<_> = carried
         .iter()
@@ -140,7 +141,15 @@ fn every_word_is_documented_and_every_example_is_valid() {
             ""
         };
         let steps = format!("{before}{}\n{after}", form.example);
-        let read = with_steps(&steps);
+        let read = match form.name {
+            "cluster" => read(
+                "t.hcl",
+                &format!("scenario \"t\" {{\ndescription = \"a\"\n{steps}snapshot {{}}\n}}"),
+                None,
+                &BTreeMap::new(),
+            ),
+            _ => with_steps(&steps),
+        };
         let scenario = read.unwrap_or_else(|error| panic!("{}: {error}", form.name));
         assert!(scenario.steps.len() >= 2);
         let formatted = format("x", form.example).expect("it is HCL");
@@ -353,6 +362,20 @@ fn invalid_regions_are_reported() {
         "t.hcl:4:15: invalid additional region `x`",
     ] {
         assert!(message.contains(part), "{part}\n{message}");
+    }
+}
+
+#[test]
+fn a_misplaced_cluster_or_saved_value_is_reported() {
+    let steps = "cluster {\nclients = 1\n}\ncall {\npath = \"/v1/${saved.id}\"\nsave = { id = \"[\" }\n}\nhold {\nlasting = saved.id\n}";
+    let problems = problems_of(steps).join("\n");
+    for part in [
+        "must be the first step",
+        "no earlier step saves `id`",
+        "a `[` without `]`",
+        "only `call` and `exec`",
+    ] {
+        assert!(problems.contains(part), "{problems}");
     }
 }
 

@@ -1,7 +1,7 @@
 //! Evaluates the expressions of a script in the same way as those of job files: literals, `var.NAME`,
 //! templates, arithmetic and functions. The result is JSON, which has the same types as HCL.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use hcl_edit::expr::{Expression, Object, ObjectKey, Traversal, TraversalOperator};
@@ -33,7 +33,7 @@ impl Reader<'_> {
     }
 
     fn evaluate_expression(&mut self, expr: &Expression) -> Option<Json> {
-        let names = Variables(&self.variables);
+        let names = Variables(&self.variables, &self.saved);
         let scope = Scope::of(&SCENARIOS, Some(&names), Path::new("."));
         let error = match eval(expr, &self.origin, &scope) {
             Ok(value) => match value.unknown("") {
@@ -83,8 +83,8 @@ impl Reader<'_> {
     }
 }
 
-/// The variables of a script, which are the only names in its expressions.
-struct Variables<'a>(&'a BTreeMap<String, Variable>);
+/// The variables and the saved values of a script, which are the only names in its expressions.
+struct Variables<'a>(&'a BTreeMap<String, Variable>, &'a (BTreeSet<String>, bool));
 
 impl Names for Variables<'_> {
     fn resolve(
@@ -100,6 +100,19 @@ impl Names for Variables<'_> {
                 "unknown word `{root}` (a string needs quotes: `\"{root}\"`)"
             ));
         };
+        if root == "saved" {
+            return match self.1 {
+                (_, false) => wrong("only `call` and `exec` can use a saved value".to_owned()),
+                (known, _) if known.contains(name) => Ok((
+                    rehearse_hcl::functions::from_json(
+                        &crate::step::placeholder(name).into(),
+                        site,
+                    ),
+                    1,
+                )),
+                _ => wrong(format!("no earlier step saves `{name}`")),
+            };
+        }
         if root != "var" {
             let hint = suggest(root, ["var"]);
             return wrong(format!("unknown reference `{root}.{name}`{hint}"));

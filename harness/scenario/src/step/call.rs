@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use super::error::NOT_IMPLEMENTED;
 use super::write::{Resend, write};
-use super::{Choice, Form, Label, Scene, Statement, Step, StepError, json_path};
+use super::{Choice, Form, Label, Scene, Statement, Step, StepError, json_path, saved};
 use crate::causes::with_causes;
 use crate::directory::Entry;
 use crate::grammar::{Arg, Type};
@@ -71,6 +71,11 @@ pub(super) const FORM: Form = Form {
             "values that the JSON answer must have, by path",
         ),
         Arg::optional("within", Type::Duration, "tries again for this long"),
+        Arg::optional(
+            "save",
+            Type::Texts,
+            "names for values of the answer, e.g. `{ id = \"[0].ID\" }`. Later `call` and `exec` steps use them as texts: `saved.id`",
+        ),
     ],
     choice: Choice::Free,
     steps: false,
@@ -174,7 +179,7 @@ fn build(statement: Statement) -> Step {
     let args = &statement.args;
     let refused = args.opt_flag("refused").unwrap_or(false);
     let status = args.opt_count("status").unwrap_or(200);
-    Step::Call(Call {
+    let call = Call {
         method: args.opt_text("method").unwrap_or("GET".to_owned()),
         path: args.text("path"),
         body: args.opt_json("body"),
@@ -197,14 +202,22 @@ fn build(statement: Statement) -> Step {
         contains: args.opt_text("contains"),
         check: args.opt_paths("check").unwrap_or_default(),
         within: args.opt_duration("within"),
-    })
+    };
+    match args.opt_texts("save") {
+        Some(save) => Step::CallAndSave { call, save },
+        None => Step::Call(call),
+    }
 }
 
-pub(super) async fn run(scene: &Scene<'_>, call: &Call) -> Result<String, StepError> {
+pub(super) async fn run(
+    scene: &Scene<'_>,
+    call: &Call,
+    save: &BTreeMap<String, String>,
+) -> Result<String, StepError> {
     let entry = agent_to_call(scene, call).await?;
     let api = client_for_call(scene, &entry.api, call).await?;
     if call.token != TokenSent::Global {
-        return call_until_expected(scene, &api, call).await;
+        return call_until_expected(scene, &api, call, save).await;
     }
     let first = scene.in_first_region();
     let created = write(
@@ -214,7 +227,7 @@ pub(super) async fn run(scene: &Scene<'_>, call: &Call) -> Result<String, StepEr
         |api| async move { api.make_management_token("for all regions", true).await },
     )
     .await?;
-    let result = call_until_expected(scene, &api.with_token(created.secret_id), call).await;
+    let result = call_until_expected(scene, &api.with_token(created.secret_id), call, save).await;
     let accessor = &created.accessor_id;
     write(
         &first,
@@ -231,12 +244,14 @@ async fn call_until_expected(
     scene: &Scene<'_>,
     api: &Api,
     call: &Call,
+    save: &BTreeMap<String, String>,
 ) -> Result<String, StepError> {
     let what = call.to_string();
+    let call = &saved::fill_call(scene, call);
     // The status of the last answer.
     let last = Mutex::new(None);
     let look = || async {
-        let (status, look) = call_once(api, call).await;
+        let (status, look) = call_once(api, call, |answer| saved::save(scene, save, answer)).await;
         *last.lock().unwrap_or_else(PoisonError::into_inner) = status;
         look
     };
@@ -334,7 +349,11 @@ async fn revoked_token(scene: &Scene<'_>) -> Result<Token, StepError> {
 }
 
 /// Returns the status of the answer, if there is one, and the result.
-async fn call_once(api: &Api, call: &Call) -> (Option<u16>, Look<String>) {
+async fn call_once(
+    api: &Api,
+    call: &Call,
+    save: impl Fn(&str) -> Result<(), String>,
+) -> (Option<u16>, Look<String>) {
     let path = call.path.trim_start_matches("/v1/");
     let method = match call.method.as_str() {
         "PUT" => "PUT",
@@ -350,7 +369,11 @@ async fn call_once(api: &Api, call: &Call) -> (Option<u16>, Look<String>) {
     match api.exchange(&request).await {
         Ok(answer) => {
             let body = String::from_utf8_lossy(&answer.body);
-            (Some(answer.status), evaluate(call, answer.status, &body))
+            let look = match evaluate(call, answer.status, &body) {
+                Look::Done(seen) => save(&body).map_or_else(Look::NotYet, |()| Look::Done(seen)),
+                other => other,
+            };
+            (Some(answer.status), look)
         }
         Err(error) if call.status.is_none() && error.is_tls_refusal() => {
             (None, Look::Done(error.to_string()))

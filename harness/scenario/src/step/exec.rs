@@ -1,8 +1,15 @@
 //! Runs a command in an agent's container.
 
-use super::{Choice, Form, Label, Scene, Step, StepError};
+use std::time::Duration;
+
+use super::options::with_options;
+use super::{Choice, Form, Label, Scene, Step, StepError, saved};
 use crate::grammar::{Arg, Type};
 use crate::pick::Pick;
+use crate::poll::{Look, eventually};
+use crate::spec::AgentName;
+
+const INTERVAL: Duration = Duration::from_millis(500);
 
 pub(super) const FORM: Form = Form {
     name: "exec",
@@ -17,6 +24,7 @@ pub(super) const FORM: Form = Form {
             "the exit code that it must have; default: 0",
         ),
         Arg::optional("contains", Type::Text, "text that it must print"),
+        Arg::optional("within", Type::Duration, "tries again for this long"),
     ],
     choice: Choice::Free,
     steps: false,
@@ -25,12 +33,15 @@ pub(super) const FORM: Form = Form {
   command  = ["/usr/local/bin/rehearse-agent", "net", "state"]
   contains = "route"
 }"#,
-    build: |statement| Step::Exec {
-        on: Pick::of(statement.args.word("on")),
-        command: statement.args.words("command"),
-        exit_code: i64::try_from(statement.args.opt_count("exit_code").unwrap_or(0))
-            .unwrap_or(i64::MAX),
-        contains: statement.args.opt_text("contains"),
+    build: |statement| {
+        let step = Step::Exec {
+            on: Pick::of(statement.args.word("on")),
+            command: statement.args.words("command"),
+            exit_code: i64::try_from(statement.args.opt_count("exit_code").unwrap_or(0))
+                .unwrap_or(i64::MAX),
+            contains: statement.args.opt_text("contains"),
+        };
+        with_options(step, &statement.args)
     },
 };
 
@@ -42,7 +53,32 @@ pub(super) async fn run(
     contains: Option<&str>,
 ) -> Result<String, StepError> {
     let picked = scene.pick(on).await?;
-    for agent in &picked {
+    let command: Vec<String> = command
+        .iter()
+        .map(|word| saved::fill(scene, word))
+        .collect();
+    let contains = contains.map(|text| saved::fill(scene, text));
+    let once = || run_once(scene, &picked, &command, exit_code, contains.as_deref());
+    let Some(within) = scene.options.within else {
+        return once().await;
+    };
+    let look = || async {
+        match once().await {
+            Err(StepError::Failed { why, .. }) => Look::NotYet(why),
+            outcome => Look::Done(outcome),
+        }
+    };
+    eventually(scene.allowed(within), INTERVAL, "the command", look).await?
+}
+
+async fn run_once(
+    scene: &Scene<'_>,
+    picked: &[AgentName],
+    command: &[String],
+    exit_code: i64,
+    contains: Option<&str>,
+) -> Result<String, StepError> {
+    for agent in picked {
         let called = scene.target.called(agent);
         let output = scene.target.exec(agent, command).await?;
         let shown: String = output.text.trim().chars().take(200).collect();

@@ -52,9 +52,8 @@ fn parse_path(path: &str) -> Result<Vec<Part>, String> {
     Ok(parts)
 }
 
-/// Checks that all values at a path equal the expected one. `[*]` stands for all elements of a list, which
-/// must not be empty.
-pub(super) fn compare(reply: &Value, path: &str, wanted: &Value) -> Result<(), String> {
+/// Returns the values at a path. `[*]` stands for all elements of a list.
+pub(super) fn find<'a>(reply: &'a Value, path: &str) -> Result<Vec<&'a Value>, String> {
     let mut found = vec![reply];
     for part in parse_path(path)? {
         let mut next = Vec::new();
@@ -67,6 +66,12 @@ pub(super) fn compare(reply: &Value, path: &str, wanted: &Value) -> Result<(), S
         }
         found = next;
     }
+    Ok(found)
+}
+
+/// Checks that there are values at a path, and that all equal the expected one.
+pub(super) fn compare(reply: &Value, path: &str, wanted: &Value) -> Result<(), String> {
+    let found = find(reply, path)?;
     if found.is_empty() {
         return Err(format!("`{path}` does not exist"));
     }

@@ -6,6 +6,7 @@ mod background;
 mod call;
 mod check;
 mod check_addresses;
+mod cluster;
 mod dispatch;
 mod drain;
 mod error;
@@ -23,6 +24,7 @@ pub mod journal;
 mod json_path;
 mod ledger;
 mod measure;
+mod operator;
 mod options;
 mod parallel;
 mod play;
@@ -34,6 +36,7 @@ mod replace;
 mod restart;
 mod revert;
 mod rotate;
+mod saved;
 mod scale;
 mod scene;
 mod seconds;
@@ -65,6 +68,7 @@ use crate::workload::{Load, Workload};
 
 pub use call::{Call, Certificate, TokenSent};
 pub use check::Phase;
+pub use cluster::ExactCluster;
 pub use error::StepError;
 pub use form::{Choice, Form, Label, Object, Statement};
 pub use heal::heal_all;
@@ -74,11 +78,24 @@ pub use ledger::{Injection, Ledger};
 pub use options::StepOptions;
 pub use play::StepPosition;
 pub use region::measure_in;
+pub(crate) use saved::placeholder;
 pub use scene::{Cut, Left, Scene};
 
 // `table.rs` explains the parts of an entry.
 steps! {
     (scene, place, f)
+
+    /// Checks that the cluster is exactly this one.
+    Cluster(wanted: ExactCluster) as cluster::FORM,
+    does: cluster::check(scene, wanted),
+    says: f.write_str("check the cluster's size and settings");
+
+    /// Starts one more client.
+    AddClient as cluster::ADD_CLIENT,
+    needs: [Capability::AddClient],
+    interruptible: false,
+    does: cluster::add_client(scene).await,
+    says: f.write_str("add a client");
 
     /// Registers a job from its text.
     Submit {
@@ -286,9 +303,30 @@ steps! {
     Launch {
         /// The job.
         job: String,
-    },
+    } as operator::FORCE,
     does: submit::launch(scene, job).await,
     says: write!(f, "start your periodic job `{job}` now");
+
+    /// Pauses a job's deployment.
+    PauseDeployment {
+        /// The job.
+        job: String,
+        /// Whether it continues instead.
+        resume: bool,
+    } as operator::PAUSE,
+    does: operator::pause(scene, job, *resume).await,
+    says: write!(f, "{} the deployment of `{job}`", if *resume { "resume" } else { "pause" });
+
+    /// Writes a variable of Nomad.
+    PutVariable {
+        /// Its path.
+        path: String,
+        /// The keys and their values.
+        #[serde(skip_serializing, default)]
+        items: BTreeMap<String, String>,
+    } as operator::VARIABLE,
+    does: operator::put_variable(scene, path, items).await,
+    says: write!(f, "write the variable `{path}`");
 
     /// Goes back to an older version of a job, which becomes a new version.
     Revert {
@@ -378,9 +416,9 @@ steps! {
         #[serde(skip_serializing, default)]
         values: BTreeMap<String, String>,
     } as secret::FORM,
-        needs: [Capability::Vault],
-        does: secret::run(scene, path, values).await,
-        says: write!(f, "write the secret `{path}`");
+    needs: [Capability::Vault],
+    does: secret::run(scene, path, values).await,
+    says: write!(f, "write the secret `{path}`");
 
     /// Takes a snapshot of the servers' state.
     Snapshot as snapshot::SNAPSHOT,
@@ -502,7 +540,17 @@ steps! {
 
     /// Calls the HTTP API and checks the answer.
     Call(call: Call) as call::FORM,
-    does: call::run(scene, call).await,
+    does: call::run(scene, call, &BTreeMap::new()).await,
+    says: write!(f, "{call}");
+
+    /// Like [`Step::Call`], and keeps values of the answer for later steps.
+    CallAndSave {
+        /// The call.
+        call: Call,
+        /// The names of the values, and their paths in the answer.
+        save: BTreeMap<String, String>,
+    },
+    does: call::run(scene, call, save).await,
     says: write!(f, "{call}");
 
     /// Runs steps at the same time.

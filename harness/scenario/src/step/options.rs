@@ -28,9 +28,9 @@ pub(super) const KEEP_TASKS: Arg = Arg::optional(
 #[serde(default)]
 #[non_exhaustive]
 pub struct StepOptions {
-    /// How long an agent may take to end after SIGTERM.
+    /// How long an agent may take to end after SIGTERM, or a command to succeed.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub stop_within: Option<Duration>,
+    pub within: Option<Duration>,
     /// Whether jobs are dispatched only as fast as they finish.
     pub paced: bool,
     /// Whether the tasks of a client keep running while its agent is stopped.
@@ -41,7 +41,7 @@ pub struct StepOptions {
 /// Continues the description of a step.
 impl std::fmt::Display for StepOptions {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        if let Some(limit) = self.stop_within {
+        if let Some(limit) = self.within {
             write!(f, " within {} s", limit.as_secs_f64())?;
         }
         match (self.paced, self.keep_tasks) {
@@ -64,7 +64,7 @@ pub(super) fn keeps_tasks(scene: &Scene<'_>, agent: &AgentName) -> bool {
 /// Returns the step with the options among these arguments.
 pub(super) fn with_options(step: Step, args: &Args) -> Step {
     let options = StepOptions {
-        stop_within: args.opt_duration("within"),
+        within: args.opt_duration("within"),
         paced: args.opt_flag("paced").unwrap_or(false),
         keep_tasks: args.opt_flag("keep_tasks").unwrap_or(false),
     };
@@ -80,7 +80,7 @@ pub(super) fn with_options(step: Step, args: &Args) -> Step {
 /// Stops an agent with SIGTERM, within the limit of the current step.
 pub(super) async fn stop(scene: &Scene<'_>, agent: &AgentName) -> Result<(), StepError> {
     let target = scene.target;
-    match scene.options.stop_within {
+    match scene.options.within {
         limit if keeps_tasks(scene, agent) => {
             let limit = scene.allowed(limit.unwrap_or(crate::target::STOP_WITHIN));
             target.stop_keeping_tasks(agent, limit).await?;

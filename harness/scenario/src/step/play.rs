@@ -53,6 +53,7 @@ impl Step {
         place: StepPosition,
     ) -> BoxFuture<'a, Result<String, StepError>> {
         async move {
+            let scene = &scene.with_all_agents();
             let recorder = &scene.recorder;
             recorder.record(Kind::StepStarted, None, format!("{place}: {self}"));
             let outcome = if self.plain().can_be_interrupted() {

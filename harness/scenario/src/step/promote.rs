@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use super::write::{Resend, write};
 use super::{Choice, Form, Label, Scene, Step, StepError};
+use crate::directory::Directory;
 use crate::grammar::{Arg, Type};
+use crate::nomad::types::Deployment;
 use crate::poll::{self, Look};
 use crate::probe::deployment::in_words;
 
@@ -52,14 +54,7 @@ pub(super) async fn when_healthy(
 ) -> Result<String, StepError> {
     let what = format!("healthy canaries of `{job}`");
     let agents = scene.agents_to_ask(&what)?;
-    let look = || async {
-        let answers = agents
-            .ask(|api| async move { Ok((api.job(job).await?, api.latest_deployment(job).await?)) });
-        let deployment = match answers.await {
-            Ok((job, Some(deployment))) if deployment.job_version == job.version => deployment,
-            Ok(_) => return Look::NotYet("its deployment has not begun".to_owned()),
-            Err(error) => return Look::failed(&error),
-        };
+    let judge = |deployment: Deployment| {
         let groups = || {
             deployment
                 .task_groups
@@ -74,8 +69,27 @@ pub(super) async fn when_healthy(
             _ => Look::Done(groups().next().is_some()),
         }
     };
-    match poll::eventually(within, INTERVAL, &what, look).await? {
+    match poll::eventually(within, INTERVAL, &what, || {
+        current_deployment(&agents, job, judge)
+    })
+    .await?
+    {
         true => run(scene, job).await,
         false => Ok("this change needs no canaries".to_owned()),
+    }
+}
+
+/// Judges the deployment of a job's newest version, once there is one.
+pub(super) async fn current_deployment<T>(
+    agents: &Directory,
+    job: &str,
+    judge: impl FnOnce(Deployment) -> Look<T>,
+) -> Look<T> {
+    let answers = agents
+        .ask(|api| async move { Ok((api.job(job).await?, api.latest_deployment(job).await?)) });
+    match answers.await {
+        Ok((job, Some(deployment))) if deployment.job_version == job.version => judge(deployment),
+        Ok(_) => Look::NotYet("its deployment has not begun".to_owned()),
+        Err(error) => Look::failed(&error),
     }
 }

@@ -1,7 +1,7 @@
 //! The shared state of a run's steps. Steps may run at the same time, so the parts that they change are
 //! behind a lock that all clones share.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -59,7 +59,9 @@ pub struct Scene<'t> {
 }
 
 /// The parts that steps change.
-struct SharedState {
+pub(super) struct SharedState {
+    /// The values of earlier steps, by their placeholders.
+    pub saved: BTreeMap<String, String>,
     rng: StdRng,
     last: Vec<AgentName>,
     /// Running workloads, each with its region if one was set by a step.
@@ -93,6 +95,7 @@ impl<'t> Scene<'t> {
     pub fn new(target: &'t dyn Target, recorder: Recorder, ledger: Ledger, seed: u64) -> Self {
         let state = SharedState {
             rng: StdRng::seed_from_u64(seed),
+            saved: BTreeMap::new(),
             last: Vec::new(),
             background: Vec::new(),
             measures: Vec::new(),
@@ -225,6 +228,16 @@ impl<'t> Scene<'t> {
         }
     }
 
+    /// Returns a copy that knows the clients that were added.
+    pub(super) fn with_all_agents(&self) -> Self {
+        Self {
+            agents: self
+                .everywhere()
+                .of_region(self.region_of_agents().as_deref()),
+            ..self.clone()
+        }
+    }
+
     /// Returns the agents of all regions.
     #[must_use]
     pub fn everywhere(&self) -> Directory {
@@ -237,7 +250,7 @@ impl<'t> Scene<'t> {
         StepError::Inconclusive { why }
     }
 
-    fn lock(&self) -> MutexGuard<'_, SharedState> {
+    pub(super) fn lock(&self) -> MutexGuard<'_, SharedState> {
         self.shared.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

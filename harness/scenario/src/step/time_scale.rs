@@ -28,7 +28,9 @@ impl Step {
                 *lasting = scale.watched(*lasting);
             }
             Self::SkipTime { by } => *by = scale.exact(*by),
-            Self::Call(call) => call.within = call.within.map(allowed),
+            Self::Call(call) | Self::CallAndSave { call, .. } => {
+                call.within = call.within.map(allowed)
+            }
             Self::Measure {
                 name,
                 at_most,

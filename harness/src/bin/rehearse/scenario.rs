@@ -69,8 +69,8 @@ enum Command {
 /// Options that select scenarios and set their variables.
 #[derive(clap::Args)]
 pub struct Which {
-    /// Names, patterns such as `'leader-*'`, paths of files, or `outages` for scenarios about real
-    /// outages [default: all scenarios].
+    /// Names, patterns such as `'leader-*'`, paths of files, `outages` for real outages, or `bugs` for
+    /// Nomad's known bugs [default: all but the bugs].
     #[arg(value_name = "PATTERN")]
     patterns: Vec<String>,
     /// Set a variable of the scenarios. May be repeated.

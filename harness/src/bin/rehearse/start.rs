@@ -30,6 +30,9 @@ pub struct Args {
     names: Vec<String>,
     #[command(flatten)]
     by_option: names::ByOption,
+    /// Also start one more client.
+    #[arg(long)]
+    add_client: bool,
     /// How long to wait until the whole cluster is ready, e.g. `90s` or `5m` [default: 120s, longer
     /// for emulated agents].
     #[arg(long, value_name = "TIME", value_parser = duration_or_seconds)]
@@ -40,13 +43,17 @@ pub struct Args {
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let start = Instant::now();
     let selected = context.selection(&args.names, args.by_option.cluster.as_ref())?;
-    let cluster = context.open_complete(&selected.cluster).await?;
+    let mut cluster = context.open_complete(&selected.cluster).await?;
     let agents = cluster.named_with_companions(&selected.agents)?;
     // The lock fails if a scenario is running: its faults must stay.
     let _lock = context.root().lock_if_possible(&selected.cluster)?;
-    let (running, started) = by_state(&cluster, agents.clone()).await?;
+    let (running, mut started) = by_state(&cluster, agents.clone()).await?;
     leftovers::undo(&cluster, UndoScope::ToStart(&agents)).await?;
     let silent = cluster.start_agents(&agents).await?;
+    if args.add_client {
+        started.push(cluster.add_client().await.map_err(Failure::environment)?);
+        cluster = context.open_complete(&selected.cluster).await?;
+    }
     if selected.agents.is_empty() {
         leftovers::undo(&cluster, UndoScope::All).await?;
         let view = View::new();

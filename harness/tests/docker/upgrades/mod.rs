@@ -1,5 +1,7 @@
 //! Upgrades and restarts, as operators do them.
 
+pub mod bugs;
+
 use nomad_harness::report::{Report, Verdict};
 
 use super::Sandbox;
@@ -8,6 +10,8 @@ use super::needs::find;
 crate::tests! {
     tasks_in_containers_outlive_an_agent_of_nomad_itself: [Docker, Nomad],
     plain_processes_outlive_an_agent_of_nomad_itself: [Agents, Nomad],
+    the_words_for_bug_reports_work_on_nomad_itself: [Docker, Nomad],
+    a_kept_cluster_gets_one_more_client: [Agents],
 }
 
 const HERE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/docker/upgrades");
@@ -59,4 +63,58 @@ async fn tasks_in_containers_outlive_an_agent_of_nomad_itself() {
 
 async fn plain_processes_outlive_an_agent_of_nomad_itself() {
     tasks_outlive_their_agent(Sandbox::without_docker().await).await;
+}
+
+async fn the_words_for_bug_reports_work_on_nomad_itself() {
+    let sandbox = Sandbox::new().await;
+    let report = run(
+        &sandbox,
+        &nomad(),
+        &[&format!("{HERE}/words.scenario.hcl")],
+        Verdict::Passed,
+    )
+    .await;
+    sandbox.assert_nothing_left(&report.cluster).await;
+}
+
+async fn a_kept_cluster_gets_one_more_client() {
+    let sandbox = Sandbox::without_docker().await;
+    sandbox
+        .run_ok(&[
+            "up",
+            "growing",
+            "--engine=simulator",
+            "--servers=1",
+            "--clients=1",
+        ])
+        .await;
+    assert!(
+        sandbox
+            .run_ok(&["start", "growing", "--add-client"])
+            .await
+            .contains("started `client-2`")
+    );
+    assert_eq!(
+        sandbox
+            .run_ok(&["status", "growing"])
+            .await
+            .matches(" eligible")
+            .count(),
+        2
+    );
+    let report = format!("--report={}/report", sandbox.folder.path().display());
+    let (code, out, _) = sandbox
+        .run(&[
+            "run",
+            &format!("{HERE}/words.scenario.hcl"),
+            "--on=growing",
+            &report,
+        ])
+        .await;
+    assert!(
+        code == 31 && out.contains("needs a cluster with `--clients 1`"),
+        "{out}"
+    );
+    sandbox.run_ok(&["down", "growing"]).await;
+    sandbox.assert_nothing_left("growing").await;
 }

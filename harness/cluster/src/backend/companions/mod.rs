@@ -236,7 +236,7 @@ impl Member {
 
 impl DockerCluster {
     pub(super) fn member(&self, name: &AgentName) -> Option<&Member> {
-        self.members.iter().find(|one| one.name == *name)
+        self.latest().members.iter().find(|one| one.name == *name)
     }
 
     /// Returns Vault, or the first server of Consul.

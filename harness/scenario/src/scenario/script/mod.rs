@@ -141,7 +141,12 @@ impl Reader<'_> {
             }
         }
         scenario.steps = self.parse_steps(&block.body, &OTHER_BLOCKS);
-        let is_step = |one: &Block| !OTHER_BLOCKS.contains(&one.ident.as_str());
+        let exact = scenario.exact_cluster();
+        scenario.servers = exact.servers.unwrap_or(scenario.servers);
+        scenario.clients = exact.clients.unwrap_or(scenario.clients);
+        let is_step = |one: &Block| {
+            !OTHER_BLOCKS.contains(&one.ident.as_str()) && one.ident.as_str() != "cluster"
+        };
         if !block.body.blocks().any(is_step) {
             let message = "the scenario has no steps, so it would prove nothing";
             self.add_problem(block.ident.span(), message);

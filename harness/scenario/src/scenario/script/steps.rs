@@ -27,6 +27,10 @@ impl Reader<'_> {
             self.add_problem(block.ident.span(), format!("unknown step `{name}`{hint}"));
             return None;
         };
+        if std::mem::replace(&mut self.has_steps, true) && name == "cluster" {
+            self.add_problem(block.ident.span(), "`cluster` must be the first step");
+        }
+        self.saved.1 = ["call", "exec"].contains(&name);
         let mut known: Vec<&'static Arg> = form.args.iter().collect();
         let label = self.parse_object_label(form, block);
         let mut statement = Statement::default();
@@ -234,6 +238,11 @@ impl Reader<'_> {
                     self.add_problem(deadline.key.span(), message);
                 }
             }
+            ("cluster", _) => {
+                self.servers = statement.args.opt_size("servers").unwrap_or(self.servers);
+                self.clients = statement.args.opt_size("clients").unwrap_or(self.clients);
+            }
+            ("add_client", _) => self.clients = self.clients.saturating_add(1),
             ("snapshot", _) => self.snapshot = true,
             ("restore", _) if !self.snapshot => {
                 self.add_problem(here, "no earlier step takes a `snapshot`");
@@ -344,8 +353,14 @@ impl Reader<'_> {
             let message = "`path` must begin with `/v1/`";
             self.add_problem(span("path"), message);
         }
+        for (name, path) in args.opt_texts("save").unwrap_or_default() {
+            if let Err(message) = crate::step::check_path(&path) {
+                self.add_problem(span("save"), message);
+            }
+            self.saved.0.insert(name);
+        }
         if args.opt_flag("refused") == Some(true) {
-            for other in ["status", "contains", "check"]
+            for other in ["status", "contains", "check", "save"]
                 .into_iter()
                 .filter(|n| args.has(n))
             {

@@ -1,0 +1,99 @@
+//! The exact cluster of a scenario, and further clients.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Choice, Form, Label, Scene, Step, StepError};
+use crate::grammar::{Arg, Type};
+use crate::spec::Role;
+use crate::target::Target;
+
+pub(super) const FORM: Form = Form {
+    name: "cluster",
+    about: "as the first step: the exact size and the settings of the cluster, where `needs` is only a minimum. The \
+            scenario is skipped on any other cluster",
+    label: Label::None,
+    args: &[
+        Arg::optional("servers", Type::Rate, "how many: 1, 3 or 5"),
+        Arg::optional("clients", Type::Count, "how many"),
+        Arg::optional("set", Type::Texts, "settings of the agents, as for `--set`"),
+    ],
+    choice: Choice::AtLeastOne(&["servers", "clients", "set"]),
+    steps: false,
+    example: r#"cluster {
+  servers = 1
+  set     = { "server.heartbeat_grace" = "5s" }
+}"#,
+    build: |statement| {
+        Step::Cluster(ExactCluster {
+            servers: statement.args.opt_size("servers"),
+            clients: statement.args.opt_size("clients"),
+            set: statement.args.opt_texts("set").unwrap_or_default(),
+        })
+    },
+};
+
+pub(super) const ADD_CLIENT: Form = Form {
+    name: "add_client",
+    about: "starts one more client, with the cluster's first version. This cannot be undone: the next scenario gets a new \
+            cluster",
+    label: Label::None,
+    args: &[],
+    choice: Choice::Free,
+    steps: false,
+    example: "add_client {}",
+    build: |_| Step::AddClient,
+};
+
+/// The cluster that a scenario must run on.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ExactCluster {
+    /// The number of servers in each region.
+    pub servers: Option<usize>,
+    /// The number of clients in each region.
+    pub clients: Option<usize>,
+    /// Settings of the agents.
+    pub set: BTreeMap<String, String>,
+}
+
+impl ExactCluster {
+    /// Returns the first thing that a target does not have.
+    pub(crate) fn missing_on(&self, target: &dyn Target) -> Option<String> {
+        let size = [(Role::Server, self.servers), (Role::Client, self.clients)]
+            .into_iter()
+            .find_map(|(role, wanted)| {
+                let (wanted, there) = (
+                    wanted?,
+                    target
+                        .agents()
+                        .iter()
+                        .filter(|one| one.role == role && one.region.is_none()),
+                );
+                (there.count() != wanted).then(|| format!("`--{role}s {wanted}`"))
+            });
+        let setting = self
+            .set
+            .iter()
+            .find(|(key, value)| target.setting(key) != Some(value));
+        size.or(setting.map(|(key, value)| format!("`--set {key}={value}`")))
+    }
+}
+
+pub(super) fn check(scene: &Scene<'_>, wanted: &ExactCluster) -> Result<String, StepError> {
+    match wanted.missing_on(scene.target) {
+        Some(what) => Err(StepError::Inconclusive {
+            why: format!("the cluster was not started with {what}"),
+        }),
+        None => Ok("as the scenario says".to_owned()),
+    }
+}
+
+pub(super) async fn add_client(scene: &Scene<'_>) -> Result<String, StepError> {
+    scene.record_permanent_change("a client was added");
+    Ok(format!(
+        "`{}` has started",
+        scene.target.add_client().await?
+    ))
+}

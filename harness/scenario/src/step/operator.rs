@@ -1,0 +1,100 @@
+//! Small things that operators do: pause a deployment, start a periodic job, and write a variable.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use super::write::{Resend, write};
+use super::{Choice, Form, Label, Scene, Step, StepError};
+use crate::grammar::{Arg, Type};
+use crate::nomad::{Query, segment};
+use crate::poll::{Look, eventually};
+
+/// How long the scheduler may take to begin a deployment.
+const BEGINS_WITHIN: Duration = Duration::from_secs(15);
+const INTERVAL: Duration = Duration::from_millis(100);
+
+pub(super) const PAUSE: Form = Form {
+    name: "pause_deployment",
+    about: "pauses the deployment of the job's newest version",
+    label: Label::None,
+    args: &[
+        Arg::required("job", Type::Job, "the job"),
+        Arg::optional("resume", Type::Flag, "`true`: lets it continue instead"),
+    ],
+    choice: Choice::Free,
+    steps: false,
+    example: "pause_deployment {\n  job = \"whoami\"\n}",
+    build: |statement| Step::PauseDeployment {
+        job: statement.args.text("job"),
+        resume: statement.args.opt_flag("resume").unwrap_or(false),
+    },
+};
+
+pub(super) const FORCE: Form = Form {
+    name: "force_periodic",
+    about: "starts a periodic job now",
+    label: Label::None,
+    args: &[Arg::required("job", Type::Job, "the job")],
+    choice: Choice::Free,
+    steps: false,
+    example: "force_periodic {\n  job = \"whoami\"\n}",
+    build: |statement| Step::Launch {
+        job: statement.args.text("job"),
+    },
+};
+
+pub(super) const VARIABLE: Form = Form {
+    name: "put_variable",
+    about: "creates or replaces a variable of Nomad; it stays after the run",
+    label: Label::None,
+    args: &[
+        Arg::required("path", Type::Text, "its path"),
+        Arg::required("items", Type::Texts, "the keys and their values"),
+    ],
+    choice: Choice::Free,
+    steps: false,
+    example: r#"put_variable {
+  path  = "nomad/jobs/whoami"
+  items = { colour = "green" }
+}"#,
+    build: |statement| Step::PutVariable {
+        path: statement.args.text("path"),
+        items: statement.args.texts("items"),
+    },
+};
+
+pub(super) async fn pause(scene: &Scene<'_>, job: &str, resume: bool) -> Result<String, StepError> {
+    let what = format!("a deployment of `{job}`");
+    let agents = scene.agents_to_ask(&what)?;
+    let look = || super::promote::current_deployment(&agents, job, Look::Done);
+    let deployment = eventually(scene.allowed(BEGINS_WITHIN), INTERVAL, &what, look).await?;
+    let body = json!({ "DeploymentID": deployment.id, "Pause": !resume });
+    put(scene, &format!("deployment/pause/{}", deployment.id), &body).await?;
+    Ok(format!("deployment of version {}", deployment.job_version))
+}
+
+pub(super) async fn put_variable(
+    scene: &Scene<'_>,
+    path: &str,
+    items: &BTreeMap<String, String>,
+) -> Result<String, StepError> {
+    let parts: Vec<String> = path.split('/').map(segment).collect();
+    put(
+        scene,
+        &format!("var/{}", parts.join("/")),
+        &json!({ "Path": path, "Items": items }),
+    )
+    .await?;
+    Ok("written".to_owned())
+}
+
+async fn put(scene: &Scene<'_>, path: &str, body: &Value) -> Result<(), StepError> {
+    write(scene, "writing", Resend::Always, |api| async move {
+        api.put::<Value>(path, &Query::default(), body)
+            .await
+            .map(drop)
+    })
+    .await
+}

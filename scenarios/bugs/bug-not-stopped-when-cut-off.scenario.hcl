@@ -1,0 +1,43 @@
+scenario "bug-not-stopped-when-cut-off" {
+  description = "a client that is cut off stops its tasks after `stop_on_client_after`"
+
+  incident {
+    what = "Tasks kept running in spite of `stop_on_client_after`. Seen in 1.9.7, not in 1.11.3."
+    link = "https://github.com/hashicorp/nomad/issues/24679"
+  }
+
+  needs {
+    capabilities = ["real-nomad"]
+    nomad        = ">= 1.8"
+  }
+  cluster {
+    servers = 1
+    clients = 1
+  }
+
+  submit {
+    job = "fenced.nomad.hcl"
+  }
+  expect "deployment" {
+    job    = "fenced"
+    within = "90s"
+  }
+  call {
+    path = "/v1/nodes"
+    save = { node = "[0].ID" }
+  }
+  exec {
+    on       = "client-1"
+    command  = ["sh", "-c", "echo running=$(grep -lasz '^FENCED_ON=${saved.node}$' /proc/[0-9]*/environ | wc -l)."]
+    contains = "running=4."
+  }
+  inject "isolate" {
+    on = "client-1"
+  }
+  exec {
+    on       = "client-1"
+    command  = ["sh", "-c", "echo running=$(grep -lasz '^FENCED_ON=${saved.node}$' /proc/[0-9]*/environ | wc -l)."]
+    contains = "running=0."
+    within   = "50s"
+  }
+}
