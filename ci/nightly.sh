@@ -35,7 +35,7 @@ parts=(
   upgrade-1.7.7-1.9.7 upgrade-1.9.7-1.11.3
   versions shop terraform macos vm
 )
-upgrades=(server-upgrade client-upgrade upgrade-keeps-everything)
+upgrades=(server-upgrade client-upgrade upgrade-keeps-everything cluster-upgrade)
 of_processes=(servers-replaced new-addresses ec2-api-away) # containers cannot run them
 
 target=${CARGO_TARGET_DIR:-target}
@@ -160,7 +160,7 @@ run_part() {
         run_tests -E 'binary(docker) and test(/^(as_written|checks|companions|documents)::.*nomad_itself/)'
       ;;
     versions)
-      for new in 1.7.7 1.9.7 1.11.3; do nomad=$(ci/nomad.sh "$new"); done
+      for new in 1.6.3 1.7.7 1.9.7 1.11.3; do nomad=$(ci/nomad.sh "$new"); done
       REHEARSE_NOMAD_BINARY=$nomad REHEARSE_REQUIRE=$required,nightly run_tests -E 'binary(docker) and test(/^upgrades::/)'
       ;;
     shop) run_shop ;;

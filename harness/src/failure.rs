@@ -13,6 +13,7 @@ use crate::excerpt::Excerpts;
 use crate::scenario::Problem;
 use crate::target::aws::{AccessError, AttachmentError, JournalError, LeverError};
 use crate::target::docker::companions::CompanionError;
+use crate::target::docker::snapshot::SnapshotError;
 use crate::target::docker::{FolderError, LifecycleError, OpenError, SweepError, UpError};
 use crate::{causes, escape};
 
@@ -177,6 +178,8 @@ impl From<UpError> for Failure {
                 CompanionError::Ended { .. } | CompanionError::NotReady(_) => Exit::NotUp,
                 _ => Exit::WrongInput,
             },
+            UpError::Snapshot(SnapshotError::NoAccess(_)) => Exit::NotUp,
+            UpError::Snapshot(_) => Exit::WrongInput,
             UpError::Died { .. } | UpError::NotReady { .. } => Exit::NotUp,
             UpError::Interrupted { .. } => Exit::Interrupted,
             _ => Exit::MachineProblem,

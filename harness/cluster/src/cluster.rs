@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::backend::companions::CompanionRequest;
 use crate::backend::{
-    DockerCluster, LifecycleError, Options, StateRoot, UpError, bring_up_with, tear_down,
+    Additions, DockerCluster, LifecycleError, Options, StateRoot, UpError, bring_up_with, tear_down,
 };
 use crate::companion::Companion;
 use crate::docker::{self, ConnectError, DockerEngine};
@@ -248,7 +248,7 @@ impl ClusterBuilder {
             ephemeral: true,
         };
         let inner = bring_up_with(
-            (&spec, &self.companions, None),
+            (&spec, Additions::new(&self.companions)),
             &self.engine,
             &options,
             &self.environment,

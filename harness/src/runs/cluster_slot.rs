@@ -10,9 +10,9 @@ use crate::engine::EngineRequest;
 use crate::failure::Failure;
 use crate::spec::ClusterSpec;
 use crate::target::Target as _;
-use crate::target::docker::companions::{CompanionError, CompanionRequest};
+use crate::target::docker::companions::CompanionError;
 use crate::target::docker::{
-    DockerCluster, Lock, Options, StateRoot, UpError, bring_up_with, tear_down,
+    Additions, DockerCluster, Lock, Options, StateRoot, UpError, bring_up_with, tear_down,
 };
 
 pub struct ClusterSlot<'o> {
@@ -91,7 +91,7 @@ impl<'o> ClusterSlot<'o> {
         };
         let name = format!("run-{:08x}", rand::random::<u32>());
         let (mut spec, request) = template.cluster(&name, size);
-        if let Some(watched) = self.options.watched {
+        if let Some(watched) = self.options.watched.filter(|_| size.clients > 0) {
             watched.adapt_cluster(&mut spec, template.may_grow());
         }
         if let Some(processes) = self.docker.processes()
@@ -108,7 +108,7 @@ impl<'o> ClusterSlot<'o> {
             ephemeral: !self.options.keep_failed,
         };
         let mut created = self
-            .bring_up(&spec, &template.companions, &request, &options)
+            .bring_up(&spec, template.additions(size), &request, &options)
             .await;
         if let Err(UpError::NoFederation { .. } | UpError::Companion(CompanionError::Regions)) =
             created
@@ -116,7 +116,7 @@ impl<'o> ClusterSlot<'o> {
         {
             spec.further_regions.clear();
             created = self
-                .bring_up(&spec, &template.companions, &request, &options)
+                .bring_up(&spec, template.additions(size), &request, &options)
                 .await;
         }
         created.map_err(|error| match error {
@@ -128,14 +128,14 @@ impl<'o> ClusterSlot<'o> {
     async fn bring_up(
         &self,
         spec: &ClusterSpec,
-        companions: &CompanionRequest,
+        additions: Additions<'_>,
         request: &EngineRequest,
         options: &Options,
     ) -> Result<DockerCluster, UpError> {
         let view = self.options.reporter.printer().view();
         let interrupt = self.options.interrupt.clone();
         bring_up_with(
-            (spec, companions, None),
+            (spec, additions),
             request,
             options,
             self.options.environment,

@@ -6,7 +6,9 @@ use std::time::Duration;
 use crate::engine::{EngineKind, EngineRequest};
 use crate::scenario::Scenario;
 use crate::spec::{Arch, ClusterSpec, DataSize, Role};
+use crate::target::docker::Additions;
 use crate::target::docker::companions::CompanionRequest;
+use crate::target::docker::snapshot::Snapshot;
 use crate::time_scale::TimeScale;
 
 /// What the user has chosen for new clusters.
@@ -19,6 +21,8 @@ pub struct ClusterTemplate {
     pub spec: ClusterSpec,
     pub request: EngineRequest,
     pub companions: CompanionRequest,
+    /// The state for clusters without clients.
+    pub snapshot: Option<Snapshot>,
     /// How long a cluster may take to be ready.
     pub timeout: Option<Duration>,
 }
@@ -72,13 +76,20 @@ impl ClusterTemplate {
             scenario.clients,
             self.request.time_scale.min(max_time_scale),
         );
-        let exact = scenario.exact_cluster();
+        let mut exact = scenario.exact_cluster();
+        if self.snapshot.is_some() && scenario.clients == 0 {
+            exact.clients = Some(0);
+        }
         let count = |given: Option<u16>, exact: Option<usize>| {
             given.or(exact.map(|count| count.try_into().unwrap_or(u16::MAX)))
         };
         let size = Size {
             servers: count(self.servers, exact.servers).unwrap_or(size.servers),
-            clients: count(self.clients, exact.clients).unwrap_or(size.clients),
+            clients: count(
+                self.clients.filter(|_| exact.clients != Some(0)),
+                exact.clients,
+            )
+            .unwrap_or(size.clients),
             set: exact.set,
             data_size: size.data_size.or_else(|| scenario.data_size()),
             ..size
@@ -120,6 +131,19 @@ impl ClusterTemplate {
         self.clients.is_none()
     }
 
+    /// Returns what a cluster of this size gets besides its specification.
+    pub fn additions(&self, size: &Size) -> Additions<'_> {
+        static NONE: std::sync::LazyLock<CompanionRequest> =
+            std::sync::LazyLock::new(CompanionRequest::default);
+        match self.snapshot.as_ref().filter(|_| size.clients == 0) {
+            None => Additions::new(&self.companions),
+            snapshot => Additions {
+                snapshot,
+                ..Additions::new(&NONE)
+            },
+        }
+    }
+
     /// Returns the requested time scale.
     pub fn time_scale(&self) -> TimeScale {
         self.request.time_scale
@@ -140,6 +164,9 @@ impl ClusterTemplate {
         }
         (spec.data_size, spec.all_faults) = (size.data_size, size.all_faults);
         spec.set = size.set.clone().into_iter().chain(spec.set).collect();
+        self.additions(size)
+            .snapshot
+            .inspect(|snapshot| snapshot.shape(&mut spec));
         for (role, arch) in &self.role_archs {
             spec.set_role_arch(*role, *arch);
         }

@@ -64,6 +64,8 @@ pub struct RunOptions<'o> {
     pub watched: Option<&'o Watched>,
     /// Whether the steps of scenario files may run commands on this machine.
     pub allow_commands: bool,
+    /// The configurations that an upgrade must accept.
+    pub agent_files: &'o [runner::AgentFiles],
 }
 
 /// The runs that no worker has taken yet, with their numbers and the clusters that they need.
@@ -239,7 +241,10 @@ async fn with_jobs(
     cluster: &DockerCluster,
 ) -> Result<WithJobs, Failure> {
     let progress = |line: &str| options.reporter.printer().progress(line);
-    let mut with_jobs = match options.watched {
+    let mut with_jobs = match options
+        .watched
+        .filter(|_| scenario.exact_cluster().clients != Some(0) && !cluster.has_snapshot())
+    {
         Some(watched) => watched.put_into(scenario, cluster, &progress).await?,
         None => WithJobs {
             scenario: scenario.clone(),
@@ -247,6 +252,11 @@ async fn with_jobs(
             notes: Vec::new(),
         },
     };
+    with_jobs.extras.agent_files = options.agent_files.to_vec();
+    if let Some(next) = cluster.next_version() {
+        with_jobs.extras.unsupported =
+            crate::engine::unsupported_upgrade(&cluster.record().version, &next);
+    }
     let secrets = &mut with_jobs.extras.secrets;
     secrets.extend(
         cluster
@@ -280,7 +290,7 @@ async fn with_jobs(
 }
 
 impl ClusterSource {
-    /// Returns a note for the report if a scenario does not run with the requested time scale.
+    /// Returns a note for the report if a scenario does not run with the requested time scale or snapshot.
     fn notes_on(&self, size: &Size, run: &ScenarioRun) -> Option<String> {
         match self {
             Self::New { template, .. } if size.time_scale < template.time_scale() => Some(format!(
@@ -289,6 +299,9 @@ impl ClusterSource {
                 template.time_scale(),
                 run.scenario.name
             )),
+            Self::New { template, .. } if template.snapshot.is_some() && size.clients > 0 => {
+                Some("without your snapshot, whose tasks would run on these clients".to_owned())
+            }
             Self::Existing { .. } | Self::New { .. } => None,
         }
     }

@@ -89,6 +89,7 @@ fn main() {
         skipping::tests(),
         starts::tests(),
         upgrades::tests(),
+        upgrades::snapshots::tests(),
         upgrades::bugs::tests(),
     ])
 }

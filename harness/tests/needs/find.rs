@@ -27,7 +27,7 @@ pub(super) async fn look_for(need: Need) -> Result<(), String> {
         Need::Limits => limits(),
         Need::Netem => netem(),
         Need::Nomad => nomad().map(drop),
-        Need::Versions => ["1.7.7", "1.9.7", "1.11.3"]
+        Need::Versions => ["1.6.3", "1.7.7", "1.9.7", "1.11.3"]
             .iter()
             .try_for_each(|version| nomad_of(version).map(drop)),
         Need::Consul => consul().map(drop),

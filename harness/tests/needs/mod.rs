@@ -34,7 +34,7 @@ pub enum Need {
     Netem,
     /// Real Nomad, in `REHEARSE_NOMAD_BINARY`.
     Nomad,
-    /// Nomad 1.7.7, 1.9.7 and 1.11.3.
+    /// Nomad 1.6.3, 1.7.7, 1.9.7 and 1.11.3.
     Versions,
     /// Real Consul.
     Consul,

@@ -168,6 +168,31 @@ impl Target for DockerCluster {
         &self.latest().agents
     }
 
+    fn has_snapshot(&self) -> bool {
+        self.folder.has_snapshot()
+    }
+
+    async fn run_alone(
+        &self,
+        is_next: bool,
+        script: &str,
+        files: &[(String, Vec<u8>)],
+    ) -> Result<ExecOutput, ControlError> {
+        let first = &self.record.agents[0];
+        let image = match self.next() {
+            _ if self.docker.processes().is_some() => {
+                return Err(self.failed("run a container beside", &all_agents())(
+                    crate::target::Unsupported,
+                ));
+            }
+            Some(next) if is_next => &next.programs[&first.plan.arch].image,
+            _ => &first.image,
+        };
+        self.run_script(image, script, files)
+            .await
+            .map_err(self.failed("run a container beside", &all_agents()))
+    }
+
     fn setting(&self, key: &str) -> Option<&str> {
         self.record.spec.set.get(key).map(String::as_str)
     }
@@ -196,7 +221,14 @@ impl Target for DockerCluster {
         let companions = self
             .companions_label()
             .map(|label| format!("with real {label}"));
-        adoption.map(note).chain(companions).collect()
+        let snapshot = self
+            .has_snapshot()
+            .then(|| super::snapshot::NOTE.to_owned());
+        adoption
+            .map(note)
+            .chain(companions)
+            .chain(snapshot)
+            .collect()
     }
 
     /// The harness has no way into a Consul with the user's files.

@@ -22,6 +22,8 @@ mod plan;
 mod proxy;
 mod relay;
 mod responder;
+#[doc(hidden)]
+pub mod snapshot;
 mod sweep;
 #[cfg(test)]
 mod tests;
@@ -39,7 +41,7 @@ use crate::target::{AgentInfo, Capability, EngineInfo};
 
 use addresses::Moved;
 
-pub use bring_up::{Options, UpError, bring_up, bring_up_with};
+pub use bring_up::{Additions, Options, UpError, bring_up, bring_up_with};
 pub use certificates::PaperError;
 pub use conditions::{Missing, Unready};
 pub use engine_restart::RestartError;
@@ -209,7 +211,8 @@ impl DockerCluster {
         let programs = folder.read_programs().map_err(OpenOrFolder::Folder)?;
         if as_written.is_none() && !programs.is_empty() {
             let spec = &record.spec;
-            let can_grow = spec.adoption.is_none()
+            let can_grow = !folder.has_snapshot()
+                && spec.adoption.is_none()
                 && spec.data_size.is_none()
                 && spec.further_regions.is_empty();
             capabilities.extend(can_grow.then_some(Capability::AddClient));

@@ -9,12 +9,12 @@ use super::DockerCluster;
 use crate::agent_config::DATA_DIR;
 use crate::docker::{
     Attachment, ContainerFacts, ContainerPlan, ContainerState, DockerEngine, DockerError, Labels,
-    VolumePlan, labels,
+    VolumePlan, archive, labels,
 };
 use crate::engine::{AGENT_USER, BUILT_IN};
 use crate::owner::Owner;
 use crate::spec::{AgentName, DataSize, Filter, Ports, Role};
-use crate::target::Target as _;
+use crate::target::{ExecOutput, Target as _};
 
 /// Why a tool failed.
 #[derive(Debug, thiserror::Error)]
@@ -156,11 +156,13 @@ impl DockerCluster {
     /// Blocks the ports that the security groups of an adopted agent block, and its way out. This is necessary after
     /// each start, because a restarted container has a new network.
     pub(super) async fn close_ports(&self, agent: &AgentName) -> Result<(), ToolError> {
-        let Some(adoption) = &self.record.spec.adoption else {
+        let adoption = &self.record.spec.adoption;
+        if adoption.is_none() && !self.folder.has_snapshot() {
             return Ok(());
-        };
+        }
         let closed: Vec<String> = adoption
-            .filters_of(agent)
+            .iter()
+            .flat_map(|one| one.filters_of(agent))
             .filter_map(|filter| self.filter_argument(filter))
             .collect();
         // The tools of clusters from earlier versions cannot seal.
@@ -250,6 +252,36 @@ impl DockerCluster {
         .map(|(key, value)| (key.to_owned(), value))
         .into();
         Ok(plan)
+    }
+
+    /// See [`Target::run_alone`](crate::target::Target::run_alone).
+    pub(super) async fn run_script(
+        &self,
+        image: &str,
+        script: &str,
+        files: &[(String, Vec<u8>)],
+    ) -> Result<ExecOutput, ToolError> {
+        let first = &self.agents[0];
+        let mut plan = self.tool_plan(&first.name, "nomad", &[])?;
+        (plan.image, plan.platform) = (image.to_owned(), first.arch.platform());
+        plan.command = ["/bin/sh", "-c", script].map(str::to_owned).into();
+        let id = self.docker.create_container(&plan).await?;
+        let ran = async {
+            self.docker
+                .upload(
+                    &id,
+                    archive::of_files(
+                        0,
+                        0o600,
+                        files.iter().map(|(path, data)| (path.as_str(), &data[..])),
+                    ),
+                )
+                .await?;
+            self.start_and_wait_for(&id).await
+        };
+        let outcome = ran.await;
+        self.docker.remove_container(&id).await?;
+        Ok(outcome.map(|(code, text)| ExecOutput { code, text })?)
     }
 
     async fn run_once(&self, plan: &ContainerPlan) -> Result<String, ToolError> {

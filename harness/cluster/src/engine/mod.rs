@@ -47,6 +47,8 @@ pub use cloud::asks_aws;
 pub use elf::ElfError;
 pub use license::{License, LicenseError, license};
 pub(crate) use next::next_of;
+#[doc(hidden)]
+pub use next::unsupported as unsupported_upgrade;
 pub use next::{Next, provide_next};
 pub use release::{ReleaseError, ReleaseSource};
 pub(crate) use simulator::find_native as built_in;

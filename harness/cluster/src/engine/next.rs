@@ -139,7 +139,8 @@ fn request_for(
 const MINOR_STEP_MAX: usize = 2;
 
 /// Returns what Nomad does not support in an upgrade, according to its upgrade guide.
-fn unsupported(from: &Version, to: &Version) -> Vec<String> {
+#[must_use]
+pub fn unsupported(from: &Version, to: &Version) -> Vec<String> {
     let order = |version: &Version| (version.major, version.minor, version.patch);
     let mut warnings = Vec::new();
     if order(to) < order(from) {

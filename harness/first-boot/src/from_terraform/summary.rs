@@ -36,6 +36,15 @@ pub struct BootSummary {
 }
 
 impl BootSummary {
+    /// Returns the machines that have an agent, each with the paths and texts of its configuration.
+    pub fn agent_files(&self) -> impl Iterator<Item = (String, Vec<(String, String)>)> {
+        let all = self
+            .boots
+            .iter()
+            .map(|(address, boot)| (address.clone(), crate::agent_files(&boot.ran)));
+        all.filter(|(_, files)| !files.is_empty())
+    }
+
     /// Returns the summary if no user data can be executed on this machine.
     pub fn not_executed(why: &str) -> Self {
         let why = format!(

@@ -194,6 +194,23 @@ pub trait Target: Send + Sync {
     fn setting(&self, _key: &str) -> Option<&str> {
         None
     }
+    /// Returns whether the servers have the state of another cluster, whose nodes are not here.
+    fn has_snapshot(&self) -> bool {
+        false
+    }
+    /// Runs a shell script without a network. It gets these files, and the first or the next version as `nomad`.
+    #[doc(hidden)]
+    async fn run_alone(
+        &self,
+        _is_next: bool,
+        _script: &str,
+        _files: &[(String, Vec<u8>)],
+    ) -> Result<ExecOutput, ControlError> {
+        Err(ControlError::unsupported(
+            "run a container beside",
+            &all_agents(),
+        ))
+    }
     /// Starts one more client. From then on, [`Target::agents`] lists it.
     async fn add_client(&self) -> Result<AgentName, ControlError> {
         Err(ControlError::unsupported("add a client to", &all_agents()))

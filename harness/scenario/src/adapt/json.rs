@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 /// Returns the items of a list; an empty slice if there is no list.
-pub(super) fn list_mut<'v>(value: &'v mut Value, name: &str) -> &'v mut [Value] {
+pub(crate) fn list_mut<'v>(value: &'v mut Value, name: &str) -> &'v mut [Value] {
     match value.get_mut(name) {
         Some(Value::Array(list)) => list,
         _ => &mut [],

@@ -123,6 +123,7 @@ fn built_in_scenarios_watch_the_user_job_or_say_why_not() {
         "canary-fails-auto-revert",
         "canary-promote",
         "clock-jumps",
+        "cluster-upgrade",
         "disconnect-and-reconcile",
         "gossip-key-rotation",
         "job-revert",

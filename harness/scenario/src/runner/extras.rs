@@ -18,6 +18,19 @@ pub struct Extras {
     pub command_variables: Option<BTreeMap<String, String>>,
     /// Texts that the report must not contain.
     pub secrets: Vec<String>,
+    /// The user's configurations that an upgrade must accept.
+    pub agent_files: Vec<AgentFiles>,
+    /// What Nomad does not support in the cluster's upgrade.
+    pub unsupported: Vec<String>,
+}
+
+/// The configuration of one of the user's agents.
+#[derive(Clone)]
+pub struct AgentFiles {
+    /// Its name in messages.
+    pub name: String,
+    /// Paths and texts, in the order in which the agent reads them.
+    pub files: Vec<(String, String)>,
 }
 
 impl Extras {

@@ -69,6 +69,7 @@ async fn wait_for(scene: &Scene<'_>, agents: &Directory) -> Result<(), PollError
     let has_consul = scene.target.capabilities().contains(&Capability::Consul);
     for condition in conditions
         .into_iter()
+        .filter(|one| !(scene.target.has_snapshot() && matches!(one, Condition::Nodes { .. })))
         .chain(has_consul.then_some(Condition::ConsulLeader))
     {
         wait_until(scene, agents, &condition).await?;

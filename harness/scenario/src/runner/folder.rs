@@ -136,7 +136,10 @@ impl Folder {
             let text = serde_json::to_string_pretty(allocations).expect("they are plain data");
             write_file(folder, "allocations.json", &(text + "\n"))?;
         }
-        if matches!(report.verdict, Verdict::Failed | Verdict::Inconclusive) {
+        // Servers log why they refuse a job, which may quote a secret of the snapshot.
+        if matches!(report.verdict, Verdict::Failed | Verdict::Inconclusive)
+            && !target.has_snapshot()
+        {
             for name in super::fitness::processes(target) {
                 let log = match target.logs(&name, LOG_LINES).await {
                     Ok(log) => log,

@@ -42,7 +42,7 @@ use crate::target::Target;
 use crate::timeline::{Kind, Listener, Recorder, millis};
 
 #[doc(hidden)]
-pub use extras::Extras;
+pub use extras::{AgentFiles, Extras};
 pub use folder::{Folder, FolderError, PAGE, write_whole};
 #[doc(hidden)]
 pub use inject::inject_and_keep;
@@ -192,7 +192,7 @@ async fn play(
     scene.extras = Arc::new(extras);
     let machine = Machine::watch(target, &recorder);
     let everywhere = scene.everywhere();
-    let observer = Observer::start(&everywhere, &recorder);
+    let observer = Observer::start(&everywhere, &recorder, !target.has_snapshot());
     let configuration_reader = ConfigurationReader::start(&everywhere);
     let history = History::start(&scene);
     let (result, before) = run_and_heal(scenario, &scene, &interrupt, until, &mut report).await;
@@ -223,6 +223,7 @@ async fn diagnose(
     let failed = last.filter(|step| step.verdict == Verdict::Failed);
     let failed = failed.and_then(|step| scenario.steps.get(step.number - 1));
     let findings = diagnosis::findings(scene, &allocations, failed).await;
+    report.notes.splice(0..0, scene.take_notes());
     let result = result.with_findings(findings, &mut report.notes);
     report
         .notes

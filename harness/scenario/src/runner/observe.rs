@@ -32,14 +32,14 @@ pub(super) struct Observer {
 }
 
 impl Observer {
-    pub(super) fn start(agents: &Directory, recorder: &Recorder) -> Self {
+    pub(super) fn start(agents: &Directory, recorder: &Recorder, with_nodes: bool) -> Self {
         let stretches = Arc::<Mutex<Stretches>>::default();
         let sampler = Sampler {
             agents: agents.clone(),
             recorder: recorder.clone(),
             stretches: Arc::clone(&stretches),
         };
-        let task = tokio::spawn(sampler.run());
+        let task = tokio::spawn(sampler.run(with_nodes));
         Self {
             stretches,
             recorder: recorder.clone(),
@@ -70,9 +70,10 @@ struct Sampler {
 }
 
 impl Sampler {
-    async fn run(self) {
+    async fn run(self, with_nodes: bool) {
         let servers: Vec<_> = self.agents.servers().cloned().collect();
-        let regions = self.agents.by_region();
+        let mut regions = self.agents.by_region();
+        regions.retain(|_| with_nodes);
         let mut samplers: Vec<BoxFuture<'_, ()>> = Vec::new();
         samplers.extend(
             servers

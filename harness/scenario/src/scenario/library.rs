@@ -35,6 +35,7 @@ const SCRIPTS: &[(&str, &str)] = embedded!["scenarios", ".scenario.hcl":
     "client-upgrade",
     "clock-jumps",
     "cluster-stop-start",
+    "cluster-upgrade",
     "cold-start-of-everything",
     "consul-agent-restarts",
     "consul-leader-lost",

@@ -50,6 +50,7 @@ mod table;
 mod time_scale;
 mod transfer;
 mod upgrade;
+mod upgrade_check;
 mod write;
 
 use std::collections::BTreeMap;
@@ -225,6 +226,17 @@ steps! {
     agents: on,
     does: upgrade::run(scene, on).await,
     says: write!(f, "upgrade {on}");
+
+    /// Records the state, and what the first version says about its jobs.
+    BeforeUpgrade as upgrade_check::BEFORE,
+    needs: [Capability::Upgrade, Capability::RealNomad],
+    does: upgrade_check::before(scene).await,
+    says: f.write_str("record the state and the jobs");
+
+    /// Compares that with the next version.
+    AfterUpgrade as upgrade_check::AFTER,
+    does: upgrade_check::after(scene).await,
+    says: f.write_str("compare the state, the jobs and the agents' files");
 
     /// Starts a workload that runs in parallel with the steps.
     Start {

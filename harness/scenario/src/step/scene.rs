@@ -62,6 +62,10 @@ pub struct Scene<'t> {
 pub(super) struct SharedState {
     /// The values of earlier steps, by their placeholders.
     pub saved: BTreeMap<String, String>,
+    /// The state before an upgrade.
+    pub before: Option<super::upgrade_check::Before>,
+    /// What steps have to say in the report.
+    pub notes: Vec<String>,
     rng: StdRng,
     last: Vec<AgentName>,
     /// Running workloads, each with its region if one was set by a step.
@@ -96,6 +100,8 @@ impl<'t> Scene<'t> {
         let state = SharedState {
             rng: StdRng::seed_from_u64(seed),
             saved: BTreeMap::new(),
+            before: None,
+            notes: Vec::new(),
             last: Vec::new(),
             background: Vec::new(),
             measures: Vec::new(),
@@ -337,6 +343,10 @@ impl<'t> Scene<'t> {
     #[must_use]
     pub fn allowed(&self, limit: Duration) -> Duration {
         self.target.engine().slowness.allowed(limit)
+    }
+
+    pub(crate) fn take_notes(&self) -> Vec<String> {
+        std::mem::take(&mut self.lock().notes)
     }
 
     /// Stores a measurement.

@@ -178,6 +178,7 @@ impl ClusterArgs {
             spec,
             request,
             companions: self.companions.request()?,
+            snapshot: None,
             timeout: self.timeout,
         })
     }

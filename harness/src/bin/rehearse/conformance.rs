@@ -102,7 +102,10 @@ async fn create(
     let view = View::new();
     let companions = args.cluster.companions.request()?;
     let cluster = bring_up_with(
-        (&spec, &companions, None),
+        (
+            &spec,
+            nomad_harness::target::docker::Additions::new(&companions),
+        ),
         &request,
         &options,
         &context.environment,

@@ -55,6 +55,7 @@ const HEADINGS: &[(&str, &str, &str)] = &[
         "from",
         "boot-image leave-out only-region open-ports static-join var-file assume download",
     ),
+    ("Your cluster", "", "snapshot agent-config"),
     ("On AWS", "", "attach yes"),
     (
         fleet::HEADING,
@@ -132,7 +133,7 @@ fn with_heading(arg: Arg) -> Arg {
     else {
         return arg;
     };
-    let is_rare = is_in(rare);
+    let is_rare = is_in(rare) || arg.is_hide_short_help_set();
     let own = arg.get_help_heading().is_some() || heading == "Options";
     match own {
         true => arg.hide_short_help(is_rare),

@@ -52,6 +52,7 @@ mod top;
 mod tour;
 mod ui;
 mod up;
+mod upgrade_args;
 mod user_data;
 mod values;
 mod view;

@@ -7,8 +7,9 @@ use nomad_harness::escape;
 use nomad_harness::failure::Failure;
 use nomad_harness::fleet::Spread;
 use nomad_harness::jobs::Watched;
-use nomad_harness::runs::{self, Reporter, RunOptions, ScenarioRun, repeat_command};
+use nomad_harness::runs::{self, ClusterSource, Reporter, RunOptions, ScenarioRun, repeat_command};
 use nomad_harness::scenario::{Scenario, built_in};
+use nomad_harness::step::Step;
 
 use super::cluster_args::ClusterArgs;
 use super::fleet::{self, FleetArgs};
@@ -18,6 +19,7 @@ use super::output;
 use super::scenario::{self, Which};
 use super::signals;
 use super::terminal::{StepArgs, Terminal};
+use super::upgrade_args::{UpgradeArgs, read_snapshot};
 use crate::context::Context;
 
 /// Run scenarios, on new clusters or on yours.
@@ -76,6 +78,8 @@ pub struct Args {
     #[command(flatten)]
     cluster: ClusterArgs,
     #[command(flatten)]
+    upgrade: UpgradeArgs,
+    #[command(flatten)]
     fleet: FleetArgs,
 }
 
@@ -91,7 +95,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         scenario::list(&args.which.read()?, context.format);
         return Ok(ExitCode::SUCCESS);
     }
-    let scenarios = args.which.read_with_names()?;
+    let mut scenarios = args.which.read_with_names()?;
     check_combination(&args, live)?;
     check_commands(&args, &scenarios)?;
     let watched = args.watched.read(args.on.is_some())?;
@@ -99,6 +103,9 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         return Err(Failure::input(
             "`--job` cannot be combined with `--target aws`",
         ));
+    }
+    if watched.is_some() {
+        add_client_upgrade(&mut scenarios);
     }
     let first_seed = args.seed.unwrap_or_else(runs::random_seed);
     let runs = repeated(&scenarios, args.repeat, first_seed);
@@ -137,6 +144,17 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     fleet.finish(reporter, outcome, context)
 }
 
+/// With the user's jobs, `cluster-upgrade` goes on with the clients. That takes a cluster without the snapshot.
+fn add_client_upgrade(scenarios: &mut Vec<(String, Scenario)>) {
+    let has = |name| scenarios.iter().any(|(_, one)| one.name == name);
+    if has("cluster-upgrade") && !has("client-upgrade") {
+        let found = built_in()
+            .into_iter()
+            .find(|one| one.name == "client-upgrade");
+        scenarios.extend(found.map(|one| (one.name.clone(), one)));
+    }
+}
+
 /// Returns so many runs of each scenario, each time with the next seed.
 fn repeated(scenarios: &[(String, Scenario)], times: u64, first_seed: u64) -> Vec<ScenarioRun> {
     let with_seed = |seed| {
@@ -157,6 +175,11 @@ fn check_combination(args: &Args, live: bool) -> Result<(), Failure> {
     if live && (args.on.is_some() || args.jobs > 1 || args.fleet.fleet) {
         return Err(Failure::input(
             "`--target aws` cannot be combined with `--on`, `--jobs` or `--fleet`: it uses the attached cluster",
+        ));
+    }
+    if args.upgrade.snapshot.is_some() && (live || args.fleet.fleet) {
+        return Err(Failure::input(
+            "`--snapshot` stays on this machine: leave out `--target aws` and `--fleet`",
         ));
     }
     if !live && (args.attach.attach.is_some() || (args.attach.yes && !args.fleet.fleet)) {
@@ -226,10 +249,27 @@ async fn run_here(
     reporter: &Reporter,
     context: &Context,
 ) -> Result<Vec<String>, Failure> {
-    let clusters = context
+    let snapshot = args
+        .upgrade
+        .snapshot
+        .as_deref()
+        .map(read_snapshot)
+        .transpose()?;
+    let agent_files = match runs
+        .iter()
+        .any(|run| run.scenario.steps.contains(&Step::AfterUpgrade))
+    {
+        true => args.upgrade.agent_files(context).await?,
+        false => Vec::new(),
+    };
+    let mut clusters = context
         .cluster_source(args.on, &args.cluster, args.target)
         .await?;
+    if let ClusterSource::New { template, .. } = &mut clusters {
+        template.snapshot = snapshot;
+    }
     let options = RunOptions {
+        agent_files: &agent_files,
         environment: &context.environment,
         repeat_options: &context.repeat_options,
         clusters: &clusters,

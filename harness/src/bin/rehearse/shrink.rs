@@ -339,6 +339,7 @@ impl Trials<'_> {
             until: None,
             watched: None,
             allow_commands: false,
+            agent_files: &[],
         };
         let outcome = runs::run_all(&options, runs).await;
         drop(std::fs::remove_dir_all(&self.folder));

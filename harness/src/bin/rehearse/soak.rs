@@ -187,6 +187,7 @@ async fn run_here(
         until: args.lasting,
         watched: None,
         allow_commands: false,
+        agent_files: &[],
     };
     runs::run_all(&options, runs).await
 }

@@ -38,7 +38,7 @@ pub struct SourceArgs {
 }
 
 /// The values for a configuration.
-#[derive(clap::Args)]
+#[derive(Default, clap::Args)]
 pub struct ValueArgs {
     #[command(flatten)]
     options: Ordered,
@@ -217,6 +217,7 @@ fn example(dir: &Path, missing: &BTreeSet<String>) -> Option<String> {
 }
 
 /// `--var` and `--var-file`, in the order of the command line: the later one wins.
+#[derive(Default)]
 struct Ordered(Vec<VariableOption>);
 
 /// The definition of both options.

@@ -55,6 +55,7 @@ const SESSIONS: &[&[&str]] = &[
         "docs/jobs.md",
         "docs/your-jobs.md",
         "docs/consul-vault.md",
+        "docs/upgrades.md",
         "docs/writing-scenarios.md",
         "docs/running-scenarios.md",
         "docs/fleet.md",

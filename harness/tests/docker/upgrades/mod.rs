@@ -1,6 +1,7 @@
 //! Upgrades and restarts, as operators do them.
 
 pub mod bugs;
+pub mod snapshots;
 
 use nomad_harness::report::{Report, Verdict};
 
@@ -35,7 +36,7 @@ async fn run(sandbox: &Sandbox, nomad: &str, args: &[&str], verdict: Verdict) ->
         .arg(sandbox.folder.path().join("report"));
     let (_, out, log) = sandbox.texts(run).await;
     let [report]: [Report; 1] = serde_json::from_str(&out).expect(&log);
-    assert_eq!(report.verdict, verdict, "{log}");
+    assert_eq!(report.verdict, verdict, "{log}{:?}", report.reason);
     std::fs::write(sandbox.folder.path().join("report/printed.txt"), log).unwrap();
     report
 }

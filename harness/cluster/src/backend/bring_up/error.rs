@@ -19,6 +19,9 @@ use crate::tls::TlsError;
 /// Why a cluster did not come up.
 #[derive(Debug, thiserror::Error)]
 pub enum UpError {
+    /// The snapshot cannot be restored.
+    #[error(transparent)]
+    Snapshot(#[from] crate::backend::snapshot::SnapshotError),
     /// The specification is invalid.
     #[error(transparent)]
     Spec(#[from] SpecError),
@@ -155,6 +158,7 @@ impl UpError {
             Self::Folder(error) => error.hint(),
             Self::Engine(error) => error.hint(),
             Self::Companion(error) => error.hint(),
+            Self::Snapshot(_) => Some("--nomad-version VERSION    # or --nomad-binary PATH: what your servers run".to_owned()),
             Self::Emulation { hint, .. } => hint.clone(),
             Self::NoFederation { .. } => Some(
                 "rehearse up --region REGION    # or --engine binary, release, image".to_owned(),

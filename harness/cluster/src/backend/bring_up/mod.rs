@@ -25,6 +25,7 @@ use super::as_written::{self, Machines};
 use super::companions::CompanionRequest;
 use super::folder::{Folder, Lock, StateRoot};
 use super::plan::Common;
+use super::snapshot::{Snapshot, SnapshotError};
 use crate::docker::{DockerEngine, labels};
 use crate::engine::{EngineError, EngineRequest};
 use crate::environment::Environment;
@@ -64,7 +65,7 @@ pub async fn bring_up(
     interrupt: BoxFuture<'_, ()>,
 ) -> Result<DockerCluster, UpError> {
     bring_up_with(
-        (spec, &CompanionRequest::default(), None),
+        (spec, Additions::new(&CompanionRequest::default())),
         request,
         options,
         environment,
@@ -75,9 +76,30 @@ pub async fn bring_up(
     .await
 }
 
-/// Like [`bring_up`], with Consul and Vault. With machines, the agents run with the files that these have.
+/// What a cluster gets besides its specification.
+#[doc(hidden)]
+#[derive(Clone, Copy)]
+pub struct Additions<'a> {
+    pub companions: &'a CompanionRequest,
+    /// The agents run with the files that these have.
+    pub machines: Option<&'a dyn Machines>,
+    pub snapshot: Option<&'a Snapshot>,
+}
+
+impl<'a> Additions<'a> {
+    pub fn new(companions: &'a CompanionRequest) -> Self {
+        Self {
+            companions,
+            machines: None,
+            snapshot: None,
+        }
+    }
+}
+
+/// Like [`bring_up`], with additions.
+#[doc(hidden)]
 pub async fn bring_up_with(
-    (spec, companions, machines): (&ClusterSpec, &CompanionRequest, Option<&dyn Machines>),
+    (spec, additions): (&ClusterSpec, Additions<'_>),
     request: &EngineRequest,
     options: &Options,
     environment: &Environment,
@@ -100,8 +122,9 @@ pub async fn bring_up_with(
     let common = Common::new(spec, folder.path(), options.ephemeral);
     let attempt = Attempt {
         spec,
-        machines,
-        companions,
+        machines: additions.machines,
+        companions: additions.companions,
+        snapshot: additions.snapshot,
         consul_tokens: OnceCell::new(),
         request,
         options,
@@ -143,6 +166,7 @@ struct Attempt<'a> {
     spec: &'a ClusterSpec,
     machines: Option<&'a dyn Machines>,
     companions: &'a CompanionRequest,
+    snapshot: Option<&'a Snapshot>,
     consul_tokens: OnceCell<()>,
     request: &'a EngineRequest,
     options: &'a Options,
@@ -164,10 +188,23 @@ struct Attempt<'a> {
 impl Attempt<'_> {
     async fn run(&self) -> Result<DockerCluster, UpError> {
         let (facts, programs, extras) = self.prepare().await?;
+        if let Some(snapshot) = self.snapshot {
+            if self.docker.processes().is_some()
+                || self.companions.consul.is_some()
+                || self.companions.vault.is_some()
+            {
+                return Err(SnapshotError::Unfit.into());
+            }
+            programs
+                .values()
+                .try_for_each(|program| snapshot.check(self.spec, program))?;
+        }
         let companions = self.get_companions(&facts, &programs).await?;
         let (network, mut planned) = self.lay_out(&facts, programs, extras).await?;
         companions.map_or(Ok(()), |stored| self.folder.write_companions(&stored))?;
         self.folder.write_programs(&planned.programs)?;
+        self.snapshot
+            .map_or(Ok(()), |_| self.folder.mark_snapshot())?;
         self.add_own_files(&mut planned)?;
         let deaths = self.docker.deaths(&[(labels::RUN, Some(&self.common.run))]);
         let mut ends = deaths.filter(|death| {

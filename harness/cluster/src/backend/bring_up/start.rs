@@ -36,6 +36,11 @@ impl Attempt<'_> {
             cluster.record.no_containers = Some(why);
         }
         cluster.finish_companions(self.companions).await?;
+        if let Some(snapshot) = self.snapshot
+            && let Some(note) = cluster.restore(snapshot).await?
+        {
+            self.progress.tell(Event::Note(note));
+        }
         cluster.create_relay(self.common, network).await;
         cluster.as_written = self.folder.read_access()?;
         cluster.record.phase = Phase::Ready;
@@ -187,7 +192,7 @@ impl Attempt<'_> {
         for tries_left in (0..plan::PORT_TRIES_MAX).rev() {
             let mut container =
                 plan::container(self.common, program, &agent, &planned.record, network);
-            if planned.record.spec.adoption.is_some()
+            if (planned.record.spec.adoption.is_some() || self.snapshot.is_some())
                 && program.tools
                 && self.docker.processes().is_none()
             {

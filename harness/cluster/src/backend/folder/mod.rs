@@ -12,6 +12,7 @@
 //!                 companions.json   programs, ports, keys and tokens of Consul and Vault
 //!                 programs.json     how the agents are started
 //!                 AGENT.stopped     exists while only this agent is stopped, not its machine
+//!                 from-snapshot     empty; exists if the servers have the state of a real cluster
 //! STATE_ROOT/.locks/NAME.lock       held while a process creates, removes or tests the cluster
 //! ```
 
@@ -48,6 +49,7 @@ const BOOT_RESULTS_FILE: &str = "boot-results.json";
 
 const ACCESS_FILE: &str = "as-written.json";
 const PROGRAMS_FILE: &str = "programs.json";
+const SNAPSHOT_MARK: &str = "from-snapshot";
 const COMPANIONS_FILE: &str = "companions.json";
 
 /// The folder of all clusters.
@@ -204,6 +206,14 @@ impl Folder {
     /// Clusters of earlier versions have none. Their clients do not run in a `unit`.
     pub(super) fn read_programs(&self) -> Result<BTreeMap<Arch, Program>, FolderError> {
         self.read_or_default(PROGRAMS_FILE)
+    }
+
+    pub(super) fn has_snapshot(&self) -> bool {
+        self.path.join(SNAPSHOT_MARK).exists()
+    }
+
+    pub(super) fn mark_snapshot(&self) -> Result<(), FolderError> {
+        private_file(&self.path.join(SNAPSHOT_MARK), "")
     }
 
     pub(super) fn is_agent_stopped(&self, agent: &AgentName) -> bool {

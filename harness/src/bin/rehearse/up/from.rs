@@ -11,7 +11,9 @@ use nomad_harness::engine::EngineRequest;
 use nomad_harness::failure::Failure;
 use nomad_harness::progress::{Event, Progress};
 use nomad_harness::spec::{Arch, ClusterSpec};
-use nomad_harness::target::docker::{DockerCluster, Options, StateRoot, bring_up_with, tear_down};
+use nomad_harness::target::docker::{
+    Additions, DockerCluster, Options, StateRoot, bring_up_with, tear_down,
+};
 
 use super::Args;
 use crate::context::Context;
@@ -107,8 +109,10 @@ impl Source {
                 let progress = brief(&view, args.as_written);
                 let (docker, interrupt) = (self.docker.clone(), interrupted().boxed());
                 let (own, companions) = machines.cluster(spec, &args.cluster.companions.request()?);
+                let mut additions = Additions::new(&companions);
+                additions.machines = Some(machines);
                 match bring_up_with(
-                    (&own, &companions, Some(machines)),
+                    (&own, additions),
                     request,
                     &options,
                     environment,

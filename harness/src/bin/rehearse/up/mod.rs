@@ -13,7 +13,7 @@ use futures::FutureExt as _;
 use nomad_harness::boot::from_terraform::Coverage;
 use nomad_harness::failure::Failure;
 use nomad_harness::jobs::{self, Outcome};
-use nomad_harness::runs::ignored_settings;
+use nomad_harness::runs::{ClusterTemplate, ignored_settings};
 use nomad_harness::spec::{Adoption, Role};
 use nomad_harness::target::docker::{DockerCluster, Options, bring_up_with};
 use nomad_harness::target::{AgentInfo, EngineInfo, Target as _};
@@ -44,6 +44,9 @@ pub struct Args {
     /// configuration. Prints the settings that must differ here.
     #[arg(long, value_name = "DIR", conflicts_with_all = ["servers", "clients", "server_arch", "client_arch", "agent_arch", "region", "datacenter"])]
     from: Option<PathBuf>,
+    /// Start only servers, with the state in this file of `nomad operator snapshot save`. None of its tasks runs.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["from", "clients", "consul", "consul_binary", "consul_version", "vault", "vault_binary", "vault_version"])]
+    snapshot: Option<PathBuf>,
     /// Keep the cluster that the configuration itself starts, with its own TLS and ACL settings.
     #[arg(long, requires = "from", value_parser = FalseyValueParser::new())]
     as_written: bool,
@@ -83,6 +86,17 @@ pub struct Args {
     verbose: bool,
 }
 
+impl Args {
+    fn template(&self) -> Result<ClusterTemplate, Failure> {
+        let mut template = self.cluster.template()?;
+        if let Some(path) = &self.snapshot {
+            (template.snapshot, template.clients) =
+                (Some(super::upgrade_args::read_snapshot(path)?), Some(0));
+        }
+        Ok(template)
+    }
+}
+
 /// What `--format json` prints.
 #[derive(Serialize)]
 struct Up<'a> {
@@ -104,7 +118,7 @@ struct Up<'a> {
 /// Runs the command.
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let start = Instant::now();
-    let template = args.cluster.template()?;
+    let template = args.template()?;
     let (mut spec, request) = template.cluster(&args.name, &template.size_for_all());
     let mut source = match &args.from {
         Some(dir) => Some(from::Source::read(&args, dir, &mut spec, context).await?),
@@ -133,7 +147,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
             let (brief, stop) = (from::brief(&view, true), interrupted().boxed());
             let progress = source.as_ref().map_or(view.progress(), |_| &brief);
             bring_up_with(
-                (&spec, &template.companions, None),
+                (&spec, template.additions(&template.size_for_all())),
                 &request,
                 &options,
                 environment,
@@ -208,6 +222,9 @@ fn report(
     let from = cluster.record().spec.adoption.as_ref().zip(coverage);
     if let Some((adoption, coverage)) = from {
         output::lines(&differences::text(adoption, coverage, verbose));
+    }
+    if cluster.has_snapshot() {
+        output::line(nomad_harness::target::docker::snapshot::NOTE);
     }
     for job in jobs {
         output::lines(&job.text());

@@ -1,0 +1,149 @@
+//! Is everything still there?
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use futures::{StreamExt as _, stream};
+use serde_json::Value;
+
+use super::{AT_ONCE, Findings, some_of};
+use crate::adapt::json::text;
+use crate::nomad::{Api, ApiError, Query};
+
+/// Each kind with its path in the API, and the field that names one of them.
+const KINDS: [(&str, &str, &str); 8] = [
+    ("jobs", "jobs", "ID"),
+    ("allocations", "allocations", "ID"),
+    ("nodes", "nodes", "ID"),
+    ("namespaces", "namespaces", "Name"),
+    ("ACL policies", "acl/policies", "Name"),
+    ("ACL roles", "acl/roles", "Name"),
+    ("ACL tokens", "acl/tokens", "AccessorID"),
+    ("variables", "vars", "Path"),
+];
+/// A server waits for a root key that it does not have.
+const DECRYPTS_WITHIN: Duration = Duration::from_secs(10);
+
+#[derive(Default)]
+pub(super) struct State {
+    /// For each kind, the namespace and the name of each by its label.
+    all: [BTreeMap<String, (String, String)>; KINDS.len()],
+    /// The items of the variables, up to the first that cannot be read.
+    values: BTreeMap<String, Value>,
+    /// The namespace and the ID of each job that a user may submit again.
+    pub live_jobs: Vec<(String, String)>,
+}
+
+impl std::fmt::Display for State {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let counts = KINDS
+            .iter()
+            .zip(&self.all)
+            .map(|((kind, ..), all)| format!("{kind} {}", all.len()));
+        f.write_str(&counts.collect::<Vec<_>>().join(", "))
+    }
+}
+
+pub(super) fn label(namespace: &str, name: &str) -> String {
+    match namespace {
+        "" | "default" => name.to_owned(),
+        _ => format!("{name}@{namespace}"),
+    }
+}
+
+pub(super) async fn read(api: &Api) -> Result<State, ApiError> {
+    let (mut state, query) = (
+        State::default(),
+        Query::default()
+            .param("namespace", "*")
+            .param("task_states", "false"),
+    );
+    for ((_, path, key), all) in KINDS.iter().zip(&mut state.all) {
+        let listed = api
+            .get_value(path, &query.clone().timeout(super::ANSWERS_WITHIN))
+            .await?
+            .value;
+        for one in listed.as_array().into_iter().flatten() {
+            let place = (text(one, "Namespace").to_owned(), text(one, key).to_owned());
+            if *path == "jobs" && one["Stop"] != true && text(one, "ParentID").is_empty() {
+                state.live_jobs.push(place.clone());
+            }
+            all.insert(label(&place.0, &place.1), place);
+        }
+    }
+    let [.., variables] = &state.all;
+    let reads = stream::iter(variables.clone()).map(|(label, (namespace, path))| async move {
+        let query = Query::default()
+            .param("namespace", namespace)
+            .timeout(DECRYPTS_WITHIN);
+        Some((
+            label,
+            api.get_value(&format!("var/{path}"), &query)
+                .await
+                .ok()?
+                .value["Items"]
+                .clone(),
+        ))
+    });
+    state.values = reads
+        .buffered(AT_ONCE)
+        .scan((), |(), read| std::future::ready(read))
+        .collect()
+        .await;
+    Ok(state)
+}
+
+pub(super) fn compare(before: &State, after: &State, found: &mut Findings) {
+    for (((kind, ..), before), after) in KINDS.iter().zip(&before.all).zip(&after.all) {
+        let lost: Vec<_> = before
+            .keys()
+            .filter(|name| !after.contains_key(*name))
+            .collect();
+        found.problems.extend(
+            (!lost.is_empty()).then(|| format!("the upgrade has lost {kind}: {}", some_of(&lost))),
+        );
+    }
+    if let Some((name, _)) = before
+        .values
+        .iter()
+        .find(|(name, items)| after.values.get(*name) != Some(items))
+    {
+        found.problems.push(format!(
+            "variable `{name}` has changed, or can no longer be read"
+        ));
+    }
+    found.facts.extend(
+        found
+            .problems
+            .is_empty()
+            .then(|| format!("everything is still there: {before}")),
+    );
+    let [.., variables] = &before.all;
+    let unread = variables.len() - before.values.len();
+    found.not_tested.extend(
+        (unread > 0)
+            .then(|| format!("the values of {unread} variables, for lack of their root key")),
+    );
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_is_lost_is_named_without_its_value() {
+        let (mut before, mut found) = (State::default(), Findings::default());
+        before.all[7].insert("db".to_owned(), Default::default());
+        before.values.insert("db".to_owned(), "sesame".into());
+        compare(&before, &before, &mut found);
+        assert!(found.problems.is_empty());
+        compare(&before, &State::default(), &mut found);
+        assert_eq!(
+            found.problems,
+            [
+                "the upgrade has lost variables: `db`",
+                "variable `db` has changed, or can no longer be read"
+            ]
+        );
+    }
+}

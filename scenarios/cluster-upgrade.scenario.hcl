@@ -1,0 +1,43 @@
+# For `--snapshot`, `--agent-config` and `--from`. It has no clients, so no task of a snapshot can run.
+
+scenario "cluster-upgrade" {
+  description = "the servers are upgraded one by one: the state is still there, and the new version takes all jobs and agents' files as they are"
+
+  needs {
+    nomad = ">= 1.4"
+  }
+  cluster {
+    clients = 0
+  }
+
+  before_upgrade {}
+
+  for_each {
+    agents = followers
+
+    upgrade {
+      on = each
+    }
+    expect "voters" {
+      within = var.start_within
+    }
+  }
+  upgrade {
+    on = leader
+  }
+  expect "voters" {
+    within = var.start_within
+  }
+  expect "versions" {
+    different = 1
+    within    = "60s"
+  }
+
+  after_upgrade {}
+}
+
+variable "start_within" {
+  type        = string
+  default     = "90s"
+  description = "How long an upgraded server may take to load its state and be healthy."
+}
