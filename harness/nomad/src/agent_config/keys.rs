@@ -25,10 +25,15 @@ pub(super) struct Key {
 impl Key {
     /// Returns the key with this path; `None` if no version of Nomad has it.
     pub(super) fn find(path: &str) -> Option<&'static Self> {
-        let of_companions = OTHER_KEYS
+        KEYS.iter().find(|key| key.names(path))
+    }
+
+    /// Like [`Key::find`], for `--set`. The user's tokens for Consul and Vault are never taken from `--from`.
+    pub(super) fn find_to_set(path: &str) -> Option<&'static Self> {
+        let mut of_companions = OTHER_KEYS
             .iter()
             .filter(|_| crate::companion::Product::of(path).is_some());
-        KEYS.iter().chain(of_companions).find(|key| key.names(path))
+        Self::find(path).or_else(|| of_companions.find(|key| key.names(path)))
     }
 
     /// Returns whether some version of Nomad reads the key with this path.

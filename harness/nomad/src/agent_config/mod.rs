@@ -166,7 +166,7 @@ fn check_setting(key: &str, version: &Version) -> Result<(), ConfigError> {
             known: "`plugin.NAME.config.KEY`".to_owned(),
         });
     }
-    if let Some(known) = Key::find(key) {
+    if let Some(known) = Key::find_to_set(key) {
         return if known.is_supported_by(version) {
             Ok(())
         } else {
