@@ -12,6 +12,7 @@ use crate::engine::EngineError;
 use crate::excerpt::Excerpts;
 use crate::scenario::Problem;
 use crate::target::aws::{AccessError, AttachmentError, JournalError, LeverError};
+use crate::target::docker::as_written::FilesError;
 use crate::target::docker::companions::CompanionError;
 use crate::target::docker::snapshot::SnapshotError;
 use crate::target::docker::{FolderError, LifecycleError, OpenError, SweepError, UpError};
@@ -172,14 +173,14 @@ impl From<UpError> for Failure {
             | UpError::NameTaken { .. } => Exit::WrongInput,
             UpError::Folder(error) => folder_code(error),
             UpError::Engine(error) => engine_code(error),
-            UpError::Companion(error) => match error {
+            UpError::Files(FilesError::Companion(error)) => match error {
                 CompanionError::Program { source, .. } => engine_code(source),
                 CompanionError::Release { .. } => Exit::MachineProblem,
                 CompanionError::Ended { .. } | CompanionError::NotReady(_) => Exit::NotUp,
                 _ => Exit::WrongInput,
             },
-            UpError::Snapshot(SnapshotError::NoAccess(_)) => Exit::NotUp,
-            UpError::Snapshot(_) => Exit::WrongInput,
+            UpError::Files(FilesError::Snapshot(SnapshotError::NoAccess(_))) => Exit::NotUp,
+            UpError::Files(FilesError::Snapshot(_)) => Exit::WrongInput,
             UpError::Died { .. } | UpError::NotReady { .. } => Exit::NotUp,
             UpError::Interrupted { .. } => Exit::Interrupted,
             _ => Exit::MachineProblem,
@@ -208,7 +209,7 @@ impl From<LifecycleError> for Failure {
             | LifecycleError::NoAgent { .. }
             | LifecycleError::InUse { .. } => Exit::WrongInput,
             LifecycleError::Folder(error) => folder_code(error),
-            LifecycleError::NotReady { .. } | LifecycleError::Companion(_) => Exit::NotUp,
+            LifecycleError::NotReady { .. } => Exit::NotUp,
             _ => Exit::MachineProblem,
         };
         Self::new(code, error.hint(), error)

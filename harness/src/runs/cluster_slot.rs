@@ -10,6 +10,7 @@ use crate::engine::EngineRequest;
 use crate::failure::Failure;
 use crate::spec::ClusterSpec;
 use crate::target::Target as _;
+use crate::target::docker::as_written::FilesError;
 use crate::target::docker::companions::CompanionError;
 use crate::target::docker::{
     Additions, DockerCluster, Lock, Options, StateRoot, UpError, bring_up_with, tear_down,
@@ -110,8 +111,10 @@ impl<'o> ClusterSlot<'o> {
         let mut created = self
             .bring_up(&spec, template.additions(size), &request, &options)
             .await;
-        if let Err(UpError::NoFederation { .. } | UpError::Companion(CompanionError::Regions)) =
-            created
+        if let Err(
+            UpError::NoFederation { .. }
+            | UpError::Files(FilesError::Companion(CompanionError::Regions)),
+        ) = created
             && !size.regions.is_empty()
         {
             spec.further_regions.clear();

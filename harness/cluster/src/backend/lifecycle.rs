@@ -111,9 +111,6 @@ pub enum LifecycleError {
     /// The container that answers in place of AWS does not work.
     #[error("cannot start the replacement for EC2 and the metadata service")]
     Responder(#[source] ToolError),
-    /// Consul or Vault did not become ready again.
-    #[error(transparent)]
-    Companion(#[from] Box<super::companions::CompanionError>),
     /// The cluster did not become ready again.
     #[error("cluster `{name}` is not ready {:.1} s after it was started{}", .unready.after.as_secs_f64(), missing(.unready))]
     NotReady {
@@ -172,7 +169,6 @@ impl LifecycleError {
             }
             Self::Docker(error) | Self::Agent { source: error, .. } => error.hint(),
             Self::Sweep(error) => error.hint(),
-            Self::Companion(error) => error.hint(),
             Self::Ended {
                 emulation: Some(_), ..
             } => Some("rehearse doctor    # shows how to fix the emulation".to_owned()),
@@ -490,7 +486,7 @@ impl DockerCluster {
                 ToolError::DataGone => LifecycleError::DataGone {
                     cluster: self.record.spec.name.clone(),
                 },
-                ToolError::Companion(error) => error.into(),
+                ToolError::Companion(error) => self.broken(&error),
                 source => LifecycleError::Ports { agent, source },
             })?;
         }
@@ -513,7 +509,16 @@ impl DockerCluster {
                 name: self.record.spec.name.clone(),
                 unready,
             })?;
-        Ok(self.wait_for_companions().await.map_err(Box::new)?)
+        self.wait_for_companions()
+            .await
+            .map_err(|error| self.broken(&error))
+    }
+
+    fn broken(&self, error: &super::companions::CompanionError) -> LifecycleError {
+        LifecycleError::Broken {
+            name: self.record.spec.name.clone(),
+            missing: with_causes(error),
+        }
     }
 
     /// Removes the whole cluster.

@@ -303,9 +303,22 @@ pub(super) fn container(
     }
 }
 
-/// Why an agent's files could not be created.
+/// Why an agent cannot get what it needs. New causes belong here, because released errors cannot get variants.
 #[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
 pub enum FilesError {
+    /// Consul or Vault.
+    #[error(transparent)]
+    Companion(super::companions::CompanionError),
+    /// Its Consul agent, in a cluster that already runs.
+    #[error(transparent)]
+    Consul(Box<super::UpError>),
+    /// The state of another cluster.
+    #[error(transparent)]
+    Snapshot(super::snapshot::SnapshotError),
+    /// The program of this image, for an upgrade in place.
+    #[error("`{0}` has no program `nomad` in /usr/local/bin, /usr/bin or /bin")]
+    NoProgram(String),
     /// Its certificate.
     #[error(transparent)]
     Tls(#[from] TlsError),

@@ -30,12 +30,6 @@ pub enum UpgradeError {
     /// The image for the upgrade was removed.
     #[error("image `{image}` for the upgrade was removed: `rehearse up` creates it again")]
     NoImage { image: String },
-    /// The new program cannot be copied into a running container.
-    #[error("`{0}` has no program `nomad` in /usr/local/bin, /usr/bin or /bin")]
-    NoProgram(String),
-    /// The Consul agent on its machine did not start again.
-    #[error(transparent)]
-    Consul(#[from] Box<super::UpError>),
     /// Its files could not be created.
     #[error(transparent)]
     Files(#[from] FilesError),
@@ -80,7 +74,7 @@ impl DockerCluster {
             let nomad = self
                 .read_nomad(agent, program)
                 .await?
-                .ok_or_else(|| UpgradeError::NoProgram(program.image.clone()))?;
+                .ok_or_else(|| FilesError::NoProgram(program.image.clone()))?;
             self.docker
                 .upload(
                     &own.container,
@@ -192,12 +186,12 @@ impl DockerCluster {
         self.connect_to_companions(&id).await?;
         self.create_consul(common, agent, None)
             .await
-            .map_err(Box::new)?;
+            .map_err(|error| FilesError::Consul(error.into()))?;
         self.start_container(agent).await?;
         Ok(self
             .start_new_consul(agent, &().into())
             .await
-            .map_err(Box::new)?)
+            .map_err(|error| FilesError::Consul(error.into()))?)
     }
 
     /// Returns the version that agents can be upgraded to.

@@ -1,5 +1,6 @@
 //! Says why the agents did not form a cluster, in their own words, and with the line in the user's files.
 
+use rehearse_cluster::backend::as_written::FilesError;
 use rehearse_cluster::backend::as_written::blocking_rule;
 use rehearse_cluster::backend::companions::CompanionError;
 use rehearse_cluster::backend::{Record, UpError};
@@ -86,7 +87,7 @@ impl AsWritten {
                     self.doubt_about_joining(record),
                 )
             }
-            UpError::Companion(CompanionError::Ended { name, log, .. }) => (
+            UpError::Files(FilesError::Companion(CompanionError::Ended { name, log, .. })) => (
                 format!(
                     "`{name}` does not start: {}",
                     complaint(log).unwrap_or_else(|| shortened(log))

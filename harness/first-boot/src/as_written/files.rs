@@ -78,10 +78,7 @@ impl Agent {
             .unwrap_or_else(|| DATA_DIR.to_owned())
     }
 
-    pub fn disk_here(&self, here: &Forced<'_>) -> Disk {
-        let mut disk = self.boot.ran.disk.clone();
-        let (user, groups) = (disk.id("/etc/passwd", &self.start.user), self.groups());
-        let is_root = user == Some(0);
+    fn undo_late_changes(&self, disk: &mut Disk) {
         for (path, text) in &self.late {
             let path = disk.resolve(path);
             let file = disk
@@ -98,6 +95,13 @@ impl Agent {
                 )
             }));
         }
+    }
+
+    pub fn disk_here(&self, here: &Forced<'_>) -> Disk {
+        let mut disk = self.boot.ran.disk.clone();
+        let (user, groups) = (disk.id("/etc/passwd", &self.start.user), self.groups());
+        let is_root = user == Some(0);
+        self.undo_late_changes(&mut disk);
         // The agents' image gives this folder to their user.
         disk.entries
             .entry(HOME_DIR.to_owned())

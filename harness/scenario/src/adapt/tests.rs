@@ -792,8 +792,8 @@ fn names_and_the_api_of_a_missing_consul_are_listed() {
             "redis://u:secret@redis.service.consul:6379"
         ),
         [
-            "`g.t`: `redis.service.consul`: does not resolve, because there is no Consul here",
-            "`g.t`: port 8500: nothing answers, because there is no Consul here",
+            "`g.t`: `redis.service.consul`: does not resolve, because there is no Consul here (`--consul` adds it)",
+            "`g.t`: port 8500: nothing answers, because there is no Consul here (`--consul` adds it)",
         ]
     );
     assert_eq!(

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::replacement::{Replacement, SAMPLE_JOB_V2, all_steps, is_sample_load, submits};
 use super::{Application, JobKind, OwnJob};
 use crate::fault::Fault;
-use crate::pick::Pick;
+use crate::pick::{CompanionPick, Pick};
 use crate::probe::Condition;
 use crate::spec::Role;
 use crate::step::{Phase, Step};
@@ -126,9 +126,11 @@ fn loss_by_faults(steps: &[Step]) -> Loss {
                 Pick::All(Role::Client)
                 | Pick::Everyone
                 | Pick::Any(Role::Client)
-                | Pick::NodeRunning { .. }
-                | Pick::ConsulBeside { .. },
+                | Pick::NodeRunning { .. },
             ) => Loss::NoGap,
+            Some(pick) if matches!(CompanionPick::of(pick), Some(CompanionPick::Beside(_))) => {
+                Loss::NoGap
+            }
             Some(Pick::Named(names))
                 if names.iter().any(|name| name.as_str().contains("client")) =>
             {

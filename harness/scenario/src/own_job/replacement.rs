@@ -8,7 +8,7 @@ use serde_json::json;
 use super::additions::expect;
 use super::{Application, Endpoint, OwnJob, as_word, text_field};
 use crate::nomad;
-use crate::pick::Pick;
+use crate::pick::{CompanionPick, Pick};
 use crate::probe::Condition;
 use crate::probe::request::Question;
 use crate::step::{Call, Step};
@@ -376,11 +376,14 @@ impl<'a> Replacement<'a> {
 
     /// Adapts a step, and the steps inside it, to the nodes of the jobs and to the time that they need.
     fn adapt(&mut self, mut step: Step) -> Step {
-        if let (Some(Pick::NodeRunning { job } | Pick::ConsulBeside { job }), Some(aim)) =
-            (step.agents_mut(), self.application.aimed_at())
-            && job == SAMPLE_JOB
-        {
-            job.clone_from(&aim.id);
+        if let (Some(pick), Some(aim)) = (step.agents_mut(), self.application.aimed_at()) {
+            match pick {
+                Pick::NodeRunning { job } if job == SAMPLE_JOB => job.clone_from(&aim.id),
+                _ if *pick == CompanionPick::Beside(SAMPLE_JOB).into() => {
+                    *pick = CompanionPick::Beside(&aim.id).into()
+                }
+                _ => {}
+            }
         }
         match &mut step {
             Step::Drain { deadline, .. } => {

@@ -309,11 +309,15 @@ impl<'t> Scene<'t> {
     /// Chooses agents among those without an active fault.
     ///
     /// # Errors
-    /// [`PickError`].
-    pub(super) async fn pick(&self, pick: &Pick) -> Result<Vec<AgentName>, PickError> {
+    /// [`StepError`].
+    pub(super) async fn pick(&self, pick: &Pick) -> Result<Vec<AgentName>, StepError> {
         let picked = self.pick_for_fault(pick).await?;
         match picked.iter().find(|name| self.agents.get(name).is_none()) {
-            Some(name) => Err(PickError::NotNomad(name.clone())),
+            Some(name) => Err(StepError::Inconclusive {
+                why: format!(
+                    "`{name}` is not an agent of Nomad: only `inject` and `restart` work on it"
+                ),
+            }),
             None => Ok(picked),
         }
     }
@@ -331,7 +335,7 @@ impl<'t> Scene<'t> {
         let pick = known.map_or_else(|| pick.clone(), Pick::Named);
         // Agents that are chosen by name, or were chosen before, may have a fault.
         let among = match &pick {
-            Pick::Named(_) => self.agents.clone(),
+            Pick::Named(_) if pick.product().is_none() => self.agents.clone(),
             _ => self.untouched(),
         };
         let picked = pick.choose(&among, &mut rng).await?;

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser as _};
 use nomad_harness::failure::Failure;
 use nomad_harness::fault::{ALL_FAULTS, Fault};
-use nomad_harness::pick::Pick;
+use nomad_harness::pick::{CompanionPick, Pick};
 use nomad_harness::runner;
 use nomad_harness::spec::Role;
 use nomad_harness::target::Target as _;
@@ -50,7 +50,7 @@ fn group(word: &str) -> Option<Pick> {
         "majority" => Pick::Majority,
         "servers" => Pick::All(Role::Server),
         "clients" => Pick::All(Role::Client),
-        "consul-leader" => Pick::ConsulLeader,
+        "consul-leader" => CompanionPick::Leader.into(),
         "everyone" => Pick::Everyone,
         _ => return None,
     })

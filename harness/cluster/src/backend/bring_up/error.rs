@@ -2,10 +2,12 @@
 
 use super::hint::hint;
 use crate::agent_config::ConfigError;
+use crate::backend::companions::CompanionError;
 use crate::backend::conditions::Unready;
 use crate::backend::folder::FolderError;
 use crate::backend::lifecycle;
 use crate::backend::plan::FilesError;
+use crate::backend::snapshot::SnapshotError;
 use crate::backend::sweep::SweepError;
 use crate::backend::tool::{LOG_LINES, ToolError};
 use crate::cause_of_end;
@@ -19,9 +21,6 @@ use crate::tls::TlsError;
 /// Why a cluster did not come up.
 #[derive(Debug, thiserror::Error)]
 pub enum UpError {
-    /// The snapshot cannot be restored.
-    #[error(transparent)]
-    Snapshot(#[from] crate::backend::snapshot::SnapshotError),
     /// The specification is invalid.
     #[error(transparent)]
     Spec(#[from] SpecError),
@@ -52,9 +51,6 @@ pub enum UpError {
     /// The cluster's folder cannot be used, or another process works on the same cluster.
     #[error(transparent)]
     Folder(#[from] FolderError),
-    /// Consul or Vault does not run.
-    #[error(transparent)]
-    Companion(#[from] crate::backend::companions::CompanionError),
     /// There is no program for the agents.
     #[error(transparent)]
     Engine(#[from] EngineError),
@@ -78,7 +74,7 @@ pub enum UpError {
     /// Certificates could not be created.
     #[error(transparent)]
     Tls(#[from] TlsError),
-    /// An agent's files could not be created.
+    /// An agent's files could not be created, or its Consul, Vault or snapshot is not usable.
     #[error(transparent)]
     Files(#[from] FilesError),
     /// A client of the HTTP API could not be created.
@@ -145,6 +141,18 @@ pub enum UpError {
     Interrupted { cluster: String },
 }
 
+impl From<CompanionError> for UpError {
+    fn from(error: CompanionError) -> Self {
+        Self::Files(FilesError::Companion(error))
+    }
+}
+
+impl From<SnapshotError> for UpError {
+    fn from(error: SnapshotError) -> Self {
+        Self::Files(FilesError::Snapshot(error))
+    }
+}
+
 impl UpError {
     /// Returns the command that fixes it.
     #[must_use]
@@ -157,8 +165,8 @@ impl UpError {
             Self::Broken { name, .. } => Some(lifecycle::recreate_hint(name)),
             Self::Folder(error) => error.hint(),
             Self::Engine(error) => error.hint(),
-            Self::Companion(error) => error.hint(),
-            Self::Snapshot(_) => Some("--nomad-version VERSION    # or --nomad-binary PATH: what your servers run".to_owned()),
+            Self::Files(FilesError::Companion(error)) => error.hint(),
+            Self::Files(FilesError::Snapshot(_)) => Some("--nomad-version VERSION    # or --nomad-binary PATH: what your servers run".to_owned()),
             Self::Emulation { hint, .. } => hint.clone(),
             Self::NoFederation { .. } => Some(
                 "rehearse up --region REGION    # or --engine binary, release, image".to_owned(),

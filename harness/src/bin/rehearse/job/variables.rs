@@ -101,12 +101,12 @@ mod tests {
     #[test]
     fn a_nomad_variable_has_a_path_and_keys() {
         let texts = ["nomad/jobs/web:user=u", "nomad/jobs/web:password=a:b=c"].map(str::to_owned);
-        let read = nomad_variables(&texts).expect("both are right");
+        let read = values_by_path("--nomad-var", &texts).expect("both are right");
         assert_eq!(read["nomad/jobs/web"]["password"], "a:b=c");
         for wrong in ["nomad/jobs/web=hunter2", ":a=hunter2", "a:=hunter2"] {
             let error = format!(
                 "{:?}",
-                nomad_variables(&[wrong.to_owned()]).expect_err(wrong)
+                values_by_path("--nomad-var", &[wrong.to_owned()]).expect_err(wrong)
             );
             assert!(
                 error.contains("PATH:KEY=VALUE") && !error.contains("hunter2"),

@@ -1,6 +1,8 @@
 //! Chooses the agents for a step. This happens when the step runs, because e.g. the leader is not known
 //! before. Random choices use the run's seed, so that a run can be repeated.
 
+mod companion;
+
 use std::fmt;
 use std::time::Duration;
 
@@ -8,7 +10,9 @@ use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, SliceRandom};
 use serde::{Deserialize, Serialize};
 
-use crate::companion::{Product, consul_leader};
+#[doc(hidden)]
+pub use self::companion::CompanionPick;
+use crate::companion::Product;
 use crate::directory::Directory;
 use crate::grammar::{Arg, Args, Type, Word};
 use crate::poll::{self, PollError};
@@ -47,17 +51,6 @@ pub enum Pick {
     Each,
     /// The agents that were chosen by the last step that chose any.
     Last,
-    /// Consul's leader.
-    ConsulLeader,
-    /// The smallest random majority of Consul's servers.
-    ConsulMajority,
-    /// The Consul agent on the client that runs the first running allocation of a job.
-    ConsulBeside {
-        /// The job.
-        job: String,
-    },
-    /// The Vault server.
-    Vault,
 }
 
 /// The syntax of all ways to choose agents.
@@ -146,30 +139,28 @@ pub const PICKS: &[Word<Pick>] = &[
         about: "Consul's leader, without the Nomad server beside it",
         args: &[],
         takes: &[],
-        build: |_| Pick::ConsulLeader,
+        build: |_| CompanionPick::Leader.into(),
     },
     Word {
         name: "consul_majority",
         about: "random Consul servers: just more than half",
         args: &[],
         takes: &[],
-        build: |_| Pick::ConsulMajority,
+        build: |_| CompanionPick::Majority.into(),
     },
     Word {
         name: "consul_beside",
         about: "the Consul agent on the client that `node_running` chooses",
         args: &[Arg::required("job", Type::Job, "which job")],
         takes: &[],
-        build: |args| Pick::ConsulBeside {
-            job: args.text("job"),
-        },
+        build: |args| CompanionPick::Beside(&args.text("job")).into(),
     },
     Word {
         name: "vault",
         about: "the Vault server",
         args: &[],
         takes: &[],
-        build: |_| Pick::Vault,
+        build: |_| CompanionPick::Vault.into(),
     },
 ];
 
@@ -190,13 +181,7 @@ pub(crate) fn role(args: &Args, name: &str) -> Option<Role> {
 impl Pick {
     /// Returns whose processes it chooses, unless these are Nomad's.
     pub(crate) fn product(&self) -> Option<Product> {
-        match self {
-            Self::ConsulLeader | Self::ConsulMajority | Self::ConsulBeside { .. } => {
-                Some(Product::Consul)
-            }
-            Self::Vault => Some(Product::Vault),
-            _ => None,
-        }
+        CompanionPick::of(self).map(CompanionPick::product)
     }
 
     pub(crate) fn needs(&self) -> Option<Capability> {
@@ -223,6 +208,9 @@ impl Pick {
 
 impl fmt::Display for Pick {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(pick) = CompanionPick::of(self) {
+            return pick.fmt(f);
+        }
         match self {
             Self::Leader => f.write_str("the leader"),
             Self::Follower => f.write_str("a follower"),
@@ -237,10 +225,6 @@ impl fmt::Display for Pick {
                 f.write_str(&quoted.join(", "))
             }
             Self::NodeRunning { job } => write!(f, "a node running `{job}`"),
-            Self::ConsulLeader => f.write_str("Consul's leader"),
-            Self::ConsulMajority => f.write_str("a majority of Consul's servers"),
-            Self::ConsulBeside { job } => write!(f, "a Consul agent beside `{job}`"),
-            Self::Vault => f.write_str("Vault"),
             Self::Each => f.write_str("each"),
             Self::Last => f.write_str("the same agents"),
         }
@@ -261,9 +245,6 @@ pub enum PickError {
         /// The existing agents.
         known: String,
     },
-    /// The step does not work on Consul or Vault.
-    #[error("`{0}` is not an agent of Nomad: only `inject` and `restart` work on it")]
-    NotNomad(AgentName),
     /// The job has no running allocation.
     #[error("no running allocation of `{job}`: {seen}")]
     RunsNowhere {
@@ -316,6 +297,10 @@ impl Pick {
                 all
             }
             Self::Named(wanted) => {
+                let wanted = &match CompanionPick::of(self) {
+                    Some(pick) => pick.choose(agents, rng).await?,
+                    None => wanted.clone(),
+                };
                 let known = |name: &&AgentName| {
                     agents.get(name).is_some()
                         || agents.companions().iter().any(|one| one.name == **name)
@@ -328,9 +313,6 @@ impl Pick {
                 }
             }
             Self::NodeRunning { job } => vec![first_node_running(agents, job).await?],
-            Self::ConsulLeader | Self::ConsulMajority | Self::ConsulBeside { .. } | Self::Vault => {
-                self.choose_companions(agents, rng).await?
-            }
             // The caller has already replaced these by names.
             Self::Each | Self::Last => Vec::new(),
         };
@@ -346,38 +328,6 @@ impl Pick {
             });
         }
         Ok(chosen)
-    }
-
-    async fn choose_companions(
-        &self,
-        agents: &Directory,
-        rng: &mut StdRng,
-    ) -> Result<Vec<AgentName>, PickError> {
-        let mut all = agents.companions().to_vec();
-        all.retain(|one| Some(one.product) == self.product());
-        match self {
-            Self::ConsulLeader if !all.is_empty() => {
-                let leader = poll::eventually(
-                    LEADER_WITHIN,
-                    Duration::from_millis(50),
-                    "Consul has a leader",
-                    || consul_leader(&all),
-                );
-                return Ok(vec![
-                    leader.await.map_err(PickError::NoLeader)?.name.clone(),
-                ]);
-            }
-            Self::ConsulBeside { job } => {
-                let machine = Some(first_node_running(agents, job).await?);
-                all.retain(|one| one.machine == machine);
-            }
-            _ => all.retain(|one| one.is_server),
-        }
-        Ok(choose_some(
-            all.into_iter().map(|one| one.name).collect(),
-            rng,
-            |all| all / 2 + 1,
-        ))
     }
 }
 
