@@ -76,8 +76,8 @@ pub(super) fn banners(report: &Report) -> String {
     }
     if !report.cluster_fit {
         html.push_str(
-            "<p class=\"banner unfit\"><strong>CLUSTER DEGRADED</strong> The cluster was left less \
-             healthy than it was: see the notes.</p>\n",
+            "<p class=\"banner unfit\"><strong>CLUSTER CHANGED</strong> The cluster is not as it was \
+             before the run: see the notes.</p>\n",
         );
     }
     html
