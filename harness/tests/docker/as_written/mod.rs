@@ -11,9 +11,9 @@ use self::mistakes::{Mistake, OF_FILES, OF_JOINING, OF_SCRIPTS};
 use super::{Sandbox, needs};
 
 crate::tests! {
-    a_script_that_starts_no_agent_fails_with_its_line: [Docker],
+    a_script_that_starts_no_agent_fails_with_its_line: [Docker, Nightly],
     files_that_stop_an_agent_fail_with_their_line: [Docker],
-    agents_that_form_no_cluster_fail_with_the_setting: [Docker],
+    agents_that_form_no_cluster_fail_with_the_setting: [Docker, Nightly],
     nomad_itself_finds_the_same_mistakes: [Docker, Nomad, Nightly],
     a_boot_that_is_not_known_to_work_is_never_called_ready: [Docker],
     harmless_firewalls_and_late_changes_are_listed_as_not_tested: [Docker],
