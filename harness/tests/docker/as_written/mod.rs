@@ -363,8 +363,9 @@ async fn nomad_itself_joins_through_the_users_consul_only_if_that_works() {
     ];
     for (mistake, exit, expected) in [
         ("", 0, "as written; joining;"),
-        ("datacenter = \"other\"", 20, "Consul"),
-        ("retry_joins = []", 20, "retry_joins"),
+        ("datacenter = \"other\"", 20, "`client` is not registered"),
+        // The user's version of Consul may know a key that this one refuses.
+        ("retry_joins = []", 31, "retry_joins"),
     ] {
         let (server, client) = (
             consul("server = true\nbootstrap_expect = 1"),
