@@ -54,6 +54,8 @@ pub(crate) struct State {
     pub(crate) outputs: Vec<(String, String)>,
     /// A container that ends as soon as it starts, by a part of its name, and its exit code.
     pub(crate) dies: Option<(String, i64)>,
+    /// The networks that containers are leaving right now.
+    leaving: BTreeSet<String>,
     next_id: usize,
 }
 
@@ -578,11 +580,23 @@ impl DockerEngine for FakeDocker {
     }
 
     async fn remove_container(&self, id: &str) -> Result<(), DockerError> {
-        self.with(|state| {
-            if let Some(id) = Self::id_of(state, id) {
-                state.containers.remove(&id);
+        let network = self.with(|state| {
+            let gone = state.containers.remove(&Self::id_of(state, id)?)?;
+            let (ContainerState::Running, Attachment::Network { id, .. }) =
+                (gone.state, gone.plan.network)
+            else {
+                return None;
+            };
+            // Docker only sometimes miscounts containers that leave together. This engine always does.
+            if !state.leaving.insert(id.clone()) {
+                state.stuck_networks.push(id.clone());
             }
+            Some(id)
         });
+        if let Some(network) = network {
+            tokio::task::yield_now().await;
+            self.with(|state| state.leaving.remove(&network));
+        }
         Ok(())
     }
 

@@ -57,8 +57,8 @@ impl SweepError {
         match self {
             Self::Docker(error) => error.hint(),
             Self::Folder(error) => error.hint(),
-            // Docker counts the containers of a network. If the start of a container is interrupted,
-            // the count is sometimes too high until Docker is restarted.
+            // Docker counts the containers of a network. If several end at the same time, the count is
+            // sometimes too high until Docker is restarted.
             Self::Stays { networks_only, .. } if *networks_only => Some(
                 "sudo systemctl restart docker && rehearse sweep    # Docker keeps a network for \
                 containers that no longer exist"

@@ -9,15 +9,15 @@ use serde::Serialize;
 
 use super::{RETRY_INTERVAL, ROUNDS_MAX, Run, SweepError, collect};
 use crate::backend::folder;
-use crate::docker::{DockerEngine, DockerError, DockerErrorKind, labels};
+use crate::docker::{
+    ContainerFacts, ContainerState, DockerEngine, DockerError, DockerErrorKind, labels,
+};
 use crate::poll;
 
 /// How many times it is tried if only networks are left. They are either held by a container, or not at
 /// all.
 const NETWORK_ROUNDS_MAX: usize = 5;
-/// How many containers are removed at the same time. If a hundred are removed at once, Docker may count
-/// wrongly how many use a network (moby/moby#42119), and then keeps it until it is restarted. It is
-/// also slower.
+/// How many stopped containers are removed at the same time. More are slower.
 const AT_ONCE: usize = 8;
 
 impl Run {
@@ -94,16 +94,40 @@ pub(in crate::backend) async fn remove_objects(
 
 /// Tries to remove every object once, even if some cannot be removed.
 async fn remove_once(docker: &dyn DockerEngine, run: &Run) -> Result<(), DockerError> {
-    let containers = run
-        .containers
-        .iter()
-        .map(|c| docker.remove_container(&c.id));
-    let containers = stream::iter(containers).buffer_unordered(AT_ONCE);
-    let gone = first_error(containers.collect().await);
+    let gone = remove_containers(docker, &run.containers).await;
     let networks = run.networks.iter().map(|n| docker.remove_network(&n.id));
     let volumes = run.volumes.iter().map(|v| docker.remove_volume(&v.name));
     let (networks, volumes) = futures::join!(join_all(networks), join_all(volumes));
     gone.and(first_error(networks)).and(first_error(volumes))
+}
+
+/// If two containers leave a network at the same time, Docker may count only one of them, and then keeps the network
+/// until it is restarted (moby/moby#42119). So those that run are removed one by one.
+async fn remove_containers(
+    docker: &dyn DockerEngine,
+    all: &[ContainerFacts],
+) -> Result<(), DockerError> {
+    let (mut running, others): (Vec<_>, Vec<_>) = all.iter().partition(|one| {
+        docker.processes().is_none()
+            && matches!(one.state, ContainerState::Running | ContainerState::Paused)
+    });
+    // The proxy goes first, because it would end a client's tasks together with that client.
+    running.sort_by_key(|one| labels::get(&one.labels, labels::ROLE) != Some(labels::PROXY));
+    let mut outcomes = Vec::new();
+    for one in running {
+        outcomes.push(docker.remove_container(&one.id).await);
+    }
+    let others: Vec<_> = others
+        .iter()
+        .map(|one| docker.remove_container(&one.id))
+        .collect();
+    outcomes.extend(
+        stream::iter(others)
+            .buffer_unordered(AT_ONCE)
+            .collect::<Vec<_>>()
+            .await,
+    );
+    first_error(outcomes)
 }
 
 fn first_error(outcomes: Vec<Result<(), DockerError>>) -> Result<(), DockerError> {
