@@ -176,7 +176,9 @@ impl From<UpError> for Failure {
             UpError::Files(FilesError::Companion(error)) => match error {
                 CompanionError::Program { source, .. } => engine_code(source),
                 CompanionError::Release { .. } => Exit::MachineProblem,
-                CompanionError::Ended { .. } | CompanionError::NotReady(_) => Exit::NotUp,
+                CompanionError::Ended { .. }
+                | CompanionError::Login { .. }
+                | CompanionError::NotReady(_) => Exit::NotUp,
                 _ => Exit::WrongInput,
             },
             UpError::Files(FilesError::Snapshot(SnapshotError::NoAccess(_))) => Exit::NotUp,

@@ -15,6 +15,7 @@ crate::tests! {
     a_job_on_nomad_itself_uses_both_also_after_a_restart: [Docker, Nomad, Consul, Vault],
     the_library_starts_both_beside_nomad_itself_and_they_need_a_token: [Docker, Nomad, Consul, Vault, Nightly],
     nothing_is_left_of_them_after_a_killed_start_of_nomad_itself: [Docker, Nomad, Consul, Vault, Nightly],
+    nomad_itself_is_not_ready_if_a_setting_locks_tasks_out: [Docker, Nomad, Consul, Vault, Nightly],
     a_request_that_cannot_work_is_refused_without_its_secret: [Docker],
 }
 
@@ -169,6 +170,33 @@ async fn nothing_is_left_of_them_after_a_killed_start_of_nomad_itself() {
         sandbox.run(&["sweep"]).await;
         sandbox.assert_nothing_left("halfway").await;
     }
+}
+
+async fn nomad_itself_is_not_ready_if_a_setting_locks_tasks_out() {
+    let sandbox = Sandbox::new().await;
+    let up = |settings| {
+        with_both(
+            &sandbox,
+            &format!("up locked --servers=1 --clients=1 {settings}"),
+        )
+    };
+    for (settings, product) in [
+        ("--set vault.jwt_auth_backend_path=other", "Vault"),
+        (r#"--set vault.default_identity.aud=["other"]"#, "Vault"),
+        (r#"--set consul.task_identity.aud=["other"]"#, "Consul"),
+    ] {
+        let (code, _, err) = sandbox.texts(up(settings)).await;
+        assert!(
+            code == 20 && err.contains(&format!("a task cannot use {product}")),
+            "{settings}: {err}"
+        );
+        sandbox.assert_nothing_left("locked").await;
+    }
+    let harmless =
+        r#"--set vault.default_identity.ttl=2h --set consul.task_identity.aud=["consul.io"]"#;
+    let (code, _, err) = sandbox.texts(up(harmless)).await;
+    assert_eq!(code, 0, "{err}");
+    sandbox.run_ok(&["down", "locked"]).await;
 }
 
 async fn a_request_that_cannot_work_is_refused_without_its_secret() {

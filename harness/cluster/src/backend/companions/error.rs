@@ -35,6 +35,12 @@ pub enum CompanionError {
         code: i64,
         log: String,
     },
+    #[error("a task cannot use {product} with your `--set {}`", .keys.join("`, `--set "))]
+    Login {
+        product: Product,
+        keys: Vec<String>,
+        source: Box<dyn std::error::Error + Send + Sync>,
+    },
     #[error(transparent)]
     NotReady(#[from] PollError),
     #[error(transparent)]

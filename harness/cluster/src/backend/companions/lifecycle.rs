@@ -63,7 +63,9 @@ impl DockerCluster {
                 .until_done("Consul has your keys", || consul.set_key(key, value))
                 .await?;
         }
-        self.wait_for_companions().await
+        self.wait_for_companions().await?;
+        self.try_login(Product::Consul).await?;
+        self.try_login(Product::Vault).await
     }
 
     /// Waits until every client has found them. Until then, jobs would get made-up answers.

@@ -5,6 +5,7 @@ mod consul;
 mod error;
 mod identity;
 mod lifecycle;
+mod login;
 mod vault;
 
 use std::collections::BTreeMap;
