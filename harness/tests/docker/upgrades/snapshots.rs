@@ -148,6 +148,15 @@ async fn nomad_itself_runs_no_task_of_a_snapshot_and_has_no_way_out() {
         tried.code == 1 && tried.text.contains("connect"),
         "{tried:?}"
     );
+    let mut refused = api.job_whole("invoices").await.unwrap();
+    refused["Type"] = json!(SECRET);
+    assert!(
+        api.plan(&refused)
+            .await
+            .unwrap_err()
+            .to_string()
+            .contains(SECRET)
+    );
     assert!(
         !sandbox
             .run_ok(&["logs", "copied", "server-1"])

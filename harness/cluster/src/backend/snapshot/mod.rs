@@ -24,10 +24,12 @@ const KEYS_SINCE: Version = Version::new(1, 9, 0);
 const RESTORES_WITHIN: Duration = Duration::from_secs(600);
 const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
 const LOOK_AGAIN: Duration = Duration::from_millis(200);
-/// They keep the state as it is: no node is missed, and nothing is scheduled or collected as garbage.
-const FROZEN: [(&str, &str); 2] = [
+const SETTINGS: [(&str, &str); 3] = [
+    // These two keep the state as it is: no node is missed, and nothing is scheduled or collected as garbage.
     ("server.failover_heartbeat_ttl", "8760h"),
     ("server.num_schedulers", "0"),
+    // A server logs why it refuses a job, which may quote a secret.
+    ("log_level", "OFF"),
 ];
 
 /// What each report says about such a cluster.
@@ -47,7 +49,7 @@ pub enum SnapshotError {
     Unfit,
     #[error("the snapshot is too new for Nomad {runs}: its nodes have {nodes}")]
     TooNew { runs: Version, nodes: Version },
-    #[error("Nomad {0} cannot load the snapshot, which may be from a later version")]
+    #[error("Nomad {0} cannot load the snapshot, which may be damaged or from a later version")]
     Refused(Version, #[source] Box<dyn std::error::Error + Send + Sync>),
     #[error(transparent)]
     NoAccess(#[from] PollError),
@@ -57,7 +59,7 @@ impl Snapshot {
     /// Makes a cluster fit for this state.
     pub fn shape(&self, spec: &mut ClusterSpec) {
         spec.region = self.region.clone().unwrap_or(spec.region.clone());
-        for (key, value) in FROZEN {
+        for (key, value) in SETTINGS {
             spec.set.entry(key.to_owned()).or_insert(value.to_owned());
         }
     }
