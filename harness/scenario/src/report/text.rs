@@ -125,7 +125,7 @@ fn note_lines(report: &Report) -> Vec<String> {
             .map(|note| format!("    note: {note}")),
     );
     if let more @ 1.. = of_kind(None).count().saturating_sub(MAX_NOTES) {
-        lines.push(format!("    note: {more} more notes are in the report"));
+        lines.push(format!("    note: {more} more in the report"));
     }
     lines
 }

@@ -120,10 +120,12 @@ pub(super) fn compare(before: &State, after: &State, found: &mut Findings) {
     );
     let [.., variables] = &before.all;
     let unread = variables.len() - before.values.len();
-    found.not_tested.extend(
-        (unread > 0)
-            .then(|| format!("the values of {unread} variables, for lack of their root key")),
-    );
+    found.not_tested.extend((unread > 0).then(|| {
+        format!(
+            "the values of {unread} of {} variables, for lack of their root key",
+            variables.len()
+        )
+    }));
 }
 
 #[cfg(test)]
