@@ -487,6 +487,11 @@ impl DockerCluster {
                     cluster: self.record.spec.name.clone(),
                 },
                 ToolError::Companion(error) => self.broken(&error),
+                ToolError::Folder(error) => error.into(),
+                ToolError::Late(error) => LifecycleError::Broken {
+                    name: self.record.spec.name.clone(),
+                    missing: format!("cannot {action} {agent}: {error}"),
+                },
                 source => LifecycleError::Ports { agent, source },
             })?;
         }
