@@ -265,30 +265,14 @@ impl DockerCluster {
         let mut plan = self.tool_plan(&first.name, "nomad", &[])?;
         (plan.image, plan.platform) = (image.to_owned(), first.arch.platform());
         plan.command = ["/bin/sh", "-c", script].map(str::to_owned).into();
-        let id = self.docker.create_container(&plan).await?;
-        let ran = async {
-            self.docker
-                .upload(
-                    &id,
-                    archive::of_files(
-                        0,
-                        0o600,
-                        files.iter().map(|(path, data)| (path.as_str(), &data[..])),
-                    ),
-                )
-                .await?;
-            self.start_and_wait_for(&id).await
-        };
-        let outcome = ran.await;
-        self.docker.remove_container(&id).await?;
-        Ok(outcome.map(|(code, text)| ExecOutput { code, text })?)
+        let files = files.iter().map(|(path, data)| (path.as_str(), &data[..]));
+        Ok(self
+            .run_and_remove(&plan, Some(archive::of_files(0, 0o600, files)))
+            .await?)
     }
 
     async fn run_once(&self, plan: &ContainerPlan) -> Result<String, ToolError> {
-        let id = self.docker.create_container(plan).await?;
-        let outcome = self.start_and_wait_for(&id).await;
-        self.docker.remove_container(&id).await?;
-        let (code, output) = outcome?;
+        let ExecOutput { code, text: output } = self.run_and_remove(plan, None).await?;
         if code == 0 {
             Ok(output)
         } else {
@@ -306,11 +290,24 @@ impl DockerCluster {
         found.map_or("", |one| &one.image)
     }
 
-    async fn start_and_wait_for(&self, id: &str) -> Result<(i64, String), DockerError> {
-        self.docker.start_container(id).await?;
-        let code = self.docker.wait_container(id).await?;
-        let output = read_log(self.docker.logs(id, None, false)).await?;
-        Ok((code, output))
+    async fn run_and_remove(
+        &self,
+        plan: &ContainerPlan,
+        files: Option<bytes::Bytes>,
+    ) -> Result<ExecOutput, DockerError> {
+        let id = self.docker.create_container(plan).await?;
+        let ran = async {
+            if let Some(files) = files {
+                self.docker.upload(&id, files).await?;
+            }
+            self.docker.start_container(&id).await?;
+            let code = self.docker.wait_container(&id).await?;
+            let text = read_log(self.docker.logs(&id, None, false)).await?;
+            Ok(ExecOutput { code, text })
+        };
+        let outcome = ran.await;
+        self.docker.remove_container(&id).await?;
+        outcome
     }
 }
 

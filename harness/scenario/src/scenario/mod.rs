@@ -78,6 +78,14 @@ pub struct Scenario {
     pub steps: Vec<Step>,
 }
 
+/// Counts the agents of the first region. All others have as many.
+pub(crate) fn agents_per_region(target: &dyn Target, role: Role) -> usize {
+    let agents = target.agents().iter();
+    agents
+        .filter(|one| one.role == role && one.region.is_none())
+        .count()
+}
+
 impl Scenario {
     /// Returns a scenario without steps, for three servers and three clients.
     #[must_use]
@@ -124,13 +132,7 @@ impl Scenario {
 
     /// Returns a note if the scenario needs fewer agents than usual, and has got more.
     pub(crate) fn note_on_size(&self, target: &dyn Target) -> Option<String> {
-        let count = |role| {
-            target
-                .agents()
-                .iter()
-                .filter(|one| one.role == role && one.region.is_none())
-                .count()
-        };
+        let count = |role| agents_per_region(target, role);
         let larger = [(Role::Server, self.servers), (Role::Client, self.clients)]
             .into_iter()
             .filter(|&(role, needed)| needed < count(role).min(3));
@@ -240,14 +242,7 @@ impl Scenario {
                 self.regions.join(",")
             ));
         }
-        // All regions have as many agents as the first one.
-        let first = || {
-            target
-                .agents()
-                .iter()
-                .filter(|agent| agent.region.is_none())
-        };
-        let count = |role| first().filter(|agent| agent.role == role).count();
+        let count = |role| agents_per_region(target, role);
         let (servers, clients) = (count(Role::Server), count(Role::Client));
         (servers < self.servers || clients < self.clients).then(|| {
             format!(

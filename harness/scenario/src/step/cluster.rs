@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Choice, Form, Label, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
+use crate::scenario::agents_per_region;
 use crate::spec::Role;
 use crate::target::Target;
 
@@ -64,14 +65,8 @@ impl ExactCluster {
         let size = [(Role::Server, self.servers), (Role::Client, self.clients)]
             .into_iter()
             .find_map(|(role, wanted)| {
-                let (wanted, there) = (
-                    wanted?,
-                    target
-                        .agents()
-                        .iter()
-                        .filter(|one| one.role == role && one.region.is_none()),
-                );
-                (there.count() != wanted).then(|| format!("`--{role}s {wanted}`"))
+                let wanted = wanted?;
+                (agents_per_region(target, role) != wanted).then(|| format!("`--{role}s {wanted}`"))
             });
         let setting = self
             .set
