@@ -30,6 +30,8 @@ pub struct Directory {
     /// The agents that [`Directory::without`] has removed.
     left_out: Arc<Vec<Entry>>,
     companions: Arc<Vec<Companion>>,
+    /// See [`Target::runs_tasks`].
+    with_nodes: Arc<BTreeSet<AgentName>>,
     /// When all tasks of a client had ended together with it.
     tasks_ended: Arc<BTreeMap<AgentName, SystemTime>>,
 }
@@ -45,7 +47,9 @@ impl Directory {
             info: info.clone(),
             api: target.api(&info.name),
         };
+        let names = target.agents().iter().map(|one| one.name.clone());
         Self {
+            with_nodes: Arc::new(names.filter(|name| target.runs_tasks(name)).collect()),
             companions: target.companions().into(),
             ..Self::new(target.agents().iter().map(entry).collect())
         }
@@ -62,6 +66,7 @@ impl Directory {
             entries: Arc::new(entries),
             left_out: Arc::default(),
             companions: Arc::default(),
+            with_nodes: Arc::default(),
             tasks_ended: Arc::default(),
         }
     }
@@ -91,7 +96,10 @@ impl Directory {
     /// Returns the agents that [`Directory::without`] has removed.
     #[must_use]
     pub fn left_out(&self) -> Self {
-        Self::new(self.left_out.to_vec())
+        Self {
+            with_nodes: self.with_nodes.clone(),
+            ..Self::new(self.left_out.to_vec())
+        }
     }
 
     /// Returns a list that knows when the tasks of these clients had ended, see [`Target::tasks_ended_at`].
@@ -145,6 +153,13 @@ impl Directory {
     /// Returns the servers.
     pub fn servers(&self) -> impl Iterator<Item = &Entry> {
         self.of_role(Role::Server)
+    }
+
+    /// Returns the clients, including servers that are also clients.
+    pub fn clients(&self) -> impl Iterator<Item = &Entry> {
+        self.entries
+            .iter()
+            .filter(|entry| self.with_nodes.contains(&entry.info.name))
     }
 
     /// Returns an agent by its name.

@@ -135,7 +135,7 @@ impl Given {
             .target
             .agents()
             .iter()
-            .filter(|agent| agent.role == Role::Client);
+            .filter(|agent| site.target.runs_tasks(&agent.name));
         let clients: Vec<String> = clients.map(|agent| agent.name.to_string()).collect();
         let mut all = self.volume_clients.clone();
         for (volume, named) in &mut all {
@@ -359,7 +359,7 @@ async fn missing_programs(site: &Site<'_>, programs: BTreeSet<String>) -> BTreeS
     let command: Vec<String> = command.chain(programs).collect();
     let clients = site.target.agents().iter();
     // Tries all clients, because some may be stopped.
-    for client in clients.filter(|agent| agent.role == Role::Client) {
+    for client in clients.filter(|agent| site.target.runs_tasks(&agent.name)) {
         if let Ok(output) = site.target.exec(&client.name, &command).await {
             return output.text.lines().map(str::to_owned).collect();
         }

@@ -12,7 +12,7 @@ use crate::nomad::ApiError;
 use crate::own_job::{Application, Lines, OwnJob};
 use crate::runner::Extras;
 use crate::scenario::Scenario;
-use crate::spec::{ClusterSpec, Role};
+use crate::spec::ClusterSpec;
 use crate::target::Target as _;
 use crate::target::docker::DockerCluster;
 
@@ -143,7 +143,7 @@ impl Watched {
             .target
             .agents()
             .iter()
-            .filter(|agent| agent.role == Role::Client)
+            .filter(|agent| site.target.runs_tasks(&agent.name))
             .count();
         let jobs = first.into_iter().map(|(job, lines)| {
             let (next, next_lines) = next

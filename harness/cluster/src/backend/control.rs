@@ -295,6 +295,11 @@ impl Target for DockerCluster {
         }
     }
 
+    fn runs_tasks(&self, agent: &AgentName) -> bool {
+        self.agent(agent).is_some()
+            && super::plan::runs_tasks(&self.record, self.agent_record(agent))
+    }
+
     async fn stop_keeping_tasks(
         &self,
         agent: &AgentName,

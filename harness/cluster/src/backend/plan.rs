@@ -125,6 +125,12 @@ pub(super) fn free_ports(count: usize) -> Vec<u16> {
     ports
 }
 
+/// See [`Target::runs_tasks`](crate::target::Target::runs_tasks).
+pub(super) fn runs_tasks(record: &Record, agent: &AgentRecord) -> bool {
+    let adoption = record.spec.adoption.as_ref();
+    agent.plan.role == Role::Client || adoption.is_some_and(|one| one.is_both(&agent.plan.name))
+}
+
 /// Returns an agent's command. If the image has the built-in program, the agent first waits for some
 /// conditions: until the ports that its security groups block are blocked, and, at a client's first
 /// start, until all servers accept connections.
@@ -165,13 +171,14 @@ fn command(
     if role == Role::Client && record.no_containers.is_none() && !record.engine.simulated {
         wait.extend(["-socket".to_owned(), proxy::client_socket()]);
     }
-    if wait.is_empty() || !program.tools {
-        return program.command.clone();
+    let mut command = Vec::new();
+    if program.tools && runs_tasks(record, agent) && own.is_none() {
+        command.extend([BUILT_IN, "unit", CONFIG_DIR, "--"].map(str::to_owned));
     }
-    let unit = [BUILT_IN, "unit", CONFIG_DIR, "--"]
-        .into_iter()
-        .filter(|_| role == Role::Client && own.is_none());
-    let mut command: Vec<String> = unit.chain([BUILT_IN, "after"]).map(str::to_owned).collect();
+    if wait.is_empty() || !program.tools {
+        return [command, program.command.clone()].concat();
+    }
+    command.extend([BUILT_IN, "after"].map(str::to_owned));
     command.extend(wait);
     command.push("--".to_owned());
     match own {

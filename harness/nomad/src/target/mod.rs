@@ -243,6 +243,11 @@ pub trait Target: Send + Sync {
     async fn stop_within(&self, agent: &AgentName, _: Duration) -> Result<(), ControlError> {
         self.stop(agent).await
     }
+    /// Returns whether an agent is a client, or a server that is also a client.
+    fn runs_tasks(&self, agent: &AgentName) -> bool {
+        self.agent(agent)
+            .is_some_and(|one| one.role == Role::Client)
+    }
     /// Like [`Target::stop_within`] for a client, but its tasks keep running.
     async fn stop_keeping_tasks(&self, agent: &AgentName, _: Duration) -> Result<(), ControlError> {
         Err(ControlError::unsupported("keep the tasks of", agent))

@@ -10,8 +10,8 @@ use crate::directory::Directory;
 use crate::nomad::types::DrainSpec;
 use crate::nomad::{Api, ApiError};
 use crate::poll::{self, Look};
-use crate::spec::{AgentName, Role};
-use crate::target::{AgentInfo, ControlError, Target};
+use crate::spec::AgentName;
+use crate::target::{ControlError, Target};
 
 /// Makes the node ineligible for new allocations.
 pub(super) struct Ineligible;
@@ -50,7 +50,7 @@ impl FaultAction for Ineligible {
     }
 
     async fn heal(&self, target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
-        if !is_client(target, agent) {
+        if !target.runs_tasks(agent) {
             return Ok(());
         }
         update_node(target, agent, "make eligible", |api, id| async move {
@@ -87,7 +87,7 @@ impl FaultAction for Drain {
     }
 
     async fn heal(&self, target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
-        if !is_client(target, agent) {
+        if !target.runs_tasks(agent) {
             return Ok(());
         }
         update_node(target, agent, "end the drain of", |api, id| async move {
@@ -131,12 +131,6 @@ pub async fn drain(
     .await
 }
 
-fn is_client(target: &dyn Target, agent: &AgentName) -> bool {
-    target
-        .agent(agent)
-        .is_some_and(|info: &AgentInfo| info.role == Role::Client)
-}
-
 /// Records in the target that a node is being drained. Fails if the agent is not a client, because only
 /// clients have nodes.
 async fn record_client_drain(
@@ -144,7 +138,7 @@ async fn record_client_drain(
     agent: &AgentName,
     action: &'static str,
 ) -> Result<(), ControlError> {
-    if is_client(target, agent) {
+    if target.runs_tasks(agent) {
         return target.node_goes(agent, true).await;
     }
     Err(ControlError {

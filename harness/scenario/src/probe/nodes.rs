@@ -6,7 +6,6 @@ use crate::grammar::{Arg, Type, Word};
 use crate::nomad::ApiError;
 use crate::nomad::types::NodeStub;
 use crate::poll::Look;
-use crate::spec::Role;
 
 /// The syntax in scripts.
 pub const WORD: Word<Condition> = Word {
@@ -36,7 +35,7 @@ pub async fn look(agents: &Directory, ready: usize) -> Look<String> {
 /// Checks that the nodes of exactly these clients are ready and eligible. Their number alone could be right because one
 /// of them is down, while the servers have not noticed yet that another client is.
 pub(super) async fn look_at_all(agents: &Directory) -> Look<String> {
-    let clients = || agents.of_role(Role::Client);
+    let clients = || agents.clients();
     let is_fine = |nodes: &[NodeStub], client: &Entry| {
         let mut own = nodes
             .iter()
@@ -56,7 +55,7 @@ pub(crate) async fn ready_clients(agents: &Directory) -> Result<Vec<&Entry>, Api
     let mut nodes = agents.ask(|api| async move { api.nodes().await }).await?;
     nodes.retain(is_ready);
     let has_node = |client: &&Entry| nodes.iter().any(|node| is_node_of(node, client));
-    Ok(agents.of_role(Role::Client).filter(has_node).collect())
+    Ok(agents.clients().filter(has_node).collect())
 }
 
 fn is_ready(node: &NodeStub) -> bool {

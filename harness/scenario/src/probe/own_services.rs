@@ -14,7 +14,7 @@ use crate::nomad::ApiError;
 use crate::nomad::types::{AllocStub, Evaluation};
 use crate::own_job::{Endpoint, Expected, JobKind, OwnService};
 use crate::poll::Look;
-use crate::spec::{AgentName, Role};
+use crate::spec::AgentName;
 
 /// How long a program of the user may take to answer.
 pub(crate) const ANSWER_WITHIN: Duration = Duration::from_secs(10);
@@ -73,7 +73,7 @@ pub(super) async fn look_at_job(
     }
     match expected.kind {
         JobKind::Service => {
-            let has_faults = agents.left_out().of_role(Role::Client).next().is_some();
+            let has_faults = agents.left_out().clients().next().is_some();
             for (group, count) in &expected.counts {
                 let found = running
                     .iter()

@@ -8,7 +8,7 @@ use crate::cause_of_end;
 use crate::directory::Directory;
 use crate::poll::{self, PollError};
 use crate::probe::Condition;
-use crate::spec::{AgentName, Role};
+use crate::spec::AgentName;
 use crate::step::Scene;
 use crate::target::{AgentState, Capability, Target};
 
@@ -63,7 +63,7 @@ async fn wait_for(scene: &Scene<'_>, agents: &Directory) -> Result<(), PollError
             healthy: Some(agents.servers().count()),
         },
         Condition::Nodes {
-            ready: Some(agents.of_role(Role::Client).count()),
+            ready: Some(agents.clients().count()),
         },
     ];
     let has_consul = scene.target.capabilities().contains(&Capability::Consul);

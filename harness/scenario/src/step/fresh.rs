@@ -14,7 +14,6 @@ use super::{Scene, StepError};
 use crate::directory::{Directory, Entry};
 use crate::poll::{self, Look};
 use crate::probe::{Condition, nodes};
-use crate::spec::Role;
 
 const INTERVAL: Duration = Duration::from_millis(100);
 
@@ -27,7 +26,7 @@ pub(super) async fn look(scene: &Scene<'_>, that: &Condition, agents: &Directory
         return that.look(agents).await;
     }
     let touched = scene.ledger.ever_touched();
-    let clients = scene.agents.of_role(Role::Client).map(|one| &one.info.name);
+    let clients = scene.agents.clients().map(|one| &one.info.name);
     let ends = clients
         .filter(|name| touched.contains(name))
         .map(|name| async { Some((name.clone(), scene.target.tasks_ended_at(name).await?)) });
@@ -76,7 +75,7 @@ async fn unseen_change(agents: &Directory, job: &str) -> Option<String> {
 /// Describes a client that had a fault, and whose node is listed as ready although it has not registered since.
 async fn unregistered_client(scene: &Scene<'_>, agents: &Directory) -> Option<String> {
     let had_fault = |client: &&Entry| scene.ledger.disturbed_at(&client.info.name).is_some();
-    agents.of_role(Role::Client).find(had_fault)?;
+    agents.clients().find(had_fault)?;
     let clients = match nodes::ready_clients(agents).await {
         Ok(clients) => clients,
         Err(error) => return Some(error.to_string()),
@@ -105,9 +104,7 @@ pub(super) async fn confirm(
     let disturbed_at = |agent: &Entry| scene.ledger.disturbed_at(&agent.info.name);
     let of_servers = scene.agents.servers().filter_map(disturbed_at).max();
     let since = |client: &Entry| disturbed_at(client).max(of_servers);
-    let is_needed = agents
-        .of_role(Role::Client)
-        .any(|client| since(client).is_some());
+    let is_needed = agents.clients().any(|client| since(client).is_some());
     if !matches!(that, Condition::Nodes { .. }) || !is_needed {
         return Ok(());
     }

@@ -8,7 +8,6 @@ use futures::future::join_all;
 use super::{Choice, Form, Label, Scene, Step, StepError};
 use crate::directory::Entry;
 use crate::poll::{self, Look};
-use crate::spec::Role;
 
 /// A client sends a heartbeat every 10 to 20 s, and repeats a failed one after 1 to 30 s.
 pub(super) const LONGEST: Duration = Duration::from_secs(50);
@@ -35,7 +34,7 @@ pub(super) async fn run(scene: &Scene<'_>) -> Result<String, StepError> {
     let clients = scene.untouched();
     let within = scene.allowed(time_scale.allowed(WITHIN));
     let look = || async {
-        let ages = join_all(clients.of_role(Role::Client).map(last_heartbeat)).await;
+        let ages = join_all(clients.clients().map(last_heartbeat)).await;
         let mut silent = Vec::new();
         for (name, age) in ages {
             match age {

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Scene, Step, StepError};
 use crate::grammar::{Arg, Args, Type};
-use crate::spec::{AgentName, Role};
+use crate::spec::AgentName;
 
 /// The argument of steps that stop agents.
 pub(super) const STOP_WITHIN: Arg = Arg::optional(
@@ -54,11 +54,7 @@ impl std::fmt::Display for StepOptions {
 
 /// Returns whether the current step leaves the tasks of this agent running.
 pub(super) fn keeps_tasks(scene: &Scene<'_>, agent: &AgentName) -> bool {
-    scene.options.keep_tasks
-        && scene
-            .target
-            .agent(agent)
-            .is_some_and(|one| one.role == Role::Client)
+    scene.options.keep_tasks && scene.target.runs_tasks(agent)
 }
 
 /// Returns the step with the options among these arguments.

@@ -67,7 +67,6 @@ pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepErro
         }
         if in_place {
             target.start(agent).await?;
-            wait_for_new_version(scene, agent).await?;
         } else {
             target.upgrade(agent).await?;
         }
@@ -80,11 +79,14 @@ pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepErro
         outcome?;
     }
     let words: Vec<_> = picked.iter().map(|name| format!("`{name}`")).collect();
-    for agent in picked {
+    for agent in picked.iter().cloned() {
         scene.mark_healed(&Injection {
             fault: Fault::Restart,
             agent,
         });
+    }
+    for agent in picked.iter().filter(|one| options::keeps_tasks(scene, one)) {
+        wait_for_new_version(scene, agent).await?;
     }
     Ok(format!("{} started as {version}", words.join(", ")))
 }
@@ -108,7 +110,8 @@ async fn wait_for_new_version(scene: &Scene<'_>, client: &AgentName) -> Result<(
                 Look::Done(())
             }
             Ok(_) => Look::NotYet("it has not".to_owned()),
-            Err(error) => Look::failed(&error),
+            // If it is also the only server, it refuses the token until it has loaded its state.
+            Err(error) => Look::NotYet(error.to_string()),
         }
     };
     Ok(eventually(scene.allowed(REGISTERS_WITHIN), INTERVAL, &what, look).await?)

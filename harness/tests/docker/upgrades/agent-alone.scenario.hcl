@@ -26,6 +26,9 @@ scenario "agent-alone" {
     lasting = "1s"
   }
   heal "stop" {}
+  expect "leader" {
+    within = "60s"
+  }
   expect "nodes" {
     within = "60s"
   }
@@ -42,6 +45,9 @@ scenario "agent-alone" {
 
   restart {
     on = "client-1"
+  }
+  expect "leader" {
+    within = "60s"
   }
   expect "same_allocations" {
     job     = "whoami"

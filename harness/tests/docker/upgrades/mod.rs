@@ -11,6 +11,7 @@ use super::needs::find;
 crate::tests! {
     tasks_in_containers_outlive_an_agent_of_nomad_itself: [Docker, Nomad],
     plain_processes_outlive_an_agent_of_nomad_itself: [Agents, Nomad],
+    tasks_outlive_a_server_of_nomad_itself_that_is_also_a_client: [Nightly, Docker, Nomad],
     the_words_for_bug_reports_work_on_nomad_itself: [Docker, Nomad],
     a_kept_cluster_gets_one_more_client: [Agents],
 }
@@ -64,6 +65,34 @@ async fn tasks_in_containers_outlive_an_agent_of_nomad_itself() {
 
 async fn plain_processes_outlive_an_agent_of_nomad_itself() {
     tasks_outlive_their_agent(Sandbox::without_docker().await).await;
+}
+
+async fn tasks_outlive_a_server_of_nomad_itself_that_is_also_a_client() {
+    let sandbox = Sandbox::new().await;
+    let (from, nomad) = (format!("--from={HERE}/one-machine"), nomad());
+    sandbox
+        .run_ok(&[
+            "up",
+            "single",
+            &from,
+            "--engine=binary",
+            "--nomad-binary",
+            &nomad,
+            "--upgrade-to",
+            &nomad,
+        ])
+        .await;
+    let scenario = sandbox.folder.path().join("agent-alone.scenario.hcl");
+    let text = include_str!("agent-alone.scenario.hcl")
+        .replace("\"client-1\"", "everyone")
+        .replace("clients = 1", "clients = 0");
+    std::fs::write(&scenario, text).unwrap();
+    let report = format!("--report={}/report", sandbox.folder.path().display());
+    let out = sandbox
+        .run_ok(&["run", scenario.to_str().unwrap(), "--on=single", &report])
+        .await;
+    assert!(out.contains("1 passed"), "{out}");
+    sandbox.run_ok(&["down", "single"]).await;
 }
 
 async fn the_words_for_bug_reports_work_on_nomad_itself() {

@@ -65,9 +65,7 @@ impl<'a> Agents<'a> {
         let role = |role: Role| move |agent: &&AgentInfo| agent.role == role;
         let here = move |agent: &&AgentInfo| agent.region.as_deref() == region;
         let all = || cluster.agents().iter().filter(here);
-        let adoption = cluster.record.spec.adoption.as_ref();
-        let is_both = |agent: &AgentInfo| adoption.is_some_and(|one| one.is_both(&agent.name));
-        let is_client = |agent: &&AgentInfo| agent.role == Role::Client || is_both(agent);
+        let is_client = |agent: &&AgentInfo| cluster.runs_tasks(&agent.name);
         Self {
             servers: all().filter(role(Role::Server)).map(with_api).collect(),
             clients: all().filter(is_client).collect(),
