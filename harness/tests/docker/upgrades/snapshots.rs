@@ -165,7 +165,10 @@ async fn nomad_itself_runs_no_task_of_a_snapshot_and_has_no_way_out() {
     );
     sandbox.run_ok(&["down", "copied"]).await;
     sandbox.assert_nothing_left("copied").await;
+    assert_damage_is_refused(&sandbox, snapshot).await;
+}
 
+async fn assert_damage_is_refused(sandbox: &Sandbox, snapshot: String) {
     let (whole, again) = (
         std::fs::read(&snapshot).unwrap(),
         [
@@ -183,7 +186,7 @@ async fn nomad_itself_runs_no_task_of_a_snapshot_and_has_no_way_out() {
         (&[], "not a snapshot"),
     ] {
         std::fs::write(&snapshot, bytes).unwrap();
-        assert_refused(&sandbox, &again, why).await;
+        assert_refused(sandbox, &again, why).await;
     }
 }
 
