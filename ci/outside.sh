@@ -2,14 +2,18 @@
 # Tests docs/cargo-test.md as a new user would: a crate outside the workspace, with exactly the two blocks of that page,
 # without Nomad, without a network and without `rehearse`. It runs with Docker, and without.
 #
+#   ci/outside.sh                  builds and tests it in a temporary folder
+#   ci/outside.sh FOLDER           in this folder, which is kept
+#   ci/outside.sh FOLDER --no-run  only builds it there
+#
 # Needs root, to hide Docker and the network from the test.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-scratch=$(mktemp -d)
-trap 'rm -rf "$scratch"' EXIT
+scratch=${1:-$(mktemp -d)}
+[ $# -gt 0 ] || trap 'rm -rf "$scratch"' EXIT
 mkdir -p "$scratch/user/tests" "$scratch/user/src"
-ln -s "$PWD" "$scratch/rehearse"
+ln -sfn "$PWD" "$scratch/rehearse"
 
 block() {
   awk -v start="\`\`\`$1" '$0 == "```" { on = 0 } on { print } $0 == start { on = 1 }' docs/cargo-test.md
@@ -21,7 +25,8 @@ cp Cargo.lock "$scratch/user" # these versions are downloaded already
 
 cd "$scratch/user"
 unset CARGO_TARGET_DIR "${!REHEARSE_@}"
-cargo test --offline --quiet --no-run
+CARGO_PROFILE_DEV_DEBUG=false cargo test --offline --quiet --no-run
+[ "${2:-}" != --no-run ] || exit 0
 
 run() {
   local label=$1 output

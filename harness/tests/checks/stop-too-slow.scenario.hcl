@@ -1,5 +1,6 @@
 # failed: had not ended 2 s after SIGTERM, and was killed
 # options: --set leave_on_terminate=true --set client.drain_on_shutdown.deadline=60s
+# nightly
 
 scenario "stop-too-slow" {
   description = "a client that drains itself needs more time than it gets"
