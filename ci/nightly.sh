@@ -17,6 +17,7 @@
 #   conformance-VERSION  the conformance suite on real Nomad
 #   upgrade-OLD-NEW      the scenarios that upgrade a cluster
 #   versions             the tests that compare versions of Nomad: known bugs, and upgrades of snapshots
+#   testcontainers       the test of this optional feature, for which many crates are compiled again
 #   shop                 the application in jobs/shop on real Nomad, with requests through its proxy
 #   terraform            changes of terraform/, and roll.sh, on a simulated AWS API
 #   macos                compiles the command for macOS
@@ -33,7 +34,7 @@ parts=(
   scenarios-{1.7.7,1.9.7,1.11.3}
   conformance-{1.7.7,1.9.7,1.11.3}
   upgrade-1.7.7-1.9.7 upgrade-1.9.7-1.11.3
-  versions shop terraform macos vm
+  versions testcontainers shop terraform macos vm
 )
 upgrades=(server-upgrade client-upgrade upgrade-keeps-everything cluster-upgrade)
 of_processes=(servers-replaced new-addresses ec2-api-away) # containers cannot run them
@@ -162,6 +163,11 @@ run_part() {
     versions)
       for new in 1.6.3 1.7.7 1.9.7 1.11.3; do nomad=$(ci/nomad.sh "$new"); done
       REHEARSE_NOMAD_BINARY=$nomad REHEARSE_REQUIRE=$required,nightly run_tests -E 'binary(docker) and test(/^upgrades::/)'
+      ;;
+    testcontainers)
+      cargo build --quiet --locked --package nomad-harness
+      REHEARSE_AGENT=$(realpath "$target/debug/rehearse") REHEARSE_REQUIRE=$required \
+        cargo test --locked -p rehearse-cluster --no-default-features --features testcontainers --test dev_agent
       ;;
     shop) run_shop ;;
     terraform) ci/terraform-changes.sh ;;

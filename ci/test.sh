@@ -9,7 +9,6 @@
 # With an argument, this needs nextest, and installs it if necessary.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-. ci/idle.sh
 . ci/nextest.sh
 export CHECKPOINT_DISABLE=1 # Nomad and Terraform would ask HashiCorp for newer versions
 which=${1:-all}
@@ -18,15 +17,8 @@ if [ $# -gt 1 ] || ! [[ $which =~ ^(all|nomad|[0-9]+/[0-9]+)$ ]]; then
   exit 2
 fi
 
-# Only the optional feature `testcontainers` needs that crate, which changes the features of many others. So its test
-# compiles those again, and all other tests use the same build as users.
-target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
-dev_agent=(env "REHEARSE_AGENT=$target/debug/rehearse" cargo test --locked
-  -p rehearse-cluster --no-default-features --features testcontainers --test dev_agent)
-
 if ! has_nextest && [ "$which" = all ]; then
-  cargo test --workspace --locked
-  exec "${dev_agent[@]}"
+  exec cargo test --workspace --locked
 fi
 
 install_nextest_if_missing
@@ -47,15 +39,7 @@ part=${which/all/1/1}
 # If a test needs Nomad and the filter misses it, it must not get Nomad here. Then the gate fails, and names the test.
 unset REHEARSE_NOMAD_BINARY
 
-# The other tests often wait, so build it in the meantime, but only on idle processors. Errors are reported below.
-if [ "${part%%/*}" = 1 ]; then
-  start_when_idle "${dev_agent[@]}" --no-run >/dev/null 2>&1
-  build=$!
-  trap 'kill -- "-$build" 2>/dev/null || true' EXIT
-fi
-
 run_built_tests --profile ci --partition "hash:$part" -E "not ($with_real_nomad)"
 if [ "${part%%/*}" = 1 ]; then
-  "${dev_agent[@]}"
   cargo test --workspace --locked --doc # nextest does not run the examples in the documentation
 fi

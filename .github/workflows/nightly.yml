@@ -25,6 +25,7 @@ jobs:
           - upgrade-1.7.7-1.9.7
           - upgrade-1.9.7-1.11.3
           - versions
+          - testcontainers
           - shop
           - terraform
           - macos
