@@ -35,7 +35,6 @@ pub async fn look(agents: &Directory, ready: usize) -> Look<String> {
 /// Checks that the nodes of exactly these clients are ready and eligible. Their number alone could be right because one
 /// of them is down, while the servers have not noticed yet that another client is.
 pub(super) async fn look_at_all(agents: &Directory) -> Look<String> {
-    let clients = || agents.clients();
     let is_fine = |nodes: &[NodeStub], client: &Entry| {
         let mut own = nodes
             .iter()
@@ -44,8 +43,8 @@ pub(super) async fn look_at_all(agents: &Directory) -> Look<String> {
         own.peek().is_none() || own.any(is_ready)
     };
     check(agents, |nodes| {
-        nodes.iter().filter(|node| is_ready(node)).count() == clients().count()
-            && clients().all(|client| is_fine(nodes, client))
+        nodes.iter().filter(|node| is_ready(node)).count() == agents.clients().count()
+            && agents.clients().all(|client| is_fine(nodes, client))
     })
     .await
 }

@@ -110,8 +110,7 @@ async fn wait_for_new_version(scene: &Scene<'_>, client: &AgentName) -> Result<(
                 Look::Done(())
             }
             Ok(_) => Look::NotYet("it has not".to_owned()),
-            // If it is also the only server, it refuses the token until it has loaded its state.
-            Err(error) => Look::NotYet(error.to_string()),
+            Err(error) => Look::failed(&error),
         }
     };
     Ok(eventually(scene.allowed(REGISTERS_WITHIN), INTERVAL, &what, look).await?)

@@ -26,9 +26,6 @@ scenario "agent-alone" {
     lasting = "1s"
   }
   heal "stop" {}
-  expect "leader" {
-    within = "60s"
-  }
   expect "nodes" {
     within = "60s"
   }
