@@ -18,7 +18,7 @@ crate::tests! {
 const CLUSTER: &str = "boxes";
 const SOON: Duration = Duration::from_secs(40);
 const TICK: Duration = Duration::from_millis(100);
-const JOB: &str = concat!(
+pub const JOB: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
     "/../jobs/whoami-docker.nomad.hcl"
 );
@@ -28,13 +28,13 @@ fn client(number: usize) -> String {
 }
 
 /// Creates an image that plays the role of one of the user's images. It is the agents' image with one more file.
-async fn image(sandbox: &Sandbox) -> String {
+pub async fn image(sandbox: &Sandbox, cluster: &str) -> String {
     let filter = [
-        (labels::CLUSTER, Some(CLUSTER)),
-        (labels::ROLE, Some("client")),
+        (labels::CLUSTER, Some(cluster)),
+        (labels::ROLE, Some("server")),
     ];
-    let clients = sandbox.docker.containers(&filter).await.unwrap();
-    let base = sandbox.docker.image(&clients[0].image).await.unwrap();
+    let servers = sandbox.docker.containers(&filter).await.unwrap();
+    let base = sandbox.docker.image(&servers[0].image).await.unwrap();
     let arch = Arch::host().unwrap();
     let mut recipe = ImageRecipe::new(arch);
     recipe.base = Some(base.unwrap().id);
@@ -99,7 +99,7 @@ async fn tasks_in_containers_stop_with_their_client_and_do_not_touch_other_conta
     let sandbox = Sandbox::new().await;
     let up = ["up", CLUSTER, "--servers", "1", "--clients", "2"];
     sandbox.run_ok(&up).await;
-    let image = image(&sandbox).await;
+    let image = image(&sandbox, CLUSTER).await;
     let variable = format!("image={image}");
     let run = ["job", "run", JOB, "-var", &variable, "--cluster", CLUSTER];
     let text = sandbox.run_ok(&run).await;

@@ -193,17 +193,7 @@ impl DockerCluster {
                 one.name == *leader || logged(leader, &format!("EventMemberJoin: {}.", one.name))
             })
         };
-        let is_both = |agent| {
-            self.record
-                .spec
-                .adoption
-                .iter()
-                .any(|one| one.is_both(agent))
-        };
-        let mut clients = self
-            .agents
-            .iter()
-            .filter(|one| one.role == Role::Client || is_both(&one.name));
+        let mut clients = self.agents.iter().filter(|one| self.runs_tasks(&one.name));
         servers().any(|one| logged(&one.name, "cluster leadership acquired") && has_all(&one.name))
             && servers().all(|one| logged(&one.name, "Nomad agent started"))
             && (!with_clients || clients.all(|one| logged(&one.name, "node registration complete")))

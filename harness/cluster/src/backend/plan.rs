@@ -168,7 +168,7 @@ fn command(
         let state = format!("{}/{role}", own.map_or(DATA_DIR, |own| &own.data_dir));
         wait.extend(["-unless", &state, "-tcp", &addresses.join(",")].map(str::to_owned));
     }
-    if role == Role::Client && record.no_containers.is_none() && !record.engine.simulated {
+    if runs_tasks(record, agent) && record.no_containers.is_none() && !record.engine.simulated {
         wait.extend(["-socket".to_owned(), proxy::client_socket()]);
     }
     let mut command = Vec::new();
@@ -265,7 +265,7 @@ pub(super) fn container(
     let cloud = responder::cloud(record);
     let mut env = program.env.clone();
     let mut volumes = vec![data(agent, record, DATA_DIR.to_owned(), tags.clone())];
-    if agent.plan.role == Role::Client {
+    if runs_tasks(record, agent) {
         // Otherwise Nomad's driver would look for the engine of the machine that it runs on.
         env.extend(proxy::environment(record));
         volumes.extend(proxy::volume(

@@ -10,10 +10,10 @@ use semver::Version;
 
 use super::DockerCluster;
 use super::folder::{AgentRecord, Record};
-use super::plan::Common;
+use super::plan::{Common, runs_tasks};
 use crate::docker::{ContainerPlan, DockerEngine, DockerError, VolumePlan, labels};
 use crate::engine::{BUILT_IN, Program};
-use crate::spec::{AgentPlan, Arch, Pull, Role, Subnet};
+use crate::spec::{AgentPlan, Arch, Pull, Subnet};
 
 /// Versions of Nomad whose Docker driver only works for root (`drivers/docker/fingerprint.go`). Agents
 /// here do not run as root.
@@ -134,7 +134,7 @@ pub(super) fn container(
     let clients = record
         .agents
         .iter()
-        .filter(|agent| agent.plan.role == Role::Client);
+        .filter(|agent| runs_tasks(record, agent));
     let volume = |agent: &AgentRecord| {
         let path = format!("{CLIENTS_DIR}/{}", agent.container);
         volume(common, record, agent, path)

@@ -13,7 +13,7 @@ use crate::docker::{
 };
 use crate::engine::{AGENT_USER, BUILT_IN};
 use crate::owner::Owner;
-use crate::spec::{AgentName, DataSize, Filter, Ports, Role};
+use crate::spec::{AgentName, DataSize, Filter, Ports};
 use crate::target::{ExecOutput, Target as _};
 
 /// Why a tool failed.
@@ -136,10 +136,7 @@ impl DockerCluster {
         self.start_if_stopped_alone(agent).await?;
         // If Nomad has ended by itself, Consul is still in its old network.
         self.let_consul_follow(agent).await?;
-        if self
-            .agent(agent)
-            .is_some_and(|one| one.role == Role::Client)
-        {
+        if self.runs_tasks(agent) {
             self.start_proxy().await?;
         }
         if let Some(ended) = self.tasks_ended_at(agent).await {

@@ -5,8 +5,8 @@ pub mod snapshots;
 
 use nomad_harness::report::{Report, Verdict};
 
-use super::Sandbox;
 use super::needs::find;
+use super::{Sandbox, containers};
 
 crate::tests! {
     tasks_in_containers_outlive_an_agent_of_nomad_itself: [Docker, Nomad],
@@ -92,7 +92,23 @@ async fn tasks_outlive_a_server_of_nomad_itself_that_is_also_a_client() {
         .run_ok(&["run", scenario.to_str().unwrap(), "--on=single", &report])
         .await;
     assert!(out.contains("1 passed"), "{out}");
+
+    // It runs containers too.
+    let image = containers::image(&sandbox, "single").await;
+    let variable = format!("image={image}");
+    let run = [
+        "job",
+        "run",
+        containers::JOB,
+        "-var",
+        &variable,
+        "--cluster=single",
+    ];
+    let out = sandbox.run_ok(&run).await;
+    assert!(!out.contains("changed here"), "{out}");
     sandbox.run_ok(&["down", "single"]).await;
+    sandbox.assert_nothing_left("single").await;
+    sandbox.docker.remove_image(&image).await.unwrap();
 }
 
 async fn the_words_for_bug_reports_work_on_nomad_itself() {

@@ -8,7 +8,7 @@ resource "aws_instance" "nomad" {
   instance_type = "t3.small"
   user_data     = <<-END
     #!/bin/bash
-    apt-get install -y nomad
+    apt-get install -y nomad docker.io
     cat > /etc/nomad.d/nomad.hcl <<EOF
     data_dir = "/opt/nomad/data"
     server {
