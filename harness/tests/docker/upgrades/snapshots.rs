@@ -260,7 +260,7 @@ async fn an_upgrade_of_nomad_itself_names_each_problem_and_no_secret() {
         "would refuse job `sweep`",
         "refuses the configuration",
         "everything is still there",
-        "1 of 5 jobs can be submitted",
+        "no problem was found in 1 of 5 jobs",
         "the way back: 1.9.7 loads",
     ] {
         assert!(said.contains(part), "{part}");
@@ -324,5 +324,11 @@ async fn a_job_that_nomad_itself_would_restart_is_named_with_its_field() {
     assert_eq!(
         report.reason.unwrap(),
         "Nomad 1.7.7 would restart the unchanged job `agent`; its plan changes `main.Consul`"
+    );
+    // Snapshots of this version do not have the files of jobs.
+    let notes = report.notes.join("\n");
+    assert!(
+        notes.contains("not tested: the files of 1 of 1 jobs"),
+        "{notes}"
     );
 }

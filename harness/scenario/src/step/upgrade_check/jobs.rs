@@ -250,13 +250,14 @@ pub(super) async fn compare(
     }
     let with_source = all.iter().filter(|job| job.source.is_some()).count();
     found.facts.push(format!(
-        "{fine} of {} jobs can be submitted again as they are",
+        "no problem was found in {fine} of {} jobs",
         all.len()
     ));
     let without = all.len() - with_source;
     found.not_tested.extend((without > 0).then(|| {
         format!(
-            "the files of {without} of {} jobs, which were submitted as the servers store them",
+            "the files of {without} of {} jobs, only their stored form. Nomad {new} may read a file differently, and \
+             then refuse or restart its job",
             all.len()
         )
     }));
