@@ -27,6 +27,10 @@ pub(crate) struct Defects {
     pub(crate) service_fails_after: Option<u64>,
     /// The instances are being stopped when the first request fails.
     pub(crate) failing_instances_are_stopping: bool,
+    /// `server-1` is behind the leader: its stale answers have no allocations.
+    pub(crate) first_server_is_behind: bool,
+    /// All servers refuse the token at this path.
+    pub(crate) refuses_token_at: Option<&'static str>,
     /// This action panics, e.g. `pause`.
     pub(crate) panics: Option<&'static str>,
     /// Faults are accepted, but change nothing.

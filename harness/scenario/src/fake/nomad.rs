@@ -70,19 +70,14 @@ async fn agent_api(
     }
     let stale = query.as_deref().unwrap_or_default().contains("stale");
     if path == "status/leader" {
-        let known = cluster.leader.as_ref();
-        let known = known.filter(|_| cluster.unaware.as_ref() != Some(&agent));
-        let leader = known.map(address);
-        return match (leader, stale) {
-            (Some(leader), _) => axum::Json(leader).into_response(),
-            (None, true) => axum::Json("").into_response(),
-            (None, false) => no_leader(),
-        };
+        return known_leader(&cluster, &agent, stale);
     }
     if cluster.leader.is_none() && !stale {
         return no_leader();
     }
-    if matches!(&cluster.just_started, Some((name, at)) if *name == agent && *at == path) {
+    if matches!(&cluster.just_started, Some((name, at)) if *name == agent && *at == path)
+        || cluster.defects.refuses_token_at == Some(&path)
+    {
         return (StatusCode::FORBIDDEN, "Permission denied").into_response();
     }
     let parts: Vec<_> = path.split('/').collect();
@@ -90,7 +85,10 @@ async fn agent_api(
     if let Some(status) = requested_status(&path, &body) {
         return (status, "as requested").into_response();
     }
+    let is_behind = stale && cluster.defects.first_server_is_behind && agent.0 == "server-1";
     let reply = match (method, parts.as_slice()) {
+        (Method::GET, ["job", _, "allocations"]) if is_behind => Some(json!([])),
+        (Method::GET, ["allocation", _]) if is_behind => None,
         (Method::GET, ["agent", "self"]) => Some(agent_self(&cluster, &agent)),
         (Method::GET, ["nodes"]) => Some(nodes(&cluster)),
         (Method::GET, ["operator", "raft", "configuration"]) => Some(servers(&cluster, "Node")),
@@ -127,6 +125,16 @@ async fn agent_api(
     match reply {
         Some(reply) => axum::Json(reply).into_response(),
         None => (StatusCode::NOT_FOUND, "job not found").into_response(),
+    }
+}
+
+fn known_leader(cluster: &Cluster, agent: &AgentName, stale: bool) -> Response {
+    let known = cluster.leader.as_ref();
+    let known = known.filter(|_| cluster.unaware.as_ref() != Some(agent));
+    match (known.map(address), stale) {
+        (Some(leader), _) => axum::Json(leader).into_response(),
+        (None, true) => axum::Json("").into_response(),
+        (None, false) => no_leader(),
     }
 }
 

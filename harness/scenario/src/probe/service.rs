@@ -125,7 +125,14 @@ pub struct AllocAddress {
 /// If no server answers, or the API returns an error.
 pub async fn place(agents: &Directory, alloc: &str, port: &str) -> Result<AllocAddress, ApiError> {
     let whole = agents
-        .ask(|api| async move { api.stale().timeout(ANSWER_WITHIN).allocation(alloc).await })
+        .ask(|api| async move {
+            let api = api.timeout(ANSWER_WITHIN);
+            match api.stale().allocation(alloc).await {
+                // This server may be behind the leader.
+                Err(error) if error.status() == Some(404) => api.allocation(alloc).await,
+                answer => answer,
+            }
+        })
         .await?;
     Ok(AllocAddress {
         at: whole.endpoint(port),

@@ -199,11 +199,16 @@ impl<'l> Instances<'l> {
     }
 
     /// Asks one server after the other for the list. A server that has just been restarted may return an old
-    /// state, so answers with a lower index than before are ignored.
+    /// state. So the first list comes from the leader if there is one, and answers with a lower index are ignored.
     async fn list_allocations(&self) -> Option<Vec<AllocStub>> {
         let (context, job) = (self.context, &self.load.job);
-        for server in context.agents.servers() {
-            let api = server.api.stale().timeout(context.allowed(ANSWER_WITHIN));
+        let mut apis = Vec::new();
+        if lock(&self.last_refresh).is_none() {
+            apis.extend(context.agents.servers().map(|one| one.api.clone()));
+        }
+        apis.extend(context.agents.servers().map(|one| one.api.stale()));
+        for api in apis {
+            let api = api.timeout(context.allowed(ANSWER_WITHIN));
             let answer = api.job_allocations_since(job, 0, Duration::ZERO).await;
             let Ok(answer) = answer else { continue };
             let index = answer.index.unwrap_or(0);

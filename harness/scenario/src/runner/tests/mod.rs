@@ -525,6 +525,18 @@ async fn a_request_lost_at_a_running_instance_fails() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_load_finds_its_instances_although_a_server_is_behind() {
+    let defects = Defects {
+        first_server_is_behind: true,
+        ..Defects::default()
+    };
+    let target = fake(defects).await;
+    let steps = vec![submit(), start(load()), hold(200), Step::StopAll];
+    let report = run_on(&target, steps).await;
+    assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_request_lost_at_a_stopping_instance_is_counted_separately() {
     let defects = Defects {
         service_fails_after: Some(10),
