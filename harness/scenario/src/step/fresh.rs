@@ -67,7 +67,7 @@ async fn unseen_change(agents: &Directory, job: &str) -> Option<String> {
         Ok(all) => all.iter().any(|one| {
             one.status == "pending" && CHANGES_OF_JOBS.contains(&one.triggered_by.as_str())
         }),
-        Err(error) => error.is_retryable(),
+        Err(error) => error.is_of_this_server(),
     };
     is_unseen.then(|| format!("the scheduler has not seen the last change of `{job}` yet"))
 }
@@ -138,4 +138,21 @@ pub(super) async fn confirm(
     let what = format!("{that}, with a new heartbeat from each");
     poll::eventually(within, INTERVAL, &what, look).await?;
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fake::{Defects, FakeTarget};
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_refused_token_does_not_show_that_the_scheduler_has_seen_a_change() {
+        let defects = Defects {
+            refuses_token_at: Some("job/web/evaluations"),
+            ..Defects::default()
+        };
+        let agents = Directory::of(&FakeTarget::start(Duration::ZERO, defects).await);
+        assert!(unseen_change(&agents, "web").await.is_some());
+        assert_eq!(unseen_change(&agents, "other").await, None);
+    }
 }
