@@ -131,6 +131,9 @@ pub(super) fn runs_tasks(record: &Record, agent: &AgentRecord) -> bool {
     agent.plan.role == Role::Client || adoption.is_some_and(|one| one.is_both(&agent.plan.name))
 }
 
+/// The beginning of a command whose agent can stop without its tasks.
+const UNIT: [&str; 4] = [BUILT_IN, "unit", CONFIG_DIR, "--"];
+
 /// Returns an agent's command. If the image has the built-in program, the agent first waits for some
 /// conditions: until the ports that its security groups block are blocked, and, at a client's first
 /// start, until all servers accept connections.
@@ -160,20 +163,24 @@ fn command(
             .filter(|first| own.is_some() && first.plan != agent.plan)
             .collect(),
     };
+    // This also keeps an agent away from the process IDs of its earlier tasks.
+    if !awaited.is_empty() || runs_tasks(record, agent) {
+        let state = format!("{}/{role}", own.map_or(DATA_DIR, |own| &own.data_dir));
+        wait.extend(["-unless".to_owned(), state]);
+    }
     if !awaited.is_empty() {
         let addresses: Vec<String> = awaited
             .iter()
             .map(|one| format!("{}:{RPC_PORT}", one.plan.address))
             .collect();
-        let state = format!("{}/{role}", own.map_or(DATA_DIR, |own| &own.data_dir));
-        wait.extend(["-unless", &state, "-tcp", &addresses.join(",")].map(str::to_owned));
+        wait.extend(["-tcp".to_owned(), addresses.join(",")]);
     }
     if runs_tasks(record, agent) && record.no_containers.is_none() && !record.engine.simulated {
         wait.extend(["-socket".to_owned(), proxy::client_socket()]);
     }
     let mut command = Vec::new();
     if program.tools && runs_tasks(record, agent) && own.is_none() {
-        command.extend([BUILT_IN, "unit", CONFIG_DIR, "--"].map(str::to_owned));
+        command.extend(UNIT.map(str::to_owned));
     }
     if wait.is_empty() || !program.tools {
         return [command, program.command.clone()].concat();
@@ -186,6 +193,19 @@ fn command(
         None => command.extend(program.command.iter().cloned()),
     }
     command
+}
+
+/// Fits a command to a cluster that an earlier `rehearse` has created. Its images have no `unit`, and its servers no
+/// socket of the Docker proxy.
+pub(super) fn fit_to_older_cluster(command: &mut Vec<String>, role: Role) {
+    if command.iter().take(UNIT.len()).eq(UNIT) {
+        command.drain(..UNIT.len());
+    }
+    if role == Role::Server
+        && let Some(at) = command.iter().position(|word| word == "-socket")
+    {
+        command.drain(at..at + 2);
+    }
 }
 
 /// Makes an agent with a user's configuration wait until it cannot reach that user's real machines. With `own`, its

@@ -7,7 +7,7 @@ use std::time::Duration;
 use futures::StreamExt as _;
 use semver::Version;
 
-use super::folder::Record;
+use super::folder::Folder;
 use super::*;
 use crate::causes::with_causes;
 use crate::docker::fake::{FakeContainer, FakeDocker, NOMAD_IMAGE};
@@ -317,16 +317,43 @@ async fn a_kept_cluster_can_be_inspected_and_removed() {
     engine.assert_nothing_left("down");
 }
 
-/// Returns a newer version of the program of a cluster.
-fn newer_program(record: &Record) -> Program {
-    Program {
+/// Gives a cluster a version to upgrade to.
+fn add_next_version(folder: &Folder, tools: bool) {
+    let mut record = folder.read().unwrap();
+    let program = Program {
         info: record.engine.clone(),
         version: Version::new(1, 9, 4),
         image: "nomad:newer".to_owned(),
         command: vec!["/bin/newer".to_owned()],
         env: Vec::new(),
-        tools: false,
+        tools,
         reason: "requested".to_owned(),
+    };
+    record.next = Some(Next {
+        version: program.version.clone(),
+        programs: [(Arch::Amd64, program)].into(),
+    });
+    folder.write(&record).unwrap();
+}
+
+#[tokio::test]
+async fn a_client_of_an_older_cluster_is_upgraded_without_the_tool_that_its_image_lacks() {
+    for (is_older, tool) in [(false, "unit"), (true, "after")] {
+        let engine = TestEngine::with_cluster().await;
+        let folder = engine.root().cluster("demo");
+        add_next_version(&folder, true);
+        if is_older {
+            folder.write_programs(&BTreeMap::new()).unwrap();
+        }
+        let none = futures::stream::empty().boxed();
+        engine.docker.load_image("nomad:newer", none).await.unwrap();
+        let client = AgentName("client-1".to_owned());
+        engine.open().await.upgrade(&client).await.unwrap();
+        engine.docker.with(|state| {
+            let mut plans = state.containers.values().map(|one| &one.plan);
+            let upgraded = plans.find(|plan| plan.image == "nomad:newer").unwrap();
+            assert_eq!(upgraded.command[1], tool);
+        });
     }
 }
 
@@ -335,13 +362,7 @@ async fn an_upgrade_changes_only_the_agents_program() {
     let engine = TestEngine::with_cluster().await;
     let root = engine.root();
     let folder = root.cluster("demo");
-    let mut record = folder.read().unwrap();
-    let program = newer_program(&record);
-    record.next = Some(Next {
-        version: program.version.clone(),
-        programs: [(Arch::Amd64, program)].into(),
-    });
-    folder.write(&record).unwrap();
+    add_next_version(&folder, false);
     let all = || {
         engine.docker.with(|state| {
             let one = |(id, made): (&String, &FakeContainer)| {

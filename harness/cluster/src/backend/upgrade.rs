@@ -180,6 +180,9 @@ impl DockerCluster {
         if common.labels.contains_key(labels::SEALED) {
             plan::seal(&mut container, program, own, record, None);
         }
+        if self.folder.read_programs()?.is_empty() {
+            plan::fit_to_older_cluster(&mut container.command, own.plan.role);
+        }
         self.share_with_consul(agent, &mut container)?;
         let id = self.docker.create_container(&container).await?;
         self.docker.upload(&id, files).await?;
