@@ -256,8 +256,8 @@ pub(super) async fn compare(
     let without = all.len() - with_source;
     found.not_tested.extend((without > 0).then(|| {
         format!(
-            "the files of {without} of {} jobs, only their stored form. Nomad {new} may read a file differently, and \
-             then refuse or restart its job",
+            "the files of {without} of {} jobs. Only the stored jobs were checked, and Nomad {new} may read a file \
+             differently, and then refuse or restart its job",
             all.len()
         )
     }));
