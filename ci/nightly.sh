@@ -12,7 +12,7 @@
 #                        every planted defect, and a cluster with a hundred clients
 #   ignored-tests        the tests marked `#[ignore]`, such as 200 random histories of a cluster with faults
 #   nomad-tests          on real Nomad: all situations in which a check or a boot must fail, all documented commands,
-#                        and Consul and Vault
+#                        regions, Consul and Vault
 #   scenarios-VERSION    all scenarios on real Nomad
 #   conformance-VERSION  the conformance suite on real Nomad
 #   upgrade-OLD-NEW      the scenarios that upgrade a cluster
@@ -158,7 +158,7 @@ run_part() {
       may_lack consul || ci/consul.sh >/dev/null
       may_lack vault || ci/vault.sh >/dev/null
       REHEARSE_NOMAD_BINARY=$nomad REHEARSE_REQUIRE=$required,nightly \
-        run_tests -E 'binary(docker) and test(/^(as_written|checks|companions|documents)::.*nomad_itself/)'
+        run_tests -E "$with_real_nomad and test(/^(as_written|checks|companions|documents|regions)::/)"
       ;;
     versions)
       for new in 1.6.3 1.7.7 1.9.7 1.11.3; do nomad=$(ci/nomad.sh "$new"); done

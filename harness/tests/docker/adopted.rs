@@ -10,7 +10,7 @@ crate::tests! {
     servers_whose_security_group_closes_gossip_do_not_come_up_and_the_error_says_so: [Docker],
     agents_get_the_configuration_that_their_user_data_writes: [Docker, Nightly],
     agents_without_tls_and_acls_get_both_and_the_difference_is_printed: [Docker],
-    with_a_wrong_join_tag_agents_do_not_find_each_other: [Docker],
+    with_a_wrong_join_tag_agents_do_not_find_each_other: [Docker, Nightly],
     a_role_without_the_permission_for_discovery_is_refused_as_on_aws: [Docker, Nightly],
     the_last_lines_say_what_was_tested: [Docker],
 }

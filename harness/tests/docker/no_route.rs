@@ -13,9 +13,9 @@ use tokio::net::{TcpListener, TcpStream};
 use super::Sandbox;
 
 crate::tests! {
-    scenarios_reach_tasks_through_the_relay: [Docker, Namespaces],
+    scenarios_reach_tasks_through_the_relay: [Docker, Namespaces, Nightly],
     the_users_check_reaches_tasks_of_nomad_itself_through_the_relay: [Docker, Namespaces, Nomad],
-    a_relay_that_is_gone_is_not_blamed_on_the_job: [Docker, Namespaces],
+    a_relay_that_is_gone_is_not_blamed_on_the_job: [Docker, Namespaces, Nightly],
 }
 
 /// A thread in a network of its own. Its sockets and its child processes are in that network.

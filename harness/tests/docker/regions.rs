@@ -12,7 +12,7 @@ use crate::needs::find;
 crate::tests! {
     simulated_agents_refuse_several_regions: [Agents],
     two_regions_of_nomad_are_federated_and_share_tokens: [Docker, Nomad],
-    up_fails_with_a_clear_error_if_the_replication_token_is_wrong: [Docker, Nomad],
+    up_fails_with_a_clear_error_if_the_replication_token_is_wrong: [Docker, Nomad, Nightly],
 }
 
 /// How long to wait for a token that must not be copied to another region. Normally this takes a second.

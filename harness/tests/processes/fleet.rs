@@ -6,7 +6,7 @@ use tokio::io::{AsyncBufReadExt as _, BufReader};
 use super::{COMMAND_MAX, Sandbox, TICK};
 
 crate::tests! {
-    runs_whose_reports_were_lost_with_a_node_are_repeated: [],
+    runs_whose_reports_were_lost_with_a_node_are_repeated: [Nightly],
     a_soak_that_failed_on_a_fleet_can_be_made_small: [],
 }
 
