@@ -94,7 +94,7 @@ async fn tasks_outlive_a_server_of_nomad_itself_that_is_also_a_client() {
     assert!(out.contains("1 passed"), "{out}");
 
     // After the restart, it does not reuse the process IDs of its earlier tasks. Nomad 1.7 would kill itself.
-    let own_id = ["exec", "single", "server-1", "--", "bash", "-c", "echo $$"];
+    let own_id = ["exec", "single", "nomad", "--", "bash", "-c", "echo $$"];
     let id: u32 = sandbox.run_ok(&own_id).await.trim().parse().unwrap();
     assert!(id > 1000, "{id}");
 
