@@ -225,6 +225,18 @@ async fn attached(
     (cloud, file, endpoint, server)
 }
 
+/// Ends the simulated AWS, and returns its cluster. Each connection has its own task, which may outlive the server's.
+async fn detached(cloud: Arc<Cloud>, server: JoinHandle<std::io::Result<()>>) -> Cluster {
+    server.abort();
+    let look = async || match Arc::strong_count(&cloud) {
+        1 => Look::Done(()),
+        _ => Look::NotYet("it still has a connection".to_owned()),
+    };
+    let ended = poll::eventually(SOON, TICK, "the simulated AWS ends", look);
+    ended.await.unwrap();
+    Arc::into_inner(cloud).unwrap().cluster
+}
+
 /// Returns the command `rehearse`, attached to the simulated AWS.
 fn rehearse(sandbox: &Sandbox, words: &[&str], file: &Path, endpoint: &str) -> Command {
     let mut command = sandbox.rehearse();
@@ -326,8 +338,5 @@ async fn scenarios_run_on_a_live_cluster() {
     );
     assert!(lock(&cloud.off).is_empty());
 
-    server.abort();
-    drop(server.await);
-    let cloud = Arc::into_inner(cloud).expect("the server has ended");
-    cloud.cluster.tear_down().await.unwrap();
+    detached(cloud, server).await.tear_down().await.unwrap();
 }
