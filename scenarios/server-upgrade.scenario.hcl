@@ -49,7 +49,7 @@ scenario "server-upgrade" {
       on = each
     }
 
-    # Continue only when autopilot reports all servers as healthy: it waits for 10 s, and checks every 2 s.
+    # Continue only when each server votes, knows the leader, and is healthy according to autopilot.
     expect "voters" {
       within      = "90s"
       measured_as = "voter_again_ms"
