@@ -77,21 +77,22 @@ pub(super) async fn run(context: Context, rate: u32, not_ready: oneshot::Sender<
     let run = uuid::Uuid::new_v4().simple().to_string()[..6].to_owned();
     let began = Instant::now();
     drop(not_ready);
-    let lanes = join_all((0..servers.len()).map(|number| {
-        let lane = Lane {
-            name: format!("{JOB_PREFIX}{run}-{}", number + 1),
-            number,
-            servers: &servers,
-            datacenter: &datacenter,
-            observations: observations.clone(),
-        };
-        lane.write(&context, interval)
-    }));
+    let lane = |number: usize| Lane {
+        name: format!("{JOB_PREFIX}{run}-{}", number + 1),
+        number,
+        servers: &servers,
+        datacenter: &datacenter,
+        observations: observations.clone(),
+    };
+    let lanes: Vec<_> = (0..servers.len()).map(lane).collect();
+    let written = join_all(lanes.iter().map(|lane| lane.write(&context, interval)));
     // After the workload was stopped, it waits for the remaining answers. They do not count for the longest
     // gap.
     let stopped = context.stopped().map(|()| Instant::now());
-    let (all_writes, ended) = futures::join!(lanes, stopped);
-    let all_writes: Vec<_> = all_writes.into_iter().flatten().collect();
+    let (all_writes, ended) = futures::join!(written, stopped);
+    let mut all_writes: Vec<_> = all_writes.into_iter().flatten().collect();
+    let confirmed = join_all(lanes.iter().map(|lane| lane.confirm_token(&context))).await;
+    all_writes.extend(confirmed.into_iter().flatten());
     // The futures are collected first, because the compiler cannot check a closure that lives as long as the stream.
     let read: Vec<_> = all_writes
         .iter()

@@ -18,7 +18,7 @@ use super::writer_book::{COUNTER, JobWrites};
 use super::{Breach, Context};
 use crate::directory::Entry;
 use crate::nomad::{ApiError, SERVER_HOLD};
-use crate::poll;
+use crate::poll::{self, Look};
 use crate::spec::AgentName;
 use crate::timeline::{Kind, Recorder, millis};
 
@@ -28,6 +28,8 @@ const WRITE_WITHIN: Duration = SERVER_HOLD.saturating_add(Duration::from_secs(1)
 const CONTINUE_AFTER: Duration = Duration::from_millis(400);
 /// The delay before a write that was surely not stored is sent to another server.
 const RETRY_AFTER: Duration = Duration::from_millis(20);
+/// How long a server may still refuse the token after the workload was stopped.
+const TOKEN_WITHIN: Duration = Duration::from_secs(10);
 /// Longer times than this without an acknowledged write are recorded in the timeline.
 const REPORTED_GAP: Duration = Duration::from_millis(500);
 
@@ -40,6 +42,8 @@ pub(super) struct Observations {
     pub(super) failed: Vec<Instant>,
     /// The servers whose last write failed.
     failing: BTreeSet<AgentName>,
+    /// The servers that have refused the token, and have accepted no write since.
+    refusing: BTreeSet<AgentName>,
     pub(super) breaches: Vec<Breach>,
 }
 
@@ -85,7 +89,7 @@ enum Next {
 
 impl Lane<'_> {
     /// Writes until the workload is stopped. Returns the records of all its jobs.
-    pub(super) async fn write(self, context: &Context, interval: Duration) -> Vec<JobWrites> {
+    pub(super) async fn write(&self, context: &Context, interval: Duration) -> Vec<JobWrites> {
         let mut closed = Vec::new();
         let mut late = JoinSet::new();
         let mut number = 0;
@@ -143,6 +147,33 @@ impl Lane<'_> {
         // This panics if one of these tasks panicked. That is a bug in this program, not a lost write.
         closed.extend(late.join_all().await);
         closed
+    }
+
+    /// A server that has just started refuses the token until it has loaded its state. Checks that this lane's first
+    /// server does not keep refusing it, which the other servers would hide. Returns the job written for this.
+    pub(super) async fn confirm_token(&self, context: &Context) -> Option<JobWrites> {
+        let server = &self.servers[self.number].info.name;
+        if !self.observations.lock().refusing.contains(server) {
+            return None;
+        }
+        let mut writes = JobWrites::new(format!("{}-token", self.name));
+        writes.next_may_be_stored = true;
+        let look = || async {
+            match self.attempt(context, self.number, &writes).call.await {
+                Err(error) if error.is_unknown_token() => Look::NotYet(error.to_string()),
+                // It may be down, if the scenario has stopped it since.
+                _ => Look::Done(()),
+            }
+        };
+        let what = format!("`{server}` accepts the token");
+        let within = context.allowed(TOKEN_WITHIN);
+        if let Err(error) = poll::eventually(within, RETRY_AFTER, &what, look).await {
+            self.observations.lock().breaches.push(Breach {
+                what: error.to_string(),
+                timed: true,
+            });
+        }
+        Some(writes)
     }
 
     fn new_job(&self, number: usize) -> JobWrites {
@@ -209,7 +240,7 @@ impl SharedObservations {
             }
             Err(error) => {
                 self.failed(server, &error);
-                if !error.is_retryable() {
+                if !error.is_of_this_server() {
                     let what = format!("a write was refused: {error}");
                     self.lock().breaches.push(Breach { what, timed: false });
                     Next::End
@@ -231,6 +262,7 @@ impl SharedObservations {
         if let Err(what) = index_check {
             observations.breaches.push(Breach { what, timed: false });
         }
+        observations.refusing.remove(server);
         if observations.failing.remove(server) {
             let words = "accepts writes again";
             self.recorder
@@ -245,6 +277,9 @@ impl SharedObservations {
     fn failed(&self, server: &AgentName, error: &ApiError) {
         let mut observations = self.lock();
         observations.failed.push(Instant::now());
+        if error.is_unknown_token() {
+            observations.refusing.insert(server.clone());
+        }
         if observations.failing.insert(server.clone()) {
             let words = format!("a write fails: {error}");
             self.recorder

@@ -447,6 +447,32 @@ async fn acknowledged_writes_that_survive_a_failover_pass() {
     );
 }
 
+/// Writes while `server-2` refuses the token, until the event `accepts_at`.
+async fn write_with_a_refused_token(accepts_at: Kind) -> Report {
+    let target = fake(Defects::default()).await;
+    let cluster = target.cluster.clone();
+    lock(&cluster).just_started = Some((AgentName::new(Role::Server, 2), "jobs"));
+    let options = on_event(accepts_at, move || lock(&cluster).just_started = None);
+    let writer = Workload::Writer { rate: 50 };
+    let steps = vec![start(writer), hold(1000), Step::StopAll];
+    run(&scenario(steps), &target, options).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_write_goes_to_another_server_while_one_does_not_know_the_token_yet() {
+    let report = write_with_a_refused_token(Kind::Reachability).await;
+    assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
+    assert!(measured(&report, "writes_failed") >= 1.0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_server_that_keeps_refusing_the_token_is_not_hidden_by_the_others() {
+    let report = write_with_a_refused_token(Kind::Measured).await;
+    assert_ne!(report.verdict, Verdict::Passed, "{report:?}");
+    let expected = "`server-2` accepts the token: not within";
+    assert!(reason(&report).contains(expected), "{report:?}");
+}
+
 /// Returns a cluster that acknowledges a write but does not store it.
 async fn cluster_that_loses_a_write() -> FakeTarget {
     fake(Defects {
