@@ -29,8 +29,8 @@ pub(crate) struct Defects {
     pub(crate) failing_instances_are_stopping: bool,
     /// `server-1` is behind the leader: its stale answers have no allocations.
     pub(crate) first_server_is_behind: bool,
-    /// All servers refuse the token at this path.
-    pub(crate) refuses_token_at: Option<&'static str>,
+    /// The servers refuse the token at this path, this many times.
+    pub(crate) refuses_token_at: Option<(&'static str, u32)>,
     /// This action panics, e.g. `pause`.
     pub(crate) panics: Option<&'static str>,
     /// Faults are accepted, but change nothing.

@@ -75,9 +75,7 @@ async fn agent_api(
     if cluster.leader.is_none() && !stale {
         return no_leader();
     }
-    if matches!(&cluster.just_started, Some((name, at)) if *name == agent && *at == path)
-        || cluster.defects.refuses_token_at == Some(&path)
-    {
+    if refuses_token(&mut cluster, &agent, &path) {
         return (StatusCode::FORBIDDEN, "Permission denied").into_response();
     }
     let parts: Vec<_> = path.split('/').collect();
@@ -125,6 +123,16 @@ async fn agent_api(
     match reply {
         Some(reply) => axum::Json(reply).into_response(),
         None => (StatusCode::NOT_FOUND, "job not found").into_response(),
+    }
+}
+
+fn refuses_token(cluster: &mut Cluster, agent: &AgentName, path: &str) -> bool {
+    match &mut cluster.defects.refuses_token_at {
+        Some((at, times)) if *at == path && *times > 0 => {
+            *times -= 1;
+            true
+        }
+        _ => matches!(&cluster.just_started, Some((name, at)) if name == agent && *at == path),
     }
 }
 

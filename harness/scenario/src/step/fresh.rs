@@ -148,7 +148,7 @@ mod tests {
     #[tokio::test(flavor = "multi_thread")]
     async fn a_refused_token_does_not_show_that_the_scheduler_has_seen_a_change() {
         let defects = Defects {
-            refuses_token_at: Some("job/web/evaluations"),
+            refuses_token_at: Some(("job/web/evaluations", u32::MAX)),
             ..Defects::default()
         };
         let agents = Directory::of(&FakeTarget::start(Duration::ZERO, defects).await);

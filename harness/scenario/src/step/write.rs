@@ -9,8 +9,8 @@ use crate::nomad::{Api, ApiError};
 use crate::poll::{self, Look};
 use crate::spent;
 
-/// How long to retry if the cluster has no leader. An election takes 1 to 4 s in Nomad, and more if the votes
-/// are split.
+/// How long to retry if the cluster has no leader, or no server knows the token yet. An election takes 1 to 4 s in
+/// Nomad, and more if the votes are split.
 const ACCEPTED_WITHIN: Duration = Duration::from_secs(15);
 const INTERVAL: Duration = Duration::from_millis(200);
 
@@ -61,9 +61,8 @@ where
     let harmless = |error: &ApiError| resend.is_harmless(error);
     let written = poll::eventually(scene.allowed(ACCEPTED_WITHIN), INTERVAL, what, || async {
         match agents.ask_while(harmless, timed).await {
-            Err(error) if error.is_retryable() && harmless(&error) => {
-                tracing::debug!("{what}: {error}");
-                Look::NotYet("no server accepted it".to_owned())
+            Err(error) if error.is_of_this_server() && harmless(&error) => {
+                Look::NotYet(format!("no server accepted it: {error}"))
             }
             written => Look::Done(written),
         }
@@ -75,7 +74,7 @@ where
         },
         false => {
             let why = format!("{what}: {error}");
-            StepError::answered(scene, why, error.status(), error.is_of_this_server())
+            StepError::answered(scene, why, error.status(), false)
         }
     })
 }

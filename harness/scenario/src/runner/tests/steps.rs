@@ -292,6 +292,15 @@ async fn a_server_that_does_not_know_the_token_yet_is_skipped() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_write_waits_until_a_server_knows_the_token() {
+    let target = fake(Defects::default()).await;
+    // Each of the three servers refuses twice.
+    lock(&target.cluster).defects.refuses_token_at = Some(("jobs/parse", 6));
+    let report = run_on(&target, vec![submit()]).await;
+    assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_dispatch_is_repeated_after_a_lost_leader_if_nomad_deduplicates_it() {
     let defects = Defects {
         lose_leader: Some(2),
