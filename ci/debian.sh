@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Sourced by CI scripts. Downloads packages of another Debian release than the installed one, from the mirror that this
-# machine's apt uses. Does not change apt's sources and lists, or the installed packages.
+# machine's apt uses. Only the functions that need root change this machine's packages.
 #
 # apt works in a separate folder, in which no packages are installed. So it downloads all dependencies, and does not
 # need root.
@@ -58,3 +58,27 @@ debian_apt_update() {
     return 1
   }
 }
+
+# Installs packages on this machine, unless it has the program $1. Others: the packages. Needs root.
+install_if_missing() {
+  command -v "$1" >/dev/null && return 0
+  apt-get update -q >&2
+  apt-get install -y -q --no-install-recommends -o DPkg::Lock::Timeout=300 "${@:2}" >&2
+}
+
+# Installs a minimal system of that release. $1: a folder or an archive; others: options of mmdebstrap. Needs root.
+debian_bootstrap() (
+  install_if_missing mmdebstrap mmdebstrap debian-archive-keyring
+  work=$(mktemp -d)
+  trap 'rm -rf "$work"' EXIT
+  mirror=$(debian_mirror)
+  # A mirror may serve lists that have expired. Accept them only if this machine's apt does.
+  apt-config dump Acquire::Check-Valid-Until Acquire::Check-Date Acquire::http::Proxy >"$work/apt.conf"
+  mmdebstrap --variant=minbase --aptopt="$work/apt.conf" \
+    --keyring=/usr/share/keyrings/debian-archive-keyring.gpg --dpkgopt=force-unsafe-io \
+    --dpkgopt='path-exclude=/usr/share/doc/*' --dpkgopt='path-exclude=/usr/share/man/*' "${@:2}" \
+    "$debian_suite" "$1" ${mirror:+"deb $mirror $debian_suite main"} >"$work/log" 2>&1 || {
+    tail "$work/log" >&2
+    exit 10
+  }
+)

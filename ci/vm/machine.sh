@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Sourced by ci/vm.sh. Builds, starts and stops the virtual machine. What it writes is lost when it stops.
+# Sourced by ci/vm*.sh. Builds, starts and stops the virtual machine. What it writes is lost when it stops.
 # shellcheck disable=SC2154 # `debian_suite` is set in ci/debian.sh
 
 machine=$(rehearse_cache)/vm
@@ -18,7 +18,7 @@ install_tools() {
 # Builds the disk, unless this version of the script has done so.
 build_machine() {
   local root=$machine/root made_of
-  made_of=$(sha256sum <"${BASH_SOURCE[0]}")
+  made_of=$(cat "${BASH_SOURCE[0]}" - <<<"$debian_suite" | sha256sum)
   [ "$(cat "$machine/made-of" 2>/dev/null)" != "$made_of" ] || return 0
   echo "building the virtual machine in $machine" >&2
   rm -rf --one-file-system "$machine"
@@ -33,26 +33,16 @@ build_machine() {
 }
 
 install_debian() {
-  local mirror
   # linux-sysctl-defaults has the kernel settings of a normal installation.
   local packages=(
     linux-image-amd64 linux-sysctl-defaults systemd-sysv udev dbus libpam-systemd apparmor iptables sudo
-    openssh-server docker.io docker-cli procps
+    openssh-server docker.io docker-cli procps python3 iproute2 nftables curl
   )
-  mirror=$(debian_mirror)
-  # A mirror may serve lists that have expired. Accept them only if this machine's apt does.
-  apt-config dump Acquire::Check-Valid-Until Acquire::Check-Date Acquire::http::Proxy >"$machine/apt.conf"
   # The initial RAM disk gets only the modules for the disk, which makes it fast to build and to unpack.
-  mmdebstrap --variant=minbase --include="${packages[*]}" --aptopt="$machine/apt.conf" \
-    --keyring=/usr/share/keyrings/debian-archive-keyring.gpg --dpkgopt=force-unsafe-io \
-    --dpkgopt='path-exclude=/usr/share/doc/*' --dpkgopt='path-exclude=/usr/share/man/*' \
+  debian_bootstrap "$1" --include="${packages[*]}" \
     --essential-hook='mkdir -p "$1/etc/initramfs-tools/conf.d" "$1/usr/share/initramfs-tools/modules.d"' \
     --essential-hook='echo MODULES=list >"$1/etc/initramfs-tools/conf.d/vm"' \
-    --essential-hook='printf "virtio_pci\nvirtio_blk\next4\n" >"$1/usr/share/initramfs-tools/modules.d/vm"' \
-    "$debian_suite" "$1" ${mirror:+"deb $mirror $debian_suite main"} >"$machine/build.log" 2>&1 || {
-    tail "$machine/build.log" >&2
-    return 10
-  }
+    --essential-hook='printf "virtio_pci\nvirtio_blk\next4\n" >"$1/usr/share/initramfs-tools/modules.d/vm"'
 }
 
 configure_debian() {

@@ -1,0 +1,14 @@
+# Added to the configuration of each client.
+
+client {
+  options = {
+    "fingerprint.denylist" = "env_aws,env_azure,env_digitalocean,env_gce"
+  }
+}
+
+# Instead of `exec`, which needs namespaces and control groups.
+plugin "raw_exec" {
+  config {
+    enabled = true
+  }
+}
