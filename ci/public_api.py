@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
-"""Writes the files in harness/tests/public_api/released/, which use everything that a released commit offers.
+"""Adds a file to harness/tests/public_api/released/, which uses everything that is new in a released commit.
 
-    ci/public_api.py COMMIT    # after a release, with the commit that was released
-    ci/public_api.py FOLDER    # the same from rustdoc's JSON files, if you have them already
+    ci/public_api.py COMMIT          # after a release, with the commit that was released
+    ci/public_api.py COMMIT FOLDER   # the same from rustdoc's JSON files, if you have them already
+
+The files of earlier releases stay as they are. Items, modules and crates that are `#[doc(hidden)]` are left out.
 
 It reads the JSON that rustdoc writes. That format is not stable: this script reads the one of Rust 1.95.
 """
@@ -75,9 +77,16 @@ class Item:
     def key(self) -> Key:
         return key_of(self.crate, self.json["id"])
 
+    @property
+    def is_hidden(self) -> bool:
+        return {"other": "#[doc(hidden)]"} in self.json["attrs"]
+
     def children(self, ids: list[int | None]) -> list[Item]:
         index = self.crate["index"]
         return [Item(self.crate, index[str(one)]) for one in ids if str(one) in index]
+
+    def visible(self, ids: list[int | None]) -> list[Item]:
+        return [child for child in self.children(ids) if not child.is_hidden]
 
 
 def raw(name: str) -> str:
@@ -100,11 +109,13 @@ class Api:
         self.modules: dict[str, set[str]] = {}
         self.paths: dict[Key, list[str]] = {}
         for name, crate in crates.items():
-            self.visit(name, Item(crate, crate["index"][str(crate["root"])]), [])
+            root = Item(crate, crate["index"][str(crate["root"])])
+            if not root.is_hidden:
+                self.visit(name, root, [])
 
     def members(self, module: Item) -> Iterator[tuple[str, Item | None]]:
         """Returns the names in a module, each with its item if that is in this workspace."""
-        for item in module.children(module.inner.get("items") or module.inner.get("variants") or []):
+        for item in module.visible(module.inner.get("items") or module.inner.get("variants") or []):
             if item.kind == "use":
                 local = item.children([item.inner["id"]])
                 target = local[0] if local else self.defined.get(key_of(item.crate, item.inner["id"]))
@@ -117,7 +128,7 @@ class Api:
 
     def visit(self, path: str, module: Item, above: list[Key]) -> None:
         for name, item in self.members(module):
-            if name == "_":
+            if name == "_" or (item and item.is_hidden):
                 continue
             self.modules.setdefault(path, set()).add(name)
             if item and item.kind != "module":
@@ -275,7 +286,7 @@ def fields(writer: Writer, item: Item, shape: Any) -> list[tuple[str, str]]:
     if isinstance(shape, str):
         return []
     ((_, it),) = shape.items()
-    found = item.children(it if isinstance(it, list) else it["fields"])
+    found = item.visible(it if isinstance(it, list) else it["fields"])
     return [(field.name, writer.inferring().type(field.inner)) for field in found]
 
 
@@ -284,6 +295,9 @@ def is_open(item: Item) -> bool:
     shape = item.inner.get("kind")
     it = next(iter(shape.values())) if isinstance(shape, dict) else []
     has_private = None in it if isinstance(it, list) else it["has_stripped_fields"]
+    ids = item.inner.get("variants") or (it if isinstance(it, list) else it["fields"])
+    if any(part.is_hidden for part in item.children(ids)):
+        return True
     return has_private or item.inner.get("has_stripped_variants", False) or "non_exhaustive" in item.json["attrs"]
 
 
@@ -300,7 +314,7 @@ def parts(writer: Writer, path: str, item: Item) -> str:
     if item.kind == "struct":
         arms = [arm(writer, path, item)]
     else:
-        arms = [arm(writer, f"{path}::{one.name}", one) for one in item.children(item.inner["variants"])]
+        arms = [arm(writer, f"{path}::{one.name}", one) for one in item.visible(item.inner["variants"])]
         arms += ["_ => {}"] * (is_open(item) or not arms or "::".join(item.key[2:]) in GROWING)
     generics, clause = writer.generics(item.inner["generics"])
     names = ", ".join(one["name"] for one in item.inner["generics"]["params"])
@@ -355,7 +369,7 @@ class Checks:
 
     def implementations(self) -> None:
         bounds: dict[str, set[str]] = {}
-        for block in self.item.children(self.item.inner["impls"]):
+        for block in self.item.visible(self.item.inner["impls"]):
             it = block.inner
             if it["blanket_impl"] or it["is_negative"]:
                 continue
@@ -377,7 +391,7 @@ class Checks:
     def members(self, block: Item, this: str) -> None:
         writer = Writer(self.writer.api, self.item.crate, this)
         prefix = this.replace("<", "::<", 1)
-        for member in block.children(block.inner["items"]):
+        for member in block.visible(block.inner["items"]):
             path = f"{prefix}::{member.name}"
             if member.kind == "function":
                 self.add(member.name, call, writer, path, member, block.inner["generics"])
@@ -385,7 +399,7 @@ class Checks:
                 self.constant(member.name, writer, path, member.inner["type"])
 
     def trait(self) -> None:
-        members = self.item.children(self.item.inner["items"])
+        members = self.item.visible(self.item.inner["items"])
         if self.item.inner["generics"]["params"] or any(member.kind != "function" for member in members):
             self.left_out.append(self.path)
             return
@@ -417,27 +431,41 @@ def document(commit: str) -> dict[str, Json]:
         return read(Path(folder, "target/doc"))
 
 
-def main() -> None:
-    if len(sys.argv) != 2 or sys.argv[1].startswith("-"):
-        sys.exit(__doc__)
-    crates = read(Path(sys.argv[1])) if Path(sys.argv[1]).is_dir() else document(sys.argv[1])
-    api = Api(crates)
-    lines: dict[str, list[str]] = {name: [] for name in crates}
+def new_checks(api: Api, earlier: str) -> dict[str, list[str]]:
+    """Returns for each crate the code that the files of earlier releases do not contain."""
+    lines: dict[str, list[str]] = {}
+    imports = re.findall(r"^use ::(.*)::\{(.*)\};$", earlier, re.MULTILINE)
+    imported = {(module, name) for module, names in imports for name in names.split(", ")}
     for module, names in sorted(api.modules.items()):
-        for group in ({name for name in names if name != "dev_agent"}, names & {"dev_agent"}):
-            if group:
-                lines[module.split("::")[0]].append(f"use ::{module}::{{{', '.join(f'{n} as _' for n in sorted(group))}}};")
+        for group in (names - {"dev_agent"}, names & {"dev_agent"}):
+            if new := [f"{name} as _" for name in sorted(group) if (module, f"{name} as _") not in imported]:
+                lines.setdefault(module.split("::")[0], []).append(f"use ::{module}::{{{', '.join(new)}}};")
     for key in sorted(api.paths.keys() & api.defined.keys(), key=api.path):
         checks = Checks(api, api.defined[key])
-        lines[key[1]] += checks.written
-        lines[key[1]] += [f"// Not checked, because its types cannot be written here: {name}" for name in checks.left_out]
-    OUTPUT.mkdir(exist_ok=True)
-    header = "// Written by ci/public_api.py. Do not edit.\n"
-    for name, written in lines.items():
+        notes = [f"// Not checked, because its types cannot be written here: {name}" for name in checks.left_out]
+        for check in checks.written + notes:
+            if f"\n{check}\n" not in earlier:
+                lines.setdefault(key[1], []).append(check)
+    return lines
+
+
+def main() -> None:
+    if len(sys.argv) not in (2, 3) or sys.argv[1].startswith("-"):
+        sys.exit(__doc__)
+    command = ["git", "rev-parse", "--verify", f"{sys.argv[1]}^{{commit}}"]
+    commit = subprocess.run(command, cwd=ROOT, check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
+    crates = read(Path(sys.argv[2])) if len(sys.argv) == 3 else document(commit)
+    api = Api(crates)
+    output = OUTPUT / f"since_{commit[:8]}.rs"
+    earlier = "".join(file.read_text() for file in OUTPUT.glob("*.rs") if file != output)
+    text = header = "// Written by ci/public_api.py. Do not edit.\n"
+    for name, written in sorted(new_checks(api, earlier).items()):
         optional = '#[cfg(feature = "testcontainers")]\n'
-        text = "".join(optional * ("dev_agent" in line and line[0] != "/") + f"{line}\n" for line in written)
-        (OUTPUT / f"of_{name}.rs").write_text(f"{header}use crate::any;\n{text}")
-    (OUTPUT / "mod.rs").write_text(header + "".join(f"mod of_{name};\n" for name in lines))
+        body = "".join(optional * ("dev_agent" in line and line[0] != "/") + f"{line}\n" for line in written)
+        text += f"mod of_{name} {{\nuse crate::any;\n{body}}}\n"
+    output.write_text(text)
+    modules = sorted(file.stem for file in OUTPUT.glob("*.rs") if file.stem != "mod")
+    (OUTPUT / "mod.rs").write_text(header + "".join(f"mod {name};\n" for name in modules))
     print(f"{sum(map(len, api.modules.values()))} paths of {len(api.paths)} items in {len(crates)} crates")
 
 

@@ -3,7 +3,7 @@ use std::process::Command;
 /// Each line of `flags.txt` is a command with one option. The test adds `--help`, so that nothing runs. If an option
 /// was removed, or does not accept its value any more, the command fails before it prints the help.
 #[test]
-fn every_option_of_0_1_0_is_accepted() {
+fn every_released_option_is_accepted() {
     let lines = include_str!("flags.txt").lines();
     let lines: Vec<&str> = lines.filter(|line| !line.is_empty()).collect();
     assert!(lines.len() > 300, "only {} options", lines.len());

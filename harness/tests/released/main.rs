@@ -1,5 +1,5 @@
-//! Commands and files of version 0.1.0 must keep working. `stored/` and `flags.txt` come from that version. Do not
-//! change them; only add lines for later versions.
+//! Commands and files of every release must keep working. `flags.txt` has a paragraph for version 0.1.0, and one for
+//! what was added up to commit 80a7fefd. Do not change it or `stored/`; only add to them after a release.
 
 mod flags;
 mod stored;

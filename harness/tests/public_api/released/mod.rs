@@ -10,3 +10,4 @@ mod of_rehearse_nomad;
 mod of_rehearse_plan;
 mod of_rehearse_scenario;
 mod of_rehearse_terraform;
+mod since_80a7fefd;
