@@ -185,8 +185,14 @@ impl Directory {
     /// have a public address, which changes when they are stopped and started.
     #[must_use]
     pub fn way_to(&self, (ip, port): (Ipv4Addr, u16)) -> (Ipv4Addr, u16) {
-        let entry = self.entries.iter().find(|entry| entry.info.address == ip);
-        match entry.and_then(|entry| entry.api.place()) {
+        let entry = self
+            .machine_at(ip)
+            .filter(|entry| entry.api.relay.is_none());
+        let place = entry.and_then(|entry| match &entry.api.live {
+            Some(live) => Some(live.task_address.address()),
+            None => entry.api.place(),
+        });
+        match place {
             // At 127.0.0.1, a container has only its API.
             Some(SocketAddr::V4(place)) if *place.ip() != Ipv4Addr::LOCALHOST => {
                 (*place.ip(), port)
@@ -199,8 +205,35 @@ impl Directory {
     #[doc(hidden)]
     #[must_use]
     pub fn relay(&self) -> Option<&Relay> {
+        self.relays().next()
+    }
+
+    /// Returns the relay for requests to tasks at this address. On a live cluster, each machine has its own, or none.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn relay_to(&self, ip: Ipv4Addr) -> Option<&Relay> {
+        match self.machine_at(ip) {
+            Some(entry) if entry.api.live.is_some() => entry.api.relay.as_ref(),
+            _ => self.relay(),
+        }
+    }
+
+    /// Returns what went wrong with a relay since the last call.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn take_relay_trouble(&self) -> Option<String> {
+        let troubles: Vec<_> = self.relays().filter_map(Relay::take_trouble).collect();
+        troubles.into_iter().next()
+    }
+
+    fn relays(&self) -> impl Iterator<Item = &Relay> {
+        let all = self.entries.iter().chain(self.left_out.iter());
+        all.filter_map(|entry| entry.api.relay.as_ref())
+    }
+
+    fn machine_at(&self, ip: Ipv4Addr) -> Option<&Entry> {
         let mut all = self.entries.iter().chain(self.left_out.iter());
-        all.next()?.api.relay.as_ref()
+        all.find(|entry| entry.info.address == ip)
     }
 
     /// Calls one server after the other until one gives a final answer: a success, or an error that all

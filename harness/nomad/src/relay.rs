@@ -1,13 +1,14 @@
-//! Connects to tasks through a container of the cluster, if this machine has no route to containers.
+//! Connects to tasks through a container or a machine of the cluster, if this machine has no route to them.
 
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use std::{fmt, io};
 
 use rehearse_jobspec::relay::{CONNECTED, FAILED, HELLO};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::task::JoinSet;
 
 /// A caller that gives up after waiting this long for the relay itself has not learned anything about the task.
 const HELLO_WITHIN: Duration = Duration::from_millis(500);
@@ -18,6 +19,8 @@ const REASON_MAX: u64 = 256;
 pub struct Relay {
     /// Its address on this machine and its secret, or why there is no relay.
     access: Result<(SocketAddr, String), String>,
+    /// What messages say if it fails.
+    failure: Arc<str>,
     trouble: Arc<Mutex<Option<String>>>,
 }
 
@@ -30,8 +33,21 @@ impl fmt::Debug for Relay {
 impl Relay {
     #[must_use]
     pub fn new(access: Result<(SocketAddr, String), String>) -> Self {
-        let trouble = Arc::default();
-        Self { access, trouble }
+        Self {
+            access,
+            failure: "this machine has no route to containers, and the cluster's relay failed"
+                .into(),
+            trouble: Arc::default(),
+        }
+    }
+
+    /// Returns a relay at the far end of a connection of `ssh` to this machine.
+    #[must_use]
+    pub fn through_ssh(machine: &str, address: SocketAddr, secret: String) -> Self {
+        Self {
+            failure: format!("the connection of `ssh` to `{machine}` failed").into(),
+            ..Self::new(Ok((address, secret)))
+        }
     }
 
     /// Opens a connection to an address in the cluster.
@@ -56,6 +72,28 @@ impl Relay {
             FAILED => io::Error::other(reason),
             _ => self.failed(&format!("{to}: {reason}")),
         })
+    }
+
+    /// Opens a port of this machine that leads to an address in the cluster. It works until `tasks` is dropped.
+    ///
+    /// # Errors
+    /// If there is no free port.
+    pub async fn forward(&self, to: SocketAddr, tasks: &mut JoinSet<()>) -> io::Result<SocketAddr> {
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
+        let (address, relay) = (listener.local_addr()?, self.clone());
+        tasks.spawn(async move {
+            let mut connections = JoinSet::new();
+            while let Ok((mut near, _)) = listener.accept().await {
+                let relay = relay.clone();
+                connections.spawn(async move {
+                    near.set_nodelay(true)?;
+                    let mut far = relay.connect(to).await?;
+                    tokio::io::copy_bidirectional(&mut near, &mut far).await
+                });
+                while connections.try_join_next().is_some() {}
+            }
+        });
+        Ok(address)
     }
 
     /// Checks that the relay answers, and accepts the secret.
@@ -89,9 +127,7 @@ impl Relay {
     }
 
     fn failed(&self, why: &dyn fmt::Display) -> io::Error {
-        let text = format!(
-            "this machine has no route to containers, and the cluster's relay failed ({why})"
-        );
+        let text = format!("{} ({why})", self.failure);
         let mut trouble = self.trouble.lock().unwrap_or_else(PoisonError::into_inner);
         trouble.get_or_insert_with(|| text.clone());
         io::Error::other(text)
@@ -112,7 +148,6 @@ impl Drop for Waiting<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use tokio::net::TcpListener;
 
     /// Returns what is recorded after a request to a relay that gives this answer, and then hangs or closes.
     async fn trouble_after(answer: &'static [u8], hangs: bool) -> Option<String> {

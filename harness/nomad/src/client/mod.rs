@@ -18,6 +18,8 @@ mod query;
 mod trust;
 pub mod types;
 
+#[doc(hidden)]
+pub use api::LiveAgent;
 pub use api::{Api, ApiConfig, ApiError, Call, SharedAddress};
 pub use calls::{SERVER_HOLD, segment};
 pub use exchange::{Answer, Exchange};

@@ -198,6 +198,14 @@ pub trait Target: Send + Sync {
     fn has_snapshot(&self) -> bool {
         false
     }
+    /// Returns whether this is the user's own cluster, which `rehearse` has not started.
+    #[doc(hidden)]
+    fn is_live(&self) -> bool {
+        false
+    }
+    /// Changes a built-in job, in the API's format, so that it runs on this cluster.
+    #[doc(hidden)]
+    fn fit_sample_job(&self, _job: &mut serde_json::Value) {}
     /// Runs a shell script without a network. It gets these files, and the first or the next version as `nomad`.
     #[doc(hidden)]
     async fn run_alone(

@@ -35,7 +35,7 @@ use serde_json::{Value, json};
 pub use companions::fill_companions;
 pub use containers::{Image, Login};
 pub use features::ClusterFeatures;
-pub use prepared::{Prepared, prepare};
+pub use prepared::{Prepared, prepare, written_api_job};
 pub use provided::{create_given_variables, create_variables, remove_variables};
 pub use shape::Shape;
 pub use template_data::Variables;

@@ -30,7 +30,8 @@ pub fn prepare(text: &str, values: &Values) -> Prepared {
         job: None,
         differences: Vec::new(),
     };
-    if let Some(job) = parse_api_job(&prepared.text) {
+    if let Some(mut job) = written_api_job(text) {
+        jobspec::add_missing_values(&mut job);
         prepared.job = Some(job);
         return prepared;
     }
@@ -81,7 +82,9 @@ impl Prepared {
 }
 
 /// Parses the format of `nomad job run -json`: a job, or an object that contains one.
-fn parse_api_job(text: &str) -> Option<Value> {
+#[must_use]
+pub fn written_api_job(text: &str) -> Option<Value> {
+    let text = rehearse_jobspec::without_mark(text);
     if !hcl_text::is_json(text) {
         return None;
     }
@@ -96,7 +99,6 @@ fn parse_api_job(text: &str) -> Option<Value> {
         return None;
     }
     drop_nulls(&mut job);
-    jobspec::add_missing_values(&mut job);
     Some(job)
 }
 

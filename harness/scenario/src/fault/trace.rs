@@ -132,6 +132,9 @@ impl Fault {
 }
 
 async fn dropped_packets(target: &dyn Target, agent: &AgentName) -> Option<u64> {
+    if target.is_live() {
+        return None;
+    }
     let output = target
         .exec(agent, &COUNT_DROPPED_PACKETS.map(str::to_owned))
         .await

@@ -100,7 +100,7 @@ impl Port {
     pub(crate) fn of(agents: &Directory, at: (Ipv4Addr, u16)) -> Self {
         Self {
             at: agents.way_to(at),
-            relay: agents.relay().cloned(),
+            relay: agents.relay_to(at.0).cloned(),
         }
     }
 

@@ -100,6 +100,7 @@ async fn contradiction(
     let answers = join_all(
         agents
             .servers()
+            .filter(|entry| !entry.api.is_shared())
             .map(|entry| async move { quick(entry).agent_self().await }),
     );
     for own in answers.await {

@@ -70,6 +70,12 @@ impl Drop for ConfigurationReader {
 
 /// Asks an agent until it accepts the token. Each answer is stored at once, because the run may end.
 async fn ask(entry: &Entry, answers: &Answers) {
+    if entry.api.is_shared() {
+        let why = Err("its own API cannot be reached from here".to_owned());
+        let mut answers = answers.lock().unwrap_or_else(PoisonError::into_inner);
+        answers.insert(entry.info.name.clone(), why);
+        return;
+    }
     let look = || async {
         let reply = entry.api.agent_self_whole().await;
         let is_refused = matches!(reply, Err(ApiError::Status { status: 403, .. }));

@@ -5,6 +5,7 @@ use std::time::Duration;
 use futures::stream::{self, StreamExt as _};
 use serde_json::Value;
 
+use super::restore::restore_job;
 use crate::adapt;
 use crate::directory::Directory;
 use crate::nomad::ApiError;
@@ -27,17 +28,17 @@ pub(super) async fn remove(scene: &Scene<'_>) -> Vec<String> {
     for left in &scene.jobs() {
         let (job, agents) = (&left.id, agents.of_region(left.region.as_deref()));
         if let Some(before) = &left.before {
-            notes.push(match restore_job(&agents, job, before).await {
-                Ok(()) => {
-                    scene.mark_job_removed(left);
-                    format!("`{job}` existed before the run: registered it again as it was")
-                }
-                Err(error) => {
-                    format!(
-                        "`{job}` existed before the run, but could not be registered again: {error}"
-                    )
-                }
-            });
+            notes.push(
+                match restore_job(&agents, job, before, scene.target.is_live()).await {
+                    Ok(()) => {
+                        scene.mark_job_removed(left);
+                        format!("`{job}` existed before the run: registered it again as it was")
+                    }
+                    Err(error) => {
+                        format!("`{job}` existed before the run, but is not as it was: {error}")
+                    }
+                },
+            );
             continue;
         }
         match remove_job(&agents, job).await {
@@ -80,35 +81,6 @@ async fn purge_all(agents: &Directory, prefix: &str) -> Vec<String> {
     };
     let purged = stream::iter(left).map(purge).buffered(MAX_CONCURRENT);
     purged.filter_map(std::future::ready).collect().await
-}
-
-/// Registers a job as it was before, and waits until it runs.
-async fn restore_job(agents: &Directory, id: &str, job: &Value) -> Result<(), PollError> {
-    let what = format!("registering `{id}`");
-    poll::eventually(STOPPED_WITHIN, INTERVAL, &what, || async {
-        let registered = agents.ask(|api| async move { api.register(job).await });
-        registered
-            .await
-            .map_or_else(|error| Look::failed(&error), |_| Look::Done(()))
-    })
-    .await?;
-    let creates_other_jobs = ["Periodic", "ParameterizedJob"];
-    if creates_other_jobs.iter().any(|kind| !job[kind].is_null()) {
-        return Ok(());
-    }
-    poll::eventually(
-        STOPPED_WITHIN,
-        INTERVAL,
-        &format!("`{id}` runs"),
-        || async {
-            match agents.job_allocations(id).await {
-                Ok(all) if all.iter().any(|one| one.client_status == "running") => Look::Done(()),
-                Ok(_) => Look::NotYet("no allocation is running".to_owned()),
-                Err(error) => Look::failed(&error),
-            }
-        },
-    )
-    .await
 }
 
 /// Stops a job, waits as long as its tasks may take to end according to the job, and then purges it in any

@@ -17,6 +17,7 @@ mod inject;
 mod jobs;
 mod observe;
 mod residue;
+mod restore;
 mod result;
 mod strain;
 mod undo;
@@ -27,7 +28,6 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::FutureExt as _;
-use rehearse_nomad::relay::Relay;
 
 use crate::causes::with_causes;
 use crate::diagnosis::{self, History};
@@ -147,6 +147,36 @@ pub async fn run_with(
     spent::accounted(play(scenario, target, options, extras)).await
 }
 
+/// Writes the report of a scenario that cannot run on this cluster.
+#[doc(hidden)]
+pub async fn skip(
+    scenario: &Scenario,
+    target: &dyn Target,
+    options: Options,
+    why: String,
+) -> Report {
+    let recorder = Recorder::new(options.listener);
+    let report = Report {
+        verdict: Verdict::Skipped,
+        reason: Some(why),
+        evidence: options.folder.as_ref().map(Folder::display_path),
+        ..new_report(scenario, target, options.seed, &recorder)
+    };
+    finish(report, (&recorder, &[]), options.folder, target).await
+}
+
+/// Waits until a cluster is as healthy as it must be before the first step. This only reads.
+#[doc(hidden)]
+pub async fn wait_until_healthy(target: &dyn Target) -> Result<(), crate::poll::PollError> {
+    fitness::wait(&Scene::new(
+        target,
+        Recorder::new(None),
+        Ledger::default(),
+        0,
+    ))
+    .await
+}
+
 async fn play(
     scenario: &Scenario,
     target: &dyn Target,
@@ -203,7 +233,8 @@ async fn play(
     let keeps_jobs = keep_failed && report.verdict != Verdict::Passed;
     clean_up(&scene, keeps_jobs, before, &mut report).await;
     if let Some(journal) = journal {
-        journal.end(keeps_jobs);
+        // On a live cluster, `heal` must still be able to bring back a job that was replaced.
+        journal.end(keeps_jobs && !target.is_live());
     }
     observer.stop();
     report.configuration = Some(configuration_reader.finish().await);
@@ -251,7 +282,7 @@ async fn why_skipped(scenario: &Scenario, target: &dyn Target, extras: &Extras) 
     }
     if let (Some(command), None) = (scenario.first_command(), &extras.command_variables) {
         return Some(format!(
-            "scenario `{}` runs `{command}` on this machine (hint: rehearse run --allow-commands, on a local cluster)",
+            "scenario `{}` runs `{command}` on this machine (hint: rehearse run --allow-commands)",
             scenario.name
         ));
     }
@@ -302,8 +333,7 @@ async fn run_and_heal(
     });
     let result = stop_and_heal(scene, result, report).await;
     let result = result.explained_by(scene.ledger.without_effect());
-    let relay_trouble = scene.agents.relay().and_then(Relay::take_trouble);
-    let result = result.despite(relay_trouble);
+    let result = result.despite(scene.agents.take_relay_trouble());
     if let Some(version) = scene.upgraded() {
         report.cluster_fit = false;
         let note =

@@ -145,6 +145,14 @@ pub(super) fn find_job(name: &str) -> Option<&'static str> {
     found.map(|(_, text)| *text)
 }
 
+/// Returns whether a step submits a built-in job, and not a file with the same name. Only the values of its variables
+/// may differ, and those stand before the job.
+#[must_use]
+pub fn is_built_in_job(name: &str, hcl: &str) -> bool {
+    let job_block = find_job(name).and_then(|text| text.split_once("\njob \""));
+    job_block.is_some_and(|(_, block)| hcl.contains(block))
+}
+
 /// Returns the names of the built-in jobs.
 pub fn job_names() -> impl Iterator<Item = &'static str> + Clone {
     JOBS.iter().map(|(name, _)| *name)

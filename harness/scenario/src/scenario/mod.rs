@@ -31,6 +31,8 @@ use crate::time_scale::TimeScale;
 pub use duration::{parse as duration, parse_or_seconds as duration_or_seconds};
 pub use format::format;
 pub use incident::{Incident, OUTAGES};
+#[doc(hidden)]
+pub use library::is_built_in_job;
 pub use library::{LibraryError, Script, built_in, built_in_scripts, chosen, job_names, scripts};
 pub use problem::{Problem, ScriptError};
 pub use reference::reference;
@@ -148,13 +150,25 @@ impl Scenario {
     #[doc(hidden)]
     #[must_use]
     pub fn first_command(&self) -> Option<&str> {
-        fn first(steps: &[Step]) -> Option<&str> {
-            steps.iter().find_map(|step| match step.plain() {
-                Step::Check { command, .. } => Some(command.as_str()),
-                step => first(step.inner()),
-            })
+        self.all_steps().into_iter().find_map(|step| match step {
+            Step::Check { command, .. } => Some(command.as_str()),
+            _ => None,
+        })
+    }
+
+    /// Returns all steps in their order, including those inside others.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn all_steps(&self) -> Vec<&Step> {
+        fn collect<'s>(steps: &'s [Step], all: &mut Vec<&'s Step>) {
+            for step in steps.iter().map(Step::plain) {
+                all.push(step);
+                collect(step.inner(), all);
+            }
         }
-        first(&self.steps)
+        let mut all = Vec::new();
+        collect(&self.steps, &mut all);
+        all
     }
 
     /// Returns the size of the agents' data if the user does not choose one. Scenarios that fill it need a

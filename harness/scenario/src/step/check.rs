@@ -10,6 +10,7 @@ use tokio::process::Command;
 
 use super::check_addresses::Addresses;
 use super::{Choice, Form, Label, Scene, Step, StepError};
+use crate::directory::Directory;
 use crate::grammar::{Arg, Type};
 use crate::timeline::Kind;
 
@@ -116,12 +117,7 @@ pub(super) async fn run(
     shell
         .args(["-c", GUARD, "sh", command])
         .envs(variables)
-        .envs(
-            agents
-                .servers()
-                .next()
-                .map(|server| ("NOMAD_ADDR", &server.info.api_addr)),
-        )
+        .envs(address_variables(scene, &agents))
         .envs(&addresses.variables)
         .env("REHEARSE_PHASE", phase.to_string());
     let mut output = Vec::new();
@@ -151,6 +147,15 @@ pub(super) async fn run(
     };
     let why = format!("your check ({phase} the fault) {what}{shown}");
     Err(StepError::Failed { why, timed })
+}
+
+/// Returns the variables that lead the `nomad` command to a server without a fault.
+fn address_variables(scene: &Scene<'_>, agents: &Directory) -> Vec<(&'static str, String)> {
+    match agents.servers().next() {
+        Some(server) if scene.target.is_live() => server.api.address_variables(),
+        Some(server) => vec![("NOMAD_ADDR", server.info.api_addr.clone())],
+        None => Vec::new(),
+    }
 }
 
 /// Runs the command with [`GUARD`], and collects the end of its output.

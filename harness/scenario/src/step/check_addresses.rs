@@ -4,13 +4,11 @@ use std::collections::BTreeMap;
 use std::error::Error;
 use std::net::{Ipv4Addr, SocketAddr};
 
-use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 
 use super::Scene;
 use crate::directory::Directory;
 use crate::own_job::{OwnJob, as_word};
-use crate::probe::http::Port;
 use crate::probe::own_services::addresses;
 
 /// The addresses of the services. They work until this is dropped.
@@ -61,24 +59,9 @@ impl Addresses {
         agents: &Directory,
         at: (Ipv4Addr, u16),
     ) -> std::io::Result<SocketAddr> {
-        if agents.relay().is_none() {
-            return Ok(agents.way_to(at).into());
+        match agents.relay_to(at.0) {
+            Some(relay) => relay.forward(at.into(), &mut self.forwarders).await,
+            None => Ok(agents.way_to(at).into()),
         }
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
-        let (address, port) = (listener.local_addr()?, Port::of(agents, at));
-        self.forwarders.spawn(async move {
-            let mut connections = JoinSet::new();
-            while let Ok((mut near, _)) = listener.accept().await {
-                let port = port.clone();
-                connections.spawn(async move {
-                    let mut far = port.connect().await.ok()?;
-                    tokio::io::copy_bidirectional(&mut near, &mut far)
-                        .await
-                        .ok()
-                });
-                while connections.try_join_next().is_some() {}
-            }
-        });
-        Ok(address)
     }
 }

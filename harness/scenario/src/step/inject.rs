@@ -10,6 +10,7 @@ use crate::fault::Fault;
 use crate::grammar::{Arg, Type};
 use crate::pick::Pick;
 use crate::spec::AgentName;
+use crate::target::{self, Capability};
 use crate::timeline::Kind;
 
 pub(super) const FORM: Form = Form {
@@ -97,7 +98,14 @@ pub(super) async fn inject_into(
         match fault {
             Fault::Stop => options::stop(scene, agent).await?,
             Fault::Restart => {
-                options::stop(scene, agent).await?;
+                if target.is_live() && target.capabilities().contains(&Capability::KeepTasks) {
+                    // EC2 needs minutes to stop and start a machine, and its node would be down by then.
+                    target
+                        .stop_keeping_tasks(agent, target::STOP_WITHIN)
+                        .await?;
+                } else {
+                    options::stop(scene, agent).await?;
+                }
                 // Afterwards, the agent looks as before.
                 if let Some(unchecked) = unchecked.take() {
                     unchecked.injected(scene).await?;

@@ -8,6 +8,7 @@ use super::{Choice, Form, Label, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
 use crate::nomad::types::JobRegistered;
 use crate::nomad::{Api, ApiError, Query, segment};
+use crate::scenario::is_built_in_job;
 
 pub(super) const FORM: Form = Form {
     name: "submit",
@@ -59,12 +60,15 @@ pub(super) async fn run(
             Some(region) => api.in_region(region),
             None => api,
         };
-        let job = api.parse_job(hcl).await?;
+        let mut job = api.parse_job(hcl).await?;
+        if is_built_in_job(name, hcl) {
+            scene.target.fit_sample_job(&mut job);
+        }
         let id = job.get("ID").and_then(Value::as_str).unwrap_or_default();
         // This must be recorded before the job is registered. At a second attempt, the existing job may be
         // ours.
         if !target_scene.has_recorded_job(id)
-            && let Err(error) = target_scene.record_job(id, existing_job(&api, id).await?)
+            && let Err(error) = target_scene.record_job(id, existing_job(scene, &api, id).await?)
         {
             return Ok(Err(error));
         }
@@ -83,7 +87,7 @@ pub(super) async fn register(
     let what = format!("registering `{id}`");
     let reply = write(scene, &what, Resend::Always, |api| async move {
         if !scene.has_recorded_job(id)
-            && let Err(error) = scene.record_job(id, existing_job(&api, id).await?)
+            && let Err(error) = scene.record_job(id, existing_job(scene, &api, id).await?)
         {
             return Ok(Err(error));
         }
@@ -118,10 +122,10 @@ fn describe_registration(id: &str, reply: &JobRegistered) -> String {
     seen
 }
 
-/// Returns the existing job with this ID, unless it is dead.
-async fn existing_job(api: &Api, id: &str) -> Result<Option<Value>, ApiError> {
+/// Returns the existing job with this ID, unless it is dead. On a live cluster, a dead one is kept, too.
+async fn existing_job(scene: &Scene<'_>, api: &Api, id: &str) -> Result<Option<Value>, ApiError> {
     match api.job_whole(id).await {
-        Ok(job) => Ok((job["Status"] != "dead").then_some(job)),
+        Ok(job) => Ok((job["Status"] != "dead" || scene.target.is_live()).then_some(job)),
         Err(ApiError::Status { status: 404, .. }) => Ok(None),
         Err(error) => Err(error),
     }

@@ -6,6 +6,7 @@
 
 mod connection;
 mod error;
+mod live_agent;
 mod reply;
 
 use std::fmt;
@@ -19,7 +20,7 @@ use serde_json::Value;
 
 use self::connection::{Way, client};
 use self::error::sort_failure;
-use self::reply::{Headers, Nulls, decode, header_texts};
+use self::reply::{Headers, Nulls, decode, decode_edited, header_texts};
 use super::exchange::{Answer, Exchange};
 use super::query::{Query, Reply};
 use super::types::Token;
@@ -27,6 +28,7 @@ use crate::relay::Relay;
 
 pub use self::connection::SharedAddress;
 pub use self::error::{ApiError, Call};
+pub use self::live_agent::LiveAgent;
 
 /// Default timeout for a call. Nomad itself holds a call for up to 5 s while there is no leader
 /// (`RPCHoldTimeout`), and answers at the latest shortly after that.
@@ -72,6 +74,10 @@ pub struct Api {
     pub(super) program: Option<Arc<str>>,
     /// The way to the cluster's tasks, if this machine has no route to them.
     pub(crate) relay: Option<Relay>,
+    /// What is different if the agent belongs to a live cluster.
+    pub(crate) live: Option<LiveAgent>,
+    /// Whether any agent of the cluster may answer, as behind a load balancer.
+    is_shared: bool,
 }
 
 impl fmt::Debug for Api {
@@ -118,6 +124,8 @@ impl Api {
             defaults: Query::default(),
             program: None,
             relay: None,
+            live: None,
+            is_shared: false,
         })
     }
 
@@ -273,7 +281,11 @@ impl Api {
         query: &Query,
     ) -> Result<Reply<T>, ApiError> {
         let (call, reply) = self.send(Method::GET, path, query, None, &[]).await?;
-        decode(&call, reply, Nulls::Absent)
+        decode_edited(&call, reply, Nulls::Absent, |answer| {
+            if let Some(live) = &self.live {
+                live_agent::rename(path, answer, &live.node_names);
+            }
+        })
     }
 
     /// Reads `/v1/PATH` without changes, including null.

@@ -61,6 +61,16 @@ pub(super) fn decode<T: DeserializeOwned>(
     reply: Reply<Vec<u8>>,
     nulls: Nulls,
 ) -> Result<Reply<T>, ApiError> {
+    decode_edited(call, reply, nulls, |_| {})
+}
+
+/// Like [`decode`], but `edit` may change the JSON first.
+pub(super) fn decode_edited<T: DeserializeOwned>(
+    call: &Call,
+    reply: Reply<Vec<u8>>,
+    nulls: Nulls,
+    edit: impl FnOnce(&mut Value),
+) -> Result<Reply<T>, ApiError> {
     let wrong = |error: &serde_json::Error, bytes: &[u8]| ApiError::Decode {
         call: call.clone(),
         reason: error.to_string(),
@@ -75,6 +85,7 @@ pub(super) fn decode<T: DeserializeOwned>(
     if nulls == Nulls::Absent {
         drop_nulls(&mut value);
     }
+    edit(&mut value);
     let value = serde_json::from_value(value).map_err(|error| wrong(&error, bytes))?;
     Ok(reply.map(|_| value))
 }

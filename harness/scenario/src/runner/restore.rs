@@ -1,0 +1,116 @@
+//! Brings back a job that a run has replaced.
+
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use crate::directory::Directory;
+use crate::nomad::{Api, ApiError, Query, segment};
+use crate::poll::{self, Look, PollError};
+
+/// How long a server may take to accept the job, and a local cluster to start it.
+const WITHIN: Duration = Duration::from_secs(15);
+/// How long its rollout may take on a live cluster. Nomad fails it earlier if it makes no progress.
+const ROLLED_OUT_WITHIN: Duration = Duration::from_secs(15 * 60);
+const INTERVAL: Duration = Duration::from_millis(200);
+
+/// Registers a job as it was before, and waits until it runs. On a live cluster, its whole rollout must succeed.
+pub(super) async fn restore_job(
+    agents: &Directory,
+    id: &str,
+    job: &Value,
+    is_live: bool,
+) -> Result<(), PollError> {
+    let what = format!("registering `{id}`");
+    let version = poll::eventually(WITHIN, INTERVAL, &what, || async {
+        let registered = agents.ask(|api| async move {
+            register(&api, id, job).await?;
+            Ok(api.job(id).await?.version)
+        });
+        registered
+            .await
+            .map_or_else(|error| Look::failed(&error), Look::Done)
+    })
+    .await?;
+    let creates_other_jobs = !job["Periodic"].is_null() || !job["ParameterizedJob"].is_null();
+    if creates_other_jobs || (is_live && job["Status"] != "running") {
+        return Ok(());
+    }
+    let within = if is_live { ROLLED_OUT_WITHIN } else { WITHIN };
+    poll::eventually(within, INTERVAL, &format!("`{id}` runs"), || async {
+        let look = agents.ask(|api| async move {
+            if is_live {
+                follow_rollout(&api, id, version).await
+            } else {
+                look_for_allocation(&api, id).await
+            }
+        });
+        look.await.unwrap_or_else(|error| Look::failed(&error))
+    })
+    .await
+}
+
+/// Registers a job together with the text of its file, if Nomad still has that.
+async fn register(api: &Api, id: &str, job: &Value) -> Result<(), ApiError> {
+    let path = format!("job/{}/submission", segment(id));
+    let version = Query::default().param("version", job["Version"].to_string());
+    let Ok(submission) = api.get_value(&path, &version).await else {
+        return api.register(job).await.map(drop);
+    };
+    let body = json!({ "Job": job, "Submission": submission.value });
+    api.put::<Value>("jobs", &Query::default(), &body)
+        .await
+        .map(drop)
+}
+
+async fn look_for_allocation(api: &Api, id: &str) -> Result<Look<()>, ApiError> {
+    let allocations = api.job_allocations(id).await?;
+    if allocations
+        .iter()
+        .any(|alloc| alloc.client_status == "running")
+    {
+        return Ok(Look::Done(()));
+    }
+    Ok(Look::NotYet("no allocation is running".to_owned()))
+}
+
+/// Checks that only this version of a job runs. Promotes its canaries, which would otherwise wait forever.
+async fn follow_rollout(api: &Api, id: &str, version: u64) -> Result<Look<()>, ApiError> {
+    if api.job(id).await?.version != version {
+        return Ok(Look::Never("it was reverted or changed again".to_owned()));
+    }
+    // These are read first, because the scheduler creates a deployment together with its first allocations.
+    let mut allocations = api.job_allocations(id).await?;
+    let deployment = api.latest_deployment(id).await?;
+    if let Some(deployment) = deployment.filter(|deployment| deployment.job_version == version) {
+        let seen = format!("its deployment is {}", deployment.status);
+        match deployment.status.as_str() {
+            "successful" => return Ok(Look::Done(())),
+            "failed" | "cancelled" => return Ok(Look::Never(seen)),
+            _ => {}
+        }
+        let groups = deployment.task_groups.values();
+        let waiting: Vec<_> = groups
+            .filter(|group| group.desired_canaries > 0 && !group.promoted)
+            .collect();
+        if !waiting.is_empty()
+            && waiting
+                .iter()
+                .all(|group| group.healthy_allocs >= group.desired_canaries)
+        {
+            api.promote_deployment(&deployment.id).await?;
+        }
+        return Ok(Look::NotYet(seen));
+    }
+    allocations.retain(|alloc| ["pending", "running"].contains(&alloc.client_status.as_str()));
+    if !allocations.is_empty()
+        && allocations
+            .iter()
+            .all(|alloc| alloc.is_running() && alloc.job_version == version)
+    {
+        return Ok(Look::Done(()));
+    }
+    Ok(Look::NotYet(format!(
+        "not all allocations run version {version}"
+    )))
+}
