@@ -2,6 +2,7 @@
 
 use std::error::Error;
 
+use rehearse_live::attach::AttachError;
 use rehearse_nomad::exit::Exit;
 
 use crate::aws::AwsError;
@@ -268,6 +269,19 @@ impl From<EngineError> for Failure {
 impl From<SweepError> for Failure {
     fn from(error: SweepError) -> Self {
         Self::new(Exit::MachineProblem, error.hint(), error)
+    }
+}
+
+impl From<AttachError> for Failure {
+    fn from(error: AttachError) -> Self {
+        match error {
+            AttachError::Input { problem, hint } => Self::input(problem).hint(hint),
+            AttachError::Environment { problem, hint } => Self::environment(problem).hint(hint),
+            AttachError::Attachment(error) => error.into(),
+            AttachError::Access(error) => error.into(),
+            AttachError::Aws(error) => error.into(),
+            AttachError::Journal(error) => error.into(),
+        }
     }
 }
 

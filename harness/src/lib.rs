@@ -12,6 +12,8 @@ pub mod fleet;
 #[doc(hidden)]
 pub mod jobs;
 #[doc(hidden)]
+pub mod live;
+#[doc(hidden)]
 pub mod runs;
 
 #[doc(hidden)]

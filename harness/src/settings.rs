@@ -26,7 +26,13 @@ pub const CLUSTER: &str = "cluster";
 
 /// Options that confirm something dangerous. They must be typed with each command, so neither the file nor
 /// the environment can set them.
-const CONFIRMATIONS: [&str; 4] = ["yes", "restart-engine-with", "allow-commands", "check"];
+const CONFIRMATIONS: [&str; 5] = [
+    "yes",
+    "replace-job",
+    "restart-engine-with",
+    "allow-commands",
+    "check",
+];
 
 /// `run --check` names a command. The flag `--check` of other commands is harmless.
 fn is_confirmation(arg: &Arg, long: &str) -> bool {

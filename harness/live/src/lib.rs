@@ -2,6 +2,8 @@
 //! [`target::Target`].
 
 #[doc(hidden)]
+pub mod attach;
+#[doc(hidden)]
 pub mod aws;
 pub mod cluster;
 

@@ -1,13 +1,13 @@
 //! The user's own Nomad cluster: connects to it, and finds the nodes that can run workers.
 
-use std::net::ToSocketAddrs as _;
+use rehearse_live::attach::Keys;
 
 use super::job::Driver;
 use crate::escape;
 use crate::failure::Failure;
-use crate::nomad::types::{NodeStub, Token};
-use crate::nomad::{Api, ApiConfig, SharedAddress};
-use crate::target::aws::names_production;
+use crate::nomad::Api;
+use crate::nomad::types::NodeStub;
+use crate::target::aws::{Access, names_production};
 
 /// Returns the value of an environment variable, unless it is missing or empty.
 pub type Variables<'v> = &'v dyn Fn(&str) -> Option<String>;
@@ -28,10 +28,10 @@ impl Site {
         node_pool: &str,
         variable: Variables<'_>,
     ) -> Result<Option<Self>, Failure> {
-        let Some(address) = variable("NOMAD_ADDR") else {
+        if variable("NOMAD_ADDR").is_none() {
             return Ok(None);
-        };
-        let api = api(&address, variable)?.in_namespace(namespace);
+        }
+        let api = api(variable)?.in_namespace(namespace);
         let nodes = api.nodes().await.map_err(|error| {
             Failure::environment(error)
                 .hint("nomad node status    # the same variables must work for it")
@@ -92,53 +92,12 @@ pub fn refuse_production(what: &str, name: &str) -> Result<(), Failure> {
 }
 
 /// Creates an API client from the variables that `nomad` reads.
-fn api(address: &str, variable: Variables<'_>) -> Result<Api, Failure> {
-    let file = |name: &str| match variable(name) {
-        None => Ok(String::new()),
-        Some(path) => std::fs::read_to_string(&path)
-            .map_err(|error| Failure::input(format!("{name}: cannot read `{path}`: {error}"))),
-    };
-    let mut config = ApiConfig {
-        addr: address.to_owned(),
-        ca_pem: file("NOMAD_CACERT")?,
-        cert_pem: file("NOMAD_CLIENT_CERT")?,
-        key_pem: file("NOMAD_CLIENT_KEY")?,
-        token: variable("NOMAD_TOKEN").map(Token::new),
-    };
-    if address.starts_with("https://") && config.ca_pem.is_empty() {
-        let problem =
-            format!("`{address}` needs `NOMAD_CACERT`, the file with its certificate authority");
-        return Err(Failure::input(problem));
-    }
-    let api = match variable("NOMAD_TLS_SERVER_NAME") {
-        None => Api::new(config),
-        Some(name) => {
-            let (place, port) = place(address)?;
-            config.addr = format!("https://{name}:{port}");
-            Api::at(config, place)
-        }
-    };
-    let api = api.map_err(Failure::input)?;
+fn api(variable: Variables<'_>) -> Result<Api, Failure> {
+    let api = Keys::read(&Access::default(), &Keys::variables_of(variable))?.api()?;
     Ok(match variable("NOMAD_REGION") {
         Some(region) => api.in_region(&region),
         None => api,
     })
-}
-
-/// Resolves an address, for a server whose certificate has another name.
-fn place(address: &str) -> Result<(SharedAddress, u16), Failure> {
-    let host = address
-        .split("://")
-        .nth(1)
-        .unwrap_or(address)
-        .trim_end_matches('/');
-    let found = host.to_socket_addrs().ok().and_then(|mut all| all.next());
-    let found = found.ok_or_else(|| {
-        Failure::input(format!(
-            "`NOMAD_ADDR={address}`: expected `https://HOST:PORT`"
-        ))
-    })?;
-    Ok((SharedAddress::new(found), found.port()))
 }
 
 #[cfg(test)]

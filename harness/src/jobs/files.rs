@@ -97,7 +97,7 @@ impl Files {
     }
 
     /// Returns the values for one file: only those of variables that it declares.
-    fn values_of(&self, job: &JobText) -> Values {
+    pub(super) fn values_of(&self, job: &JobText) -> Values {
         let given = || {
             self.given
                 .values

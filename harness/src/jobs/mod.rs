@@ -5,6 +5,7 @@ pub mod launch;
 mod progress;
 mod start;
 mod watched;
+mod written;
 
 use std::time::Duration;
 
@@ -14,6 +15,7 @@ pub use self::files::Files;
 pub use self::progress::Ending;
 pub use self::start::{Jobs, Outcome, exit_code};
 pub use self::watched::{Watched, WithJobs};
+pub(crate) use self::written::{WrittenJobs, check_region, refused};
 use crate::excerpt::Excerpts;
 use crate::failure::Failure;
 

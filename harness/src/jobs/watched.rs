@@ -2,18 +2,20 @@
 
 use std::path::Path;
 
+use serde_json::Value;
+
 use super::files::Files;
 use super::launch::{Given, Site};
 use crate::adapt::AdaptedJob;
 use crate::escape;
 use crate::failure::Failure;
 use crate::job_check::JobText;
-use crate::nomad::ApiError;
+use crate::nomad::{Api, ApiError};
 use crate::own_job::{Application, Lines, OwnJob};
 use crate::runner::Extras;
 use crate::scenario::Scenario;
 use crate::spec::ClusterSpec;
-use crate::target::Target as _;
+use crate::target::Target;
 use crate::target::docker::DockerCluster;
 
 /// How long a server may take to parse a large job.
@@ -21,12 +23,12 @@ const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(60);
 
 /// Jobs that scenarios watch.
 pub struct Watched {
-    files: Files,
+    pub(super) files: Files,
     /// IDs of jobs that already run on the cluster.
-    ids: Vec<String>,
-    next_versions: Vec<JobText>,
+    pub(super) ids: Vec<String>,
+    pub(super) next_versions: Vec<JobText>,
     /// What decides whether they work. It has no jobs yet.
-    tests: Application,
+    pub(super) tests: Application,
 }
 
 /// A scenario with the user's jobs.
@@ -35,6 +37,79 @@ pub struct WithJobs {
     pub extras: Extras,
     /// For the report.
     pub notes: Vec<String>,
+}
+
+impl WithJobs {
+    /// Puts the jobs into a scenario. `notes` are about them, and count only if the scenario runs them.
+    pub(crate) fn of(
+        scenario: &Scenario,
+        application: Option<Application>,
+        notes: Vec<String>,
+    ) -> Self {
+        let mut with_jobs = Self {
+            scenario: scenario.clone(),
+            extras: Extras::default(),
+            notes,
+        };
+        match application
+            .as_ref()
+            .map(|application| application.put_into(scenario))
+        {
+            Some(Ok(scenario)) => {
+                with_jobs.scenario = scenario;
+                with_jobs.extras.application = application;
+            }
+            Some(Err(why)) => {
+                with_jobs.extras.ignores_jobs = true;
+                with_jobs.notes = vec![why];
+            }
+            None => {}
+        }
+        with_jobs
+    }
+}
+
+/// Jobs in the API's format, and the versions that replace some of them in a rollout.
+#[derive(Default)]
+pub(super) struct Versions {
+    pub(super) first: Vec<(Value, Lines)>,
+    pub(super) next: Vec<(Value, Lines)>,
+}
+
+impl Versions {
+    pub(super) fn add_next(&mut self, file: &str, job: Value, lines: Lines) -> Result<(), Failure> {
+        if self.first.iter().all(|(first, _)| first["ID"] != job["ID"]) {
+            let id = job["ID"].as_str().unwrap_or_default();
+            return Err(Failure::input(format!(
+                "`--new-version`: {file} has the job `{id}`, which no `--job` has"
+            )));
+        }
+        self.next.push((job, lines));
+        Ok(())
+    }
+
+    pub(super) fn into_application(
+        self,
+        tests: &Application,
+        target: &dyn Target,
+    ) -> Result<Application, Failure> {
+        let clients = target
+            .agents()
+            .iter()
+            .filter(|agent| target.runs_tasks(&agent.name))
+            .count();
+        let mut application = tests.clone();
+        for (job, lines) in self.first {
+            let next = self.next.iter().find(|(next, _)| next["ID"] == job["ID"]);
+            let (next, next_lines) = next.cloned().unzip();
+            let job = OwnJob::new(job, next, &[], clients);
+            application
+                .jobs
+                .push(job.with_lines(lines, next_lines.unwrap_or_default()));
+        }
+        application.check_names().map_err(Failure::input)?;
+        Ok(application)
+    }
 }
 
 impl Watched {
@@ -80,35 +155,15 @@ impl Watched {
     ) -> Result<WithJobs, Failure> {
         let site = Site::look(cluster, TIMEOUT, progress).await?;
         self.files.provide(&site).await?;
-        let (jobs, notes) = self.jobs(&site).await?;
-        let application = Application {
-            jobs,
-            ..self.tests.clone()
-        };
-        application.check_names().map_err(Failure::input)?;
-        let mut extras = Extras {
-            secrets: self.files.given.secrets(),
-            ..Extras::default()
-        };
-        let (scenario, notes) = match application.put_into(scenario) {
-            Ok(scenario) => {
-                extras.application = Some(application);
-                (scenario, notes)
-            }
-            Err(why) => {
-                extras.ignores_jobs = true;
-                (scenario.clone(), vec![why])
-            }
-        };
-        Ok(WithJobs {
-            scenario,
-            extras,
-            notes,
-        })
+        let (versions, notes) = self.jobs(&site).await?;
+        let application = versions.into_application(&self.tests, cluster)?;
+        let mut with_jobs = WithJobs::of(scenario, Some(application), notes);
+        with_jobs.extras.secrets = self.files.given.secrets();
+        Ok(with_jobs)
     }
 
     /// Adapts the jobs and their next versions. Also returns a note for each change.
-    async fn jobs(&self, site: &Site<'_>) -> Result<(Vec<OwnJob>, Vec<String>), Failure> {
+    async fn jobs(&self, site: &Site<'_>) -> Result<(Versions, Vec<String>), Failure> {
         let mut notes: Vec<String> = Vec::new();
         let mut note_changes = |adapted: &AdaptedJob| {
             let id = adapted.job["ID"].as_str().unwrap_or_default();
@@ -117,50 +172,32 @@ impl Watched {
                 notes.extend((!notes.contains(&note)).then_some(note));
             }
         };
-        let mut first = Vec::new();
+        let mut versions = Versions::default();
         for (text, adapted) in self.files.texts.iter().zip(self.files.adapted(site).await) {
             let mut adapted = adapted?;
             self.files.provide_for(site, text, &mut adapted).await?;
             note_changes(&adapted);
-            first.push((adapted.job, self.files.lines_of(text)));
+            versions
+                .first
+                .push((adapted.job, self.files.lines_of(text)));
         }
         for id in &self.ids {
-            first.push((running(site, id).await?, Lines::default()));
+            versions
+                .first
+                .push((running(&site.api, id).await?, Lines::default()));
         }
-        let mut next = Vec::new();
         for text in &self.next_versions {
             let adapted = self.files.adapted_other(site, text).await?;
-            if first.iter().all(|(job, _)| job["ID"] != adapted.job["ID"]) {
-                let (name, id) = (&text.name, adapted.job["ID"].as_str().unwrap_or_default());
-                return Err(Failure::input(format!(
-                    "`--new-version`: {name} has the job `{id}`, which no `--job` has"
-                )));
-            }
             note_changes(&adapted);
-            next.push((adapted.job, self.files.lines_of(text)));
+            versions.add_next(&text.name, adapted.job, self.files.lines_of(text))?;
         }
-        let clients = site
-            .target
-            .agents()
-            .iter()
-            .filter(|agent| site.target.runs_tasks(&agent.name))
-            .count();
-        let jobs = first.into_iter().map(|(job, lines)| {
-            let (next, next_lines) = next
-                .iter()
-                .find(|(next, _)| next["ID"] == job["ID"])
-                .cloned()
-                .unzip();
-            OwnJob::new(job, next, &[], clients).with_lines(lines, next_lines.unwrap_or_default())
-        });
-        Ok((jobs.collect(), notes))
+        Ok((versions, notes))
     }
 }
 
 /// Returns the registered specification of a job that runs on the cluster.
-async fn running(site: &Site<'_>, id: &str) -> Result<serde_json::Value, Failure> {
-    site.api
-        .job_whole(id)
+pub(super) async fn running(api: &Api, id: &str) -> Result<Value, Failure> {
+    api.job_whole(id)
         .await
         .map_err(|error: ApiError| match error.status() {
             Some(404) => Failure::input(format!(

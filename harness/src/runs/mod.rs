@@ -139,7 +139,7 @@ pub fn random_seed() -> u64 {
 }
 
 /// Returns whether there is no reason to keep the cluster of a run.
-fn passed(report: &Report) -> bool {
+pub(crate) fn passed(report: &Report) -> bool {
     matches!(report.verdict, Verdict::Passed | Verdict::Skipped)
 }
 

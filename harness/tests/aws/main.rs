@@ -49,21 +49,24 @@ fn main() {
 async fn without_yes_the_actions_are_shown_and_nothing_is_changed() {
     let moto = Moto::start().await;
     let (code, out, err) = moto.run(&["run", "leader-failover"]).await;
-    assert_eq!(code, 0, "{out}{err}");
+    assert_eq!(code, 2, "{out}{err}");
+    assert!(
+        err.contains("cannot read the authority's certificate"),
+        "{err}"
+    );
     for shown in [
         "cluster  `demo`, Nomad 1.8.3, in us-east-2",
         "account  123456789012",
         "may be touched",
         "absent   kill, pause, isolate: cannot find out which machines Systems Manager can reach",
-        "would    run `leader-failover` (",
-        "skipped, the cluster does not support all of these faults)",
-        "dry run: nothing was changed",
+        "there is no `ssh` on PATH",
     ] {
         assert!(out.contains(shown), "{shown}\n{out}");
     }
     let (code, out, _) = moto.run(&["lever", "terminate", "server-1"]).await;
     assert_eq!(code, 0);
     assert!(out.contains("would    terminate `server-1`"), "{out}");
+    assert!(out.contains("dry run: nothing was changed"), "{out}");
     assert!(moto.states().await.iter().all(|state| state == "running"));
 }
 
@@ -71,7 +74,8 @@ async fn the_projects_terraform_is_applied_and_its_outputs_can_be_attached() {
     let moto = Moto::start().await;
     moto.apply_ours().await;
     let (code, out, err) = moto.run(&["run", "leader-failover"]).await;
-    assert_eq!(code, 0, "{out}{err}");
+    assert_eq!(code, 2, "{out}{err}");
+    assert!(err.contains("hint: scripts/bootstrap-acl.sh"), "{err}");
     assert!(out.contains("in eu-central-1"), "{out}");
     assert_eq!(out.matches("may be touched").count(), 6, "{out}");
     moto.run_ok(&["lever", "stop", "server-2", "--yes"]).await;

@@ -31,7 +31,8 @@ pub fn rehearse(folder: &Path) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_rehearse"));
     command
         .env_clear()
-        .env("PATH", std::env::var_os("PATH").unwrap_or_default())
+        // moto invents addresses, and nothing may connect to them. So there is no `ssh`, and no token for Nomad.
+        .env("PATH", folder)
         .env("HOME", folder)
         .env("XDG_STATE_HOME", folder.join("state"))
         .env("AWS_ACCESS_KEY_ID", "test")

@@ -8,6 +8,9 @@ use roxmltree::Node;
 
 use super::{Aws, AwsError, Service};
 
+/// The tag that AWS gives to the machines of an autoscaling group.
+pub(crate) const GROUP_TAG: &str = "aws:autoscaling:groupName";
+
 /// The state of a machine, with EC2's names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum InstanceState {
@@ -77,6 +80,33 @@ impl Aws {
             ("Filter.1.Value.1".to_owned(), value.to_owned()),
         ])
         .await
+    }
+
+    /// Returns those of these instances that exist.
+    pub(crate) async fn existing_instances(&self, ids: &[&str]) -> Result<Vec<Instance>, AwsError> {
+        /// The limit of AWS for the values of a filter.
+        const IDS_MAX: usize = 200;
+        let mut found = Vec::new();
+        for ids in ids.chunks(IDS_MAX) {
+            let mut filter = vec![("Filter.1.Name".to_owned(), "instance-id".to_owned())];
+            filter.extend(numbered("Filter.1.Value", ids.iter().copied()));
+            found.extend(self.describe(filter).await?);
+        }
+        Ok(found)
+    }
+
+    /// Checks the permissions to stop and start these machines, without doing it.
+    pub(crate) async fn may_stop_and_start(&self, ids: &[&str]) -> Result<(), AwsError> {
+        let mut parameters = numbered("InstanceId", ids.iter().copied());
+        parameters.push(("DryRun".to_owned(), "true".to_owned()));
+        // A dry run always ends with an error. A server that ignores `DryRun` shows it at the harmless request.
+        for action in ["StartInstances", "StopInstances"] {
+            match self.query(Service::Ec2, action, &parameters).await {
+                Err(error) if error.code() == Some("DryRunOperation") => {}
+                answer => return answer.map(drop),
+            }
+        }
+        Ok(())
     }
 
     async fn describe(&self, parameters: Vec<(String, String)>) -> Result<Vec<Instance>, AwsError> {

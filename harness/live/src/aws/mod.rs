@@ -25,6 +25,7 @@ use crate::environment::AwsEnvironment;
 use crate::poll;
 
 pub use credentials::{Credentials, CredentialsError};
+pub(crate) use ec2::GROUP_TAG;
 pub use ec2::{Instance, InstanceState};
 pub use error::AwsError;
 pub use ssm::Invocation;

@@ -19,7 +19,8 @@ pub struct Attachment {
     pub aws_region: String,
     /// Version of Nomad.
     pub nomad_version: String,
-    /// The tag of all its machines. Machines without it are never changed.
+    /// The tag of all its machines. Machines without it are never changed. It is empty if they were found in a
+    /// state instead.
     pub tag: (String, String),
     /// Its agents, servers first.
     pub agents: Vec<AttachedAgent>,
@@ -40,7 +41,7 @@ pub struct AttachedAgent {
     pub private_ip: Ipv4Addr,
 }
 
-/// Files on this machine that are needed to access Nomad's API.
+/// Files on this machine that are needed to access Nomad's API. What the outputs do not name is empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Access {
     /// The authority's certificate.
@@ -130,23 +131,14 @@ impl Attachment {
                 from: from.to_owned(),
                 reason: error.to_string(),
             })?;
-        // The outputs are at different places in `terraform show -json`, a state file and
-        // `terraform output -json`.
-        let places = ["/values/outputs", "/outputs"];
-        let found = places.iter().find_map(|place| value.pointer(place));
-        let is_state = value.get("version").is_some() || value.get("format_version").is_some();
-        let outputs = match found {
-            Some(outputs) => outputs,
-            None if is_state => &Value::Null,
-            None => &value,
-        };
+        let outputs = outputs_in(&value);
         if outputs.as_object().is_none_or(serde_json::Map::is_empty) {
             return Err(AttachmentError::Empty {
                 from: from.to_owned(),
             });
         }
         let mut problems = Vec::new();
-        let access = access(outputs, &mut problems);
+        let access = access(outputs);
         let cluster = match &outputs["cluster"]["value"] {
             Value::Null => {
                 problems.push("there is no output `cluster`".to_owned());
@@ -190,6 +182,13 @@ impl Attachment {
         }
     }
 
+    pub(crate) fn instance_ids(&self) -> Vec<&str> {
+        self.agents
+            .iter()
+            .map(|agent| agent.instance_id.as_str())
+            .collect()
+    }
+
     /// Returns the agent with this name.
     #[must_use]
     pub fn agent(&self, name: &AgentName) -> Option<&AttachedAgent> {
@@ -223,13 +222,23 @@ fn validate(cluster: &Cluster, problems: &mut Vec<String>) {
     }
 }
 
-fn access(outputs: &Value, problems: &mut Vec<String>) -> Access {
-    let mut text = |name: &str| match outputs[name]["value"].as_str() {
-        Some(text) => text.to_owned(),
-        None => {
-            problems.push(format!("there is no output `{name}`"));
-            String::new()
-        }
+/// The outputs are at different places in `terraform show -json`, a state file and `terraform output -json`.
+pub(crate) fn outputs_in(document: &Value) -> &Value {
+    let places = ["/values/outputs", "/outputs"];
+    let is_state = document["version"].is_number() || document["format_version"].is_string();
+    match places.iter().find_map(|place| document.pointer(place)) {
+        Some(outputs) => outputs,
+        None if is_state => &Value::Null,
+        None => document,
+    }
+}
+
+pub(crate) fn access(outputs: &Value) -> Access {
+    let text = |name: &str| {
+        outputs[name]["value"]
+            .as_str()
+            .unwrap_or_default()
+            .to_owned()
     };
     Access {
         ca_file: text("ca_file").into(),
@@ -317,12 +326,12 @@ pub(super) mod tests {
         let error = Attachment::read("resource {", "f").unwrap_err();
         assert!(matches!(error, AttachmentError::NotJson { .. }));
         let mut wrong = outputs(&["i-1".into(), "i-1".into(), "srv; rm -rf".into()]);
-        wrong.as_object_mut().unwrap().remove("ca_file");
+        wrong["cluster"]["value"]["cluster_tag"]["key"] = "".into();
         let error = Attachment::read(&wrong.to_string(), "f")
             .unwrap_err()
             .to_string();
         for problem in [
-            "no output `ca_file`",
+            "`cluster_tag` is empty",
             "`server-1` and `server-2` are both `i-1`",
             "`client-1`: `srv; rm -rf` is not an instance ID",
         ] {

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use super::attachment::{AttachedAgent, Attachment};
-use crate::aws::{Aws, AwsError, Instance, InstanceState};
+use crate::aws::{Aws, AwsError, GROUP_TAG, Instance, InstanceState};
 use crate::escape;
 use crate::spec::AgentName;
 
@@ -73,12 +73,7 @@ impl Refused {
 /// The error of AWS.
 pub async fn discover(attachment: &Attachment, aws: &Aws) -> Result<Discovery, AwsError> {
     let caller = aws.caller().await?;
-    let (key, value) = &attachment.tag;
-    let tagged = aws.instances_with_tag(key, value).await?;
-    let mut found: BTreeMap<String, Instance> = tagged
-        .into_iter()
-        .map(|one| (one.id.clone(), one))
-        .collect();
+    let mut found = instances(attachment, aws).await?;
     for agent in &attachment.agents {
         if found.contains_key(&agent.instance_id) {
             continue;
@@ -126,6 +121,23 @@ pub async fn discover(attachment: &Attachment, aws: &Aws) -> Result<Discovery, A
     })
 }
 
+/// Returns the machines with the cluster's tag by their IDs, or those of its agents if it has no tag.
+pub(super) async fn instances(
+    attachment: &Attachment,
+    aws: &Aws,
+) -> Result<BTreeMap<String, Instance>, AwsError> {
+    let (key, value) = &attachment.tag;
+    let found = if key.is_empty() {
+        aws.existing_instances(&attachment.instance_ids()).await?
+    } else {
+        aws.instances_with_tag(key, value).await?
+    };
+    Ok(found
+        .into_iter()
+        .map(|machine| (machine.id.clone(), machine))
+        .collect())
+}
+
 /// Returns why a machine must not be changed; `None` if it may be.
 pub(super) fn refusal(instance: &Instance, attachment: &Attachment) -> Option<String> {
     let (key, value) = &attachment.tag;
@@ -144,6 +156,7 @@ pub(super) fn refusal(instance: &Instance, attachment: &Attachment) -> Option<St
         return Some(format!("`{id}` is {}", instance.state));
     }
     match instance.tags.get(key) {
+        _ if key.is_empty() => {}
         Some(is) if is == value => {}
         Some(is) => {
             return Some(format!(
@@ -171,14 +184,16 @@ pub(super) fn refusal(instance: &Instance, attachment: &Attachment) -> Option<St
 
 /// Returns whether a machine is for production, according to a tag about its purpose or a word in its
 /// name. If it is unclear, the answer is yes, because the machine is then not changed.
-fn is_production(key: &str, value: &str) -> bool {
+pub(crate) fn is_production(key: &str, value: &str) -> bool {
     let keys = words(key);
     if PRODUCTION.contains(&keys.join("-").as_str()) {
         // A tag such as `production`, often without a value.
         let negative = ["false", "no", "n", "0", "off", "none"];
         return !negative.contains(&value.trim().to_lowercase().as_str());
     }
-    let is_relevant = keys.iter().any(|word| PURPOSE_TAGS.contains(&&**word)) || keys == ["name"];
+    let is_relevant = keys.iter().any(|word| PURPOSE_TAGS.contains(&&**word))
+        || keys == ["name"]
+        || key == GROUP_TAG;
     is_relevant && names_production(value)
 }
 
@@ -256,6 +271,18 @@ impl Discovery {
     /// Returns a text for users.
     #[must_use]
     pub fn text(&self, attachment: &Attachment) -> String {
+        self.text_with(
+            attachment,
+            self.without_ssm().map_or(Ok("Systems Manager"), Err),
+        )
+    }
+
+    /// `scripts` is what runs scripts on the machines, or why nothing can.
+    pub(crate) fn text_with(
+        &self,
+        attachment: &Attachment,
+        scripts: Result<&str, String>,
+    ) -> String {
         let (key, value) = &attachment.tag;
         let mut lines = vec![
             format!(
@@ -263,8 +290,10 @@ impl Discovery {
                 attachment.name, attachment.nomad_version, attachment.aws_region
             ),
             format!("account  {} ({})", self.account, self.caller),
-            format!("tag      {key}={value}"),
         ];
+        if !key.is_empty() {
+            lines.push(format!("tag      {key}={value}"));
+        }
         for one in self.rows() {
             let line = format!(
                 "{:<10} {:<20} {:<13} {:<15} {:<15} {}",
@@ -272,14 +301,13 @@ impl Discovery {
             );
             lines.push(line.trim_end().to_owned());
         }
-        let ssm = self.without_ssm();
-        let actions = match &ssm {
-            None => "stop, start, reboot, terminate (EC2); kill, pause, isolate (Systems Manager)",
-            Some(_) => "stop, start, reboot, terminate (EC2)",
-        };
-        lines.push(format!("actions  {actions}"));
-        if let Some(why) = ssm {
-            lines.push(format!("absent   kill, pause, isolate: {why}"));
+        let actions = "actions  stop, start, reboot, terminate (EC2)";
+        match scripts {
+            Ok(way) => lines.push(format!("{actions}; kill, pause, isolate ({way})")),
+            Err(why) => {
+                lines.push(actions.to_owned());
+                lines.push(format!("absent   kill, pause, isolate: {why}"));
+            }
         }
         escape::joined(&lines) + "\n"
     }

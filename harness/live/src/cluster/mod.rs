@@ -1,31 +1,33 @@
 //! A cluster on AWS that was created with Terraform. It is only used here, never created or removed.
 //!
 //! To *stop* an agent, EC2 stops its machine, which takes a minute. *Kill*, *pause* and *isolate* run
-//! scripts on the machine with Systems Manager, and are only available if it can reach all machines.
+//! scripts on the machine with Systems Manager or `ssh`, and are only available if these reach all machines.
 //! Each change is recorded in the heal journal first.
 //!
 //! Not supported: blocking one direction or one port, removing data, other certificates and keys,
 //! limiting processors. If an agent's process ends unexpectedly, this is only noticed if its machine
 //! stops.
 
-mod attachment;
-mod discovery;
+mod abilities;
+pub(crate) mod attachment;
+pub(crate) mod discovery;
 mod journal;
 mod machines;
 mod scripts;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
 
+use self::abilities::Abilities;
+use crate::attach::NomadCluster;
 use crate::aws::{Instance, InstanceState};
-use crate::nomad::{Api, ApiConfig, ApiError, SharedAddress, Token};
-use crate::poll::{self, Look};
-use crate::spec::{AgentName, Arch, HTTP_PORT, Role};
+use crate::nomad::{Api, ApiError};
+use crate::spec::AgentName;
 use crate::target::{
     AgentInfo, AgentState, Capability, ControlError, EngineInfo, ExecOutput, Target,
 };
@@ -33,6 +35,7 @@ use crate::target::{
 pub use attachment::{Access, AttachedAgent, Attachment, AttachmentError};
 pub use discovery::{Discovery, Refused, Row, Seen, discover, names_production};
 pub use journal::{Done, Entry, Journal, JournalError};
+pub(crate) use machines::Shell;
 pub use machines::{LeverError, Machines, Waits};
 
 /// How long EC2's description of the machines is reused. One request returns all machines.
@@ -55,8 +58,8 @@ pub enum AccessError {
     /// A certificate or key is not valid.
     #[error(transparent)]
     Api(#[from] ApiError),
-    /// A machine has no public address.
-    #[error("`{agent}` has no public address (its machine is {state})")]
+    /// A machine does not run, so it has no address at which it answers.
+    #[error("`{agent}` cannot be reached (its machine is {state})")]
     NoAddress {
         /// The agent.
         agent: AgentName,
@@ -100,11 +103,8 @@ pub fn capabilities(with_ssm: bool) -> BTreeSet<Capability> {
 /// A running cluster on AWS.
 pub struct LiveCluster {
     machines: Machines,
-    engine: EngineInfo,
-    agents: Vec<AgentInfo>,
-    apis: BTreeMap<AgentName, Api>,
-    places: BTreeMap<AgentName, SharedAddress>,
-    capabilities: BTreeSet<Capability>,
+    nomad: NomadCluster,
+    abilities: Abilities,
     without_ssm: Option<String>,
     looked: tokio::sync::Mutex<Option<(Instant, BTreeMap<String, Instance>)>>,
     /// The states of agents' processes that were killed or frozen while their machines are running.
@@ -125,48 +125,39 @@ impl LiveCluster {
     /// # Errors
     /// [`AccessError`].
     pub fn new(machines: Machines, discovery: &Discovery) -> Result<Self, AccessError> {
-        let attachment = machines.attachment();
-        let access = Files::read(&attachment.access)?;
-        let mut agents = Vec::new();
-        let (mut apis, mut places) = (BTreeMap::new(), BTreeMap::new());
-        for agent in &attachment.agents {
-            let instance = discovery.instance(&agent.name);
-            let public = instance.and_then(|one| one.public_ip);
-            let public = public.ok_or_else(|| AccessError::NoAddress {
-                agent: agent.name.clone(),
-                state: instance.map_or("missing".to_owned(), |one| one.state.to_string()),
-            })?;
-            let place = SharedAddress::new(address(public));
-            let api = Api::at(access.config(agent.role), place.clone())?;
-            let arch = instance.and_then(|one| one.architecture.parse().ok());
-            agents.push(AgentInfo {
-                name: agent.name.clone(),
-                role: agent.role,
-                region: None,
-                address: agent.private_ip,
-                arch: arch.unwrap_or(Arch::Amd64),
-                emulated: false,
-                api_addr: format!("https://{public}:{HTTP_PORT}"),
-            });
-            apis.insert(agent.name.clone(), api);
-            places.insert(agent.name.clone(), place);
-        }
-        let without_ssm = discovery.without_ssm();
-        Ok(Self {
-            engine: EngineInfo {
-                kind: "aws".to_owned(),
-                version: attachment.nomad_version.clone(),
-                ..EngineInfo::default()
-            },
+        let nomad = NomadCluster::assumed(machines.attachment(), discovery)?;
+        Ok(Self::of(machines, discovery, nomad))
+    }
+
+    pub(crate) fn of(machines: Machines, discovery: &Discovery, nomad: NomadCluster) -> Self {
+        Self {
             machines,
-            agents,
-            apis,
-            places,
-            capabilities: capabilities(without_ssm.is_none()),
-            without_ssm,
+            nomad,
+            abilities: Abilities::assumed(discovery.without_ssm()),
+            without_ssm: discovery.without_ssm(),
             looked: tokio::sync::Mutex::default(),
             processes: Mutex::default(),
-        })
+        }
+    }
+
+    /// Finds out which faults work here. It changes nothing.
+    pub(crate) async fn inspect(&mut self, discovery: &Discovery) {
+        self.abilities = Abilities::inspect(&self.machines, discovery).await;
+        self.nomad
+            .set_without_python(self.abilities.without_python.clone());
+    }
+
+    pub(crate) fn nomad(&self) -> &NomadCluster {
+        &self.nomad
+    }
+
+    pub(crate) fn nomad_mut(&mut self) -> &mut NomadCluster {
+        &mut self.nomad
+    }
+
+    /// Returns why `stop` leaves the machines running, and stops only the service.
+    pub(crate) fn why_machines_stay_on(&self) -> Option<&str> {
+        self.abilities.why_machines_stay_on.as_deref()
     }
 
     /// Returns the machines.
@@ -228,22 +219,10 @@ impl LiveCluster {
         *self.looked.lock().await = None;
     }
 
-    /// Waits until an agent answers on its API. This takes longer than the start of its machine.
-    async fn wait_for_api(&self, agent: &AgentName) -> Result<(), ControlError> {
-        let waits = self.machines.waits();
-        let what = format!("the API of `{agent}` answers");
-        let api = &self.apis[agent];
-        poll::eventually(waits.agent, waits.interval, &what, || async {
-            match api.agent_self().await {
-                Ok(_) => Look::Done(()),
-                Err(error) if error.is_retryable() => Look::NotYet(error.to_string()),
-                // Any reply counts, even an error.
-                Err(error) if error.status().is_some() => Look::Done(()),
-                Err(error) => Look::Never(error.to_string()),
-            }
-        })
-        .await
-        .map_err(failed("start", agent))
+    async fn stop_service(&self, agent: &AgentName) -> Result<(), ControlError> {
+        self.set_process_state(agent, Some(OFF));
+        let stopped = self.machines.stop_service(agent).await;
+        stopped.map_err(failed("stop", agent))
     }
 
     fn peers(&self, names: &[AgentName]) -> Vec<Ipv4Addr> {
@@ -257,11 +236,7 @@ impl LiveCluster {
     }
 }
 
-fn address(ip: Ipv4Addr) -> SocketAddr {
-    SocketAddr::new(IpAddr::V4(ip), HTTP_PORT)
-}
-
-fn failed<E>(action: &'static str, agent: &AgentName) -> impl FnOnce(E) -> ControlError
+pub(crate) fn failed<E>(action: &'static str, agent: &AgentName) -> impl FnOnce(E) -> ControlError
 where
     E: std::error::Error + Send + Sync + 'static,
 {
@@ -270,49 +245,6 @@ where
         action,
         agent,
         source: Box::new(source),
-    }
-}
-
-/// The content of the files in [`Access`].
-struct Files {
-    ca: String,
-    certificate: String,
-    key: String,
-    token: String,
-    server_name: String,
-}
-
-impl Files {
-    fn read(access: &Access) -> Result<Self, AccessError> {
-        let read = |what: &'static str, path: &PathBuf| {
-            std::fs::read_to_string(path).map_err(|source| AccessError::File {
-                what,
-                path: path.clone(),
-                source,
-            })
-        };
-        Ok(Self {
-            ca: read("authority's certificate", &access.ca_file)?,
-            certificate: read("operator's certificate", &access.cert_file)?,
-            key: read("operator's key", &access.key_file)?,
-            token: read("token", &access.token_file)?.trim().to_owned(),
-            server_name: access.tls_server_name.clone(),
-        })
-    }
-
-    fn config(&self, role: Role) -> ApiConfig {
-        // `server.global.nomad`, `client.global.nomad`.
-        let region = self
-            .server_name
-            .split_once('.')
-            .map_or("global.nomad", |(_, rest)| rest);
-        ApiConfig {
-            addr: format!("https://{role}.{region}:{HTTP_PORT}"),
-            ca_pem: self.ca.clone(),
-            cert_pem: self.certificate.clone(),
-            key_pem: self.key.clone(),
-            token: Some(Token::new(self.token.clone())),
-        }
     }
 }
 
@@ -332,25 +264,43 @@ impl Target for LiveCluster {
     }
 
     fn engine(&self) -> &EngineInfo {
-        &self.engine
+        self.nomad.engine()
     }
 
     fn agents(&self) -> &[AgentInfo] {
-        &self.agents
+        self.nomad.agents()
+    }
+
+    fn runs_tasks(&self, agent: &AgentName) -> bool {
+        self.nomad.runs_tasks(agent)
+    }
+
+    fn is_live(&self) -> bool {
+        true
+    }
+
+    fn fit_sample_job(&self, job: &mut serde_json::Value) {
+        self.nomad.fit_sample_job(job);
+    }
+
+    fn notes(&self) -> Vec<String> {
+        self.nomad.notes()
+    }
+
+    fn journal(&self) -> Option<PathBuf> {
+        self.nomad.journal()
     }
 
     fn capabilities(&self) -> &BTreeSet<Capability> {
-        &self.capabilities
+        &self.abilities.capabilities
     }
 
     fn api(&self, agent: &AgentName) -> Api {
-        self.apis[agent].clone()
+        self.nomad.api(agent)
     }
 
     async fn lacks(&self, capability: Capability) -> Option<String> {
-        self.without_ssm
-            .clone()
-            .filter(|_| NEED_SSM.contains(&capability))
+        self.abilities.lacking.get(&capability).cloned()
     }
 
     async fn state(&self, agent: &AgentName) -> Result<AgentState, ControlError> {
@@ -375,9 +325,18 @@ impl Target for LiveCluster {
     }
 
     async fn stop(&self, agent: &AgentName) -> Result<(), ControlError> {
+        if self.why_machines_stay_on().is_some() {
+            return self.stop_service(agent).await;
+        }
         let stopped = self.machines.stop(agent).await;
         self.clear_cache().await;
-        stopped.map_err(failed("stop", agent))
+        stopped.map_err(failed("stop", agent))?;
+        self.nomad.disconnect(agent).await;
+        Ok(())
+    }
+
+    async fn stop_keeping_tasks(&self, agent: &AgentName, _: Duration) -> Result<(), ControlError> {
+        self.stop_service(agent).await
     }
 
     async fn start(&self, agent: &AgentName) -> Result<(), ControlError> {
@@ -385,11 +344,8 @@ impl Target for LiveCluster {
         self.clear_cache().await;
         let machine = started.map_err(failed("start", agent))?;
         self.set_process_state(agent, None);
-        // After a stop, a machine gets another public address.
-        if let (Some(ip), Some(place)) = (machine.public_ip, self.places.get(agent)) {
-            place.move_to(address(ip));
-        }
-        self.wait_for_api(agent).await
+        let reconnected = self.nomad.reconnect(agent, &machine, self.machines.waits());
+        reconnected.await.map_err(failed("start", agent))
     }
 
     async fn pause(&self, agent: &AgentName) -> Result<(), ControlError> {

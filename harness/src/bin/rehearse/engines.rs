@@ -41,7 +41,12 @@ pub fn check_typed(matches: &ArgMatches) -> Result<(), Failure> {
         return Ok(());
     };
     let typed = matches.value_source("target") == Some(ValueSource::CommandLine);
-    if !typed || matches.get_one("target") != Some(&Where::Aws) {
+    if !typed
+        || !matches
+            .get_one("target")
+            .copied()
+            .is_some_and(Where::is_live)
+    {
         return Ok(());
     }
     let problem =
@@ -56,7 +61,7 @@ impl TargetArgs {
         let value = match self.target {
             Some(Where::Docker) => "docker",
             Some(Where::Process) => "process",
-            Some(Where::Aws) | None => return Vec::new(),
+            Some(Where::Aws | Where::Nomad) | None => return Vec::new(),
         };
         vec!["--target".to_owned(), value.to_owned()]
     }
@@ -74,7 +79,7 @@ impl Context {
         match target {
             Some(Where::Process) => self.processes(),
             Some(Where::Docker) => Ok(self.docker().await?),
-            Some(Where::Aws) | None => {
+            Some(Where::Aws | Where::Nomad) | None => {
                 let print = |note: String| output::message(&format!("note: {note}"));
                 Ok(
                     process::docker_or_processes_within(&self.environment, self.timeout, &print)

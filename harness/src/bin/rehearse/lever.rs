@@ -7,7 +7,7 @@ use nomad_harness::failure::Failure;
 use nomad_harness::spec::AgentName;
 use nomad_harness::target::aws::{LeverError, Machines};
 
-use super::live::{AttachArgs, Where};
+use super::live::{AttachArgs, Listing, Where};
 use super::output::{self, Format};
 use crate::context::Context;
 
@@ -40,22 +40,22 @@ enum Action {
     Reboot,
     /// Delete the machine (EC2); only `terraform apply` creates a new one.
     Terminate,
-    /// Kill the agent's process until `start` (Systems Manager).
+    /// Kill the agent's process until `start` (Systems Manager or ssh).
     Kill,
-    /// Freeze the agent's process (Systems Manager).
+    /// Freeze the agent's process (Systems Manager or ssh).
     Pause,
-    /// Undo `pause` (Systems Manager).
+    /// Undo `pause` (Systems Manager or ssh).
     Resume,
-    /// Cut the network between this agent and all others (Systems Manager).
+    /// Cut the network between this agent and all others (Systems Manager or ssh).
     Isolate,
-    /// Undo `isolate` (Systems Manager).
+    /// Undo `isolate` (Systems Manager or ssh).
     Rejoin,
 }
 
 impl Action {
-    /// Returns whether the action makes a fault that only Systems Manager can make and undo. It is refused unless
-    /// Systems Manager reaches every machine. Actions that undo a fault are always tried.
-    fn needs_systems_manager(self) -> bool {
+    /// Returns whether the action makes a fault that only a script can make and undo. It is refused unless
+    /// scripts reach every machine. Actions that undo a fault are always tried.
+    fn needs_scripts(self) -> bool {
         matches!(self, Self::Kill | Self::Pause | Self::Isolate)
     }
 }
@@ -87,16 +87,19 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         .as_ref()
         .map_or("", |value| value.get_name())
         .to_owned();
-    let without_ssm = attached.discovery.without_ssm();
-    let has_ssm = without_ssm.is_none();
-    let unavailable = without_ssm.filter(|_| args.lever.needs_systems_manager());
+    let without_scripts = attached.without_scripts();
+    let has_scripts = without_scripts.is_none();
+    let unavailable = without_scripts.filter(|_| args.lever.needs_scripts());
+    attached.save_names(!args.attach.yes)?;
     if !args.attach.yes {
         let machine = format!("`{agent}` (`{}`)", machine.instance_id);
         let would = match &unavailable {
             None => format!("{verb} {machine}"),
-            Some(_) => format!("refuse to {verb} {machine}: it needs Systems Manager"),
+            Some(_) => format!("refuse to {verb} {machine}: it needs Systems Manager or ssh"),
         };
-        attached.show(context.format, &[would]);
+        Listing::of_machines(&attached)
+            .would(vec![would])
+            .print(context.format);
         return Ok(ExitCode::SUCCESS);
     }
     if let Some(why) = unavailable {
@@ -106,8 +109,8 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
             ),
         );
     }
-    let machines = attached.machines(context)?;
-    let details = act(args.lever, &machines, &agent, has_ssm).await?;
+    let machines = attached.machines()?;
+    let details = act(args.lever, &machines, &agent, has_scripts).await?;
     let line = format!("{verb}: `{agent}` (`{}`){details}", machine.instance_id);
     match context.format {
         Format::Json => output::json(&serde_json::json!({ "done": line })),
@@ -116,20 +119,21 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Performs the action. Returns details for the message. Without Systems Manager, `start` can only start the machine,
+/// Performs the action. Returns details for the message. Without scripts, `start` can only start the machine,
 /// not its Nomad service.
 async fn act(
     action: Action,
     machines: &Machines,
     agent: &AgentName,
-    has_ssm: bool,
+    has_scripts: bool,
 ) -> Result<String, LeverError> {
     match action {
         Action::Stop => machines.stop(agent).await?,
         Action::Start => {
-            let machine = match has_ssm {
-                true => machines.start_all(agent).await?,
-                false => machines.start(agent).await?,
+            let machine = if has_scripts {
+                machines.start_all(agent).await?
+            } else {
+                machines.start(agent).await?
             };
             let ip = machine
                 .public_ip

@@ -1,27 +1,22 @@
-//! Live clusters on AWS, for `run`, `lever` and `heal`: finds the cluster, shows what would be done, and runs
-//! scenarios on it. Without `--yes` nothing is changed.
+//! Live clusters, for `run`, `lever` and `heal`: reads the options, shows what would be done, and runs scenarios.
+//! Without `--yes` nothing is changed.
 
-use std::collections::BTreeSet;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::Arc;
 
 use clap::ValueEnum;
-use nomad_harness::aws::{Aws, Patience};
-use nomad_harness::causes::with_causes;
+use nomad_harness::escape;
 use nomad_harness::failure::Failure;
-use nomad_harness::fault::Fault;
-use nomad_harness::report::Verdict;
-use nomad_harness::runner;
-use nomad_harness::runs::{Reporter, ScenarioRun};
-use nomad_harness::scenario::Scenario;
-use nomad_harness::target::aws::{
-    Attachment, Discovery, Done, Entry, Journal, LiveCluster, Machines, Waits, capabilities,
-    discover,
+use nomad_harness::jobs::Watched;
+use nomad_harness::live::{
+    Attached, Description, Operator, Plan, Reporting, Request, Session, Source, Survey,
 };
-use nomad_harness::target::{Capability, ControlError, Target as _};
+use nomad_harness::runs::{Reporter, ScenarioRun};
+use nomad_harness::target::Target as _;
 use nomad_harness::terraform::workspace;
+use rehearse_live::attach::Keys;
+use serde_json::{Value, json};
 
 use super::output::{self, Format};
 use super::signals;
@@ -36,79 +31,152 @@ pub enum Where {
     Docker,
     /// As processes of this machine, without Docker.
     Process,
-    /// On AWS, created by Terraform.
+    /// On your machines on AWS.
     Aws,
+    /// At `NOMAD_ADDR`, with only the faults that Nomad's API can make.
+    Nomad,
+}
+
+impl Where {
+    /// Returns whether it is the user's own cluster.
+    pub fn is_live(self) -> bool {
+        matches!(self, Self::Aws | Self::Nomad)
+    }
 }
 
 /// The options that name a live cluster.
 #[derive(clap::Args)]
 pub struct AttachArgs {
-    /// The live cluster: a file with the output of `terraform output -json`, a state file, or the
-    /// Terraform folder with its selected workspace; `-` reads standard input.
+    /// The machines on AWS: a Terraform folder with its selected workspace, a state file, or the output of
+    /// `terraform show -json`; `-` reads standard input.
     #[arg(long, value_name = "FILE")]
     pub attach: Option<PathBuf>,
+    /// Find the machines on AWS by this tag.
+    #[arg(long, value_name = "KEY=VALUE", value_parser = parse_tag)]
+    attach_tag: Option<(String, String)>,
+    /// The configuration of `ssh`, which is used without Systems Manager, and for closed ports [default:
+    /// ~/.ssh/config].
+    #[arg(long, value_name = "FILE")]
+    ssh_config: Option<PathBuf>,
     /// Really do it. Otherwise, only show what would be done.
     #[arg(long)]
     pub yes: bool,
 }
 
-/// A live cluster and its machines.
-pub struct Attached {
-    pub attachment: Attachment,
-    pub aws: Arc<Aws>,
-    pub discovery: Discovery,
+fn parse_tag(text: &str) -> Result<(String, String), &'static str> {
+    match text.split_once('=') {
+        Some((key, value)) if !key.is_empty() && !value.is_empty() => {
+            Ok((key.to_owned(), value.to_owned()))
+        }
+        _ => Err("expected KEY=VALUE, such as `Cluster=staging`"),
+    }
 }
 
 impl AttachArgs {
+    pub fn operator(&self, context: &Context) -> Operator {
+        Operator {
+            environment: context.environment.clone(),
+            variables: Keys::variables_of(|name| std::env::var(name).ok()),
+            ssh_config: self.ssh_config.clone(),
+        }
+    }
+
     /// Reads the description of the cluster, and asks AWS for its machines.
     pub async fn discover(&self, context: &Context) -> Result<Attached, Failure> {
-        let Some(path) = &self.attach else {
-            return Err(Failure::input("`--target aws` needs `--attach FILE`")
-                .hint("terraform output -json > cluster.json"));
+        let source = Source {
+            description: self.attach.as_deref().map(read).transpose()?,
+            tag: self.attach_tag.clone(),
         };
-        let (text, from) = read(path)?;
-        let attachment = Attachment::read(&text, &from)?;
-        let environment = &context.environment.aws;
-        if let Some(region) = &environment.region
-            && *region != attachment.aws_region
+        let attached = Attached::find(&source, &self.operator(context)).await?;
+        let used = &attached.attachment.aws_region;
+        if let Some(region) = context
+            .environment
+            .aws
+            .region
+            .as_ref()
+            .filter(|region| *region != used)
         {
             output::message(&format!(
-                "note: using the region `{}` of the cluster, not `{region}` from AWS_REGION",
-                attachment.aws_region,
+                "note: using the region `{used}` of the cluster, not `{region}` from AWS_REGION"
             ));
         }
-        let aws = Arc::new(Aws::new(
-            environment,
-            &attachment.aws_region,
-            Patience::default(),
-        )?);
-        let discovery = discover(&attachment, &aws).await?;
-        Ok(Attached {
-            attachment,
-            aws,
-            discovery,
-        })
+        Ok(attached)
+    }
+
+    fn heal_command(&self, target: Where) -> String {
+        let mut options = vec![("--target", Some("nomad".to_owned()))];
+        if target == Where::Aws {
+            options = vec![
+                ("--target", Some("aws".to_owned())),
+                (
+                    "--attach",
+                    self.attach.as_ref().map(|path| path.display().to_string()),
+                ),
+                (
+                    "--attach-tag",
+                    self.attach_tag
+                        .as_ref()
+                        .map(|(key, value)| format!("{key}={value}")),
+                ),
+            ];
+        }
+        options.push((
+            "--ssh-config",
+            self.ssh_config
+                .as_ref()
+                .map(|path| path.display().to_string()),
+        ));
+        let given = options
+            .into_iter()
+            .filter_map(|(option, value)| Some(format!("{option} {}", escape::shell(&value?))));
+        format!(
+            "rehearse heal {} --yes",
+            given.collect::<Vec<_>>().join(" ")
+        )
     }
 }
 
-fn read(path: &Path) -> Result<(String, String), Failure> {
-    if path == Path::new("-") {
-        let mut text = String::new();
-        std::io::stdin()
-            .read_to_string(&mut text)
-            .map_err(Failure::input)?;
-        return Ok((text, "standard input".to_owned()));
-    }
-    let file = if path.is_dir() {
-        state_in(path)?
+fn read(path: &Path) -> Result<Description, Failure> {
+    let (file, name, bytes) = if path == Path::new("-") {
+        let mut bytes = Vec::new();
+        let read = std::io::stdin().read_to_end(&mut bytes);
+        (
+            "standard input".to_owned(),
+            "attached".to_owned(),
+            read.map(|_| bytes),
+        )
     } else {
-        path.to_owned()
+        let file = if path.is_dir() {
+            state_in(path)?
+        } else {
+            path.to_owned()
+        };
+        (
+            file.display().to_string(),
+            cluster_name(&file),
+            std::fs::read(&file),
+        )
     };
-    let text = std::fs::read_to_string(&file).map_err(|error| {
-        Failure::input(format!("cannot read `{}`: {error}", file.display()))
-            .hint("terraform output -json > cluster.json")
+    let text = bytes
+        .map_err(|error| error.to_string())
+        .and_then(agent::jobspec::decode);
+    let text = text.map_err(|why| {
+        Failure::input(format!("cannot read `{file}`: {why}"))
+            .hint("terraform show -json | rehearse ... --attach -")
     })?;
-    Ok((text, file.display().to_string()))
+    Ok(Description { text, file, name })
+}
+
+/// Returns the name of the file, or that of its folder or workspace if the file has Terraform's usual name.
+fn cluster_name(file: &Path) -> String {
+    let mut path = file.canonicalize().unwrap_or_else(|_| file.to_owned());
+    if path.ends_with("terraform.tfstate") {
+        path.pop();
+    }
+    path.file_stem()
+        .unwrap_or_default()
+        .to_string_lossy()
+        .into_owned()
 }
 
 /// Returns the state file of the workspace that is selected in a folder.
@@ -127,143 +195,173 @@ fn state_in(dir: &Path) -> Result<PathBuf, Failure> {
     Ok(file)
 }
 
-impl Attached {
-    /// Returns the path of the cluster's heal journal.
-    pub fn journal(&self, context: &Context) -> PathBuf {
-        let root = &context.environment.state_root;
-        let (account, attachment) = (&self.discovery.account, &self.attachment);
-        Journal::place(root, account, &attachment.aws_region, &attachment.name)
-    }
+/// What a dry run prints.
+pub struct Listing {
+    lines: Vec<String>,
+    json: Value,
+}
 
-    /// Opens the heal journal, and returns the machines for changes.
-    pub fn machines(&self, context: &Context) -> Result<Machines, Failure> {
-        let journal = Journal::open(&self.journal(context))?;
-        Ok(Machines::new(
-            self.attachment.clone(),
-            self.aws.clone(),
-            Waits::default(),
-            journal,
-        ))
-    }
-
-    /// Prints the cluster and what would be done to it.
-    pub fn show(&self, format: Format, would: &[String]) {
-        match format {
-            Format::Json => output::json(&serde_json::json!({
+impl Listing {
+    pub fn of_machines(attached: &Attached) -> Self {
+        Self {
+            lines: attached.text().lines().map(str::to_owned).collect(),
+            json: json!({
                 "dry_run": true,
-                "cluster": self.attachment.name,
-                "region": self.attachment.aws_region,
-                "account": self.discovery.account,
-                "agents": self.discovery.rows(),
-                "without_systems_manager": self.discovery.without_ssm(),
-                "would": would,
-            })),
-            Format::Text => {
-                output::text(self.discovery.text(&self.attachment).trim_end());
-                for line in would {
-                    output::line(&format!("would    {line}"));
-                }
-                output::text("dry run: nothing was changed; add --yes to do it");
-            }
+                "cluster": attached.attachment.name,
+                "region": attached.attachment.aws_region,
+                "account": attached.discovery.account,
+                "agents": attached.discovery.rows(),
+                "without_systems_manager": attached.discovery.without_ssm(),
+                "would": [],
+            }),
         }
     }
-}
 
-/// Runs scenarios on a live cluster, one after the other.
-pub async fn run(
-    args: &AttachArgs,
-    runs: Vec<ScenarioRun>,
-    reports: &Path,
-    keep_failed: bool,
-    steps: StepArgs,
-    context: &Context,
-) -> Result<ExitCode, Failure> {
-    let attached = args.discover(context).await?;
-    if !args.yes {
-        let without = attached.discovery.without_ssm();
-        let available = capabilities(without.is_none());
-        let would: Vec<String> = runs
-            .iter()
-            .map(|run| description(&run.scenario, &available))
-            .collect();
-        attached.show(context.format, &would);
-        return Ok(ExitCode::SUCCESS);
-    }
-    let machines = attached.machines(context)?;
-    machines.permit(&attached.discovery)?;
-    if !machines.unhealed().is_empty() {
-        return Err(Failure::input(
-            "faults from an earlier run have not been undone: they are still in the heal journal",
-        )
-        .hint("rehearse heal --target aws --attach FILE --yes"));
-    }
-    let cluster = LiveCluster::new(machines, &attached.discovery)?;
-    let reporter = Reporter::open(reports, &runs, Terminal::new(context.format, steps));
-    let interrupt = signals::interrupt();
-    let mut left: Vec<String> = Vec::new();
-    for (number, run) in runs.into_iter().enumerate() {
-        if interrupt.is_raised() || !left.is_empty() {
-            left.push(run.scenario.name);
-            continue;
-        }
-        let folder = run.folder(reports, &context.repeat_options)?;
-        let options = runner::Options {
-            seed: run.seed,
-            folder: Some(folder),
-            keep_failed,
-            interrupt: interrupt.clone(),
-            listener: reporter.printer().listener(&run.scenario.name, &cluster),
-            until: None,
-            notes: Vec::new(),
-        };
-        let report = runner::run(&run.scenario, &cluster, options).await;
-        let passed = matches!(report.verdict, Verdict::Passed | Verdict::Skipped);
-        let fit = report.cluster_fit;
-        reporter.add(number, report);
-        // Undoes what the run itself could not: e.g. a stop that AWS refused at first, or a process that was paused
-        // and then killed.
-        for entry in cluster.machines().unhealed() {
-            if let Err(error) = undo(&cluster, &entry).await {
-                reporter.message(&with_causes(&error));
-            }
-        }
-        let healed = cluster.machines().unhealed().is_empty();
-        if !fit || !healed || (keep_failed && !passed) {
-            left.push("further scenarios, because the cluster was not fully restored".to_owned());
+    pub fn of_address(survey: &Survey) -> Self {
+        let (name, engine) = (&survey.name, survey.engine());
+        Self {
+            lines: vec![format!(
+                "cluster  `{name}`, {}, in the region `{}`",
+                engine.label(),
+                survey.region()
+            )],
+            json: json!({ "dry_run": true, "cluster": name, "engine": engine, "would": [] }),
         }
     }
-    if !cluster.machines().unhealed().is_empty() {
-        reporter.message(
-            "some faults have not been undone: rehearse heal --target aws --attach FILE --yes",
-        );
-    }
-    terminal::finish(reporter, Ok(left), context)
-}
 
-/// Undoes one entry of the heal journal.
-async fn undo(cluster: &LiveCluster, entry: &Entry) -> Result<(), ControlError> {
-    let agent = &entry.agent;
-    match entry.done {
-        Done::Drain => Fault::Drain.heal(cluster, agent).await,
-        Done::Stop | Done::Kill | Done::Reboot => cluster.start(agent).await,
-        Done::Pause => cluster.resume(agent).await,
-        Done::Isolate { .. } => cluster.heal(agent).await,
-        // Only `rehearse lever` terminates machines. This cannot be undone, so the entry stays.
-        Done::Terminate => Ok(()),
+    pub fn would(mut self, actions: Vec<String>) -> Self {
+        self.add("would", &actions);
+        self
+    }
+
+    fn add(&mut self, word: &str, lines: &[String]) {
+        self.lines
+            .extend(lines.iter().map(|line| format!("{word:<8} {line}")));
+        self.json[word] = json!(lines);
+    }
+
+    fn add_plans(&mut self, plans: &[Plan]) {
+        self.add("would", &plans.iter().map(description).collect::<Vec<_>>());
+        let mut notes: Vec<&String> = plans.iter().flat_map(|plan| &plan.notes).collect();
+        notes.sort();
+        notes.dedup();
+        self.lines
+            .extend(notes.iter().map(|note| format!("note     {note}")));
+        let scenarios = plans.iter().map(|plan| json!({ "name": plan.scenario.name, "skipped": plan.skipped, "notes": plan.notes }));
+        self.json["scenarios"] = scenarios.collect();
+    }
+
+    pub fn print(&self, format: Format) {
+        self.print_list(format);
+        if format == Format::Text {
+            output::text("dry run: nothing was changed; add --yes to do it");
+        }
+    }
+
+    fn print_list(&self, format: Format) {
+        match format {
+            Format::Json => output::json(&self.json),
+            Format::Text => self.lines.iter().for_each(|line| output::line(line)),
+        }
     }
 }
 
 /// Returns a line about what a scenario would do.
-fn description(scenario: &Scenario, available: &BTreeSet<Capability>) -> String {
-    let needs = scenario.needs();
-    let words: Vec<String> = needs.iter().map(|need| need.word()).collect();
-    let all = match words.len() {
-        0 => "no faults".to_owned(),
-        _ => words.join(", "),
-    };
-    let skipped = match needs.is_subset(available) {
-        true => "",
-        false => ": skipped, the cluster does not support all of these faults",
-    };
-    format!("run `{}` ({all}{skipped})", scenario.name)
+fn description(plan: &Plan) -> String {
+    let name = &plan.scenario.name;
+    let faults: Vec<String> = plan
+        .scenario
+        .needs()
+        .iter()
+        .map(|need| need.word())
+        .collect();
+    match &plan.skipped {
+        Some(why) => format!("skip `{name}`: {why}"),
+        None if faults.is_empty() => format!("run `{name}` (only through Nomad's API)"),
+        None => format!("run `{name}` ({})", faults.join(", ")),
+    }
+}
+
+/// The options of `run` for a live cluster.
+pub struct LiveRun<'a> {
+    pub target: Where,
+    pub attach: &'a AttachArgs,
+    pub watched: Option<&'a Watched>,
+    pub replaceable: &'a [String],
+    pub allow_commands: bool,
+    pub reports: &'a Path,
+    pub keep_failed: bool,
+    pub steps: StepArgs,
+}
+
+impl LiveRun<'_> {
+    /// Runs scenarios one after the other, or shows what they would do.
+    pub async fn run(
+        &self,
+        runs: Vec<ScenarioRun>,
+        context: &Context,
+    ) -> Result<ExitCode, Failure> {
+        let heal_command = self.attach.heal_command(self.target);
+        let mut request = Request {
+            watched: self.watched,
+            replaceable: self.replaceable,
+            allow_commands: self.allow_commands,
+            is_dry_run: !self.attach.yes,
+            heal_command: &heal_command,
+            local_program: None,
+        };
+        let (session, mut listing) = if self.target == Where::Aws {
+            let mut attached = self.attach.discover(context).await?;
+            (
+                Session::on_aws(&mut attached, request).await,
+                Listing::of_machines(&attached),
+            )
+        } else {
+            let operator = self.attach.operator(context);
+            let survey = Survey::of_address(&operator).await?;
+            let listing = Listing::of_address(&survey);
+            request.local_program = local_program(&operator, context).await;
+            (Session::by_address(survey, request).await, listing)
+        };
+        if !self.attach.yes {
+            let mut session = session.inspect_err(|_| listing.print_list(context.format))?;
+            let mut plans = Vec::new();
+            for run in &runs {
+                plans.push(session.plan(run).await?);
+            }
+            listing.add("nomad", &session.agent_lines());
+            listing.add_plans(&plans);
+            listing.print(context.format);
+            return Ok(ExitCode::SUCCESS);
+        }
+        let mut session = session?;
+        listing.add("nomad", &session.agent_lines());
+        listing.lines.iter().for_each(|line| output::progress(line));
+        let reporter = Reporter::open(
+            self.reports,
+            &runs,
+            Terminal::new(context.format, self.steps),
+        );
+        let reporting = Reporting {
+            reporter: &reporter,
+            reports: self.reports,
+            repeat_options: &context.repeat_options,
+            keep_failed: self.keep_failed,
+            interrupt: signals::interrupt(),
+        };
+        let outcome = session.run_all(runs, &reporting).await;
+        terminal::finish(reporter, outcome, context)
+    }
+}
+
+/// Returns the path of the built-in program, if the variables are those of `rehearse env`.
+async fn local_program(operator: &Operator, context: &Context) -> Option<String> {
+    let authority = Path::new(operator.variables.get("NOMAD_CACERT")?);
+    let name = authority
+        .strip_prefix(&context.environment.state_root)
+        .ok()?
+        .iter()
+        .next()?;
+    let cluster = context.open_complete(name.to_str()?).await.ok()?;
+    Some(cluster.api(&cluster.agents()[0].name).program().to_owned())
 }

@@ -14,7 +14,7 @@ use nomad_harness::step::Step;
 use super::cluster_args::ClusterArgs;
 use super::fleet::{self, FleetArgs};
 use super::job::WatchArgs;
-use super::live::{self, AttachArgs, Where};
+use super::live::{AttachArgs, LiveRun, Where};
 use super::output;
 use super::scenario::{self, Which};
 use super::signals;
@@ -35,12 +35,16 @@ pub struct Args {
     /// Only list the scenarios.
     #[arg(long)]
     list: bool,
-    /// Where the cluster runs. `aws` needs `--attach`, and is a dry run without `--yes` [default:
+    /// Where the cluster runs. With `aws` and `nomad`, it is a dry run without `--yes` [default:
     /// docker; process if there is no Docker engine].
     #[arg(long, value_enum)]
     target: Option<Where>,
     #[command(flatten)]
     attach: AttachArgs,
+    /// On a live cluster, allow the run to replace this existing job. It is registered again afterwards. May be
+    /// repeated.
+    #[arg(long, value_name = "ID")]
+    replace_job: Vec<String>,
     /// Run on this cluster, and keep it [default: new clusters, removed afterwards]. If a job of
     /// yours has the same ID as a scenario's job, it is replaced during the run and registered
     /// again after it.
@@ -85,7 +89,7 @@ pub struct Args {
 
 /// Runs the command.
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
-    let live = args.target == Some(Where::Aws);
+    let live = args.target.is_some_and(Where::is_live);
     let fleet = args.fleet.clone();
     let dry_run = args.list || ((live || fleet.fleet) && !args.attach.yes);
     if !dry_run {
@@ -98,12 +102,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let mut scenarios = args.which.read_with_names()?;
     check_combination(&args, live)?;
     check_commands(&args, &scenarios)?;
-    let watched = args.watched.read(args.on.is_some())?;
-    if live && watched.is_some() {
-        return Err(Failure::input(
-            "`--job` cannot be combined with `--target aws`",
-        ));
-    }
+    let watched = args.watched.read(args.on.is_some() || live)?;
     if watched.is_some() {
         add_client_upgrade(&mut scenarios);
     }
@@ -117,16 +116,18 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         return spread(&args, runs, first_seed, context).await;
     }
     let runs = fleet.part_of(runs);
-    if live {
-        return live::run(
-            &args.attach,
-            runs,
-            &args.report,
-            args.keep_failed,
-            args.steps,
-            context,
-        )
-        .await;
+    if let Some(target) = args.target.filter(|target| target.is_live()) {
+        let live = LiveRun {
+            target,
+            attach: &args.attach,
+            watched: watched.as_ref(),
+            replaceable: &args.replace_job,
+            allow_commands: args.allow_commands,
+            reports: &args.report,
+            keep_failed: args.keep_failed,
+            steps: args.steps,
+        };
+        return live.run(runs, context).await;
     }
     if args.which.is_all() {
         output::message(&format!(

@@ -1,7 +1,8 @@
-//! Changes machines: starts and stops them with EC2, and runs scripts with Systems Manager. Each change
+//! Changes machines: starts and stops them with EC2, and runs scripts with Systems Manager or `ssh`. Each change
 //! is recorded in the heal journal before it is made. The entry is removed when the change is undone.
 
 mod error;
+mod shell;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
@@ -12,14 +13,15 @@ use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
 use super::attachment::Attachment;
-use super::discovery::{Discovery, Refused, refusal};
+use super::discovery::{Discovery, Refused, instances, refusal};
 use super::journal::{Done, Entry, Journal};
 use super::scripts;
-use crate::aws::{Aws, AwsError, Instance, InstanceState, Invocation};
+use crate::aws::{Aws, AwsError, Instance, InstanceState};
 use crate::poll::{self, Look};
 use crate::spec::AgentName;
 
 pub use self::error::LeverError;
+pub(crate) use self::shell::Shell;
 
 /// EC2's answers lag behind its changes. AWS names no limit: this is a guess.
 const STOP_SHOWS_WITHIN: Duration = Duration::from_secs(20);
@@ -54,6 +56,7 @@ pub struct Machines {
     aws: Arc<Aws>,
     waits: Waits,
     journal: Mutex<Journal>,
+    shell: Shell,
 }
 
 impl std::fmt::Debug for Machines {
@@ -73,7 +76,18 @@ impl Machines {
             aws,
             waits,
             journal: Mutex::new(journal),
+            shell: Shell::default(),
         }
+    }
+
+    pub(crate) fn with_shell(self, shell: Shell) -> Self {
+        Self { shell, ..self }
+    }
+
+    pub(super) async fn may_stop_and_start(&self) -> Result<(), AwsError> {
+        self.aws
+            .may_stop_and_start(&self.attachment.instance_ids())
+            .await
     }
 
     /// Returns the description of the cluster.
@@ -138,9 +152,7 @@ impl Machines {
     /// # Errors
     /// The error of AWS.
     pub async fn look(&self) -> Result<BTreeMap<String, Instance>, AwsError> {
-        let (key, value) = &self.attachment.tag;
-        let found = self.aws.instances_with_tag(key, value).await?;
-        Ok(found.into_iter().map(|one| (one.id.clone(), one)).collect())
+        instances(&self.attachment, &self.aws).await
     }
 
     /// Returns the current state of an agent's machine, if it may still be changed. This may be
@@ -261,7 +273,7 @@ impl Machines {
             }
             machine = self.until(agent, InstanceState::Running).await?;
         } else if killed {
-            self.run_script(&machine.id, scripts::START).await?;
+            self.run_script(&machine, scripts::START).await?;
         }
         // A process that was not restarted may still be frozen.
         let is_new = was_off || killed;
@@ -282,7 +294,7 @@ impl Machines {
         let runs = self.machine(agent).await?.state == InstanceState::Running;
         let machine = self.start(agent).await?;
         if runs {
-            self.run_script(&machine.id, scripts::START).await?;
+            self.run_script(&machine, scripts::START).await?;
         }
         Ok(machine)
     }
@@ -338,7 +350,14 @@ impl Machines {
     pub async fn kill(&self, agent: &AgentName) -> Result<(), LeverError> {
         let machine = self.machine(agent).await?;
         self.about_to(agent, Done::Kill)?;
-        self.run_script(&machine.id, scripts::KILL).await.map(drop)
+        self.run_script(&machine, scripts::KILL).await.map(drop)
+    }
+
+    /// Stops an agent's service, but not its machine. This is undone like a kill.
+    pub(super) async fn stop_service(&self, agent: &AgentName) -> Result<(), LeverError> {
+        let machine = self.machine(agent).await?;
+        self.about_to(agent, Done::Kill)?;
+        self.run_script(&machine, scripts::STOP).await.map(drop)
     }
 
     /// Freezes an agent's process.
@@ -348,7 +367,7 @@ impl Machines {
     pub async fn pause(&self, agent: &AgentName) -> Result<(), LeverError> {
         let machine = self.machine(agent).await?;
         self.about_to(agent, Done::Pause)?;
-        self.run_script(&machine.id, scripts::PAUSE).await.map(drop)
+        self.run_script(&machine, scripts::PAUSE).await.map(drop)
     }
 
     /// Lets a frozen process continue.
@@ -357,7 +376,7 @@ impl Machines {
     /// [`LeverError`].
     pub async fn resume(&self, agent: &AgentName) -> Result<(), LeverError> {
         let machine = self.machine(agent).await?;
-        self.run_script(&machine.id, scripts::RESUME).await?;
+        self.run_script(&machine, scripts::RESUME).await?;
         self.record_undone(agent, |done| *done == Done::Pause)
     }
 
@@ -371,7 +390,7 @@ impl Machines {
         let peers = add_blocked_peers(self.unhealed(), agent, peers);
         let script = scripts::isolate(&peers);
         self.about_to(agent, Done::Isolate { peers })?;
-        self.run_script(&machine.id, &script).await.map(drop)
+        self.run_script(&machine, &script).await.map(drop)
     }
 
     /// Undoes all calls of [`Machines::isolate`].
@@ -380,7 +399,7 @@ impl Machines {
     /// [`LeverError`].
     pub async fn rejoin(&self, agent: &AgentName) -> Result<(), LeverError> {
         let machine = self.machine(agent).await?;
-        self.run_script(&machine.id, scripts::HEAL).await?;
+        self.run_script(&machine, scripts::HEAL).await?;
         self.record_undone(agent, |done| matches!(done, Done::Isolate { .. }))
     }
 
@@ -409,58 +428,6 @@ impl Machines {
     /// [`LeverError::Journal`].
     pub fn forget(&self, entry: &Entry) -> Result<(), LeverError> {
         Ok(self.journal().healed(entry.number)?)
-    }
-
-    /// Runs a script on an agent's machine. It is an error if the script fails.
-    ///
-    /// # Errors
-    /// [`LeverError`].
-    pub async fn run(&self, agent: &AgentName, script: &str) -> Result<Invocation, LeverError> {
-        let machine = self.machine(agent).await?;
-        self.run_script(&machine.id, script).await
-    }
-
-    /// Runs a script on an agent's machine and returns its result, even if it fails.
-    ///
-    /// # Errors
-    /// [`LeverError`].
-    pub async fn exec(&self, agent: &AgentName, script: &str) -> Result<Invocation, LeverError> {
-        let machine = self.machine(agent).await?;
-        self.run_to_end(&machine.id, script).await
-    }
-
-    async fn run_script(&self, id: &str, script: &str) -> Result<Invocation, LeverError> {
-        let ended = self.run_to_end(id, script).await?;
-        if ended.status == "Success" {
-            return Ok(ended);
-        }
-        let message = [&ended.errors, &ended.output]
-            .into_iter()
-            .find_map(|text| text.lines().next_back())
-            .unwrap_or("no output");
-        Err(LeverError::Script {
-            instance_id: id.to_owned(),
-            status: ended.status.clone(),
-            code: ended.code,
-            said: message.to_owned(),
-        })
-    }
-
-    async fn run_to_end(&self, id: &str, script: &str) -> Result<Invocation, LeverError> {
-        let seconds = self.waits.script.as_secs().max(1);
-        let command = self.aws.send_command(id, script, seconds).await?;
-        let what = format!("the script on `{id}` has run");
-        let interval = self.waits.interval.min(Duration::from_secs(1));
-        let ended = poll::eventually(self.waits.script, interval, &what, || async {
-            match self.aws.command(&command, id).await {
-                Ok(Some(one)) if one.is_over() => Look::Done(one),
-                Ok(Some(one)) => Look::NotYet(format!("its status is `{}`", one.status)),
-                Ok(None) => Look::NotYet("Systems Manager does not know it yet".to_owned()),
-                Err(error) if error.is_passing() => Look::NotYet(error.to_string()),
-                Err(error) => Look::Never(error.to_string()),
-            }
-        });
-        Ok(ended.await?)
     }
 }
 

@@ -1,113 +1,44 @@
-//! The scripts that Systems Manager runs on machines as root. Each can run twice, and scripts that undo
+//! The scripts that Systems Manager or `ssh` runs on machines as root. Each can run twice, and scripts that undo
 //! something also work if nothing was done.
 
 use std::net::Ipv4Addr;
 
-/// After this time in minutes, a packet filter removes itself, in case this process cannot do it.
-const FILTER_MINUTES: u32 = 60;
-
 /// Kills the agent's own process, but not its tasks, and prevents systemd from restarting it.
-pub(super) const KILL: &str = "\
-set -eu
-mkdir -p /run/systemd/system/nomad.service.d
-printf '[Service]\\nRestart=no\\n' > /run/systemd/system/nomad.service.d/rehearse.conf
-systemctl daemon-reload
-systemctl kill --signal=KILL --kill-who=main nomad
-turns=0
-while systemctl is-active --quiet nomad; do
-  turns=$((turns + 1))
-  [ $turns -lt 50 ] || { echo 'the process is still there' >&2; exit 9; }
-  sleep 0.2
-done
-";
+pub(super) const KILL: &str = include_str!("kill.sh");
+
+/// Stops the service, as an operator does.
+pub(super) const STOP: &str = "systemctl stop nomad\n";
+
+/// Prints a word for each thing that the other scripts and the sample jobs need. It changes nothing.
+pub(super) const INSPECT: &str = include_str!("inspect.sh");
 
 /// Starts the service, and lets systemd restart it again from then on.
-pub(super) const START: &str = "\
-set -eu
-rm -f /run/systemd/system/nomad.service.d/rehearse.conf
-systemctl daemon-reload
-systemctl reset-failed nomad 2> /dev/null || true
-systemctl start nomad
-";
+pub(super) const START: &str = include_str!("start.sh");
 
 /// Freezes the agent's own process.
-pub(super) const PAUSE: &str = "systemctl kill --signal=STOP --kill-who=main nomad\n";
+pub(super) const PAUSE: &str = include_str!("pause.sh");
 
 /// Lets the process continue. This has no effect if the service is not running.
-pub(super) const RESUME: &str = "\
-if systemctl is-active --quiet nomad; then systemctl kill --signal=CONT --kill-who=main nomad; fi
-";
+pub(super) const RESUME: &str = include_str!("resume.sh");
 
 /// Makes the agent read its files again.
-pub(super) const RELOAD: &str = "systemctl kill --signal=HUP --kill-who=main nomad\n";
+pub(super) const RELOAD: &str = include_str!("reload.sh");
 
 /// Removes the packet filter of any kind, and fails if it still exists.
-pub(super) const HEAL: &str = "\
-systemctl stop rehearse-heal.timer 2> /dev/null || true
-systemctl reset-failed rehearse-heal.timer rehearse-heal.service 2> /dev/null || true
-if command -v nft > /dev/null; then nft delete table inet rehearse 2> /dev/null || true; fi
-if command -v iptables > /dev/null; then
-  for chain in INPUT OUTPUT FORWARD; do iptables -D $chain -j REHEARSE 2> /dev/null || true; done
-  iptables -F REHEARSE 2> /dev/null || true
-  iptables -X REHEARSE 2> /dev/null || true
-fi
-ip -4 route show type blackhole proto 213 | while read -r kind address rest; do
-  ip -4 route del blackhole \"$address\" proto 213
-done
-if [ -e /run/rehearse.rp_filter ]; then
-  cat /run/rehearse.rp_filter > /proc/sys/net/ipv4/conf/all/rp_filter
-  rm -f /run/rehearse.rp_filter
-fi
-left=
-if command -v nft > /dev/null && nft list table inet rehearse > /dev/null 2>&1; then left=nftables; fi
-if command -v iptables > /dev/null && iptables -S 2> /dev/null | grep -q REHEARSE; then left=iptables; fi
-if ip -4 route show type blackhole proto 213 | grep -q .; then left=routes; fi
-[ -z \"$left\" ] || { echo \"the packet filter is still there ($left)\" >&2; exit 9; }
-";
+pub(super) const HEAL: &str = include_str!("heal.sh");
 
 /// Shows the packet filters and routes, to compare them before a fault and after it was healed.
-pub(super) const NETWORK: &str = "\
-if command -v nft > /dev/null; then nft list table inet rehearse 2> /dev/null || true; fi
-if command -v iptables > /dev/null; then iptables -S 2> /dev/null | grep REHEARSE || true; fi
-ip -4 route show type blackhole
-cat /proc/sys/net/ipv4/conf/all/rp_filter
-";
+pub(super) const NETWORK: &str = include_str!("network.sh");
 
 /// Drops packets to and from these addresses: with nftables or iptables, or, if the machine has neither
 /// (Amazon Linux), with blackhole routes and the kernel's check of source addresses. Security groups
 /// cannot be used, because existing connections survive a change of them.
 pub(super) fn isolate(peers: &[Ipv4Addr]) -> String {
-    let spaced: Vec<String> = peers.iter().map(Ipv4Addr::to_string).collect();
-    let (commas, spaces) = (spaced.join(", "), spaced.join(" "));
+    let peers: Vec<String> = peers.iter().map(Ipv4Addr::to_string).collect();
+    let (peers, heal) = (peers.join(" "), rehearse_nomad::escape::shell(HEAL));
     format!(
-        "\
-set -eu
-{HEAL}
-cat > /run/rehearse-heal.sh << 'EOF'
-{HEAL}EOF
-systemd-run --quiet --unit=rehearse-heal --on-active={FILTER_MINUTES}m /bin/sh /run/rehearse-heal.sh
-if command -v nft > /dev/null; then
-  nft -f - << 'EOF'
-table inet rehearse {{
-  set peers {{ type ipv4_addr; elements = {{ {commas} }}; }}
-  chain input {{ type filter hook input priority -300; ip saddr @peers drop; }}
-  chain output {{ type filter hook output priority -300; ip daddr @peers drop; }}
-  chain forward {{ type filter hook forward priority -300; ip saddr @peers drop; ip daddr @peers drop; }}
-}}
-EOF
-elif command -v iptables > /dev/null; then
-  iptables -N REHEARSE
-  for peer in {spaces}; do
-    iptables -A REHEARSE -s $peer -j DROP
-    iptables -A REHEARSE -d $peer -j DROP
-  done
-  for chain in INPUT OUTPUT FORWARD; do iptables -I $chain -j REHEARSE; done
-else
-  cat /proc/sys/net/ipv4/conf/all/rp_filter > /run/rehearse.rp_filter
-  echo 2 > /proc/sys/net/ipv4/conf/all/rp_filter
-  for peer in {spaces}; do ip -4 route replace blackhole $peer proto 213; done
-fi
-"
+        "peers='{peers}'\nheal={heal}\n{}",
+        include_str!("isolate.sh")
     )
 }
 
@@ -134,7 +65,9 @@ mod tests {
         let peers = [Ipv4Addr::new(10, 0, 0, 4), Ipv4Addr::new(10, 0, 0, 5)];
         let words = ["echo".to_owned(), "it's".to_owned()];
         let made = [isolate(&peers), logs(20), exec(&words)];
-        let fixed = [KILL, START, PAUSE, RESUME, RELOAD, HEAL, NETWORK];
+        let fixed = [
+            KILL, STOP, INSPECT, START, PAUSE, RESUME, RELOAD, HEAL, NETWORK,
+        ];
         for script in made.iter().map(String::as_str).chain(fixed) {
             let checked = std::process::Command::new("sh")
                 .args(["-n", "-c", script])
@@ -142,11 +75,7 @@ mod tests {
                 .unwrap();
             assert!(checked.status.success(), "{script}\n{checked:?}");
         }
-        assert!(
-            made[0].contains("elements = { 10.0.0.4, 10.0.0.5 };"),
-            "{}",
-            made[0]
-        );
+        assert!(made[0].contains("peers='10.0.0.4 10.0.0.5'"), "{}", made[0]);
         let output = std::process::Command::new("sh")
             .args(["-c", &made[2]])
             .output()

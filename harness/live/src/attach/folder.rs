@@ -1,0 +1,192 @@
+//! What this machine keeps about a live cluster: two heal journals, and the agents that their entries refer to.
+
+use std::collections::BTreeSet;
+use std::io::ErrorKind;
+use std::os::unix::fs::DirBuilderExt as _;
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+
+use super::AttachError;
+use super::roster::Roster;
+
+const RECORD: &str = "agents.json";
+const FORMAT: u32 = 1;
+
+/// The folder of one cluster.
+#[derive(Clone, Debug)]
+pub struct Folder(pub(super) PathBuf);
+
+/// What `heal` must know if Nomad does not answer, and what the last dry run showed.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Record {
+    format: u32,
+    pub(super) roster: Roster,
+    /// The namespace of the jobs in the journal.
+    pub(super) namespace: String,
+    /// The IDs of the machines that the last dry run listed.
+    listed: Option<BTreeSet<String>>,
+}
+
+impl Folder {
+    /// Returns the folder beside `new` that knows one of these machines, or else `new`. A cluster has no name that is
+    /// the same for all ways to attach it, and one address may lead to another cluster tomorrow.
+    pub(super) fn of_machines(ids: &BTreeSet<String>, new: PathBuf) -> Self {
+        let siblings = new.parent().and_then(|parent| parent.read_dir().ok());
+        let mut known = Vec::new();
+        for entry in siblings.into_iter().flatten().flatten() {
+            let folder = Self(entry.path());
+            if let Ok(Some(record)) = folder.record()
+                && !record.roster.machine_ids().is_disjoint(ids)
+            {
+                known.push(folder);
+            }
+        }
+        let best = known
+            .into_iter()
+            .min_by_key(|folder| (!folder.has_changes(), folder.0.clone()));
+        best.unwrap_or(Self(new))
+    }
+
+    pub(super) fn create(&self) -> Result<(), AttachError> {
+        let created = std::fs::DirBuilder::new()
+            .recursive(true)
+            .mode(0o700)
+            .create(&self.0);
+        created.map_err(|error| {
+            let problem = format!(
+                "cannot create `{}` for the heal journal: {error}",
+                self.0.display()
+            );
+            AttachError::environment(problem, "export XDG_STATE_HOME=DIR")
+        })
+    }
+
+    /// Returns the journal of changes to machines. Whoever has it open has the whole cluster.
+    pub(super) fn machine_journal(&self) -> PathBuf {
+        self.0.join("heal.journal")
+    }
+
+    /// Returns the journal of scenarios, which also has their jobs.
+    pub fn run_journal(&self) -> PathBuf {
+        self.0.join("run.journal")
+    }
+
+    /// Returns whether a journal has changes that are not undone.
+    pub fn has_changes(&self) -> bool {
+        has_entries(&self.machine_journal()) || has_entries(&self.run_journal())
+    }
+
+    pub(super) fn record(&self) -> Result<Option<Record>, AttachError> {
+        let text = match std::fs::read_to_string(self.0.join(RECORD)) {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+            text => text.map_err(|error| self.failed("read", &error))?,
+        };
+        let record: Record =
+            serde_json::from_str(&text).map_err(|error| self.failed("read", &error))?;
+        if record.format != FORMAT {
+            return Err(self.failed("read", &"a newer version of rehearse wrote it"));
+        }
+        Ok(Some(record))
+    }
+
+    /// Returns the record to which the entries of the journals refer, if there are any.
+    pub(super) fn record_of_changes(&self) -> Result<Option<Record>, AttachError> {
+        if self.has_changes() {
+            self.record()
+        } else {
+            Ok(None)
+        }
+    }
+
+    /// Refuses an agent that the last dry run did not list.
+    pub(super) fn check_listed(&self, roster: &Roster) -> Result<(), AttachError> {
+        let Some(listed) = self.record()?.and_then(|record| record.listed) else {
+            return Ok(());
+        };
+        match roster
+            .agents
+            .iter()
+            .find(|agent| !listed.contains(&agent.host().id))
+        {
+            Some(agent) => Err(AttachError::input(
+                format!(
+                    "the last dry run did not list `{}` ({}), so nothing was changed",
+                    agent.nomad_name, agent.address
+                ),
+                "run this command without `--yes` first, and check its list",
+            )),
+            None => Ok(()),
+        }
+    }
+
+    /// Stores the agents. The journal of the machines must be open.
+    pub(super) fn save(
+        &self,
+        roster: &Roster,
+        namespace: &str,
+        is_dry_run: bool,
+    ) -> Result<(), AttachError> {
+        let listed = if is_dry_run {
+            Some(roster.machine_ids())
+        } else {
+            self.record()?.and_then(|record| record.listed)
+        };
+        let record = Record {
+            format: FORMAT,
+            roster: roster.clone(),
+            namespace: namespace.to_owned(),
+            listed,
+        };
+        let text =
+            serde_json::to_string_pretty(&record).map_err(|error| self.failed("write", &error))?;
+        rehearse_nomad::files::replace(&self.0.join(RECORD), &text)
+            .map_err(|error| self.failed("write", &error))
+    }
+
+    fn failed(&self, action: &str, why: &dyn std::fmt::Display) -> AttachError {
+        let problem = format!("cannot {action} `{}`: {why}", self.0.join(RECORD).display());
+        AttachError::environment(
+            problem,
+            "if the journals beside it are empty, you can remove the file",
+        )
+    }
+}
+
+/// A journal that cannot be read may have entries.
+fn has_entries(journal: &Path) -> bool {
+    #[derive(Clone, Serialize, Deserialize)]
+    struct AnyEntry {
+        number: u64,
+    }
+    impl rehearse_nomad::journal::Numbered for AnyEntry {
+        fn number(&self) -> u64 {
+            self.number
+        }
+    }
+    !rehearse_nomad::journal::look::<AnyEntry>(journal).is_ok_and(|entries| entries.is_empty())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::attach::roster::tests::roster;
+
+    #[test]
+    fn a_machine_that_joined_after_the_dry_run_is_refused_until_the_next_one() {
+        let root = tempfile::tempdir().unwrap();
+        let first = Folder(root.path().join("first"));
+        std::fs::create_dir(&first.0).unwrap();
+        first.save(&roster(2), "default", true).unwrap();
+        first.save(&roster(2), "default", false).unwrap();
+
+        let folder = Folder::of_machines(&roster(3).machine_ids(), root.path().join("second"));
+        let error = folder.check_listed(&roster(3)).unwrap_err();
+        assert!(error.to_string().contains("did not list `ip-4`"), "{error}");
+        folder.save(&roster(3), "default", true).unwrap();
+        folder.check_listed(&roster(3)).unwrap();
+
+        let other = Folder::of_machines(&["i-9".to_owned()].into(), root.path().join("third"));
+        assert!(other.record().unwrap().is_none());
+    }
+}

@@ -1,0 +1,218 @@
+//! The certificates and the token for Nomad's API: from Terraform's outputs, and otherwise from `NOMAD_*`.
+
+use std::collections::BTreeMap;
+use std::net::{IpAddr, SocketAddr};
+use std::path::{Path, PathBuf};
+
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use reqwest::Url;
+
+use super::AttachError;
+use crate::cluster::{Access, AccessError};
+use crate::nomad::{Api, ApiConfig, ApiError, SharedAddress, Token};
+use crate::spec::{HTTP_PORT, Role};
+
+const ADDRESS_HINT: &str = "export NOMAD_ADDR=https://HOST:4646";
+
+/// What a caller of Nomad's API needs. All of it is optional.
+#[derive(Clone)]
+pub struct Keys {
+    /// The variables that give the `nomad` command the same access. None is empty.
+    variables: BTreeMap<String, String>,
+    config: ApiConfig,
+}
+
+impl Keys {
+    /// Collects the variables of the `nomad` command that count here.
+    pub fn variables_of(environment: impl Fn(&str) -> Option<String>) -> BTreeMap<String, String> {
+        let names = [
+            "ADDR",
+            "TOKEN",
+            "CACERT",
+            "CAPATH",
+            "CLIENT_CERT",
+            "CLIENT_KEY",
+            "TLS_SERVER_NAME",
+            "REGION",
+            "NAMESPACE",
+        ];
+        let names = names.into_iter().map(|name| format!("NOMAD_{name}"));
+        names
+            .filter_map(|name| environment(&name).map(|value| (name, value)))
+            .collect()
+    }
+
+    /// Reads the files that the outputs or the variables name.
+    pub fn read(
+        outputs: &Access,
+        variables: &BTreeMap<String, String>,
+    ) -> Result<Self, AccessError> {
+        let mut variables = variables.clone();
+        variables.retain(|_, value| !value.is_empty());
+        for (name, value) in [
+            ("NOMAD_CACERT", outputs.ca_file.display().to_string()),
+            ("NOMAD_CLIENT_CERT", outputs.cert_file.display().to_string()),
+            ("NOMAD_CLIENT_KEY", outputs.key_file.display().to_string()),
+            ("NOMAD_TLS_SERVER_NAME", outputs.tls_server_name.clone()),
+        ] {
+            if !value.is_empty() {
+                variables.insert(name.to_owned(), value);
+            }
+        }
+        let ca_pem = authorities(&variables)?;
+        // The outputs name a file on the machine that ran Terraform. CI has the token in a variable.
+        let token_file = &outputs.token_file;
+        if token_file.exists()
+            || (token_file != Path::new("") && !variables.contains_key("NOMAD_TOKEN"))
+        {
+            variables.insert("NOMAD_TOKEN".to_owned(), read_file("token", token_file)?);
+        }
+        if let Some(token) = variables.get_mut("NOMAD_TOKEN") {
+            *token = token.trim().to_owned();
+        }
+        let config = ApiConfig {
+            addr: String::new(),
+            ca_pem,
+            cert_pem: read_optional("operator's certificate", variables.get("NOMAD_CLIENT_CERT"))?,
+            key_pem: read_optional("operator's key", variables.get("NOMAD_CLIENT_KEY"))?,
+            token: variables.get("NOMAD_TOKEN").cloned().map(Token::new),
+        };
+        Ok(Self { variables, config })
+    }
+
+    pub(super) fn variables(&self) -> &BTreeMap<String, String> {
+        &self.variables
+    }
+
+    pub(super) fn variable(&self, name: &str) -> Option<&str> {
+        self.variables.get(name).map(String::as_str)
+    }
+
+    /// Returns `NOMAD_ADDR`, if it is set.
+    pub(super) fn url(&self) -> Result<Option<Url>, AttachError> {
+        let Some(address) = self.variable("NOMAD_ADDR") else {
+            return Ok(None);
+        };
+        // The message does not repeat the value, which may contain a password.
+        match Url::parse(address) {
+            Ok(url) if ["http", "https"].contains(&url.scheme()) => Ok(Some(url)),
+            _ => Err(AttachError::input(
+                "`NOMAD_ADDR` must be an address that begins with `http://` or `https://`",
+                ADDRESS_HINT,
+            )),
+        }
+    }
+
+    /// Returns a client for `NOMAD_ADDR`.
+    pub fn api(&self) -> Result<Api, AttachError> {
+        let Some(url) = self.url()? else {
+            return Err(AttachError::input("`NOMAD_ADDR` is not set", ADDRESS_HINT));
+        };
+        let name = self.variable("NOMAD_TLS_SERVER_NAME");
+        let api = match name.filter(|name| self.uses_tls() && is_name(name)) {
+            Some(name) => self.api_at(name, SharedAddress::new(resolve(&url)?)),
+            None => Api::new(ApiConfig {
+                addr: url.to_string(),
+                ..self.config.clone()
+            }),
+        };
+        Ok(api.map_err(AccessError::from)?)
+    }
+
+    /// Returns a client for the agent at an address. With TLS, its certificate must have this name.
+    pub(super) fn api_at(&self, name: &str, place: SharedAddress) -> Result<Api, ApiError> {
+        let scheme = if self.uses_tls() { "https" } else { "http" };
+        let config = ApiConfig {
+            addr: format!("{scheme}://{name}:{}", place.address().port()),
+            ..self.config.clone()
+        };
+        Api::at(config, place)
+    }
+
+    /// Returns the names that an agent's certificate may have, the usual one first. Without TLS, the name appears only
+    /// in messages, and is `agent`.
+    pub(super) fn names(&self, agent: &str, role: Role, region: &str) -> Vec<String> {
+        if !self.uses_tls() {
+            return vec![agent.to_owned()];
+        }
+        let mut names = vec![format!("{role}.{region}.nomad"), "localhost".to_owned()];
+        if let Some(name) = self
+            .variable("NOMAD_TLS_SERVER_NAME")
+            .filter(|name| is_name(name))
+        {
+            names.push(name.to_owned());
+        }
+        names
+    }
+
+    /// Returns the ports on which servers may have their API. They do not advertise it.
+    pub(super) fn server_ports(&self) -> Vec<u16> {
+        match self.url().ok().flatten().and_then(|url| url.port()) {
+            Some(port) if port != HTTP_PORT => vec![HTTP_PORT, port],
+            _ => vec![HTTP_PORT],
+        }
+    }
+
+    fn uses_tls(&self) -> bool {
+        match self.url() {
+            Ok(Some(url)) => url.scheme() == "https",
+            _ => !self.config.ca_pem.is_empty(),
+        }
+    }
+}
+
+/// An IP address in a URL is not looked up, so the connection would go there.
+fn is_name(text: &str) -> bool {
+    text.parse::<IpAddr>().is_err()
+}
+
+fn resolve(url: &Url) -> Result<SocketAddr, AttachError> {
+    let addresses = url.socket_addrs(|| None).unwrap_or_default();
+    let address = addresses.into_iter().min_by_key(SocketAddr::is_ipv6);
+    address.ok_or_else(|| {
+        AttachError::input(
+            format!("cannot find the host of `NOMAD_ADDR={url}`"),
+            ADDRESS_HINT,
+        )
+    })
+}
+
+/// Returns the authorities that the `nomad` command would trust, as PEM.
+fn authorities(variables: &BTreeMap<String, String>) -> Result<String, AccessError> {
+    const WHAT: &str = "authority's certificate";
+    if let Some(file) = variables.get("NOMAD_CACERT") {
+        return read_file(WHAT, Path::new(file));
+    }
+    let mut pem = String::new();
+    if let Some(folder) = variables.get("NOMAD_CAPATH") {
+        let files = std::fs::read_dir(folder).map_err(unreadable(WHAT, folder.into()))?;
+        for file in files.flatten().filter(|file| file.path().is_file()) {
+            pem += &(read_file(WHAT, &file.path())? + "\n");
+        }
+    } else if variables
+        .get("NOMAD_ADDR")
+        .is_some_and(|address| address.starts_with("https://"))
+    {
+        for certificate in rustls_native_certs::load_native_certs().certs {
+            let text = BASE64_STANDARD.encode(&certificate);
+            if rustls::RootCertStore::empty().add(certificate).is_ok() {
+                pem += &format!("-----BEGIN CERTIFICATE-----\n{text}\n-----END CERTIFICATE-----\n");
+            }
+        }
+    }
+    Ok(pem)
+}
+
+fn read_optional(what: &'static str, path: Option<&String>) -> Result<String, AccessError> {
+    path.map_or(Ok(String::new()), |path| read_file(what, Path::new(path)))
+}
+
+fn read_file(what: &'static str, path: &Path) -> Result<String, AccessError> {
+    let text = std::fs::read_to_string(path).map_err(unreadable(what, path.to_owned()))?;
+    Ok(rehearse_jobspec::without_mark(&text).to_owned())
+}
+
+fn unreadable(what: &'static str, path: PathBuf) -> impl FnOnce(std::io::Error) -> AccessError {
+    move |source| AccessError::File { what, path, source }
+}

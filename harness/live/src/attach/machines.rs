@@ -1,0 +1,457 @@
+//! Finds the machines of a cluster on AWS: in the outputs of `terraform/`, in any state, or by a tag.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use futures::future::join_all;
+use serde_json::Value;
+
+use super::nomad_cluster::running_machine;
+use super::roster::{Agent, NODES_MAX, Roster, production, refuse_production};
+use super::route::Route;
+use super::state::Managed;
+use super::{
+    AttachError, Folder, Keys, Live, NomadCluster, Operator, Ssh, Survey, ask, by_address,
+};
+use crate::aws::{Aws, GROUP_TAG, Instance, InstanceState, Patience};
+use crate::cluster::attachment::{access, outputs_in};
+use crate::cluster::discovery::is_production;
+use crate::cluster::{
+    AccessError, AttachedAgent, Attachment, AttachmentError, Discovery, Journal, LiveCluster,
+    Machines, Shell, Waits, discover,
+};
+use crate::spec::{AgentName, Role};
+
+/// Where to find the machines. With both parts, a machine of the state must also have the tag.
+pub struct Source {
+    pub description: Option<Description>,
+    pub tag: Option<(String, String)>,
+}
+
+/// A state or outputs of Terraform.
+pub struct Description {
+    pub text: String,
+    /// The file's name in messages.
+    pub file: String,
+    /// The cluster's name, unless the outputs have one.
+    pub name: String,
+}
+
+/// The machines of a cluster.
+pub struct Attached {
+    pub attachment: Attachment,
+    pub aws: Arc<Aws>,
+    pub discovery: Discovery,
+    pub folder: Folder,
+    /// Whether the outputs name each agent and its machine, as those of `terraform/` do.
+    pub is_declared: bool,
+    operator: Operator,
+    ssh: Arc<Ssh>,
+    shell: Shell,
+    /// What Nomad said, if the agents could not be found without it.
+    survey: Option<Survey>,
+}
+
+impl Attached {
+    /// Finds the machines, and which of them may be changed.
+    pub async fn find(source: &Source, operator: &Operator) -> Result<Self, AttachError> {
+        let mut document = Value::Null;
+        if let Some(Description { text, file, .. }) = &source.description {
+            let text = rehearse_jobspec::without_mark(text);
+            document = serde_json::from_str(text).map_err(|error| AttachmentError::NotJson {
+                from: file.clone(),
+                reason: error.to_string(),
+            })?;
+            if source.tag.is_none()
+                && outputs_in(&document)["cluster"]["value"]["cluster_tag"].is_object()
+            {
+                return Self::declared(Attachment::read(text, file)?, operator).await;
+            }
+        }
+        Self::searched(source, &document, operator).await
+    }
+
+    async fn declared(attachment: Attachment, operator: &Operator) -> Result<Self, AttachError> {
+        let mut operator = operator.clone();
+        // These outputs say where the cluster is. The variables may be left over from another one.
+        operator.variables.remove("NOMAD_ADDR");
+        operator.variables.remove("NOMAD_REGION");
+        let aws = Aws::new(
+            &operator.environment.aws,
+            &attachment.aws_region,
+            Patience::default(),
+        )?;
+        let discovery = discover(&attachment, &aws).await?;
+        let own = folder_named(&attachment.name, &discovery.account, &aws, &operator);
+        let ids = attachment
+            .instance_ids()
+            .into_iter()
+            .map(str::to_owned)
+            .collect();
+        let known = Folder::of_machines(&ids, own.0.clone());
+        let folder = if known.has_changes() && !own.has_changes() {
+            known
+        } else {
+            own
+        };
+        let ssh = operator.ssh(&folder)?;
+        Ok(Self {
+            shell: Shell::find(&discovery, &ssh).await,
+            attachment,
+            aws: Arc::new(aws),
+            discovery,
+            folder,
+            is_declared: true,
+            operator,
+            ssh,
+            survey: None,
+        })
+    }
+
+    async fn searched(
+        source: &Source,
+        document: &Value,
+        operator: &Operator,
+    ) -> Result<Self, AttachError> {
+        let managed = Managed::of(document);
+        let mut attachment = without_agents(source, document, &managed, operator)?;
+        let aws = Aws::new(
+            &operator.environment.aws,
+            &attachment.aws_region,
+            Patience::default(),
+        )?;
+        let account = aws.caller().await?.account;
+        let machines = candidates(&managed, source.tag.as_ref(), &aws).await?;
+        let ids: BTreeSet<String> = machines.iter().map(|machine| machine.id.clone()).collect();
+        let Some(first) = ids.first() else {
+            let problem = format!(
+                "the account {account} has none of these machines in {}",
+                aws.region()
+            );
+            return Err(AttachError::input(
+                problem,
+                "aws ec2 describe-instances    # check AWS_PROFILE and AWS_REGION",
+            ));
+        };
+        let folder = Folder::of_machines(&ids, folder_named(first, &account, &aws, operator).0);
+        let ssh = operator.ssh(&folder)?;
+        // Nomad may not answer until the changes are undone.
+        let (roster, survey) = match folder.record_of_changes()? {
+            Some(record) => (record.roster, None),
+            None => {
+                let mut survey = survey(&attachment, &machines, &folder, &ssh, operator).await?;
+                survey.roster.number_agents();
+                (survey.roster.clone(), Some(survey))
+            }
+        };
+        attachment.nomad_version = roster.version();
+        attachment.agents = attached_agents(&roster, &machines);
+        let discovery = discover(&attachment, &aws).await?;
+        Ok(Self {
+            shell: Shell::find(&discovery, &ssh).await,
+            attachment,
+            aws: Arc::new(aws),
+            discovery,
+            folder,
+            is_declared: false,
+            operator: operator.clone(),
+            ssh,
+            survey,
+        })
+    }
+
+    /// Opens the heal journal, and returns the machines for changes.
+    pub fn machines(&self) -> Result<Machines, AttachError> {
+        let journal = Journal::open(&self.folder.machine_journal())?;
+        let machines = Machines::new(
+            self.attachment.clone(),
+            self.aws.clone(),
+            Waits::default(),
+            journal,
+        );
+        Ok(machines.with_shell(self.shell.clone()))
+    }
+
+    /// Stores the agents' names before a single action, so that `heal` needs no answer from Nomad.
+    pub fn save_names(&self, is_dry_run: bool) -> Result<(), AttachError> {
+        let Some(survey) = &self.survey else {
+            return Ok(());
+        };
+        let _lock = survey.lock()?;
+        if !is_dry_run {
+            survey.check_listed()?;
+        }
+        survey.save(survey.namespace(), is_dry_run)
+    }
+
+    /// Returns why no script can run on the machines; `None` if one can.
+    pub fn without_scripts(&self) -> Option<String> {
+        self.shell.problem.clone()
+    }
+
+    /// Returns the list of machines, for users.
+    pub fn text(&self) -> String {
+        self.discovery.text_with(&self.attachment, self.shell.way())
+    }
+
+    /// Asks Nomad for the agents on the machines. All must run.
+    pub async fn survey(&mut self) -> Result<Survey, AttachError> {
+        if let Some(survey) = self.survey.take() {
+            return Ok(survey);
+        }
+        let mut machines = Vec::new();
+        for agent in &self.attachment.agents {
+            machines.push(running_machine(&self.discovery, &agent.name)?.clone());
+        }
+        let mut survey = survey(
+            &self.attachment,
+            &machines,
+            &self.folder,
+            &self.ssh,
+            &self.operator,
+        )
+        .await?;
+        survey.roster.name_agents_as_in(&self.attachment)?;
+        self.attachment.nomad_version = survey.roster.version();
+        Ok(survey)
+    }
+
+    /// Like [`Self::survey`], after machines were healed. They may have new addresses, and only the `needed` agents
+    /// must be there.
+    pub async fn survey_again(&self, needed: &[AgentName]) -> Result<Survey, AttachError> {
+        let now = discover(&self.attachment, &self.aws).await?;
+        let mut attachment = self.attachment.clone();
+        let machines: Vec<_> = attachment
+            .agents
+            .iter()
+            .filter_map(|agent| now.instance(&agent.name))
+            .cloned()
+            .collect();
+        let mut survey = survey(
+            &attachment,
+            &machines,
+            &self.folder,
+            &self.ssh,
+            &self.operator,
+        )
+        .await?;
+        let running = survey.roster.machine_ids();
+        attachment
+            .agents
+            .retain(|agent| running.contains(&agent.instance_id) || needed.contains(&agent.name));
+        survey.roster.name_agents_as_in(&attachment)?;
+        Ok(survey)
+    }
+
+    /// Joins the machines and the agents, and finds out which faults work.
+    pub async fn live(&self, machines: Machines, nomad: NomadCluster) -> Live {
+        let mut cluster = LiveCluster::of(machines, &self.discovery, nomad);
+        cluster.inspect(&self.discovery).await;
+        Live::Aws(Box::new(cluster))
+    }
+}
+
+fn folder_named(name: &str, account: &str, aws: &Aws, operator: &Operator) -> Folder {
+    let mut path = Journal::place(
+        &operator.environment.state_root,
+        account,
+        aws.region(),
+        name,
+    );
+    path.pop();
+    Folder(path)
+}
+
+/// Returns what is known about a cluster before AWS and Nomad are asked.
+fn without_agents(
+    source: &Source,
+    document: &Value,
+    managed: &Managed,
+    operator: &Operator,
+) -> Result<Attachment, AttachError> {
+    const HINT: &str = "give the state (`terraform show -json | rehearse ... --attach -`), or `--attach-tag KEY=VALUE`";
+    let name = match (&source.description, &source.tag) {
+        (Some(description), None) if managed.is_empty() => {
+            let problem = format!(
+                "`{}` has no `aws_instance` and no `aws_autoscaling_group`",
+                description.file
+            );
+            return Err(AttachError::input(problem, HINT));
+        }
+        (Some(description), _) => description.name.clone(),
+        (None, Some((_, value))) => value.clone(),
+        (None, None) => {
+            return Err(AttachError::input(
+                "`--target aws` needs `--attach FILE` or `--attach-tag`",
+                HINT,
+            ));
+        }
+    };
+    refuse_production("cluster", &name)?;
+    let of_state = managed
+        .regions
+        .first()
+        .filter(|_| managed.regions.len() == 1);
+    let Some(region) = of_state.or(operator.environment.aws.region.as_ref()) else {
+        return Err(AttachError::input(
+            "the cluster's AWS region is not known",
+            "export AWS_REGION=eu-central-1",
+        ));
+    };
+    Ok(Attachment {
+        name,
+        aws_region: region.clone(),
+        nomad_version: String::new(),
+        tag: source.tag.clone().unwrap_or_default(),
+        agents: Vec::new(),
+        access: access(outputs_in(document)),
+    })
+}
+
+/// Returns the machines that may run an agent of the cluster.
+async fn candidates(
+    managed: &Managed,
+    tag: Option<&(String, String)>,
+    aws: &Aws,
+) -> Result<Vec<Instance>, AttachError> {
+    let ids: Vec<&str> = managed.instances.iter().map(String::as_str).collect();
+    let mut machines = aws.existing_instances(&ids).await?;
+    for group in &managed.groups {
+        let members = aws.instances_with_tag(GROUP_TAG, group).await?.into_iter();
+        machines.extend(members.filter(|machine| !managed.instances.contains(&machine.id)));
+    }
+    if let Some((key, value)) = tag {
+        if managed.is_empty() {
+            machines = aws.instances_with_tag(key, value).await?;
+        }
+        // AWS takes `*` in a value as a pattern.
+        machines.retain(|machine| machine.tags.get(key) == Some(value));
+    }
+    machines.retain(|machine| {
+        !matches!(
+            machine.state,
+            InstanceState::ShuttingDown | InstanceState::Terminated
+        )
+    });
+    if machines.len() > 2 * NODES_MAX {
+        let problem = format!(
+            "{} machines were found, and the limit is {}",
+            machines.len(),
+            2 * NODES_MAX
+        );
+        return Err(AttachError::input(
+            problem,
+            "--attach-tag KEY=VALUE    # a tag that only the cluster has",
+        ));
+    }
+    Ok(machines)
+}
+
+fn attached_agents(roster: &Roster, machines: &[Instance]) -> Vec<AttachedAgent> {
+    let mut agents = Vec::new();
+    for agent in &roster.agents {
+        let instance_id = agent.host().id;
+        let machine = machines.iter().find(|machine| machine.id == instance_id);
+        agents.push(AttachedAgent {
+            name: agent.name.clone(),
+            role: agent.role,
+            instance_id,
+            private_ip: machine
+                .and_then(|machine| machine.private_ip)
+                .unwrap_or(agent.address),
+        });
+    }
+    agents
+}
+
+/// Asks Nomad for its agents, and matches them with these machines.
+async fn survey(
+    attachment: &Attachment,
+    machines: &[Instance],
+    folder: &Folder,
+    ssh: &Arc<Ssh>,
+    operator: &Operator,
+) -> Result<Survey, AttachError> {
+    let keys = Keys::read(&attachment.access, &operator.variables)?;
+    let (api, entrance) = if keys.url()?.is_some() {
+        (by_address(&keys)?.0, None)
+    } else {
+        let route = entrance(machines, &keys, ssh).await?;
+        (route.api.clone(), Some(route))
+    };
+    let mut roster = ask(&api, &keys).await?;
+    roster.match_with(machines)?;
+    Ok(Survey {
+        name: attachment.name.clone(),
+        api,
+        folder: folder.clone(),
+        kind: "aws",
+        roster,
+        keys,
+        ssh: ssh.clone(),
+        _entrance: entrance,
+    })
+}
+
+/// Finds a machine on which Nomad's API answers.
+async fn entrance(machines: &[Instance], keys: &Keys, ssh: &Ssh) -> Result<Route, AttachError> {
+    const HINT: &str = "allow TCP 4646 from your address, or set NOMAD_ADDR; with TLS, also set NOMAD_CACERT, \
+                        NOMAD_CLIENT_CERT and NOMAD_CLIENT_KEY";
+    let mut routes = Vec::new();
+    let mut error = AttachError::environment(
+        "none of the machines is running",
+        "aws ec2 describe-instances",
+    );
+    for machine in machines
+        .iter()
+        .filter(|machine| machine.state == InstanceState::Running)
+    {
+        if let Some((key, value)) = machine
+            .tags
+            .iter()
+            .find(|(key, value)| is_production(key, value))
+        {
+            error = production(&format!(
+                "the machine `{}`, with the tag `{key}={value}`,",
+                machine.id
+            ));
+        } else if let Some(address) = machine.private_ip {
+            let mut agent = Agent::new(&machine.id, Role::Server, address);
+            agent.runs_on(machine);
+            let region = keys.variable("NOMAD_REGION").unwrap_or("global");
+            routes.push(Route::assumed(&agent, region, keys).map_err(AccessError::from)?);
+        }
+    }
+    join_all(
+        routes
+            .iter_mut()
+            .map(|route| route.try_directly(keys, None)),
+    )
+    .await;
+    if routes.iter().all(|route| route.problem.is_some()) {
+        join_all(
+            routes
+                .iter_mut()
+                .map(|route| route.try_through(ssh, keys, None)),
+        )
+        .await;
+    }
+    if let Some(why) = routes.iter().find_map(|route| route.problem.as_ref()) {
+        error = AttachError::environment(
+            format!("Nomad's API answers on none of the machines ({why})"),
+            HINT,
+        );
+    }
+    routes.retain(|route| !route.peers.is_empty());
+    let route = routes.pop().ok_or(error)?;
+    if routes
+        .iter()
+        .any(|other| other.peers.is_disjoint(&route.peers))
+    {
+        return Err(AttachError::input(
+            "these machines run more than one Nomad cluster",
+            "set NOMAD_ADDR to choose one",
+        ));
+    }
+    Ok(route)
+}

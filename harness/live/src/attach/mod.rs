@@ -1,0 +1,235 @@
+//! Attaches to anybody's cluster. Nothing here changes it.
+//!
+//! [`Attached`] finds the machines on AWS, if there are any. A [`Survey`] asks Nomad for its agents, and matches them
+//! with the machines. A [`Live`] cluster has a way to each agent, and runs scenarios.
+
+mod error;
+mod folder;
+mod keys;
+mod machines;
+mod nomad_cluster;
+mod roster;
+mod route;
+mod sample;
+mod ssh;
+mod state;
+mod tunnel;
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+pub use self::error::AttachError;
+pub use self::folder::Folder;
+pub use self::keys::Keys;
+pub use self::machines::{Attached, Description, Source};
+pub use self::nomad_cluster::{NomadCluster, TaskPorts};
+use self::roster::{Roster, refuse_production};
+use self::route::Route;
+pub(crate) use self::ssh::{Host, Ssh};
+use crate::cluster::{Access, Journal, LiveCluster, Machines};
+use crate::environment::Environment;
+use crate::nomad::Api;
+use crate::target::{EngineInfo, Target};
+
+/// What the user's machine has for reaching a cluster.
+#[derive(Clone)]
+pub struct Operator {
+    pub environment: Environment,
+    /// See [`Keys::variables_of`].
+    pub variables: BTreeMap<String, String>,
+    /// Replaces `~/.ssh/config`.
+    pub ssh_config: Option<PathBuf>,
+}
+
+impl Operator {
+    fn ssh(&self, folder: &Folder) -> Result<Arc<Ssh>, AttachError> {
+        if let Some(file) = &self.ssh_config
+            && let Err(error) = std::fs::File::open(file)
+        {
+            return Err(AttachError::input(
+                format!("cannot read `{}`: {error}", file.display()),
+                "--ssh-config FILE",
+            ));
+        }
+        folder.create()?;
+        let program = self.environment.find_program("ssh");
+        Ok(Arc::new(Ssh::new(
+            program,
+            self.ssh_config.clone(),
+            folder.0.join("ssh-hosts.json"),
+        )))
+    }
+}
+
+/// The agents of a cluster, and one address of its API.
+pub struct Survey {
+    pub name: String,
+    pub api: Api,
+    pub folder: Folder,
+    /// The value of `--target`.
+    kind: &'static str,
+    roster: Roster,
+    keys: Keys,
+    ssh: Arc<Ssh>,
+    /// Keeps the tunnel open, if `api` needs one.
+    _entrance: Option<Route>,
+}
+
+impl Survey {
+    /// Asks the cluster at `NOMAD_ADDR`. While it has changes to undo, its agents keep the names in the journal.
+    pub async fn of_address(operator: &Operator) -> Result<Self, AttachError> {
+        let keys = Keys::read(&Access::default(), &operator.variables)?;
+        let (api, name) = by_address(&keys)?;
+        let mut roster = ask(&api, &keys).await?;
+        let ids = roster.machine_ids();
+        let first = ids
+            .first()
+            .map_or("", String::as_str)
+            .replace(|c: char| !c.is_ascii_alphanumeric(), "-");
+        let folder = Folder::of_machines(
+            &ids,
+            operator.environment.state_root.join(".nomad").join(first),
+        );
+        match folder.record_of_changes()? {
+            Some(record) => roster = record.roster,
+            None => roster.number_agents(),
+        }
+        Ok(Self {
+            name,
+            api,
+            ssh: operator.ssh(&folder)?,
+            folder,
+            kind: "nomad",
+            roster,
+            keys,
+            _entrance: None,
+        })
+    }
+
+    /// Returns the program that the agents run.
+    pub fn engine(&self) -> EngineInfo {
+        self.roster.engine(self.kind)
+    }
+
+    /// Returns the region of Nomad.
+    pub fn region(&self) -> &str {
+        &self.roster.region
+    }
+
+    /// Returns the namespace of jobs that name none.
+    pub fn namespace(&self) -> &str {
+        self.keys
+            .variable("NOMAD_NAMESPACE")
+            .filter(|name| *name != "*")
+            .unwrap_or("default")
+    }
+
+    /// Returns the namespace of the jobs in the journal.
+    pub fn recorded_namespace(&self) -> Result<String, AttachError> {
+        Ok(self
+            .folder
+            .record()?
+            .map_or_else(|| self.namespace().to_owned(), |record| record.namespace))
+    }
+
+    /// Keeps other processes from changing the cluster, until the value is dropped. [`Machines`] does the same.
+    pub fn lock(&self) -> Result<Journal, AttachError> {
+        Ok(Journal::open(&self.folder.machine_journal())?)
+    }
+
+    /// Refuses an agent that the last dry run did not list.
+    pub fn check_listed(&self) -> Result<(), AttachError> {
+        self.folder.check_listed(&self.roster)
+    }
+
+    /// Stores what `heal` must know. The cluster must be locked.
+    pub fn save(&self, namespace: &str, is_dry_run: bool) -> Result<(), AttachError> {
+        refuse_production("namespace", namespace)?;
+        self.folder.save(&self.roster, namespace, is_dry_run)
+    }
+
+    /// Finds the way to each agent. The survey must outlive the result.
+    pub async fn connect(&self, namespace: &str) -> Result<NomadCluster, AttachError> {
+        NomadCluster::connect(self, namespace).await
+    }
+}
+
+/// Returns a client for `NOMAD_ADDR`, and its host.
+fn by_address(keys: &Keys) -> Result<(Api, String), AttachError> {
+    if keys.url()?.is_some_and(|url| url.password().is_some()) {
+        let problem = "`NOMAD_ADDR` contains a password, which would appear in reports";
+        return Err(AttachError::input(
+            problem,
+            "use the address of a server, and NOMAD_TOKEN",
+        ));
+    }
+    let host = keys
+        .url()?
+        .and_then(|url| url.host_str().map(str::to_owned))
+        .unwrap_or_default();
+    refuse_production("address", &host)?;
+    Ok((keys.api()?, host))
+}
+
+async fn ask(api: &Api, keys: &Keys) -> Result<Roster, AttachError> {
+    let roster = Roster::ask(api).await?;
+    if let Some(wanted) = keys
+        .variable("NOMAD_REGION")
+        .filter(|wanted| *wanted != roster.region)
+    {
+        let problem = format!(
+            "`NOMAD_REGION` is `{wanted}`, but the agent that answers is in `{}`",
+            roster.region
+        );
+        return Err(AttachError::input(
+            problem,
+            "set NOMAD_ADDR to an agent of that region, or unset NOMAD_REGION",
+        ));
+    }
+    Ok(roster)
+}
+
+/// A live cluster that runs scenarios. No other process can change it meanwhile.
+pub enum Live {
+    Aws(Box<LiveCluster>),
+    Nomad(Box<NomadCluster>, Journal),
+}
+
+impl Live {
+    pub fn target(&self) -> &dyn Target {
+        match self {
+            Self::Aws(cluster) => cluster.as_ref(),
+            Self::Nomad(cluster, _) => cluster.as_ref(),
+        }
+    }
+
+    pub fn nomad(&self) -> &NomadCluster {
+        match self {
+            Self::Aws(cluster) => cluster.nomad(),
+            Self::Nomad(cluster, _) => cluster,
+        }
+    }
+
+    pub fn nomad_mut(&mut self) -> &mut NomadCluster {
+        match self {
+            Self::Aws(cluster) => cluster.nomad_mut(),
+            Self::Nomad(cluster, _) => cluster,
+        }
+    }
+
+    pub fn machines(&self) -> Option<&Machines> {
+        match self {
+            Self::Aws(cluster) => Some(cluster.machines()),
+            Self::Nomad(..) => None,
+        }
+    }
+
+    /// Returns why the fault `stop` stops only the service.
+    pub fn why_machines_stay_on(&self) -> Option<&str> {
+        match self {
+            Self::Aws(cluster) => cluster.why_machines_stay_on(),
+            Self::Nomad(..) => None,
+        }
+    }
+}

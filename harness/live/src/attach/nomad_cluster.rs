@@ -1,0 +1,469 @@
+//! A live cluster, as far as Nomad's API and the tasks' ports reach. It cannot do anything to machines.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use futures::future::join_all;
+use serde_json::Value;
+
+use super::roster::{Agent, Roster};
+use super::route::Route;
+use super::sample::{PYTHON, SampleClients, needs_built_in_program};
+use super::{AttachError, Keys, Ssh, Survey};
+use crate::aws::{Instance, InstanceState};
+use crate::cluster::{AccessError, Attachment, Discovery, Waits, failed};
+use crate::nomad::{Api, LiveAgent};
+use crate::poll::{self, PollError};
+use crate::spec::{AgentName, Arch, Role};
+use crate::target::{
+    AgentInfo, AgentState, Capability, ControlError, EngineInfo, Target, Unsupported,
+};
+
+/// Built-in scenarios expect their jobs on this many clients.
+const SAMPLE_CLIENTS: usize = 3;
+
+/// The ports of tasks to which a scenario sends requests.
+#[derive(Default)]
+pub struct TaskPorts {
+    pub fixed: BTreeSet<u16>,
+    pub dynamic: bool,
+    /// Whether the tasks may run on any client, and not only on those for sample jobs.
+    pub on_any_client: bool,
+}
+
+/// The agents of a live cluster, and the ways to them.
+pub struct NomadCluster {
+    name: String,
+    engine: EngineInfo,
+    roster: Roster,
+    agents: Vec<AgentInfo>,
+    routes: BTreeMap<AgentName, Route>,
+    /// The agents' names by the IDs of their nodes; `None` if Nomad was not asked.
+    node_names: Option<Arc<BTreeMap<String, AgentName>>>,
+    namespace: String,
+    keys: Keys,
+    ssh: Arc<Ssh>,
+    journal: Option<PathBuf>,
+    sample_clients: usize,
+    /// The agents whose machines have no Python; `None` if that is not known.
+    without_python: Option<Vec<AgentName>>,
+    /// The path of the built-in program, if the cluster is a local one.
+    program: Option<String>,
+}
+
+impl NomadCluster {
+    fn new(name: &str, kind: &str, roster: Roster, keys: Keys) -> Result<Self, AccessError> {
+        let mut routes = BTreeMap::new();
+        for agent in &roster.agents {
+            routes.insert(
+                agent.name.clone(),
+                Route::assumed(agent, &roster.region, &keys)?,
+            );
+        }
+        Ok(Self {
+            name: name.to_owned(),
+            engine: roster.engine(kind),
+            agents: agent_infos(&roster, &routes),
+            roster,
+            routes,
+            node_names: None,
+            namespace: "default".to_owned(),
+            keys,
+            ssh: Arc::default(),
+            journal: None,
+            sample_clients: SAMPLE_CLIENTS,
+            without_python: None,
+            program: None,
+        })
+    }
+
+    /// Returns the cluster that the outputs of `terraform/` describe, without asking Nomad.
+    pub(crate) fn assumed(
+        attachment: &Attachment,
+        discovery: &Discovery,
+    ) -> Result<Self, AccessError> {
+        let keys = Keys::read(&attachment.access, &BTreeMap::new())?;
+        let region = attachment.access.tls_server_name.split('.').nth(1);
+        let mut roster = Roster {
+            region: region.unwrap_or("global").to_owned(),
+            ..Roster::default()
+        };
+        for attached in &attachment.agents {
+            let mut agent = Agent::new(attached.name.as_str(), attached.role, attached.private_ip);
+            agent.runs_on(running_machine(discovery, &attached.name)?);
+            agent.version.clone_from(&attachment.nomad_version);
+            roster.agents.push(agent);
+        }
+        Self::new(&attachment.name, "aws", roster, keys)
+    }
+
+    /// Finds the way to each agent. `NOMAD_ADDR` stands for the servers that cannot be reached themselves.
+    pub(super) async fn connect(survey: &Survey, namespace: &str) -> Result<Self, AttachError> {
+        let Survey {
+            roster, keys, ssh, ..
+        } = survey;
+        let mut cluster = Self::new(&survey.name, survey.kind, roster.clone(), keys.clone())?;
+        let tries = cluster.routes.values_mut().map(async |route| {
+            route.try_directly(keys, Some(roster)).await;
+            route.try_through(ssh, keys, Some(roster)).await;
+        });
+        join_all(tries).await;
+        for (name, route) in &mut cluster.routes {
+            if route.problem.is_some() && roster.servers().any(|server| server.name == *name) {
+                route.api = survey.api.shared();
+            }
+        }
+        let agents = roster.agents.iter();
+        let names =
+            agents.filter_map(|agent| Some((agent.node.as_ref()?.id.clone(), agent.name.clone())));
+        Ok(Self {
+            agents: agent_infos(roster, &cluster.routes),
+            node_names: Some(Arc::new(names.collect())),
+            namespace: namespace.to_owned(),
+            ssh: ssh.clone(),
+            journal: Some(survey.folder.run_journal()),
+            ..cluster
+        })
+    }
+
+    pub fn namespace(&self) -> &str {
+        &self.namespace
+    }
+
+    /// Returns the variables that give the user's own commands the same access.
+    pub fn variables(&self) -> BTreeMap<String, String> {
+        let mut variables = self.keys.variables().clone();
+        variables.insert("NOMAD_NAMESPACE".to_owned(), self.namespace.clone());
+        variables.insert("NOMAD_REGION".to_owned(), self.roster.region.clone());
+        variables
+    }
+
+    /// Returns the first agent with this role whose own API cannot be reached, and the reason.
+    pub fn unreachable(&self, role: Role) -> Option<(&AgentName, &str)> {
+        let mut agents = self.agents.iter().filter(|agent| agent.role == role);
+        agents.find_map(|agent| Some((&agent.name, self.routes[&agent.name].problem.as_deref()?)))
+    }
+
+    /// Makes sure that requests reach the tasks, through `ssh` if necessary. Otherwise, returns the rule to add.
+    pub async fn reach_tasks(&mut self, wanted: &TaskPorts) -> Result<(), String> {
+        let count = if wanted.on_any_client {
+            usize::MAX
+        } else {
+            self.sample_clients
+        };
+        let (clients, ssh) = (first_clients(&self.roster, count).0, &self.ssh);
+        let tries = self.routes.iter_mut().map(async |(name, route)| {
+            let client = clients.iter().find(|client| client.name == *name)?;
+            let (lowest, highest) = client.node.as_ref()?.dynamic_ports;
+            let mut ports: Vec<u16> = wanted.fixed.iter().copied().collect();
+            if wanted.dynamic {
+                ports.extend([lowest, lowest.midpoint(highest), highest]);
+            }
+            let (closed, ssh_error) = route.reach_ports(&ports, ssh).await.err()?;
+            let fixed = closed.iter().filter(|port| wanted.fixed.contains(port));
+            let mut ranges: Vec<String> = fixed.map(u16::to_string).collect();
+            if ranges.len() < closed.len() {
+                ranges.push(format!("{lowest}-{highest}"));
+            }
+            Some(format!(
+                "requests from this machine do not reach the tasks on `{name}` ({}). Allow TCP {} from your address in \
+                 the clients' security group, or make `ssh` work ({ssh_error})",
+                route.task_address().address().ip(),
+                ranges.join(", ")
+            ))
+        });
+        join_all(tries)
+            .await
+            .into_iter()
+            .flatten()
+            .next()
+            .map_or(Ok(()), Err)
+    }
+
+    /// Lets the sample jobs of the next scenario use this many clients, if that is more than usual.
+    pub fn set_sample_clients(&mut self, count: usize) {
+        self.sample_clients = count.max(SAMPLE_CLIENTS);
+    }
+
+    /// Lets the sample jobs use the built-in program at this path. Local clusters have it, but no Python.
+    pub fn set_program(&mut self, path: String) {
+        self.program = Some(path);
+    }
+
+    pub(crate) fn set_without_python(&mut self, agents: Option<Vec<AgentName>>) {
+        self.without_python = agents;
+    }
+
+    /// Returns how a job from [`Target::fit_sample_job`] runs here, or why it cannot.
+    pub fn describe_sample_job(&self, job: &Value) -> Result<String, String> {
+        if self.program.is_some() {
+            return Ok(
+                "this is a local cluster, so the sample jobs run the built-in program".to_owned(),
+            );
+        }
+        let clients = first_clients(&self.roster, self.sample_clients);
+        let Some(driver) = clients.driver() else {
+            return Err("the sample jobs need the driver `exec` or `raw_exec` on the clients; use `--job FILE`".to_owned());
+        };
+        if needs_built_in_program(job) {
+            return Err(format!(
+                "the sample job {} needs a program that only local clusters have",
+                job["ID"]
+            ));
+        }
+        let Some(without) = &self.without_python else {
+            return Ok(format!(
+                "the sample jobs use the driver `{driver}`, and assume that the clients have `{PYTHON}`"
+            ));
+        };
+        match clients
+            .0
+            .iter()
+            .find(|client| without.contains(&client.name))
+        {
+            Some(client) => Err(format!(
+                "the sample jobs need `{PYTHON}`, which `{}` lacks; use `--job FILE`",
+                client.name
+            )),
+            None => Ok(format!(
+                "the sample jobs use the driver `{driver}` and the clients' `{PYTHON}`"
+            )),
+        }
+    }
+
+    /// Returns a line for each agent: what Nomad calls it, and how it is reached.
+    pub fn lines(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        for Agent {
+            name,
+            nomad_name,
+            version,
+            address,
+            ..
+        } in &self.roster.agents
+        {
+            let route = &self.routes[name];
+            let way = match (&route.problem, route.tunnel()) {
+                (Some(why), _) => format!("its API is not reached ({why})"),
+                (None, Some(_)) => "reached through ssh".to_owned(),
+                (None, None) => format!("reached at {}", route.task_address().address()),
+            };
+            lines.push(format!(
+                "{name} is `{nomad_name}` ({address}), Nomad {version}, {way}"
+            ));
+        }
+        lines.extend(
+            self.roster
+                .left_out
+                .iter()
+                .map(|why| format!("{why}, so it is left alone")),
+        );
+        lines
+    }
+
+    pub(crate) async fn disconnect(&self, agent: &AgentName) {
+        if let Some(tunnel) = self.routes[agent].tunnel() {
+            tunnel.disconnect().await;
+        }
+    }
+
+    /// Waits until an agent answers on its API. This takes longer than the start of its machine.
+    pub(crate) async fn reconnect(
+        &self,
+        agent: &AgentName,
+        machine: &Instance,
+        waits: &Waits,
+    ) -> Result<(), PollError> {
+        let what = format!("the API of `{agent}` answers");
+        let interval = waits.interval.min(std::time::Duration::from_millis(250));
+        poll::eventually(waits.agent, interval, &what, || {
+            self.routes[agent].reconnect(machine, &self.ssh)
+        })
+        .await
+    }
+}
+
+pub(super) fn running_machine<'d>(
+    discovery: &'d Discovery,
+    agent: &AgentName,
+) -> Result<&'d Instance, AccessError> {
+    match discovery.instance(agent) {
+        Some(machine) if machine.state == InstanceState::Running => Ok(machine),
+        machine => Err(AccessError::NoAddress {
+            agent: agent.clone(),
+            state: machine.map_or("missing".to_owned(), |machine| machine.state.to_string()),
+        }),
+    }
+}
+
+/// Returns the first agents that have a node. Servers come last.
+fn first_clients(roster: &Roster, count: usize) -> SampleClients<'_> {
+    let mut agents: Vec<_> = roster
+        .agents
+        .iter()
+        .filter(|agent| agent.node.is_some())
+        .collect();
+    agents.sort_by_key(|agent| agent.role == Role::Server);
+    agents.truncate(count);
+    SampleClients(agents)
+}
+
+fn agent_infos(roster: &Roster, routes: &BTreeMap<AgentName, Route>) -> Vec<AgentInfo> {
+    let usual_arch = roster.agents.iter().find_map(|agent| agent.arch);
+    let infos = roster.agents.iter().map(|agent| AgentInfo {
+        name: agent.name.clone(),
+        role: agent.role,
+        region: None,
+        address: agent.address,
+        arch: agent.arch.or(usual_arch).unwrap_or(Arch::Amd64),
+        emulated: false,
+        api_addr: routes[&agent.name].api.address_variables().remove(0).1,
+    });
+    infos.collect()
+}
+
+#[async_trait]
+impl Target for NomadCluster {
+    fn name(&self) -> &str {
+        &self.name
+    }
+
+    fn engine(&self) -> &EngineInfo {
+        &self.engine
+    }
+
+    fn agents(&self) -> &[AgentInfo] {
+        &self.agents
+    }
+
+    fn runs_tasks(&self, name: &AgentName) -> bool {
+        let mut agents = self.roster.agents.iter();
+        agents.any(|agent| {
+            agent.name == *name && (agent.role == Role::Client || agent.node.is_some())
+        })
+    }
+
+    fn is_live(&self) -> bool {
+        true
+    }
+
+    fn fit_sample_job(&self, job: &mut Value) {
+        let clients = first_clients(&self.roster, self.sample_clients);
+        clients.place(job, &self.roster.region);
+        if self.program.is_none() {
+            clients.replace_program(job);
+        }
+    }
+
+    fn notes(&self) -> Vec<String> {
+        let mut notes = Vec::new();
+        let renamed = self
+            .roster
+            .agents
+            .iter()
+            .filter(|agent| agent.nomad_name != agent.name.as_str());
+        let names: Vec<_> = renamed
+            .map(|agent| format!("{} is `{}`", agent.name, agent.nomad_name))
+            .collect();
+        if !names.is_empty() {
+            notes.push(format!("in Nomad, {}", names.join(", ")));
+        }
+        if let Some(newer) = self
+            .roster
+            .agents
+            .iter()
+            .find(|agent| agent.version != self.engine.version)
+        {
+            notes.push(format!(
+                "the agents' versions differ: `{}` runs {}",
+                newer.name, newer.version
+            ));
+        }
+        if let Some((server, _)) = self.unreachable(Role::Server) {
+            notes.push(format!(
+                "`{server}` cannot be reached from here, so another agent answered in its place"
+            ));
+        }
+        notes
+    }
+
+    fn journal(&self) -> Option<PathBuf> {
+        self.journal.clone()
+    }
+
+    fn capabilities(&self) -> &BTreeSet<Capability> {
+        static NONE: BTreeSet<Capability> = BTreeSet::new();
+        &NONE
+    }
+
+    fn api(&self, agent: &AgentName) -> Api {
+        let route = &self.routes[agent];
+        let Some(node_names) = self.node_names.clone() else {
+            return route.api.clone();
+        };
+        let mut api = route.api.in_namespace(&self.namespace);
+        api.use_live_agent(LiveAgent {
+            node_names,
+            task_address: route.task_address(),
+        });
+        if let Some(tunnel) = route.tunnel() {
+            api.use_relay(tunnel.relay.clone());
+        }
+        match &self.program {
+            Some(program) => api.with_program(program),
+            None => api,
+        }
+    }
+
+    async fn lacks(&self, capability: Capability) -> Option<String> {
+        let works_on_aws = crate::cluster::capabilities(true).contains(&capability);
+        works_on_aws.then(|| "Nomad's API cannot do that, but `--target aws` can".to_owned())
+    }
+
+    /// An agent that has ended shows only in the scenario's own checks.
+    async fn state(&self, _: &AgentName) -> Result<AgentState, ControlError> {
+        Ok(AgentState::Running)
+    }
+
+    async fn kill(&self, agent: &AgentName) -> Result<(), ControlError> {
+        unsupported("kill", agent)
+    }
+
+    async fn stop(&self, agent: &AgentName) -> Result<(), ControlError> {
+        unsupported("stop", agent)
+    }
+
+    async fn start(&self, agent: &AgentName) -> Result<(), ControlError> {
+        unsupported("start", agent)
+    }
+
+    async fn pause(&self, agent: &AgentName) -> Result<(), ControlError> {
+        unsupported("pause", agent)
+    }
+
+    async fn resume(&self, agent: &AgentName) -> Result<(), ControlError> {
+        unsupported("resume", agent)
+    }
+
+    async fn isolate(&self, agent: &AgentName, _: &[AgentName]) -> Result<(), ControlError> {
+        unsupported("isolate", agent)
+    }
+
+    async fn heal(&self, agent: &AgentName) -> Result<(), ControlError> {
+        unsupported("heal", agent)
+    }
+
+    async fn network_state(&self, agent: &AgentName) -> Result<String, ControlError> {
+        unsupported("read the network of", agent)
+    }
+
+    async fn logs(&self, agent: &AgentName, _: usize) -> Result<String, ControlError> {
+        unsupported("read the log of", agent)
+    }
+}
+
+fn unsupported<T>(action: &'static str, agent: &AgentName) -> Result<T, ControlError> {
+    Err(failed(action, agent)(Unsupported))
+}

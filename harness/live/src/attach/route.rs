@@ -1,0 +1,252 @@
+//! Finds the way from this machine to an agent's API and to its tasks: directly, or through `ssh`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::ErrorKind;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::time::Duration;
+
+use futures::future::join_all;
+use rehearse_nomad::causes::with_causes;
+use tokio::net::TcpStream;
+
+use super::Keys;
+use super::roster::{Agent, Roster};
+use super::ssh::{Host, Ssh, SshError};
+use super::tunnel::Tunnel;
+use crate::aws::Instance;
+use crate::nomad::{Api, ApiError, SharedAddress};
+use crate::poll::Look;
+use crate::spec::Role;
+
+/// Security groups drop packets without an answer. This is enough for one packet to be sent again.
+const CONNECT_WITHIN: Duration = Duration::from_millis(2500);
+
+/// The way to one agent.
+pub(super) struct Route {
+    pub(super) api: Api,
+    /// Why the agent's own API cannot be reached.
+    pub(super) problem: Option<String>,
+    /// The servers that the agent knows.
+    pub(super) peers: BTreeSet<Ipv4Addr>,
+    agent: Agent,
+    place: SharedAddress,
+    /// The names that its certificate may have.
+    names: Vec<String>,
+    ports: Vec<u16>,
+    /// `None` until it is needed.
+    tunnel: Option<Result<Tunnel, SshError>>,
+    /// Whether packets pass to each port of tasks that was tried.
+    passes: BTreeMap<u16, bool>,
+}
+
+impl Route {
+    /// Returns the most likely way, without trying it.
+    pub(super) fn assumed(agent: &Agent, region: &str, keys: &Keys) -> Result<Self, ApiError> {
+        let ports = match agent.node.as_ref().and_then(|node| node.http_port) {
+            Some(port) => vec![port],
+            None => keys.server_ports(),
+        };
+        let place = SharedAddress::new((agent.public_ip.unwrap_or(agent.address), ports[0]).into());
+        let names = keys.names(agent.name.as_str(), agent.role, region);
+        Ok(Self {
+            api: keys.api_at(&names[0], place.clone())?,
+            problem: None,
+            peers: BTreeSet::new(),
+            agent: agent.clone(),
+            place,
+            names,
+            ports,
+            tunnel: None,
+            passes: BTreeMap::new(),
+        })
+    }
+
+    /// Tries the machine's own addresses. With a roster, the agent that answers must be the right one.
+    pub(super) async fn try_directly(&mut self, keys: &Keys, roster: Option<&Roster>) {
+        let mut problems = Vec::new();
+        for ip in self.agent.host().addresses {
+            for port in self.ports.clone() {
+                let address = SocketAddr::from((ip, port));
+                let tried = match connect(address).await {
+                    Ok(()) => self.try_at(address, keys, roster).await,
+                    Err(error) => Err(error.to_string()),
+                };
+                match tried {
+                    Ok(()) => return,
+                    Err(why) => problems.push(format!("{address}: {why}")),
+                }
+            }
+        }
+        self.problem = problems.into_iter().next();
+        // What has answered there is not this agent, and must not get the token.
+        self.api = self.api.without_token().shared();
+    }
+
+    /// Tries `ssh`, if the API was not reached yet.
+    pub(super) async fn try_through(&mut self, ssh: &Ssh, keys: &Keys, roster: Option<&Roster>) {
+        let Some(problem) = self.problem.clone() else {
+            return;
+        };
+        let mut problems = Vec::new();
+        for ip in [self.agent.address, Ipv4Addr::LOCALHOST] {
+            for port in self.ports.clone() {
+                let tried = match self.forward(ssh, (ip, port).into()).await {
+                    Ok(near) => self.try_at(near, keys, roster).await,
+                    Err(error) => Err(error.to_string()),
+                };
+                match tried {
+                    Ok(()) => return,
+                    Err(why) => problems.push(why),
+                }
+            }
+        }
+        self.problem = Some(format!("{problem}; through `ssh`: {}", problems[0]));
+    }
+
+    async fn forward(&mut self, ssh: &Ssh, far: SocketAddr) -> Result<SocketAddr, SshError> {
+        Ok(self.open_tunnel(ssh).await?.forward(far).await?)
+    }
+
+    async fn open_tunnel(&mut self, ssh: &Ssh) -> Result<&mut Tunnel, SshError> {
+        let tunnel = match self.tunnel.take() {
+            Some(tunnel) => tunnel,
+            None => Tunnel::open(ssh, &self.agent.host(), self.agent.name.as_str()).await,
+        };
+        self.tunnel
+            .insert(tunnel)
+            .as_mut()
+            .map_err(|error| error.clone())
+    }
+
+    pub(super) fn tunnel(&self) -> Option<&Tunnel> {
+        self.tunnel.as_ref()?.as_ref().ok()
+    }
+
+    async fn try_at(
+        &mut self,
+        address: SocketAddr,
+        keys: &Keys,
+        roster: Option<&Roster>,
+    ) -> Result<(), String> {
+        let place = SharedAddress::new(address);
+        let (api, peers) = self
+            .greet(&place, keys)
+            .await
+            .map_err(|error| with_causes(&error))?;
+        // A private address may belong to another machine in the user's own network.
+        if let Some(roster) = roster
+            && !(roster
+                .servers()
+                .any(|server| peers.contains(&server.address))
+                && self
+                    .is_own(&api)
+                    .await
+                    .map_err(|error| with_causes(&error))?)
+        {
+            return Err("another agent answers there".to_owned());
+        }
+        (self.api, self.place, self.peers, self.problem) = (api, place, peers, None);
+        Ok(())
+    }
+
+    /// Asks for the servers' addresses, which needs no token.
+    async fn greet(
+        &self,
+        place: &SharedAddress,
+        keys: &Keys,
+    ) -> Result<(Api, BTreeSet<Ipv4Addr>), ApiError> {
+        let mut first_error = None;
+        for name in &self.names {
+            let api = keys.api_at(name, place.clone())?;
+            match api.without_token().stale().peers().await {
+                Ok(peers) => {
+                    let peers = peers
+                        .iter()
+                        .filter_map(|peer| peer.split(':').next()?.parse().ok());
+                    return Ok((api, peers.collect()));
+                }
+                Err(error) => first_error = first_error.or(Some(error)),
+            }
+        }
+        Err(first_error.unwrap_or(ApiError::NoServer))
+    }
+
+    async fn is_own(&self, api: &Api) -> Result<bool, ApiError> {
+        let own = api.agent_self().await?;
+        let id = match self.agent.role {
+            Role::Server => own.member.tags.get("id").map(String::as_str),
+            Role::Client => own.stat("client", "node_id"),
+        };
+        Ok(id == Some(&self.agent.id))
+    }
+
+    /// Returns the address at which this machine reaches the agent's tasks without `ssh`.
+    pub(super) fn task_address(&self) -> SharedAddress {
+        self.place.clone()
+    }
+
+    /// Makes sure that requests reach these ports. Returns those that are closed, if `ssh` does not work either.
+    pub(super) async fn reach_ports(
+        &mut self,
+        ports: &[u16],
+        ssh: &Ssh,
+    ) -> Result<(), (Vec<u16>, SshError)> {
+        if self.tunnel().is_some() {
+            return Ok(());
+        }
+        let ip = self.place.address().ip();
+        let untried = ports.iter().filter(|port| !self.passes.contains_key(port));
+        // A refusal comes from the machine itself, so packets get there.
+        let tries = untried.map(|&port| async move {
+            let error = connect((ip, port).into()).await.err();
+            (
+                port,
+                error.is_none_or(|error| error.kind() == ErrorKind::ConnectionRefused),
+            )
+        });
+        let tried = join_all(tries).await;
+        self.passes.extend(tried);
+        let closed: Vec<u16> = ports
+            .iter()
+            .copied()
+            .filter(|port| !self.passes[port])
+            .collect();
+        if closed.is_empty() {
+            return Ok(());
+        }
+        self.open_tunnel(ssh)
+            .await
+            .map(drop)
+            .map_err(|error| (closed, error))
+    }
+
+    /// Checks once whether an agent answers again. After a stop, its machine has another public address.
+    pub(super) async fn reconnect(&self, machine: &Instance, ssh: &Ssh) -> Look<()> {
+        let before = self.place.address();
+        let is_private = before.ip() == self.agent.address || before.ip().is_loopback();
+        if let Some(ip) = machine.public_ip.filter(|_| !is_private) {
+            self.place.move_to((ip, before.port()).into());
+        }
+        if let Some(tunnel) = self.tunnel()
+            && let Err(error) = tunnel.connect(ssh, &Host::of(machine)).await
+        {
+            return Look::NotYet(format!("`ssh` fails: {error}"));
+        }
+        if self.problem.is_some() {
+            return Look::Done(());
+        }
+        match self.api.agent_self().await {
+            Err(error) if error.is_retryable() || error.status().is_none() => {
+                Look::NotYet(error.to_string())
+            }
+            // Any reply counts, even an error.
+            _ => Look::Done(()),
+        }
+    }
+}
+
+async fn connect(address: SocketAddr) -> std::io::Result<()> {
+    tokio::time::timeout(CONNECT_WITHIN, TcpStream::connect(address))
+        .await?
+        .map(drop)
+}

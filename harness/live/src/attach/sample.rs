@@ -1,0 +1,168 @@
+//! Makes the built-in jobs run on machines that have nothing of ours. Each job carries its program as a script, for the
+//! Python that cloud-init needs anyway.
+
+use std::collections::BTreeSet;
+
+use rehearse_jobspec::BUILT_IN;
+use serde_json::{Value, json};
+
+use super::roster::{Agent, NodeFacts};
+use super::state::items;
+
+pub(super) const PYTHON: &str = "/usr/bin/python3";
+/// Python needs about 10 MiB, and a little for each open request.
+const MEMORY_MB: u64 = 64;
+/// What `exec` may need to build a task's chroot, in nanoseconds. It counts towards the deadlines of a deployment.
+const CHROOT_NANOS: u64 = 20_000_000_000;
+
+/// The clients on which sample jobs run.
+pub(super) struct SampleClients<'a>(pub(super) Vec<&'a Agent>);
+
+impl SampleClients<'_> {
+    fn nodes(&self) -> impl Iterator<Item = &NodeFacts> {
+        self.0.iter().filter_map(|agent| agent.node.as_ref())
+    }
+
+    /// Returns a driver that all have. `raw_exec` comes first, because local clusters use it.
+    pub(super) fn driver(&self) -> Option<&'static str> {
+        let mut drivers = ["raw_exec", "exec"].into_iter();
+        drivers.find(|driver| self.nodes().all(|node| node.drivers.contains(*driver)))
+    }
+
+    /// Lets a job run on these nodes, and on no others.
+    pub(super) fn place(&self, job: &mut Value, region: &str) {
+        let ids: Vec<&str> = self.nodes().map(|node| node.id.as_str()).collect();
+        if ids.is_empty() {
+            return;
+        }
+        job["Region"] = region.into();
+        job["Datacenters"] = json!(
+            self.nodes()
+                .map(|node| &node.datacenter)
+                .collect::<BTreeSet<_>>()
+        );
+        let mut pools: Vec<&str> = self.nodes().map(|node| node.pool.as_str()).collect();
+        pools.dedup();
+        job["NodePool"] = if let [pool] = pools[..] { pool } else { "all" }.into();
+        self.use_node_ids(job);
+        for group in items_mut(job, "TaskGroups") {
+            self.use_node_ids(group);
+        }
+        let only_these = json!({ "LTarget": "${node.unique.id}", "Operand": "regexp", "RTarget": ids.join("|") });
+        push(&mut job["Constraints"], only_these);
+    }
+
+    /// Nomad does not know names such as `client-2`.
+    fn use_node_ids(&self, block: &mut Value) {
+        for key in ["Constraints", "Affinities"] {
+            for rule in items_mut(block, key) {
+                let agent = self
+                    .0
+                    .iter()
+                    .find(|agent| rule["RTarget"] == agent.name.as_str());
+                if let Some(node) = agent.and_then(|agent| agent.node.as_ref())
+                    && rule["LTarget"] == "${node.unique.name}"
+                {
+                    rule["LTarget"] = "${node.unique.id}".into();
+                    rule["RTarget"] = node.id.as_str().into();
+                }
+            }
+        }
+    }
+
+    /// Replaces the built-in program in a job's tasks.
+    pub(super) fn replace_program(&self, job: &mut Value) {
+        let Some(driver) = self.driver() else {
+            return;
+        };
+        for group in items_mut(job, "TaskGroups") {
+            for task in items_mut(group, "Tasks") {
+                if task["Config"]["command"] == BUILT_IN {
+                    replace_in_task(task, driver);
+                }
+            }
+            for deadline in ["HealthyDeadline", "ProgressDeadline"] {
+                if let ("exec", Some(nanos @ 1..)) = (driver, group["Update"][deadline].as_u64()) {
+                    group["Update"][deadline] = (nanos + CHROOT_NANOS).into();
+                }
+            }
+        }
+    }
+}
+
+/// Returns whether a job needs a part of the built-in program that has no replacement.
+pub(super) fn needs_built_in_program(job: &Value) -> bool {
+    let mut tasks = items(&job["TaskGroups"])
+        .iter()
+        .flat_map(|group| items(&group["Tasks"]));
+    tasks.any(|task| {
+        task["Config"]["command"] == BUILT_IN || task["Config"]["entrypoint"][0] == BUILT_IN
+    })
+}
+
+fn replace_in_task(task: &mut Value, driver: &str) {
+    match items(&task["Config"]["args"]).to_vec().split_first() {
+        Some((program, arguments)) if program == "workload" => {
+            let script = ["-I", "-S", "${NOMAD_TASK_DIR}/workload.py"].map(Value::from);
+            let arguments = [&script[..], arguments].concat();
+            task["Config"] = json!({ "command": PYTHON, "args": arguments });
+            task["Resources"]["MemoryMB"] = MEMORY_MB.into();
+            let template = json!({
+                "EmbeddedTmpl": include_str!("workload.py"),
+                "DestPath": "local/workload.py",
+                "ChangeMode": "noop",
+            });
+            push(&mut task["Templates"], template);
+        }
+        Some((program, arguments)) if program == "df" => {
+            task["Config"] = json!({ "command": "/bin/df", "args": arguments });
+        }
+        _ => return,
+    }
+    if task["Driver"] == "raw_exec" {
+        task["Driver"] = driver.into();
+    }
+}
+
+fn items_mut<'v>(block: &'v mut Value, key: &str) -> impl Iterator<Item = &'v mut Value> + use<'v> {
+    block
+        .get_mut(key)
+        .and_then(Value::as_array_mut)
+        .into_iter()
+        .flatten()
+}
+
+fn push(list: &mut Value, item: Value) {
+    match list {
+        Value::Array(items) => items.push(item),
+        _ => *list = json!([item]),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::attach::roster::tests::roster;
+
+    #[test]
+    fn a_sample_job_takes_its_place_and_its_driver_from_the_cluster() {
+        let mut roster = roster(4);
+        roster.number_agents();
+        let clients = SampleClients(roster.agents[1..4].iter().collect());
+        let mut job = json!({ "Datacenters": ["dc1"], "TaskGroups": [{
+            "Constraints": [{ "LTarget": "${node.unique.name}", "RTarget": "client-2" }],
+            "Tasks": [{ "Driver": "raw_exec", "Config": { "command": BUILT_IN, "args": ["workload", "-exit", "0"] } }],
+        }] });
+        assert!(needs_built_in_program(&job));
+        clients.place(&mut job, "eu");
+        clients.replace_program(&mut job);
+        assert!(!needs_built_in_program(&job));
+        assert_eq!(
+            json!([job["Region"], job["Datacenters"], job["NodePool"]]),
+            json!(["eu", ["east"], "work"])
+        );
+        assert_eq!(job["Constraints"][0]["RTarget"], "node-2|node-3|node-4");
+        assert_eq!(job["TaskGroups"][0]["Constraints"][0]["RTarget"], "node-3");
+        assert_eq!(job["TaskGroups"][0]["Tasks"][0]["Driver"], "exec");
+    }
+}

@@ -1,0 +1,2 @@
+#!/bin/sh
+systemctl kill --signal=STOP --kill-who=main nomad

@@ -1,0 +1,2 @@
+#!/bin/sh
+systemctl kill --signal=HUP --kill-who=main nomad

@@ -1,0 +1,126 @@
+//! The user's jobs for a live cluster. They run exactly as written, and no value is made up.
+
+use agent::jobspec;
+use rehearse_live::attach::AttachError;
+use serde_json::{Value, json};
+
+use super::watched::{Versions, Watched, running};
+use crate::adapt;
+use crate::escape;
+use crate::failure::Failure;
+use crate::job_check::JobText;
+use crate::nomad::{Api, ApiError};
+use crate::own_job::{Application, Lines};
+use crate::target::Target;
+
+/// Jobs as the cluster itself has parsed them.
+pub struct WrittenJobs {
+    /// The namespace of all of them.
+    pub namespace: String,
+    versions: Versions,
+    tests: Application,
+}
+
+impl WrittenJobs {
+    pub fn into_application(self, target: &dyn Target) -> Result<Application, Failure> {
+        self.versions.into_application(&self.tests, target)
+    }
+}
+
+impl Watched {
+    /// Lets Nomad parse the files. `namespace` is for jobs that name none.
+    pub(crate) async fn as_written(
+        &self,
+        api: &Api,
+        region: &str,
+        namespace: &str,
+    ) -> Result<WrittenJobs, Failure> {
+        let api = api.in_namespace(namespace);
+        let mut versions = Versions::default();
+        for text in &self.files.texts {
+            versions.first.push((
+                self.parse(&api, text, namespace).await?,
+                self.files.lines_of(text),
+            ));
+        }
+        for id in &self.ids {
+            versions
+                .first
+                .push((running(&api, id).await?, Lines::default()));
+        }
+        for text in &self.next_versions {
+            versions.add_next(
+                &text.name,
+                self.parse(&api, text, namespace).await?,
+                self.files.lines_of(text),
+            )?;
+        }
+        let mut namespaces = Vec::new();
+        for (job, _) in versions.first.iter().chain(&versions.next) {
+            check_region(job["ID"].as_str().unwrap_or_default(), job, region)?;
+            namespaces.push(job["Namespace"].as_str().unwrap_or(namespace).to_owned());
+        }
+        namespaces.dedup();
+        if let [first, second, ..] = &namespaces[..] {
+            let problem = format!(
+                "the jobs of one live run must share a namespace, and these are in `{first}` and `{second}`"
+            );
+            return Err(Failure::input(escape::line(&problem)));
+        }
+        let namespace = namespaces.pop().unwrap_or_else(|| namespace.to_owned());
+        Ok(WrittenJobs {
+            namespace,
+            versions,
+            tests: self.tests.clone(),
+        })
+    }
+
+    async fn parse(&self, api: &Api, source: &JobText, namespace: &str) -> Result<Value, Failure> {
+        let JobText { name, text, .. } = source;
+        let (mut job, named) = if let Some(job) = adapt::written_api_job(text) {
+            let named = job["Namespace"].clone();
+            (job, named)
+        } else {
+            let whole = jobspec::complete(text, &self.files.values_of(source));
+            let whole = whole.map_err(|errors| super::wrong(name, Some(text), &errors))?;
+            // With defaults, every job has a namespace.
+            let bare = api
+                .post_value("jobs/parse", &json!({ "JobHCL": whole }))
+                .await;
+            let named = bare.map_err(|error| refused(name, error))?["Namespace"].clone();
+            (
+                api.parse_job(&whole)
+                    .await
+                    .map_err(|error| refused(name, error))?,
+                named,
+            )
+        };
+        if let Some(job) = job.as_object_mut() {
+            let named = named.as_str().filter(|named| !named.is_empty());
+            job.insert("Namespace".to_owned(), named.unwrap_or(namespace).into());
+        }
+        Ok(job)
+    }
+}
+
+/// Refuses a job that Nomad would forward to another region. For Nomad, `global` means the agent's own.
+pub fn check_region(id: &str, job: &Value, region: &str) -> Result<(), Failure> {
+    let problem = match job["Region"].as_str() {
+        _ if !job["Multiregion"].is_null() => {
+            format!("the job `{id}` is for several regions, and a run changes only `{region}`")
+        }
+        Some(named) if !["", "global", region].contains(&named) => {
+            format!("the job `{id}` is for the region `{named}`, and the cluster is in `{region}`")
+        }
+        _ => return Ok(()),
+    };
+    Err(Failure::input(escape::line(&problem)))
+}
+
+/// Returns the error for a job that Nomad has not accepted. `name` is its file or its ID.
+pub fn refused(name: &str, error: ApiError) -> Failure {
+    if error.status().is_none_or(|status| status == 403) || error.is_retryable() {
+        return AttachError::from(error).into();
+    }
+    Failure::input(escape::lines(&format!("Nomad refuses `{name}`: {error}")))
+}

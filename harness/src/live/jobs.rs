@@ -1,0 +1,227 @@
+//! Tries a scenario's jobs against a live cluster, without registering them, and protects the jobs that are there.
+
+use std::collections::BTreeSet;
+
+use rehearse_live::attach::{AttachError, TaskPorts};
+use serde_json::Value;
+
+use super::{Session, needs};
+use crate::escape;
+use crate::failure::Failure;
+use crate::jobs::{check_region, refused};
+use crate::nomad::{ApiError, Query, cause};
+use crate::scenario::{Scenario, is_built_in_job};
+use crate::spec::AgentName;
+use crate::step::Step;
+
+/// A job as a step would register it.
+struct Submitted {
+    id: String,
+    job: Value,
+    is_sample: bool,
+}
+
+/// Why a scenario does not run.
+enum Stop {
+    Skip(String),
+    Error(Failure),
+}
+
+impl From<ApiError> for Stop {
+    fn from(error: ApiError) -> Self {
+        Self::Error(AttachError::from(error).into())
+    }
+}
+
+impl Session<'_> {
+    /// Returns why the scenario's jobs cannot run here, and adds notes on what happens to other jobs.
+    pub(super) async fn check_jobs(
+        &mut self,
+        scenario: &Scenario,
+        notes: &mut Vec<String>,
+    ) -> Result<Option<String>, Failure> {
+        match self.try_jobs(&scenario.all_steps(), notes).await {
+            Ok(()) => Ok(None),
+            Err(Stop::Skip(why)) => Ok(Some(why)),
+            Err(Stop::Error(failure)) => Err(failure),
+        }
+    }
+
+    async fn try_jobs(&mut self, steps: &[&Step], notes: &mut Vec<String>) -> Result<(), Stop> {
+        let mut ids = BTreeSet::new();
+        let mut ports = TaskPorts::default();
+        for step in steps {
+            let Some(submitted) = self.submitted_by(step).await? else {
+                continue;
+            };
+            if submitted.is_sample {
+                notes.push(
+                    self.cluster
+                        .nomad()
+                        .describe_sample_job(&submitted.job)
+                        .map_err(Stop::Skip)?,
+                );
+            }
+            // A later version may be meant to find no place.
+            if ids.insert(submitted.id.clone()) {
+                notes.extend(self.check_existing(&submitted.id, steps).await?);
+                notes.extend(self.check_placement(&submitted).await?);
+            }
+            add_ports(&submitted, &mut ports);
+        }
+        if steps.iter().any(|step| needs::drains(step)) {
+            notes.push(self.note_on_drain(&ids).await?);
+        }
+        if steps.iter().any(|step| needs::sends_requests(step)) {
+            self.cluster
+                .nomad_mut()
+                .reach_tasks(&ports)
+                .await
+                .map_err(Stop::Skip)?;
+        }
+        Ok(())
+    }
+
+    async fn submitted_by(&self, step: &Step) -> Result<Option<Submitted>, Stop> {
+        let (mut job, is_sample) = match step {
+            Step::Register { job, .. } => (job.clone(), false),
+            Step::Submit { name, hcl, .. } => {
+                let parsed = self.api().parse_job(hcl).await;
+                (
+                    parsed.map_err(|error| Stop::Error(refused(name, error)))?,
+                    is_built_in_job(name, hcl),
+                )
+            }
+            _ => return Ok(None),
+        };
+        let id = job["ID"].as_str().unwrap_or_default().to_owned();
+        if is_sample {
+            self.target().fit_sample_job(&mut job);
+        }
+        check_region(&id, &job, self.survey.region()).map_err(Stop::Error)?;
+        if let Some(namespace) = job["Namespace"].as_str()
+            && !["", "default", self.cluster.nomad().namespace()].contains(&namespace)
+        {
+            return Err(Stop::Skip(format!(
+                "the job `{id}` needs NOMAD_NAMESPACE={namespace}"
+            )));
+        }
+        Ok(Some(Submitted { id, job, is_sample }))
+    }
+
+    /// Refuses to touch a job that is there, unless the user allows it and it can be brought back.
+    async fn check_existing(&self, id: &str, steps: &[&Step]) -> Result<Option<String>, Stop> {
+        const OTHER: &str = "set NOMAD_NAMESPACE to another namespace";
+        let api = self.api();
+        if let Some(child) = api.jobs_with_prefix(&format!("{id}/")).await?.first() {
+            return Err(Stop::Skip(format!(
+                "the job `{child}` exists, and would be taken for one of this run; {OTHER}"
+            )));
+        }
+        let existing = match api.job_whole(id).await {
+            Err(error) if error.status() == Some(404) => return Ok(None),
+            existing => existing?,
+        };
+        let deployment = api.latest_deployment(id).await?;
+        let why = if existing["Type"] != "service" && existing["Type"] != "system" {
+            format!(
+                "the batch job `{id}` exists, and would run again when it is brought back; {OTHER}"
+            )
+        } else if steps.iter().any(|step| needs::needs_new_job(step, id)) {
+            format!("the job `{id}` exists, and the scenario needs one without a history; {OTHER}")
+        } else if !self.request.replaceable.iter().any(|allowed| allowed == id) {
+            format!(
+                "the job `{id}` exists. To replace it during the run, add `--replace-job {}`; or {OTHER}",
+                escape::shell(id)
+            )
+        } else if deployment.is_some_and(|deployment| {
+            !["successful", "failed", "cancelled"].contains(&deployment.status.as_str())
+        }) {
+            format!("the job `{id}` is being deployed, and could not be brought back in that state")
+        } else {
+            return Ok(Some(format!(
+                "your job `{id}` is replaced during the run, and registered again afterwards"
+            )));
+        };
+        Err(Stop::Skip(why))
+    }
+
+    /// Asks Nomad for a plan. A job of the user that finds no place still runs, because that is a result.
+    async fn check_placement(&self, submitted: &Submitted) -> Result<Option<String>, Stop> {
+        let id = &submitted.id;
+        let plan = self
+            .api()
+            .plan(&submitted.job)
+            .await
+            .map_err(|error| Stop::Error(refused(id, error)))?;
+        let Some(metrics) = plan.failed_tg_allocs.values().next() else {
+            return Ok(None);
+        };
+        // For a system job, older versions report each node that a constraint leaves out.
+        if submitted.job["Type"] == "system" && metrics["NodesExhausted"] == 0 {
+            return Ok(None);
+        }
+        let why = format!(
+            "Nomad finds no place for the job `{id}`: {}",
+            cause::of_placement(metrics)
+        );
+        if submitted.is_sample {
+            Err(Stop::Skip(why))
+        } else {
+            Ok(Some(why))
+        }
+    }
+
+    /// Names the jobs on the nodes that may be drained. Which node it is shows only during the run.
+    async fn note_on_drain(&self, own: &BTreeSet<String>) -> Result<String, ApiError> {
+        let query = Query::default()
+            .param("namespace", "*")
+            .param("task_states", "false");
+        let allocations = self
+            .api()
+            .get::<Option<Vec<Value>>>("allocations", &query)
+            .await?;
+        let mut others = BTreeSet::new();
+        for allocation in allocations.value.unwrap_or_default() {
+            let [job, namespace, node, status] = ["JobID", "Namespace", "NodeName", "ClientStatus"]
+                .map(|key| allocation[key].as_str().unwrap_or_default());
+            if !["pending", "running"].contains(&status)
+                || !self.target().runs_tasks(&AgentName(node.to_owned()))
+            {
+                continue;
+            }
+            if namespace != self.cluster.nomad().namespace() {
+                others.insert(format!("`{job}` (namespace `{namespace}`)"));
+            } else if !own.contains(job) {
+                others.insert(format!("`{job}`"));
+            }
+        }
+        let visible = if self.rights.is_management {
+            ""
+        } else {
+            " that the token can see"
+        };
+        if others.is_empty() {
+            return Ok(format!("the drain moves no other job{visible}"));
+        }
+        Ok(format!(
+            "the drain may move or stop these other jobs{visible}: {}",
+            Vec::from_iter(others).join(", ")
+        ))
+    }
+}
+
+fn add_ports(submitted: &Submitted, ports: &mut TaskPorts) {
+    ports.on_any_client |= !submitted.is_sample;
+    for group in submitted.job["TaskGroups"].as_array().into_iter().flatten() {
+        let network = &group["Networks"][0];
+        ports.dynamic |= !network["DynamicPorts"][0].is_null();
+        for port in network["ReservedPorts"].as_array().into_iter().flatten() {
+            ports.fixed.extend(
+                port["Value"]
+                    .as_u64()
+                    .and_then(|number| u16::try_from(number).ok()),
+            );
+        }
+    }
+}

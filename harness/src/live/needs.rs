@@ -1,0 +1,294 @@
+//! Decides from a scenario's steps whether it can work on a live cluster. It asks nothing itself.
+
+use super::rights::Rights;
+use crate::fault::Fault;
+use crate::pick::Pick;
+use crate::probe::Condition;
+use crate::scenario::Scenario;
+use crate::spec::Role;
+use crate::step::{Call, Certificate, Step, TokenSent};
+use crate::workload::Workload;
+
+/// Each dispatched job keeps its folder on a client until Nomad collects it, and competes with the user's jobs.
+const DISPATCHES_MAX: usize = 100;
+
+/// What is known about the cluster.
+pub(super) struct Facts {
+    pub(super) rights: Rights,
+    pub(super) servers: usize,
+    pub(super) nodes: usize,
+    /// An agent whose own API cannot be reached, with the reason.
+    pub(super) unreachable_server: Option<String>,
+    pub(super) unreachable_client: Option<String>,
+    /// Whether an agent can be restarted without its machine.
+    pub(super) restarts_services: bool,
+}
+
+/// Returns why a scenario cannot work here.
+pub(super) fn obstacle(scenario: &Scenario, is_built_in: bool, facts: &Facts) -> Option<String> {
+    let steps = scenario.all_steps();
+    if let Some(why) = steps
+        .iter()
+        .find_map(|step| missing_right(step, facts.rights))
+    {
+        return Some(why.to_owned());
+    }
+    if is_built_in
+        && let Some(why) = steps
+            .iter()
+            .find_map(|step| unsuited(step, scenario, facts))
+    {
+        return Some(why);
+    }
+    let has_faults = !scenario.needs().is_empty();
+    let needs_servers = has_faults
+        || steps
+            .iter()
+            .any(|step| call(step).is_some_and(|call| call.at.is_some()));
+    let disturbs = has_faults
+        || steps
+            .iter()
+            .any(|step| matches!(step, Step::TransferLeadership { .. } | Step::Restore));
+    let needs_clients = steps.iter().any(|step| asks_clients(step, disturbs));
+    let agent = (facts.unreachable_server.as_ref().filter(|_| needs_servers))
+        .or(facts.unreachable_client.as_ref().filter(|_| needs_clients))?;
+    Some(format!(
+        "it needs the API of {agent}. Allow that port from your address in the security group, or make `ssh` work"
+    ))
+}
+
+fn missing_right(step: &Step, rights: Rights) -> Option<&'static str> {
+    if (drains(step) || injects(step, Fault::Ineligible)) && !rights.writes_nodes {
+        return Some("the token needs `node { policy = \"write\" }`");
+    }
+    match step {
+        Step::TransferLeadership { .. } if !rights.writes_operator => {
+            return Some("the token needs `operator { policy = \"write\" }`");
+        }
+        Step::Snapshot | Step::Restore | Step::RotateRootKey if !rights.is_management => {
+            return Some("it needs a management token");
+        }
+        _ => {}
+    }
+    let call = call(step)?;
+    if !matches!(call.certificate, Certificate::Own | Certificate::None) {
+        Some("it needs the key of the cluster's certificate authority")
+    } else if !matches!(call.token, TokenSent::Revoked | TokenSent::Global) {
+        None
+    } else if !rights.has_acls {
+        Some("it creates a token, and the cluster has no ACLs")
+    } else {
+        (!rights.is_management).then_some("it needs a management token")
+    }
+}
+
+/// Built-in scenarios are written for a cluster that is removed afterwards. Users know for which theirs are written.
+fn unsuited(step: &Step, scenario: &Scenario, facts: &Facts) -> Option<String> {
+    if is_permanent(step) {
+        return Some(format!("it would change your cluster for good ({step})"));
+    }
+    if let Step::Dispatch { times, .. } = step
+        && *times > DISPATCHES_MAX
+    {
+        return Some(format!(
+            "it would start {times} jobs beside yours, and the limit on a live cluster is {DISPATCHES_MAX}"
+        ));
+    }
+    if matches!(
+        step,
+        Step::Restart {
+            on: Pick::All(Role::Client)
+        }
+    ) && !facts.restarts_services
+    {
+        return Some(
+            "only EC2 could restart the clients, and their nodes would be down by then".to_owned(),
+        );
+    }
+    match condition(step)? {
+        Condition::Nodes { ready: Some(_) } if facts.nodes != scenario.clients => Some(format!(
+            "it counts on exactly {} nodes, and the cluster has {}",
+            scenario.clients, facts.nodes
+        )),
+        Condition::Voters { healthy: Some(_) } | Condition::Members { alive: Some(_) }
+            if facts.servers != scenario.servers =>
+        {
+            Some(format!(
+                "it counts on exactly {} servers, and the cluster has {}",
+                scenario.servers, facts.servers
+            ))
+        }
+        _ => None,
+    }
+}
+
+/// After a disturbance, a check of the nodes asks each client for its last heartbeat.
+fn asks_clients(step: &Step, disturbs: bool) -> bool {
+    let is_client = |pick: &Pick| match pick {
+        Pick::Any(role) | Pick::All(role) => *role == Role::Client,
+        Pick::Named(names) => names
+            .iter()
+            .any(|name| name.as_str().starts_with("client-")),
+        pick => matches!(pick, Pick::Everyone | Pick::NodeRunning { .. }),
+    };
+    if let Step::ForEach { agents, steps } = step {
+        return is_client(agents)
+            && steps
+                .iter()
+                .filter_map(call)
+                .any(|call| call.at == Some(Pick::Each));
+    }
+    call(step)
+        .and_then(|call| call.at.as_ref())
+        .is_some_and(is_client)
+        || (disturbs && matches!(condition(step), Some(Condition::Nodes { .. })))
+}
+
+/// Returns whether a step changes something that neither the end of the run nor `heal` undoes.
+pub(super) fn is_permanent(step: &Step) -> bool {
+    let Some(call) = call(step) else {
+        return matches!(
+            step,
+            Step::Restore | Step::RotateRootKey | Step::PutVariable { .. }
+        );
+    };
+    let must_succeed = call.status.is_some_and(|status| status < 400);
+    call.method != "GET" && must_succeed && !call.path.contains("/periodic/force")
+}
+
+pub(super) fn injects(step: &Step, wanted: Fault) -> bool {
+    matches!(step, Step::Inject { fault, .. } if *fault == wanted)
+}
+
+pub(super) fn drains(step: &Step) -> bool {
+    matches!(step, Step::Drain { .. }) || injects(step, Fault::Drain)
+}
+
+pub(super) fn sends_requests(step: &Step) -> bool {
+    matches!(
+        step,
+        Step::Load(_)
+            | Step::Check { .. }
+            | Step::Start {
+                workload: Workload::Load { .. }
+            }
+    ) || matches!(
+        condition(step),
+        Some(
+            Condition::Service { .. }
+                | Condition::OwnServices { .. }
+                | Condition::OwnJob { .. }
+                | Condition::Answers { .. }
+        )
+    )
+}
+
+/// Returns whether a step purges a job, or takes it for a new one, whose first version is 0.
+pub(super) fn needs_new_job(step: &Step, id: &str) -> bool {
+    matches!(step, Step::Revert { job, .. } | Step::StopJob { job, purge: true } if job == id)
+        || matches!(condition(step), Some(Condition::Version { job, .. } | Condition::SameAllocations { job, .. }) if job == id)
+}
+
+fn condition(step: &Step) -> Option<&Condition> {
+    match step {
+        Step::Expect { that, .. } | Step::Never { that, .. } => Some(that),
+        Step::Hold { that, .. } => that.as_ref(),
+        _ => None,
+    }
+}
+
+fn call(step: &Step) -> Option<&Call> {
+    match step {
+        Step::Call(call) | Step::CallAndSave { call, .. } => Some(call),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scenario::built_in;
+
+    type Change = fn(&mut Facts);
+
+    #[test]
+    fn a_scenario_is_skipped_only_for_what_it_needs() {
+        let cases: [(&str, Change, Option<&str>); 14] = [
+            ("autopilot-cleanup", |_| {}, Some("for good")),
+            ("thousand-dispatches", |_| {}, Some("1000 jobs")),
+            ("batch-periodic-dispatch", |_| {}, None),
+            ("acl-default-deny", |_| {}, None),
+            (
+                "acl-default-deny",
+                |facts| facts.rights.has_acls = false,
+                Some("no ACLs"),
+            ),
+            (
+                "node-drain",
+                |facts| facts.rights.writes_nodes = false,
+                Some("`node {"),
+            ),
+            ("node-drain", |facts| facts.nodes = 5, None),
+            (
+                "system-job-and-new-client",
+                |facts| facts.nodes = 5,
+                Some("exactly 3 nodes"),
+            ),
+            (
+                "node-drain",
+                |facts| facts.unreachable_client = Some("c".into()),
+                None,
+            ),
+            (
+                "leader-failover",
+                |facts| facts.unreachable_client = Some("c".into()),
+                None,
+            ),
+            (
+                "client-loss",
+                |facts| facts.unreachable_client = Some("c".into()),
+                Some("API of c"),
+            ),
+            (
+                "job-rollout",
+                |facts| facts.unreachable_server = Some("s".into()),
+                None,
+            ),
+            (
+                "leader-failover",
+                |facts| facts.unreachable_server = Some("s".into()),
+                Some("API of s"),
+            ),
+            (
+                "all-clients-restart",
+                |facts| facts.restarts_services = false,
+                Some("only EC2"),
+            ),
+        ];
+        let scenarios = built_in();
+        for (name, change, expected) in cases {
+            let mut facts = Facts {
+                rights: Rights {
+                    has_acls: true,
+                    is_management: true,
+                    writes_nodes: true,
+                    writes_operator: true,
+                },
+                servers: 3,
+                nodes: 3,
+                unreachable_server: None,
+                unreachable_client: None,
+                restarts_services: true,
+            };
+            change(&mut facts);
+            let scenario = scenarios
+                .iter()
+                .find(|scenario| scenario.name == name)
+                .unwrap();
+            match (obstacle(scenario, true, &facts), expected) {
+                (Some(why), Some(expected)) => assert!(why.contains(expected), "{name}: {why}"),
+                (why, expected) => assert_eq!(why.as_deref(), expected, "{name}"),
+            }
+        }
+    }
+}
