@@ -81,6 +81,7 @@ fn main() {
         leftovers::tests(),
         library::tests(),
         live::tests(),
+        live::sample::tests(),
         no_route::tests(),
         other_people::tests(),
         planted::tests(),

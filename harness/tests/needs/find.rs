@@ -15,6 +15,8 @@ use super::Need;
 /// The folders in the cache into which `ci/moto.sh` and `ci/terraform.sh` install.
 const MOTO: &str = "moto-5.1.12";
 const TERRAFORM: &str = "terraform-1.15.5-aws-6.46.0";
+/// What `ci/machines.sh` installs last.
+const MACHINES: &str = "terraform-tls-4.3.0-http-3.6.0";
 
 pub(super) async fn look_for(need: Need) -> Result<(), String> {
     match need {
@@ -35,6 +37,7 @@ pub(super) async fn look_for(need: Need) -> Result<(), String> {
         Need::Moto => moto().map(drop),
         Need::Terraform => terraform().map(drop),
         Need::Providers => providers().map(drop),
+        Need::Machines => python_of_machines().map(drop),
         Need::Nightly => Ok(()),
     }
 }
@@ -200,4 +203,10 @@ pub fn terraform() -> Result<PathBuf, String> {
 pub fn providers() -> Result<PathBuf, String> {
     let found = named_by("REHEARSE_TERRAFORM_PLUGINS").or_else(|| cached(TERRAFORM, "plugins"));
     found.ok_or_else(|| "the AWS provider is not installed (hint: ci/terraform.sh)".to_owned())
+}
+
+/// Returns the Python that runs `tests/machines/machines.py`.
+pub fn python_of_machines() -> Result<PathBuf, String> {
+    let found = cached(MACHINES, ".").and(cached(MOTO, "bin/python"));
+    found.ok_or_else(|| "the test machines are not installed (hint: ci/machines.sh)".to_owned())
 }

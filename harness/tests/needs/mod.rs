@@ -46,12 +46,14 @@ pub enum Need {
     Terraform,
     /// The providers that `terraform/` uses.
     Providers,
+    /// What the machines of `tests/machines/` are made of.
+    Machines,
     /// Much time, or an optimised build. `all` does not include it.
     Nightly,
 }
 
 impl Need {
-    const ALL: [Self; 16] = [
+    const ALL: [Self; 17] = [
         Self::Agents,
         Self::Docker,
         Self::Routes,
@@ -67,6 +69,7 @@ impl Need {
         Self::Moto,
         Self::Terraform,
         Self::Providers,
+        Self::Machines,
         Self::Nightly,
     ];
 

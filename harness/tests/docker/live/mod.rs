@@ -1,0 +1,309 @@
+//! `--target aws` and `--target nomad`, on machines that have nothing of ours: see `tests/machines/README.md`.
+
+mod machines;
+pub mod sample;
+
+use std::time::Duration;
+
+use nomad_harness::poll::{self, Look};
+use serde_json::Value;
+
+use self::machines::{Machines, TASK_PORTS, in_repository};
+use crate::Sandbox;
+use crate::needs::find;
+
+crate::tests! {
+    our_terraform_gives_the_same_results_here_and_live_on_nomad_itself: [Nomad, Routes, Machines],
+    a_private_cluster_is_tested_and_healed_through_ssh_on_nomad_itself: [Nomad, Routes, Machines],
+    an_address_is_enough_and_the_users_job_comes_back_on_nomad_itself: [Nomad, Routes, Machines],
+    every_offered_scenario_passes_with_our_terraform_on_nomad_itself: [Nomad, Routes, Machines, Nightly],
+    every_offered_scenario_passes_on_a_private_cluster_on_nomad_itself: [Nomad, Routes, Machines, Nightly],
+    simulated_agents_at_an_address_say_so_and_production_is_refused: [Agents],
+}
+
+const AWS: &str = "--target aws --attach infra";
+
+/// Afterwards, no server works.
+const EACH_KIND_OF_FAULT: &str = r#"
+submit { job = builtin.whoami }
+expect "deployment" {
+  job    = "whoami"
+  within = "90s"
+}
+inject "drain" { on = "client-1" }
+inject "ineligible" { on = "client-2" }
+inject "detach" { on = "client-3" }
+inject "isolate" { on = "server-1" }
+inject "pause" { on = "server-1" }
+inject "kill" { on = "server-2" }
+inject "stop" { on = "server-3" }
+"#;
+
+/// Prints `active` on a machine without any trace of a run.
+const TRACES: &str = "systemctl is-active nomad; ps -o stat= -C nomad | grep T; ip route show type blackhole; \
+                      nft list tables | grep rehearse; pgrep -f 'workload[.]py'; \
+                      find /run /tmp /usr/local -name '*rehearse*.conf' -o -name rehearse-heal.sh -o -name 'rehearse-*' -type s";
+
+async fn a_killed_run_is_healed(machines: &Machines) {
+    machines.kill_run_after(EACH_KIND_OF_FAULT, AWS).await;
+    let traces = machines.on_each(TRACES).await;
+    assert!(
+        traces[..3].iter().all(|traces| traces != "active"),
+        "{traces:?}"
+    );
+    machines
+        .expect(
+            &format!("rehearse run job-rollout {AWS} --yes"),
+            2,
+            &[&format!("rehearse heal {AWS}")],
+        )
+        .await;
+    machines
+        .expect(
+            &format!("rehearse heal {AWS}"),
+            0,
+            &["would    remove the job `whoami`"],
+        )
+        .await;
+    let healed = machines
+        .expect(&format!("rehearse heal {AWS} --yes"), 0, &[])
+        .await;
+    assert_eq!(healed.matches("healed ").count(), 8, "{healed}");
+    // A client that was cut off stops its tasks when it has found the servers again.
+    let clean = poll::eventually(
+        Duration::from_secs(120),
+        Duration::from_secs(1),
+        "no traces",
+        async || {
+            let traces = machines.on_each(TRACES).await;
+            if traces == ["active"; 6] {
+                Look::Done(())
+            } else {
+                Look::NotYet(format!("{traces:?}"))
+            }
+        },
+    );
+    clean.await.unwrap();
+    // This needs three voters, three eligible nodes, and no job `whoami`.
+    machines
+        .expect(
+            &format!("rehearse run leader-failover {AWS}"),
+            0,
+            &["would    run `leader-failover`"],
+        )
+        .await;
+}
+
+async fn offered(machines: &Machines) -> Vec<String> {
+    let dry_run = machines
+        .json(&format!("rehearse run {AWS} --format json"))
+        .await;
+    let scenarios = dry_run["scenarios"].as_array().unwrap().iter();
+    let offered = scenarios.filter(|scenario| scenario["skipped"].is_null());
+    let names: Vec<_> = offered
+        .map(|scenario| scenario["name"].as_str().unwrap().to_owned())
+        .collect();
+    assert!(names.len() >= 25, "{dry_run:#}");
+    names
+}
+
+async fn our_terraform_gives_the_same_results_here_and_live_on_nomad_itself() {
+    let mut machines = Machines::of_our_terraform().await;
+    offered(&machines).await;
+    let inspect =
+        std::fs::read_to_string(in_repository("harness/live/src/cluster/scripts/inspect.sh"))
+            .unwrap();
+    for line in machines.read("calls.jsonl").lines() {
+        let call: Value = serde_json::from_str(line).unwrap();
+        let action = call["Action"].as_str().unwrap();
+        let only_reads =
+            action.starts_with("Describe") || action.starts_with("Get") || call["DryRun"] == "true";
+        assert!(
+            only_reads || call["Parameters"]["commands"] == Value::from_iter(inspect.lines()),
+            "the dry run sent {call}"
+        );
+    }
+
+    // The outputs name another version than the one that runs.
+    let run = "rehearse run leader-failover job-rollout";
+    machines
+        .expect(
+            &format!("{run} {AWS} --yes --report live"),
+            0,
+            &["2 passed", "Nomad 1.11.3 (aws)"],
+        )
+        .await;
+    a_killed_run_is_healed(&machines).await;
+    machines.remove().await;
+
+    let mut local = machines.command(&format!(
+        "{run} --from infra --report local --engine binary -var nomad_version=1.11.3"
+    ));
+    local
+        .args(["-var", TASK_PORTS, "--nomad-binary"])
+        .arg(find::nomad().unwrap());
+    machines.expect_of(local, 0, &["2 passed"]).await;
+    machines.expect("rehearse compare local live", 0, &[]).await;
+}
+
+async fn a_private_cluster_is_tested_and_healed_through_ssh_on_nomad_itself() {
+    let mut machines = Machines::private("10.77.0.0/16").await;
+    machines.write(
+        "careless",
+        &format!(
+            "StrictHostKeyChecking no\nUserKnownHostsFile /dev/null\n{}",
+            machines.read("ssh_config")
+        ),
+    );
+    machines
+        .expect(
+            &format!("rehearse run leader-failover job-rollout {AWS} --ssh-config careless"),
+            0,
+            &[
+                "skip `leader-failover`",
+                "Host key verification failed",
+                "skip `job-rollout`",
+                "Allow TCP 20000-32000",
+            ],
+        )
+        .await;
+
+    let mut by_tag = machines
+        .command("rehearse run leader-failover --target aws --attach-tag Stack=batch --yes");
+    by_tag
+        .env_remove("NOMAD_ADDR")
+        .env("AWS_REGION", "eu-west-1");
+    machines
+        .expect_of(by_tag, 0, &["1 passed", "kill, pause, isolate (ssh)"])
+        .await;
+
+    a_killed_run_is_healed(&machines).await;
+    assert!(
+        !machines.read("calls.jsonl").contains("StopInstances"),
+        "an autoscaling group would replace the machine"
+    );
+    machines.remove().await;
+}
+
+async fn an_address_is_enough_and_the_users_job_comes_back_on_nomad_itself() {
+    let mut machines = Machines::private("10.78.0.0/16").await;
+    machines.write("site.nomad.hcl", include_str!("site.nomad.hcl"));
+    machines.expect("nomad namespace apply web", 0, &[]).await;
+    machines
+        .expect("nomad job run -var text=theirs site.nomad.hcl", 0, &[])
+        .await;
+    let inspect = "nomad job inspect -namespace web site";
+    let before = machines.json(inspect).await;
+
+    let expected = [
+        "run `node-drain`",
+        "other jobs: `site` (namespace `web`)",
+        "run `leadership-transfer`",
+        "skip `leader-failover`",
+    ];
+    machines
+        .expect(
+            "rehearse run node-drain leadership-transfer leader-failover --target nomad",
+            0,
+            &expected,
+        )
+        .await;
+    let rollout = "rehearse run job-rollout --target nomad --yes --job site.nomad.hcl";
+    machines.expect(rollout, 2, &["`text`"]).await;
+    machines
+        .expect(
+            &format!("{rollout} --job-var text=ours"),
+            31,
+            &["--replace-job site"],
+        )
+        .await;
+    assert_eq!(machines.json(inspect).await, before);
+
+    let tests = r#"--request http://site/ --request-expect ours --check 'curl -fsS --noproxy "*" $REHEARSE_SERVICE_SITE | grep ours'"#;
+    machines
+        .expect(
+            &format!("{rollout} --job-var text=ours --replace-job site {tests}"),
+            0,
+            &["1 passed"],
+        )
+        .await;
+    let after = machines.json(inspect).await;
+    for key in ["TaskGroups", "Meta", "CreateIndex", "Stable"] {
+        assert_eq!(after["Job"][key], before["Job"][key], "{key}");
+    }
+    machines
+        .expect(
+            "nomad job inspect -namespace web -hcl site",
+            0,
+            &["variable \"text\""],
+        )
+        .await;
+
+    machines
+        .kill_run_after(
+            "submit { job = builtin.whoami }\ninject \"drain\" { on = \"client-1\" }",
+            "--target nomad",
+        )
+        .await;
+    machines
+        .expect("nomad node status", 0, &["ineligible"])
+        .await;
+    machines
+        .expect("rehearse heal --target nomad --yes", 0, &[])
+        .await;
+    assert!(
+        !machines
+            .expect("nomad node status", 0, &[])
+            .await
+            .contains("ineligible")
+    );
+    machines
+        .expect("nomad job status", 0, &["No running jobs"])
+        .await;
+    machines.remove().await;
+}
+
+async fn every_offered_scenario_passes(mut machines: Machines) {
+    let names = offered(&machines).await.join(" ");
+    let status = machines
+        .command(&format!("rehearse run {names} {AWS} --yes --strict"))
+        .status()
+        .await;
+    machines.remove().await;
+    assert!(status.unwrap().success());
+}
+
+async fn every_offered_scenario_passes_with_our_terraform_on_nomad_itself() {
+    every_offered_scenario_passes(Machines::of_our_terraform().await).await;
+}
+
+async fn every_offered_scenario_passes_on_a_private_cluster_on_nomad_itself() {
+    every_offered_scenario_passes(Machines::private("10.79.0.0/16").await).await;
+}
+
+async fn simulated_agents_at_an_address_say_so_and_production_is_refused() {
+    let sandbox = Sandbox::without_docker().await;
+    let cluster = sandbox.builder().start().await.unwrap();
+    let agent = cluster.agent("server-1").unwrap();
+    for (namespace, code, expected) in [
+        ("default", 0, "SIMULATED"),
+        ("prod-eu", 2, "looks like production"),
+    ] {
+        let mut command = sandbox.rehearse();
+        command
+            .args(["run", "job-rollout", "--target", "nomad", "--yes"])
+            .envs(nomad_harness::runs::nomad_variables(
+                cluster.target(),
+                agent.info(),
+            ))
+            .env("NOMAD_NAMESPACE", namespace)
+            .current_dir(sandbox.folder.path());
+        let (ended, out, err) = sandbox.texts(command).await;
+        let printed = out + &err;
+        assert!(
+            ended == code && printed.contains(expected),
+            "{ended}: {printed}"
+        );
+    }
+    cluster.tear_down().await.unwrap();
+}
