@@ -52,7 +52,7 @@ jobs:
           PART: ${{ matrix.part }}
           # A test that cannot run fails, with these exceptions: the job does not run as root, the kernel may have no
           # netem, and agents on s390x run in the cells.
-          REHEARSE_REQUIRE: all,-namespaces,-netem,-emulation${{ matrix.except }}
+          REHEARSE_REQUIRE: all,-namespaces,-netem,-emulation,-machines${{ matrix.except }}
         run: ci/test.sh "$PART"
       - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
@@ -68,7 +68,7 @@ jobs:
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
       - env:
-          REHEARSE_REQUIRE: all,-consul,-vault # ci/consul.sh needs Debian
+          REHEARSE_REQUIRE: all,-consul,-vault,-machines # ci/consul.sh needs Debian, and ci/machines.sh root
         run: REHEARSE_NOMAD_BINARY=$(ci/nomad.sh) ci/test.sh nomad
       - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0

@@ -156,6 +156,23 @@ pub(super) fn is_permanent(step: &Step) -> bool {
     call.method != "GET" && must_succeed && !call.path.contains("/periodic/force")
 }
 
+/// Returns whether a built-in scenario only changes jobs, so that the number of agents does not matter.
+pub(super) fn fits_any_size(scenario: &Scenario) -> bool {
+    let counts_on_agents = scenario.all_steps().into_iter().any(|step| {
+        matches!(
+            step,
+            Step::Inject { .. }
+                | Step::Drain { .. }
+                | Step::TransferLeadership { .. }
+                | Step::ForEach { .. }
+        ) || matches!(
+            condition(step),
+            Some(Condition::Allocations { nodes: Some(_), .. })
+        )
+    });
+    scenario.needs().is_empty() && !counts_on_agents
+}
+
 pub(super) fn injects(step: &Step, wanted: Fault) -> bool {
     matches!(step, Step::Inject { fault, .. } if *fault == wanted)
 }

@@ -67,6 +67,13 @@ impl Session<'_> {
         {
             extras.command_variables = Some(variables);
         }
+        let facts = self.facts();
+        if is_built_in && facts.nodes > 0 && needs::fits_any_size(&scenario) {
+            scenario.servers = scenario.servers.min(facts.servers);
+            scenario.clients = scenario
+                .clients
+                .min(self.target().agents().len() - facts.servers);
+        }
         if nomad.namespace() != "default" {
             call_in_namespace(&mut scenario.steps, nomad.namespace());
         }

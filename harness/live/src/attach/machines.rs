@@ -227,14 +227,15 @@ impl Attached {
             .filter_map(|agent| now.instance(&agent.name))
             .cloned()
             .collect();
-        let mut survey = survey(
-            &attachment,
-            &machines,
-            &self.folder,
-            &self.ssh,
-            &self.operator,
-        )
-        .await?;
+        let mut operator = self.operator.clone();
+        if operator
+            .variables
+            .get("NOMAD_ADDR")
+            .is_some_and(|address| is_former_address(address, &machines, &self.folder))
+        {
+            operator.variables.remove("NOMAD_ADDR");
+        }
+        let mut survey = survey(&attachment, &machines, &self.folder, &self.ssh, &operator).await?;
         let running = survey.roster.machine_ids();
         attachment
             .agents
@@ -249,6 +250,22 @@ impl Attached {
         cluster.inspect(&self.discovery).await;
         Live::Aws(Box::new(cluster))
     }
+}
+
+/// Returns whether a URL has the public address that a machine had before its stop. A stranger may have it now.
+fn is_former_address(url: &str, machines: &[Instance], folder: &Folder) -> bool {
+    let ip = reqwest::Url::parse(url)
+        .ok()
+        .and_then(|url| url.host_str()?.parse().ok());
+    let (Some(ip), Ok(Some(record))) = (ip, folder.record()) else {
+        return false;
+    };
+    record
+        .roster
+        .agents
+        .iter()
+        .any(|agent| agent.public_ip == Some(ip))
+        && machines.iter().all(|machine| machine.public_ip != Some(ip))
 }
 
 fn folder_named(name: &str, account: &str, aws: &Aws, operator: &Operator) -> Folder {

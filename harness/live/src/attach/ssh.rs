@@ -65,6 +65,7 @@ impl SshError {
         Self(escape::line(
             last.unwrap_or("it ended without a message")
                 .trim()
+                .trim_start_matches("ssh: ")
                 .trim_end_matches('.'),
         ))
     }

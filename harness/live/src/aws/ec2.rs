@@ -95,6 +95,20 @@ impl Aws {
         Ok(found)
     }
 
+    /// Returns whether one of these machines is a spot instance.
+    pub(crate) async fn has_spot_instance(&self, ids: &[&str]) -> Result<bool, AwsError> {
+        let wanted = numbered("InstanceId", ids.iter().copied());
+        let xml = self
+            .query(Service::Ec2, "DescribeInstances", &wanted)
+            .await?;
+        let document = roxmltree::Document::parse(&xml);
+        Ok(document.is_ok_and(|document| {
+            document
+                .descendants()
+                .any(|item| text(item, "instanceLifecycle") == "spot")
+        }))
+    }
+
     /// Checks the permissions to stop and start these machines, without doing it.
     pub(crate) async fn may_stop_and_start(&self, ids: &[&str]) -> Result<(), AwsError> {
         let mut parameters = numbered("InstanceId", ids.iter().copied());

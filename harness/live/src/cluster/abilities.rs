@@ -126,6 +126,10 @@ async fn why_ec2_must_not_stop(machines: &Machines, discovery: &Discovery) -> Op
             ));
         }
     }
-    let error = machines.may_stop_and_start().await.err()?;
+    let (aws, ids) = (machines.aws(), machines.attachment().instance_ids());
+    if aws.has_spot_instance(&ids).await.unwrap_or(false) {
+        return Some("a spot instance may not start again".to_owned());
+    }
+    let error = aws.may_stop_and_start(&ids).await.err()?;
     Some(error.to_string())
 }

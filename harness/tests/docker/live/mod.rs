@@ -283,7 +283,13 @@ async fn every_offered_scenario_passes_on_a_private_cluster_on_nomad_itself() {
 
 async fn simulated_agents_at_an_address_say_so_and_production_is_refused() {
     let sandbox = Sandbox::without_docker().await;
-    let cluster = sandbox.builder().start().await.unwrap();
+    let cluster = sandbox
+        .builder()
+        .servers(1)
+        .clients(1)
+        .start()
+        .await
+        .unwrap();
     let agent = cluster.agent("server-1").unwrap();
     for (namespace, code, expected) in [
         ("default", 0, "SIMULATED"),

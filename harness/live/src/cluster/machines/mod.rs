@@ -84,10 +84,8 @@ impl Machines {
         Self { shell, ..self }
     }
 
-    pub(super) async fn may_stop_and_start(&self) -> Result<(), AwsError> {
-        self.aws
-            .may_stop_and_start(&self.attachment.instance_ids())
-            .await
+    pub(super) fn aws(&self) -> &Aws {
+        &self.aws
     }
 
     /// Returns the description of the cluster.
