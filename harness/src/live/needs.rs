@@ -156,7 +156,7 @@ pub(super) fn is_permanent(step: &Step) -> bool {
     call.method != "GET" && must_succeed && !call.path.contains("/periodic/force")
 }
 
-/// Returns whether a built-in scenario only changes jobs, so that the number of agents does not matter.
+/// Returns whether a scenario only changes jobs, so that the number of agents does not matter.
 pub(super) fn fits_any_size(scenario: &Scenario) -> bool {
     let counts_on_agents = scenario.all_steps().into_iter().any(|step| {
         matches!(

@@ -67,12 +67,8 @@ impl Session<'_> {
         {
             extras.command_variables = Some(variables);
         }
-        let facts = self.facts();
-        if is_built_in && facts.nodes > 0 && needs::fits_any_size(&scenario) {
-            scenario.servers = scenario.servers.min(facts.servers);
-            scenario.clients = scenario
-                .clients
-                .min(self.target().agents().len() - facts.servers);
+        if needs::fits_any_size(&scenario) {
+            self.ask_for_fewer_agents(&mut scenario, is_built_in);
         }
         if nomad.namespace() != "default" {
             call_in_namespace(&mut scenario.steps, nomad.namespace());
@@ -92,6 +88,18 @@ impl Session<'_> {
             extras,
             notes,
             skipped: None,
+        }
+    }
+
+    /// Lets a server that is also a client count as one. For a built-in scenario, one node is enough.
+    fn ask_for_fewer_agents(&self, scenario: &mut Scenario, is_built_in: bool) {
+        let Facts { servers, nodes, .. } = self.facts();
+        if is_built_in {
+            scenario.servers = scenario.servers.min(servers);
+            scenario.clients = scenario.clients.min(nodes.max(1));
+        }
+        if nodes >= scenario.clients {
+            scenario.clients = scenario.clients.min(self.target().agents().len() - servers);
         }
     }
 
