@@ -32,6 +32,15 @@ pub enum NoCluster {
     Failed(Failure),
 }
 
+impl From<UpError> for NoCluster {
+    fn from(error: UpError) -> Self {
+        match error {
+            UpError::Interrupted { .. } => Self::Interrupted,
+            error => Self::Failed(error.into()),
+        }
+    }
+}
+
 impl<'o> ClusterSlot<'o> {
     pub fn new(options: &'o RunOptions<'o>, docker: Arc<dyn DockerEngine>) -> Self {
         Self {
@@ -92,7 +101,11 @@ impl<'o> ClusterSlot<'o> {
         };
         let name = format!("run-{:08x}", rand::random::<u32>());
         let (mut spec, request) = template.cluster(&name, size);
-        if let Some(watched) = self.options.watched.filter(|_| size.clients > 0) {
+        if let Some(watched) = self
+            .options
+            .watched
+            .filter(|_| size.clients > 0 || size.is_adopted)
+        {
             watched.adapt_cluster(&mut spec, template.may_grow());
         }
         if let Some(processes) = self.docker.processes()
@@ -108,6 +121,13 @@ impl<'o> ClusterSlot<'o> {
             // `sweep` must not remove a kept cluster after this process has ended.
             ephemeral: !self.options.keep_failed,
         };
+        let from = template.configuration_for(size);
+        if let Some(machines) = from.and_then(|from| from.as_written.as_ref()) {
+            let (spec, companions) = machines.cluster(&spec, &template.companions);
+            let mut additions = Additions::new(&companions);
+            additions.machines = Some(machines);
+            return Ok(self.bring_up(&spec, additions, &request, &options).await?);
+        }
         let mut created = self
             .bring_up(&spec, template.additions(size), &request, &options)
             .await;
@@ -122,10 +142,7 @@ impl<'o> ClusterSlot<'o> {
                 .bring_up(&spec, template.additions(size), &request, &options)
                 .await;
         }
-        created.map_err(|error| match error {
-            UpError::Interrupted { .. } => NoCluster::Interrupted,
-            error => NoCluster::Failed(error.into()),
-        })
+        Ok(created?)
     }
 
     async fn bring_up(

@@ -2,6 +2,8 @@
 //! and the reporter collects and writes the results.
 
 mod cluster_slot;
+pub mod differences;
+mod from;
 pub mod ignored_settings;
 mod reporter;
 mod template;
@@ -11,6 +13,7 @@ use std::collections::BTreeMap;
 
 use rehearse_nomad::exit::Exit;
 
+pub use self::from::{BootedConfiguration, checks_agent_files, runs_on_configuration};
 use self::reporter::FILES;
 pub use self::reporter::{Reporter, Summary};
 pub use self::template::{ClusterTemplate, Size};
@@ -32,6 +35,10 @@ pub trait Printer: Sync {
     fn message(&self, line: &str);
     /// Shows a line about a wait, which may be left out.
     fn progress(&self, line: &str);
+    /// Returns whether the user wants all details.
+    fn is_verbose(&self) -> bool {
+        false
+    }
     /// Shows how a cluster is created or removed, until the result is dropped.
     fn view(&self) -> Box<dyn AsRef<Progress>>;
     /// Returns what shows the events of a run, if they are shown.

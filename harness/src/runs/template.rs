@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use super::{BootedConfiguration, runs_on_configuration};
 use crate::engine::{EngineKind, EngineRequest};
 use crate::scenario::Scenario;
 use crate::spec::{Arch, ClusterSpec, DataSize, Role};
@@ -23,6 +24,8 @@ pub struct ClusterTemplate {
     pub companions: CompanionRequest,
     /// The state for clusters without clients.
     pub snapshot: Option<Snapshot>,
+    /// The configuration of `--from`.
+    pub from: Option<BootedConfiguration>,
     /// How long a cluster may take to be ready.
     pub timeout: Option<Duration>,
 }
@@ -44,6 +47,8 @@ pub struct Size {
     pub all_faults: bool,
     /// Settings of the agents that a scenario requires.
     pub set: BTreeMap<String, String>,
+    /// Whether the agents are those of `--from`.
+    pub is_adopted: bool,
 }
 
 impl Default for Size {
@@ -56,6 +61,7 @@ impl Default for Size {
             data_size: None,
             all_faults: false,
             set: BTreeMap::new(),
+            is_adopted: false,
         }
     }
 }
@@ -76,6 +82,18 @@ impl ClusterTemplate {
             scenario.clients,
             self.request.time_scale.min(max_time_scale),
         );
+        if let Some(from) = &self.from
+            && runs_on_configuration(scenario, self.snapshot.is_some())
+        {
+            // A scenario that needs other agents or settings is skipped.
+            return Size {
+                servers: from.spec.servers,
+                clients: from.spec.clients,
+                data_size: size.data_size.or_else(|| scenario.data_size()),
+                is_adopted: true,
+                ..size
+            };
+        }
         let mut exact = scenario.exact_cluster();
         if self.snapshot.is_some() && scenario.clients == 0 {
             exact.clients = Some(0);
@@ -118,6 +136,7 @@ impl ClusterTemplate {
             data_size: self.spec.data_size,
             all_faults: false,
             set: BTreeMap::new(),
+            is_adopted: false,
         }
     }
 
@@ -135,13 +154,21 @@ impl ClusterTemplate {
     pub fn additions(&self, size: &Size) -> Additions<'_> {
         static NONE: std::sync::LazyLock<CompanionRequest> =
             std::sync::LazyLock::new(CompanionRequest::default);
-        match self.snapshot.as_ref().filter(|_| size.clients == 0) {
+        match self
+            .snapshot
+            .as_ref()
+            .filter(|_| size.clients == 0 && !size.is_adopted)
+        {
             None => Additions::new(&self.companions),
             snapshot => Additions {
                 snapshot,
                 ..Additions::new(&NONE)
             },
         }
+    }
+
+    pub(super) fn configuration_for(&self, size: &Size) -> Option<&BootedConfiguration> {
+        self.from.as_ref().filter(|_| size.is_adopted)
     }
 
     /// Returns the requested time scale.
@@ -156,7 +183,10 @@ impl ClusterTemplate {
 
     /// Returns the specification of a cluster of this size, and of its Nomad program.
     pub fn cluster(&self, name: &str, size: &Size) -> (ClusterSpec, EngineRequest) {
-        let mut spec = self.spec.clone();
+        let mut spec = self
+            .configuration_for(size)
+            .map_or(&self.spec, |from| &from.spec)
+            .clone();
         name.clone_into(&mut spec.name);
         (spec.servers, spec.clients) = (size.servers, size.clients);
         if let Some((first, further)) = size.regions.split_first() {

@@ -46,8 +46,8 @@ pub enum ClusterSource {
 /// How to run the scenarios.
 pub struct RunOptions<'o> {
     pub environment: &'o Environment,
-    /// The options for [`repeat_command`](super::repeat_command).
-    pub repeat_options: &'o str,
+    /// Returns the options of a scenario for [`repeat_command`](super::repeat_command).
+    pub repeat_options: &'o dyn Fn(&Scenario) -> String,
     pub clusters: &'o ClusterSource,
     pub reporter: &'o Reporter,
     pub reports: &'o std::path::Path,
@@ -181,7 +181,7 @@ async fn run_one(
     slot: &mut ClusterSlot<'_>,
     (number, size, run): (usize, Size, ScenarioRun),
 ) -> Result<bool, Failure> {
-    let folder = run.folder(options.reports, options.repeat_options)?;
+    let folder = run.folder(options.reports, &(options.repeat_options)(&run.scenario))?;
     let cluster = match slot.cluster(&size).await {
         Ok(cluster) => cluster,
         Err(NoCluster::Interrupted) => {
@@ -194,6 +194,12 @@ async fn run_one(
     };
     let mut notes = ignored_settings::warnings(cluster).await;
     notes.extend(options.clusters.notes_on(&size, &run));
+    if let ClusterSource::New { template, .. } = options.clusters
+        && let Some(from) = &template.from
+    {
+        from.describe(cluster, options.reporter.printer());
+        notes.extend(from.notes(cluster));
+    }
     let with_jobs = with_jobs(options, &run.scenario, cluster).await?;
     notes.extend(with_jobs.notes);
     let runner_options = runner::Options {

@@ -61,6 +61,7 @@ fn main() {
         agent_files::tests(),
         applications::tests(),
         as_written::tests(),
+        as_written::runs::tests(),
         broken::tests(),
         by_hand::tests(),
         checks::tests(),

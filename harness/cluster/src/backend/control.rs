@@ -205,6 +205,10 @@ impl Target for DockerCluster {
         })
     }
 
+    fn fit_sample_job(&self, job: &mut serde_json::Value) {
+        super::sample_jobs::place(job, &self.record.spec);
+    }
+
     fn regions(&self) -> Vec<&str> {
         self.record.spec.regions().collect()
     }

@@ -22,6 +22,7 @@ mod plan;
 mod proxy;
 mod relay;
 mod responder;
+mod sample_jobs;
 #[doc(hidden)]
 pub mod snapshot;
 mod sweep;

@@ -7,7 +7,7 @@ use rehearse_plan::aws::AwsCluster;
 use serde::Serialize;
 
 /// What a cluster that has come up shows about its configuration.
-#[derive(Serialize)]
+#[derive(Clone, Serialize)]
 #[non_exhaustive]
 pub struct Coverage {
     /// How many agents have the user's configuration.
@@ -63,6 +63,18 @@ impl Coverage {
             .or(is_other.then_some("your version of Nomad"));
         self.not_tested.splice(0..0, gap.map(str::to_owned));
         self
+    }
+
+    /// Returns why the boot is not enough for `--strict`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn weakness(&self) -> Option<&'static str> {
+        if self.own_agents == 0 {
+            return Some("no agent has your configuration");
+        }
+        self.problem
+            .is_some()
+            .then_some("the cluster may not come up on AWS")
     }
 
     pub(crate) fn add(&mut self, is_tested: bool, what: &str) {

@@ -179,6 +179,7 @@ impl ClusterArgs {
             request,
             companions: self.companions.request()?,
             snapshot: None,
+            from: None,
             timeout: self.timeout,
         })
     }

@@ -26,6 +26,7 @@ pub struct Context {
     pub environment: Environment,
     pub format: Format,
     pub settings: settings::Settings,
+    pub invocation: crate::effect::Invocation,
     pub cluster_typed: ClusterTyped,
     /// The options of this command that are needed to repeat a run.
     pub repeat_options: String,

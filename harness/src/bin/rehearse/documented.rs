@@ -2,9 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
-use clap::Parser as _;
+use clap::CommandFactory as _;
 use clap::error::ErrorKind;
 
+use super::effect::Invocation;
+use super::settings::Settings;
 use super::{Cli, with_two_dashes};
 
 /// Returns the README and all files in `docs/`, with their texts.
@@ -81,7 +83,15 @@ fn words(command: &str) -> Vec<String> {
 fn error_of(command: &str) -> Option<String> {
     let words = words(command).into_iter().map(std::ffi::OsString::from);
     let args = std::iter::once("rehearse".into()).chain(words);
-    let error = Cli::try_parse_from(with_two_dashes(args)).err()?;
+    let error = match Cli::command().try_get_matches_from(with_two_dashes(args)) {
+        Ok(matches) => {
+            let refusal = Invocation::new(&matches, &Settings::default())
+                .check()
+                .err()?;
+            return Some(refusal.text());
+        }
+        Err(error) => error,
+    };
     let not_errors = [ErrorKind::DisplayHelp, ErrorKind::DisplayVersion];
     (!not_errors.contains(&error.kind())).then(|| error.to_string())
 }

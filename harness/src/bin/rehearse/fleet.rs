@@ -11,6 +11,7 @@ use super::output::{self, Format};
 use super::terminal::{self, StepArgs, Terminal};
 use super::{repeat, signals};
 use crate::context::Context;
+use crate::effect::Invocation;
 
 /// The heading of these options in the help.
 pub const HEADING: &str = "On your own Nomad cluster";
@@ -69,14 +70,17 @@ const NOT_FOR_WORKERS: [&str; 13] = [
 ];
 
 /// Returns the options of a command that are passed on to workers. Empty without `--fleet`.
-pub fn options_for_workers(matches: &ArgMatches) -> Vec<String> {
+pub fn options_for_workers(matches: &ArgMatches, invocation: &Invocation) -> Vec<String> {
     let fleet = matches
         .subcommand()
         .map(|(_, options)| options.try_get_one("fleet"));
     if !matches!(fleet, Some(Ok(Some(true)))) {
         return Vec::new();
     }
-    repeat::typed_options(matches, &[&OPTIONS[..], &NOT_FOR_WORKERS].concat())
+    let mut unused = invocation.without_effect();
+    // A worker never boots it, but `cluster-upgrade` reads its files.
+    unused.retain(|option| *option != "from");
+    repeat::typed_options(matches, &[&OPTIONS[..], &NOT_FOR_WORKERS, &unused].concat())
 }
 
 impl FleetArgs {

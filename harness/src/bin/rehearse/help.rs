@@ -53,10 +53,10 @@ const HEADINGS: &[(&str, &str, &str)] = &[
     (
         "From Terraform",
         "from",
-        "boot-image leave-out only-region open-ports static-join var-file assume download",
+        "allow-failed-boot boot-image leave-out only-region open-ports static-join var-file assume download",
     ),
     ("Your cluster", "", "snapshot agent-config"),
-    ("On AWS", "", "attach yes"),
+    ("On AWS", "", "attach attach-tag ssh-config replace-job yes"),
     (
         fleet::HEADING,
         "",
@@ -114,11 +114,15 @@ fn commands_by_task(command: &Command) -> StyledStr {
 fn with_options_arranged(command: Command) -> Command {
     let has_headings = command.get_arguments().count() > OPTIONS_WITHOUT_HEADINGS;
     let is_up = command.get_name() == "up";
+    let is_run = has_headings && command.get_name() == "run";
     let arranged = command.mut_args(|arg| {
         let arg = with_short_help(arg);
         match arg.get_long() {
             // For `run`, these are the variables of scenarios.
             Some("var") if is_up => arg.help_heading("From Terraform").hide_short_help(true),
+            Some("var") if is_run => arg.long_help("Set a variable of the scenarios, or of the configuration of `--from`. May be repeated"),
+            Some("from") if is_run => arg.help_heading("Cluster"),
+            Some("as-written") if is_run => arg.help_heading("From Terraform").hide_short_help(true),
             _ if has_headings => with_heading(arg),
             _ => arg,
         }

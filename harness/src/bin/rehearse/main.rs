@@ -13,11 +13,13 @@ mod doctor;
 mod documented;
 mod down;
 mod drift;
+mod effect;
 mod engines;
 mod env;
 mod examples;
 mod exec;
 mod fleet;
+mod from;
 mod heal;
 mod help;
 mod inject;
@@ -60,7 +62,6 @@ mod view;
 use std::ffi::OsString;
 use std::process::ExitCode;
 
-use clap::parser::ValueSource;
 use clap::{FromArgMatches as _, Parser, Subcommand};
 use nomad_harness::environment::Environment;
 use nomad_harness::failure::Failure;
@@ -131,24 +132,6 @@ enum Command {
     Man(man::Args),
 }
 
-impl Command {
-    /// Whether it prints only text, so that `--format json` makes no sense.
-    fn is_text_only(&self) -> bool {
-        match self {
-            Self::Tour(_)
-            | Self::Top(_)
-            | Self::Ui(_)
-            | Self::Logs(_)
-            | Self::Exec(_)
-            | Self::Report(_)
-            | Self::Completions(_)
-            | Self::Man(_) => true,
-            Self::Job(args) => args.is_text_only(),
-            _ => false,
-        }
-    }
-}
-
 /// Prints the log messages of libraries that `RUST_LOG` selects, e.g. `debug` or `hyper=info`.
 fn log_libraries() {
     let filter = std::env::var("RUST_LOG").ok();
@@ -178,11 +161,6 @@ fn main() -> ExitCode {
     let matches = command.get_matches_from(with_two_dashes(std::env::args_os()));
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let cluster_typed = ClusterTyped::of(&matches);
-    let format_typed = matches.value_source("format") == Some(ValueSource::CommandLine);
-    if format_typed && cli.format == Format::Json && cli.command.is_text_only() {
-        let problem = "this command prints only text: it does not support `--format json`";
-        return output::failure(&Failure::input(problem));
-    }
     if let Err(failure) = engines::check_typed(&matches) {
         return output::failure(&failure);
     }
@@ -190,6 +168,10 @@ fn main() -> ExitCode {
         Ok(settings) => settings,
         Err(failure) => return output::failure(&failure),
     };
+    let invocation = effect::Invocation::new(&matches, &settings);
+    if let Err(failure) = invocation.check() {
+        return output::failure(&failure);
+    }
     if cli.quiet {
         output::set_quiet();
     }
@@ -206,8 +188,9 @@ fn main() -> ExitCode {
         format: cli.format,
         settings,
         cluster_typed,
-        repeat_options: repeat::options(&matches),
-        worker_options: fleet::options_for_workers(&matches),
+        repeat_options: repeat::options(&invocation),
+        worker_options: fleet::options_for_workers(&matches, &invocation),
+        invocation,
         timeout: context::option(&matches, "timeout"),
         strict: context::option(&matches, "strict").unwrap_or_default(),
         pull: context::option(&matches, "pull").unwrap_or_default(),

@@ -5,7 +5,8 @@ use clap::{ArgAction, ArgMatches, Command, CommandFactory as _};
 use nomad_harness::escape;
 use nomad_harness::terraform::aws::names_a_secret;
 
-use super::fleet;
+use super::effect::Invocation;
+use super::{fleet, values};
 
 /// Options of `run` that do not change a single run, and the confirmation `--yes`.
 const WITHOUT: [&str; 9] = [
@@ -40,26 +41,37 @@ pub fn joined(words: &[String]) -> String {
 
 /// Returns the options that `run` also has and that differ from their built-in defaults, for the command that repeats
 /// a run.
-pub fn options(matches: &ArgMatches) -> String {
-    let mut matches = matches;
-    while let Some((_, below)) = matches.subcommand() {
-        matches = below;
-    }
+pub fn options(invocation: &Invocation) -> String {
     let cli = super::Cli::command();
     let run = cli.find_subcommand("run").expect("there is such a command");
-    let words = changed_options(run, matches, &[&WITHOUT, &fleet::OPTIONS[..]].concat());
+    let without = [&WITHOUT, &fleet::OPTIONS[..], &invocation.without_effect()].concat();
+    let words = changed_options(run, &invocation.matches, &without);
+    let secret_variables = invocation
+        .chosen_configuration()
+        .map(values::secret_variables)
+        .unwrap_or_default();
     let options = std::iter::once("").chain(words.iter().map(String::as_str));
     options
         .zip(&words)
-        .map(|(option, word)| format!(" {}", escape::shell(&without_secret(option, word))))
+        .map(|(option, word)| {
+            format!(
+                " {}",
+                escape::shell(&without_secret(option, word, &secret_variables))
+            )
+        })
         .collect()
 }
 
 /// Returns the value of an option for a report.
-fn without_secret(option: &str, value: &str) -> String {
+fn without_secret(option: &str, value: &str, secret_variables: &[String]) -> String {
+    if let ("--var", Some((name, _))) = (option, value.split_once('='))
+        && secret_variables.iter().any(|secret| secret == name)
+    {
+        return format!("{name}=SECRET");
+    }
     let separator = match option {
         "--request-header" => ':',
-        "--nomad-var" | "--job-var" | "--consul-key" | "--vault-secret" => '=',
+        "--assume" | "--nomad-var" | "--job-var" | "--consul-key" | "--vault-secret" => '=',
         _ => return value.to_owned(),
     };
     let name = value.split(separator).next().unwrap_or_default();
@@ -107,7 +119,11 @@ mod tests {
     fn only_options_that_matter_are_repeated() {
         let of = |line: &[&str]| {
             let line = ["rehearse"].iter().chain(line);
-            options(&crate::Cli::command().try_get_matches_from(line).unwrap())
+            let matches = crate::Cli::command().try_get_matches_from(line).unwrap();
+            options(&Invocation::new(
+                &matches,
+                &crate::settings::Settings::default(),
+            ))
         };
         let line = "run a --engine simulator --seed 3 --repeat 2 --jobs 2 --report r --keep-failed --servers 5";
         let line: Vec<&str> = line.split(' ').collect();

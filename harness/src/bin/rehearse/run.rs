@@ -1,26 +1,34 @@
 //! `rehearse run`.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
+use clap::FromArgMatches as _;
 use nomad_harness::escape;
 use nomad_harness::failure::Failure;
 use nomad_harness::fleet::Spread;
 use nomad_harness::jobs::Watched;
-use nomad_harness::runs::{self, ClusterSource, Reporter, RunOptions, ScenarioRun, repeat_command};
+use nomad_harness::progress::Progress;
+use nomad_harness::runner::AgentFiles;
+use nomad_harness::runs::{
+    self, ClusterSource, ClusterTemplate, Reporter, RunOptions, ScenarioRun, repeat_command,
+};
 use nomad_harness::scenario::{Scenario, built_in};
-use nomad_harness::step::Step;
+use nomad_harness::target::docker::{Options, UpError};
+use rehearse_nomad::exit::Exit;
 
 use super::cluster_args::ClusterArgs;
 use super::fleet::{self, FleetArgs};
+use super::from::{BootArgs, Source};
 use super::job::WatchArgs;
 use super::live::{AttachArgs, LiveRun, Where};
 use super::output;
 use super::scenario::{self, Which};
 use super::signals;
 use super::terminal::{StepArgs, Terminal};
-use super::upgrade_args::{UpgradeArgs, read_snapshot};
+use super::upgrade_args::{UpgradeArgs, check_region, read_snapshot};
 use crate::context::Context;
+use crate::{repeat, values};
 
 /// Run scenarios, on new clusters or on yours.
 ///
@@ -33,7 +41,7 @@ pub struct Args {
     #[command(flatten)]
     which: Which,
     /// Only list the scenarios.
-    #[arg(long)]
+    #[arg(long, hide_short_help = true)]
     list: bool,
     /// Where the cluster runs. With `aws` and `nomad`, it is a dry run without `--yes` [default:
     /// docker; process if there is no Docker engine].
@@ -69,7 +77,7 @@ pub struct Args {
     /// If a run does not pass, stop there and keep the cluster and its jobs.
     #[arg(long)]
     keep_failed: bool,
-    /// Exit with 31 if a scenario was skipped, or the agents were simulated.
+    /// Exit with 31 if a scenario was skipped, the agents were simulated, or `--from` may not come up on AWS.
     #[arg(long, value_parser = clap::builder::FalseyValueParser::new())]
     pub strict: bool,
     /// Folder for the reports.
@@ -81,6 +89,12 @@ pub struct Args {
     watched: WatchArgs,
     #[command(flatten)]
     cluster: ClusterArgs,
+    /// Run on the agents of this Terraform configuration. It is booted as by `up --from`, and removed
+    /// afterwards. `cluster-upgrade` only checks the agents' files.
+    #[arg(long, value_name = "DIR")]
+    from: Option<PathBuf>,
+    #[command(flatten)]
+    boot: BootArgs,
     #[command(flatten)]
     upgrade: UpgradeArgs,
     #[command(flatten)]
@@ -88,7 +102,7 @@ pub struct Args {
 }
 
 /// Runs the command.
-pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(mut args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let live = args.target.is_some_and(Where::is_live);
     let fleet = args.fleet.clone();
     let dry_run = args.list || ((live || fleet.fleet) && !args.attach.yes);
@@ -99,13 +113,15 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         scenario::list(&args.which.read()?, context.format);
         return Ok(ExitCode::SUCCESS);
     }
-    let mut scenarios = args.which.read_with_names()?;
+    let mut scenarios = read_scenarios(&mut args, context)?;
     check_combination(&args, live)?;
     check_commands(&args, &scenarios)?;
     let watched = args.watched.read(args.on.is_some() || live)?;
     if watched.is_some() {
         add_client_upgrade(&mut scenarios);
     }
+    let selected = scenarios.iter().map(|(_, scenario)| scenario);
+    context.invocation.with_scenarios(selected).check()?;
     let first_seed = args.seed.unwrap_or_else(runs::random_seed);
     let runs = repeated(&scenarios, args.repeat, first_seed);
     if fleet.fleet {
@@ -136,13 +152,20 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
             scenarios.len()
         ));
     }
-    let terminal = Terminal {
-        mixed: args.jobs > 1,
-        ..Terminal::new(context.format, args.steps)
+    run_here(&args, runs, watched.as_ref(), context).await
+}
+
+/// Reads the scenarios. Each `--var` goes to the scenarios and to the configuration that declare it.
+fn read_scenarios(args: &mut Args, context: &Context) -> Result<Vec<(String, Scenario)>, Failure> {
+    let Some(dir) = context.invocation.chosen_configuration() else {
+        args.boot = BootArgs::default();
+        return args.which.read_with_names(&[]);
     };
-    let reporter = Reporter::open(&args.report, &runs, terminal);
-    let outcome = run_here(args, runs, watched.as_ref(), &reporter, context).await;
-    fleet.finish(reporter, outcome, context)
+    let declared = values::declared_variables(dir)?;
+    // `which` has taken the values of `--var` out of the matches from which `args` was made.
+    args.boot = BootArgs::from_arg_matches(&context.invocation.matches).map_err(Failure::input)?;
+    args.boot.values.keep_variables(&declared);
+    args.which.read_with_names(&declared)
 }
 
 /// With the user's jobs, `cluster-upgrade` goes on with the clients. That takes a cluster without the snapshot.
@@ -244,45 +267,155 @@ async fn spread(
 
 /// Runs the scenarios on clusters on this machine.
 async fn run_here(
-    args: Args,
+    args: &Args,
     runs: Vec<ScenarioRun>,
     watched: Option<&Watched>,
-    reporter: &Reporter,
     context: &Context,
-) -> Result<Vec<String>, Failure> {
-    let snapshot = args
-        .upgrade
-        .snapshot
-        .as_deref()
-        .map(read_snapshot)
-        .transpose()?;
-    let agent_files = match runs
-        .iter()
-        .any(|run| run.scenario.steps.contains(&Step::AfterUpgrade))
-    {
-        true => args.upgrade.agent_files(context).await?,
-        false => Vec::new(),
+) -> Result<ExitCode, Failure> {
+    let terminal = Terminal {
+        mixed: args.jobs > 1,
+        ..Terminal::new(context.format, args.steps)
     };
-    let mut clusters = context
-        .cluster_source(args.on, &args.cluster, args.target)
-        .await?;
-    if let ClusterSource::New { template, .. } = &mut clusters {
-        template.snapshot = snapshot;
-    }
+    let reporter = Reporter::open(&args.report, &runs, terminal);
+    let interrupt = signals::interrupt();
+    let prepared = match prepare(args, &runs, context).await {
+        Ok(prepared) => prepared,
+        Err(failure) if failure.code() == Exit::Interrupted => {
+            let not_run = runs.into_iter().map(|run| run.scenario.name).collect();
+            return args.fleet.finish(reporter, Ok(not_run), context);
+        }
+        Err(failure) => return args.fleet.finish(reporter, Err(failure), context),
+    };
     let options = RunOptions {
-        agent_files: &agent_files,
+        agent_files: &prepared.agent_files,
         environment: &context.environment,
-        repeat_options: &context.repeat_options,
-        clusters: &clusters,
-        reporter,
+        repeat_options: &|scenario| repeat::options(&context.invocation.with_scenarios([scenario])),
+        clusters: &prepared.clusters,
+        reporter: &reporter,
         reports: &args.report,
         keep_failed: args.keep_failed,
-        interrupt: signals::interrupt(),
+        interrupt,
         jobs: usize::from(args.jobs),
         restart_engine_with: args.restart_engine_with.as_deref(),
         until: None,
         watched,
         allow_commands: args.allow_commands,
     };
-    runs::run_all(&options, runs).await
+    let outcome = runs::run_all(&options, runs).await;
+    let code = args.fleet.finish(reporter, outcome, context)?;
+    if let Some(why) = prepared.weakness.filter(|_| args.strict) {
+        output::message(&format!("error: `--strict` was given, but {why}"));
+        if code == ExitCode::SUCCESS {
+            return Ok(Exit::Inconclusive.into());
+        }
+    }
+    Ok(code)
+}
+
+/// What runs on this machine need.
+struct Prepared {
+    clusters: ClusterSource,
+    agent_files: Vec<AgentFiles>,
+    /// Why the boot of `--from` is not enough for `--strict`.
+    weakness: Option<&'static str>,
+}
+
+async fn prepare(
+    args: &Args,
+    runs: &[ScenarioRun],
+    context: &Context,
+) -> Result<Prepared, Failure> {
+    let snapshot = args
+        .upgrade
+        .snapshot
+        .as_deref()
+        .map(read_snapshot)
+        .transpose()?;
+    let checks_files = runs
+        .iter()
+        .any(|run| runs::checks_agent_files(&run.scenario));
+    let mut agent_files = Vec::new();
+    if checks_files {
+        agent_files = args.upgrade.agent_files()?;
+    }
+    let boots = runs
+        .iter()
+        .any(|run| context.invocation.boots_for(&run.scenario));
+    let target = args.target.or(boots.then_some(Where::Docker));
+    let mut clusters = context
+        .cluster_source(args.on.clone(), &args.cluster, target)
+        .await?;
+    let (mut written, mut weakness) = (Vec::new(), None);
+    if let ClusterSource::New { template, .. } = &mut clusters {
+        match &args.from {
+            Some(dir) if boots => (written, weakness) = boot(args, dir, template, context).await?,
+            Some(dir)
+                if runs
+                    .iter()
+                    .any(|run| runs::runs_on_configuration(&run.scenario, snapshot.is_some())) =>
+            {
+                let dir = escape::shell(&dir.to_string_lossy());
+                output::message(&format!(
+                    "warning: the scenarios run on the default cluster; to run them on your configuration, add `--from {dir}`"
+                ));
+            }
+            _ => {}
+        }
+        template.snapshot = snapshot;
+        check_region(template, context)?;
+    }
+    if let Some(dir) = args.from.as_ref().filter(|_| checks_files) {
+        if !boots {
+            written = args.boot.agent_files(dir, context).await?;
+        }
+        if written.is_empty() {
+            let problem = format!(
+                "the user data of `{}` writes no files for an agent here",
+                dir.display()
+            );
+            return Err(Failure::input(problem).hint("--agent-config PATH"));
+        }
+        agent_files.extend(written);
+    }
+    Ok(Prepared {
+        clusters,
+        agent_files,
+        weakness,
+    })
+}
+
+/// Judges the boot of a configuration, and puts it into the template. Returns its agents' files, and its weakness.
+async fn boot(
+    args: &Args,
+    dir: &Path,
+    template: &mut ClusterTemplate,
+    context: &Context,
+) -> Result<(Vec<AgentFiles>, Option<&'static str>), Failure> {
+    let name = format!("run-{:08x}", runs::random_seed());
+    let (mut spec, _) = template.cluster(&name, &template.size_for_all());
+    let mut source =
+        Source::read(&args.boot, dir, args.target, template, &mut spec, context).await?;
+    spec.validate().map_err(UpError::Spec)?;
+    let options = Options {
+        timeout: template.timeout,
+        keep: args.keep_failed,
+        ephemeral: !args.keep_failed,
+    };
+    let booted = source
+        .boot(&args.boot, &spec, template, &options, context)
+        .await;
+    if booted.is_err() && args.keep_failed && context.root().cluster(&name).exists() {
+        output::message(&format!(
+            "kept: cluster `{name}` (rehearse logs {name}; rehearse down {name})"
+        ));
+    }
+    if let Some(cluster) = booted? {
+        cluster.tear_down(&Progress::silent()).await?;
+    }
+    let found = (
+        std::mem::take(&mut source.agent_files),
+        source.coverage.weakness(),
+    );
+    template.from = Some(source.into_configuration(spec));
+    Ok(found)
 }

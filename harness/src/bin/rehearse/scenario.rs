@@ -9,10 +9,12 @@ use nomad_harness::escape;
 use nomad_harness::failure::Failure;
 use nomad_harness::scenario::{self, LibraryError, Problem, Scenario, Script};
 use nomad_harness::step::Step;
+use nomad_harness::terraform::VariableOption;
 use rehearse_nomad::exit::Exit;
 
 use super::output::{self, Format};
 use crate::context::Context;
+use crate::values::variable;
 
 /// The folder of the user's own scenarios.
 const FOLDER: &str = "scenarios";
@@ -74,18 +76,19 @@ pub struct Which {
     #[arg(value_name = "PATTERN")]
     patterns: Vec<String>,
     /// Set a variable of the scenarios. May be repeated.
-    #[arg(long = "var", value_name = "NAME=VALUE", value_parser = pair)]
-    vars: Vec<(String, String)>,
-}
-
-fn pair(text: &str) -> Result<(String, String), String> {
-    let (name, value) = text
-        .split_once('=')
-        .ok_or_else(|| format!("`{text}` is not of the form `NAME=VALUE`"))?;
-    Ok((name.to_owned(), value.to_owned()))
+    #[arg(long = "var", value_name = "NAME=VALUE", value_parser = variable)]
+    vars: Vec<VariableOption>,
 }
 
 impl Which {
+    fn values(&self) -> BTreeMap<String, String> {
+        let pairs = self.vars.iter().filter_map(|option| match option {
+            VariableOption::Var(name, value) => Some((name.clone(), value.clone())),
+            VariableOption::File(_) => None,
+        });
+        pairs.collect()
+    }
+
     /// Returns whether all scenarios are selected, because none was named.
     pub fn is_all(&self) -> bool {
         self.patterns.is_empty()
@@ -93,14 +96,18 @@ impl Which {
 
     /// Finds and reads the scenarios. Reports all problems at once.
     pub fn read(&self) -> Result<Vec<Scenario>, Failure> {
-        let named = self.read_with_names()?.into_iter();
+        let named = self.read_with_names(&[])?.into_iter();
         Ok(named.map(|(_, scenario)| scenario).collect())
     }
 
-    /// Like [`Self::read`], each with the argument that names it on the command line.
-    pub fn read_with_names(&self) -> Result<Vec<(String, Scenario)>, Failure> {
+    /// Like [`Self::read`], each with the argument that names it on the command line. `--var` may also set
+    /// the variables `of_terraform`.
+    pub fn read_with_names(
+        &self,
+        of_terraform: &[String],
+    ) -> Result<Vec<(String, Scenario)>, Failure> {
         let scripts = self.find()?;
-        let given: BTreeMap<_, _> = self.vars.iter().cloned().collect();
+        let given = self.values();
         let mut scenarios = Vec::new();
         let mut problems: Vec<Problem> = Vec::new();
         for script in &scripts {
@@ -117,7 +124,7 @@ impl Which {
             return Err(Failure::of_problems(&problems, text_of)
                 .hint("rehearse scenario new NAME    # writes an example that works"));
         }
-        self.refuse_unknown(&scenarios)?;
+        self.refuse_unknown(&scenarios, of_terraform)?;
         Ok(scripts.iter().map(argument).zip(scenarios).collect())
     }
 
@@ -129,19 +136,29 @@ impl Which {
     }
 
     /// Returns an error if a variable does not exist in any of the scenarios: its name is probably misspelt.
-    fn refuse_unknown(&self, scenarios: &[Scenario]) -> Result<(), Failure> {
+    fn refuse_unknown(
+        &self,
+        scenarios: &[Scenario],
+        of_terraform: &[String],
+    ) -> Result<(), Failure> {
         let known: Vec<_> = scenarios
             .iter()
             .flat_map(|scenario| scenario.variables.iter())
             .map(|variable| variable.name.as_str())
+            .chain(of_terraform.iter().map(String::as_str))
             .collect();
+        let owners = if of_terraform.is_empty() {
+            "none of the selected scenarios"
+        } else {
+            "neither the configuration nor a selected scenario"
+        };
         let unknown: Vec<_> = self
-            .vars
+            .values()
             .iter()
             .filter(|(name, _)| !known.contains(&name.as_str()))
             .map(|(name, _)| {
                 let hint = nomad_harness::grammar::suggest(name, known.iter().copied());
-                format!("none of the selected scenarios has a variable `{name}`{hint}")
+                format!("{owners} has a variable `{name}`{hint}")
             })
             .collect();
         if unknown.is_empty() {
@@ -383,9 +400,9 @@ mod tests {
     fn a_value_for_an_unknown_variable_is_refused() {
         let which = Which {
             patterns: vec!["leader-failover".to_owned()],
-            vars: vec![("writs".to_owned(), "1".to_owned())],
+            vars: vec![VariableOption::Var("writs".to_owned(), "1".to_owned())],
         };
         assert!(which.read().is_err());
-        assert!(pair("writes").is_err());
+        assert!(variable("writes").is_err());
     }
 }

@@ -328,7 +328,7 @@ impl Trials<'_> {
         let interrupt = signals::interrupt();
         let options = RunOptions {
             environment: &self.context.environment,
-            repeat_options: &self.context.repeat_options,
+            repeat_options: &|_| self.context.repeat_options.clone(),
             clusters: self.clusters,
             reporter: &reporter,
             reports: &self.folder,

@@ -176,7 +176,7 @@ async fn run_here(
         .await?;
     let options = RunOptions {
         environment: &context.environment,
-        repeat_options: &context.repeat_options,
+        repeat_options: &|_| context.repeat_options.clone(),
         clusters: &clusters,
         reporter,
         reports: &args.report,

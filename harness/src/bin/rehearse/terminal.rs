@@ -54,6 +54,10 @@ impl Printer for Terminal {
         output::progress(line);
     }
 
+    fn is_verbose(&self) -> bool {
+        self.steps.verbose
+    }
+
     fn view(&self) -> Box<dyn AsRef<Progress>> {
         Box::new(View::new())
     }

@@ -2,14 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
-use nomad_harness::boot::from_terraform::{Draft, FromOptions};
 use nomad_harness::causes::with_causes;
 use nomad_harness::failure::Failure;
 use nomad_harness::runner::AgentFiles;
+use nomad_harness::runs::ClusterTemplate;
 use nomad_harness::target::docker::snapshot::Snapshot;
 
 use crate::context::Context;
-use crate::values::ValueArgs;
 
 #[derive(clap::Args)]
 pub struct UpgradeArgs {
@@ -19,9 +18,6 @@ pub struct UpgradeArgs {
     /// For `cluster-upgrade`: the file or folder that one of your agents gets as `-config`. May be repeated.
     #[arg(long, value_name = "PATH")]
     agent_config: Vec<PathBuf>,
-    /// For `cluster-upgrade`: take the agents' files from this Terraform configuration.
-    #[arg(long, value_name = "DIR", hide_short_help = true)]
-    from: Option<PathBuf>,
 }
 
 pub fn read_snapshot(path: &Path) -> Result<Snapshot, Failure> {
@@ -30,17 +26,30 @@ pub fn read_snapshot(path: &Path) -> Result<Snapshot, Failure> {
     })
 }
 
+/// Refuses a typed `--region` that the snapshot would replace with its own.
+pub fn check_region(template: &ClusterTemplate, context: &Context) -> Result<(), Failure> {
+    let mut spec = template.spec.clone();
+    if let Some(snapshot) = &template.snapshot {
+        snapshot.shape(&mut spec);
+    }
+    if spec.region != template.spec.region && context.invocation.is_typed("region") {
+        let problem = format!(
+            "`--region` has no effect with this snapshot: its region is `{}`",
+            spec.region
+        );
+        return Err(Failure::input(nomad_harness::escape::line(&problem)));
+    }
+    Ok(())
+}
+
 impl UpgradeArgs {
-    pub async fn agent_files(&self, context: &Context) -> Result<Vec<AgentFiles>, Failure> {
+    pub fn agent_files(&self) -> Result<Vec<AgentFiles>, Failure> {
         let mut all = Vec::new();
         for path in &self.agent_config {
             let name = path.display().to_string();
             let files = read_files(path)
                 .map_err(|error| Failure::input(format!("cannot read `{name}`: {error}")))?;
             all.push(AgentFiles { name, files });
-        }
-        if let Some(dir) = &self.from {
-            all.extend(of_machines(dir, context).await?);
         }
         Ok(all)
     }
@@ -71,44 +80,4 @@ fn read_files(path: &Path) -> std::io::Result<Vec<(String, String)>> {
             ))
         })
         .collect()
-}
-
-async fn of_machines(dir: &Path, context: &Context) -> Result<Vec<AgentFiles>, Failure> {
-    let values = ValueArgs::default();
-    // Here, `--var` is for scenarios.
-    let (configuration, aws, notes) = values
-        .read_counted(dir, false)
-        .map_err(|failure| failure.hint("export TF_VAR_NAME=VALUE    # if a value is missing"))?;
-    let options = FromOptions {
-        dir,
-        inputs: values.inputs_for_placeholders(dir)?,
-        leave_out: &[],
-        only_region: None,
-        open_ports: true,
-        static_join: true,
-        allow_failed_boot: true,
-        has_consul: false,
-    };
-    let mut draft = Draft::new(configuration, aws, notes, options)?;
-    let (mut results, docker) = (draft.results(None), context.docker().await?);
-    let booted = crate::user_data::read_agent_files(
-        draft.machines(),
-        dir,
-        &mut results,
-        docker.as_ref(),
-        context,
-    )
-    .await?;
-    let all: Vec<_> = booted
-        .agent_files()
-        .map(|(name, files)| AgentFiles { name, files })
-        .collect();
-    match all.is_empty() {
-        true => Err(Failure::input(format!(
-            "the user data of `{}` writes no files for an agent here",
-            dir.display()
-        ))
-        .hint("--agent-config PATH")),
-        false => Ok(all),
-    }
 }

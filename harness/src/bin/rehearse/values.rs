@@ -11,8 +11,8 @@ use nomad_harness::causes::with_causes;
 use nomad_harness::escape;
 use nomad_harness::excerpt::Excerpts;
 use nomad_harness::failure::Failure;
-use nomad_harness::terraform::aws::{AwsCluster, affects_output};
-use nomad_harness::terraform::definition::DefinitionError;
+use nomad_harness::terraform::aws::{AwsCluster, affects_output, names_a_secret};
+use nomad_harness::terraform::definition::{Definition, DefinitionError};
 use nomad_harness::terraform::source::Site;
 use nomad_harness::terraform::value::Value;
 use nomad_harness::terraform::{
@@ -58,15 +58,52 @@ impl SourceArgs {
     }
 }
 
+/// Returns whether a path names JSON that Terraform printed, and not a folder.
+pub fn is_terraform_output(path: &Path) -> bool {
+    path.is_file() || path == Path::new("-")
+}
+
+/// Returns the names of the variables that can be set in a configuration.
+pub fn declared_variables(dir: &Path) -> Result<Vec<String>, Failure> {
+    if is_terraform_output(dir) {
+        return Ok(Vec::new());
+    }
+    let definition =
+        Definition::read(dir).map_err(|error| unreadable(&ReadError::Definition(error), VAR))?;
+    Ok(definition.variables.into_keys().collect())
+}
+
+/// Returns the variables of a configuration whose values must not be in a report.
+pub fn secret_variables(dir: &Path) -> Vec<String> {
+    let mut variables = Definition::read(dir)
+        .map(|definition| definition.variables)
+        .unwrap_or_default();
+    variables.retain(|name, block| {
+        let name = name.to_lowercase();
+        block.argument("sensitive").is_some()
+            || names_a_secret(&name)
+            || name.ends_with("key")
+            || name.ends_with("license")
+    });
+    variables.into_keys().collect()
+}
+
 impl ValueArgs {
+    /// Drops each `--var` with another name: for `run`, those are variables of scenarios.
+    pub fn keep_variables(&mut self, names: &[String]) {
+        self.options.0.retain(|option| match option {
+            VariableOption::Var(name, _) => names.contains(name),
+            VariableOption::File(_) => true,
+        });
+    }
+
     /// Reads the configuration in a folder, or a file that Terraform printed.
     pub fn read(
         &self,
         dir: &Path,
         missing_is_unknown: bool,
     ) -> Result<(Configuration, AwsCluster), Failure> {
-        let is_terraform_output = dir.is_file() || dir == Path::new("-");
-        let configuration = if is_terraform_output {
+        let configuration = if is_terraform_output(dir) {
             read_terraform_output(dir)?
         } else {
             read_files(dir, self.inputs(dir, missing_is_unknown)?)?
@@ -220,18 +257,21 @@ fn example(dir: &Path, missing: &BTreeSet<String>) -> Option<String> {
 #[derive(Default)]
 struct Ordered(Vec<VariableOption>);
 
-/// The definition of both options.
 #[derive(clap::Args)]
 struct VariableArgs {
     /// Set a variable. May be repeated; of `--var` and `--var-file`, the later one wins.
     #[arg(long = "var", value_name = "NAME=VALUE", value_parser = variable)]
     vars: Vec<VariableOption>,
+}
+
+#[derive(clap::Args)]
+struct VariableFileArgs {
     /// File with values of variables. May be repeated.
     #[arg(long = "var-file", value_name = "FILE", value_parser = variable_file())]
     var_files: Vec<VariableOption>,
 }
 
-fn variable(text: &str) -> Result<VariableOption, String> {
+pub fn variable(text: &str) -> Result<VariableOption, String> {
     let (name, value) = text
         .split_once('=')
         .ok_or_else(|| format!("`{text}` is not of the form `NAME=VALUE`"))?;
@@ -244,12 +284,16 @@ fn variable_file() -> impl TypedValueParser<Value = VariableOption> {
 }
 
 impl clap::Args for Ordered {
-    fn augment_args(command: clap::Command) -> clap::Command {
-        <VariableArgs as clap::Args>::augment_args(command)
+    fn augment_args(mut command: clap::Command) -> clap::Command {
+        // `run` already has `--var`, which also sets the variables of scenarios.
+        if command.get_arguments().all(|arg| arg.get_id() != "vars") {
+            command = VariableArgs::augment_args(command);
+        }
+        VariableFileArgs::augment_args(command)
     }
 
     fn augment_args_for_update(command: clap::Command) -> clap::Command {
-        <VariableArgs as clap::Args>::augment_args_for_update(command)
+        Self::augment_args(command)
     }
 }
 

@@ -1,6 +1,7 @@
 //! `rehearse up --from` boots a configuration as it is written, and calls it ready only if that works.
 
 mod mistakes;
+pub mod runs;
 
 use std::net::TcpListener;
 
@@ -43,8 +44,7 @@ const TLS: &str = r#"@tls {
 "#;
 const SIMULATED: &str = "--engine=simulator";
 
-/// Starts one server and one client on Ubuntu, with changes. Returns exit code and output.
-async fn up(sandbox: &Sandbox, name: &str, edits: &[Edit<'_>], more: &[&str]) -> (i32, String) {
+fn configuration(edits: &[Edit<'_>]) -> tempfile::TempDir {
     let dir = tempfile::tempdir().unwrap();
     for (file, text) in [
         (MAIN, include_str!("main.tf")),
@@ -58,6 +58,12 @@ async fn up(sandbox: &Sandbox, name: &str, edits: &[Edit<'_>], more: &[&str]) ->
         }
         std::fs::write(dir.path().join(file), text).unwrap();
     }
+    dir
+}
+
+/// Starts one server and one client on Ubuntu, with changes. Returns exit code and output.
+async fn up(sandbox: &Sandbox, name: &str, edits: &[Edit<'_>], more: &[&str]) -> (i32, String) {
+    let dir = configuration(edits);
     let (code, out, err) = sandbox
         .run(&[&["up", name, "--from", dir.path().to_str().unwrap()], more].concat())
         .await;

@@ -54,6 +54,10 @@ impl Attempt<'_> {
             license: engine::license(self.request, version, self.environment)?,
             next: engine::next_of(&supply, self.request, &programs).await?,
         };
+        if self.request.license.is_some() && extras.license.is_none() {
+            let note = format!("`--license` has no effect: Nomad {version} is no Enterprise build");
+            self.progress.report(Event::Note(note));
+        }
         Ok((facts, programs, extras))
     }
 

@@ -37,13 +37,6 @@ enum Command {
     Stop(status::StopArgs),
 }
 
-impl Args {
-    /// Whether the command prints only text, no data.
-    pub fn is_text_only(&self) -> bool {
-        matches!(self.command, Command::Run(_) | Command::Logs(_))
-    }
-}
-
 /// Runs a subcommand.
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     match args.command {

@@ -237,6 +237,13 @@ pub struct Shown {
 }
 
 impl Settings {
+    /// Returns whether the block of this command sets an option.
+    pub fn is_set_in_block(&self, path: &[&str], key: &str) -> bool {
+        self.entries
+            .iter()
+            .any(|entry| entry.key == key && entry.path == path)
+    }
+
     /// Returns the value of every option, and where it is set. Options without a value are left out.
     pub fn shown(&self, environment: &dyn Fn(&str) -> Option<String>) -> Vec<Shown> {
         let mut shown = Vec::new();
@@ -294,6 +301,23 @@ impl Settings {
             self.show(sub, &below, environment, shown);
         }
     }
+}
+
+/// Like [`command_line`], for the text of a file. The variables of the test's process have no effect.
+#[cfg(test)]
+pub fn without_environment(text: &str) -> (Command, Settings) {
+    fn unset(command: Command) -> Command {
+        command.mut_args(|arg| arg.env(None)).mut_subcommands(unset)
+    }
+    let entries = settings::read(FILE, text, &Cli::command(), &refused).unwrap();
+    let command = unset(with_defaults(Cli::command(), &entries, &[]));
+    (
+        command,
+        Settings {
+            file: None,
+            entries,
+        },
+    )
 }
 
 #[cfg(test)]

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use nomad_harness::boot::from_terraform::Coverage;
-use nomad_harness::escape;
-use nomad_harness::spec::{Adoption, CloudJoin, Role, Substitution};
+use crate::boot::from_terraform::Coverage;
+use crate::escape;
+use crate::spec::{Adoption, CloudJoin, Role, Substitution};
 
 /// What differs for every configuration, with its keys.
 const USUAL: &[(&str, &str)] = &[

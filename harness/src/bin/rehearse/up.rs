@@ -1,8 +1,5 @@
 //! `rehearse up`.
 
-mod differences;
-mod from;
-
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -13,7 +10,7 @@ use futures::FutureExt as _;
 use nomad_harness::boot::from_terraform::Coverage;
 use nomad_harness::failure::Failure;
 use nomad_harness::jobs::{self, Outcome};
-use nomad_harness::runs::{ClusterTemplate, ignored_settings};
+use nomad_harness::runs::{ClusterTemplate, differences, ignored_settings};
 use nomad_harness::spec::{Adoption, Role};
 use nomad_harness::target::docker::{DockerCluster, Options, bring_up_with};
 use nomad_harness::target::{AgentInfo, EngineInfo, Target as _};
@@ -22,10 +19,10 @@ use serde::Serialize;
 
 use super::cluster_args::ClusterArgs;
 use super::engines::TargetArgs;
+use super::from::{self, BootArgs, Source};
 use super::job::JobArgs;
 use super::names;
 use super::output::{self, Format};
-use super::plan::ValueArgs;
 use super::signals::interrupted;
 use super::view::View;
 use crate::context::Context;
@@ -47,32 +44,8 @@ pub struct Args {
     /// Start only servers, with the state in this file of `nomad operator snapshot save`. None of its tasks runs.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["from", "clients", "consul", "consul_binary", "consul_version", "vault", "vault_binary", "vault_version"])]
     snapshot: Option<PathBuf>,
-    /// Keep the cluster that the configuration itself starts, with its own TLS and ACL settings.
-    #[arg(long, requires = "from", value_parser = FalseyValueParser::new())]
-    as_written: bool,
-    /// Start the secured cluster even if the configuration does not boot as it is written.
-    #[arg(long, requires = "from", conflicts_with = "as_written", hide_short_help = true, value_parser = FalseyValueParser::new())]
-    allow_failed_boot: bool,
-    /// Image in which the machines' user data runs [default: one made from this machine's shell and
-    /// common programs].
-    #[arg(long, requires = "from", value_name = "REFERENCE")]
-    boot_image: Option<String>,
-    /// Leave out this machine, e.g. a bastion, by its name or address. May be repeated.
-    #[arg(long, requires = "from", value_name = "MACHINE")]
-    leave_out: Vec<String>,
-    /// Start the machines of this region, if the configuration has servers in several [default: the
-    /// authoritative region, or the one with most servers].
-    #[arg(long, requires = "from", value_name = "NAME")]
-    only_region: Option<String>,
-    /// Open all ports between agents, even those that the security groups close.
-    #[arg(long, requires = "from")]
-    open_ports: bool,
-    /// Let the agents find each other by fixed addresses, whatever their configuration says, instead
-    /// of simulating the AWS API for them.
-    #[arg(long, requires = "from")]
-    static_join: bool,
     #[command(flatten)]
-    values: ValueArgs,
+    boot: BootArgs,
     #[command(flatten)]
     jobs: JobArgs,
     /// If the cluster does not come up, keep its containers, to look at their logs.
@@ -119,26 +92,39 @@ struct Up<'a> {
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let start = Instant::now();
     let template = args.template()?;
+    super::upgrade_args::check_region(&template, context)?;
     let (mut spec, request) = template.cluster(&args.name, &template.size_for_all());
     let mut source = match &args.from {
-        Some(dir) => Some(from::Source::read(&args, dir, &mut spec, context).await?),
+        Some(dir) => Some(
+            Source::read(
+                &args.boot,
+                dir,
+                args.target.target,
+                &template,
+                &mut spec,
+                context,
+            )
+            .await?,
+        ),
         None => None,
     };
     let jobs = args.jobs.read(&mut spec, template.may_grow())?;
     // Finds invalid options before Docker is asked.
     spec.validate()
         .map_err(nomad_harness::target::docker::UpError::Spec)?;
-    let (own, docker) = match &mut source {
-        Some(source) => (
-            source.boot(&args, &spec, &request, context).await?,
-            source.docker.clone(),
-        ),
-        None => (None, args.target.engine(context).await?),
-    };
     let options = Options {
         timeout: args.cluster.timeout,
         keep: args.keep,
         ephemeral: false,
+    };
+    let (own, docker) = match &mut source {
+        Some(source) => (
+            source
+                .boot(&args.boot, &spec, &template, &options, context)
+                .await?,
+            source.docker.clone(),
+        ),
+        None => (None, args.target.engine(context).await?),
     };
     let cluster = match own {
         Some(cluster) => cluster,
@@ -188,11 +174,9 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
 /// Returns why `--strict` fails.
 fn weakness(cluster: &DockerCluster, coverage: Option<&Coverage>) -> Option<&'static str> {
     let is_simulated = cluster.engine().simulated;
-    match coverage {
-        Some(Coverage { own_agents: 0, .. }) => Some("no agent has your configuration"),
-        Some(one) if one.problem.is_some() => Some("the cluster may not come up on AWS"),
-        _ => is_simulated.then_some("the agents are simulated"),
-    }
+    coverage
+        .and_then(Coverage::weakness)
+        .or(is_simulated.then_some("the agents are simulated"))
 }
 
 fn report(

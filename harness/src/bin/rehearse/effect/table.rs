@@ -1,0 +1,417 @@
+//! When options have no effect. The first rule that applies gives the reason.
+
+use nomad_harness::runs::checks_agent_files;
+use nomad_harness::step::Step;
+use nomad_harness::target::Capability;
+
+use super::Options::{AllExcept, These};
+use super::{Invocation, Rule};
+
+const NEW_CLUSTERS: &[&str] = &["up", "run", "soak", "conformance"];
+const TEXT_ONLY: &[&str] = &[
+    "tour",
+    "top",
+    "ui",
+    "logs",
+    "exec",
+    "completions",
+    "man",
+    "report open",
+    "report serve",
+    "job run",
+    "job logs",
+    "job stop",
+    "scenario new",
+    "scenario fmt",
+    "pki create",
+    "pki rotate",
+];
+
+/// What a Terraform configuration decides about a cluster.
+const SHAPE: &str = "servers clients server-arch client-arch agent-arch region datacenter";
+const AGENTS: &str = "arch data-size pull set";
+const PROGRAM: &str = "engine nomad-version nomad-binary releases release-key license time-scale plant upgrade-to image base-image";
+const COMPANIONS: &str =
+    "consul consul-binary consul-version consul-key vault vault-binary vault-version vault-secret";
+/// How `--from` reads a configuration and runs its user data.
+const TERRAFORM: &str = "var-file assume download boot-image leave-out";
+/// How `--from` starts the agents.
+const BOOT: &str = "as-written allow-failed-boot only-region open-ports static-join";
+const FLEET: &str = "namespace node-pool program workers";
+const ATTACH: &str = "attach attach-tag";
+
+pub(super) const RULES: &[Rule] = &[
+    Rule {
+        commands: &["run", "conformance"],
+        when: |given| given.has("list"),
+        options: AllExcept("list patterns var filter"),
+        why: "with `--list`, which runs nothing",
+    },
+    Rule {
+        commands: &["soak"],
+        when: |given| given.has("shrink"),
+        options: These(&[
+            "for seed seeds without print keep-failed verbose fleet yes",
+            FLEET,
+        ]),
+        why: "with `--shrink`, which repeats the steps of an earlier soak here",
+    },
+    Rule {
+        commands: &["soak"],
+        when: |given| given.has("print") && !given.has("shrink"),
+        options: AllExcept("print for seed seeds without"),
+        why: "with `--print`, which runs nothing",
+    },
+    Rule {
+        commands: &["run"],
+        when: Invocation::is_live,
+        options: These(&[
+            SHAPE,
+            AGENTS,
+            PROGRAM,
+            COMPANIONS,
+            TERRAFORM,
+            BOOT,
+            "timeout from agent-config",
+        ]),
+        why: "on a live cluster: it is for clusters that rehearse starts",
+    },
+    Rule {
+        commands: &["run"],
+        when: Invocation::is_live,
+        options: These(&["nomad-var host-volume"]),
+        why: "on a live cluster, where jobs run as written and get no values or volumes from rehearse",
+    },
+    Rule {
+        commands: &["run", "heal"],
+        when: |given| !given.is_live(),
+        options: These(&[ATTACH, "ssh-config replace-job"]),
+        why: "on a local cluster: it is for a live one, as with `--target aws`",
+    },
+    Rule {
+        commands: &["run", "heal"],
+        when: |given| given.is("target", "nomad"),
+        options: These(&[ATTACH]),
+        why: "with `--target nomad`, which finds the cluster through `NOMAD_ADDR`",
+    },
+    Rule {
+        commands: &["heal"],
+        when: Invocation::is_live,
+        options: These(&["name cluster"]),
+        why: "on a live cluster: it names a local one",
+    },
+    Rule {
+        commands: &["run", "soak", "conformance"],
+        when: |given| given.has("on"),
+        options: These(&[SHAPE, AGENTS, PROGRAM, COMPANIONS, "target jobs snapshot"]),
+        why: "with `--on`: that cluster already exists",
+    },
+    Rule {
+        commands: &["run", "soak"],
+        when: |given| !given.has("fleet"),
+        options: These(&[FLEET]),
+        why: "without `--fleet`",
+    },
+    Rule {
+        commands: &["soak"],
+        when: |given| !given.has("fleet"),
+        options: These(&["yes"]),
+        why: "without `--fleet`",
+    },
+    Rule {
+        commands: &["run", "soak"],
+        when: |given| given.has("fleet"),
+        options: These(&["on keep-failed verbose"]),
+        why: "with `--fleet`: its workers create and remove their own clusters",
+    },
+    Rule {
+        commands: &["run", "soak"],
+        when: |given| given.is_json() || given.has("quiet"),
+        options: These(&["verbose"]),
+        why: "with `--quiet` or `--format json`, which print no steps",
+    },
+    Rule {
+        commands: &["run"],
+        when: |given| given.chosen_configuration().is_none(),
+        options: These(&[TERRAFORM, BOOT, "from"]),
+        why: "without `--from`",
+    },
+    Rule {
+        commands: &["run"],
+        when: |given| given.has("on fleet") && !given.scenarios.iter().all(checks_agent_files),
+        options: These(&["from"]),
+        why: "with `--on` or `--fleet`: it starts its own cluster on this machine",
+    },
+    Rule {
+        commands: &["run"],
+        when: |given| {
+            given.no_scenario(|scenario| given.boots_for(scenario) || checks_agent_files(scenario))
+        },
+        options: These(&[TERRAFORM, "from"]),
+        why: "here: these scenarios run on the servers of `--snapshot`",
+    },
+    Rule {
+        commands: &["run"],
+        when: |given| given.no_scenario(|scenario| given.boots_for(scenario)),
+        options: These(&[BOOT]),
+        why: "here: these scenarios only check the agents' files, and do not boot the configuration",
+    },
+    Rule {
+        commands: &["run"],
+        when: |given| given.no_scenario(|scenario| !given.boots_for(scenario)),
+        options: These(&[SHAPE]),
+        why: "with `--from`: the configuration decides that",
+    },
+    Rule {
+        commands: &["run"],
+        when: |given| given.no_scenario(checks_agent_files),
+        options: These(&["agent-config"]),
+        why: "here: only scenarios such as `cluster-upgrade` check agents' files",
+    },
+    Rule {
+        commands: &["run"],
+        when: |given| given.no_scenario(|scenario| scenario.clients == 0),
+        options: These(&["snapshot"]),
+        why: "here: only scenarios without clients, such as `cluster-upgrade`, get the snapshot",
+    },
+    Rule {
+        commands: &["run"],
+        when: |given| given.no_scenario(|scenario| scenario.exact_cluster().clients != Some(0)),
+        options: These(&["clients client-arch"]),
+        why: "here: these scenarios have no clients",
+    },
+    Rule {
+        commands: &["run"],
+        when: |given| given.no_scenario(|scenario| scenario.needs().contains(&Capability::Upgrade)),
+        options: These(&["upgrade-to"]),
+        why: "here: none of these scenarios upgrades an agent",
+    },
+    Rule {
+        commands: &["run"],
+        when: |given| given.no_scenario(|scenario| submissions(&scenario.steps) > 1),
+        options: These(&["new-version"]),
+        why: "here: none of these scenarios updates a job, as `job-rollout` does",
+    },
+    Rule {
+        commands: &["soak", "conformance"],
+        when: |given| !given.has("shrink"),
+        options: These(&["upgrade-to"]),
+        why: "here: this command upgrades no agent",
+    },
+    Rule {
+        commands: &["up"],
+        when: |given| !given.has("from"),
+        options: These(&[TERRAFORM, BOOT, "var verbose"]),
+        why: "without `--from`",
+    },
+    Rule {
+        commands: &["up"],
+        when: |given| given.has("from"),
+        options: These(&[SHAPE]),
+        why: "with `--from`: the configuration decides that",
+    },
+    Rule {
+        commands: &["up"],
+        when: |given| given.has("snapshot"),
+        options: These(&["clients client-arch"]),
+        why: "with `--snapshot`, which starts only servers",
+    },
+    Rule {
+        commands: &["up", "run"],
+        when: |given| given.has("as-written"),
+        options: These(&["allow-failed-boot"]),
+        why: "with `--as-written`, which starts no secured cluster",
+    },
+    Rule {
+        commands: NEW_CLUSTERS,
+        when: Invocation::uses_image,
+        options: These(&["nomad-binary base-image"]),
+        why: "with an image that contains Nomad",
+    },
+    Rule {
+        commands: NEW_CLUSTERS,
+        when: |given| given.is("engine", "release"),
+        options: These(&["nomad-binary"]),
+        why: "with the engine `release`",
+    },
+    Rule {
+        commands: NEW_CLUSTERS,
+        when: |given| given.is("engine", "binary release"),
+        options: These(&["image"]),
+        why: "with this engine: it needs `--engine image`",
+    },
+    Rule {
+        commands: NEW_CLUSTERS,
+        when: |given| given.is("engine", "simulator"),
+        options: These(&["license"]),
+        why: "on simulated agents",
+    },
+    Rule {
+        commands: NEW_CLUSTERS,
+        when: |given| {
+            given.is("engine", "simulator binary image")
+                && !given.has("upgrade-to")
+                && !given.has(COMPANIONS)
+        },
+        options: These(&["releases release-key"]),
+        why: "with this engine, which downloads nothing",
+    },
+    Rule {
+        commands: &["up", "plan", "lint", "compare"],
+        when: Invocation::reads_terraform_output,
+        options: These(&["var var-file assume"]),
+        why: "on Terraform's output, which already has its values",
+    },
+    Rule {
+        commands: &["run"],
+        when: Invocation::reads_terraform_output,
+        options: These(&["var-file assume"]),
+        why: "on Terraform's output, which already has its values",
+    },
+    Rule {
+        commands: &["plan"],
+        when: |given| !given.has("run"),
+        options: These(&["download"]),
+        why: "without `--run`",
+    },
+    Rule {
+        commands: &["plan"],
+        when: |given| given.has("run"),
+        options: These(&["all user-data against"]),
+        why: "with `--run`",
+    },
+    Rule {
+        commands: &["plan"],
+        when: |given| given.has("against"),
+        options: These(&["all user-data"]),
+        why: "with `--against`",
+    },
+    Rule {
+        commands: &["plan"],
+        when: |given| given.has("user-data"),
+        options: These(&["all"]),
+        why: "with `--user-data`",
+    },
+    Rule {
+        commands: &["lint"],
+        when: |given| given.has("rules"),
+        options: AllExcept("rules"),
+        why: "with `--rules`, which checks nothing",
+    },
+    Rule {
+        commands: &["lint"],
+        when: |_| true,
+        options: These(&["download"]),
+        why: "here: `lint` runs no user data",
+    },
+    Rule {
+        commands: &["compare"],
+        when: |given| !given.has("with"),
+        options: These(&["var var-file assume download"]),
+        why: "without `--with`",
+    },
+    Rule {
+        commands: &["compare"],
+        when: |given| given.has("with"),
+        options: These(&["tolerance slack details"]),
+        why: "with `--with`, which compares no runs",
+    },
+    Rule {
+        commands: &["scenario show"],
+        when: |given| given.has("source"),
+        options: These(&["var"]),
+        why: "with `--source`, which prints the file as it is",
+    },
+    Rule {
+        commands: &["env"],
+        when: Invocation::is_json,
+        options: These(&["shell"]),
+        why: "with `--format json`",
+    },
+    Rule {
+        commands: TEXT_ONLY,
+        when: Invocation::is_json,
+        options: These(&["format"]),
+        why: "here: this command prints only text",
+    },
+    Rule {
+        commands: &["soak", "plan", "scenario show"],
+        when: |given| given.is_json() && given.has("print user-data source"),
+        options: These(&["format"]),
+        why: "here: with these options, the command prints only text",
+    },
+    Rule {
+        commands: &["lint", "matrix"],
+        when: |given| !given.is_json() && given.has("sarif github"),
+        options: These(&["format"]),
+        why: "here: with these options, the command prints only JSON",
+    },
+];
+
+/// The options that need no rule: they always take effect, or `clap` or the command itself refuses them.
+#[cfg(test)]
+pub(super) const WITHOUT_RULE: &[(&str, &str)] = &[
+    ("tour", "yes target"),
+    ("up", "target timeout from snapshot keep strict"),
+    (
+        "up",
+        "job job-var job-var-file real-only nomad-var host-volume job-timeout",
+    ),
+    ("up", AGENTS),
+    ("up", PROGRAM),
+    ("up", COMPANIONS),
+    ("run", "var list yes seed repeat strict report fleet share"),
+    ("run", "restart-engine-with allow-commands"),
+    ("run", "job job-var job-var-file real-only"),
+    ("run", "request request-header request-expect check aim"),
+    ("soak", "shrink report timeout share"),
+    ("conformance", "filter list on parallel patience timeout"),
+    ("compare", "with html"),
+    ("report serve", "port"),
+    ("scenario check", "var"),
+    ("scenario show", "source"),
+    ("scenario new", "folder"),
+    ("scenario fmt", "check"),
+    (
+        "job check",
+        "nomad-version drivers with with-var with-var-file var var-file",
+    ),
+    (
+        "job run",
+        "cluster var var-file timeout nomad-var host-volume real-only",
+    ),
+    ("job status", "cluster"),
+    ("job logs", "cluster task follow tail"),
+    ("job promote", "cluster"),
+    ("job stop", "cluster purge"),
+    ("status", "cluster"),
+    ("top", "cluster once"),
+    ("ui", "cluster no-browser"),
+    ("env", "cluster"),
+    ("logs", "cluster follow tail"),
+    ("exec", "cluster"),
+    ("stop", "cluster"),
+    ("start", "cluster add-client timeout"),
+    ("down", "cluster"),
+    ("sweep", "images"),
+    ("plan", "run boot-image timeout once"),
+    ("lint", "job sarif notes rules fail-on"),
+    ("lever", "target attach attach-tag ssh-config yes"),
+    ("inject", "cluster"),
+    ("heal", "target yes forget"),
+    ("matrix", "file when github"),
+    ("config show", "all"),
+    ("pki create", "dir region tfvars operator-cidr"),
+    ("pki show", "dir region"),
+    ("pki rotate", "dir region tfvars"),
+    ("pki verify", "dir region"),
+];
+
+fn submissions(steps: &[Step]) -> usize {
+    let counts = steps.iter().map(|step| match step {
+        Step::Submit { .. } => 1,
+        Step::With { inner, .. } => submissions(std::slice::from_ref(inner)),
+        other => submissions(other.inner()),
+    });
+    counts.sum()
+}

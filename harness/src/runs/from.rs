@@ -1,0 +1,85 @@
+//! The Terraform configuration of `run --from`, from which clusters are created.
+
+use std::collections::BTreeSet;
+use std::sync::Once;
+
+use super::{Printer, differences};
+use crate::boot::as_written::AsWritten;
+use crate::boot::from_terraform::Coverage;
+use crate::scenario::Scenario;
+use crate::spec::ClusterSpec;
+use crate::step::Step;
+use crate::target::docker::DockerCluster;
+
+/// A configuration whose boot has been judged.
+pub struct BootedConfiguration {
+    pub(super) spec: ClusterSpec,
+    /// The machines, if scenarios run on them instead of the secured cluster.
+    pub(super) as_written: Option<AsWritten>,
+    coverage: Coverage,
+    described: Once,
+}
+
+/// Returns whether a scenario checks the user's agent files with the next version of Nomad.
+pub fn checks_agent_files(scenario: &Scenario) -> bool {
+    scenario.steps.contains(&Step::AfterUpgrade)
+}
+
+/// Returns whether a scenario runs on the cluster of `--from`. The others get servers without clients, for a snapshot
+/// or to check an upgrade.
+pub fn runs_on_configuration(scenario: &Scenario, has_snapshot: bool) -> bool {
+    scenario.clients > 0 || !(has_snapshot || checks_agent_files(scenario))
+}
+
+impl BootedConfiguration {
+    pub fn new(spec: ClusterSpec, as_written: Option<AsWritten>, coverage: Coverage) -> Self {
+        Self {
+            spec,
+            as_written,
+            coverage,
+            described: Once::new(),
+        }
+    }
+
+    /// Shows how a cluster differs from the configuration, unless that was shown for an earlier one.
+    pub(super) fn describe(&self, cluster: &DockerCluster, printer: &dyn Printer) {
+        let Some(adoption) = &cluster.record().spec.adoption else {
+            return;
+        };
+        self.described.call_once(|| {
+            let coverage = self.coverage.clone().with_engine(cluster.record());
+            let changes = differences::text(adoption, &coverage, printer.is_verbose());
+            for line in changes
+                .lines()
+                .chain(differences::tested(&coverage).lines())
+            {
+                printer.progress(line);
+            }
+        });
+    }
+
+    /// Returns what a report must say about the boot, because the cluster's folder is removed.
+    pub(super) fn notes(&self, cluster: &DockerCluster) -> Vec<String> {
+        let Some(adoption) = &cluster.record().spec.adoption else {
+            return vec!["these servers do not have the settings of `--from`".to_owned()];
+        };
+        let coverage = self.coverage.clone().with_engine(cluster.record());
+        let mut notes = Vec::new();
+        if let Some(problem) = coverage.problem.as_deref().or(coverage.weakness()) {
+            notes.push(format!("warning: {problem}"));
+        }
+        let changes = adoption
+            .agents
+            .iter()
+            .flat_map(|agent| &agent.substitutions);
+        let keys: BTreeSet<&str> = changes.map(|change| change.key.as_str()).collect();
+        if !keys.is_empty() {
+            notes.push(format!("changed here: {}", Vec::from_iter(keys).join(", ")));
+        }
+        notes.push(format!(
+            "the boot did not test: {}",
+            coverage.not_tested.join("; ")
+        ));
+        notes
+    }
+}

@@ -1,0 +1,72 @@
+//! `rehearse run --from` boots a configuration, runs on it, and removes it.
+
+use nomad_harness::report::{Report, Verdict};
+
+use super::{CLIENT, DATA, Edit, MAIN, SERVER, SIMULATED, configuration};
+use crate::Sandbox;
+
+crate::tests! {
+    scenarios_run_on_the_configuration_and_leave_nothing: [Docker],
+    a_run_has_the_verdict_of_the_boot: [Docker],
+}
+
+/// Runs the scenario `serves`. Returns exit code, messages and reports.
+async fn run(edits: &[Edit<'_>], more: &[&str]) -> (i32, String, Vec<Report>) {
+    let (sandbox, dir) = (Sandbox::new().await, configuration(edits));
+    let scenario = dir.path().join("serves.scenario.hcl");
+    std::fs::write(&scenario, include_str!("serves.scenario.hcl")).unwrap();
+    let mut command = sandbox.rehearse();
+    command.current_dir(dir.path()).arg("run").arg(scenario);
+    command
+        .args(["--from=.", "--format=json", SIMULATED])
+        .args(more);
+    let (code, out, err) = sandbox.texts(command).await;
+    let reports: Vec<Report> = serde_json::from_str(&out).expect(&err);
+    for report in reports.iter().filter(|report| !report.not_run) {
+        sandbox.assert_nothing_left(&report.cluster).await;
+    }
+    let root = nomad_harness::target::docker::StateRoot::new(&sandbox.environment.state_root);
+    assert!(root.clusters().unwrap().is_empty(), "{err}");
+    (code, err, reports)
+}
+
+async fn scenarios_run_on_the_configuration_and_leave_nothing() {
+    let variable = "variable \"level\" {\n  sensitive = true\n}\n@";
+    let template = "templatefile(\"server.sh\", { level = var.level })";
+    let edits = [
+        (MAIN, "resource ", variable),
+        (MAIN, "file(\"server.sh\")", template),
+        (
+            SERVER,
+            DATA,
+            "@region = \"west\"\nlog_level = \"${level}\"\n",
+        ),
+        (CLIENT, DATA, "@region = \"west\"\ndatacenter = \"east\"\n"),
+        (CLIENT, "client {\n", "@node_pool = \"web\"\n"),
+    ];
+    let (code, text, reports) = run(&edits, &["-var=level=DEBUG", "--repeat=2"]).await;
+    assert_eq!((code, reports.len()), (0, 2), "{text}");
+    for report in reports {
+        let server = &report.configuration.unwrap().agents[0];
+        assert_eq!(server.settings["log_level"], "DEBUG");
+        assert_eq!(report.agents.len(), 2);
+        assert!(report.notes.concat().contains("changed here: acl.enabled"));
+        assert!(report.again.unwrap().contains("level=SECRET"));
+    }
+}
+
+async fn a_run_has_the_verdict_of_the_boot() {
+    let never_started = [(SERVER, " --now", "")];
+    let (code, text, reports) = run(&never_started, &[]).await;
+    assert!(code == 20 && reports[0].not_run, "{code}: {text}");
+
+    let (code, text, reports) = run(&never_started, &["--allow-failed-boot", "--strict"]).await;
+    assert_eq!((code, reports[0].verdict), (31, Verdict::Passed), "{text}");
+    assert!(text.contains("but the cluster may not come up"), "{text}");
+    assert!(
+        reports[0]
+            .notes
+            .concat()
+            .contains("warning: this cluster would not come up")
+    );
+}
