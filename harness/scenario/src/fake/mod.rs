@@ -27,6 +27,10 @@ pub(crate) struct Defects {
     pub(crate) service_fails_after: Option<u64>,
     /// The instances are being stopped when the first request fails.
     pub(crate) failing_instances_are_stopping: bool,
+    /// That stop only begins after this many more requests.
+    pub(crate) requests_before_stop: u64,
+    /// Stale answers never show that stop, and the leader fails to list the allocations this many times after it.
+    pub(crate) stop_is_hidden: Option<u32>,
     /// `server-1` is behind the leader: its stale answers have no allocations.
     pub(crate) first_server_is_behind: bool,
     /// The servers refuse the token at this path, this many times.

@@ -45,8 +45,9 @@ async fn whoami(State(cluster): State<Shared>) -> Response {
     let mut cluster = lock(&cluster);
     cluster.answers += 1;
     let fails = cluster.defects.service_fails_after;
-    if fails.is_some_and(|after| cluster.answers > after) {
-        cluster.stopping = cluster.defects.failing_instances_are_stopping;
+    if let Some(after) = fails.filter(|after| cluster.answers > *after) {
+        cluster.stopping = cluster.defects.failing_instances_are_stopping
+            && cluster.answers > after + cluster.defects.requests_before_stop;
         return broken_response();
     }
     axum::Json(json!({ "version": "1" })).into_response()
@@ -86,6 +87,9 @@ async fn agent_api(
     let is_behind = stale && cluster.defects.first_server_is_behind && agent.0 == "server-1";
     let reply = match (method, parts.as_slice()) {
         (Method::GET, ["job", _, "allocations"]) if is_behind => Some(json!([])),
+        (Method::GET, ["job", id, "allocations"]) if hides_stop(&mut cluster, stale) => {
+            stale.then(|| allocations(id, false))
+        }
         (Method::GET, ["allocation", _]) if is_behind => None,
         (Method::GET, ["agent", "self"]) => Some(agent_self(&cluster, &agent)),
         (Method::GET, ["nodes"]) => Some(nodes(&cluster)),
@@ -123,6 +127,17 @@ async fn agent_api(
     match reply {
         Some(reply) => axum::Json(reply).into_response(),
         None => (StatusCode::NOT_FOUND, "job not found").into_response(),
+    }
+}
+
+fn hides_stop(cluster: &mut Cluster, stale: bool) -> bool {
+    match &mut cluster.defects.stop_is_hidden {
+        Some(times @ 1..) if cluster.stopping && !stale => {
+            *times -= 1;
+            true
+        }
+        Some(_) => cluster.stopping && stale,
+        None => false,
     }
 }
 
@@ -239,14 +254,14 @@ fn job(cluster: &Cluster, id: &str, what: &[&str]) -> Option<Value> {
         ["allocations"] if id == "cannot-start" => json!([{ "TaskStates": { "t": { "Events": [
             { "Type": "Driver Failure", "DisplayMessage": "unknown user" },
         ] } } }]),
-        ["allocations"] if stored.has_allocations => allocations(cluster, id),
+        ["allocations"] if stored.has_allocations => allocations(id, cluster.stopping),
         ["allocations"] => json!([]),
         _ => return None,
     })
 }
 
-fn allocations(cluster: &Cluster, job: &str) -> Value {
-    let wanted = if cluster.stopping { "stop" } else { "run" };
+fn allocations(job: &str, stopping: bool) -> Value {
+    let wanted = if stopping { "stop" } else { "run" };
     (0..3)
         .map(|number| {
             json!({

@@ -1,14 +1,16 @@
-//! Keeps a list of a job's instances. It asks the API every 100 ms, and accepts stale answers, so that
-//! instances are also found while there is no leader.
+//! Keeps a list of a job's instances. It asks the leader every 100 ms. If that fails, it accepts a stale answer, so
+//! that instances are also found while there is no leader.
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 
 use super::{Context, Load};
+use crate::nomad::Api;
 use crate::nomad::types::AllocStub;
 use crate::poll;
 use crate::probe::http::Port;
@@ -41,8 +43,10 @@ pub(super) struct Instance {
     running: bool,
     /// `false` if it is known to be unhealthy, `None` if its deployment has not decided yet.
     healthy: Option<bool>,
-    /// The last time when it was not being stopped yet, if it is being stopped now.
+    /// When the last list without its stop was read, if it is being stopped now.
     stopping_since: Option<Instant>,
+    /// The earliest time at which that stop can have begun. A stale list may lack a stop that has begun already.
+    earliest_stop: Option<Instant>,
     /// For a service of the user: the address of its health check.
     check_at: Option<(Ipv4Addr, u16)>,
     /// Whether it has passed that check since the last start of a task.
@@ -60,6 +64,10 @@ pub(super) struct Instances<'l> {
     known: Mutex<BTreeMap<String, Instance>>,
     /// When the list was last read.
     last_refresh: Mutex<Option<Instant>>,
+    /// When it was last read from the leader.
+    last_from_leader: Mutex<Option<Instant>>,
+    /// The position of the server through which the leader is asked first.
+    forwarder: AtomicUsize,
     /// The highest index of all answers so far.
     highest_index: Mutex<u64>,
     /// The version of the job when the load began.
@@ -88,6 +96,8 @@ impl<'l> Instances<'l> {
             load,
             known: Mutex::default(),
             last_refresh: Mutex::default(),
+            last_from_leader: Mutex::default(),
+            forwarder: AtomicUsize::new(0),
             highest_index: Mutex::default(),
             first_version: OnceLock::new(),
         }
@@ -115,7 +125,7 @@ impl<'l> Instances<'l> {
         let known = lock(&self.known);
         known
             .get(alloc)
-            .and_then(|instance| instance.stopping_since)
+            .and_then(|instance| instance.earliest_stop)
             .is_some_and(|after| ended >= after)
     }
 
@@ -134,7 +144,8 @@ impl<'l> Instances<'l> {
     pub(super) async fn keep_updated(&self) {
         let list = async {
             loop {
-                self.refresh().await;
+                // Without a leader, each attempt takes its whole time limit.
+                self.refresh_through(1).await;
                 poll::rest(INTERVAL).await;
             }
         };
@@ -168,10 +179,25 @@ impl<'l> Instances<'l> {
 
     /// Reads the list once. If that fails, it stays as it was.
     pub(super) async fn refresh(&self) {
+        self.refresh_through(self.context.agents.servers().count())
+            .await;
+    }
+
+    /// Reads the list once, and tries to reach the leader through this many servers.
+    async fn refresh_through(&self, servers: usize) {
         let started_at = Instant::now();
-        let Some(listed) = self.list_allocations().await else {
+        if let Some(listed) = self.list_from_leader(servers).await {
+            self.apply(&listed).await;
+            *lock(&self.last_from_leader) = Some(started_at);
+        } else if let Some(listed) = self.stale_list().await {
+            self.apply(&listed).await;
+        } else {
             return;
-        };
+        }
+        *lock(&self.last_refresh) = Some(started_at);
+    }
+
+    async fn apply(&self, listed: &[AllocStub]) {
         let newest = || {
             listed
                 .iter()
@@ -180,7 +206,7 @@ impl<'l> Instances<'l> {
                 .unwrap_or(0)
         };
         let first_version = *self.first_version.get_or_init(newest);
-        for alloc in &listed {
+        for alloc in listed {
             let next = self
                 .load
                 .next
@@ -195,35 +221,50 @@ impl<'l> Instances<'l> {
                 self.add(alloc, load).await;
             }
         }
-        *lock(&self.last_refresh) = Some(started_at);
     }
 
-    /// Asks one server after the other for the list. A server that has just been restarted may return an old
-    /// state. So the first list comes from the leader if there is one, and answers with a lower index are ignored.
-    async fn list_allocations(&self) -> Option<Vec<AllocStub>> {
-        let (context, job) = (self.context, &self.load.job);
-        let mut apis = Vec::new();
-        if lock(&self.last_refresh).is_none() {
-            apis.extend(context.agents.servers().map(|one| one.api.clone()));
+    async fn list_from_leader(&self, attempts: usize) -> Option<Vec<AllocStub>> {
+        let servers: Vec<_> = self.context.agents.servers().collect();
+        for _ in 0..attempts {
+            let position = self
+                .forwarder
+                .load(Ordering::Relaxed)
+                .checked_rem(servers.len())?;
+            if let Some(listed) = self.list(&servers[position].api).await {
+                return Some(listed);
+            }
+            self.forwarder.store(position + 1, Ordering::Relaxed);
         }
-        apis.extend(context.agents.servers().map(|one| one.api.stale()));
-        for api in apis {
-            let api = api.timeout(context.allowed(ANSWER_WITHIN));
-            let answer = api.job_allocations_since(job, 0, Duration::ZERO).await;
-            let Ok(answer) = answer else { continue };
-            let index = answer.index.unwrap_or(0);
-            let mut highest_index = lock(&self.highest_index);
-            if index >= *highest_index {
-                *highest_index = index;
-                return Some(answer.value);
+        None
+    }
+
+    async fn stale_list(&self) -> Option<Vec<AllocStub>> {
+        for server in self.context.agents.servers() {
+            if let Some(listed) = self.list(&server.api.stale()).await {
+                return Some(listed);
             }
         }
         None
     }
 
+    /// A server that has just been restarted may return an old state. So answers with a lower index are ignored.
+    async fn list(&self, api: &Api) -> Option<Vec<AllocStub>> {
+        let api = api.timeout(self.context.allowed(ANSWER_WITHIN));
+        let answer = api.job_allocations_since(&self.load.job, 0, Duration::ZERO);
+        let answer = answer.await.ok()?;
+        let index = answer.index.unwrap_or(0);
+        let mut highest_index = lock(&self.highest_index);
+        if index < *highest_index {
+            return None;
+        }
+        *highest_index = index;
+        Some(answer.value)
+    }
+
     /// Updates a known instance. Returns whether it is known.
     fn update(&self, alloc: &AllocStub) -> bool {
         let last_refresh = *lock(&self.last_refresh);
+        let last_from_leader = *lock(&self.last_from_leader);
         let mut known = lock(&self.known);
         let Some(instance) = known.get_mut(&alloc.id) else {
             return false;
@@ -238,6 +279,11 @@ impl<'l> Instances<'l> {
             std::mem::replace(&mut instance.restarts, restarts) == restarts;
         if alloc.is_told_to_stop() && instance.stopping_since.is_none() {
             instance.stopping_since = last_refresh.or_else(|| Some(Instant::now()));
+            // A stop that only follows a crash must not excuse the requests that the crash has cost.
+            let has_crashed = matches!(alloc.client_status.as_str(), "failed" | "lost");
+            instance.earliest_stop = last_from_leader
+                .filter(|_| !has_crashed)
+                .or(instance.stopping_since);
         }
         true
     }
@@ -266,6 +312,7 @@ impl<'l> Instances<'l> {
             running: false,
             healthy: None,
             stopping_since: None,
+            earliest_stop: None,
             check_at,
             has_passed_check: false,
             first_passed: None,
@@ -302,6 +349,7 @@ mod tests {
             running,
             healthy,
             stopping_since: None,
+            earliest_stop: None,
             check_at: None,
             has_passed_check: false,
             first_passed: None,

@@ -589,6 +589,31 @@ async fn a_request_lost_at_a_stopping_instance_is_counted_separately() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_stop_that_stale_lists_lack_explains_only_the_requests_after_it() {
+    for (requests_before_stop, are_lost) in [(0, false), (40, true)] {
+        let defects = Defects {
+            service_fails_after: Some(10),
+            failing_instances_are_stopping: true,
+            requests_before_stop,
+            stop_is_hidden: Some(2),
+            ..Defects::default()
+        };
+        let target = fake(defects).await;
+        let steps = vec![submit(), start(load()), hold(1000), Step::StopAll];
+        let report = run_on(&target, steps).await;
+        assert!(
+            are_lost || measured(&report, "requests_lost_to_stops") >= 1.0,
+            "{report:?}"
+        );
+        assert_eq!(
+            reason(&report).contains("of the requests to"),
+            are_lost,
+            "{report:?}"
+        );
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_run_folder_contains_the_results_but_no_token() {
     let target = fake(Defects::default()).await;
     let (_parent, folder) = own_folder();
