@@ -228,8 +228,13 @@ impl Target for DockerCluster {
         let snapshot = self
             .has_snapshot()
             .then(|| super::snapshot::NOTE.to_owned());
+        let changed = adoption.clone().filter(|_| self.as_written.is_none());
         adoption
             .map(note)
+            .chain(
+                changed
+                    .filter_map(|adoption| crate::agent_config::originals::note(&adoption.agents)),
+            )
             .chain(companions)
             .chain(snapshot)
             .collect()

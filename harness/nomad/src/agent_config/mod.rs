@@ -23,6 +23,8 @@ mod forced;
 mod hcl;
 mod key_fault;
 mod keys;
+#[doc(hidden)]
+pub mod originals;
 mod reported;
 mod unusable;
 

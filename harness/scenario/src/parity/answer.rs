@@ -51,14 +51,18 @@ impl Comparison {
             0 => (format!("no {noun}s"), "apart from"),
             count => (counted(count, noun), "plus"),
         };
-        match (self.compared, self.settings, self.known_differences()) {
+        let mut excused = Vec::new();
+        if let known @ 1.. = self.known_differences() {
+            excused.push(counted(known, "known one"));
+        }
+        if let unsure @ 1.. = self.unsure().count() {
+            excused.push(format!("{unsure} that may be chance"));
+        }
+        match (self.compared, self.settings, excused.len()) {
             (0, 0, _) => verdicts,
             (0, ..) => format!("{verdicts}; {differences} in the configuration"),
             (.., 0) => format!("{verdicts}; {differences}"),
-            (.., known) => format!(
-                "{verdicts}; {differences}, {and} {}",
-                counted(known, "known one")
-            ),
+            _ => format!("{verdicts}; {differences}, {and} {}", excused.join(" and ")),
         }
     }
 

@@ -197,17 +197,25 @@ fn count_value(count: usize) -> SourcedValue {
     }
 }
 
+/// Returns the agent with the same name. Those without one are paired in order, so that none is used twice.
 fn counterpart<'a>(agent: &Agent, here: &[Agent], there: &'a [Agent]) -> Option<&'a Agent> {
-    let has_same_role = |one: &&Agent| one.role == agent.role;
-    there
+    namesake(agent, there).or_else(|| {
+        let is_left = |candidate: &Agent, others: &[Agent]| {
+            candidate.role == agent.role && namesake(candidate, others).is_none()
+        };
+        let mut left_here = here.iter().filter(|ours| is_left(ours, there));
+        let position = left_here.position(|ours| ours.name == agent.name)?;
+        there
+            .iter()
+            .filter(|theirs| is_left(theirs, here))
+            .nth(position)
+    })
+}
+
+fn namesake<'a>(agent: &Agent, others: &'a [Agent]) -> Option<&'a Agent> {
+    others
         .iter()
-        .filter(has_same_role)
-        .find(|one| one.name == agent.name)
-        .or_else(|| {
-            let mut own = here.iter().filter(has_same_role);
-            let at = own.position(|one| one.name == agent.name)?;
-            there.iter().filter(has_same_role).nth(at)
-        })
+        .find(|other| other.role == agent.role && other.name == agent.name)
 }
 
 fn compare_agent(
@@ -400,6 +408,19 @@ mod tests {
         assert_eq!(
             outcome.differences[0].declared.as_deref(),
             Some("asked for")
+        );
+    }
+
+    #[test]
+    fn every_agent_is_compared_if_only_some_names_match() {
+        let here = [agent("server-0", &[]), agent("server-1", &[])];
+        let there = [
+            agent("server-1", &[]),
+            agent("server-2", &[("log_level", json!("WARN"))]),
+        ];
+        assert_eq!(
+            compare(&here, &there, &nothing_declared).drifts().count(),
+            1
         );
     }
 

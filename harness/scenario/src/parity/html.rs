@@ -1,5 +1,6 @@
 //! Formats a comparison of runs as an HTML page, with a column for each side.
 
+use super::NotCompared;
 use super::answer::counted;
 use super::runs::Comparison;
 use super::table::{Cell, Mark, Row};
@@ -40,6 +41,7 @@ pub fn to_html(comparison: &Comparison) -> String {
     }
     body.push_str("</dl>\n</header>\n");
     body.push_str(&drifts(comparison));
+    body.push_str(&unsure(comparison));
     body.push_str(&table(comparison, "Results", &comparison.rows()));
     let timers = comparison.timer_rows();
     body.push_str(&table(comparison, "What the timers predict", &timers));
@@ -58,6 +60,19 @@ fn drifts(comparison: &Comparison) -> String {
         .map(|drift| format!("<li>{drift}</li>\n"))
         .collect();
     format!("<section class=\"card failed\">\n<h2>Drift</h2>\n<ul>\n{items}</ul>\n</section>\n")
+}
+
+fn unsure(comparison: &Comparison) -> String {
+    let items: String = comparison.unsure().map(list_item).collect();
+    if items.is_empty() {
+        return items;
+    }
+    format!("<section class=\"card\">\n<h2>Unsure</h2>\n<ul>\n{items}</ul>\n</section>\n")
+}
+
+fn list_item(item: &NotCompared) -> String {
+    let (of, why) = (escaped_with_code(&item.of), escaped_with_code(&item.why));
+    format!("<li>{of}: {why}</li>\n")
 }
 
 fn table(comparison: &Comparison, title: &str, rows: &[Row]) -> String {
@@ -102,17 +117,7 @@ fn left_out(comparison: &Comparison) -> String {
     if comparison.not_compared.is_empty() {
         return String::new();
     }
-    let items: String = comparison
-        .not_compared
-        .iter()
-        .map(|one| {
-            format!(
-                "<li>{}: {}</li>\n",
-                escaped_with_code(&one.of),
-                escaped_with_code(&one.why)
-            )
-        })
-        .collect();
+    let items: String = comparison.not_compared.iter().map(list_item).collect();
     let count = counted(comparison.not_compared.len(), "item");
     format!(
         "<details class=\"card\">\n<summary>{count} not compared</summary>\n<ul>\n{items}\

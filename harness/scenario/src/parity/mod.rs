@@ -10,10 +10,12 @@
 //! compared is listed.
 
 mod answer;
+mod chance;
 pub mod config;
 mod configured;
 mod defaults;
 pub mod drifts;
+mod gate;
 mod html;
 mod known;
 mod order;
@@ -30,6 +32,8 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 pub use configured::TimerRow;
+#[doc(hidden)]
+pub use gate::Gate;
 pub use html::to_html;
 pub use runs::{Comparison, compare};
 pub use side::{Side, SideError};
@@ -83,5 +87,7 @@ pub struct NotCompared {
     pub why: String,
 }
 
+#[cfg(test)]
+mod recorded;
 #[cfg(test)]
 mod tests;

@@ -4,9 +4,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::chance::{SOME_ARE_ALIKE, WAS_BUSY};
 use super::side::Run;
 use crate::report::windows::leaderless;
 use crate::timeline::{Kind, Standing, Timeline};
+
+const LEADERS: &str = "leaders";
+const NEVER_LOST: &str = "never lost";
+const LEADS_AGAIN: &str = "leads again";
 
 /// The orders to compare, by their names.
 pub(super) type Orders = BTreeMap<String, Vec<String>>;
@@ -20,7 +25,7 @@ pub(super) fn orders_of(run: &Run) -> Orders {
     if let Some(timeline) = &run.timeline {
         orders.insert("faults".to_owned(), faults(timeline));
         if !timeline.stretches.is_empty() {
-            orders.insert("leaders".to_owned(), leaders(timeline));
+            orders.insert(LEADERS.to_owned(), leaders(timeline));
         }
     }
     orders
@@ -68,14 +73,37 @@ fn leaders(timeline: &Timeline) -> Vec<String> {
         .filter(|one| one.standing == Standing::Leader);
     let leaders: BTreeSet<_> = leaders.map(|one| &one.agent).collect();
     if lost.is_empty() && leaders.len() < 2 {
-        return vec!["never lost".to_owned()];
+        return vec![NEVER_LOST.to_owned()];
     }
     let end = if lost.last().is_none_or(|last| last.end.is_some()) {
-        "leads again"
+        LEADS_AGAIN
     } else {
         "no leader at the end"
     };
     vec!["lost".to_owned(), end.to_owned()]
+}
+
+/// Returns why different orders of two sides may be chance; `None` if they cannot be.
+pub(super) fn doubt(what: &str, sides: [&[Run]; 2]) -> Option<&'static str> {
+    if what != LEADERS {
+        return None;
+    }
+    let mut endings = [BTreeSet::new(), BTreeSet::new()];
+    let mut only_load_cost_leaders = true;
+    for (runs, endings) in sides.into_iter().zip(&mut endings) {
+        for run in runs {
+            let Some(ending) = orders_of(run).get_mut(LEADERS).and_then(Vec::pop) else {
+                continue;
+            };
+            only_load_cost_leaders &=
+                ending == NEVER_LOST || (ending == LEADS_AGAIN && run.was_busy());
+            endings.insert(ending);
+        }
+    }
+    if !endings[0].is_disjoint(&endings[1]) {
+        return Some(SOME_ARE_ALIKE);
+    }
+    only_load_cost_leaders.then_some(WAS_BUSY)
 }
 
 /// Returns the first difference between two orders, described for each side; `None` if there is none.

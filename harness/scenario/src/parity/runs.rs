@@ -2,8 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::chance::{self, Samples};
 use super::configured::TimerRow;
-use super::side::{Run, Side, combined_verdict, median_measures, was_busy};
+use super::side::{Run, Side, combined_verdict, is_live, median_measures, value_of, was_busy};
 use super::tolerance::{Tolerance, Tolerances};
 use super::{Drift, NotCompared, known, order};
 use crate::exit::Exit;
@@ -138,11 +139,6 @@ fn side_report(side: &Side) -> SideReport {
     }
 }
 
-fn value_of(measures: &[Measure], name: &str) -> Option<f64> {
-    let found = measures.iter().find(|measure| measure.name == name);
-    found.map(|measure| measure.value)
-}
-
 impl Comparison {
     fn add_warnings(&mut self, sides: &[Side]) {
         let simulated = (0..sides.len()).filter(|side| self.sides[*side].simulated);
@@ -166,6 +162,12 @@ impl Comparison {
                     busy.join(", ")
                 ));
             }
+        }
+        for side in 0..sides.len() {
+            self.warnings.extend(self.missing_verdicts(side));
+        }
+        if self.unsure().next().is_some() {
+            self.warnings.push(chance::warning());
         }
         let emulated = self.sides.iter().any(|side| side.emulated);
         let native = self.sides.iter().any(|side| !side.emulated);
@@ -239,8 +241,7 @@ impl Comparison {
     }
 
     fn compare_orders(&mut self, name: &str, runs: &[&[Run]], other: usize) {
-        // If there are several runs, use the first one with the same verdict as its side. Differences between
-        // the runs of one side do not matter here.
+        // If there are several runs, use the first one with the same verdict as its side.
         let first = |side: &[Run]| {
             let verdict_of_side = combined_verdict(side);
             let first = side
@@ -256,8 +257,14 @@ impl Comparison {
                 continue;
             };
             self.compared += 1;
-            if let Some((here, there)) = order::first_difference(here, there) {
-                self.add_drift("order", &of, (0, other), [here, there]);
+            let Some((here, there)) = order::first_difference(here, there) else {
+                continue;
+            };
+            match order::doubt(what, [runs[0], runs[other]]) {
+                Some(doubt) => {
+                    self.add_unsure(of, other, &format!("{there} against {here}, but {doubt}"))
+                }
+                None => self.add_drift("order", &of, (0, other), [here, there]),
             }
         }
         for what in two.keys().filter(|what| !one.contains_key(*what)) {
@@ -289,6 +296,12 @@ impl Comparison {
             self.add_not_compared(&of, why);
             return;
         }
+        let is_default = !tolerances.was_added_for(&row.name);
+        let has_live_run = [0, other].map(|side| runs[side].iter().any(|run| is_live(&run.report)));
+        if is_default && chance::is_percentile(&row.name) && has_live_run[0] != has_live_run[1] {
+            self.add_not_compared(&of, "only one side's requests travel to a live cluster");
+            return;
+        }
         self.compared += 1;
         row.ratios[other] = (here != 0.0).then(|| there / here);
         // A side can contain runs of both engines. Then its real runs get no allowance.
@@ -296,26 +309,39 @@ impl Comparison {
             let mut engines = runs[side].iter().map(|run| &run.report.engine);
             engines.all(|engine| engine.simulated == self.sides[side].simulated)
         };
-        if !tolerances.was_added_for(&row.name) && has_one_engine(0) && has_one_engine(other) {
+        if is_default {
+            tolerance = chance::widened(tolerance, &row.name, [here, there]);
+        }
+        if is_default && has_one_engine(0) && has_one_engine(other) {
             let simulated = [0, other].map(|side| self.sides[side].simulated);
             tolerance = known::widened(tolerance, &row.name, [here, there], simulated);
         }
-        if let Some(mut beyond) = tolerance.broken_by(here, there) {
-            // Load only makes things slower.
-            let slower = if here > there { 0 } else { other };
-            if row.name.contains("_ms") && was_busy(runs[slower]) {
-                beyond = format!("{beyond}; {} ran on a busy machine", self.label(slower));
-            }
-            self.drifts.push(Drift {
-                area: "measure".to_owned(),
-                of,
-                sides: (0, other),
-                here: format_number(here),
-                there: format_number(there),
-                beyond: Some(beyond),
-                place: None,
-            });
+        let Some(mut beyond) = tolerance.broken_by(here, there) else {
+            return;
+        };
+        let (low, high) = if here > there { (other, 0) } else { (0, other) };
+        let [here, there] = [here, there].map(format_number);
+        let samples = Samples {
+            name: &row.name,
+            low: runs[low],
+            high: runs[high],
+        };
+        if is_default && let Some(doubt) = samples.doubt(tolerance) {
+            self.add_unsure(of, other, &format!("{there} against {here}, but {doubt}"));
+            return;
         }
+        if chance::is_time(&row.name) && was_busy(runs[high]) {
+            beyond = format!("{beyond}; {} ran on a busy machine", self.label(high));
+        }
+        self.drifts.push(Drift {
+            area: "measure".to_owned(),
+            of,
+            sides: (0, other),
+            here,
+            there,
+            beyond: Some(beyond),
+            place: None,
+        });
     }
 
     fn add_drift(

@@ -178,10 +178,33 @@ fn parse_json<T: DeserializeOwned>(path: &Path, text: &str) -> Result<T, SideErr
     })
 }
 
-/// Returns whether the machine was too busy during any of the runs. Only a timeline shows that.
+impl Run {
+    /// Returns whether the machine was too busy. Only a timeline shows that.
+    pub(super) fn was_busy(&self) -> bool {
+        self.timeline
+            .as_ref()
+            .is_some_and(|timeline| timeline.of(Kind::Stalled).next().is_some())
+    }
+
+    /// Returns the median of its measurements with this name.
+    pub(super) fn value_of(&self, name: &str) -> Option<f64> {
+        value_of(&median_measures(std::slice::from_ref(self)), name)
+    }
+}
+
+pub(super) fn value_of(measures: &[Measure], name: &str) -> Option<f64> {
+    let found = measures.iter().find(|measure| measure.name == name);
+    found.map(|measure| measure.value)
+}
+
+/// Returns whether the machine was too busy during any of the runs.
 pub(super) fn was_busy(runs: &[Run]) -> bool {
-    let mut timelines = runs.iter().filter_map(|run| run.timeline.as_ref());
-    timelines.any(|timeline| timeline.of(Kind::Stalled).next().is_some())
+    runs.iter().any(Run::was_busy)
+}
+
+/// Returns whether a run was on a cluster that `rehearse` did not start.
+pub(super) fn is_live(report: &Report) -> bool {
+    matches!(report.engine.kind.as_str(), "aws" | "nomad")
 }
 
 /// Returns the worst verdict of several runs.

@@ -10,6 +10,7 @@ use crate::report::Verdict;
 pub(super) enum Mark {
     Drift,
     Known,
+    Unsure,
     NotCompared,
 }
 
@@ -18,6 +19,7 @@ impl Mark {
         match self {
             Self::Drift => "drift",
             Self::Known => "known",
+            Self::Unsure => "unsure",
             Self::NotCompared => "not compared",
         }
     }
@@ -148,6 +150,8 @@ impl Comparison {
         let is_left_out = || self.not_compared.iter().any(|one| one.of == of);
         let mark = if self.drifts_of("measure", side).any(|drift| drift.of == of) {
             Some(Mark::Drift)
+        } else if self.is_unsure(&of, side) {
+            Some(Mark::Unsure)
         } else if known::explains(self, row, side) {
             Some(Mark::Known)
         } else if row.ratios[side].is_none() && row.values[0] != Some(value) && is_left_out() {

@@ -5,7 +5,7 @@ use serde_json::json;
 use super::*;
 use crate::measure::Measure;
 use crate::report::{Report, Verdict};
-use crate::timeline::{Kind, Recorder};
+use crate::timeline::{Kind, Recorder, Timeline};
 
 /// Returns a run's report, as it is read from a file.
 pub(super) fn report(scenario: &str, leaderless_ms: f64) -> Report {
@@ -318,7 +318,8 @@ fn only_verdicts_that_prove_something_agree() {
 fn a_faster_deployment_of_the_simulator_is_known_up_to_a_limit() {
     // The numbers of drifts and of known differences, which must not depend on the order of the sides.
     let outcome = |name, one: (f64, bool), other: (f64, bool)| {
-        let [one, other] = [one, other].map(|(ms, simulated)| [measuring(name, ms, simulated)]);
+        let [one, other] =
+            [one, other].map(|(ms, simulated)| vec![measuring(name, ms, simulated); 3]);
         let [there, back] = [compared(&one, &other), compared(&other, &one)]
             .map(|comparison| (comparison.drifts.len(), comparison.known_differences()));
         assert_eq!(there, back);
@@ -355,15 +356,16 @@ fn real_runs_among_simulated_ones_get_no_allowance() {
         scenario: "b".to_owned(),
         ..measuring("deploy_ms", 1500.0, true)
     };
-    let mixed = [measuring("deploy_ms", 1500.0, false), simulated];
-    let comparison = compared(&mixed, &[measuring("deploy_ms", 4500.0, false)]);
+    let mut mixed = vec![measuring("deploy_ms", 1500.0, false); 3];
+    mixed.push(simulated);
+    let comparison = compared(&mixed, &vec![measuring("deploy_ms", 4500.0, false); 3]);
     assert_eq!(comparison.exit_code(), 40);
 }
 
 #[test]
 fn a_busy_machine_is_named_where_it_can_explain_a_difference() {
     let with_busy_side = |name: &str, busy: usize| {
-        let [one, two] = [2000.0, 9000.0].map(|value| [measuring(name, value, false)]);
+        let [one, two] = [2000.0, 99_000.0].map(|value| [measuring(name, value, false)]);
         let mut sides = named([&one, &two]);
         let recorder = Recorder::new(None);
         recorder.record(Kind::Stalled, None, "any words");
@@ -377,7 +379,7 @@ fn a_busy_machine_is_named_where_it_can_explain_a_difference() {
         text.contains("(tolerated: 2); `two` ran on a busy machine\n"),
         "{text}"
     );
-    for (name, busy) in [("rollout_ms", 0), ("requests_lost", 1)] {
+    for (name, busy) in [("rollout_ms", 0), ("healthy_least", 1)] {
         let comparison = with_busy_side(name, busy);
         assert!(!comparison.describe(&comparison.drifts[0]).contains("busy"));
         let warning = format!("BUSY: {} ran", comparison.label(busy));
@@ -398,5 +400,145 @@ fn sides_are_named_by_the_parts_of_their_paths_that_differ() {
             ..side(&[report("a", 1.0)])
         });
         assert_eq!(compare(&sides, &Tolerances::default()).labels(), expected);
+    }
+}
+
+/// Returns two sides with a run for each value.
+fn sides_measuring(name: &str, values: [&[f64]; 2]) -> Vec<Side> {
+    let [here, there]: [Vec<Report>; 2] = values.map(|values| {
+        values
+            .iter()
+            .map(|value| measuring(name, *value, false))
+            .collect()
+    });
+    named([&here, &there])
+}
+
+/// Returns `drift`, `same`, or why a difference may be chance. That must not depend on the order of the sides.
+fn judged(sides: &[Side]) -> String {
+    let reversed = [sides[1].clone(), sides[0].clone()];
+    let [there, back] = [sides, &reversed].map(|sides| {
+        let comparison = compare(sides, &Tolerances::default());
+        match (comparison.exit_code(), comparison.unsure().next()) {
+            (40, _) => "drift".to_owned(),
+            (_, Some(unsure)) => unsure.why.split_once(", but ").unwrap().1.to_owned(),
+            _ => "same".to_owned(),
+        }
+    });
+    assert_eq!(there, back);
+    there
+}
+
+fn timeline_with(kind: Kind) -> Timeline {
+    let recorder = Recorder::new(None);
+    recorder.record(kind, None, "any words");
+    recorder.timeline()
+}
+
+#[test]
+fn a_difference_is_drift_if_it_repeats_or_is_too_large_for_chance() {
+    let (too_few, alike) = ("1 run cannot tell", chance::SOME_ARE_ALIKE);
+    let cases: [(&str, &[f64], &[f64], &str); 17] = [
+        ("voter_again_ms", &[4e3], &[12e3], too_few),
+        ("voter_again_ms", &[4e3; 3], &[12e3], too_few),
+        ("voter_again_ms", &[4e3], &[40e3], "drift"),
+        ("voter_again_ms", &[4e3; 3], &[12e3; 3], "drift"),
+        ("voter_again_ms", &[4e3, 4e3, 11.9e3], &[12e3; 3], alike),
+        ("write_ms_p99", &[2e3; 3], &[3e3, 6e3, 6e3], alike),
+        ("write_ms_p99", &[2e3; 3], &[6e3; 3], "drift"),
+        ("write_ms_p50", &[10.0], &[128.0], too_few),
+        ("leaderless_ms", &[1.5e3], &[5e3], too_few),
+        ("leaderless_ms", &[1.5e3], &[7e3], "drift"),
+        (
+            "leaderless_ms",
+            &[2e3, 2e3, 2e3, 2e3, 2e3, 6e3],
+            &[5e3; 3],
+            "drift",
+        ),
+        ("leader_changes", &[1.0], &[3.0], "drift"),
+        ("requests_lost", &[0.0], &[1.0], "drift"),
+        ("requests_lost", &[310.0], &[420.0], "same"),
+        ("requests_lost", &[100.0], &[420.0], too_few),
+        ("requests_lost", &[100.0; 3], &[420.0; 3], "drift"),
+        ("web_requests_answered", &[310.0], &[420.0], "same"),
+    ];
+    for (name, here, there, expected) in cases {
+        assert_eq!(
+            judged(&sides_measuring(name, [here, there])),
+            expected,
+            "{name}: {here:?} {there:?}"
+        );
+    }
+}
+
+#[test]
+fn a_busy_machine_excuses_only_the_slower_side() {
+    for (busy, expected) in [(0, "drift"), (1, chance::WAS_BUSY)] {
+        let mut sides = sides_measuring("rollout_ms", [&[2e3; 3], &[9e3; 3]]);
+        for run in sides[busy].runs.values_mut().flatten() {
+            run.timeline = Some(timeline_with(Kind::Stalled));
+        }
+        assert_eq!(judged(&sides), expected);
+    }
+}
+
+#[test]
+fn the_way_to_a_live_cluster_is_not_drift() {
+    for (name, expected) in [
+        ("request_ms_p50", "same"),
+        ("new_leader_ms", "a fault on the live cluster took 3.0 s"),
+        ("leaderless_ms", "drift"),
+    ] {
+        let mut sides = sides_measuring(name, [&[2500.0; 3], &[100.0; 3]]);
+        assert_eq!(judged(&sides), "drift");
+        for run in sides[1].runs.values_mut().flatten() {
+            run.report.engine.kind = "nomad".to_owned();
+            run.report.steps[0].took_ms = 3000.0;
+            run.timeline = Some(timeline_with(Kind::Injected));
+        }
+        assert_eq!(judged(&sides), expected, "{name}");
+    }
+}
+
+#[test]
+fn every_format_says_that_one_run_cannot_tell() {
+    let comparison = compared(&[report("a", 2000.0)], &[report("a", 5000.0)]);
+    assert!(to_text(&comparison).contains("5000 (2.50 times) <- unsure"));
+    for format in [to_text, to_markdown, to_html] {
+        let text = format(&comparison);
+        for words in [
+            "no differences, apart from 1 that may be chance",
+            "5000 against 2000, but 1 run cannot tell",
+            "repeat 3",
+        ] {
+            assert!(text.contains(words), "{text}");
+        }
+    }
+}
+
+#[test]
+fn a_gate_fails_on_different_or_missing_verdicts() {
+    let local = [report("a", 2000.0), report("b", 2000.0)];
+    // The exit codes without a gate, with `verdicts` and with `all`.
+    for (second, expected) in [
+        (Some(report("b", 2000.0)), [0, 0, 0]),
+        (Some(report("b", 9000.0)), [40, 0, 40]),
+        (Some(with_verdict("b", Verdict::Failed)), [40, 40, 40]),
+        (Some(with_verdict("b", Verdict::Skipped)), [0, 31, 31]),
+        (Some(with_verdict("b", Verdict::Inconclusive)), [0, 31, 31]),
+        (None, [0, 31, 31]),
+    ] {
+        let mut live = vec![report("a", 2000.0)];
+        live.extend(second);
+        for mut comparison in [compared(&local, &live), compared(&live, &local)] {
+            let codes = [
+                comparison.exit_code(),
+                comparison.apply_gate(Gate::Verdicts),
+                comparison.apply_gate(Gate::All),
+            ];
+            let text = to_text(&comparison);
+            assert_eq!(codes, expected, "{text}");
+            assert_eq!(text.contains("has no verdict for b ("), expected[1] == 31);
+        }
     }
 }

@@ -47,6 +47,9 @@ fn common_lines(comparison: &Comparison) -> Vec<String> {
     for drift in &comparison.drifts {
         lines.push(format!("drift: {}", comparison.describe(drift)));
     }
+    for unsure in comparison.unsure() {
+        lines.push(format!("unsure: {}: {}", unsure.of, unsure.why));
+    }
     lines.push(String::new());
     lines.extend(table(comparison));
     lines.push(String::new());
@@ -99,6 +102,10 @@ pub fn to_markdown(comparison: &Comparison) -> String {
     for drift in &comparison.drifts {
         let drift = markdown(&comparison.describe(drift));
         text.push_str(&format!("- **drift**: {drift}\n"));
+    }
+    for unsure in comparison.unsure() {
+        let (of, why) = (markdown(&unsure.of), markdown(&unsure.why));
+        text.push_str(&format!("- *unsure*: {of}: {why}\n"));
     }
     let heads: Vec<String> = (comparison.sides.iter())
         .map(|side| format!("{} ({})", markdown(&side.name), markdown(&side.ground)))

@@ -45,16 +45,17 @@ const DEFAULTS: &[(&str, Tolerance)] = &[
     ),
     ("writes_acknowledged", Tolerance::Free),
     ("writes_failed", Tolerance::Free),
-    ("requests_answered", Tolerance::Free),
-    ("requests_lost_to_stops", Tolerance::Free),
-    (
-        "leader_changes",
-        Tolerance::Ratio {
-            times: 1.0,
-            slack: Some(1.0),
-        },
-    ),
+    // For a service of the user, these names begin with the service's.
+    ("*requests_answered", Tolerance::Free),
+    ("*requests_lost_to_stops", Tolerance::Free),
+    ("leader_changes", ONE_APART),
+    ("terms_led", ONE_APART),
 ];
+
+const ONE_APART: Tolerance = Tolerance::Ratio {
+    times: 1.0,
+    slack: Some(1.0),
+};
 
 /// A tolerance is not valid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use nomad_harness::causes::with_causes;
 use nomad_harness::failure::Failure;
-use nomad_harness::parity::{self, Side, SideError, Tolerances};
+use nomad_harness::parity::{self, Gate, Side, SideError, Tolerances};
 use nomad_harness::runner;
 
 use super::drift;
@@ -16,8 +16,9 @@ use crate::context::Context;
 /// Compare runs: verdicts, order of events, measurements, and the agents' configuration.
 ///
 /// Use it for two versions of Nomad, two architectures, or Docker and AWS. All are compared with
-/// the first. If a scenario ran several times, its median counts. Exit code: 0 without differences,
-/// 40 with differences, 31 if no run could be compared.
+/// the first. If a scenario ran several times, its median counts. A difference that may be chance
+/// is shown, but is not drift. Exit code: 0 without drift, 40 with drift, 31 if no run could be
+/// compared.
 #[derive(clap::Args)]
 pub struct Args {
     /// Folders of runs, or files `result.json` or `results.json`. With `--with`: the name of a
@@ -25,10 +26,14 @@ pub struct Args {
     #[arg(value_name = "DIR|FILE", required = true, num_args = 1..)]
     sides: Vec<PathBuf>,
     /// Compare the configuration of a running cluster with a Terraform configuration for AWS.
-    #[arg(long, value_name = "DIR", conflicts_with_all = ["tolerance", "slack"])]
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["tolerance", "slack", "gate"])]
     with: Option<PathBuf>,
     #[command(flatten)]
     values: ValueArgs,
+    /// For CI: what must agree. A scenario that is missing, skipped or inconclusive on a side then
+    /// gives exit code 31.
+    #[arg(long, value_name = "WHAT")]
+    gate: Option<GateArg>,
     /// How much a measurement may differ: `leaderless_ms=1.5` (times), `requests_lost=exact` or
     /// `*_p99=free`. May be repeated; the last match counts.
     #[arg(long, value_name = "NAME=TIMES")]
@@ -42,6 +47,14 @@ pub struct Args {
     /// Also write the comparison as an HTML page.
     #[arg(long, value_name = "FILE")]
     html: Option<PathBuf>,
+}
+
+#[derive(Clone, Copy, clap::ValueEnum)]
+enum GateArg {
+    /// Only the verdicts. Other drift is shown, but does not change the exit code.
+    Verdicts,
+    /// Also the order of events, the measurements and the configuration.
+    All,
 }
 
 /// Runs the command.
@@ -80,7 +93,12 @@ pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
         let hint = "rehearse compare target/rehearsals/A target/rehearsals/B";
         return Err(Failure::input(problems.join("\nerror: ")).hint(hint));
     }
-    let comparison = parity::compare(&sides, &tolerances);
+    let mut comparison = parity::compare(&sides, &tolerances);
+    let exit_code = match args.gate {
+        Some(GateArg::Verdicts) => comparison.apply_gate(Gate::Verdicts),
+        Some(GateArg::All) => comparison.apply_gate(Gate::All),
+        None => comparison.exit_code(),
+    };
     match context.format {
         Format::Json => output::json(&comparison),
         Format::Text if args.details => output::text(&parity::to_detailed_text(&comparison)),
@@ -90,5 +108,5 @@ pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
         runner::write_whole(path, &parity::to_html(&comparison)).map_err(Failure::environment)?;
     }
     output::add_to_build_summary(&parity::to_markdown(&comparison));
-    Ok(ExitCode::from(comparison.exit_code()))
+    Ok(ExitCode::from(exit_code))
 }

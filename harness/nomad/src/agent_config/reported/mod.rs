@@ -82,6 +82,21 @@ pub fn parse_agent_self(answer: &Value) -> Option<ReportedConfig> {
     Some(reported)
 }
 
+/// Returns whether reports can contain a key. Its value is then no secret.
+pub(super) fn is_reported(key: &str) -> bool {
+    let mut rows = [AGENT, SERVER, CLIENT]
+        .into_iter()
+        .flatten()
+        .flat_map(Part::rows);
+    rows.any(|(known, ..)| known == key)
+        || key
+            .strip_prefix("client.options.")
+            .is_some_and(|name| OPTIONS.contains(&name))
+        || SWITCHES
+            .iter()
+            .any(|(label, switch)| key == format!("plugin.{label}.config.{switch}"))
+}
+
 fn read_parts(config: &Value, parts: &[Part<Form>], settings: &mut BTreeMap<String, Value>) {
     for (key, place, form) in parts.iter().flat_map(Part::rows) {
         let value = config

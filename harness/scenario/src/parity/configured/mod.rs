@@ -5,6 +5,8 @@
 //! default is used, if it is known. Settings that a side ignores, and differences that only depend on the
 //! version, are listed as not compared.
 
+mod live;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
@@ -12,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::config::{self, Agent, Difference, Setting};
 use super::defaults::{is_off_if_absent, may_be_defaults};
 use super::runs::Comparison;
-use super::side::{Run, Side};
+use super::side::{Run, Side, is_live};
 use super::windows::{self, Span};
 use super::{Drift, NotCompared, processes};
 use crate::report::{Configuration, Report, Verdict, ranges};
@@ -53,6 +55,8 @@ struct Findings {
     findings: BTreeMap<Finding, BTreeSet<String>>,
     /// The keys and timers that were compared.
     compared: BTreeSet<String>,
+    /// The keys whose values from before `--from` were compared.
+    restored: BTreeSet<String>,
 }
 
 impl Findings {
@@ -85,6 +89,7 @@ impl Comparison {
     pub(super) fn configurations(&mut self, sides: &[Side]) {
         self.timers = timers(sides);
         let mut compared = BTreeSet::new();
+        let mut restored = BTreeSet::new();
         for other in 1..sides.len() {
             let mut found = Findings::default();
             let labels = [self.label(0), self.label(other)];
@@ -101,9 +106,16 @@ impl Comparison {
                 pair.compare(&mut found);
             }
             compared.append(&mut found.compared);
+            restored.append(&mut found.restored);
             self.add_findings(found, other, common.len());
         }
         self.settings = compared.len();
+        if !restored.is_empty() {
+            self.warnings.push(format!(
+                "CHANGED: `--from` ran with its own values of {}. The live cluster is compared with those of your configuration.",
+                Vec::from_iter(restored).join(", ")
+            ));
+        }
     }
 
     fn add_findings(&mut self, found: Findings, other: usize, scenarios: usize) {
@@ -178,7 +190,15 @@ impl ReportPair<'_> {
         self.report_ignored_settings([one, other], found);
         let groups = || one.agents.iter().chain(&other.agents);
         let is_inert = |key: &str| groups().any(|group| !group.has_effect(key));
-        let [one, other] = [one, other].map(|one| to_agents(one, &is_inert));
+        let [mut one, mut other] = [one, other].map(|one| to_agents(one, &is_inert));
+        if is_live(here) || is_live(there) {
+            for (report, agents) in [(here, &mut one), (there, &mut other)] {
+                found
+                    .restored
+                    .extend(live::restore_originals(report, agents, &is_inert));
+            }
+            other = live::matched(&one, &other);
+        }
         let outcome = config::compare_settings(&one, &other, &|_, _| None);
         let has_role = |side: &[Agent], role| side.iter().any(|agent| agent.role == role);
         let on_both = |agent: &&Agent| has_role(&one, agent.role) && has_role(&other, agent.role);

@@ -7,7 +7,7 @@ use super::super::{Tolerances, compare, to_detailed_text, to_html, to_markdown, 
 use super::*;
 use crate::agent_config::{self, Secrets};
 use crate::report::{AgentReport, Configured, NotRead};
-use crate::spec::{AgentName, Arch, ClusterSpec};
+use crate::spec::{Adopted, AgentName, Arch, ClusterSpec, Substitution};
 
 /// Returns the configuration of three servers and a client, with these settings in addition to the usual
 /// ones.
@@ -376,4 +376,105 @@ fn what_rehearse_sets_differently_for_processes_is_not_drift() {
             assert!(comparison.drifts.iter().any(is_found), "{comparison:#?}");
         }
     }
+}
+
+fn live(configuration: Configuration) -> Report {
+    let mut report = run(configuration);
+    report.engine.kind = "aws".to_owned();
+    report
+}
+
+/// Returns a run with ACLs, which `--from` has switched on for these agents.
+fn run_from(changed: &[&str]) -> Report {
+    let with_acl = [("acl.enabled", json!(true))];
+    let configuration = configuration(&with_acl, &with_acl);
+    let changes =
+        [("acl.enabled", None), ("consul.token", Some("\"hush\""))].map(|(key, theirs)| {
+            Substitution {
+                key: key.to_owned(),
+                theirs: theirs.map(str::to_owned),
+                ours: Some("true".to_owned()),
+                why: String::new(),
+                place: None,
+            }
+        });
+    let mut agents = Vec::new();
+    for agent in to_agents(&configuration, &|_| false) {
+        let is_changed = changed.iter().any(|name| agent.name.starts_with(name));
+        agents.push(Adopted {
+            name: AgentName(agent.name),
+            role: agent.role,
+            is_client: false,
+            host: String::new(),
+            by_consul: false,
+            settings: Vec::new(),
+            substitutions: if is_changed {
+                changes.to_vec()
+            } else {
+                Vec::new()
+            },
+        });
+    }
+    Report {
+        notes: Vec::from_iter(agent_config::originals::note(&agents)),
+        ..run(configuration)
+    }
+}
+
+#[test]
+fn a_live_cluster_is_compared_with_the_settings_from_before_from() {
+    let local = [run_from(&["server", "client"])];
+    assert_eq!(
+        local[0].notes,
+        ["before `--from` changed them, acl.enabled was not set on all agents"]
+    );
+    let [without_acl, with_acl] = [false, true].map(|enabled| {
+        let settings = [("acl.enabled", json!(enabled))];
+        [live(configuration(&settings, &settings))]
+    });
+    for comparison in [
+        compared(&local, &without_acl),
+        compared(&without_acl, &local),
+    ] {
+        assert_eq!(comparison.drifts, []);
+        assert!(comparison.warnings[0].contains("own values of acl.enabled."));
+    }
+    assert_eq!(compared(&local, &with_acl).exit_code(), 40);
+    // The other agents have ACLs because the configuration says so.
+    for (changed, others) in [
+        (&[][..], "client-1, server-1..3"),
+        (&["server"], "client-1"),
+        (&["client", "server-1"], "server-2..3"),
+    ] {
+        assert_eq!(
+            drifts(&compared(&[run_from(changed)], &without_acl)),
+            [format!(
+                "configuration: acl.enabled of {others}: true | false"
+            )]
+        );
+    }
+}
+
+#[test]
+fn the_numbers_of_live_agents_do_not_matter() {
+    let in_pools = |pools: [&str; 3]| {
+        let answers = (1..).zip(pools).map(|(number, pool)| {
+            let settings = [("client.node_pool".to_owned(), json!(pool))];
+            (
+                AgentName::new(Role::Client, number),
+                Role::Client,
+                Ok((settings.into(), Vec::new())),
+            )
+        });
+        Configuration::of(answers.collect())
+    };
+    let local = [run(in_pools(["gpu", "web", "web"]))];
+    assert_eq!(
+        compared(&local, &[live(in_pools(["web", "web", "gpu"]))]).drifts,
+        []
+    );
+    assert_eq!(
+        drifts(&compared(&local, &[live(in_pools(["gpu", "web", "gpu"]))])),
+        ["configuration: client.node_pool of client-3: web | gpu"]
+    );
 }

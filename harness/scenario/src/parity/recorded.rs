@@ -1,0 +1,104 @@
+//! Compares runs that were recorded on Nomad 1.11.3: `quiet-N`, `busy-N` beside 8 busy loops on 2 cores, and `slow-N`
+//! with `raft_multiplier` 5. Each line of the file has a side's name, a report and a timeline, without the texts,
+//! steps, settings and events that these tests do not need.
+
+use std::collections::BTreeMap;
+
+use super::side::Run;
+use super::{Comparison, Side, Tolerances, compare, to_text};
+use crate::report::Verdict;
+use crate::timeline::Standing;
+
+fn sides(prefix: &str) -> Vec<Side> {
+    let mut sides: BTreeMap<String, BTreeMap<String, Vec<Run>>> = BTreeMap::new();
+    for line in include_str!("recorded.jsonl").lines() {
+        let (name, report, timeline): (String, _, _) = serde_json::from_str(line).unwrap();
+        if name.starts_with(prefix) {
+            let run = Run { report, timeline };
+            sides
+                .entry(name)
+                .or_default()
+                .insert(run.report.scenario.clone(), vec![run]);
+        }
+    }
+    assert!(sides.len() >= 3, "{prefix}");
+    sides
+        .into_iter()
+        .map(|(name, runs)| Side { name, runs })
+        .collect()
+}
+
+/// Returns one side with the runs of all, as from `--repeat`.
+fn repeated(sides: &[Side]) -> Side {
+    let mut all = sides[0].clone();
+    for (scenario, runs) in sides[1..].iter().flat_map(|side| side.runs.clone()) {
+        all.runs.entry(scenario).or_default().extend(runs);
+    }
+    all
+}
+
+fn compared(here: &Side, there: &Side) -> Comparison {
+    compare(&[here.clone(), there.clone()], &Tolerances::default())
+}
+
+fn has_drift(comparison: &Comparison, of: &str) -> bool {
+    comparison.drifts.iter().any(|drift| drift.of == of)
+}
+
+#[test]
+fn equal_runs_do_not_drift() {
+    let mut all = [sides("quiet"), sides("busy")].concat();
+    assert!(all.len() >= 7, "20 pairs need 7 runs");
+    all.extend([repeated(&sides("quiet")), repeated(&sides("busy"))]);
+    for here in &all {
+        for there in &all {
+            let comparison = compared(here, there);
+            assert!(comparison.holds(), "{}", to_text(&comparison));
+        }
+    }
+}
+
+#[test]
+fn a_slower_election_is_found_in_the_settings_and_in_the_times() {
+    const ELECTION: &str = "leader-failover: leaderless_ms";
+    let (quiet, slow) = (sides("quiet"), sides("slow"));
+    for here in &quiet {
+        for there in &slow {
+            let comparison = compared(here, there);
+            let text = to_text(&comparison);
+            assert!(
+                has_drift(&comparison, "server.raft_multiplier of server-1..3"),
+                "{text}"
+            );
+            assert!(has_drift(&comparison, ELECTION), "{text}");
+        }
+    }
+    let comparison = compared(&repeated(&quiet), &repeated(&slow));
+    assert!(has_drift(&comparison, ELECTION), "{}", to_text(&comparison));
+}
+
+#[test]
+fn a_busy_machine_does_not_excuse_a_verdict() {
+    let mut busy = sides("busy").remove(0);
+    busy.runs.get_mut("job-rollout").unwrap()[0].report.verdict = Verdict::Failed;
+    assert!(has_drift(
+        &compared(&sides("quiet")[0], &busy),
+        "job-rollout"
+    ));
+}
+
+#[test]
+fn a_lost_leader_is_drift_unless_the_machine_was_busy() {
+    const ORDER: &str = "leader-failover: order of leaders";
+    for side in [sides("quiet"), sides("busy")].concat() {
+        let mut stable = side.clone();
+        let run = &mut stable.runs.get_mut("leader-failover").unwrap()[0];
+        let was_busy = run.was_busy();
+        let stretches = &mut run.timeline.as_mut().unwrap().stretches;
+        stretches.retain(|stretch| stretch.standing == Standing::Leader);
+        stretches.truncate(1);
+        let comparison = compared(&stable, &side);
+        assert_eq!(has_drift(&comparison, ORDER), !was_busy, "{}", side.name);
+        assert_eq!(comparison.is_unsure(ORDER, 1), was_busy, "{}", side.name);
+    }
+}
