@@ -313,7 +313,7 @@ pub(super) const RULES: &[Rule] = &[
     Rule {
         commands: &["compare"],
         when: |given| given.has("with"),
-        options: These(&["tolerance slack details"]),
+        options: These(&["gate tolerance slack details"]),
         why: "with `--with`, which compares no runs",
     },
     Rule {
