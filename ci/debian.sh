@@ -69,16 +69,16 @@ install_if_missing() {
 # Installs a minimal system of that release. $1: a folder or an archive; others: options of mmdebstrap. Needs root.
 debian_bootstrap() (
   install_if_missing mmdebstrap mmdebstrap debian-archive-keyring
-  work=$(mktemp -d)
-  trap 'rm -rf "$work"' EXIT
+  scratch=$(mktemp -d)
+  trap 'rm -rf "$scratch"' EXIT
   mirror=$(debian_mirror)
   # A mirror may serve lists that have expired. Accept them only if this machine's apt does.
-  apt-config dump Acquire::Check-Valid-Until Acquire::Check-Date Acquire::http::Proxy >"$work/apt.conf"
-  mmdebstrap --variant=minbase --aptopt="$work/apt.conf" \
+  apt-config dump Acquire::Check-Valid-Until Acquire::Check-Date Acquire::http::Proxy >"$scratch/apt.conf"
+  mmdebstrap --variant=minbase --aptopt="$scratch/apt.conf" \
     --keyring=/usr/share/keyrings/debian-archive-keyring.gpg --dpkgopt=force-unsafe-io \
     --dpkgopt='path-exclude=/usr/share/doc/*' --dpkgopt='path-exclude=/usr/share/man/*' "${@:2}" \
-    "$debian_suite" "$1" ${mirror:+"deb $mirror $debian_suite main"} >"$work/log" 2>&1 || {
-    tail "$work/log" >&2
+    "$debian_suite" "$1" ${mirror:+"deb $mirror $debian_suite main"} >"$scratch/log" 2>&1 || {
+    tail "$scratch/log" >&2
     exit 10
   }
 )

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs what the test machines of harness/tests/machines need, once, and prints the path of the Python that runs them.
+# Installs what harness/tests/machines needs, once, and prints the path of the Python that runs it.
 # The first call needs root on Debian or Ubuntu, Docker and `micromamba`.
 #
 #   ci/machines.sh           into $XDG_CACHE_HOME/rehearse (~/.cache/rehearse), and an image into Docker

@@ -22,6 +22,7 @@
 #   terraform            changes of terraform/, and roll.sh, on a simulated AWS API
 #   macos                compiles the command for macOS
 #   vm                   faults in a virtual machine that is like a laptop; needs root or sudo
+#   vm-live              in the same machine: what a live cluster needs of systemd and of the driver `exec`
 #
 # The reports of a part are in target/rehearsals/nightly/PART. Exit code: 0 if all parts passed, 2 for an unknown part.
 set -euo pipefail
@@ -34,7 +35,7 @@ parts=(
   scenarios-{1.7.7,1.9.7,1.11.3}
   conformance-{1.7.7,1.9.7,1.11.3}
   upgrade-1.7.7-1.9.7 upgrade-1.9.7-1.11.3
-  versions testcontainers shop terraform macos vm
+  versions testcontainers shop terraform macos vm vm-live
 )
 upgrades=(server-upgrade client-upgrade upgrade-keeps-everything cluster-upgrade)
 of_processes=(servers-replaced new-addresses ec2-api-away) # containers cannot run them
@@ -175,7 +176,7 @@ run_part() {
     vm)
       cargo build --quiet --locked --profile nightly --package nomad-harness
       [ "$(id -u)" = 0 ] || as_root=sudo
-      ${as_root:-} ci/vm.sh "$target/nightly/rehearse" "$reports"
+      ${as_root:-} env PATH="$PATH" "ci/$1.sh" "$target/nightly/rehearse" "$reports"
       ;;
     scenarios) run_scenarios "$old" ;;
     conformance) rehearse_on "$old" conformance --target docker | tee "$reports/conformance.txt" ;;

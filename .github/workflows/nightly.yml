@@ -30,6 +30,7 @@ jobs:
           - terraform
           - macos
           - vm
+          - vm-live
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     steps:

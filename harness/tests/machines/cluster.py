@@ -50,7 +50,8 @@ class Cluster:
     def get(self, path: str) -> Any:
         token = Path(self.outputs.get("token_file", ""))
         connection = self.connect()
-        connection.request("GET", f"/v1/{path}", headers={"X-Nomad-Token": token.read_text()} if token.is_file() else {})
+        headers = {"X-Nomad-Token": token.read_text()} if token.is_file() else {}
+        connection.request("GET", f"/v1/{path}", headers=headers)
         response = connection.getresponse()
         if response.status != 200:
             raise http.client.HTTPException(response.status, response.read())
