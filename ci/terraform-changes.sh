@@ -52,6 +52,8 @@ copy() {
   fi | tar -x
   # moto does not report the security groups of a machine, so they would be pending for ever.
   sed -i 's/ignore_changes = \[/&vpc_security_group_ids, /' machines.tf
+  # It also drops the description of a new rule between security groups.
+  sed -i '/description *= each.key/d' firewall.tf
 }
 
 cd "$work"
@@ -59,11 +61,17 @@ copy "$@"
 mkdir bin
 cat >bin/curl <<'PYTHON'
 #!/usr/bin/env python3
-import json, sys
+import json, os, sys
 sys.stdin.read()
+job = {"Type": "service", "TaskGroups": [{"Name": "notes", "EphemeralDisk": {"Migrate": True}}]}
+old = {"ID": "old", "Name": "notes", "Job": job, "TaskGroup": "notes", "DesiredTransition": {"Migrate": True}}
+status = os.environ.get("REPLACEMENT", "running")
+tasks = {"notes": {"StartedAt": "2026-01-01T00:00:00Z" if status == "running" else None}}
 agents = json.load(open("terraform.tfstate"))["outputs"]["cluster"]["value"]["agents"]
 servers = [one["private_ip"] + ":4647" for one in agents.values() if one["role"] == "server"]
 print(json.dumps({
+    "allocations": [old | {"NextAllocation": "" if status == "none" else "new"}],
+    "allocations?namespace=*": [{"ID": "new", "ClientStatus": status, "TaskStates": tasks}],
     "leader": servers[0],
     "health": {"Healthy": True, "Servers": [{"Address": one, "Healthy": True, "Voter": True} for one in servers]},
     "nodes": [{"ID": one["instance_id"], "Address": one["private_ip"], "Status": "ready"} for one in agents.values()],
@@ -99,6 +107,8 @@ refuses 'Changing name, vpc_cidr' "${apply[@]}" -var vpc_cidr=10.30.0.0/16 -var 
 refuses '3 servers run' "${apply[@]}" -var server_count=1
 succeeds terraform plan -var zones=2 -replace=terraform_data.fixed
 refuses 'aws_instance.server["server-3"]' env TF_VAR_server_disk_gib=30 scripts/roll.sh servers
+refuses 'has not started: pending' env REPLACEMENT=pending scripts/roll.sh client-1
+refuses 'but no replacement' env REPLACEMENT=none scripts/roll.sh client-1
 [ "$(machines)" = "$before" ] || fail "a refused change has changed machines"
 
 succeeds scripts/roll.sh server-2 client-1

@@ -8,6 +8,9 @@ locals {
     "servers-rpc-from-clients"     = { to = "server", from = "client", port = 4647, protocol = "tcp" }
     "servers-gossip-from-servers"  = { to = "server", from = "server", port = 4648, protocol = "tcp" }
     "servers-gossip-udp-of-theirs" = { to = "server", from = "server", port = 4648, protocol = "udp" }
+
+    # For `ephemeral_disk { migrate = true }`, the new client fetches the data from the API of the old one.
+    "clients-http-from-clients" = { to = "client", from = "client", port = 4646, protocol = "tcp" }
   }
 
   operator_rules = merge([

@@ -52,6 +52,15 @@ data "aws_iam_policy_document" "agent" {
       sid       = "DecryptOwnSecrets"
       actions   = ["kms:Decrypt"]
       resources = [statement.value]
+
+      # The key also encrypts the other role's secrets, the disks, and perhaps other data of the account.
+      condition {
+        test     = "StringLike"
+        variable = "kms:EncryptionContext:PARAMETER_ARN"
+        values = [
+          "arn:${data.aws_partition.current.partition}:ssm:${var.aws_region}:${data.aws_caller_identity.current.account_id}:parameter${local.secrets_path}/${each.key}/*",
+        ]
+      }
     }
   }
 }

@@ -10,6 +10,9 @@ resource "aws_lb" "api" {
 
   # A zone may have only one server.
   enable_cross_zone_load_balancing = true
+
+  # AWS refuses a public load balancer in a VPC that has no gateway yet.
+  depends_on = [aws_internet_gateway.cluster]
 }
 
 resource "aws_lb_target_group" "api" {

@@ -72,7 +72,7 @@ variable "datacenter" {
 }
 
 variable "raw_exec" {
-  description = "Whether clients offer the driver `raw_exec`, whose tasks run as root, without isolation. The scenarios of `rehearse run` need it."
+  description = "Whether clients offer the driver `raw_exec`, whose tasks run as root, without isolation."
   type        = bool
   default     = false
   nullable    = false

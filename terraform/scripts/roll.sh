@@ -4,7 +4,9 @@
 #
 #   scripts/roll.sh servers|clients|AGENT...     e.g. scripts/roll.sh servers, or scripts/roll.sh client-2
 #
-# A client is drained first, for at most DRAIN_DEADLINE (10m). The script stops if Terraform would change anything else.
+# A client is drained first, for at most DRAIN_DEADLINE (10m). Its machine stays until the new allocations have
+# started, because they may still copy data from it. DISCARD_DATA=yes leaves out that wait. Each wait ends after TIMEOUT
+# seconds (900). The script stops if Terraform would change anything else.
 #
 # A new server starts with an empty disk and copies the data from the others. Autopilot removes the old server from
 # Raft when it is reported as failed (after 40 to 50 s).
@@ -80,8 +82,48 @@ for one in json.load(sys.stdin)["resource_changes"]:
   [ -z "$others" ] || die "\`$1\` was not replaced, because other changes are pending. Run terraform apply first:"$'\n'"$others"
 }
 
+# unmoved: prints the allocations for which a drained node must stay. One without data to migrate need not have a
+# replacement, because there may be no room for it before the new machine runs.
+unmoved() {
+  python3 -c '
+import json, sys
+old_allocations, all_allocations = (json.load(open(file)) for file in sys.argv[1:])
+by_id = {allocation["ID"]: allocation for allocation in all_allocations}
+for old in old_allocations:
+    job = old["Job"]
+    disk = next(group["EphemeralDisk"] for group in job["TaskGroups"] if group["Name"] == old["TaskGroup"])
+    has_data = disk["Migrate"] and old["DesiredTransition"].get("Migrate") and job["Type"] in ("service", "batch")
+    new = by_id.get(old.get("NextAllocation"))
+    if new:
+        # No task starts before the copy has ended.
+        times = [task["StartedAt"] for task in (new["TaskStates"] or {}).values()]
+        has_started = any(time and not time.startswith("0001-") for time in times)
+        if not has_started and (has_data or new["ClientStatus"] == "pending"):
+            print(" ", old["Name"], old["ID"], "has a replacement that has not started:", new["ClientStatus"])
+    elif has_data and not old.get("NextAllocation"):
+        print(" ", old["Name"], old["ID"], "has data to migrate, but no replacement")
+' "$WORK/old" "$WORK/all"
+}
+
+# wait_until_moved CLIENT NODE: a drain ends when the old allocations have stopped. Their data is copied after that.
+wait_until_moved() {
+  local deadline=$((SECONDS + LIMIT)) left
+  while true; do
+    left="  no server has listed the allocations"
+    if get "/v1/node/$2/allocations" > "$WORK/old" && get '/v1/allocations?namespace=*' > "$WORK/all"; then
+      left="$(unmoved)"
+    fi
+    [ -n "$left" ] || return 0
+    [ "$SECONDS" -lt "$deadline" ] || die "\`$1\` is drained, but was not replaced, because after $LIMIT s:
+$left
+Save what you need from /opt/nomad/data/alloc on its machine. Then run: DISCARD_DATA=yes $0 $1"
+    sleep 5
+  done
+}
+
 # drain CLIENT: moves its tasks to other clients. A replaced machine may still be listed under the same name.
 drain() (
+  umask 077 # The lists of allocations contain jobs, which may contain secrets.
   address="$(awk -v name="$1" '$1 == name { print $2 }' "$WORK/clients")"
   node="$(python3 -c '
 import json, sys
@@ -89,6 +131,7 @@ print(next(n["ID"] for n in json.load(sys.stdin) if n["Address"] == sys.argv[1] 
 ' "$address" < "$WORK/nodes")"
   eval "$(output environment)"
   nomad node drain -enable -yes -deadline "${DRAIN_DEADLINE:-10m}" "$node"
+  [ "${DISCARD_DATA:-no}" = yes ] || wait_until_moved "$1" "$node"
 )
 
 WORK="$(mktemp -d)"

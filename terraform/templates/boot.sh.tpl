@@ -90,6 +90,11 @@ install -d -m 0750 -o root -g "$OWNER" /etc/nomad.d/tls
 
 install_nomad
 
+%{ if role == "client" && architecture == "arm64" ~}
+# On arm64, Nomad needs dmidecode to learn the speed of the processors. Without it, the client offers 0 MHz.
+(umask 022 && persist dnf install -y -q dmidecode)
+
+%{ endif ~}
 %{ if role == "client" && docker ~}
 (umask 022 && persist dnf install -y -q docker)
 systemctl enable --now docker.service

@@ -104,8 +104,12 @@ run "nothing_but_the_agents_ports_is_open" {
   assert {
     condition = toset([
       for rule in values(aws_vpc_security_group_ingress_rule.agent) : "${rule.ip_protocol}/${rule.from_port}-${rule.to_port}"
-    ]) == toset(["tcp/4647-4647", "tcp/4648-4648", "udp/4648-4648"])
-    error_message = "agents may reach each other only by RPC and gossip"
+    ]) == toset(["tcp/4646-4646", "tcp/4647-4647", "tcp/4648-4648", "udp/4648-4648"])
+    error_message = "agents may reach each other only on Nomad's ports"
+  }
+  assert {
+    condition     = join(", ", [for rule in values(local.agent_rules) : "${rule.from} to ${rule.to}" if rule.port == 4646]) == "client to client"
+    error_message = "clients need each other's API to migrate data, and no other agent needs an API"
   }
   assert {
     condition = alltrue([
@@ -132,6 +136,36 @@ run "arm64_machines_get_a_matching_image_and_type" {
   assert {
     condition     = alltrue([for machine in aws_instance.server : startswith(machine.instance_type, "t4g.")])
     error_message = "the instance type must have the chosen architecture"
+  }
+}
+
+run "arm64_clients_get_dmidecode_without_docker_too" {
+  command = plan
+  variables {
+    architecture = "arm64"
+    docker       = false
+  }
+
+  assert {
+    condition     = strcontains(local.user_data["client-1"], "dnf install -y -q dmidecode")
+    error_message = "without dmidecode, an arm64 client offers 0 MHz"
+  }
+}
+
+run "each_role_may_decrypt_only_its_own_parameters" {
+  command = plan
+  variables {
+    kms_key_id = "arn:aws:kms:eu-central-1:123456789012:key/1234abcd-12ab-34cd-56ef-1234567890ab"
+  }
+
+  assert {
+    condition = alltrue([
+      for role, policy in data.aws_iam_policy_document.agent : one([
+        for rule in policy.statement : endswith(one(one(rule.condition).values), ":parameter/rehearse/rehearse/${role}/*")
+        if contains(rule.actions, "kms:Decrypt")
+      ])
+    ])
+    error_message = "without a condition, a machine can decrypt all that the key has encrypted"
   }
 }
 

@@ -34,6 +34,7 @@ async fn assert_closed(sandbox: &Sandbox) {
         ("client-1", "server-2", 4647, "open"),
         ("client-1", "server-2", 4648, "silent"),
         ("server-2", "client-1", 4646, "silent"),
+        ("client-1", "client-2", 4646, "open"),
         ("client-1", "client-2", 20000, "silent"),
         // Ports for replies stay open, because no program listens there.
         ("client-1", "client-2", 40000, "refused"),

@@ -665,7 +665,7 @@ resource "aws_autoscaling_group" "nomad_server" {
                 "servers to servers: 4646/tcp",
                 "servers to clients: 4646/tcp, 4647/tcp, 4648/tcp, 4648/udp",
                 "clients to servers: 4646/tcp, 4648/tcp, 4648/udp",
-                "clients to clients: 4646/tcp, 4647/tcp, 4648/tcp, 4648/udp",
+                "clients to clients: 4647/tcp, 4648/tcp, 4648/udp",
             ]
         );
         let closed_ports = |from: &str, to: &str| -> Vec<(&str, u16, u16)> {
