@@ -149,6 +149,28 @@ fn the_projects_cluster_has_no_findings() {
 }
 
 #[test]
+fn the_projects_arm64_clients_detect_their_cpu_and_can_migrate_data() {
+    let scratch = edited(&fixtures().join("faults/job-data-cannot-migrate.edit"));
+    let jobs = JobFile::find(scratch.path()).unwrap();
+    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../terraform");
+    let vars = [
+        ("operator_cidrs", r#"["198.51.100.7/32"]"#),
+        ("architecture", "arm64"),
+        ("docker", "false"),
+    ];
+    let inputs = Inputs {
+        vars: vars
+            .map(|(name, value)| (name.to_owned(), value.to_owned()))
+            .to_vec(),
+        ..Inputs::default()
+    };
+    let configuration = read(&dir, &inputs).unwrap();
+    let mut found = lint::check(&configuration, &AwsCluster::of(&configuration, &dir), &jobs);
+    found.retain(|finding| finding.rule != "not-evaluated");
+    assert!(found.is_empty(), "{}", lint::text(&found));
+}
+
+#[test]
 fn missing_information_in_terraforms_output_is_not_a_finding() {
     let plan = r#"{ "format_version": "1.2", "terraform_version": "1.11.0",
       "variables": { "aws_region": { "value": "eu-central-1" } },

@@ -7,6 +7,7 @@
 mod file;
 mod json;
 mod meaning;
+mod migration;
 mod port_labels;
 mod reach;
 mod refused;
@@ -76,7 +77,7 @@ pub enum About {
     Datacenter,
     /// A port that cannot be reached, or for which this is unknown.
     Port,
-    /// A port, and who can reach it.
+    /// A port, and who can reach it. As a warning: the job needs the clients' API to be open to other clients.
     OpenPort,
     /// Something that only matters for local clusters. As an error: a file that `rehearse` cannot check.
     Rehearsal,
@@ -361,6 +362,7 @@ fn check_body(
         meaning::check_values(body, job, options, log);
         if let Some(aws) = options.aws {
             reach::check_against_clients(body, job, aws, log);
+            migration::check(&written, aws, log);
         }
     }
     job

@@ -1,4 +1,4 @@
-//! Rules about how the agent is started: its configuration files and its user.
+//! Rules about how the agent is started: its configuration files, its user, and the programs that it needs.
 
 use std::sync::LazyLock;
 
@@ -6,8 +6,8 @@ use regex::Regex;
 
 use super::subject::{Subject, agent_site, is_filled_in, per_place};
 use super::{Effect, Hit, Rule, Severity, commands};
-use crate::spec::Role;
-use crate::terraform::aws::Machine;
+use crate::spec::{Arch, Role};
+use crate::terraform::aws::{Machine, Setup, arch_of, expanded_commands};
 
 pub(super) const RULES: &[Rule] = &[
     Rule {
@@ -26,6 +26,14 @@ pub(super) const RULES: &[Rule] = &[
         mend: "in the clients' systemd unit, remove `User=`, or set `User=root`",
         check: not_root,
     },
+    Rule {
+        id: "client-cpu-not-detected",
+        severity: Severity::Warning,
+        effect: Effect::Jobs,
+        why: "on arm64 machines of AWS, Nomad 1.7 and later get the speed of the processors from `dmidecode`, which Amazon Linux 2023 lacks. Without it, a client is ready, but no job is placed on it",
+        mend: "install `dmidecode` before the agent starts, or set `cpu_total_compute` in the block `client`",
+        check: cpu_not_detected,
+    },
 ];
 
 /// The installation of a Nomad package. HashiCorp's packages contain a configuration file.
@@ -34,6 +42,9 @@ static PACKAGE: LazyLock<Regex> = LazyLock::new(|| {
         r"\b(?:apt-get|apt|dnf|yum)\b.*\binstall\b.*[\s/]nomad(?:-enterprise)?(?:[=\s;&-]|$)",
     )
     .expect("a valid pattern")
+});
+static DMIDECODE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"^[^#]*\binstall\b[^#;&|]*\bdmidecode\b").expect("a valid pattern")
 });
 /// The user in a systemd unit.
 static USER: LazyLock<Regex> =
@@ -120,4 +131,71 @@ fn user(machine: &Machine) -> Option<String> {
     let unit = units.find(|file| STARTS.is_match(&file.content))?;
     let user = USER.captures(&unit.content)?["user"].to_owned();
     (!is_filled_in(machine, &user)).then_some(user)
+}
+
+fn cpu_not_detected(subject: &Subject<'_>) -> Vec<Hit> {
+    let mut hits = Vec::new();
+    for machine in subject.machines() {
+        // Older versions have a table of AWS's instance types.
+        if !machine.runs_tasks()
+            || !may_be_arm64(machine)
+            || machine.agent.is_empty()
+            || sets_cpu(machine)
+            || subject.version_before(machine, (1, 7, 0)).is_some()
+        {
+            continue;
+        }
+        let message = if machine.agent.flag("client.cpu_disable_dmidecode") == Some(true) {
+            "this arm64 client offers 0 MHz: it sets `cpu_disable_dmidecode`, but not `cpu_total_compute`"
+        } else if installs_dmidecode(machine) {
+            continue;
+        } else {
+            "this arm64 client neither installs `dmidecode` nor sets `cpu_total_compute`: unless its image contains that program, it offers 0 MHz"
+        };
+        hits.push((machine, agent_site(machine), message.to_owned()));
+    }
+    per_place(hits)
+}
+
+fn may_be_arm64(machine: &Machine) -> bool {
+    let mut types = machine
+        .other_types
+        .iter()
+        .chain(machine.instance_type.known());
+    types.any(|name| arch_of(name) == Some(Arch::Arm64))
+}
+
+/// Returns whether the speed of the processors may be configured. With 0, Nomad detects it.
+fn sets_cpu(machine: &Machine) -> bool {
+    if let Some(setting) = machine.agent.get("client.cpu_total_compute") {
+        return setting.value.to_text().as_deref() != Some("0");
+    }
+    let is_known = machine.agent.edited.is_empty() && machine.agent.unreadable.is_empty();
+    let script = machine.user_data.run.as_deref().unwrap_or_default();
+    !is_known && script.contains("cpu_total_compute")
+}
+
+/// Returns whether the user data or a provisioner installs `dmidecode`.
+fn installs_dmidecode(machine: &Machine) -> bool {
+    let mut scripts: Vec<String> = commands::scripts(machine)
+        .iter()
+        .map(|script| expanded_commands(&script.text))
+        .collect();
+    for setup in &machine.setup {
+        if let Setup::Script(text) | Setup::File { text, .. } = setup {
+            scripts.push(expanded_commands(text));
+        }
+    }
+    for line in scripts.iter().flat_map(|script| script.lines()) {
+        // HashiCorp's package for apt recommends it.
+        let is_recommended = PACKAGE.is_match(line)
+            && line.contains("apt")
+            && !line.contains("--no-install-recommends");
+        if is_recommended || DMIDECODE.is_match(line) {
+            return true;
+        }
+    }
+    commands::installed_packages(machine)
+        .iter()
+        .any(|line| DMIDECODE.is_match(line))
 }

@@ -32,7 +32,7 @@ pub(super) fn scripts(machine: &Machine) -> Vec<Script> {
 }
 
 /// Returns a command for each package that cloud-init installs.
-fn installed_packages(machine: &Machine) -> Vec<String> {
+pub(super) fn installed_packages(machine: &Machine) -> Vec<String> {
     let text = machine.user_data.run.as_deref().unwrap_or_default();
     let packages = parts::parts(text)
         .into_iter()

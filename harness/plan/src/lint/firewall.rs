@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use super::subject::Subject;
 use super::{Effect, Hit, Rule, Severity};
 use crate::spec::{HTTP_PORT, RPC_PORT, Role, SERF_PORT};
-use crate::terraform::Number;
 use crate::terraform::aws::{Direction, Machine, Peer, Rule as FirewallRule};
 
 /// A port of an agent: its key in the configuration, and its default number.
@@ -21,7 +20,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Open,
         why: "anyone who can reach the agents' ports can attack the cluster, and scanners find an \
               open port 4646 within hours",
-        mend: "allow port 4646 only from the operator's network, and ports 4647 and 4648 only from the cluster's security groups",
+        mend: "allow port 4646 only from the operator's network and between clients, and ports 4647 and 4648 only from the cluster's security groups",
         check: |subject| {
             let opens_agent_port = |rule: &FirewallRule| {
                 let machines = subject.machines().iter();
@@ -93,11 +92,7 @@ pub(super) const RULES: &[Rule] = &[
 
 /// Returns a port of a machine; `None` if its configuration sets it to an unknown value.
 fn port_number(machine: &Machine, (key, default): Listener) -> Option<u16> {
-    let Some(setting) = machine.agent.get(key) else {
-        return Some(default);
-    };
-    let configured = setting.value.as_number().and_then(Number::as_usize)?;
-    u16::try_from(configured).ok()
+    machine.port(key, default)
 }
 
 fn open_to_world(

@@ -76,6 +76,14 @@ pub(super) const RULES: &[Rule] = &[
         check: |subject| hits_about(subject, job_check::Severity::Warning, &[About::Port]),
     },
     Rule {
+        id: "job-data-cannot-migrate",
+        severity: Severity::Warning,
+        effect: Effect::Later,
+        why: "after a drain, the new client fetches an ephemeral disk from the API of the old one. If it cannot, Nomad starts the tasks without the data",
+        mend: "allow the port of the API (4646) from the clients' security groups to themselves",
+        check: |subject| hits_about(subject, job_check::Severity::Warning, &[About::OpenPort]),
+    },
+    Rule {
         id: "job-not-judged",
         severity: Severity::Note,
         effect: Effect::Unjudged,

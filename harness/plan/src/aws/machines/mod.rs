@@ -173,6 +173,19 @@ pub struct UserData {
 }
 
 impl Machine {
+    /// Returns whether its agent is a client. A server may be one, too.
+    pub(crate) fn runs_tasks(&self) -> bool {
+        self.role == Some(Role::Client) || self.agent.flag("client.enabled") == Some(true)
+    }
+
+    /// Returns a port of its agent; `None` if the configuration sets it to an unknown value.
+    pub(crate) fn port(&self, key: &str, default: u16) -> Option<u16> {
+        let Some(setting) = self.agent.get(key) else {
+            return Some(default);
+        };
+        u16::try_from(setting.value.as_number()?.as_usize()?).ok()
+    }
+
     /// Returns the value of a tag; `None` if the machine does not have it, or if any part of it is unknown.
     #[must_use]
     pub fn known_tag(&self, name: &str) -> Option<&String> {
