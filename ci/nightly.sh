@@ -17,6 +17,7 @@
 #   conformance-VERSION  the conformance suite on real Nomad
 #   upgrade-OLD-NEW      the scenarios that upgrade a cluster
 #   versions             the tests that compare versions of Nomad: known bugs, and upgrades of snapshots
+#   live                 every scenario that can run on a live cluster, on the test machines; needs root at first
 #   testcontainers       the test of this optional feature, for which many crates are compiled again
 #   shop                 the application in jobs/shop on real Nomad, with requests through its proxy
 #   terraform            changes of terraform/, and roll.sh, on a simulated AWS API
@@ -35,7 +36,7 @@ parts=(
   scenarios-{1.7.7,1.9.7,1.11.3}
   conformance-{1.7.7,1.9.7,1.11.3}
   upgrade-1.7.7-1.9.7 upgrade-1.9.7-1.11.3
-  versions testcontainers shop terraform macos vm vm-live
+  versions live testcontainers shop terraform macos vm vm-live
 )
 upgrades=(server-upgrade client-upgrade upgrade-keeps-everything cluster-upgrade)
 of_processes=(servers-replaced new-addresses ec2-api-away) # containers cannot run them
@@ -145,6 +146,7 @@ run_part() {
   case $kind in
     tests)
       may_lack moto || ci/moto.sh >/dev/null
+      may_lack machines || ci/machines.sh >/dev/null
       may_lack providers || ci/terraform.sh >/dev/null
       if ! may_lack emulation; then
         ci/qemu.sh s390x
@@ -164,6 +166,11 @@ run_part() {
     versions)
       for new in 1.6.3 1.7.7 1.9.7 1.11.3; do nomad=$(ci/nomad.sh "$new"); done
       REHEARSE_NOMAD_BINARY=$nomad REHEARSE_REQUIRE=$required,nightly run_tests -E 'binary(docker) and test(/^upgrades::/)'
+      ;;
+    live)
+      ci/machines.sh >/dev/null
+      nomad=$(ci/nomad.sh)
+      REHEARSE_NOMAD_BINARY=$nomad REHEARSE_REQUIRE=$required,machines,nightly run_tests -E 'test(/^live::every_offered_/)'
       ;;
     testcontainers)
       cargo build --quiet --locked --package nomad-harness

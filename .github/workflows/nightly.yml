@@ -25,6 +25,7 @@ jobs:
           - upgrade-1.7.7-1.9.7
           - upgrade-1.9.7-1.11.3
           - versions
+          - live
           - testcontainers
           - shop
           - terraform
@@ -38,11 +39,13 @@ jobs:
         with:
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+      - if: ${{ matrix.part == 'live' }}
+        run: sudo env PATH="$PATH" ci/machines.sh # builds the image
       - env:
           PART: ${{ matrix.part }}
           # A test that cannot run fails, with these exceptions: the job does not run as root, the kernel may have no
           # netem, agents on s390x run in the cells, and ci/consul.sh needs Debian.
-          REHEARSE_REQUIRE: all,-namespaces,-netem,-emulation,-consul,-vault
+          REHEARSE_REQUIRE: all,-namespaces,-netem,-emulation,-machines,-consul,-vault
         run: ci/nightly.sh "$PART"
       - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
