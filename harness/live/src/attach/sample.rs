@@ -12,8 +12,9 @@ use super::state::items;
 pub(super) const PYTHON: &str = "/usr/bin/python3";
 /// Python needs about 10 MiB, and a little for each open request.
 const MEMORY_MB: u64 = 64;
-/// What `exec` may need to build a task's chroot, in nanoseconds. It counts towards the deadlines of a deployment.
-const CHROOT_NANOS: u64 = 20_000_000_000;
+/// With `exec`, the deadlines of a deployment also cover the building of each task's chroot. With more than this, a
+/// deployment that must fail would not do so within the limits of the scenarios.
+const DEADLINE_PERCENT_FOR_EXEC: u64 = 250;
 
 /// The clients on which sample jobs run.
 pub(super) struct SampleClients<'a>(pub(super) Vec<&'a Agent>);
@@ -82,8 +83,8 @@ impl SampleClients<'_> {
                 }
             }
             for deadline in ["HealthyDeadline", "ProgressDeadline"] {
-                if let ("exec", Some(nanos @ 1..)) = (driver, group["Update"][deadline].as_u64()) {
-                    group["Update"][deadline] = (nanos + CHROOT_NANOS).into();
+                if let ("exec", Some(nanos)) = (driver, group["Update"][deadline].as_u64()) {
+                    group["Update"][deadline] = (nanos / 100 * DEADLINE_PERCENT_FOR_EXEC).into();
                 }
             }
         }

@@ -10,6 +10,7 @@
 
 mod abilities;
 pub(crate) mod attachment;
+mod descriptions;
 pub(crate) mod discovery;
 mod journal;
 mod machines;
@@ -19,13 +20,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use async_trait::async_trait;
 
 use self::abilities::Abilities;
+use self::descriptions::Descriptions;
 use crate::attach::NomadCluster;
-use crate::aws::{Instance, InstanceState};
+use crate::aws::InstanceState;
 use crate::nomad::{Api, ApiError};
 use crate::spec::AgentName;
 use crate::target::{
@@ -37,9 +39,6 @@ pub use discovery::{Discovery, Refused, Row, Seen, discover, names_production};
 pub use journal::{Done, Entry, Journal, JournalError};
 pub(crate) use machines::Shell;
 pub use machines::{LeverError, Machines, Waits};
-
-/// How long EC2's description of the machines is reused. One request returns all machines.
-const CACHE_TIME: Duration = Duration::from_secs(2);
 
 /// Why Nomad's API cannot be accessed.
 #[derive(Debug, thiserror::Error)]
@@ -106,7 +105,7 @@ pub struct LiveCluster {
     nomad: NomadCluster,
     abilities: Abilities,
     without_ssm: Option<String>,
-    looked: tokio::sync::Mutex<Option<(Instant, BTreeMap<String, Instance>)>>,
+    descriptions: Descriptions,
     /// The states of agents' processes that were killed or frozen while their machines are running.
     processes: Mutex<BTreeMap<AgentName, AgentState>>,
 }
@@ -135,7 +134,7 @@ impl LiveCluster {
             nomad,
             abilities: Abilities::assumed(discovery.without_ssm()),
             without_ssm: discovery.without_ssm(),
-            looked: tokio::sync::Mutex::default(),
+            descriptions: Descriptions::default(),
             processes: Mutex::default(),
         }
     }
@@ -190,33 +189,6 @@ impl LiveCluster {
             .lock()
             .unwrap_or_else(PoisonError::into_inner);
         processes.get(agent).cloned()
-    }
-
-    /// Returns an agent's machine, from the cache if it is recent.
-    async fn instance(&self, agent: &AgentName) -> Result<Option<Instance>, ControlError> {
-        let mut looked = self.looked.lock().await;
-        if looked
-            .as_ref()
-            .is_none_or(|(when, _)| when.elapsed() > CACHE_TIME)
-        {
-            let found = self
-                .machines
-                .look()
-                .await
-                .map_err(failed("get the state of", agent))?;
-            *looked = Some((Instant::now(), found));
-        }
-        let attached = self.machines.attachment().agent(agent);
-        let id = attached
-            .map(|one| one.instance_id.as_str())
-            .unwrap_or_default();
-        Ok(looked
-            .as_ref()
-            .and_then(|(_, found)| found.get(id).cloned()))
-    }
-
-    async fn clear_cache(&self) {
-        *self.looked.lock().await = None;
     }
 
     async fn stop_service(&self, agent: &AgentName) -> Result<(), ControlError> {
@@ -304,7 +276,10 @@ impl Target for LiveCluster {
     }
 
     async fn state(&self, agent: &AgentName) -> Result<AgentState, ControlError> {
-        let state = self.instance(agent).await?.map(|instance| instance.state);
+        let described = self.descriptions.get(|| self.machines.look_later()).await;
+        let described = described.map_err(failed("get the state of", agent))?;
+        let attached = self.machines.attachment().agent(agent);
+        let state = attached.and_then(|agent| Some(described.get(&agent.instance_id)?.state));
         Ok(match state {
             Some(InstanceState::Running) => {
                 self.process_state(agent).unwrap_or(AgentState::Running)
@@ -329,7 +304,7 @@ impl Target for LiveCluster {
             return self.stop_service(agent).await;
         }
         let stopped = self.machines.stop(agent).await;
-        self.clear_cache().await;
+        self.descriptions.clear();
         stopped.map_err(failed("stop", agent))?;
         self.nomad.disconnect(agent).await;
         Ok(())
@@ -341,7 +316,7 @@ impl Target for LiveCluster {
 
     async fn start(&self, agent: &AgentName) -> Result<(), ControlError> {
         let started = self.machines.start(agent).await;
-        self.clear_cache().await;
+        self.descriptions.clear();
         let machine = started.map_err(failed("start", agent))?;
         self.set_process_state(agent, None);
         let reconnected = self.nomad.reconnect(agent, &machine, self.machines.waits());

@@ -27,7 +27,10 @@ pub fn note(agents: &[Adopted]) -> Option<String> {
             .filter(|change| is_reported(&change.key))
         {
             // Other keys that were not set describe the machine, and are never compared with a default.
-            if change.theirs.is_some() || change.ours.as_deref() == Some("true") {
+            if change.theirs.is_some()
+                || change.key.starts_with("client.options.")
+                || change.ours.as_deref() == Some("true")
+            {
                 let original = change.theirs.as_deref().unwrap_or(NOT_SET);
                 changed
                     .entry((&change.key, original))

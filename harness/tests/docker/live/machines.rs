@@ -26,9 +26,20 @@ pub fn in_repository(path: &str) -> PathBuf {
 }
 
 impl Machines {
-    /// Applies `terraform/`: TLS, ACLs, Systems Manager, and public addresses that change.
+    /// Applies `terraform/`: TLS, ACLs, Systems Manager, and public addresses that change. `exec` does not work in
+    /// containers.
     pub async fn of_our_terraform() -> Self {
-        Self::start("terraform", &["-var", TASK_PORTS, "--new-addresses"]).await
+        Self::start(
+            "terraform",
+            &[
+                "-var",
+                TASK_PORTS,
+                "-var",
+                "raw_exec=true",
+                "--new-addresses",
+            ],
+        )
+        .await
     }
 
     /// Applies a configuration with none of these. Each test needs its own range of addresses.

@@ -137,7 +137,7 @@ async fn our_terraform_gives_the_same_results_here_and_live_on_nomad_itself() {
     machines.remove().await;
 
     let mut local = machines.command(&format!(
-        "{run} --from infra --report local --engine binary -var nomad_version=1.11.3"
+        "{run} --from infra --report local --engine binary -var raw_exec=true -var nomad_version=1.11.3"
     ));
     local
         .args(["-var", TASK_PORTS, "--nomad-binary"])

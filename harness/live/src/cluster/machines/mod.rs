@@ -153,6 +153,14 @@ impl Machines {
         instances(&self.attachment, &self.aws).await
     }
 
+    /// Like [`Machines::look`], for a task of its own.
+    pub(super) fn look_later(
+        &self,
+    ) -> impl Future<Output = Result<BTreeMap<String, Instance>, AwsError>> + use<> {
+        let (attachment, aws) = (self.attachment.clone(), self.aws.clone());
+        async move { instances(&attachment, &aws).await }
+    }
+
     /// Returns the current state of an agent's machine, if it may still be changed. This may be
     /// different than when the cluster was attached.
     async fn machine(&self, agent: &AgentName) -> Result<Instance, LeverError> {
