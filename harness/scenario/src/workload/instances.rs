@@ -14,6 +14,7 @@ use crate::nomad::Api;
 use crate::nomad::types::AllocStub;
 use crate::poll;
 use crate::probe::http::Port;
+use crate::probe::request::Question;
 use crate::probe::service;
 
 /// How often the list is read.
@@ -24,6 +25,9 @@ const ANSWER_WITHIN: Duration = Duration::from_millis(500);
 /// For how long a service of the user still gets requests after Nomad has begun to stop it. No proxy learns of that at
 /// once, and most need longer.
 const PROXY_DELAY: Duration = Duration::from_secs(1);
+
+/// How long a task may need to open its port after Nomad reports it as running. After that, it gets requests anyway.
+const LISTENS_WITHIN: Duration = Duration::from_secs(2);
 
 #[derive(Clone, Debug)]
 pub(super) struct Instance {
@@ -43,6 +47,8 @@ pub(super) struct Instance {
     running: bool,
     /// `false` if it is known to be unhealthy, `None` if its deployment has not decided yet.
     healthy: Option<bool>,
+    /// Until when it may still open its port, if it is new and no deployment waits for that.
+    starting_until: Option<Instant>,
     /// When the last list without its stop was read, if it is being stopped now.
     stopping_since: Option<Instant>,
     /// The earliest time at which that stop can have begun. A stale list may lack a stop that has begun already.
@@ -55,6 +61,20 @@ pub(super) struct Instance {
     first_passed: Option<Instant>,
     /// How often its tasks were restarted.
     restarts: u64,
+}
+
+impl Instance {
+    fn is_starting(&self) -> bool {
+        !self.has_passed_check
+            && self
+                .starting_until
+                .is_some_and(|until| Instant::now() < until)
+    }
+
+    fn health(&self) -> Option<bool> {
+        self.healthy
+            .filter(|healthy| !(*healthy && self.is_starting()))
+    }
 }
 
 /// The list, shared between the task that updates it and the one that sends requests.
@@ -79,7 +99,7 @@ pub(super) struct Instances<'l> {
 fn healthy_or_new(known: &BTreeMap<String, Instance>) -> Vec<Instance> {
     let with_health = |healthy: Option<bool>| -> Vec<Instance> {
         let all = known.values();
-        let found = all.filter(|instance| instance.running && instance.healthy == healthy);
+        let found = all.filter(|instance| instance.running && instance.health() == healthy);
         found.cloned().collect()
     };
     let healthy = with_health(Some(true));
@@ -164,11 +184,13 @@ impl<'l> Instances<'l> {
         let new: Vec<Instance> = lock(&self.known).values().filter(is_new).cloned().collect();
         let within = self.context.allowed(service::ANSWER_WITHIN);
         let checks = new.iter().map(|new| async move {
-            let Some(endpoint) = &new.load.endpoint else {
-                return;
+            let check = match &new.load.endpoint {
+                Some(endpoint) => &endpoint.check,
+                None if new.is_starting() => &Question::Open,
+                None => return,
             };
             let port = Port::of(&self.context.agents, new.check_at.unwrap_or(new.at));
-            let has_passed = port.ask(&endpoint.check, within).await.is_ok();
+            let has_passed = port.ask(check, within).await.is_ok();
             if let Some(instance) = lock(&self.known).get_mut(&new.alloc) {
                 instance.has_passed_check = has_passed && instance.restarts == new.restarts;
                 instance.first_passed = instance.first_passed.or(has_passed.then(Instant::now));
@@ -301,6 +323,7 @@ impl<'l> Instances<'l> {
             },
             None => None,
         };
+        let is_replacement = !place.in_deployment && lock(&self.last_refresh).is_some();
         let instance = Instance {
             alloc: alloc.id.clone(),
             name: alloc.name.clone(),
@@ -311,6 +334,8 @@ impl<'l> Instances<'l> {
             was_healthy: false,
             running: false,
             healthy: None,
+            starting_until: is_replacement
+                .then(|| Instant::now() + self.context.allowed(LISTENS_WITHIN)),
             stopping_since: None,
             earliest_stop: None,
             check_at,
@@ -348,6 +373,7 @@ mod tests {
             was_healthy: false,
             running,
             healthy,
+            starting_until: None,
             stopping_since: None,
             earliest_stop: None,
             check_at: None,
@@ -356,6 +382,21 @@ mod tests {
             restarts: 0,
         };
         (alloc.to_owned(), instance)
+    }
+
+    #[test]
+    fn a_replacement_gets_requests_when_it_listens_or_has_had_its_time() {
+        for (seconds_left, listens, routable) in [(60, false, 1), (60, true, 2), (0, false, 2)] {
+            let mut new = instance("new", true, Some(true));
+            new.1.starting_until = Some(Instant::now() + Duration::from_secs(seconds_left));
+            new.1.has_passed_check = listens;
+            let known = [new, instance("old", true, Some(true))].into();
+            assert_eq!(
+                healthy_or_new(&known).len(),
+                routable,
+                "{seconds_left} {listens}"
+            );
+        }
     }
 
     #[test]
