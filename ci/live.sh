@@ -33,6 +33,9 @@ step() {
 step "$rehearse" run leader-failover job-rollout "${live[@]}"
 # Rehearse on this machine before anything is changed on AWS.
 step "$rehearse" run leader-failover job-rollout --from "$configuration" "$@" --report "$reports/local"
+# Run the same scenarios on AWS. Different or missing verdicts fail; other differences are only shown.
+step "$rehearse" run leader-failover job-rollout "${live[@]}" --yes --report "$reports/live"
+step "$rehearse" compare "$reports/local" "$reports/live" --gate verdicts --html "$reports/comparison.html"
 # Run each action by itself, and undo it.
 step "$rehearse" lever stop server-3 "${live[@]}" --yes
 step "$rehearse" lever start server-3 "${live[@]}" --yes
@@ -44,6 +47,3 @@ step "$rehearse" lever rejoin server-3 "${live[@]}" --yes
 step "$rehearse" lever kill server-3 "${live[@]}" --yes
 # Heal a fault of a process that has ended. Only the journal contains it.
 step "$rehearse" heal "${live[@]}" --yes
-# Run the same scenarios on AWS. Different or missing verdicts fail; other differences are only shown.
-step "$rehearse" run leader-failover job-rollout "${live[@]}" --yes --report "$reports/live"
-step "$rehearse" compare "$reports/local" "$reports/live" --gate verdicts --html "$reports/comparison.html"

@@ -97,7 +97,10 @@ fn the_selected_workspace_is_used() {
         "{text}"
     );
     let (_, text) = rehearse(dir.path(), &attach, &[("TF_WORKSPACE", "default")]);
-    assert!(text.contains("has no outputs"), "{text}");
+    assert!(
+        text.contains("`./terraform.tfstate` has no `aws_instance`"),
+        "{text}"
+    );
 }
 
 #[test]

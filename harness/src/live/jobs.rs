@@ -196,16 +196,11 @@ impl Session<'_> {
                 others.insert(format!("`{job}`"));
             }
         }
-        let visible = if self.rights.is_management {
-            ""
-        } else {
-            " that the token can see"
-        };
         if others.is_empty() {
-            return Ok(format!("the drain moves no other job{visible}"));
+            return Ok("the drain moves no other job".to_owned());
         }
         Ok(format!(
-            "the drain may move or stop these other jobs{visible}: {}",
+            "the drain may move or stop these other jobs: {}",
             Vec::from_iter(others).join(", ")
         ))
     }

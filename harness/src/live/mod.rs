@@ -4,16 +4,14 @@ mod heal;
 mod jobs;
 mod needs;
 mod plan;
-mod rights;
 
 use std::path::Path;
 
+use rehearse_live::attach::{AttachError, Folder, Live};
 pub use rehearse_live::attach::{Attached, Description, Operator, Source, Survey};
-use rehearse_live::attach::{Folder, Live};
 
 pub use self::heal::{Healed, heal_by_address, heal_on_aws, to_undo};
 pub use self::plan::Plan;
-use self::rights::Rights;
 use crate::causes::with_causes;
 use crate::failure::Failure;
 use crate::fault::Fault;
@@ -53,7 +51,7 @@ pub struct Session<'a> {
     survey: Survey,
     request: Request<'a>,
     application: Option<Application>,
-    rights: Rights,
+    has_acls: bool,
 }
 
 impl<'a> Session<'a> {
@@ -94,7 +92,11 @@ impl<'a> Session<'a> {
     ) -> Result<Self, Failure> {
         let target = cluster.target();
         let application = jobs.map(|jobs| jobs.into_application(target)).transpose()?;
-        let rights = Rights::of(&survey.api).await?;
+        let agent = survey
+            .api
+            .agent_self_whole()
+            .await
+            .map_err(AttachError::from)?;
         if request.is_dry_run {
             runner::wait_until_healthy(target).await.map_err(|error| {
                 Failure::environment(format!("the cluster is not healthy: {error}"))
@@ -107,7 +109,7 @@ impl<'a> Session<'a> {
             survey,
             request,
             application,
-            rights,
+            has_acls: agent["config"]["ACL"]["Enabled"] == true,
         })
     }
 

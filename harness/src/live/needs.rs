@@ -1,6 +1,5 @@
 //! Decides from a scenario's steps whether it can work on a live cluster. It asks nothing itself.
 
-use super::rights::Rights;
 use crate::fault::Fault;
 use crate::pick::Pick;
 use crate::probe::Condition;
@@ -14,7 +13,7 @@ const DISPATCHES_MAX: usize = 100;
 
 /// What is known about the cluster.
 pub(super) struct Facts {
-    pub(super) rights: Rights,
+    pub(super) has_acls: bool,
     pub(super) servers: usize,
     pub(super) nodes: usize,
     /// An agent whose own API cannot be reached, with the reason.
@@ -29,7 +28,7 @@ pub(super) fn obstacle(scenario: &Scenario, is_built_in: bool, facts: &Facts) ->
     let steps = scenario.all_steps();
     if let Some(why) = steps
         .iter()
-        .find_map(|step| missing_right(step, facts.rights))
+        .find_map(|step| missing_for(call(step)?, facts.has_acls))
     {
         return Some(why.to_owned());
     }
@@ -57,28 +56,13 @@ pub(super) fn obstacle(scenario: &Scenario, is_built_in: bool, facts: &Facts) ->
     ))
 }
 
-fn missing_right(step: &Step, rights: Rights) -> Option<&'static str> {
-    if (drains(step) || injects(step, Fault::Ineligible)) && !rights.writes_nodes {
-        return Some("the token needs `node { policy = \"write\" }`");
-    }
-    match step {
-        Step::TransferLeadership { .. } if !rights.writes_operator => {
-            return Some("the token needs `operator { policy = \"write\" }`");
-        }
-        Step::Snapshot | Step::Restore | Step::RotateRootKey if !rights.is_management => {
-            return Some("it needs a management token");
-        }
-        _ => {}
-    }
-    let call = call(step)?;
+fn missing_for(call: &Call, has_acls: bool) -> Option<&'static str> {
     if !matches!(call.certificate, Certificate::Own | Certificate::None) {
         Some("it needs the key of the cluster's certificate authority")
-    } else if !matches!(call.token, TokenSent::Revoked | TokenSent::Global) {
-        None
-    } else if !rights.has_acls {
+    } else if !has_acls && matches!(call.token, TokenSent::Revoked | TokenSent::Global) {
         Some("it creates a token, and the cluster has no ACLs")
     } else {
-        (!rights.is_management).then_some("it needs a management token")
+        None
     }
 }
 
@@ -230,20 +214,15 @@ mod tests {
 
     #[test]
     fn a_scenario_is_skipped_only_for_what_it_needs() {
-        let cases: [(&str, Change, Option<&str>); 14] = [
+        let cases: [(&str, Change, Option<&str>); 13] = [
             ("autopilot-cleanup", |_| {}, Some("for good")),
             ("thousand-dispatches", |_| {}, Some("1000 jobs")),
             ("batch-periodic-dispatch", |_| {}, None),
             ("acl-default-deny", |_| {}, None),
             (
                 "acl-default-deny",
-                |facts| facts.rights.has_acls = false,
+                |facts| facts.has_acls = false,
                 Some("no ACLs"),
-            ),
-            (
-                "node-drain",
-                |facts| facts.rights.writes_nodes = false,
-                Some("`node {"),
             ),
             ("node-drain", |facts| facts.nodes = 5, None),
             (
@@ -285,12 +264,7 @@ mod tests {
         let scenarios = built_in();
         for (name, change, expected) in cases {
             let mut facts = Facts {
-                rights: Rights {
-                    has_acls: true,
-                    is_management: true,
-                    writes_nodes: true,
-                    writes_operator: true,
-                },
+                has_acls: true,
                 servers: 3,
                 nodes: 3,
                 unreachable_server: None,

@@ -118,7 +118,7 @@ impl Session<'_> {
     fn facts(&self) -> Facts {
         let target = self.target();
         Facts {
-            rights: self.rights,
+            has_acls: self.has_acls,
             servers: target
                 .agents()
                 .iter()

@@ -45,7 +45,7 @@ impl AttachError {
 impl From<ApiError> for AttachError {
     fn from(error: ApiError) -> Self {
         if error.status() == Some(403) || error.is_unknown_token() {
-            let hint = "export NOMAD_TOKEN=...    # a token that may read agents, nodes and `operator`, and submit jobs";
+            let hint = "export NOMAD_TOKEN=...    # a management token: no other may read Raft's configuration";
             return Self::input(with_causes(&error), hint);
         }
         let hint = "nomad node status    # the same variables must work for it";

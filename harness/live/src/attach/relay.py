@@ -27,12 +27,13 @@ def connect(near: socket.socket, secret: bytes) -> None:
         return
     near.sendall(b".")
     host, port = address.decode().split(":")
-    try:
-        far = socket.create_connection((host, int(port)), 30)
-    except OSError as error:
-        near.sendall(b"-" + str(error.strerror or error).encode())
-        return
-    with far:
+    with socket.socket() as far:
+        try:
+            far.settimeout(30)
+            far.connect((host, int(port)))
+        except OSError as error:
+            near.sendall(b"-" + str(error.strerror or error).encode())
+            return
         far.settimeout(None)
         far.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         near.sendall(b"+")

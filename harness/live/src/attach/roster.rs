@@ -46,6 +46,9 @@ pub(super) struct Agent {
     pub(super) instance_id: Option<String>,
     pub(super) version: String,
     pub(super) arch: Option<Arch>,
+    /// Whether gossip lists this server as failed.
+    #[serde(skip)]
+    has_failed: bool,
     /// A server has one if it is also a client.
     pub(super) node: Option<NodeFacts>,
 }
@@ -109,10 +112,14 @@ impl Roster {
                 .is_some(),
             ..Self::default()
         };
-        for member in members.own().filter(|member| member.status == "alive") {
-            roster
-                .agents
-                .push(Agent::of_member(member, &roster.region)?);
+        // A server that has just come back is a peer before gossip knows that it is alive.
+        let peers = api.raft_configuration().await?.servers;
+        for member in members.own() {
+            if member.status == "alive" || peers.iter().any(|peer| peer.node == member.name) {
+                roster
+                    .agents
+                    .push(Agent::of_member(member, &roster.region)?);
+            }
         }
         if roster.agents.is_empty() {
             return Err(AttachError::environment(
@@ -181,7 +188,7 @@ impl Roster {
                     "`{name}` shares the machine `{}` with another agent",
                     machine.id
                 ),
-                [] if agent.role == Role::Client => {
+                [] if agent.role == Role::Client || agent.has_failed => {
                     self.left_out
                         .push(format!("`{name}` runs on none of these machines"));
                     continue;
@@ -298,6 +305,7 @@ impl Agent {
             instance_id: None,
             version: String::new(),
             arch: None,
+            has_failed: false,
             node: None,
         }
     }
@@ -313,6 +321,7 @@ impl Agent {
         Ok(Self {
             id: value(&member.tags, "id").to_owned(),
             version: value(&member.tags, "build").to_owned(),
+            has_failed: member.status != "alive",
             ..Self::new(name, Role::Server, address)
         })
     }

@@ -84,14 +84,22 @@ async fn a_killed_run_is_healed(machines: &Machines) {
         },
     );
     clean.await.unwrap();
-    // This needs three voters, three eligible nodes, and no job `whoami`.
-    machines
-        .expect(
-            &format!("rehearse run leader-failover {AWS}"),
-            0,
-            &["would    run `leader-failover`"],
-        )
-        .await;
+    // This needs three voters, three eligible nodes, and no job `whoami`. Autopilot takes a while to add servers again.
+    let whole = poll::eventually(
+        Duration::from_secs(120),
+        Duration::from_secs(1),
+        "the cluster is whole",
+        async || {
+            let dry_run = machines.command(&format!("rehearse run leader-failover {AWS}"));
+            let (_, out, err) = machines.sandbox.texts(dry_run).await;
+            if out.contains("would    run `leader-failover`") {
+                Look::Done(())
+            } else {
+                Look::NotYet(out + &err)
+            }
+        },
+    );
+    whole.await.unwrap();
 }
 
 async fn offered(machines: &Machines) -> Vec<String> {
