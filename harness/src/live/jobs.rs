@@ -1,6 +1,7 @@
 //! Tries a scenario's jobs against a live cluster, without registering them, and protects the jobs that are there.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use rehearse_live::attach::{AttachError, TaskPorts};
 use serde_json::Value;
@@ -10,15 +11,20 @@ use crate::escape;
 use crate::failure::Failure;
 use crate::jobs::{check_region, refused};
 use crate::nomad::{ApiError, Query, cause};
+use crate::probe::Condition;
 use crate::scenario::{Scenario, is_built_in_job};
 use crate::spec::AgentName;
 use crate::step::Step;
+
+/// Nomad's default for `progress_deadline`, after which it fails the deployment itself.
+const CANARIES_WITHIN: Duration = Duration::from_secs(600);
 
 /// A job as a step would register it.
 struct Submitted {
     id: String,
     job: Value,
     is_sample: bool,
+    step: Step,
 }
 
 /// Why a scenario does not run.
@@ -37,17 +43,37 @@ impl Session<'_> {
     /// Returns why the scenario's jobs cannot run here, and adds notes on what happens to other jobs.
     pub(super) async fn check_jobs(
         &mut self,
-        scenario: &Scenario,
+        scenario: &mut Scenario,
         notes: &mut Vec<String>,
     ) -> Result<Option<String>, Failure> {
         match self.try_jobs(&scenario.all_steps(), notes).await {
-            Ok(()) => Ok(None),
+            Ok(replacing) => {
+                for submitted in replacing {
+                    let plan = self
+                        .api()
+                        .plan(&submitted.job)
+                        .await
+                        .map_err(AttachError::from)?;
+                    notes.extend(begin_with_update(
+                        &mut scenario.steps,
+                        &submitted,
+                        plan.diff["Type"] == "None",
+                    ));
+                }
+                Ok(None)
+            }
             Err(Stop::Skip(why)) => Ok(Some(why)),
             Err(Stop::Error(failure)) => Err(failure),
         }
     }
 
-    async fn try_jobs(&mut self, steps: &[&Step], notes: &mut Vec<String>) -> Result<(), Stop> {
+    /// Returns the jobs that replace one of the user.
+    async fn try_jobs(
+        &mut self,
+        steps: &[&Step],
+        notes: &mut Vec<String>,
+    ) -> Result<Vec<Submitted>, Stop> {
+        let mut replacing = Vec::new();
         let mut ids = BTreeSet::new();
         let mut ports = TaskPorts::default();
         for step in steps {
@@ -62,12 +88,16 @@ impl Session<'_> {
                         .map_err(Stop::Skip)?,
                 );
             }
+            add_ports(&submitted, &mut ports);
             // A later version may be meant to find no place.
             if ids.insert(submitted.id.clone()) {
-                notes.extend(self.check_existing(&submitted.id, steps).await?);
+                let replacement = self.check_existing(&submitted.id, steps).await?;
                 notes.extend(self.check_placement(&submitted).await?);
+                if let Some(note) = replacement {
+                    notes.push(note);
+                    replacing.push(submitted);
+                }
             }
-            add_ports(&submitted, &mut ports);
         }
         if steps.iter().any(|step| needs::drains(step)) {
             notes.push(self.note_on_drain(&ids).await?);
@@ -79,7 +109,7 @@ impl Session<'_> {
                 .await
                 .map_err(Stop::Skip)?;
         }
-        Ok(())
+        Ok(replacing)
     }
 
     async fn submitted_by(&self, step: &Step) -> Result<Option<Submitted>, Stop> {
@@ -106,7 +136,12 @@ impl Session<'_> {
                 "the job `{id}` needs NOMAD_NAMESPACE={namespace}"
             )));
         }
-        Ok(Some(Submitted { id, job, is_sample }))
+        Ok(Some(Submitted {
+            id,
+            job,
+            is_sample,
+            step: step.clone(),
+        }))
     }
 
     /// Refuses to touch a job that is there, unless the user allows it and it can be brought back.
@@ -204,6 +239,44 @@ impl Session<'_> {
             Vec::from_iter(others).join(", ")
         ))
     }
+}
+
+/// A scenario takes its job for a new one. For Nomad it is an update, whose canaries wait for their promotion, or no
+/// change at all, whose deployment may have been collected long ago. Returns a note if a step is left out.
+fn begin_with_update(
+    steps: &mut Vec<Step>,
+    submitted: &Submitted,
+    is_unchanged: bool,
+) -> Option<String> {
+    let id = &submitted.id;
+    let next = steps.iter().position(|step| *step == submitted.step)? + 1;
+    if is_unchanged {
+        let mut start = steps[next..].iter().take_while(|step| match step {
+            Step::Register { id: other, .. } => other != id,
+            step => matches!(step, Step::Expect { .. } | Step::PromoteWhenHealthy { .. }),
+        });
+        let wait = start.position(|step| {
+            matches!(step, Step::Expect { that: Condition::Deployment { job, status }, .. } if job == id && status == "successful")
+        })?;
+        steps.remove(next + wait);
+        return Some(format!(
+            "the job `{id}` is registered like this already, so its first deployment is not tested"
+        ));
+    }
+    let mut updates = submitted.job["TaskGroups"]
+        .as_array()?
+        .iter()
+        .map(|group| &group["Update"]);
+    if updates.any(|update| update["Canary"].as_u64() > Some(0) && update["AutoPromote"] != true) {
+        steps.insert(
+            next,
+            Step::PromoteWhenHealthy {
+                job: id.clone(),
+                within: CANARIES_WITHIN,
+            },
+        );
+    }
+    None
 }
 
 fn add_ports(submitted: &Submitted, ports: &mut TaskPorts) {

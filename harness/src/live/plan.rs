@@ -39,7 +39,7 @@ impl Session<'_> {
             .or_else(|| plan.scenario.missing_on(self.target()))
             .or_else(|| needs::obstacle(&plan.scenario, is_built_in, &self.facts()));
         if plan.skipped.is_none() {
-            plan.skipped = self.check_jobs(&plan.scenario, &mut plan.notes).await?;
+            plan.skipped = self.check_jobs(&mut plan.scenario, &mut plan.notes).await?;
         }
         for step in plan.scenario.all_steps() {
             plan.notes.extend(self.note_on(step));

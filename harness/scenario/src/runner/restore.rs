@@ -33,7 +33,8 @@ pub(super) async fn restore_job(
     })
     .await?;
     let creates_other_jobs = !job["Periodic"].is_null() || !job["ParameterizedJob"].is_null();
-    if creates_other_jobs || (is_live && job["Status"] != "running") {
+    if creates_other_jobs || (is_live && (job["Status"] != "running" || job["Version"] == version))
+    {
         return Ok(());
     }
     let within = if is_live { ROLLED_OUT_WITHIN } else { WITHIN };

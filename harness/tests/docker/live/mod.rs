@@ -227,6 +227,11 @@ async fn an_address_is_enough_and_the_users_job_comes_back_on_nomad_itself() {
         .await;
     assert_eq!(machines.json(inspect).await, before);
 
+    let unchanged = "rehearse run leadership-transfer --target nomad --job site.nomad.hcl --job-var text=theirs --replace-job site";
+    machines
+        .expect(unchanged, 0, &["its first deployment is not tested"])
+        .await;
+
     let tests = r#"--request http://site/ --request-expect ours --check 'curl -fsS --noproxy "*" $REHEARSE_SERVICE_SITE | grep ours'"#;
     machines
         .expect(

@@ -5,10 +5,3 @@ client {
     "fingerprint.denylist" = "env_aws,env_azure,env_digitalocean,env_gce"
   }
 }
-
-# Instead of `exec`, which needs namespaces and control groups.
-plugin "raw_exec" {
-  config {
-    enabled = true
-  }
-}

@@ -1,0 +1,6 @@
+# Instead of `exec`, which needs namespaces and control groups.
+plugin "raw_exec" {
+  config {
+    enabled = true
+  }
+}
