@@ -12,7 +12,7 @@ use nomad_harness::failure::Failure;
 use nomad_harness::jobs::{self, Outcome};
 use nomad_harness::runs::{ClusterTemplate, differences, ignored_settings};
 use nomad_harness::spec::{Adoption, Role};
-use nomad_harness::target::docker::{DockerCluster, Options, bring_up_with};
+use nomad_harness::target::docker::{DockerCluster, Options, UpError, bring_up_with};
 use nomad_harness::target::{AgentInfo, EngineInfo, Target as _};
 use rehearse_nomad::exit::Exit;
 use serde::Serialize;
@@ -94,24 +94,13 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let template = args.template()?;
     super::upgrade_args::check_region(&template, context)?;
     let (mut spec, request) = template.cluster(&args.name, &template.size_for_all());
-    let mut source = match &args.from {
-        Some(dir) => Some(
-            Source::read(
-                &args.boot,
-                dir,
-                args.target.target,
-                &template,
-                &mut spec,
-                context,
-            )
-            .await?,
-        ),
-        None => None,
-    };
+    let (mut source, target) = (None, args.target.target);
+    if let Some(dir) = &args.from {
+        source = Some(Source::read(&args.boot, dir, target, &template, &mut spec, context).await?);
+    }
     let jobs = args.jobs.read(&mut spec, template.may_grow())?;
     // Finds invalid options before Docker is asked.
-    spec.validate()
-        .map_err(nomad_harness::target::docker::UpError::Spec)?;
+    spec.validate().map_err(UpError::Spec)?;
     let options = Options {
         timeout: args.cluster.timeout,
         keep: args.keep,
