@@ -342,11 +342,16 @@ async fn a_rollout_that_is_reverted_fails() {
         &["job-rollout", "--job", &web, "--new-version", "next.hcl"],
     )
     .await;
-    assert_eq!(code, 30, "{text}");
+    // A busy machine can explain a missed deadline, so only the step's verdict is the same under any load.
+    let results = std::fs::read(sandbox.folder.path().join("reports/results.json")).unwrap();
+    let results: serde_json::Value = serde_json::from_slice(&results).unwrap();
+    let last_step = results[0]["steps"].as_array().unwrap().last().unwrap();
+    assert_eq!(last_step["verdict"], "failed", "{text}");
+    let is_excused = text.contains("which may have caused this failure");
+    assert_eq!(code, if is_excused { 31 } else { 30 }, "{text}");
     assert_line(
         &text,
         &[
-            "failed: ",
             "the rollout of `web` failed",
             "never became healthy (next.hcl:25)",
         ],

@@ -252,6 +252,11 @@ async fn an_address_is_enough_and_the_users_job_comes_back_on_nomad_itself() {
         )
         .await;
 
+    a_killed_drain_is_healed_by_address(&machines).await;
+    machines.remove().await;
+}
+
+async fn a_killed_drain_is_healed_by_address(machines: &Machines) {
     machines
         .kill_run_after(
             "submit { job = builtin.whoami }\ninject \"drain\" { on = \"client-1\" }",
@@ -273,7 +278,6 @@ async fn an_address_is_enough_and_the_users_job_comes_back_on_nomad_itself() {
     machines
         .expect("nomad job status", 0, &["No running jobs"])
         .await;
-    machines.remove().await;
 }
 
 async fn every_offered_scenario_passes(mut machines: Machines) {
