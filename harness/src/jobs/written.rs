@@ -83,11 +83,9 @@ impl Watched {
         } else {
             let whole = jobspec::complete(text, &self.files.values_of(source));
             let whole = whole.map_err(|errors| super::wrong(name, Some(text), &errors))?;
-            // With defaults, every job has a namespace.
-            let bare = api
-                .post_value("jobs/parse", &json!({ "JobHCL": whole }))
-                .await;
-            let named = bare.map_err(|error| refused(name, error))?["Namespace"].clone();
+            let named = named_namespace(api, &whole)
+                .await
+                .map_err(|error| refused(name, error))?;
             (
                 api.parse_job(&whole)
                     .await
@@ -101,6 +99,14 @@ impl Watched {
         }
         Ok(job)
     }
+}
+
+/// Returns the namespace that a job's text names, or null. After a normal parse, every job has one.
+pub async fn named_namespace(api: &Api, hcl: &str) -> Result<Value, ApiError> {
+    let job = api
+        .post_value("jobs/parse", &json!({ "JobHCL": hcl }))
+        .await?;
+    Ok(job["Namespace"].clone())
 }
 
 /// Refuses a job that Nomad would forward to another region. For Nomad, `global` means the agent's own.

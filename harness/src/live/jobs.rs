@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::{Session, needs};
 use crate::escape;
 use crate::failure::Failure;
-use crate::jobs::{check_region, refused};
+use crate::jobs::{check_region, named_namespace, refused};
 use crate::nomad::{ApiError, Query, cause};
 use crate::probe::Condition;
 use crate::scenario::{Scenario, is_built_in_job};
@@ -49,6 +49,12 @@ impl Session<'_> {
         match self.try_jobs(&scenario.all_steps(), notes).await {
             Ok(replacing) => {
                 for submitted in replacing {
+                    if !scenario.steps.contains(&submitted.step) {
+                        return Ok(Some(format!(
+                            "the job `{}` exists, and only a `submit` outside of other steps can replace it",
+                            submitted.id
+                        )));
+                    }
                     let plan = self
                         .api()
                         .plan(&submitted.job)
@@ -129,8 +135,12 @@ impl Session<'_> {
             self.target().fit_sample_job(&mut job);
         }
         check_region(&id, &job, self.survey.region()).map_err(Stop::Error)?;
-        if let Some(namespace) = job["Namespace"].as_str()
-            && !["", "default", self.cluster.nomad().namespace()].contains(&namespace)
+        let named = match step {
+            Step::Submit { hcl, .. } if !is_sample => named_namespace(&self.api(), hcl).await?,
+            _ => Value::Null,
+        };
+        if let Some(namespace) = named.as_str()
+            && !["", self.cluster.nomad().namespace()].contains(&namespace)
         {
             return Err(Stop::Skip(format!(
                 "the job `{id}` needs NOMAD_NAMESPACE={namespace}"

@@ -9,7 +9,7 @@ use crate::jobs::WithJobs;
 use crate::nomad::segment;
 use crate::runner::Extras;
 use crate::runs::ScenarioRun;
-use crate::scenario::{Scenario, built_in_scripts};
+use crate::scenario::Scenario;
 use crate::spec::Role;
 use crate::step::Step;
 use crate::target::Capability;
@@ -28,9 +28,7 @@ pub struct Plan {
 impl Session<'_> {
     /// Tries everything that a scenario needs. This only reads.
     pub async fn plan(&mut self, run: &ScenarioRun) -> Result<Plan, Failure> {
-        let is_built_in = built_in_scripts()
-            .iter()
-            .any(|script| script.name == run.argument);
+        let is_built_in = run.is_built_in();
         let mut plan = self.prepare(&run.scenario, is_built_in);
         self.cluster
             .nomad_mut()
@@ -56,6 +54,7 @@ impl Session<'_> {
             mut extras,
             mut notes,
         } = WithJobs::of(scenario, self.application.clone(), Vec::new());
+        extras.replaceable_jobs = Some(self.request.replaceable.to_vec());
         let nomad = self.cluster.nomad();
         let variables = nomad.variables();
         extras.secrets.extend(variables.get("NOMAD_TOKEN").cloned());

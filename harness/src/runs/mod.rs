@@ -24,10 +24,13 @@ use crate::failure::Failure;
 use crate::progress::Progress;
 use crate::report::{self, Report, Verdict};
 use crate::runner::Folder;
-use crate::scenario::Scenario;
+use crate::scenario::{self, Scenario};
 use crate::target::docker::DockerCluster;
 use crate::target::{AgentInfo, Target};
 use crate::timeline::Listener;
+
+/// The folder of the user's own scenarios.
+pub const SCENARIO_FOLDER: &str = "scenarios";
 
 /// Shows the user what happens.
 pub trait Printer: Sync {
@@ -55,6 +58,18 @@ pub struct ScenarioRun {
 }
 
 impl ScenarioRun {
+    /// Returns whether its script is a built-in one. A file of the user may have the same name.
+    pub fn is_built_in(&self) -> bool {
+        let folder = std::path::Path::new(SCENARIO_FOLDER);
+        let chosen = scenario::chosen(std::slice::from_ref(&self.argument), folder);
+        let Some(script) = chosen.unwrap_or_default().pop() else {
+            return false;
+        };
+        scenario::built_in_scripts()
+            .iter()
+            .any(|built_in| built_in.name == self.argument && built_in.text == script.text)
+    }
+
     /// Creates the folder for the run's report. `options` are those for [`repeat_command`].
     pub fn folder(&self, reports: &std::path::Path, options: &str) -> Result<Folder, Failure> {
         let folder = Folder::create(reports, &self.scenario.name)

@@ -16,6 +16,8 @@ pub struct Extras {
     pub ignores_jobs: bool,
     /// The environment variables for commands on this machine; `None` if no command may run.
     pub command_variables: Option<BTreeMap<String, String>>,
+    /// The IDs of the existing jobs that the run may replace; `None` for all.
+    pub replaceable_jobs: Option<Vec<String>>,
     /// Texts that the report must not contain.
     pub secrets: Vec<String>,
     /// The user's configurations that an upgrade must accept.

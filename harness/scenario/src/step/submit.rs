@@ -65,11 +65,7 @@ pub(super) async fn run(
             scene.target.fit_sample_job(&mut job);
         }
         let id = job.get("ID").and_then(Value::as_str).unwrap_or_default();
-        // This must be recorded before the job is registered. At a second attempt, the existing job may be
-        // ours.
-        if !target_scene.has_recorded_job(id)
-            && let Err(error) = target_scene.record_job(id, existing_job(scene, &api, id).await?)
-        {
+        if let Err(error) = claim(target_scene, &api, id).await? {
             return Ok(Err(error));
         }
         Ok(Ok((id.to_owned(), api.register(&job).await?)))
@@ -86,9 +82,7 @@ pub(super) async fn register(
 ) -> Result<String, StepError> {
     let what = format!("registering `{id}`");
     let reply = write(scene, &what, Resend::Always, |api| async move {
-        if !scene.has_recorded_job(id)
-            && let Err(error) = scene.record_job(id, existing_job(scene, &api, id).await?)
-        {
+        if let Err(error) = claim(scene, &api, id).await? {
             return Ok(Err(error));
         }
         Ok(Ok(api.register(job).await?))
@@ -120,6 +114,25 @@ fn describe_registration(id: &str, reply: &JobRegistered) -> String {
         seen.push_str(&format!("; warnings: {}", reply.warnings.trim()));
     }
     seen
+}
+
+/// Records a job before it is registered, together with the one that it replaces.
+async fn claim(scene: &Scene<'_>, api: &Api, id: &str) -> Result<Result<(), StepError>, ApiError> {
+    // At a second attempt, the existing job may be ours.
+    if scene.has_recorded_job(id) {
+        return Ok(Ok(()));
+    }
+    let existing = existing_job(scene, api, id).await?;
+    if existing.is_some()
+        && let Some(replaceable) = &scene.extras.replaceable_jobs
+        && !replaceable.iter().any(|allowed| allowed == id)
+    {
+        let why = format!(
+            "someone else has registered a job `{id}` during the run, so it was left alone"
+        );
+        return Ok(Err(StepError::Inconclusive { why }));
+    }
+    Ok(scene.record_job(id, existing).map_err(StepError::from))
 }
 
 /// Returns the existing job with this ID, unless it is dead. On a live cluster, a dead one is kept, too.

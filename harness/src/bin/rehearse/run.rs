@@ -238,9 +238,10 @@ async fn spread(
     first_seed: u64,
     context: &Context,
 ) -> Result<ExitCode, Failure> {
-    let built_in: Vec<String> = built_in().into_iter().map(|one| one.name).collect();
-    let is_file = |run: &&ScenarioRun| !built_in.contains(&run.argument);
-    if let Some(file) = runs.iter().find(is_file) {
+    if let Some(file) = runs
+        .iter()
+        .find(|run| run.seed == first_seed && !run.is_built_in())
+    {
         let problem = format!(
             "`--fleet` runs only built-in scenarios, and `{}` is a file",
             file.argument

@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use clap::Subcommand;
 use nomad_harness::escape;
 use nomad_harness::failure::Failure;
+use nomad_harness::runs::SCENARIO_FOLDER;
 use nomad_harness::scenario::{self, LibraryError, Problem, Scenario, Script};
 use nomad_harness::step::Step;
 use nomad_harness::terraform::VariableOption;
@@ -15,9 +16,6 @@ use rehearse_nomad::exit::Exit;
 use super::output::{self, Format};
 use crate::context::Context;
 use crate::values::variable;
-
-/// The folder of the user's own scenarios.
-const FOLDER: &str = "scenarios";
 
 /// The content of a new scenario file.
 const TEMPLATE: &str = include_str!("template.scenario.hcl");
@@ -54,7 +52,7 @@ enum Command {
         /// Its name: lower-case letters, digits and dashes.
         name: String,
         /// Folder for the file.
-        #[arg(long, value_name = "DIR", default_value = FOLDER)]
+        #[arg(long, value_name = "DIR", default_value = SCENARIO_FOLDER)]
         folder: PathBuf,
     },
     /// Format scenario files.
@@ -129,7 +127,7 @@ impl Which {
     }
 
     fn find(&self) -> Result<Vec<Script>, Failure> {
-        scenario::chosen(&self.patterns, Path::new(FOLDER)).map_err(|errors| {
+        scenario::chosen(&self.patterns, Path::new(SCENARIO_FOLDER)).map_err(|errors| {
             let messages: Vec<_> = errors.iter().map(message).collect();
             Failure::input(messages.join("\n")).hint("rehearse scenario list")
         })
@@ -172,7 +170,7 @@ impl Which {
 /// another folder.
 fn argument(script: &Script) -> String {
     match &script.folder {
-        Some(folder) if folder != Path::new(FOLDER) => script.file.clone(),
+        Some(folder) if folder != Path::new(SCENARIO_FOLDER) => script.file.clone(),
         _ => script.name.clone(),
     }
 }
@@ -364,7 +362,7 @@ fn format_files(files: Vec<PathBuf>, check: bool) -> Result<ExitCode, Failure> {
 
 /// Returns the path of a scenario that is named without its folder and ending, as for other commands.
 fn own_file(path: PathBuf) -> PathBuf {
-    let own = Path::new(FOLDER).join(format!("{}{}", path.display(), scenario::ENDING));
+    let own = Path::new(SCENARIO_FOLDER).join(format!("{}{}", path.display(), scenario::ENDING));
     match !path.exists() && own.exists() {
         true => own,
         false => path,
@@ -372,7 +370,7 @@ fn own_file(path: PathBuf) -> PathBuf {
 }
 
 fn own_files() -> Result<Vec<PathBuf>, Failure> {
-    let scripts = scenario::scripts(Path::new(FOLDER));
+    let scripts = scenario::scripts(Path::new(SCENARIO_FOLDER));
     let scripts = scripts.map_err(|error| Failure::input(message(&error)))?;
     let own = scripts.into_iter().filter(|one| one.folder.is_some());
     Ok(own.map(|script| PathBuf::from(script.file)).collect())

@@ -252,8 +252,21 @@ async fn an_address_is_enough_and_the_users_job_comes_back_on_nomad_itself() {
         )
         .await;
 
+    a_job_stays_in_the_namespace_that_it_names(&machines).await;
     a_killed_drain_is_healed_by_address(&machines).await;
     machines.remove().await;
+}
+
+async fn a_job_stays_in_the_namespace_that_it_names(machines: &Machines) {
+    let job = "job \"named\" {\n namespace = \"default\"\n task \"t\" {\n driver = \"raw_exec\"\n config { command = \"true\" }\n }\n}\n";
+    machines.write("named.nomad.hcl", job);
+    let scenario = "scenario \"named\" {\n description = \"it names one\"\n submit { job = \"named.nomad.hcl\" }\n}\n";
+    machines.write("named.scenario.hcl", scenario);
+    let mut dry_run = machines.command("rehearse run named.scenario.hcl --target nomad");
+    dry_run.env("NOMAD_NAMESPACE", "web");
+    machines
+        .expect_of(dry_run, 0, &["needs NOMAD_NAMESPACE=default"])
+        .await;
 }
 
 async fn a_killed_drain_is_healed_by_address(machines: &Machines) {

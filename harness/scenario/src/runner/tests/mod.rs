@@ -122,6 +122,29 @@ async fn a_replaced_job_is_restored_after_the_run() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_job_that_may_not_be_replaced_is_left_alone() {
+    let target = fake(Defects::default()).await;
+    let api = target.api(&AgentName::new(Role::Server, 1));
+    api.register(&serde_json::json!({ "ID": "whoami" }))
+        .await
+        .unwrap();
+    let before = api.job("whoami").await.unwrap();
+    let extras = Extras {
+        replaceable_jobs: Some(vec!["another".to_owned()]),
+        ..Extras::default()
+    };
+    let report = run_with(
+        &scenario(vec![submit()]),
+        &target,
+        Options::with_seed(1),
+        extras,
+    )
+    .await;
+    assert!(reason(&report).contains("left alone"), "{report:?}");
+    assert_eq!(api.job("whoami").await.unwrap(), before);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn healing_happens_in_reverse_order_on_failure() {
     let target = fake(Defects::default()).await;
     let steps = vec![
