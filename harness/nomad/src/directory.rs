@@ -13,6 +13,7 @@ use crate::companion::Companion;
 use crate::relay::Relay;
 use crate::spec::{AgentName, Role, other_address};
 use crate::target::{AgentInfo, Target};
+use crate::token_wait::TokenWait;
 
 /// An agent with its API client.
 #[derive(Clone, Debug)]
@@ -34,6 +35,7 @@ pub struct Directory {
     with_nodes: Arc<BTreeSet<AgentName>>,
     /// When all tasks of a client had ended together with it.
     tasks_ended: Arc<BTreeMap<AgentName, SystemTime>>,
+    token_wait: TokenWait,
 }
 
 /// The client status that [`Directory::job_allocations`] gives to an allocation which the servers still list as running.
@@ -51,6 +53,7 @@ impl Directory {
         Self {
             with_nodes: Arc::new(names.filter(|name| target.runs_tasks(name)).collect()),
             companions: target.companions().into(),
+            token_wait: TokenWait::new(target.engine().slowness),
             ..Self::new(target.agents().iter().map(entry).collect())
         }
     }
@@ -68,6 +71,7 @@ impl Directory {
             companions: Arc::default(),
             with_nodes: Arc::default(),
             tasks_ended: Arc::default(),
+            token_wait: TokenWait::default(),
         }
     }
 
@@ -237,7 +241,8 @@ impl Directory {
     }
 
     /// Calls one server after the other until one gives a final answer: a success, or an error that all
-    /// servers would return.
+    /// servers would return. If all refuse the token, they are asked again for up to 10 s, because they may have just
+    /// started.
     ///
     /// # Errors
     /// The error of the last server; [`ApiError::NoServer`] if there is none.
@@ -258,6 +263,21 @@ impl Directory {
         &self,
         harmless: impl Fn(&ApiError) -> bool,
         call: F,
+    ) -> Result<T, ApiError>
+    where
+        F: Fn(Api) -> Fut,
+        Fut: Future<Output = Result<T, ApiError>>,
+    {
+        let first = self.servers().next().ok_or(ApiError::NoServer)?;
+        self.token_wait
+            .call(&first.api, || self.ask_each(&harmless, &call))
+            .await
+    }
+
+    async fn ask_each<T, F, Fut>(
+        &self,
+        harmless: &impl Fn(&ApiError) -> bool,
+        call: &F,
     ) -> Result<T, ApiError>
     where
         F: Fn(Api) -> Fut,

@@ -47,3 +47,5 @@ pub mod time_scale;
 pub mod timeline;
 #[doc(hidden)]
 pub mod tls;
+#[doc(hidden)]
+pub mod token_wait;

@@ -21,11 +21,11 @@ pub enum Look<T> {
 }
 
 impl<T> Look<T> {
-    /// Converts an error of the API: `Silent` if the call may succeed later, otherwise `Never`. A server that has
-    /// just started refuses every token until it has loaded its state.
+    /// Converts an error of the API: `Silent` if the call may succeed later, otherwise `Never`.
+    /// [`Directory::ask`](crate::directory::Directory::ask) has already waited for servers that refuse the token.
     #[must_use]
     pub fn failed(error: &ApiError) -> Self {
-        if error.is_of_this_server() {
+        if error.is_retryable() {
             Self::Silent(error.to_string())
         } else {
             Self::Never(error.to_string())

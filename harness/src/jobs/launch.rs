@@ -7,6 +7,7 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use agent::jobspec::{self, Values};
+use rehearse_nomad::token_wait::TokenWait;
 
 use super::progress::{Ending, JobProgress};
 use crate::adapt::{
@@ -58,7 +59,13 @@ impl<'c> Site<'c> {
     ) -> Result<Self, Failure> {
         let server = running_server(cluster).await;
         let api = cluster.api(&server.name).timeout(timeout);
-        let offer = ClusterFeatures::look(&api).await.map_err(|error| {
+        let look = || async {
+            // The server checks the token of this call itself, as it will for `jobs/parse`.
+            api.agent_self_whole().await?;
+            ClusterFeatures::look(&api).await
+        };
+        let wait = TokenWait::new(cluster.engine().slowness);
+        let offer = wait.call(&api, look).await.map_err(|error| {
             Failure::environment(error).hint(format!("rehearse status {}", cluster.name()))
         })?;
         Ok(Self {

@@ -12,16 +12,12 @@ use crate::agent_config;
 use crate::causes::with_causes;
 use crate::directory::{Directory, Entry};
 use crate::nomad::ApiError;
-use crate::poll::{self, Look};
 use crate::report::{Answer, Configuration};
 use crate::spec::AgentName;
+use crate::token_wait::TokenWait;
 
 /// How long to wait for answers after the run. A short run may end before a busy machine has answered.
 const GRACE: Duration = Duration::from_secs(2);
-/// How long to ask an agent again that refuses the token. A server checks it against its own state. After a
-/// restart, e.g. in the run before, it answers 403 until it has applied its log again: 1.5 s on Nomad 1.11.3.
-const WITHIN: Duration = Duration::from_secs(30);
-const INTERVAL: Duration = Duration::from_millis(200);
 
 /// The last answer of each agent.
 type Answers = Mutex<BTreeMap<AgentName, Answer>>;
@@ -76,31 +72,27 @@ async fn ask(entry: &Entry, answers: &Answers) {
         answers.insert(entry.info.name.clone(), why);
         return;
     }
-    let look = || async {
+    let read = || async {
         let reply = entry.api.agent_self_whole().await;
-        let is_refused = matches!(reply, Err(ApiError::Status { status: 403, .. }));
-        (answers.lock().unwrap_or_else(PoisonError::into_inner))
-            .insert(entry.info.name.clone(), to_answer(reply));
-        match is_refused {
-            true => Look::NotYet("it refuses the token".to_owned()),
-            false => Look::Done(()),
-        }
+        let mut answers = answers.lock().unwrap_or_else(PoisonError::into_inner);
+        answers.insert(entry.info.name.clone(), to_answer(&reply));
+        reply
     };
-    // If the time is over, the last answer is the reason in the report.
-    drop(poll::eventually(WITHIN, INTERVAL, "an agent's configuration", look).await);
+    // The last answer is the reason in the report.
+    drop(TokenWait::default().call(&entry.api, read).await);
 }
 
-fn to_answer(reply: Result<serde_json::Value, ApiError>) -> Answer {
+fn to_answer(reply: &Result<serde_json::Value, ApiError>) -> Answer {
     match reply {
         Ok(answer) => {
-            let parsed = agent_config::parse_agent_self(&answer);
+            let parsed = agent_config::parse_agent_self(answer);
             let parsed =
                 parsed.ok_or("its answer contains no configuration of servers or clients")?;
             Ok((parsed.settings, parsed.inert))
         }
         // The answer is not reported if it cannot be parsed, because it may contain secrets.
         Err(ApiError::Decode { reason, .. }) => Err(format!("its answer is not JSON: {reason}")),
-        Err(error) => Err(with_causes(&error)),
+        Err(error) => Err(with_causes(error)),
     }
 }
 
@@ -108,7 +100,11 @@ fn to_answer(reply: Result<serde_json::Value, ApiError>) -> Answer {
 mod tests {
     use super::*;
     use crate::fake::{Defects, FakeTarget, lock};
+    use crate::poll::{self, Look};
     use crate::spec::Role;
+
+    const WITHIN: Duration = Duration::from_secs(30);
+    const INTERVAL: Duration = Duration::from_millis(20);
 
     #[tokio::test(flavor = "multi_thread")]
     async fn a_server_that_does_not_know_the_token_yet_is_asked_again() {

@@ -134,7 +134,7 @@ pub(super) async fn with_causes_in_job(
                 }
             }
         }
-        Err(error) => timed &= error.is_of_this_server(),
+        Err(error) => timed &= error.is_retryable(),
     }
     let checks = agents.ask(|api| async move { api.failing_checks(job).await });
     for line in checks.await.unwrap_or_default() {

@@ -9,7 +9,7 @@ use crate::nomad::{Api, ApiError};
 use crate::poll::{self, Look};
 use crate::spent;
 
-/// How long to retry if the cluster has no leader, or no server knows the token yet. An election takes 1 to 4 s in
+/// How long to retry if the cluster has no leader. An election takes 1 to 4 s in
 /// Nomad, and more if the votes are split.
 const ACCEPTED_WITHIN: Duration = Duration::from_secs(15);
 const INTERVAL: Duration = Duration::from_millis(200);
@@ -61,7 +61,7 @@ where
     let harmless = |error: &ApiError| resend.is_harmless(error);
     let written = poll::eventually(scene.allowed(ACCEPTED_WITHIN), INTERVAL, what, || async {
         match agents.ask_while(harmless, timed).await {
-            Err(error) if error.is_of_this_server() && harmless(&error) => {
+            Err(error) if error.is_retryable() && harmless(&error) => {
                 Look::NotYet(format!("no server accepted it: {error}"))
             }
             written => Look::Done(written),

@@ -18,9 +18,10 @@ use super::writer_book::{COUNTER, JobWrites};
 use super::{Breach, Context};
 use crate::directory::Entry;
 use crate::nomad::{ApiError, SERVER_HOLD};
-use crate::poll::{self, Look};
+use crate::poll;
 use crate::spec::AgentName;
 use crate::timeline::{Kind, Recorder, millis};
+use crate::token_wait::TokenWait;
 
 /// The time limit of a write: as long as a server may hold it, plus one second.
 const WRITE_WITHIN: Duration = SERVER_HOLD.saturating_add(Duration::from_secs(1));
@@ -28,8 +29,6 @@ const WRITE_WITHIN: Duration = SERVER_HOLD.saturating_add(Duration::from_secs(1)
 const CONTINUE_AFTER: Duration = Duration::from_millis(400);
 /// The delay before a write that was surely not stored is sent to another server.
 const RETRY_AFTER: Duration = Duration::from_millis(20);
-/// How long a server may still refuse the token after the workload was stopped.
-const TOKEN_WITHIN: Duration = Duration::from_secs(10);
 /// Longer times than this without an acknowledged write are recorded in the timeline.
 const REPORTED_GAP: Duration = Duration::from_millis(500);
 
@@ -158,20 +157,17 @@ impl Lane<'_> {
         }
         let mut writes = JobWrites::new(format!("{}-token", self.name));
         writes.next_may_be_stored = true;
-        let look = || async {
-            match self.attempt(context, self.number, &writes).call.await {
-                Err(error) if error.is_unknown_token() => Look::NotYet(error.to_string()),
-                // It may be down, if the scenario has stopped it since.
-                _ => Look::Done(()),
-            }
-        };
-        let what = format!("`{server}` accepts the token");
-        let within = context.allowed(TOKEN_WITHIN);
-        if let Err(error) = poll::eventually(within, RETRY_AFTER, &what, look).await {
-            self.observations.lock().breaches.push(Breach {
-                what: error.to_string(),
-                timed: true,
-            });
+        let write = || self.attempt(context, self.number, &writes).call;
+        let wait = TokenWait::new(context.setting.slowness);
+        // Other errors do not count: the scenario may have stopped the server since.
+        if let Err(error) = wait.call(&self.servers[self.number].api, write).await
+            && error.is_unknown_token()
+        {
+            let what = format!("`{server}` keeps refusing the token: {error}");
+            self.observations
+                .lock()
+                .breaches
+                .push(Breach { what, timed: true });
         }
         Some(writes)
     }

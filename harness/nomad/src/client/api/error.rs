@@ -204,6 +204,18 @@ impl ApiError {
         }
     }
 
+    /// Turns the refusal of a server without a leader into what it answers to calls that need no token.
+    pub(crate) fn into_no_leader(self) -> Self {
+        match self {
+            Self::Status { call, .. } => Self::Status {
+                call,
+                status: 500,
+                body: "No cluster leader".to_owned(),
+            },
+            error => error,
+        }
+    }
+
     /// Returns whether another server may reply differently now: this server has a problem, or has just
     /// started and has not received the token yet.
     #[must_use]

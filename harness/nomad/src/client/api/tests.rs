@@ -70,12 +70,6 @@ fn only_temporary_errors_are_retryable() {
 }
 
 #[test]
-fn an_unknown_token_neither_ends_a_wait_nor_disproves_a_condition() {
-    let look = crate::poll::Look::<()>::failed(&status(403, "Permission denied"));
-    assert!(matches!(look, crate::poll::Look::Silent(_)), "{look:?}");
-}
-
-#[test]
 fn a_call_surely_changed_nothing_only_if_it_never_reached_a_leader() {
     assert!(status(400, "ACL token not found").is_unknown_token());
     assert!(status(403, "Permission denied").is_unknown_token());

@@ -492,7 +492,7 @@ async fn a_write_goes_to_another_server_while_one_does_not_know_the_token_yet() 
 async fn a_server_that_keeps_refusing_the_token_is_not_hidden_by_the_others() {
     let report = write_with_a_refused_token(Kind::Measured).await;
     assert_ne!(report.verdict, Verdict::Passed, "{report:?}");
-    let expected = "`server-2` accepts the token: not within";
+    let expected = "`server-2` keeps refusing the token";
     assert!(reason(&report).contains(expected), "{report:?}");
 }
 
