@@ -5,6 +5,7 @@
 #[doc(hidden)]
 pub mod adapt;
 mod diagnosis;
+mod failure_kind;
 pub mod fault;
 #[doc(hidden)]
 pub mod grammar;

@@ -6,6 +6,7 @@ use super::requests::{Cause, Incident, Weight};
 use super::{Finding, Group, Seen, seconds};
 use crate::adapt::NETWORK_TASK;
 use crate::directory::Directory;
+use crate::failure_kind::FailureKind;
 use crate::own_job::{DEFAULT_KILL_TIMEOUT_NANOS, Setting};
 use crate::probe::service::shortened;
 use crate::report::allocations::{Allocation, Life, TaskEvent};
@@ -213,7 +214,7 @@ pub(super) async fn failed_deployments(seen: &Seen<'_>, agents: &Directory) -> V
         found.push(Finding {
             text,
             fails: true,
-            timed: true,
+            kind: FailureKind::GivenUp,
         });
     }
     found

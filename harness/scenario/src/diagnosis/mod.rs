@@ -12,6 +12,7 @@ use std::time::Duration;
 
 pub(crate) use self::history::History;
 use crate::adapt::{NETWORK_TASK, is_stand_in};
+use crate::failure_kind::FailureKind;
 use crate::fault::Fault;
 use crate::own_job::{Application, OwnJob, Setting, Version, list_field, text_field};
 use crate::report::allocations::Allocation;
@@ -30,8 +31,7 @@ pub(crate) struct Finding {
     pub(crate) text: String,
     /// Whether it fails the run. Otherwise it is a warning.
     pub(crate) fails: bool,
-    /// Whether a slow machine could be the reason.
-    pub(crate) timed: bool,
+    pub(crate) kind: FailureKind,
 }
 
 impl Finding {
@@ -39,7 +39,7 @@ impl Finding {
         Self {
             text,
             fails,
-            timed: false,
+            kind: FailureKind::MistakeInJob,
         }
     }
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::{Finding, Group, Seen};
 use crate::adapt::is_stand_in;
 use crate::directory::Directory;
+use crate::failure_kind::FailureKind;
 use crate::own_job::{Endpoint, Setting, list_field};
 use crate::probe::http::{GetError, Port, Refusal};
 use crate::probe::own_services::ask_all;
@@ -32,6 +33,16 @@ pub(super) enum Cause {
     Start,
     /// A stop after a `shutdown_delay`.
     DelayedStop,
+}
+
+impl Cause {
+    fn kind(self) -> FailureKind {
+        match self {
+            Self::Start | Self::DelayedStop => FailureKind::TooLate,
+            Self::WrongAnswer(_) => FailureKind::WrongAnswer,
+            Self::Crash | Self::Restart | Self::Outage | Self::Stop => FailureKind::MistakeInJob,
+        }
+    }
 }
 
 /// What an incident means for a run, even if no request has failed.
@@ -189,7 +200,7 @@ pub(super) fn explain<'i>(incidents: &'i [Incident], all: &[Sent]) -> Vec<Findin
             count => format!("{} ({count} requests failed)", total.first.text),
         },
         fails: total.weight == Weight::Fails,
-        timed: matches!(total.first.cause, Cause::Start | Cause::DelayedStop),
+        kind: total.first.cause.kind(),
     });
     explained.chain(findings).collect()
 }

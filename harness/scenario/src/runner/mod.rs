@@ -40,6 +40,7 @@ use crate::step::journal::Journal;
 use crate::step::{Ledger, Scene, Step, StepError, StepPosition, heal_all};
 use crate::target::Target;
 use crate::timeline::{Kind, Listener, Recorder, millis};
+use crate::workload::StopReason;
 
 #[doc(hidden)]
 pub use extras::{AgentFiles, Extras};
@@ -476,10 +477,12 @@ fn record_early_end(recorder: &Recorder, early_end: &EarlyEnd) -> String {
 async fn stop_and_heal(scene: &Scene<'_>, result: StepsResult, report: &mut Report) -> StepsResult {
     let mut result = result;
     let mut undone = None;
+    let mut reason = StopReason::AsPlanned;
     if !matches!(result, StepsResult::Passed) {
         undone = Some(heal(scene, report).await);
+        reason = StopReason::RunEndedEarly;
     }
-    let outcomes = scene.stop_background().await;
+    let outcomes = scene.stop_workloads(reason).await;
     for breach in outcomes.into_iter().flat_map(|outcome| outcome.breaches) {
         // A scenario that passed has already stopped and judged its workloads. Otherwise this is done here. A
         // failure that a slow machine cannot explain, e.g. a lost write, is more important than one that it

@@ -80,8 +80,10 @@ impl StepsResult {
         let mut more = Vec::new();
         let result = match self {
             Self::Passed | Self::Failed { .. } if !failures.is_empty() => {
+                let mut timed = failures
+                    .iter()
+                    .all(|finding| finding.kind.load_can_explain());
                 let first = failures.remove(0);
-                let mut timed = first.timed && failures.iter().all(|one| one.timed);
                 if let Self::Failed {
                     why,
                     timed: was_timed,

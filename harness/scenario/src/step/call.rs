@@ -14,6 +14,7 @@ use super::write::{Resend, write};
 use super::{Choice, Form, Label, Scene, Statement, Step, StepError, json_path, saved};
 use crate::causes::with_causes;
 use crate::directory::Entry;
+use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
 use crate::nomad::{Api, ApiError, Exchange, Token};
 use crate::pick::Pick;
@@ -269,8 +270,12 @@ async fn call_until_expected(
         },
     };
     let status = last.into_inner().unwrap_or_else(PoisonError::into_inner);
-    let timed = status.is_none_or(|status| can_be_late(call, status));
-    outcome.map_err(|why| StepError::answered(scene, why, status, timed))
+    let kind = match status {
+        None => FailureKind::NoAnswer,
+        Some(status) if can_be_late(call, status) => FailureKind::TooLate,
+        Some(_) => FailureKind::WrongAnswer,
+    };
+    outcome.map_err(|why| StepError::answered(scene, why, status, kind))
 }
 
 /// Returns whether a slow machine can explain that an answer with this status is not the expected one. It does not make

@@ -11,6 +11,7 @@ use tokio::process::Command;
 use super::check_addresses::Addresses;
 use super::{Choice, Form, Label, Scene, Step, StepError};
 use crate::directory::Directory;
+use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
 use crate::timeline::Kind;
 
@@ -139,14 +140,17 @@ pub(super) async fn run(
         [] => String::new(),
         lines => format!(": {}", lines.join(" / ")),
     };
-    let (what, timed) = match status {
+    let (what, kind) = match status {
         Ok(Ok(status)) if status.success() => return Ok(format!("passed ({phase}){shown}")),
-        Ok(Ok(status)) => (format!("ended with {status}"), false),
+        Ok(Ok(status)) => (format!("ended with {status}"), FailureKind::WrongAnswer),
         Ok(Err(error)) => return Err(inconclusive(format!("cannot run `sh`: {error}"))),
-        Err(_) => (format!("did not end within {within:?}"), true),
+        Err(_) => (
+            format!("did not end within {within:?}"),
+            FailureKind::TooLate,
+        ),
     };
     let why = format!("your check ({phase} the fault) {what}{shown}");
-    Err(StepError::Failed { why, timed })
+    Err(kind.error(why))
 }
 
 /// Returns the variables that lead the `nomad` command to a server without a fault.

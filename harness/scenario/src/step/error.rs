@@ -2,6 +2,7 @@
 
 use super::Scene;
 use crate::causes::with_causes;
+use crate::failure_kind::FailureKind;
 use crate::journal::JournalError;
 use crate::pick::PickError;
 use crate::poll::PollError;
@@ -31,50 +32,49 @@ pub enum StepError {
 }
 
 impl StepError {
-    /// Returns the error for a request that an agent has answered with this HTTP status. `timed` says whether a slow
-    /// machine could be the reason.
+    /// Returns the error for a request that an agent has answered with this HTTP status.
     pub(super) fn answered(
         scene: &Scene<'_>,
         why: String,
         status: Option<u16>,
-        timed: bool,
+        kind: FailureKind,
     ) -> Self {
         if status == Some(NOT_IMPLEMENTED) && scene.target.engine().simulated {
             scene.record_not_simulated();
             let why = format!("{why} ({USE_NOMAD})");
             return Self::Inconclusive { why };
         }
-        Self::Failed { why, timed }
+        kind.error(why)
     }
 }
 
 impl From<PollError> for StepError {
     fn from(error: PollError) -> Self {
-        // All of these may be caused by a slow machine, including conditions that can never become true or
-        // that did not hold throughout: if a client has no time to send its heartbeat, the servers consider
-        // it lost and replace its allocations.
-        Self::Failed {
-            timed: true,
-            why: error.to_string(),
-        }
+        let kind = match error {
+            PollError::TimedOut { .. } => FailureKind::TooLate,
+            PollError::Hopeless { .. } | PollError::Broken { .. } => FailureKind::GivenUp,
+        };
+        kind.error(error.to_string())
     }
 }
 
 impl From<PickError> for StepError {
     fn from(error: PickError) -> Self {
-        Self::Failed {
-            why: error.to_string(),
-            timed: true,
-        }
+        let kind = match error {
+            PickError::NoLeader(_) | PickError::RunsNowhere { .. } => FailureKind::TooLate,
+            PickError::Nobody { .. } => FailureKind::NotFound,
+        };
+        kind.error(error.to_string())
     }
 }
 
 impl From<ControlError> for StepError {
     fn from(error: ControlError) -> Self {
         let why = with_causes(&error);
-        match error.was_killed() {
-            true => Self::Failed { why, timed: true },
-            false => Self::Inconclusive { why },
+        if error.was_killed() {
+            FailureKind::TooLate.error(why)
+        } else {
+            Self::Inconclusive { why }
         }
     }
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use super::options::with_options;
 use super::{Choice, Form, Label, Scene, Step, StepError, saved};
+use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
 use crate::pick::Pick;
 use crate::poll::{Look, eventually};
@@ -83,16 +84,15 @@ async fn run_once(
         let output = scene.target.exec(agent, command).await?;
         let shown: String = output.text.trim().chars().take(200).collect();
         if output.code != exit_code {
-            return Err(StepError::Failed {
-                why: format!("on {called} it exited with code {}: {shown}", output.code),
-                timed: false,
-            });
+            return Err(FailureKind::WrongAnswer.error(format!(
+                "on {called} it exited with code {}: {shown}",
+                output.code
+            )));
         }
         if let Some(text) = contains.filter(|text| !output.text.contains(*text)) {
-            return Err(StepError::Failed {
-                why: format!("on {called} it did not print `{text}`, but: {shown}"),
-                timed: false,
-            });
+            return Err(FailureKind::WrongAnswer.error(format!(
+                "on {called} it did not print `{text}`, but: {shown}"
+            )));
         }
     }
     let words: Vec<_> = picked.iter().map(|name| format!("`{name}`")).collect();

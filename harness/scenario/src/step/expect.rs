@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use super::{Choice, Form, Label, Scene, Statement, Step, StepError, fresh};
 use crate::directory::Directory;
+use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
 use crate::measure::Measure;
 use crate::nomad::types::AllocStub;
@@ -128,13 +129,14 @@ pub(super) async fn with_causes_in_job(
                 .iter()
                 .filter(|one| one.job_version == registered.version);
             if let Some((task, message)) = current.find_map(start_error) {
-                timed = false;
+                timed = FailureKind::CannotRun.load_can_explain();
                 if !why.contains(message) {
                     why.push_str(&format!("; task `{task}` cannot start: {message}"));
                 }
             }
         }
-        Err(error) => timed &= error.is_retryable(),
+        Err(error) if error.is_retryable() => {}
+        Err(_) => timed = FailureKind::Refused.load_can_explain(),
     }
     let checks = agents.ask(|api| async move { api.failing_checks(job).await });
     for line in checks.await.unwrap_or_default() {

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use super::expect::with_causes_in_job;
 use super::{Choice, Form, Label, Scene, Step, StepError, fresh};
+use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
 use crate::poll::{self, Look, PollError};
 use crate::probe::Condition;
@@ -86,7 +87,7 @@ pub(super) async fn never(
         match error {
             PollError::TimedOut { .. } => StepError::Inconclusive { why },
             // A slow machine cannot be the reason that the condition became true.
-            _ => StepError::Failed { why, timed: false },
+            _ => FailureKind::BrokenPromise.error(why),
         }
     })?;
     let silent = silent.into_inner().unwrap_or_else(PoisonError::into_inner);

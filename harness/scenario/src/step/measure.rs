@@ -3,6 +3,7 @@
 use std::fmt;
 
 use super::{Choice, Form, Label, Scene, Step, StepError};
+use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
 use crate::measure::Measure;
 
@@ -68,12 +69,13 @@ pub(super) fn run(
     let mut allowed = Vec::new();
     allowed.extend(at_least.map(|limit| format!("at least {limit}")));
     allowed.extend(at_most.map(|limit| format!("at most {limit}")));
-    Err(StepError::Failed {
-        why: format!("{seen}, expected {}", allowed.join(" and ")),
-        timed: limited
-            .iter()
-            .all(|one| one.is_within() || is_like_on_slow_machine(one)),
-    })
+    let mut outside = limited.iter().filter(|measure| !measure.is_within());
+    let kind = if outside.all(is_like_on_slow_machine) {
+        FailureKind::TooLate
+    } else {
+        FailureKind::BrokenPromise
+    };
+    Err(kind.error(format!("{seen}, expected {}", allowed.join(" and "))))
 }
 
 /// Returns whether a slow machine moves a number in the direction in which it has left its limits. The name may begin

@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::write::{Resend, write};
 use super::{Choice, Form, Label, Scene, Step, StepError};
 use crate::directory::Directory;
+use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
 use crate::nomad::types::Deployment;
 use crate::poll::{self, Look};
@@ -34,10 +35,7 @@ pub(super) async fn run(scene: &Scene<'_>, job: &str) -> Result<String, StepErro
     })
     .await?;
     let Some(deployment) = deployment else {
-        return Err(StepError::Failed {
-            why: format!("`{job}` has no deployment to promote"),
-            timed: false,
-        });
+        return Err(FailureKind::NotFound.error(format!("`{job}` has no deployment to promote")));
     };
     let id = deployment.id.as_str();
     write(scene, &what, Resend::IfNotApplied, |api| async move {

@@ -24,7 +24,7 @@ use crate::runner::Extras;
 use crate::spec::{AgentName, Role};
 use crate::target::Target;
 use crate::timeline::{Kind, Recorder};
-use crate::workload::{Losses, Outcome, Running};
+use crate::workload::{Losses, Outcome, Running, StopReason};
 
 /// Completes when the run must end at once, and returns the reason.
 pub type Cut<'t> = Shared<BoxFuture<'t, String>>;
@@ -483,9 +483,13 @@ impl<'t> Scene<'t> {
 
     /// Stops all workloads, stores their measurements and returns their results.
     pub async fn stop_background(&self) -> Vec<Outcome> {
+        self.stop_workloads(StopReason::AsPlanned).await
+    }
+
+    pub(crate) async fn stop_workloads(&self, reason: StopReason) -> Vec<Outcome> {
         let running = std::mem::take(&mut self.lock().background);
         let stops = running.into_iter().map(|(region, running)| async move {
-            let mut outcome = running.stop().await;
+            let mut outcome = running.stop_because(reason).await;
             for measure in &mut outcome.measures {
                 measure.name = measure_in(region.as_deref(), &measure.name);
             }

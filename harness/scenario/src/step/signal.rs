@@ -2,6 +2,7 @@
 
 use super::write::{Resend, write};
 use super::{Choice, Form, Label, Scene, Step, StepError};
+use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
 
 pub(super) const FORM: Form = Form {
@@ -47,9 +48,8 @@ pub(super) async fn run(scene: &Scene<'_>, job: &str, signal: &str) -> Result<St
     .await?;
     match name {
         Some(name) => Ok(format!("{signal} to {name}")),
-        None => Err(StepError::Failed {
-            why: format!("no running allocation of `{job}` that could get {signal}"),
-            timed: true,
-        }),
+        None => Err(FailureKind::TooLate.error(format!(
+            "no running allocation of `{job}` that could get {signal}"
+        ))),
     }
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use super::write::{Resend, write};
 use super::{Choice, Form, Label, Scene, Step, StepError};
+use crate::failure_kind::FailureKind;
 use crate::nomad::{Api, ApiError, Token};
 use crate::poll::{self, Look};
 
@@ -47,13 +48,10 @@ pub(super) async fn take(scene: &Scene<'_>) -> Result<String, StepError> {
     .await?;
     // The first bytes of a gzip file. A server that fails half-way sends something else.
     if !snapshot.starts_with(&[0x1f, 0x8b]) {
-        return Err(StepError::Failed {
-            why: format!(
-                "the snapshot ({} bytes) is not a gzip archive",
-                snapshot.len()
-            ),
-            timed: false,
-        });
+        return Err(FailureKind::WrongAnswer.error(format!(
+            "the snapshot ({} bytes) is not a gzip archive",
+            snapshot.len()
+        )));
     }
     let seen = format!("{} bytes", snapshot.len());
     scene.keep_snapshot(snapshot);

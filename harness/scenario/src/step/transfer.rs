@@ -2,6 +2,7 @@
 
 use super::write::{Resend, write};
 use super::{Choice, Form, Label, Scene, Step, StepError};
+use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
 use crate::pick::Pick;
 
@@ -48,9 +49,6 @@ pub(super) async fn run(scene: &Scene<'_>, to: &Pick) -> Result<String, StepErro
     scene.disturb_servers();
     match peer {
         Some(_) => Ok(format!("transferred to `{name}`")),
-        None => Err(StepError::Failed {
-            why: format!("`{name}` is not in Raft's configuration"),
-            timed: true,
-        }),
+        None => Err(FailureKind::GivenUp.error(format!("`{name}` is not in Raft's configuration"))),
     }
 }

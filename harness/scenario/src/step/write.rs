@@ -5,6 +5,7 @@ use std::future::Future;
 use std::time::{Duration, Instant};
 
 use super::{Scene, StepError};
+use crate::failure_kind::FailureKind;
 use crate::nomad::{Api, ApiError};
 use crate::poll::{self, Look};
 use crate::spent;
@@ -74,7 +75,7 @@ where
         },
         false => {
             let why = format!("{what}: {error}");
-            StepError::answered(scene, why, error.status(), false)
+            StepError::answered(scene, why, error.status(), FailureKind::Refused)
         }
     })
 }

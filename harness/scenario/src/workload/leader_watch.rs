@@ -14,8 +14,9 @@ use futures::future::join_all;
 use tokio::sync::oneshot;
 use tokio::time::MissedTickBehavior;
 
-use super::{Breach, Context, Outcome, Workload};
+use super::{Context, Outcome, Workload};
 use crate::directory::{Directory, Entry};
+use crate::failure_kind::FailureKind;
 use crate::grammar::{Number, Word};
 use crate::measure::Measure;
 use crate::spec::AgentName;
@@ -172,17 +173,17 @@ fn evaluate(logs: &BTreeMap<AgentName, Vec<Stretch>>, answer_within: Duration) -
     for window in &windows {
         match &window.end {
             Some((end, _)) => longest = longest.max(end.saturating_duration_since(window.from)),
-            None => outcome.breaches.push(Breach {
-                what: format!("no server became leader after `{}`", window.old),
-                timed: true,
-            }),
+            None => outcome.breaches.push(
+                FailureKind::TooLate
+                    .breach(format!("no server became leader after `{}`", window.old)),
+            ),
         }
     }
     match (first_leader(logs), first_report_of_no_leader(logs)) {
-        (None, _) => outcome.breaches.push(Breach {
-            what: "there was no leader at any time during the watch".to_owned(),
-            timed: true,
-        }),
+        (None, _) => outcome.breaches.push(
+            FailureKind::TooLate
+                .breach("there was no leader at any time during the watch".to_owned()),
+        ),
         // There was no leader when the watch started.
         (Some((_, led)), Some(without)) => {
             longest = longest.max(led.saturating_duration_since(without));

@@ -9,7 +9,8 @@ use std::time::{Duration, Instant};
 
 use super::instances::{Instance, Instances};
 use super::load::{Load, Loss};
-use super::{Breach, Context, Outcome};
+use super::{Context, Outcome};
+use crate::failure_kind::FailureKind;
 use crate::measure::{Measure, longest_pause, quantile};
 use crate::own_job::Endpoint;
 use crate::probe::http::Refusal;
@@ -167,7 +168,7 @@ impl RequestLog {
             measures,
             breaches: breaches
                 .into_iter()
-                .map(|what| Breach { what, timed: true })
+                .map(|what| kind_of(&failed).breach(what))
                 .collect(),
             summary: format!(
                 "`{name}`: {} requests answered, {} lost, {} more at instances that were being stopped; {}",
@@ -220,6 +221,19 @@ impl RequestLog {
             ready_ms: instances.ready_ms(),
         });
     }
+}
+
+/// A proxy answers with an error status while it does not know its instances, or they are late. But no load makes a
+/// request invalid, or changes the content of a successful answer.
+fn kind_of(failed: &[&Attempt]) -> FailureKind {
+    for refusal in failed.iter().filter_map(|request| request.error.as_ref()) {
+        if matches!(refusal, Refusal::Lacks { .. })
+            || matches!(refusal.status(), Some(400 | 401 | 403 | 405))
+        {
+            return FailureKind::WrongAnswer;
+        }
+    }
+    FailureKind::NoAnswer
 }
 
 fn describe_failed(recorder: &Recorder, load: &Load, failed: &[&Attempt]) -> Option<String> {

@@ -21,6 +21,7 @@ use tokio::sync::{oneshot, watch};
 use tokio::task::JoinHandle;
 
 use crate::directory::Directory;
+use crate::failure_kind::FailureKind;
 use crate::grammar::Word;
 use crate::measure::Measure;
 use crate::own_job::{Endpoint, OwnService};
@@ -134,7 +135,14 @@ pub(crate) struct Context {
     pub(crate) agents: Directory,
     pub(crate) recorder: Recorder,
     setting: Setting,
-    stop: watch::Receiver<bool>,
+    stop: watch::Receiver<Option<StopReason>>,
+}
+
+/// Why a workload must stop.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum StopReason {
+    AsPlanned,
+    RunEndedEarly,
 }
 
 /// What a workload knows of its run.
@@ -152,12 +160,16 @@ impl Context {
         self.setting.slowness.allowed(limit)
     }
 
+    fn stop_reason(&self) -> Option<StopReason> {
+        *self.stop.borrow()
+    }
+
     /// Waits until the workload must stop.
     pub(crate) fn stopped(&self) -> impl Future<Output = ()> + Send + 'static {
         let mut stop = self.stop.clone();
         async move {
             // An error means that the sender was dropped. Then the workload must stop, too.
-            let _ended = stop.wait_for(|stopped| *stopped).await.is_ok();
+            let _ended = stop.wait_for(Option::is_some).await.is_ok();
         }
     }
 }
@@ -165,7 +177,7 @@ impl Context {
 /// A running workload. If it is dropped without [`Running::stop`], it ends without a result.
 pub struct Running {
     what: String,
-    stop: watch::Sender<bool>,
+    stop: watch::Sender<Option<StopReason>>,
     task: JoinHandle<Outcome>,
     recorder: Recorder,
     /// Closed as soon as it works.
@@ -231,7 +243,7 @@ impl Running {
         setting: Setting,
         spawn: impl FnOnce(Context, oneshot::Sender<()>) -> JoinHandle<Outcome>,
     ) -> Self {
-        let (stop, stopped) = watch::channel(false);
+        let (stop, stopped) = watch::channel(None);
         let (not_ready, ready) = oneshot::channel();
         let context = Context {
             agents: agents.clone(),
@@ -255,15 +267,18 @@ impl Running {
     }
 
     /// Stops the workload, waits for it and returns its result.
-    pub async fn stop(mut self) -> Outcome {
-        self.stop.send_replace(true);
+    pub async fn stop(self) -> Outcome {
+        self.stop_because(StopReason::AsPlanned).await
+    }
+
+    pub(crate) async fn stop_because(mut self, reason: StopReason) -> Outcome {
+        self.stop.send_replace(Some(reason));
         let outcome = match (&mut self.task).await {
             Ok(outcome) => outcome,
             Err(error) => Outcome {
-                breaches: vec![Breach {
-                    what: format!("{} failed: {error}", self.what),
-                    timed: true,
-                }],
+                breaches: vec![
+                    FailureKind::NoAnswer.breach(format!("{} failed: {error}", self.what)),
+                ],
                 ..Outcome::default()
             },
         };

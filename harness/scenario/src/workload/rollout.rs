@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use tokio::sync::oneshot;
 
-use super::{Breach, Context, Outcome, Workload};
+use super::{Breach, Context, Outcome, StopReason, Workload};
+use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Number, Type, Word};
 use crate::measure::Measure;
 use crate::nomad::types::{AllocStub, Job, TaskGroup};
@@ -87,15 +88,19 @@ pub(crate) async fn run(
     }
     // The last query may have been cut off, or have failed for a long time.
     if let Err(error) = watch.read_state(&context, &job, 0).await {
-        watch.breaches.push(Breach {
-            what: format!("the last state of `{job}` was not seen: {error}"),
-            timed: true,
-        });
+        watch.breaches.push(
+            FailureKind::NoAnswer
+                .breach(format!("the last state of `{job}` was not seen: {error}")),
+        );
     }
     // A new version that changes no allocation does not show in their states.
     let (agents, id) = (&context.agents, &job);
     let last = agents.ask(|api| async move { api.job(id).await }).await;
     watch.job = last.ok().or(watch.job);
+    if context.stop_reason() == Some(StopReason::RunEndedEarly) {
+        // It may not have come to its rollout.
+        watch.at_start = None;
+    }
     watch.summarize(&job, &prefix)
 }
 
@@ -228,7 +233,7 @@ impl Watch {
     }
 
     fn add_breach(&mut self, what: String) {
-        let breach = Breach { what, timed: false };
+        let breach = FailureKind::BrokenPromise.breach(what);
         if self.breaches.len() < MAX_BREACHES && !self.breaches.contains(&breach) {
             self.breaches.push(breach);
         }
@@ -236,21 +241,15 @@ impl Watch {
 
     fn summarize(mut self, job: &str, prefix: &str) -> Outcome {
         if self.states_seen == 0 {
-            self.breaches.push(Breach {
-                what: format!("no state of `{job}` was seen"),
-                timed: true,
-            });
+            self.breaches
+                .push(FailureKind::NoAnswer.breach(format!("no state of `{job}` was seen")));
         }
         let at_end = self
             .job
             .as_ref()
             .map(|job| (job.version, self.allocations.len()));
         if let Some((version, _)) = self.at_start.filter(|at_start| Some(*at_start) == at_end) {
-            self.breaches.push(Breach {
-                what: format!("nothing was rolled out: `{job}` is still at version {version}, because Nomad got no job that differs from it"),
-                // A run that has failed before its rollout keeps its own reason.
-                timed: true,
-            });
+            self.breaches.push(FailureKind::NothingChanged.breach(format!("nothing was rolled out: `{job}` is still at version {version}, because Nomad got no job that differs from it")));
         }
         let least = self.least_healthy.unwrap_or(0);
         Outcome {
@@ -383,6 +382,7 @@ mod tests {
             watch.summarize("web", "").breaches
         };
         assert!(breaches(0)[0].what.starts_with("nothing was rolled out"));
+        assert!(!breaches(0)[0].timed, "no load explains it");
         assert_eq!(breaches(1), []);
     }
 

@@ -11,6 +11,7 @@ use futures::future::join_all;
 
 use super::{Breach, Context, Outcome, Workload};
 use crate::directory::Entry;
+use crate::failure_kind::FailureKind;
 use crate::grammar::{Number, Word};
 use crate::measure::Measure;
 use crate::nomad::types::AgentSelf;
@@ -104,14 +105,11 @@ fn evaluate(led_terms: &[(AgentName, LedTerms)]) -> Outcome {
     }
     let breach = |(term, leaders): (&u64, &Vec<&AgentName>)| {
         let words: Vec<_> = leaders.iter().map(|name| format!("`{name}`")).collect();
-        Breach {
-            what: format!(
-                "term {term} had {} leaders: {}",
-                leaders.len(),
-                words.join(", ")
-            ),
-            timed: false,
-        }
+        FailureKind::BrokenPromise.breach(format!(
+            "term {term} had {} leaders: {}",
+            leaders.len(),
+            words.join(", ")
+        ))
     };
     let broken = terms.iter().filter(|(_, leaders)| leaders.len() > 1);
     let mut breaches: Vec<Breach> = broken.map(breach).collect();
@@ -119,10 +117,11 @@ fn evaluate(led_terms: &[(AgentName, LedTerms)]) -> Outcome {
         .iter()
         .any(|(_, led_terms)| led_terms.has_answered)
     {
-        breaches.push(Breach {
-            what: "no server returned its term, so nothing is proved about leaders".to_owned(),
-            timed: true,
-        });
+        breaches.push(
+            FailureKind::NoAnswer.breach(
+                "no server returned its term, so nothing is proved about leaders".to_owned(),
+            ),
+        );
     }
     Outcome {
         breaches,

@@ -14,6 +14,7 @@ use super::writer_book::JobWrites;
 use super::writer_lane::{Lane, Observations, SharedObservations};
 use super::{Breach, Context, Outcome, Workload};
 use crate::directory::Directory;
+use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Number, Type, Word};
 use crate::measure::{Measure, longest_pause, quantile};
 use crate::nomad::ApiError;
@@ -114,7 +115,7 @@ fn failed_to_start(error: &ApiError) -> Outcome {
     let what = format!("the writer could not start: {error}");
     Outcome {
         summary: what.clone(),
-        breaches: vec![Breach { what, timed: true }],
+        breaches: vec![FailureKind::NoAnswer.breach(what)],
         ..Outcome::default()
     }
 }
@@ -139,7 +140,7 @@ async fn read_back(context: &Context, writes: &JobWrites) -> Vec<Breach> {
         }
     })
     .await;
-    let lost = |what| Breach { what, timed: false };
+    let lost = |what| FailureKind::BrokenPromise.breach(what);
     match found {
         Ok(Some((stored, versions))) => writes
             .compare(&stored, &versions)
@@ -151,10 +152,7 @@ async fn read_back(context: &Context, writes: &JobWrites) -> Vec<Breach> {
             "`{job}` no longer exists, so its {} acknowledged writes are lost",
             writes.acked
         ))],
-        Err(error) => vec![Breach {
-            what: error.to_string(),
-            timed: true,
-        }],
+        Err(error) => vec![FailureKind::NoAnswer.breach(error.to_string())],
     }
 }
 
@@ -167,7 +165,7 @@ fn with_one_timeout(failures: Vec<Breach>) -> Vec<Breach> {
             1 => format!("{}; the same for another job", first.what),
             more => format!("{}; the same for {more} other jobs", first.what),
         };
-        all.push(Breach { what, timed: true });
+        all.push(FailureKind::NoAnswer.breach(what));
     }
     all
 }
@@ -215,10 +213,9 @@ fn summarize(
             .recorder
             .record_at(from, Kind::Measured, None, words);
     } else {
-        observations.breaches.push(Breach {
-            what: "no write was acknowledged".to_owned(),
-            timed: true,
-        });
+        observations
+            .breaches
+            .push(FailureKind::NoAnswer.breach("no write was acknowledged".to_owned()));
     }
     for (name, share) in [("write_ms_p50", 0.5), ("write_ms_p99", 0.99)] {
         measures.extend(quantile(&took, share).map(|value| Measure::new(name, value)));

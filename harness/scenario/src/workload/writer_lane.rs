@@ -17,6 +17,7 @@ use tokio::time::MissedTickBehavior;
 use super::writer_book::{COUNTER, JobWrites};
 use super::{Breach, Context};
 use crate::directory::Entry;
+use crate::failure_kind::FailureKind;
 use crate::nomad::{ApiError, SERVER_HOLD};
 use crate::poll;
 use crate::spec::AgentName;
@@ -167,7 +168,7 @@ impl Lane<'_> {
             self.observations
                 .lock()
                 .breaches
-                .push(Breach { what, timed: true });
+                .push(FailureKind::TooLate.breach(what));
         }
         Some(writes)
     }
@@ -238,7 +239,7 @@ impl SharedObservations {
                 self.failed(server, &error);
                 if !error.is_of_this_server() {
                     let what = format!("a write was refused: {error}");
-                    self.lock().breaches.push(Breach { what, timed: false });
+                    self.lock().breaches.push(FailureKind::Refused.breach(what));
                     Next::End
                 } else if error.surely_not_applied() {
                     Next::Retry
@@ -256,7 +257,9 @@ impl SharedObservations {
         let gap = observations.acks.last().map(|(before, _)| now - *before);
         observations.acks.push((now, now - sent));
         if let Err(what) = index_check {
-            observations.breaches.push(Breach { what, timed: false });
+            observations
+                .breaches
+                .push(FailureKind::BrokenPromise.breach(what));
         }
         observations.refusing.remove(server);
         if observations.failing.remove(server) {

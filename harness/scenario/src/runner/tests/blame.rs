@@ -76,6 +76,7 @@ async fn load_explains_a_task_that_is_late_but_not_one_that_cannot_start() {
     let broken = submit_text("job \"cannot-start\" {}");
     assert!(!load_explains(&[broken, running("cannot-start")]).await);
     assert!(!load_explains(&[running("never-submitted")]).await);
+    assert!(!load_explains(&[inject(Fault::Kill, 9)]).await);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -11,6 +11,7 @@ use rehearse_nomad::advisories;
 use semver::Version;
 
 use super::{Choice, Form, Label, Scene, Step, StepError};
+use crate::failure_kind::FailureKind;
 use crate::nomad::{Api, ApiError};
 use crate::report::notes::Note;
 
@@ -120,12 +121,9 @@ pub(super) async fn before(scene: &Scene<'_>) -> Result<String, StepError> {
     if files::loads(scene, true, &before.snapshot).await == Some(false)
         && files::loads(scene, false, &before.snapshot).await == Some(true)
     {
-        return Err(StepError::Failed {
-            why: format!(
-                "Nomad {new} cannot load this state: `nomad operator snapshot state` shows why"
-            ),
-            timed: false,
-        });
+        return Err(FailureKind::Refused.error(format!(
+            "Nomad {new} cannot load this state: `nomad operator snapshot state` shows why"
+        )));
     }
     let seen = before.state.to_string();
     scene.lock().before = Some(before);
@@ -197,6 +195,6 @@ fn report(scene: &Scene<'_>, found: Findings) -> Result<String, StepError> {
     );
     notes.extend(found.facts);
     first.map_or(Ok("no problem found".to_owned()), |why| {
-        Err(StepError::Failed { why, timed: false })
+        Err(FailureKind::Refused.error(why))
     })
 }
