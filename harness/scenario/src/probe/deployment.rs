@@ -29,7 +29,7 @@ pub const WORD: Word<Condition> = Word {
 /// All instances became healthy.
 const SUCCESSFUL: &str = "successful";
 /// Not all instances became healthy. The job may have been reverted or not.
-const FAILED: &str = "failed";
+pub(crate) const FAILED: &str = "failed";
 
 /// Checks that the deployment of the job's current version ended with this status. If it ended with another
 /// one, the condition can never become true.
@@ -54,6 +54,16 @@ pub async fn look(agents: &Directory, job: &str, wanted: &str) -> Look<String> {
             registered.version
         ));
     }
+    judge(agents, &deployment, wanted).await
+}
+
+/// Checks that this deployment ended with the wanted status.
+pub(crate) async fn judge(
+    agents: &Directory,
+    deployment: &Deployment,
+    wanted: &str,
+) -> Look<String> {
+    let (job, seen) = (&deployment.job_id, in_words(deployment));
     match deployment.status.as_str() {
         status if status == wanted => Look::Done(seen),
         status => {

@@ -22,6 +22,9 @@ const CHANGES_OF_JOBS: [&str; 3] = ["job-register", "job-scaling", "job-deregist
 
 /// Checks a condition once. Allocations whose tasks have ended with their client do not count as running.
 pub(super) async fn look(scene: &Scene<'_>, that: &Condition, agents: &Directory) -> Look<String> {
+    if let Condition::Deployment { job, status } = that {
+        return super::submitted::look(scene, agents, job, status).await;
+    }
     if that.job().is_none() {
         return that.look(agents).await;
     }

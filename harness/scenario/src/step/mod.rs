@@ -46,6 +46,7 @@ mod skip_time;
 mod snapshot;
 mod stop_job;
 mod submit;
+mod submitted;
 mod table;
 mod time_scale;
 mod transfer;

@@ -66,7 +66,10 @@ impl Step {
                 self.run(scene, &place).await
             };
             match &outcome {
-                Ok(seen) => recorder.record(Kind::StepPassed, None, seen.clone()),
+                Ok(seen) => {
+                    scene.settle_submissions(self.plain());
+                    recorder.record(Kind::StepPassed, None, seen.clone());
+                }
                 Err(error) => {
                     let kind = match error {
                         StepError::Failed { .. } => Kind::StepFailed,

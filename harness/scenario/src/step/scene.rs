@@ -62,6 +62,8 @@ pub struct Scene<'t> {
 pub(super) struct SharedState {
     /// The values of earlier steps, by their placeholders.
     pub saved: BTreeMap<String, String>,
+    /// By region and job.
+    pub submitted: BTreeMap<(Option<String>, String), super::submitted::Submission>,
     /// The state before an upgrade.
     pub before: Option<super::upgrade_check::Before>,
     /// What steps have to say in the report.
@@ -100,6 +102,7 @@ impl<'t> Scene<'t> {
         let state = SharedState {
             rng: StdRng::seed_from_u64(seed),
             saved: BTreeMap::new(),
+            submitted: BTreeMap::new(),
             before: None,
             notes: Vec::new(),
             last: Vec::new(),
@@ -417,7 +420,7 @@ impl<'t> Scene<'t> {
             .any(|left| left.id == id && left.region == region)
     }
 
-    fn region_of_agents(&self) -> Option<String> {
+    pub(super) fn region_of_agents(&self) -> Option<String> {
         let mut agents = self.agents.all().iter();
         agents.next().and_then(|entry| entry.info.region.clone())
     }

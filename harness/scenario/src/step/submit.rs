@@ -71,6 +71,7 @@ pub(super) async fn run(
         Ok(Ok((id.to_owned(), api.register(&job).await?)))
     })
     .await??;
+    target_scene.await_deployment(&id, reply.job_modify_index);
     Ok(describe_registration(&id, &reply))
 }
 
@@ -88,6 +89,7 @@ pub(super) async fn register(
         Ok(Ok(api.register(job).await?))
     })
     .await??;
+    scene.await_deployment(id, reply.job_modify_index);
     Ok(describe_registration(id, &reply))
 }
 

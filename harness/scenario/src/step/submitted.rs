@@ -1,0 +1,99 @@
+//! Ties `expect "deployment"` to the version that the run has submitted.
+//!
+//! With `auto_revert`, a failed deployment is followed at once by a successful one of the old job. That one counts only
+//! after the scenario has expected the failure, or has changed the job again.
+
+use super::{Call, Scene, Step};
+use crate::directory::Directory;
+use crate::poll::Look;
+use crate::probe::{Condition, deployment};
+
+/// A job that the run has registered, and whose deployment no step has judged yet.
+#[derive(Clone, Copy)]
+pub(super) struct Submission {
+    index: u64,
+    /// The version that a step has expected since.
+    expected_version: Option<u64>,
+}
+
+impl Scene<'_> {
+    /// Remembers the index at which a job was registered.
+    pub(super) fn await_deployment(&self, job: &str, index: u64) {
+        let key = (self.region_of_agents(), job.to_owned());
+        self.lock().submitted.insert(
+            key,
+            Submission {
+                index,
+                expected_version: None,
+            },
+        );
+    }
+
+    /// Forgets the submissions that a step has dealt with by passing.
+    pub(super) fn settle_submissions(&self, passed: &Step) {
+        match passed {
+            Step::Expect {
+                that: Condition::Deployment { job, .. } | Condition::FailedAllocations { job, .. },
+                ..
+            }
+            | Step::Revert { job, .. } => {
+                let key = (self.region_of_agents(), job.clone());
+                self.lock().submitted.remove(&key);
+            }
+            Step::Expect {
+                that: Condition::Version { job, number },
+                ..
+            } => {
+                let key = (self.region_of_agents(), job.clone());
+                if let Some(submission) = self.lock().submitted.get_mut(&key) {
+                    submission.expected_version = Some(*number);
+                }
+            }
+            Step::Call(call) | Step::CallAndSave { call, .. } if replaces_a_deployment(call) => {
+                self.lock().submitted.clear()
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Returns whether a call may change a job, or fails a deployment on purpose.
+fn replaces_a_deployment(call: &Call) -> bool {
+    call.method != "GET"
+        && (call.path.starts_with("/v1/job") || call.path.starts_with("/v1/deployment/fail/"))
+}
+
+/// Checks a job's deployment. If that of the submitted version has failed, no later one counts.
+pub(super) async fn look(
+    scene: &Scene<'_>,
+    agents: &Directory,
+    job: &str,
+    wanted: &str,
+) -> Look<String> {
+    let latest = deployment::look(agents, job, wanted).await;
+    let key = (scene.region_of_agents(), job.to_owned());
+    let Some(submission) = scene.lock().submitted.get(&key).copied() else {
+        return latest;
+    };
+    // These are read second, so that they include each failure before `latest`.
+    let mut deployments = match agents
+        .ask(|api| async move { api.job_deployments(job).await })
+        .await
+    {
+        Ok(deployments) => deployments,
+        Err(error) => return Look::failed(&error),
+    };
+    deployments.retain(|deployment| {
+        deployment.create_index > submission.index
+            && Some(deployment.job_version) >= submission.expected_version
+    });
+    match deployments
+        .iter()
+        .min_by_key(|deployment| deployment.create_index)
+    {
+        Some(first) if first.status == deployment::FAILED => {
+            deployment::judge(agents, first, wanted).await
+        }
+        _ => latest,
+    }
+}
