@@ -66,6 +66,7 @@ pub struct RunOptions<'o> {
     pub allow_commands: bool,
     /// The configurations that an upgrade must accept.
     pub agent_files: &'o [runner::AgentFiles],
+    pub test: &'o runner::TestInputs,
 }
 
 /// The runs that no worker has taken yet, with their numbers and the clusters that they need.
@@ -258,6 +259,7 @@ async fn with_jobs(
             notes: Vec::new(),
         },
     };
+    with_jobs.extras.test = options.test.clone();
     with_jobs.extras.agent_files = options.agent_files.to_vec();
     if let Some(next) = cluster.next_version() {
         with_jobs.extras.unsupported =

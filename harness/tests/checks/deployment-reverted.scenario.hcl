@@ -1,4 +1,5 @@
 # failed: deployment of version 1 is failed
+
 scenario "deployment-reverted" {
   description = "the successful deployment of a revert does not count for the version that has failed"
 
@@ -25,9 +26,9 @@ scenario "deployment-reverted" {
   }
   # The revert must be there before the last step first looks.
   call {
-    path     = "/v1/job/reverts/deployment"
-    contains = "\"JobVersion\":2"
-    within   = "60s"
+    path   = "/v1/job/reverts/deployment"
+    check  = { "JobVersion" = 2 }
+    within = "60s"
   }
   expect "deployment" {
     job    = "reverts"

@@ -29,6 +29,7 @@ mod needs;
 mod no_route;
 mod other_people;
 mod planted;
+mod recordings;
 mod regions;
 mod scale;
 mod skipping;
@@ -60,6 +61,7 @@ fn main() {
         adopted::tests(),
         agent_files::tests(),
         applications::tests(),
+        applications::judged::tests(),
         as_written::tests(),
         as_written::runs::tests(),
         broken::tests(),
@@ -160,6 +162,8 @@ impl Sandbox {
             .env("XDG_STATE_HOME", self.folder.path())
             // Each test decides which agents it uses.
             .env_remove("REHEARSE_NOMAD_BINARY")
+            // Otherwise, other tests would turn an expected failure into an inconclusive run.
+            .env("REHEARSE_TEST_LOAD", "calm")
             // Tests must not pull images.
             .env("REHEARSE_PULL", "never")
             .envs(

@@ -91,6 +91,7 @@ impl Sandbox {
             .env("XDG_STATE_HOME", self.folder.path())
             .env("REHEARSE_TARGET", "process")
             .env("REHEARSE_ENGINE", "simulator")
+            .env("REHEARSE_TEST_LOAD", "calm")
             .env_remove("REHEARSE_NOMAD_BINARY")
             .current_dir(self.folder.path())
             .stdin(Stdio::null())

@@ -5,7 +5,6 @@ use std::time::Duration;
 use super::requests::{Cause, Incident, Weight};
 use super::{Finding, Group, Seen, seconds};
 use crate::adapt::NETWORK_TASK;
-use crate::directory::Directory;
 use crate::failure_kind::FailureKind;
 use crate::own_job::{DEFAULT_KILL_TIMEOUT_NANOS, Setting};
 use crate::probe::service::shortened;
@@ -15,7 +14,7 @@ use crate::report::allocations::{Allocation, Life, TaskEvent};
 const TOGETHER_MS: f64 = 10_000.0;
 
 /// Returns each start of the group's tasks, the oldest first, without those that a fault of their client has ended.
-fn lives<'s>(seen: &Seen<'_>, group: &Group<'s>) -> Vec<(&'s Allocation, &'s str, Life<'s>)> {
+fn lives<'s>(seen: &Seen, group: &Group<'s>) -> Vec<(&'s Allocation, &'s str, Life<'s>)> {
     let mut all = Vec::new();
     for &alloc in &group.allocations {
         let struck = seen.struck_ms(alloc);
@@ -31,7 +30,7 @@ fn lives<'s>(seen: &Seen<'_>, group: &Group<'s>) -> Vec<(&'s Allocation, &'s str
 }
 
 /// Returns the crashes and restarts of a group.
-pub(super) fn incidents(seen: &Seen<'_>, group: &Group<'_>) -> Vec<Incident> {
+pub(super) fn incidents(seen: &Seen, group: &Group<'_>) -> Vec<Incident> {
     let lives = lives(seen, group);
     let mut found = Vec::new();
     for (alloc, task, life) in &lives {
@@ -79,7 +78,7 @@ pub(super) fn incidents(seen: &Seen<'_>, group: &Group<'_>) -> Vec<Incident> {
 }
 
 /// A task may crash until what it needs has started, or when that is gone. Then the requests decide.
-fn weigh_crash(seen: &Seen<'_>, group: &Group<'_>, alloc: &Allocation, end: &TaskEvent) -> Weight {
+fn weigh_crash(seen: &Seen, group: &Group<'_>, alloc: &Allocation, end: &TaskEvent) -> Weight {
     let was_healthy = alloc.healthy_ms.is_some_and(|at| at < end.at_ms);
     let fails = if !group.job.is_service() {
         group
@@ -157,7 +156,7 @@ fn describe_restart(
 }
 
 /// Returns a warning if a task has ignored its signal to end.
-pub(super) fn killed_at_timeout(seen: &Seen<'_>, group: &Group<'_>) -> Option<Finding> {
+pub(super) fn killed_at_timeout(seen: &Seen, group: &Group<'_>) -> Option<Finding> {
     lives(seen, group).into_iter().find_map(|(alloc, task, life)| {
         let end = life.request.and(life.end)?;
         let written = group.version(alloc).task(group.name, task);
@@ -178,16 +177,18 @@ pub(super) fn killed_at_timeout(seen: &Seen<'_>, group: &Group<'_>) -> Option<Fi
 }
 
 /// Returns the rollouts that have failed. After `auto_revert`, the job's last deployment is a successful one.
-pub(super) async fn failed_deployments(seen: &Seen<'_>, agents: &Directory) -> Vec<Finding> {
+pub(super) fn failed_deployments(seen: &Seen) -> Vec<Finding> {
     let mut found = Vec::new();
-    for job in &seen.application.jobs {
+    for job in &seen.jobs {
         let id = &job.id;
         let own = || seen.allocations.iter().filter(|alloc| alloc.job == *id);
         let Some(first) = own().map(|alloc| alloc.version).min() else {
             continue;
         };
-        let all = agents.ask(|api| async move { api.job_deployments(id).await });
-        let mut all = all.await.unwrap_or_default().into_iter();
+        let mut all = seen
+            .deployments
+            .iter()
+            .filter(|deployment| deployment.job_id == *id);
         let Some(failed) = all.find(|one| one.status == "failed" && one.job_version > first) else {
             continue;
         };

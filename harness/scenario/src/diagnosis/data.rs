@@ -77,7 +77,7 @@ pub(super) async fn written_files(
 }
 
 /// Describes the first allocation of a group whose replacement did not get its data.
-pub(super) fn left_behind(seen: &Seen<'_>, group: &Group<'_>) -> Option<String> {
+pub(super) fn left_behind(seen: &Seen, group: &Group<'_>) -> Option<String> {
     group.allocations.iter().find_map(|old| {
         let mut later = group.allocations.iter().filter(|one| one.name == old.name && one.created_ms > old.created_ms);
         let new = later.next().filter(|_| old.stop_ms.is_some() && group.job.is_service())?;

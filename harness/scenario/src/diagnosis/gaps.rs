@@ -4,7 +4,6 @@ use serde_json::Value;
 
 use super::requests::{Cause, Incident, LATE_MS, Weight};
 use super::{Finding, Group, Seen, seconds};
-use crate::directory::Directory;
 use crate::nomad::cause;
 use crate::own_job::{JobKind, Setting, count, list_field};
 use crate::report::allocations::Allocation;
@@ -36,7 +35,7 @@ impl<'s> Group<'s> {
 }
 
 /// Returns the stops, starts and outages of a group.
-pub(super) fn incidents(seen: &Seen<'_>, group: &Group<'_>) -> Vec<Incident> {
+pub(super) fn incidents(seen: &Seen, group: &Group<'_>) -> Vec<Incident> {
     let mut found = Vec::new();
     for &alloc in group.allocations.iter().filter(|_| group.job.is_service()) {
         if let Some(at) = seen.struck_ms(alloc) {
@@ -86,7 +85,7 @@ pub(super) fn incidents(seen: &Seen<'_>, group: &Group<'_>) -> Vec<Incident> {
 }
 
 /// Returns the times in which Nomad relied on a new instance that did not answer yet.
-pub(super) fn healthy_too_early(seen: &Seen<'_>, group: &Group<'_>, sent: &Sent) -> Vec<Incident> {
+pub(super) fn healthy_too_early(seen: &Seen, group: &Group<'_>, sent: &Sent) -> Vec<Incident> {
     let incident = |alloc: &&Allocation| {
         let (started, healthy, ready) = (
             alloc.started_ms()?,
@@ -108,13 +107,7 @@ pub(super) fn healthy_too_early(seen: &Seen<'_>, group: &Group<'_>, sent: &Sent)
 }
 
 /// Describes a time without any instance, which began when `alloc` was lost or stopped.
-fn outage(
-    seen: &Seen<'_>,
-    group: &Group<'_>,
-    alloc: &Allocation,
-    at_ms: f64,
-    when: &str,
-) -> Incident {
+fn outage(seen: &Seen, group: &Group<'_>, alloc: &Allocation, at_ms: f64, when: &str) -> Incident {
     let (title, version) = (group.title(), group.version(alloc));
     let has = |setting: &Setting| version.lines.has(group.name, setting);
     let place = |setting: &Setting| group.place(alloc, setting);
@@ -200,11 +193,13 @@ fn stop(group: &Group<'_>, alloc: &Allocation, at_ms: f64) -> Incident {
 }
 
 /// Returns why the scheduler finds no node for a job, if it does not.
-pub(super) async fn unplaced(seen: &Seen<'_>, agents: &Directory, id: &str) -> Option<Finding> {
-    let job = seen.application.jobs.iter().find(|job| job.id == id)?;
-    let all = agents.ask(|api| async move { api.job_evaluations(id).await });
-    let all = all.await.ok()?;
-    all.iter().find(|one| one.status == "blocked")?;
+pub(super) fn unplaced(seen: &Seen) -> Option<Finding> {
+    let all = &seen.evaluations;
+    let id = &all
+        .iter()
+        .find(|evaluation| evaluation.status == "blocked")?
+        .job_id;
+    let job = seen.jobs.iter().find(|job| job.id == *id)?;
     let failed = all.iter().filter(|one| !one.failed_tg_allocs.is_empty());
     let (group, why) = failed
         .max_by_key(|one| one.modify_index)?

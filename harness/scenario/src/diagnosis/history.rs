@@ -13,7 +13,7 @@ use crate::directory::Directory;
 use crate::nomad::types::AllocStub;
 use crate::own_job::JobKind;
 use crate::poll;
-use crate::report::allocations::{Allocation, TaskEvent};
+use crate::report::allocations::{Allocation, DETAILS, TaskEvent};
 use crate::runner::Extras;
 use crate::step::Scene;
 use crate::timeline::{Recorder, millis};
@@ -195,12 +195,14 @@ impl Reader {
                     .iter()
                     .all(|one| (one.nanos, &one.kind) != (event.time, &event.event_type))
                 {
+                    let mut details = event.details.clone();
+                    details.retain(|name, _| DETAILS.contains(&name.as_str()));
                     task.events.push(TaskEvent {
                         at_ms: self.at_ms(event.time),
                         kind: event.event_type.clone(),
                         message: self.extras.without_secrets(event.display_message.trim()),
                         nanos: event.time,
-                        details: event.details.clone(),
+                        details,
                     });
                 }
             }

@@ -1,29 +1,27 @@
 //! Finds the mistakes in the user's jobs, from what a run has seen: task events, failed requests and files. A job's
 //! file only provides the line to change.
+//!
+//! `history` and `observe` ask the cluster. [`findings`] is a pure function of what they have seen.
 
 mod crashes;
 mod data;
 mod gaps;
 mod history;
+mod observe;
 mod requests;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 pub(crate) use self::history::History;
+pub(crate) use self::observe::{Seen, observe};
 use crate::adapt::{NETWORK_TASK, is_stand_in};
 use crate::failure_kind::FailureKind;
-use crate::fault::Fault;
-use crate::own_job::{Application, OwnJob, Setting, Version, list_field, text_field};
+use crate::own_job::{OwnJob, Setting, Version, list_field, text_field};
 use crate::report::allocations::Allocation;
 use crate::report::notes::Note;
 use crate::runner::Extras;
 use crate::scenario::Scenario;
-use crate::step::{Phase, Scene, Step};
-use crate::timeline::{Kind, Timeline, millis};
-
-/// Stops that begin within this time of each other count as one event.
-const TOGETHER: Duration = Duration::from_millis(500);
+use crate::step::Step;
 
 /// A mistake, with its cause and its place.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,26 +42,6 @@ impl Finding {
     }
 }
 
-/// A fault on an agent.
-struct Hit {
-    node: String,
-    at_ms: f64,
-    /// Whether Nomad moves the tasks away in good order, or leaves them alone.
-    is_planned: bool,
-}
-
-/// What a run has seen.
-struct Seen<'s> {
-    application: &'s Application,
-    allocations: &'s [Allocation],
-    hits: Vec<Hit>,
-    end_ms: f64,
-    /// [`TOGETHER`] on this machine's clock.
-    together_ms: f64,
-    /// Whether a step has failed.
-    has_failed: bool,
-}
-
 /// A group of a job, and its allocations.
 struct Group<'s> {
     job: &'s OwnJob,
@@ -71,11 +49,11 @@ struct Group<'s> {
     allocations: Vec<&'s Allocation>,
 }
 
-impl<'s> Seen<'s> {
-    fn groups(&self) -> Vec<Group<'s>> {
-        let mut groups: BTreeMap<_, Group<'s>> = BTreeMap::new();
-        for alloc in self.allocations {
-            if let Some(job) = self.application.jobs.iter().find(|job| job.id == alloc.job) {
+impl Seen {
+    fn groups(&self) -> Vec<Group<'_>> {
+        let mut groups: BTreeMap<_, Group<'_>> = BTreeMap::new();
+        for alloc in &self.allocations {
+            if let Some(job) = self.jobs.iter().find(|job| job.id == alloc.job) {
                 let new = || Group {
                     job,
                     name: &alloc.group,
@@ -142,85 +120,35 @@ impl<'s> Group<'s> {
     }
 }
 
-fn hits(timeline: &Timeline) -> Vec<Hit> {
-    let planned = [Fault::Drain.name(), Fault::Ineligible.name()];
-    let hits = timeline.of(Kind::Injecting).filter_map(|event| {
-        Some(Hit {
-            node: event.agent.as_ref()?.to_string(),
-            at_ms: event.at_ms,
-            is_planned: planned.contains(&event.detail.as_str()),
-        })
-    });
-    hits.collect()
-}
-
 /// Formats milliseconds as whole seconds.
 fn seconds(ms: f64) -> String {
     format!("{:.0} s", ms.max(0.0) / 1000.0)
 }
 
-/// Returns the mistakes, the most important first. `failed` is the step at which the run has failed.
-pub(crate) async fn findings(
-    scene: &Scene<'_>,
-    allocations: &[Allocation],
-    failed: Option<&Step>,
-) -> Vec<Finding> {
-    let Some(application) = &scene.extras.application else {
-        return Vec::new();
-    };
-    let seen = Seen {
-        application,
-        allocations,
-        hits: hits(&scene.recorder.timeline()),
-        end_ms: millis(scene.recorder.elapsed()),
-        together_ms: millis(scene.target.engine().time_scale.exact(TOGETHER)),
-        has_failed: failed.is_some(),
-    };
+/// Returns the mistakes, the most important first.
+pub(crate) fn findings(seen: &Seen) -> Vec<Finding> {
     let groups = seen.groups();
-    let sent = scene.losses.take();
     let mut incidents = Vec::new();
     for group in &groups {
-        incidents.extend(crashes::incidents(&seen, group));
-        incidents.extend(gaps::incidents(&seen, group));
-        incidents.extend(
-            sent.iter()
-                .flat_map(|sent| gaps::healthy_too_early(&seen, group, sent)),
-        );
+        incidents.extend(crashes::incidents(seen, group));
+        incidents.extend(gaps::incidents(seen, group));
+        for sent in &seen.sent {
+            incidents.extend(gaps::healthy_too_early(seen, group, sent));
+        }
     }
-    if seen.has_failed {
-        incidents.extend(requests::wrong_answers(&seen, &scene.agents).await);
+    for answer in &seen.wrong_answers {
+        incidents.extend(requests::wrong_answer(seen, answer));
     }
-    let mut findings = requests::explain(&incidents, &sent);
-    findings.extend(crashes::failed_deployments(&seen, &scene.agents).await);
-    if let Some(job) = failed.and_then(awaited_job) {
-        findings.extend(gaps::unplaced(&seen, &scene.agents, job).await);
-    }
-    let has_failed_after = matches!(
-        failed,
-        Some(Step::Check {
-            phase: Some(Phase::After),
-            ..
-        })
-    );
+    let mut findings = requests::explain(&incidents, &seen.sent);
+    findings.extend(crashes::failed_deployments(seen));
+    findings.extend(gaps::unplaced(seen));
     for group in &groups {
-        findings.extend(
-            data::left_behind(&seen, group).map(|text| Finding::new(text, has_failed_after)),
-        );
-        findings.extend(crashes::killed_at_timeout(&seen, group));
-    }
-    for finding in &mut findings {
-        finding.text = scene.extras.without_secrets(&finding.text);
+        if let Some(text) = data::left_behind(seen, group) {
+            findings.push(Finding::new(text, seen.has_failed_check));
+        }
+        findings.extend(crashes::killed_at_timeout(seen, group));
     }
     findings
-}
-
-/// Returns the job that a step waits for.
-fn awaited_job(step: &Step) -> Option<&str> {
-    match step {
-        Step::Expect { that, .. } => that.job(),
-        Step::PromoteWhenHealthy { job, .. } => Some(job),
-        _ => None,
-    }
 }
 
 /// Returns the note that says how much of the user's application a run has tested.

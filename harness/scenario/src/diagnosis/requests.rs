@@ -2,15 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use super::observe::WrongAnswer;
 use super::{Finding, Group, Seen};
 use crate::adapt::is_stand_in;
-use crate::directory::Directory;
 use crate::failure_kind::FailureKind;
 use crate::own_job::{Endpoint, Setting, list_field};
-use crate::probe::http::{GetError, Port, Refusal};
-use crate::probe::own_services::ask_all;
+use crate::probe::http::{GetError, Refusal};
 use crate::probe::request::Question;
-use crate::probe::{Request, service};
 use crate::report::allocations::Allocation;
 use crate::workload::load::Loss;
 use crate::workload::{Failure, Sent};
@@ -205,59 +203,21 @@ pub(super) fn explain<'i>(incidents: &'i [Incident], all: &[Sent]) -> Vec<Findin
     explained.chain(findings).collect()
 }
 
-/// Finds out which instances still give wrong answers. If the request goes to a proxy, the instances behind it give the
-/// same answer.
-pub(super) async fn wrong_answers(seen: &Seen<'_>, agents: &Directory) -> Vec<Incident> {
-    let mut found = Vec::new();
-    for (to, request) in seen.application.requests() {
-        let Some((alloc, refusal)) = first_wrong(agents, to, request, None).await else {
-            continue;
-        };
-        let mut culprit = (to, alloc, refusal);
-        let is_other = |one: &&Endpoint| *one != to && one.check != Question::Open;
-        for other in seen.application.endpoints().filter(is_other) {
-            let tls = matches!(&other.check, Question::Http(check) if check.tls);
-            let request = Request {
-                tls,
-                ..request.clone()
-            };
-            if let Some((alloc, refusal)) =
-                first_wrong(agents, other, &request, Some(&culprit.2)).await
-            {
-                culprit = (other, alloc, refusal);
-                break;
-            }
-        }
-        found.extend(describe_wrong(seen, agents, culprit, request).await);
-    }
-    found
-}
-
-/// Returns an allocation that answers a request wrongly, or in the same way as `like`.
-async fn first_wrong(
-    agents: &Directory,
-    to: &Endpoint,
-    request: &Request,
-    like: Option<&Refusal>,
-) -> Option<(String, Refusal)> {
-    let answers = ask_all(agents, to, request).await.ok()?.into_iter();
-    let mut wrong = answers.filter_map(|(alloc, refusal)| Some((alloc.id, refusal?)));
-    wrong.find(|(_, refusal)| {
-        refusal.status().is_some() && like.is_none_or(|like| like.status() == refusal.status())
-    })
-}
-
-async fn describe_wrong(
-    seen: &Seen<'_>,
-    agents: &Directory,
-    (to, alloc, refusal): (&Endpoint, String, Refusal),
-    request: &Request,
-) -> Option<Incident> {
+pub(super) fn wrong_answer(seen: &Seen, answer: &WrongAnswer) -> Option<Incident> {
+    let WrongAnswer {
+        to,
+        request,
+        refusal,
+        ..
+    } = answer;
     let groups = seen.groups();
     let (group, alloc) = groups.iter().find_map(|group| {
         Some((
             group,
-            *group.allocations.iter().find(|one| one.id == alloc)?,
+            *group
+                .allocations
+                .iter()
+                .find(|alloc| alloc.id == answer.alloc)?,
         ))
     })?;
     // A program that misses another one is not the cause.
@@ -269,17 +229,11 @@ async fn describe_wrong(
     }
     let place = group.place(alloc, &Setting::Check(to.service.name.clone()));
     let written = group.version(alloc).group(group.name);
-    let at = service::place(agents, &alloc.id, &to.check_port)
-        .await
-        .ok()?
-        .at?;
-    let check = Port::of(agents, at);
-    let is_green = check.ask(&to.check, service::ANSWER_WITHIN).await.is_ok();
     let why = match &to.check {
         _ if list_field(written, "Tasks").iter().any(is_stand_in) => {
             "A stand-in runs in place of its program".to_owned()
         }
-        _ if !is_green => format!("Its check fails, too ({place})"),
+        _ if !answer.passes_check => format!("Its check fails, too ({place})"),
         Question::Http(check) => format!(
             "Its check `{}` ({place}) is green all the same, so Nomad sees nothing wrong",
             check.path

@@ -14,6 +14,9 @@ use crate::nomad::types::Job;
 use crate::spec::AgentName;
 use crate::target::AgentState;
 
+/// How long a run waits for the effect of a fault. This cluster shows it at once.
+pub(crate) const EFFECT_WITHIN: std::time::Duration = std::time::Duration::from_secs(1);
+
 /// Defects of the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Defects {

@@ -250,6 +250,7 @@ fn job(cluster: &Cluster, id: &str, what: &[&str]) -> Option<Value> {
     Some(match what {
         [] => json!(newest),
         ["versions"] => json!({ "Versions": stored.versions }),
+        ["deployments"] => json!([]),
         ["deployment"] => json!({ "Status": "successful", "JobVersion": newest.version }),
         ["allocations"] if id == "cannot-start" => json!([{ "TaskStates": { "t": { "Events": [
             { "Type": "Driver Failure", "DisplayMessage": "unknown user" },

@@ -229,7 +229,7 @@ impl Target for FakeTarget {
         poll::rest(Duration::from_millis(20)).await;
         let state = lock(&self.cluster).network[agent].clone();
         if lock(&self.cluster).defects.shows_network_slowly && state.contains("blackhole") {
-            poll::rest(Duration::from_secs(16)).await;
+            poll::rest(super::EFFECT_WITHIN * 2).await;
         }
         Ok(state)
     }

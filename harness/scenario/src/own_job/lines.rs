@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 
 use rehearse_jobspec::hcl_text;
 use rehearse_jobspec::jobspec::{self, JobFileBlock, Values};
+use serde::{Deserialize, Serialize};
 
 /// A setting of a group. Some belong to a task or a service, whose name they have.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) enum Setting {
     Count,
     ShutdownDelay,
@@ -26,11 +27,27 @@ pub(crate) enum Setting {
 }
 
 /// The places of a job's settings, such as `web.nomad.hcl:5`.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lines {
     file: String,
-    /// For each group, its own place and those of the settings that the file has.
-    groups: BTreeMap<String, (String, BTreeMap<Setting, String>)>,
+    groups: BTreeMap<String, GroupLines>,
+}
+
+/// The place of a group, and those of the settings that it has.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct GroupLines {
+    place: String,
+    settings: Vec<(Setting, String)>,
+}
+
+impl GroupLines {
+    fn of(&self, wanted: &Setting) -> Option<&str> {
+        let (_, place) = self
+            .settings
+            .iter()
+            .rfind(|(setting, _)| setting == wanted)?;
+        Some(place)
+    }
 }
 
 impl Lines {
@@ -48,7 +65,11 @@ impl Lines {
             for group in job.blocks("group") {
                 let found = settings(job, group).into_iter();
                 let found = found.filter_map(|(setting, at)| Some((setting, place(at?))));
-                groups.insert(group.label().to_owned(), (place(group.at), found.collect()));
+                let lines = GroupLines {
+                    place: place(group.at),
+                    settings: found.collect(),
+                };
+                groups.insert(group.label().to_owned(), lines);
             }
         }
         Self {
@@ -60,13 +81,13 @@ impl Lines {
     pub(crate) fn has(&self, group: &str, setting: &Setting) -> bool {
         self.groups
             .get(group)
-            .is_some_and(|(_, settings)| settings.contains_key(setting))
+            .is_some_and(|lines| lines.of(setting).is_some())
     }
 
     /// Returns the place of a setting, or of the block in which it would be.
     pub(crate) fn of(&self, group: &str, setting: &Setting) -> &str {
         match self.groups.get(group) {
-            Some((own, settings)) => settings.get(setting).unwrap_or(own),
+            Some(lines) => lines.of(setting).unwrap_or(&lines.place),
             None if self.file.is_empty() => "in the registered job",
             None => &self.file,
         }

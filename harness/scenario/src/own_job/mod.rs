@@ -75,7 +75,7 @@ pub struct Expected {
 }
 
 /// A version of a job.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Version {
     /// In the API's format.
     pub(crate) job: Value,
@@ -99,7 +99,7 @@ fn named<'v>(all: &'v [Value], name: &str) -> &'v Value {
 }
 
 /// A job that a scenario must watch.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct OwnJob {
     pub id: String,
     pub(crate) first: Version,

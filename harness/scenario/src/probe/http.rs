@@ -9,6 +9,7 @@ use std::time::Duration;
 use http_body_util::BodyExt as _;
 use hyper_util::rt::TokioIo;
 use rehearse_nomad::relay::Relay;
+use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 
@@ -21,7 +22,7 @@ use crate::directory::Directory;
 const BODY_LIMIT: usize = 4 << 20;
 
 /// Why there was no valid answer.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 pub enum GetError {
     /// The connection was refused or failed.
     #[error("cannot connect: {0}")]
@@ -69,7 +70,7 @@ pub async fn check_health(
 }
 
 /// Why a question did not get the right answer.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 pub(crate) enum Refusal {
     #[error(transparent)]
     Error(#[from] GetError),

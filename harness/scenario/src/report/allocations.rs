@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// An allocation. Times are milliseconds since the start of the run.
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Allocation {
     pub(crate) id: String,
     /// `job.group[0]`.
@@ -27,7 +27,7 @@ pub(crate) struct Allocation {
     pub(crate) files: Vec<String>,
 }
 
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Task {
     /// The oldest first.
     pub(crate) events: Vec<TaskEvent>,
@@ -35,7 +35,7 @@ pub(crate) struct Task {
     pub(crate) output: Option<Vec<String>>,
 }
 
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct TaskEvent {
     pub(crate) at_ms: f64,
     /// Nomad's type of the event.
@@ -44,9 +44,13 @@ pub(crate) struct TaskEvent {
     /// On its client's clock.
     #[serde(skip)]
     pub(crate) nanos: i64,
-    #[serde(skip)]
+    /// Those of [`DETAILS`] that the event has.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) details: BTreeMap<String, String>,
 }
+
+/// Nomad's details on how a task has ended.
+pub(crate) const DETAILS: [&str; 3] = ["exit_code", "oom_killed", "signal"];
 
 const STARTED: &str = "Started";
 const TERMINATED: &str = "Terminated";

@@ -1,7 +1,13 @@
 //! What `rehearse run` gives to a run, besides its options.
 
 use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, Write as _};
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::PathBuf;
+use std::time::Duration;
 
+use super::MachineLoad;
 use crate::own_job::Application;
 
 /// Shorter values would be found in harmless texts.
@@ -24,6 +30,34 @@ pub struct Extras {
     pub agent_files: Vec<AgentFiles>,
     /// What Nomad does not support in the cluster's upgrade.
     pub unsupported: Vec<String>,
+    /// What a test of `rehearse` itself has set.
+    pub test: TestInputs,
+}
+
+/// What only the tests of `rehearse` itself set.
+#[derive(Clone, Default)]
+pub struct TestInputs {
+    /// Is used instead of the measured load.
+    pub load: Option<MachineLoad>,
+    /// Replaces the time that a fault's effect may take to show.
+    pub effect_within: Option<Duration>,
+    /// A new file for what a run or a boot has seen.
+    pub recording: Option<PathBuf>,
+}
+
+impl TestInputs {
+    /// Writes a recording, if one is wanted. Only the user can read it.
+    pub fn store(&self, recording: &impl serde::Serialize) -> io::Result<()> {
+        let Some(path) = &self.recording else {
+            return Ok(());
+        };
+        let mut file = File::options()
+            .write(true)
+            .create_new(true)
+            .mode(0o600)
+            .open(path)?;
+        file.write_all(&serde_json::to_vec(recording)?)
+    }
 }
 
 /// The configuration of one of the user's agents.

@@ -15,7 +15,9 @@ mod heartbeat;
 mod hung;
 mod inject;
 mod jobs;
+mod machine;
 mod observe;
+mod recording;
 mod residue;
 mod restore;
 mod result;
@@ -43,20 +45,22 @@ use crate::timeline::{Kind, Listener, Recorder, millis};
 use crate::workload::StopReason;
 
 #[doc(hidden)]
-pub use extras::{AgentFiles, Extras};
+pub use extras::{AgentFiles, Extras, TestInputs};
 pub use folder::{Folder, FolderError, PAGE, write_whole};
 #[doc(hidden)]
 pub use inject::inject_and_keep;
+#[doc(hidden)]
+pub use machine::MachineLoad;
+#[doc(hidden)]
+pub use recording::RunRecording;
 pub use rehearse_nomad::interrupt::{Interrupt, Interrupter};
 pub use undo::{UndoScope, Undone, undo_remaining_changes};
 
 use configuration::ConfigurationReader;
-use disk::Disk;
-use heartbeat::Heartbeat;
+use machine::LoadMeter;
 use observe::Observer;
 use residue::States;
 use result::StepsResult;
-use strain::Strain;
 use watch::{EarlyEnd, Watch};
 
 /// Options for the run of a scenario.
@@ -91,43 +95,6 @@ impl Options {
             until: None,
             notes: Vec::new(),
         }
-    }
-}
-
-/// Measures during a run whether this machine works well.
-struct Machine {
-    heartbeat: Heartbeat,
-    strain: Strain,
-    disk: Option<Disk>,
-}
-
-impl Machine {
-    fn watch(target: &dyn Target, recorder: &Recorder) -> Self {
-        let disk = target.disk();
-        Self {
-            heartbeat: Heartbeat::start(recorder.clone()),
-            strain: Strain::start(recorder.clone()),
-            disk: disk.and_then(|folder| Disk::start(folder, recorder.clone())),
-        }
-    }
-
-    /// Stops measuring, and takes the measurements into account.
-    async fn adjust_result(self, result: StepsResult, notes: &mut Vec<String>) -> StepsResult {
-        let result = result.explained_by(self.heartbeat.stop());
-        let strained = self.strain.stop().await;
-        let slow = match self.disk {
-            Some(disk) => disk.stop().await,
-            None => None,
-        };
-        // A busy machine can explain a step that took too long. Other results stay, but their times are too long.
-        if let StepsResult::Failed { timed: true, .. } = result
-            && (strained.is_some() || slow.is_some())
-        {
-            return result.explained_by(strained.or(slow));
-        }
-        let note = |problem| format!("{problem}, so the times of this run may be too long");
-        notes.extend(strained.into_iter().chain(slow).map(note));
-        result
     }
 }
 
@@ -221,16 +188,14 @@ async fn play(
     let scene = Scene::new(target, recorder.clone(), Ledger::default(), seed);
     let mut scene = scene.journaled(journal.clone());
     scene.extras = Arc::new(extras);
-    let machine = Machine::watch(target, &recorder);
+    let meter = LoadMeter::start(scene.extras.test.load.clone(), target, &recorder);
     let everywhere = scene.everywhere();
     let observer = Observer::start(&everywhere, &recorder, !target.has_snapshot());
     let configuration_reader = ConfigurationReader::start(&everywhere);
     let history = History::start(&scene);
     let (result, before) = run_and_heal(scenario, &scene, &interrupt, until, &mut report).await;
-    let (result, allocations) = diagnose(scenario, &scene, history, result, &mut report).await;
-    let result = machine.adjust_result(result, &mut report.notes).await;
+    let allocations = judge(scenario, &scene, history, meter, result, &mut report).await;
     report.measures = scene.measures();
-    (report.verdict, report.reason) = (result.verdict(), result.into_reason());
     let keeps_jobs = keep_failed && report.verdict != Verdict::Passed;
     clean_up(&scene, keeps_jobs, before, &mut report).await;
     if let Some(journal) = journal {
@@ -242,25 +207,35 @@ async fn play(
     finish(report, (&recorder, &allocations), folder, target).await
 }
 
-/// Finds the causes of what went wrong with the user's jobs. Also returns what happened to all allocations.
-async fn diagnose(
+/// Completes the recording, and puts its verdict into the report. Returns what happened to all allocations.
+async fn judge(
     scenario: &Scenario,
     scene: &Scene<'_>,
     history: History,
-    result: StepsResult,
+    meter: LoadMeter,
+    steps: StepsResult,
     report: &mut Report,
-) -> (StepsResult, Vec<Allocation>) {
+) -> Vec<Allocation> {
     let allocations = history.finish(scene).await;
     let last = report.steps.last().filter(|_| report.steps_left_out == 0);
     let failed = last.filter(|step| step.verdict == Verdict::Failed);
     let failed = failed.and_then(|step| scenario.steps.get(step.number - 1));
-    let findings = diagnosis::findings(scene, &allocations, failed).await;
     report.notes.splice(0..0, scene.take_notes());
-    let result = result.with_findings(findings, &mut report.notes);
     report
         .notes
         .extend(diagnosis::tested(scenario, &scene.extras, &allocations));
-    (result, allocations)
+    let recording = RunRecording {
+        steps,
+        seen: diagnosis::observe(scene, allocations, failed).await,
+        load: meter.stop().await,
+    };
+    (report.verdict, report.reason) = recording.judge(&mut report.notes);
+    if let Err(error) = scene.extras.test.store(&recording) {
+        report
+            .notes
+            .push(format!("cannot store the recording: {error}"));
+    }
+    recording.seen.allocations
 }
 
 /// Starts the journal, if the cluster outlives this process.

@@ -1,9 +1,12 @@
 //! The result of a run's steps, and what can change it afterwards.
 
+use serde::{Deserialize, Serialize};
+
 use crate::diagnosis::Finding;
 use crate::report::Verdict;
 use crate::report::notes::Note;
 
+#[derive(Clone, Serialize, Deserialize)]
 pub(super) enum StepsResult {
     Passed,
     Failed { why: String, timed: bool },

@@ -46,7 +46,7 @@ impl Strain {
     }
 }
 
-fn busy_message(worst: f64) -> String {
+pub(super) fn busy_message(worst: f64) -> String {
     format!(
         "this machine was busy with other work: computing took {worst:.1} times as long as on a free core"
     )

@@ -59,7 +59,8 @@ impl Unchecked {
         if look().await == Look::Done(()) {
             return Ok(());
         }
-        let seen = eventually(scene.allowed(SHOWS_WITHIN), LOOK_AGAIN, "an effect", look).await;
+        let within = scene.extras.test.effect_within.unwrap_or(SHOWS_WITHIN);
+        let seen = eventually(scene.allowed(within), LOOK_AGAIN, "an effect", look).await;
         seen.map_err(|_| match fault {
             Fault::Ec2Away => {
                 format!("`{agent}` never asked the simulated EC2 API, so `{fault}` had no effect")

@@ -7,6 +7,8 @@ use std::collections::{BTreeMap, HashSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use serde::{Deserialize, Serialize};
+
 use super::instances::{Instance, Instances};
 use super::load::{Load, Loss};
 use super::{Context, Outcome};
@@ -30,7 +32,7 @@ pub(super) struct Attempt {
 }
 
 /// A request that has failed.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Failure {
     pub(crate) sent_ms: f64,
     pub(crate) ended_ms: f64,
@@ -39,7 +41,7 @@ pub(crate) struct Failure {
 }
 
 /// The failed requests of a load on a service of the user.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Sent {
     pub(crate) to: Endpoint,
     pub(crate) began_ms: f64,

@@ -8,7 +8,7 @@ use clap::parser::ValueSource;
 use nomad_harness::docker::{self, Docker};
 use nomad_harness::environment::Environment;
 use nomad_harness::failure::Failure;
-use nomad_harness::runner::UndoScope;
+use nomad_harness::runner::{MachineLoad, TestInputs, UndoScope};
 use nomad_harness::runs::ClusterSource;
 use nomad_harness::spec::Pull;
 use nomad_harness::target::docker::{
@@ -36,6 +36,22 @@ pub struct Context {
     pub timeout: Option<Duration>,
     pub pull: Pull,
     pub strict: bool,
+    pub test: TestInputs,
+}
+
+/// Reads the variables that the tests of `rehearse` itself set.
+pub fn test_inputs() -> TestInputs {
+    let load = match std::env::var("REHEARSE_TEST_LOAD").as_deref() {
+        Ok("calm") => Some(MachineLoad::calm()),
+        Ok("busy") => Some(MachineLoad::busy()),
+        _ => None,
+    };
+    let recording = std::env::var_os("REHEARSE_TEST_RECORDING").map(Into::into);
+    TestInputs {
+        load,
+        recording,
+        ..TestInputs::default()
+    }
 }
 
 /// Returns the value of an option, if the command has it.

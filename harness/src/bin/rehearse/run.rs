@@ -288,6 +288,7 @@ async fn run_here(
         Err(failure) => return args.fleet.finish(reporter, Err(failure), context),
     };
     let options = RunOptions {
+        test: &context.test,
         agent_files: &prepared.agent_files,
         environment: &context.environment,
         repeat_options: &|scenario| repeat::options(&context.invocation.with_scenarios([scenario])),

@@ -327,6 +327,7 @@ impl Trials<'_> {
         );
         let interrupt = signals::interrupt();
         let options = RunOptions {
+            test: &self.context.test,
             environment: &self.context.environment,
             repeat_options: &|_| self.context.repeat_options.clone(),
             clusters: self.clusters,

@@ -175,6 +175,7 @@ async fn run_here(
         .cluster_source(args.on, &args.cluster, args.target.target)
         .await?;
     let options = RunOptions {
+        test: &context.test,
         environment: &context.environment,
         repeat_options: &|_| context.repeat_options.clone(),
         clusters: &clusters,

@@ -87,17 +87,6 @@ const CLUSTERS: &[&str] = &["default", "demo", "aws"];
 const CARGO: &str =
     "#!/bin/sh\n[ \"$1 $2\" = 'run --' ] || exit 127\nshift 2\nexec rehearse \"$@\"\n";
 
-/// How often a command runs at most, if it reports that this machine was too busy.
-const RUNS_MAX: usize = 3;
-
-/// Returns whether a command reports, against the document, that this machine was too busy for a result.
-fn is_inconclusive(step: &Step, (code, text): &(i32, String)) -> bool {
-    const INCONCLUSIVE: i32 = 31;
-    *code == INCONCLUSIVE
-        && step.code != INCONCLUSIVE
-        && text.contains("this machine was busy with other work")
-}
-
 fn source() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
 }
@@ -188,6 +177,7 @@ impl Terminal {
             ("XDG_STATE_HOME", state),
             // Tests must not pull images.
             ("REHEARSE_PULL", "never".to_owned()),
+            ("REHEARSE_TEST_LOAD", "calm".to_owned()),
             ("REHEARSE_AGENT", program.to_owned()),
             ("REHEARSE_CLUSTER", format!("{prefix}-default")),
         ];
@@ -229,19 +219,7 @@ impl Terminal {
             let by = format!("$1$2 {}-$3", self.prefix);
             let command = self.names.replace_all(&step.command, by);
             let begin = std::time::Instant::now();
-            let mut outcome = self.shell.run(&command, step.interrupted).await;
-            // Such a run proves nothing, neither about the cluster nor about the document.
-            for _ in 1..RUNS_MAX {
-                if !is_inconclusive(step, &outcome) {
-                    break;
-                }
-                eprintln!(
-                    "{document}:{}: inconclusive, so it runs again: {command}",
-                    step.line
-                );
-                outcome = self.shell.run(&command, step.interrupted).await;
-            }
-            let (code, text) = outcome;
+            let (code, text) = self.shell.run(&command, step.interrupted).await;
             let text = text.replace(&format!("{}-", self.prefix), "");
             results.run += 1;
             eprintln!(

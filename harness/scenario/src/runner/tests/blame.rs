@@ -186,3 +186,22 @@ async fn an_effect_counts_even_if_it_takes_long_to_look_at_it() {
     let report = run(&scenario(steps), &target, Options::with_seed(1)).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_busy_machine_changes_only_the_verdicts_that_it_can_explain() {
+    for (step, verdict) in [
+        (hold(1), Verdict::Passed),
+        (impossible(), Verdict::Inconclusive),
+        (submit_text("job \"answer-400\" {}"), Verdict::Failed),
+    ] {
+        let target = fake(Defects::default()).await;
+        let report = run_under(
+            MachineLoad::busy(),
+            &scenario(vec![step]),
+            &target,
+            Options::with_seed(1),
+        )
+        .await;
+        assert_eq!(report.verdict, verdict, "{report:?}");
+    }
+}

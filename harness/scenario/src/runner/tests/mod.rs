@@ -75,6 +75,23 @@ async fn fake(defects: Defects) -> FakeTarget {
     FakeTarget::start(OUTAGE, defects).await
 }
 
+/// Runs a scenario as on a calm machine, whatever else this one is doing.
+async fn run(scenario: &Scenario, target: &dyn Target, options: Options) -> Report {
+    run_under(MachineLoad::calm(), scenario, target, options).await
+}
+
+async fn run_under(
+    load: MachineLoad,
+    scenario: &Scenario,
+    target: &dyn Target,
+    options: Options,
+) -> Report {
+    let mut extras = Extras::default();
+    extras.test.load = Some(load);
+    extras.test.effect_within = Some(crate::fake::EFFECT_WITHIN);
+    run_with(scenario, target, options, extras).await
+}
+
 async fn run_on(target: &FakeTarget, steps: Vec<Step>) -> Report {
     run(&scenario(steps), target, Options::with_seed(1)).await
 }
@@ -209,19 +226,32 @@ async fn a_slow_disk_only_explains_failures_caused_by_time() {
             disk::tests::block_for(Duration::from_millis(1100));
             Ok(())
         };
-        let machine = Machine {
-            heartbeat: Heartbeat::start(recorder.clone()),
-            strain: Strain::start(recorder.clone()),
-            disk: Some(Disk::start_with(Duration::from_millis(1), recorder, slow)),
+        let meter = LoadMeter::Measuring {
+            heartbeat: heartbeat::Heartbeat::start(recorder.clone()),
+            strain: strain::Strain::start(recorder.clone()),
+            disk: Some(disk::Disk::start_with(
+                Duration::from_millis(1),
+                recorder,
+                slow,
+            )),
         };
         begins.recv().await.expect("it writes");
         let mut notes = Vec::new();
-        let result = machine.adjust_result(result, &mut notes).await;
-        assert_eq!(result.verdict(), verdict);
+        let mut load = meter.stop().await;
+        // This machine may really be busy.
+        load.stall = None;
+        load.slow.retain(|problem| problem.contains("disk"));
+        let recording = RunRecording {
+            steps: result,
+            seen: diagnosis::Seen::default(),
+            load,
+        };
+        let (judged, reason) = recording.judge(&mut notes);
+        assert_eq!(judged, verdict);
         // A result that stays has the problem in its notes.
         let is_noted = notes.iter().any(|note| note.contains("disk was slow"));
         assert_eq!(is_noted, verdict != Verdict::Inconclusive, "{notes:?}");
-        if let StepsResult::Inconclusive { why } = result {
+        if let (Verdict::Inconclusive, Some(why)) = (verdict, reason) {
             assert!(
                 why.contains("disk was slow") && why.ends_with("why not"),
                 "{why}"

@@ -1,16 +1,16 @@
 //! `run --job` with small jobs that each have one mistake. The run must name it, with its line.
 
+pub mod judged;
+mod mistakes;
+
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
-use super::{Sandbox, needs};
+use super::Sandbox;
 
 crate::tests! {
-    nomad_itself_shows_each_mistake_of_a_rollout: [Docker, Nomad],
-    nomad_itself_shows_a_template_that_restarts_all_instances: [Docker, Nomad],
     real_requests_and_the_users_check_decide: [Agents],
-    instances_on_one_node_fail_its_loss: [Agents],
+    a_well_made_job_survives_the_loss_of_a_client: [Agents],
     a_stand_in_is_rolled_out_and_shows_nothing_about_the_program: [Agents],
-    a_rollout_that_is_reverted_fails: [Agents],
     requests_follow_the_service_of_the_new_version: [Agents],
     a_scenario_runs_commands_only_if_that_is_allowed: [Agents],
     a_refused_registry_password_is_an_error: [Docker],
@@ -67,29 +67,12 @@ fn job(sandbox: &Sandbox, name: &str, changes: &[(&str, &str)]) -> String {
     path.display().to_string()
 }
 
-/// Writes a job that runs a script, in which `serve` stands for the web server.
-fn script(sandbox: &Sandbox, name: &str, text: &str) -> String {
-    let args = format!(
-        "[\"-c\", \"{}\"]",
-        text.replace("serve", "/usr/local/bin/rehearse-agent workload")
-    );
-    let restart = "restart {\n delay = \"1s\"\n attempts = 50\n }";
-    let changes = [
-        ("/usr/local/bin/rehearse-agent", "bash"),
-        ("[\"workload\"]", args.as_str()),
-        ("# more", restart),
-    ];
-    job(sandbox, name, &changes)
-}
-
 /// Runs a scenario. Returns the exit code and all output.
 async fn run(sandbox: &Sandbox, args: &[&str]) -> (i32, String) {
     let mut command = sandbox.rehearse();
     command.arg("run").args(args).args(["--report", "reports"]);
     command.current_dir(sandbox.folder.path());
-    if !args.contains(&"--engine") {
-        command.args(["--engine", "simulator", "--time-scale", "3"]);
-    }
+    command.args(["--engine", "simulator", "--time-scale", "3"]);
     let (code, out, err) = sandbox.texts(command).await;
     (code, out + &err)
 }
@@ -100,118 +83,6 @@ fn assert_line(text: &str, parts: &[&str]) {
         .lines()
         .any(|line| parts.iter().all(|part| line.contains(part)));
     assert!(found, "no line has {parts:?}:\n{text}");
-}
-
-fn page(sandbox: &Sandbox) -> String {
-    let folders = std::fs::read_dir(sandbox.folder.path().join("reports")).unwrap();
-    let pages = folders
-        .filter_map(|one| std::fs::read_to_string(one.ok()?.path().join("report.html")).ok());
-    pages.collect()
-}
-
-const SLOW: (&str, &str) = ("[\"workload\"]", "[\"workload\", \"-start-delay\", \"2s\"]");
-
-/// Runs `job-rollout` with all jobs of the sandbox, and returns the output.
-async fn failed_rollout_on_nomad(sandbox: &Sandbox, option: &str) -> String {
-    let nomad = format!("--nomad-binary={}", needs::find::nomad().unwrap().display());
-    let args = [
-        "job-rollout",
-        "--job=*.nomad.hcl",
-        "--var=requests=10",
-        "--engine",
-        "binary",
-        &nomad,
-        option,
-    ];
-    let (code, text) = run(sandbox, &args).await;
-    assert_eq!(code, 30, "{text}");
-    text
-}
-
-/// The job with the template is not rolled out, so that all its instances run when the other one moves.
-async fn nomad_itself_shows_a_template_that_restarts_all_instances() {
-    let sandbox = Sandbox::new().await;
-    let template = "template {\n destination = \"local/a\"\n splay = \"0s\"\n \
-                    data = \"{{ range nomadService \\\"other\\\" }}{{ .Port }}{{ end }}\"\n }";
-    job(&sandbox, "other", &[]);
-    job(&sandbox, "together", &[("# more", template), SLOW]);
-    let text = failed_rollout_on_nomad(&sandbox, "--aim=other").await;
-    assert_line(
-        &text,
-        &[
-            "a template",
-            "of `together.g` at once",
-            "together.nomad.hcl:32",
-        ],
-    );
-}
-
-/// The parts of the line about each mistake.
-const MISTAKES: &[[&str; 3]] = &[
-    ["`early.g[", "first answered", "early.nomad.hcl:3"],
-    ["warning: `hasty.g[", "`shutdown_delay", "hasty.nomad.hcl:5"],
-    [
-        "`single.g` has one instance",
-        "`count`",
-        "single.nomad.hcl:6",
-    ],
-    [
-        "warning: `stubborn.g[",
-        "`kill_timeout`",
-        "stubborn.nomad.hcl:27",
-    ],
-    [
-        "warning: data was lost",
-        "`alloc/data/orders`",
-        "writer.nomad.hcl:5",
-    ],
-    [
-        "exited with 1",
-        "`fatal: planted`",
-        "`min_healthy_time`, crash.nomad.hcl:3",
-    ],
-    [
-        "failed ",
-        "7 of 7 tasks ran their own program",
-        "only health checks were asked",
-    ],
-];
-
-async fn nomad_itself_shows_each_mistake_of_a_rollout() {
-    let sandbox = Sandbox::new().await;
-    job(&sandbox, "good", &[SLOW]);
-    job(&sandbox, "hasty", &[("shutdown_delay = \"2s\"", "")]);
-    job(
-        &sandbox,
-        "single",
-        &[("count          = 2", "count = 1"), SLOW],
-    );
-    let slower = (SLOW.0, "[\"workload\", \"-start-delay\", \"8s\"]");
-    job(
-        &sandbox,
-        "early",
-        &[
-            ("update {", "update {\n health_check = \"task_states\""),
-            slower,
-        ],
-    );
-    script(&sandbox, "stubborn", "trap '' INT TERM; serve & sleep 600");
-    script(
-        &sandbox,
-        "writer",
-        "echo 1 >>$NOMAD_ALLOC_DIR/data/orders; exec serve",
-    );
-    let crash = "[ $NOMAD_META_rehearse_rollout ] || exec serve; serve -fail-after 7s; echo fatal: planted >&2; exit 1";
-    script(&sandbox, "crash", crash);
-    let text = failed_rollout_on_nomad(&sandbox, "--var=watch=5s").await;
-    for parts in MISTAKES {
-        assert_line(&text, parts);
-    }
-    assert!(
-        !text.contains("good.nomad.hcl:") && !text.contains("tolerant"),
-        "{text}"
-    );
-    assert_line(&page(&sandbox), &["fatal: planted</pre>"]);
 }
 
 async fn real_requests_and_the_users_check_decide() {
@@ -249,43 +120,14 @@ async fn real_requests_and_the_users_check_decide() {
             "is green",
         ],
     );
-
-    job(&sandbox, "web", &[("shutdown_delay = \"2s\"", "")]);
-    let (code, text) = run(&sandbox, &rollout("http://web/")).await;
-    assert_eq!(code, 30, "{text}");
-    assert_line(
-        &text,
-        &["failed: ", "add `shutdown_delay", "web.nomad.hcl:5"],
-    );
 }
 
-async fn instances_on_one_node_fail_its_loss() {
+async fn a_well_made_job_survives_the_loss_of_a_client() {
     let sandbox = Sandbox::without_docker().await;
     let web = job(&sandbox, "web", &[]);
     let (code, text) = run(&sandbox, &["client-loss", "--job", &web]).await;
     assert_eq!(code, 0, "{text}");
     assert_line(&text, &["web_service_gap_ms", "<="]);
-
-    let constraint = "constraint {\n value = \"client-1\"\n attribute = \"${node.unique.name}\"";
-    job(
-        &sandbox,
-        "web",
-        &[(
-            "spread {\n      attribute = \"${node.unique.id}\"",
-            constraint,
-        )],
-    );
-    let (code, text) = run(&sandbox, &["client-loss", "--job", &web]).await;
-    assert_eq!(code, 30, "{text}");
-    assert_line(
-        &text,
-        &[
-            "failed: ",
-            "were on one node",
-            "`constraint`",
-            "web.nomad.hcl:8",
-        ],
-    );
 }
 
 async fn a_stand_in_is_rolled_out_and_shows_nothing_about_the_program() {
@@ -317,45 +159,6 @@ async fn a_stand_in_is_rolled_out_and_shows_nothing_about_the_program() {
     .await;
     assert_eq!(code, 30, "{text}");
     assert_line(&text, &["failed: ", "nothing was rolled out"]);
-}
-
-async fn a_rollout_that_is_reverted_fails() {
-    let sandbox = Sandbox::without_docker().await;
-    let reverts = "update {\n auto_revert = true\n canary = 1\n auto_promote = true\n healthy_deadline = \"5s\"\n progress_deadline = \"6s\"";
-    let next = job(
-        &sandbox,
-        "web",
-        &[
-            ("update {", reverts),
-            ("/health", "/none"),
-            ("# more", "env { V = 2 }"),
-        ],
-    );
-    std::fs::rename(next, sandbox.folder.path().join("next.hcl")).unwrap();
-    let web = job(
-        &sandbox,
-        "web",
-        &[("update {", "update {\n auto_revert = true")],
-    );
-    let (code, text) = run(
-        &sandbox,
-        &["job-rollout", "--job", &web, "--new-version", "next.hcl"],
-    )
-    .await;
-    // A busy machine can explain a missed deadline, so only the step's verdict is the same under any load.
-    let results = std::fs::read(sandbox.folder.path().join("reports/results.json")).unwrap();
-    let results: serde_json::Value = serde_json::from_slice(&results).unwrap();
-    let last_step = results[0]["steps"].as_array().unwrap().last().unwrap();
-    assert_eq!(last_step["verdict"], "failed", "{text}");
-    let is_excused = text.contains("which may have caused this failure");
-    assert_eq!(code, if is_excused { 31 } else { 30 }, "{text}");
-    assert_line(
-        &text,
-        &[
-            "the rollout of `web` failed",
-            "never became healthy (next.hcl:25)",
-        ],
-    );
 }
 
 async fn requests_follow_the_service_of_the_new_version() {

@@ -1,0 +1,39 @@
+//! Everything that the verdict of a run depends on, as a value that can be stored.
+
+use serde::{Deserialize, Serialize};
+
+use super::MachineLoad;
+use super::result::StepsResult;
+use crate::diagnosis::{self, Seen};
+use crate::report::Verdict;
+
+/// What a run has seen. It contains the user's jobs with their secrets.
+#[derive(Serialize, Deserialize)]
+pub struct RunRecording {
+    pub(super) steps: StepsResult,
+    pub(super) seen: Seen,
+    /// The load of the machine during the run.
+    pub load: MachineLoad,
+}
+
+impl RunRecording {
+    /// Returns the verdict and its reason, and adds what else was found to the notes.
+    pub fn judge(&self, notes: &mut Vec<String>) -> (Verdict, Option<String>) {
+        let findings = diagnosis::findings(&self.seen);
+        let mut result = self
+            .steps
+            .clone()
+            .with_findings(findings, notes)
+            .explained_by(self.load.stall.clone());
+        if let StepsResult::Failed { timed: true, .. } = result {
+            result = result.explained_by(self.load.slow.first().cloned());
+        } else {
+            for problem in &self.load.slow {
+                notes.push(format!(
+                    "{problem}, so the times of this run may be too long"
+                ));
+            }
+        }
+        (result.verdict(), result.into_reason())
+    }
+}

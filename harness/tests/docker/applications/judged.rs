@@ -1,0 +1,183 @@
+//! Judges each run of `mistakes.rs` from its recording, and records it again on real Nomad.
+
+use nomad_harness::report::Verdict;
+use nomad_harness::runner::{MachineLoad, RunRecording};
+use serde_json::{Value, json};
+
+use super::mistakes::{CASES, Case, Expected, LIVE};
+use super::{assert_line, job};
+use crate::needs::{Need, Test, find};
+use crate::{Sandbox, recordings};
+
+pub(crate) fn tests() -> Vec<Test> {
+    let mut tests = vec![
+        Test::new(
+            "applications::edited::out-of-memory",
+            &[],
+            a_task_that_is_out_of_memory_is_named,
+        ),
+        Test::new(
+            "applications::edited::volume-stays",
+            &[],
+            a_volume_that_stays_behind_is_named,
+        ),
+        Test::new(
+            "applications::edited::not-ready",
+            &[],
+            a_request_to_an_instance_that_is_not_ready_is_explained,
+        ),
+    ];
+    for case in CASES {
+        let name = format!("applications::recorded::{}", case.name);
+        tests.push(Test::new(&name, &[], move || {
+            assert_judged(case, &recordings::read(&file(case)))
+        }));
+        let mut needs = vec![Need::Docker, Need::Nomad];
+        if case.name != LIVE {
+            needs.push(Need::Nightly);
+        }
+        let name = format!("applications::record::{}", case.name);
+        tests.push(Test::new(&name, &needs, move || record(case)));
+    }
+    tests
+}
+
+fn file(case: &Case) -> String {
+    format!("runs/{}", case.name)
+}
+
+/// Returns the verdict, and the reason and the notes as lines.
+fn judge(recording: &Value, load: MachineLoad) -> (Verdict, String) {
+    let mut recording: RunRecording = serde_json::from_value(recording.clone()).unwrap();
+    recording.load = load;
+    let mut lines = Vec::new();
+    let (verdict, reason) = recording.judge(&mut lines);
+    lines.extend(reason);
+    (verdict, lines.join("\n"))
+}
+
+fn assert_judged(case: &Case, recording: &Value) {
+    let (if_calm, if_busy) = match case.expected {
+        Expected::Passes => (Verdict::Passed, Verdict::Passed),
+        Expected::Fails => (Verdict::Failed, Verdict::Failed),
+        Expected::FailsIfCalm => (Verdict::Failed, Verdict::Inconclusive),
+    };
+    for (load, expected) in [
+        (MachineLoad::calm(), if_calm),
+        (MachineLoad::busy(), if_busy),
+    ] {
+        let (verdict, text) = judge(recording, load);
+        assert_eq!(verdict, expected, "{text}");
+        assert_causes(case, &text);
+    }
+}
+
+fn assert_causes(case: &Case, text: &str) {
+    for parts in case.lines {
+        assert_line(text, parts);
+    }
+    assert!(
+        !text.contains("good.nomad.hcl:") && !text.contains("tolerant"),
+        "{text}"
+    );
+}
+
+/// The driver `raw_exec` of an ordinary user has no limit for memory, so this changes a recorded crash.
+fn a_task_that_is_out_of_memory_is_named() {
+    let crash = recordings::read("runs/never-healthy").to_string();
+    let killed = crash.replace(r#""oom_killed":"false""#, r#""oom_killed":"true""#);
+    let (_, text) = judge(&serde_json::from_str(&killed).unwrap(), MachineLoad::calm());
+    assert_line(&text, &["more than its `memory`", "broken.nomad.hcl:27"]);
+}
+
+/// Only a task in a container has such a volume, and that would need an image.
+fn a_volume_that_stays_behind_is_named() {
+    let mut recording = recordings::read("runs/data-on-a-lost-client");
+    let seen = &mut recording["seen"];
+    seen["jobs"][0]["first"]["job"]["TaskGroups"][0]["Tasks"][0]["Config"]["mount"] =
+        json!([{ "type": "volume", "source": "db", "target": "/db" }]);
+    for allocation in seen["allocations"].as_array_mut().unwrap() {
+        allocation["files"] = json!([]);
+    }
+    let (_, text) = judge(&recording, MachineLoad::calm());
+    assert_line(&text, &["data may be lost", "`/db` stayed behind"]);
+}
+
+/// Only a proxy answers before it is ready, so this adds such an answer to a recorded rollout.
+fn a_request_to_an_instance_that_is_not_ready_is_explained() {
+    let mut recording = recordings::read("runs/well-made");
+    let new = recording["seen"]["allocations"][1].clone();
+    let sent = &mut recording["seen"]["sent"][0];
+    let answer = json!([new["id"], { "Error": { "Status": { "status": 503, "body": "" } } }]);
+    sent["failures"] =
+        json!([{ "sent_ms": new["healthy_ms"], "ended_ms": new["healthy_ms"], "answer": answer }]);
+    sent["is_breach"] = json!(true);
+    for (load, expected) in [
+        (MachineLoad::calm(), Verdict::Failed),
+        (MachineLoad::busy(), Verdict::Inconclusive),
+    ] {
+        let (verdict, text) = judge(&recording, load);
+        assert_eq!(verdict, expected, "{text}");
+        assert_line(
+            &text,
+            &["got requests before it was ready", "good.nomad.hcl:14"],
+        );
+    }
+}
+
+async fn record(case: &Case) {
+    let sandbox = Sandbox::new().await;
+    let folder = sandbox.folder.path();
+    let mut command = sandbox.rehearse();
+    command
+        .current_dir(folder)
+        .arg("run")
+        .args(case.arguments.split(' '));
+    command.args(["--job=*.nomad.hcl", "--report=reports", "--engine=binary"]);
+    command.arg("--nomad-binary").arg(find::nomad().unwrap());
+    if case.arguments != "client-loss" {
+        command.arg("--var=requests=10");
+    }
+    if let Some(changes) = case.next {
+        std::fs::rename(
+            job(&sandbox, case.jobs[0].0, changes),
+            folder.join("next.hcl"),
+        )
+        .unwrap();
+        command.arg("--new-version=next.hcl");
+    }
+    for (name, changes) in case.jobs {
+        job(&sandbox, name, changes);
+    }
+    let (code, printed, recording) = recordings::record(&sandbox, command).await;
+    recordings::keep(&file(case), &recording);
+    assert_judged(case, &recording);
+    assert_eq!(
+        code,
+        if case.expected == Expected::Passes {
+            0
+        } else {
+            30
+        },
+        "{printed}"
+    );
+    assert_causes(case, &printed);
+    if case.name == LIVE {
+        assert_line(
+            &printed,
+            &[
+                "failed ",
+                "7 of 7 tasks ran their own program",
+                "only health checks were asked",
+            ],
+        );
+        assert_line(&pages(&sandbox), &["fatal: planted</pre>"]);
+    }
+}
+
+fn pages(sandbox: &Sandbox) -> String {
+    let folders = std::fs::read_dir(sandbox.folder.path().join("reports")).unwrap();
+    folders
+        .filter_map(|folder| std::fs::read_to_string(folder.ok()?.path().join("report.html")).ok())
+        .collect()
+}

@@ -1,0 +1,192 @@
+//! Runs with known mistakes in their jobs, and what each must report.
+
+/// A text of the well-made job, and what replaces it.
+pub type Change = (&'static str, &'static str);
+
+pub struct Case {
+    pub name: &'static str,
+    /// The arguments of `rehearse run`, besides the jobs.
+    pub arguments: &'static str,
+    pub jobs: &'static [(&'static str, &'static [Change])],
+    /// The changes for `--new-version` of the first job.
+    pub next: Option<&'static [Change]>,
+    pub expected: Expected,
+    /// For each of these, the reason or one note must have all parts.
+    pub lines: &'static [&'static [&'static str]],
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub enum Expected {
+    Passes,
+    /// Under any load.
+    Fails,
+    /// On a busy machine, it is inconclusive.
+    FailsIfCalm,
+}
+
+const ARGS: &str = "[\"workload\"]";
+const MORE: &str = "# more";
+const SPREAD: &str = "spread {\n      attribute = \"${node.unique.id}\"";
+const SLOW: Change = (ARGS, "[\"workload\", \"-start-delay\", \"2s\"]");
+const HASTY: Change = ("shutdown_delay = \"2s\"", "");
+const SINGLE: Change = ("count          = 2", "count = 1");
+const BASH: Change = ("/usr/local/bin/rehearse-agent", "bash");
+const RESTARTS: Change = (MORE, "restart {\n delay = \"1s\"\n attempts = 50\n }");
+const WRITES: Change = (
+    ARGS,
+    r#"["-c", "echo 1 >>$NOMAD_ALLOC_DIR/data/orders; exec rehearse-agent workload"]"#,
+);
+const GIVES_UP_SOON: Change = (
+    "update {",
+    "update {\n healthy_deadline = \"12s\"\n progress_deadline = \"13s\"",
+);
+
+/// The case that runs on real Nomad for every change.
+pub const LIVE: &str = "seven-jobs";
+
+#[rustfmt::skip]
+pub const CASES: &[Case] = &[
+    Case {
+        name: LIVE,
+        arguments: "job-rollout --var=watch=5s",
+        jobs: &[
+            ("good", &[SLOW]),
+            ("hasty", &[HASTY]),
+            ("single", &[SINGLE, SLOW]),
+            ("early", &[("update {", "update {\n health_check = \"task_states\""), (ARGS, r#"["workload", "-start-delay", "8s"]"#)]),
+            ("stubborn", &[BASH, RESTARTS, (ARGS, r#"["-c", "trap '' INT TERM; rehearse-agent workload & sleep 600"]"#)]),
+            ("writer", &[BASH, RESTARTS, WRITES]),
+            ("crash", &[BASH, RESTARTS, (ARGS, r#"["-c", "[ $NOMAD_META_rehearse_rollout ] || exec rehearse-agent workload; rehearse-agent workload -fail-after 7s; echo fatal: planted >&2; exit 1"]"#)]),
+        ],
+        next: None,
+        expected: Expected::Fails,
+        lines: &[
+            &["`early.g[", "first answered", "early.nomad.hcl:3"],
+            &["warning: `hasty.g[", "`shutdown_delay", "hasty.nomad.hcl:5"],
+            &["`single.g` has one instance", "`count`", "single.nomad.hcl:6"],
+            &["warning: `stubborn.g[", "`kill_timeout`", "stubborn.nomad.hcl:27"],
+            &["warning: data was lost", "`alloc/data/orders`", "writer.nomad.hcl:5"],
+            &["exited with 1", "`fatal: planted`", "`min_healthy_time`, crash.nomad.hcl:3"],
+        ],
+    },
+    Case {
+        name: "well-made",
+        arguments: "job-rollout --request=http://good/",
+        jobs: &[("good", &[])],
+        next: None,
+        expected: Expected::Passes,
+        lines: &[],
+    },
+    // The job with the template is not rolled out, so that all its instances run when the other one moves.
+    Case {
+        name: "template-restarts-all",
+        arguments: "job-rollout --aim=good",
+        jobs: &[
+            ("good", &[]),
+            ("together", &[SLOW, (MORE, "template {\n destination = \"local/a\"\n splay = \"0s\"\n data = \"{{ range nomadService \\\"good\\\" }}{{ .Port }}{{ end }}\"\n }")]),
+        ],
+        next: None,
+        expected: Expected::Fails,
+        lines: &[&["a template", "of `together.g` at once", "together.nomad.hcl:32"]],
+    },
+    Case {
+        name: "wrong-answer",
+        arguments: "job-rollout --request=http://web/orders",
+        jobs: &[("web", &[])],
+        next: None,
+        expected: Expected::Fails,
+        lines: &[&["HTTP 404", "`/health`", "web.nomad.hcl:20", "is green"]],
+    },
+    Case {
+        name: "no-shutdown-delay",
+        arguments: "job-rollout --request=http://web/",
+        jobs: &[("web", &[HASTY])],
+        next: None,
+        expected: Expected::Fails,
+        lines: &[&["add `shutdown_delay", "web.nomad.hcl:5"]],
+    },
+    Case {
+        name: "short-shutdown-delay",
+        arguments: "job-rollout --request=http://web/",
+        jobs: &[("web", &[("\"2s\"", "\"1ms\"")])],
+        next: None,
+        expected: Expected::FailsIfCalm,
+        lines: &[&["raise its `shutdown_delay`", "web.nomad.hcl:7"]],
+    },
+    Case {
+        name: "all-at-once",
+        arguments: "job-rollout",
+        jobs: &[("web", &[SLOW, ("update {", "update {\n max_parallel = 2")])],
+        next: None,
+        expected: Expected::Fails,
+        lines: &[&["stopped all instances of `web.g` at once", "web.nomad.hcl:3"]],
+    },
+    Case {
+        name: "same-file",
+        arguments: "job-rollout",
+        jobs: &[("web", &[])],
+        next: Some(&[]),
+        expected: Expected::Fails,
+        lines: &[&["nothing was rolled out"]],
+    },
+    Case {
+        name: "reverted",
+        arguments: "job-rollout",
+        jobs: &[("web", &[("update {", "update {\n auto_revert = true")])],
+        next: Some(&[GIVES_UP_SOON, ("update {", "update {\n auto_revert = true\n canary = 1\n auto_promote = true"), ("/health", "/none"), (MORE, "env { V = 2 }")]),
+        expected: Expected::FailsIfCalm,
+        lines: &[&["the rollout of `web` failed", "never became healthy (next.hcl:25)"], &["deployment of version 1 is failed"]],
+    },
+    Case {
+        name: "never-healthy",
+        arguments: "job-rollout",
+        jobs: &[
+            ("broken", &[GIVES_UP_SOON, BASH, (ARGS, r#"["-c", "echo no such table >&2; exit 3"]"#)]),
+            ("sick", &[GIVES_UP_SOON, RESTARTS, ("\"/health\"", "\"/none\"\n check_restart { limit = 1 }")]),
+        ],
+        next: None,
+        expected: Expected::Fails,
+        lines: &[&["exited with 3", "`no such table`", "broken.nomad.hcl:27"], &["Nomad restarted", "sick.nomad.hcl:16", "healthcheck"]],
+    },
+    Case {
+        name: "on-one-node",
+        arguments: "client-loss",
+        jobs: &[("web", &[(SPREAD, "constraint {\n value = \"client-1\"\n attribute = \"${node.unique.name}\"")])],
+        next: None,
+        expected: Expected::Fails,
+        lines: &[&["were on one node", "`constraint`", "web.nomad.hcl:8"]],
+    },
+    Case {
+        name: "data-on-a-lost-client",
+        arguments: "client-loss",
+        jobs: &[("web", &[BASH, WRITES, ("\"1s\"", "\"6s\"")])],
+        next: None,
+        expected: Expected::Passes,
+        lines: &[&["warning: data was lost", "they were only on `client-", "web.nomad.hcl:5"]],
+    },
+    Case {
+        name: "host-volume",
+        arguments: "node-drain",
+        jobs: &[("web", &[SINGLE, VOLUME, MOUNT])],
+        next: None,
+        expected: Expected::Fails,
+        lines: &[&["ran nowhere", "its host volume", "web.nomad.hcl:11"]],
+    },
+    Case {
+        name: "no-node-left",
+        arguments: "job-rollout --clients=3",
+        jobs: &[("web", &[GIVES_UP_SOON, ("count          = 2", "count = 3"), ("update {", "update {\n canary = 1\n auto_promote = true"), ("port \"http\" {}", "port \"http\" { static = 8080 }")])],
+        next: None,
+        expected: Expected::Fails,
+        lines: &[&["finds no node for another instance of `web.g`", "web.nomad.hcl:10"]],
+    },
+];
+
+const VOLUME: Change = (
+    "network {",
+    "volume \"data\" {\n type = \"host\"\n source = \"data\"\n }\n network {",
+);
+const MOUNT: Change = (
+    MORE,
+    "volume_mount {\n volume = \"data\"\n destination = \"/data\"\n }",
+);
