@@ -11,6 +11,7 @@ use super::disk::Disk;
 use super::files::{self, BootFile, Files, Names};
 use super::log;
 use super::missing;
+use super::recording::StoredRan;
 use super::scripts::{self, BootScripts, for_container, from_container};
 use super::second_run::compare_runs;
 use super::shims::{REPLACED, SHIM, WRAPPED};
@@ -43,6 +44,8 @@ pub(super) enum ImageContent {
 }
 
 /// The result of user data, with what only this crate may see.
+#[derive(Clone, serde::Serialize, serde::Deserialize)]
+#[serde(from = "StoredRan", into = "StoredRan")]
 pub(crate) struct Ran {
     pub booted: Booted,
     /// Empty unless it ran for its agent.

@@ -3,18 +3,20 @@
 use std::collections::BTreeMap;
 use std::io::{self, Read as _};
 
+use serde::{Deserialize, Serialize};
+
 use crate::scripts::from_container;
 
 /// How many links a path may pass, as in Linux.
 const LINKS_MAX: usize = 40;
 
-#[derive(Clone, Default)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Disk {
     /// By absolute path.
     pub entries: BTreeMap<String, Entry>,
 }
 
-#[derive(Clone)]
+#[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Entry {
     pub mode: u32,
     pub user: u64,
@@ -22,7 +24,7 @@ pub(crate) struct Entry {
     pub content: Content,
 }
 
-#[derive(Clone, PartialEq)]
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) enum Content {
     Folder,
     Link(String),

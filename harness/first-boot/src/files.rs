@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read as _;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 /// The content of larger files is not read.
@@ -23,7 +23,7 @@ const IGNORED: &[&str] = &[
 ];
 
 /// A file that the user data wrote.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BootFile {
     pub path: String,
     /// Its mode, e.g. `0640`.

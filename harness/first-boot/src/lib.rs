@@ -19,6 +19,7 @@ mod in_container;
 mod log;
 pub mod machines;
 mod missing;
+pub mod recording;
 mod scripts;
 mod second_run;
 mod shims;
@@ -32,7 +33,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 use rehearse_cluster::docker::DockerError;
@@ -165,7 +166,7 @@ pub enum BootError {
 }
 
 /// The result of running user data.
-#[derive(Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Booted {
     /// The machine's name.
     pub machine: String,
@@ -183,7 +184,7 @@ pub struct Booted {
 }
 
 /// The result of a run.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Run {
     /// How it ended.
     pub end: End,
@@ -202,7 +203,7 @@ pub struct Run {
 }
 
 /// A command that failed without ending the script.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WentOn {
     /// Its line of the user data, from 1.
     pub line: usize,
@@ -213,7 +214,7 @@ pub struct WentOn {
 }
 
 /// How a run ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum End {
     /// It ended before the time limit, with this exit code.
@@ -224,7 +225,7 @@ pub enum End {
 
 /// The result of a second run. On a real machine, one may happen after a reboot, or with an image that
 /// was made from the machine.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Again {
     /// It changes nothing and restarts nothing.

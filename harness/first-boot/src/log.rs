@@ -1,7 +1,7 @@
 //! Reads the log of the shims. It contains each call of a program that would have changed the
 //! machine or used the network, with its arguments.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// Separates the fields of a record.
 const FIELD: char = '\u{1f}';
@@ -9,7 +9,7 @@ const FIELD: char = '\u{1f}';
 const RECORD: char = '\u{1e}';
 
 /// The purpose of a call.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Kind {
     /// A package manager would install or download something.
@@ -37,7 +37,7 @@ pub enum Kind {
 }
 
 /// A call of a program that a shim replaced.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Call {
     /// The number of the run, from 1.
     pub run: usize,

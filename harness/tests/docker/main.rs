@@ -63,6 +63,7 @@ fn main() {
         applications::tests(),
         applications::judged::tests(),
         as_written::tests(),
+        as_written::judged::tests(),
         as_written::runs::tests(),
         broken::tests(),
         by_hand::tests(),

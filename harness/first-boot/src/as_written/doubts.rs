@@ -1,12 +1,12 @@
 //! Reasons why a machine may work on AWS although it fails here. A failure counts only if there is none.
 
-use rehearse_cluster::backend::Record;
 use rehearse_nomad::agent_config::{self, KeyFaultKind};
 use rehearse_nomad::spec::PLACEHOLDER;
 use rehearse_plan::aws::Setting;
 
 use super::agent::Agent;
 use super::{FirstBoot, start};
+use crate::recording::FailedStart;
 use crate::shims::{REPLACED, WRAPPED};
 use crate::{Call, End, Kind};
 
@@ -160,7 +160,7 @@ impl FirstBoot {
 
 impl Agent {
     /// Returns what the agent has on AWS, but not here.
-    pub(super) fn doubt(&self, record: &Record) -> Option<String> {
+    pub(super) fn doubt(&self, failed: &FailedStart) -> Option<String> {
         let (boot, disk) = (&self.boot, &self.boot.ran.disk);
         let is_root = self.start.user == "root";
         let lacks_file = self
@@ -176,13 +176,12 @@ impl Agent {
         };
         let changes_user = !is_root && !disk.noted("became").is_empty();
         // From 1.8 on, clients need another folder, and more is refused.
-        let other = record
-            .spec
-            .adoption
+        let other = failed
+            .wanted_version
             .as_ref()
-            .and_then(|one| one.version.as_ref()?.theirs.as_ref()?.parse().ok());
+            .and_then(|version| version.parse().ok());
         let is_older = other.is_some_and(|theirs: semver::Version| {
-            (theirs.major, theirs.minor) < (1, 8).min((record.version.major, record.version.minor))
+            (theirs.major, theirs.minor) < (1, 8).min((failed.version.major, failed.version.minor))
         });
         boot.skipped_part()
             .or(self.may_read_again())
@@ -200,11 +199,11 @@ impl Agent {
                     .agent
                     .settings()
                     .iter()
-                    .find_map(|setting| self.doubt_about(setting, record))
+                    .find_map(|setting| self.doubt_about(setting, failed))
             })
     }
 
-    fn doubt_about(&self, setting: &Setting, record: &Record) -> Option<String> {
+    fn doubt_about(&self, setting: &Setting, failed: &FailedStart) -> Option<String> {
         let (key, text) = (setting.key.as_str(), setting.value.to_json().to_string());
         let is_address = [
             "bind_addr",
@@ -214,12 +213,11 @@ impl Agent {
             "client.host_network.",
         ];
         let is_address = is_address.iter().any(|start| key.starts_with(start));
-        let is_other_version =
-            record.spec.adoption.iter().any(|one| one.version.is_some()) || !self.has_version;
+        let is_other_version = failed.wanted_version.is_some() || !self.has_version;
         let depends_on_version = key.ends_with(".raft_protocol") && !text.contains('3')
             || key.ends_with(".no_cgroups")
-            || key == "vault.enabled" && record.version < semver::Version::new(1, 8, 0)
-            || agent_config::fault(key, Some(&record.version))
+            || key == "vault.enabled" && failed.version < semver::Version::new(1, 8, 0)
+            || agent_config::fault(key, Some(&failed.version))
                 .is_some_and(|fault| fault.kind == KeyFaultKind::OtherVersion && fault.fatal);
         // Simulated agents know two templates, and no lists or names.
         let is_beyond_simulator = match text.matches("{{").count() {
@@ -239,13 +237,13 @@ impl Agent {
                 && (text.contains(PLACEHOLDER)
                     || OTHER_INTERFACES.iter().any(|part| text.contains(part)))
             || key == "server.authoritative_region"
-                && setting.value.to_text().as_ref() != Some(&record.spec.region);
+                && setting.value.to_text().as_ref() != Some(&failed.region);
         match () {
             () if needs_more => Some(format!("what `{key}` names")),
             () if is_other_version && depends_on_version => {
                 Some("your version of Nomad".to_owned())
             }
-            () if is_address && record.engine.simulated && is_beyond_simulator => {
+            () if is_address && failed.engine.simulated && is_beyond_simulator => {
                 Some("real Nomad".to_owned())
             }
             () => None,

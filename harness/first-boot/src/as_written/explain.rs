@@ -1,9 +1,7 @@
 //! Says why the agents did not form a cluster, in their own words, and with the line in the user's files.
 
-use rehearse_cluster::backend::as_written::FilesError;
+use rehearse_cluster::backend::UpError;
 use rehearse_cluster::backend::as_written::blocking_rule;
-use rehearse_cluster::backend::companions::CompanionError;
-use rehearse_cluster::backend::{Record, UpError};
 use rehearse_nomad::cause_of_end;
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::spec::{AgentName, PLACEHOLDER, Role, closed_line};
@@ -11,6 +9,7 @@ use rehearse_plan::aws::Setting;
 
 use super::agent::{Agent, earlier_failures, is_join};
 use super::{AsWritten, Problem};
+use crate::recording::{FailedStart, NoCluster, Symptom};
 
 /// Keys on which agents must agree, and whether that includes the clients.
 const SHARED: &[(&str, bool)] = &[
@@ -45,62 +44,53 @@ const ABOUT: &[(&str, &str)] = &[
 const LINE_MAX: usize = 300;
 
 impl AsWritten {
-    /// Returns the error itself if it is not about the agents.
-    pub(super) fn explain(&self, mut error: UpError) -> Result<Problem, UpError> {
-        let Some((record, _)) = self.started.get() else {
-            return match error {
-                UpError::Ports { source, .. } => Ok(Problem::Unknown(source.to_string())),
-                error => Err(error),
-            };
-        };
-        let (text, doubt) = match &mut error {
-            // Higher codes come from a shell or a signal.
-            UpError::Died {
-                agent: name,
-                code: ..126,
-                log,
-                ..
-            } => self.cause_of_end(name, log, record),
-            UpError::NotReady {
-                agent,
-                unready,
-                closed,
-                ..
-            } => {
-                let between_servers = closed_line(Role::Server, Role::Server, &[]);
-                closed.retain(|line| {
-                    self.servers().count() > 1 || !line.starts_with(&between_servers)
-                });
-                let details = if !blocking_rule(closed).is_empty() {
-                    self.group
-                        .iter()
-                        .map(|site| format!("\n  look at the security group  {site}"))
-                        .collect()
-                } else {
-                    closed.clear();
-                    self.details(agent.take())
-                };
-                *agent = None;
-                unready.missing.truncate(1);
+    /// Returns why the agents did not come up.
+    #[must_use]
+    pub fn judge(&self, start: &FailedStart) -> Problem {
+        let (text, doubt) = match &start.symptom {
+            Symptom::NomadEnded { agent, log } => self.cause_of_end(agent, log, start),
+            Symptom::NotReady(seen) => (
+                self.why_no_cluster(&start.cluster, seen),
+                self.doubt_about_joining(start),
+            ),
+            Symptom::ConsulEnded { name, log } => {
+                let cause = complaint(log).unwrap_or_else(|| shortened(log));
                 (
-                    format!("{error}{details}"),
-                    self.doubt_about_joining(record),
+                    format!("`{name}` does not start: {cause}"),
+                    Some("your version of Consul".to_owned()),
                 )
             }
-            UpError::Files(FilesError::Companion(CompanionError::Ended { name, log, .. })) => (
-                format!(
-                    "`{name}` does not start: {}",
-                    complaint(log).unwrap_or_else(|| shortened(log))
-                ),
-                Some("your version of Consul".to_owned()),
-            ),
-            _ => return Err(error),
         };
         let doubt = doubt.or_else(|| self.introduction_token());
-        Ok(Problem::new(
-            format!("{text}\n  judged by: {}", record.engine.label()),
-            doubt,
-        ))
+        let text = format!("{text}\n  judged by: {}", start.engine.label());
+        Problem::new(text, doubt).hiding(&self.secrets)
+    }
+
+    fn why_no_cluster(&self, cluster: &str, seen: &NoCluster) -> String {
+        let mut closed = seen.closed_ports.clone();
+        if self.servers().count() <= 1 {
+            let between_servers = closed_line(Role::Server, Role::Server, &[]);
+            closed.retain(|line| !line.starts_with(&between_servers));
+        }
+        let mut details = String::new();
+        if blocking_rule(&closed).is_empty() {
+            closed.clear();
+            details = self.details(seen);
+        } else if let Some(site) = &self.group {
+            details = format!("\n  look at the security group  {site}");
+        }
+        let mut unready = seen.unready.clone();
+        unready.missing.truncate(1);
+        let error = UpError::NotReady {
+            cluster: cluster.to_owned(),
+            unready,
+            closed,
+            told: seen.ec2_answers.clone(),
+            agent: None,
+            log: String::new(),
+            kept: false,
+        };
+        format!("{error}{details}")
     }
 
     /// Returns why an agent ended, and what is missing here that may explain it.
@@ -108,7 +98,7 @@ impl AsWritten {
         &self,
         name: &AgentName,
         log: &str,
-        record: &Record,
+        start: &FailedStart,
     ) -> (String, Option<String>) {
         let agent = &self.agents[name];
         let cause = cause_of_end::cause(log).unwrap_or_else(|| shortened(log));
@@ -132,7 +122,7 @@ impl AsWritten {
         (
             format!("Nomad does not start on `{name}`: {cause}  {place}{earlier}"),
             agent
-                .doubt(record)
+                .doubt(start)
                 .or(is_made_up)
                 .or(agent.late_change().map(|_| super::late::RESTART.to_owned())),
         )
@@ -151,7 +141,7 @@ impl AsWritten {
         has_one.then(|| "an introduction token".to_owned())
     }
 
-    fn doubt_about_joining(&self, record: &Record) -> Option<String> {
+    fn doubt_about_joining(&self, start: &FailedStart) -> Option<String> {
         self.agents.values().find_map(|agent| {
             let is_foreign = |name: &String| {
                 name.contains('.')
@@ -167,7 +157,7 @@ impl AsWritten {
                 .or(agent.text("bind_addr"))
                 .is_some_and(|at| at.starts_with("127."));
             agent
-                .doubt(record)
+                .doubt(start)
                 .or(name.map(|name| format!("a DNS record for `{name}`")))
                 .or((is_quiet && is_closed)
                     .then(|| "a way to its API, or a log at level `INFO`,".to_owned()))
@@ -175,7 +165,8 @@ impl AsWritten {
     }
 
     /// Returns lines with what the agent and a server logged, and with the setting to look at.
-    fn details(&self, blamed: Option<AgentName>) -> String {
+    fn details(&self, seen: &NoCluster) -> String {
+        let blamed = &seen.agent;
         let servers = self
             .agents
             .iter()
@@ -187,7 +178,7 @@ impl AsWritten {
         let logged = |name: &&AgentName| {
             Some(format!(
                 "\n  `{name}` logged: {}",
-                complaint(self.logs.get()?.get(*name)?)?
+                complaint(seen.logs.get(*name)?)?
             ))
         };
         let consul = Product::Consul.on(names.first().copied());

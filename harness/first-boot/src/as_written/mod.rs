@@ -18,7 +18,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
-use rehearse_cluster::backend::as_written::Access;
+use rehearse_cluster::backend::as_written::{Access, FilesError};
+use rehearse_cluster::backend::companions::CompanionError;
 use rehearse_cluster::backend::{Record, UpError};
 use rehearse_nomad::spec::AgentName;
 use rehearse_plan::aws::{AwsCluster, Places, Secrets};
@@ -32,6 +33,7 @@ use self::lines::Lines;
 pub(crate) use self::system::System;
 use crate::container::Ran;
 use crate::from_terraform::Coverage;
+use crate::recording::{FailedStart, NoCluster, Symptom};
 
 /// What a machine's user data did.
 pub(crate) struct FirstBoot {
@@ -161,9 +163,55 @@ impl AsWritten {
         })
     }
 
-    /// Returns why the agents did not come up, or the error itself if it is about something else.
-    pub fn problem(&self, error: UpError) -> Result<Problem, UpError> {
-        Ok(self.explain(error)?.hiding(&self.secrets))
+    /// Returns what was seen of a start that has failed, or the error itself if it is not about the agents.
+    pub fn observe(&self, error: UpError) -> Result<FailedStart, UpError> {
+        let Some((record, _)) = self.started.get() else {
+            return Err(error);
+        };
+        let symptom = match error {
+            // Higher codes come from a shell or a signal.
+            UpError::Died {
+                agent,
+                code: ..126,
+                log,
+                ..
+            } => Symptom::NomadEnded { agent, log },
+            UpError::NotReady {
+                agent,
+                unready,
+                closed,
+                told,
+                ..
+            } => Symptom::NotReady(NoCluster {
+                unready,
+                agent,
+                closed_ports: closed,
+                ec2_answers: told,
+                logs: self.logs.get().cloned().unwrap_or_default(),
+            }),
+            UpError::Files(FilesError::Companion(CompanionError::Ended { name, log, .. })) => {
+                Symptom::ConsulEnded {
+                    name: name.to_string(),
+                    log,
+                }
+            }
+            error => return Err(error),
+        };
+        let adoption = record.spec.adoption.as_ref();
+        Ok(FailedStart {
+            cluster: record.spec.name.clone(),
+            engine: record.engine.clone(),
+            version: record.version.clone(),
+            wanted_version: adoption.and_then(|adoption| adoption.version.as_ref()?.theirs.clone()),
+            region: record.spec.region.clone(),
+            symptom,
+        })
+    }
+
+    /// Returns whether the cluster has asked for the agents' files.
+    #[must_use]
+    pub fn has_started(&self) -> bool {
+        self.started.get().is_some()
     }
 
     /// Records what the boot has shown.

@@ -1,6 +1,6 @@
 //! Executes user data to get the configuration files that it writes for the agents.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use futures::StreamExt as _;
@@ -16,8 +16,9 @@ use crate::as_written::{FirstBoot, System};
 use crate::attempts::{ImageGuess, boot_and_guess};
 use crate::container::{ImageContent, boot_once};
 use crate::machines::{PARALLEL, made_up};
+use crate::recording::{UserDataRun, UserDataRuns};
 use crate::subjects::{Skipped, subjects_and_skipped};
-use crate::{BootError, BootOptions, Booted, End, Subject};
+use crate::{BootError, BootOptions, End, Subject};
 
 /// Exit code of a script that was killed because it waited too long: 128 + SIGKILL.
 const KILLED: i64 = 137;
@@ -32,12 +33,45 @@ pub async fn read_agent_files(
     docker: &dyn DockerEngine,
     options: &BootOptions,
 ) -> BootSummary {
+    let (subjects, _) = subjects_and_skipped(cluster, dir);
+    let mut known = BTreeMap::new();
+    let mut runs = Vec::new();
+    for (at, subject) in &subjects {
+        let address = cluster.machines[*at].address.clone();
+        if let Some(agent) = results.get(subject, options) {
+            known.insert(address, agent);
+        } else if nothing_to_run(subject).is_none() {
+            let system = results.systems.get(&address).copied();
+            runs.push(async move {
+                let runs = run_user_data(docker, subject, options, system).await;
+                (address, runs.map_err(|error| causes::with_causes(&error)))
+            });
+        }
+    }
+    results.recording.machines = futures::stream::iter(runs)
+        .buffered(PARALLEL)
+        .collect()
+        .await;
+    for (at, subject) in &subjects {
+        if let Ok(agent) = recorded_agent(results, &cluster.machines[*at].address, subject) {
+            results.add(subject, options, &agent);
+        }
+    }
+    summarize(cluster, dir, results, known)
+}
+
+/// Gives the machines the agents that their recorded user data has set up. `known` has those of an earlier command.
+pub(super) fn summarize(
+    cluster: &mut AwsCluster,
+    dir: &Path,
+    results: &BootResults,
+    mut known: BTreeMap<String, BootedAgent>,
+) -> BootSummary {
     for machine in &mut cluster.machines {
         let text = machine.user_data.run.as_deref();
         machine.agent.has_consul |= text.is_some_and(starts_consul);
     }
     let (subjects, mut left_out) = subjects_and_skipped(cluster, dir);
-    let outcomes = boot_agents(docker, cluster, &subjects, options, results).await;
     let mut summary = BootSummary {
         made_up: made_up(cluster),
         ..BootSummary::default()
@@ -45,12 +79,16 @@ pub async fn read_agent_files(
     let mut failed = Vec::new();
     let mut others = Vec::new();
     let mut no_agents = NoAgents::new();
-    for ((at, subject), (outcome, boot)) in subjects.iter().zip(outcomes) {
+    for (at, subject) in &subjects {
         let machine = &mut cluster.machines[*at];
         let address = machine.address.clone();
-        summary
-            .boots
-            .extend(boot.map(|boot| (address.clone(), boot.into())));
+        if let Some(boot) = first_boot(results, &address, subject) {
+            summary.boots.insert(address.clone(), boot.into());
+        }
+        let outcome = match known.remove(&address) {
+            Some(agent) => Ok(agent),
+            None => recorded_agent(results, &address, subject),
+        };
         match outcome.and_then(|agent| agent_of(machine, agent)) {
             Ok(agent) => summary.take_over(agent, machine, subject),
             Err(why) => {
@@ -94,41 +132,41 @@ pub async fn read_agent_files(
     summary
 }
 
-/// Executes the user data of each machine that is not in `results`, and adds it there.
-async fn boot_agents(
-    docker: &dyn DockerEngine,
-    cluster: &AwsCluster,
-    subjects: &[(usize, Subject)],
-    options: &BootOptions,
-    results: &mut BootResults,
-) -> Vec<(Result<BootedAgent, NoAgent>, Option<FirstBoot>)> {
-    let known = &*results;
-    let runs = subjects.iter().map(|(at, subject)| async move {
-        if let Some(agent) = known.get(subject, options) {
-            return (Ok(agent), None);
-        }
-        if let Some(why) = crate::nothing_to_run(&subject.user_data).filter(|_| subject.is_bare()) {
-            return (Err(NoAgent::NothingToRun(why)), None);
-        }
-        let system = known.systems.get(&cluster.machines[*at].address).copied();
-        match boot_agent(docker, subject, options, system).await {
-            Ok((agent, boot)) => (
-                agent,
-                Some(boot).filter(|boot| !boot.ran.disk.entries.is_empty()),
-            ),
-            Err(error) => (Err(NoAgent::NotRun(causes::with_causes(&error))), None),
-        }
-    });
-    let outcomes: Vec<_> = futures::stream::iter(runs)
-        .buffered(PARALLEL)
-        .collect()
-        .await;
-    for ((_, subject), (outcome, _)) in subjects.iter().zip(&outcomes) {
-        if let Ok(agent) = outcome {
-            results.add(subject, options, agent);
-        }
+fn nothing_to_run(subject: &Subject) -> Option<NoAgent> {
+    let why = crate::nothing_to_run(&subject.user_data).filter(|_| subject.is_bare())?;
+    Some(NoAgent::NothingToRun(why))
+}
+
+fn recorded_agent(
+    results: &BootResults,
+    address: &str,
+    subject: &Subject,
+) -> Result<BootedAgent, NoAgent> {
+    match results.recording.machines.get(address) {
+        Some(Ok(runs)) => agent_after(runs.lenient.as_ref().unwrap_or(&runs.as_written), subject),
+        Some(Err(why)) => Err(NoAgent::NotRun(why.clone())),
+        None => Err(nothing_to_run(subject)
+            .unwrap_or_else(|| NoAgent::NotRun("it was not recorded".to_owned()))),
     }
-    outcomes
+}
+
+fn first_boot(results: &BootResults, address: &str, subject: &Subject) -> Option<FirstBoot> {
+    let run = &results
+        .recording
+        .machines
+        .get(address)?
+        .as_ref()
+        .ok()?
+        .as_written;
+    if run.ran.disk.entries.is_empty() {
+        return None;
+    }
+    Some(FirstBoot {
+        ran: run.ran.clone(),
+        system: results.systems.get(address).copied(),
+        has_guessed_image: run.guess.is_some(),
+        region: subject.region.clone(),
+    })
 }
 
 /// Returns the agent, unless the machine only has Nomad for its command line.
@@ -200,42 +238,50 @@ pub(super) struct BootedAgent {
     pub notes: Vec<String>,
 }
 
-/// Executes the user data of a machine, and returns its agent. Nothing is assumed about a public image, except to get a
-/// configuration for the secured cluster after a failure.
-async fn boot_agent(
+/// Executes the user data of a machine. Nothing is assumed about a public image, except to get a configuration for the
+/// secured cluster after a failure.
+async fn run_user_data(
     docker: &dyn DockerEngine,
     subject: &Subject,
     options: &BootOptions,
     system: Option<System>,
-) -> Result<(Result<BootedAgent, NoAgent>, FirstBoot), BootError> {
-    let (ran, guess) = match system {
-        Some(system) => (
-            boot_once(docker, &system.apply(subject), options, ImageContent::Usual).await?,
-            None,
-        ),
-        None => boot_and_guess(docker, subject, options).await?,
-    };
-    let mut agent = agent_after(&ran, guess.as_ref(), subject);
-    if system.is_some() && agent.is_err() {
-        let (ran, guess) = boot_and_guess(docker, subject, options).await?;
-        agent = agent_after(&ran, guess.as_ref(), subject);
-    }
-    Ok((
-        agent,
-        FirstBoot {
-            ran,
-            system,
-            has_guessed_image: guess.is_some(),
-            region: subject.region.clone(),
+) -> Result<UserDataRuns, BootError> {
+    let as_written = match system {
+        Some(system) => UserDataRun {
+            ran: boot_once(docker, &system.apply(subject), options, ImageContent::Usual).await?,
+            guess: None,
+            has_usual_files: false,
         },
-    ))
+        None => run_and_guess(docker, subject, options).await?,
+    };
+    let mut lenient = None;
+    if system.is_some() && agent_after(&as_written, subject).is_err() {
+        let mut run = run_and_guess(docker, subject, options).await?;
+        // No agent starts with it.
+        run.ran.disk.entries.clear();
+        lenient = Some(run);
+    }
+    Ok(UserDataRuns {
+        as_written,
+        lenient,
+    })
 }
 
-fn agent_after(
-    booted: &Booted,
-    guess: Option<&ImageGuess>,
+async fn run_and_guess(
+    docker: &dyn DockerEngine,
     subject: &Subject,
-) -> Result<BootedAgent, NoAgent> {
+    options: &BootOptions,
+) -> Result<UserDataRun, BootError> {
+    let (ran, guess) = boot_and_guess(docker, subject, options).await?;
+    Ok(UserDataRun {
+        ran,
+        has_usual_files: matches!(guess, Some(ImageGuess::UsualFiles(_))),
+        guess: guess.map(|guess| guess.to_string()),
+    })
+}
+
+fn agent_after(run: &UserDataRun, subject: &Subject) -> Result<BootedAgent, NoAgent> {
+    let booted = &run.ran.booted;
     let starts = crate::starts_agent(booted);
     let files = crate::agent_files(booted);
     let ended = crate::outcome(&booted.first);
@@ -255,7 +301,7 @@ fn agent_after(
             has_own_image: !subject.is_stock,
         });
     }
-    let mut notes: Vec<String> = guess.iter().map(ToString::to_string).collect();
+    let mut notes = Vec::from_iter(run.guess.clone());
     match booted.first.end {
         End::Exited(0) => {}
         End::Exited(KILLED) => notes.push(
@@ -270,7 +316,7 @@ fn agent_after(
         consul_joins: crate::consul_joins(booted),
         consul_denies: crate::consul_denies(booted),
         is_only_installed: crate::is_only_installed(booted),
-        is_configured_by_image: matches!(guess, Some(ImageGuess::UsualFiles(_))),
+        is_configured_by_image: run.has_usual_files,
         notes,
     })
 }

@@ -10,6 +10,7 @@ mod results;
 mod steps;
 mod summary;
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use rehearse_nomad::spec::{Adoption, CloudJoin, ClusterSpec, Role, Substitution};
@@ -21,6 +22,7 @@ use rehearse_plan::lint;
 use rehearse_terraform::{Configuration, Inputs};
 
 use crate::as_written::{AsWritten, Problem, System};
+use crate::recording::BootRecording;
 
 pub use self::agents::read_agent_files;
 pub use self::configured_elsewhere::assume_roles;
@@ -182,6 +184,22 @@ impl<'a> Draft<'a> {
         coverage.problem = self.finding.map(|finding| finding.to_string());
         spec.adoption = Some(adoption);
         Ok((coverage, machines))
+    }
+
+    /// Gives the verdict of a recorded boot of this configuration. It needs no container.
+    pub fn judge(
+        mut self,
+        recording: BootRecording,
+        spec: &mut ClusterSpec,
+    ) -> Result<(), FromError> {
+        let mut results = self.results(None);
+        results.recording = recording;
+        let booted = agents::summarize(&mut self.aws, self.options.dir, &results, BTreeMap::new());
+        let machines = self.finish(booted, spec)?.1.map_err(FromError::Boot)?;
+        match &results.recording.failed_start {
+            Some(start) => Err(FromError::Boot(machines.judge(start))),
+            None => Ok(()),
+        }
     }
 
     fn take(&mut self, steps: &[steps::Step]) -> Result<(), FromError> {

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::agents::BootedAgent;
 use crate::as_written::System;
+use crate::recording::BootRecording;
 use crate::{BootOptions, Subject};
 
 /// The agents that were set up, by the fingerprint of their machine's user data.
@@ -19,6 +20,9 @@ pub struct BootResults {
     /// The systems of the machines with a public image, by their addresses.
     #[serde(skip)]
     pub(super) systems: BTreeMap<String, System>,
+    /// What this command has seen.
+    #[serde(skip)]
+    pub recording: BootRecording,
 }
 
 impl BootResults {

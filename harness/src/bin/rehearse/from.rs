@@ -16,7 +16,7 @@ use nomad_harness::runner::AgentFiles;
 use nomad_harness::runs::{BootedConfiguration, ClusterTemplate};
 use nomad_harness::spec::{Arch, ClusterSpec};
 use nomad_harness::target::docker::{
-    Additions, DockerCluster, Options, StateRoot, bring_up_with, tear_down,
+    Additions, DockerCluster, Options, UpError, bring_up_with, tear_down,
 };
 
 use crate::context::Context;
@@ -108,6 +108,13 @@ fn agent_files(booted: &BootSummary) -> Vec<AgentFiles> {
         .collect()
 }
 
+fn store_recording(results: &BootResults, context: &Context) -> Result<(), Failure> {
+    context
+        .test
+        .store(&results.recording)
+        .map_err(Failure::environment)
+}
+
 /// A configuration whose user data has run.
 pub struct Source {
     pub docker: Arc<dyn DockerEngine>,
@@ -115,6 +122,8 @@ pub struct Source {
     pub coverage: Coverage,
     pub agent_files: Vec<AgentFiles>,
     machines: Result<AsWritten, Problem>,
+    /// Whether agents were started and did not come up. With `--keep`, they are still there.
+    has_failed_cluster: bool,
 }
 
 impl Source {
@@ -141,7 +150,11 @@ impl Source {
             .run_user_data(dir, companions.consul.is_some(), context)
             .await?;
         let agent_files = agent_files(&booted);
-        let (coverage, mut machines) = draft.finish(booted, spec)?;
+        let finished = draft.finish(booted, spec);
+        if finished.is_err() {
+            store_recording(&results, context)?;
+        }
+        let (coverage, mut machines) = finished?;
         if let Ok(machines) = &mut machines {
             machines.is_kept = args.as_written;
         }
@@ -151,6 +164,7 @@ impl Source {
             results,
             coverage,
             machines,
+            has_failed_cluster: false,
         })
     }
 
@@ -163,68 +177,81 @@ impl Source {
         options: &Options,
         context: &Context,
     ) -> Result<Option<DockerCluster>, Failure> {
-        let stops =
-            |problem: &Problem| args.as_written || problem.is_fatal() && !args.allow_failed_boot;
-        let problem = match &self.machines {
-            Err(problem) => problem.clone(),
-            Ok(_) if Arch::host() != Some(spec.arch) => {
-                Problem::Unknown("emulated agents are not booted as written".to_owned())
-            }
-            Ok(machines) => {
-                let options = Options {
-                    timeout: options.timeout,
-                    keep: options.keep,
-                    ephemeral: options.ephemeral || (!args.as_written && !options.keep),
-                };
-                let (environment, view, silent) =
-                    (&context.environment, View::new(), Progress::silent());
-                let progress = brief(&view, args.as_written);
-                let (docker, interrupt) = (self.docker.clone(), interrupted().boxed());
-                let (own, companions) = machines.cluster(spec, &template.companions);
-                let mut additions = Additions::new(&companions);
-                additions.machines = Some(machines);
-                match bring_up_with(
-                    (&own, additions),
-                    &template.request,
-                    &options,
-                    environment,
-                    docker,
-                    &progress,
-                    interrupt,
-                )
-                .await
-                {
-                    Ok(cluster) => {
-                        cluster
-                            .as_written()
-                            .inspect(|access| machines.cover(&mut self.coverage, access));
-                        if args.as_written {
-                            return Ok(Some(cluster));
-                        }
-                        cluster.tear_down(&silent).await?;
-                        return Ok(None);
-                    }
-                    Err(error) => {
-                        let problem = machines.problem(error)?;
-                        if options.keep && !stops(&problem) {
-                            tear_down(
-                                &spec.name,
-                                self.docker.as_ref(),
-                                &StateRoot::new(&environment.state_root),
-                                &silent,
-                            )
-                            .await?;
-                        }
-                        problem
-                    }
-                }
-            }
+        let options = Options {
+            ephemeral: options.ephemeral || (!args.as_written && !options.keep),
+            ..options.clone()
         };
-        if stops(&problem) {
-            return Err(FromError::Boot(problem).into());
+        let started = self.start(spec, template, &options, context).await?;
+        store_recording(&self.results, context)?;
+        match started {
+            Ok(cluster) if args.as_written => return Ok(Some(cluster)),
+            Ok(cluster) => {
+                cluster.tear_down(&Progress::silent()).await?;
+            }
+            Err(problem) if args.as_written || problem.is_fatal() && !args.allow_failed_boot => {
+                return Err(FromError::Boot(problem).into());
+            }
+            Err(problem) => self.coverage.problem = Some(problem.to_string()),
         }
-        self.coverage.problem = Some(problem.to_string());
+        if options.keep && self.has_failed_cluster {
+            tear_down(
+                &spec.name,
+                self.docker.as_ref(),
+                &context.root(),
+                &Progress::silent(),
+            )
+            .await?;
+        }
         Ok(None)
+    }
+
+    /// Starts the agents with their machines' files. Returns their cluster, or why they form none.
+    async fn start(
+        &mut self,
+        spec: &ClusterSpec,
+        template: &ClusterTemplate,
+        options: &Options,
+        context: &Context,
+    ) -> Result<Result<DockerCluster, Problem>, Failure> {
+        let machines = match &self.machines {
+            Ok(machines) => machines,
+            Err(problem) => return Ok(Err(problem.clone())),
+        };
+        if Arch::host() != Some(spec.arch) {
+            let why = "emulated agents are not booted as written";
+            return Ok(Err(Problem::Unknown(why.to_owned())));
+        }
+        let view = View::new();
+        let (spec, companions) = machines.cluster(spec, &template.companions);
+        let mut additions = Additions::new(&companions);
+        additions.machines = Some(machines);
+        let started = bring_up_with(
+            (&spec, additions),
+            &template.request,
+            options,
+            &context.environment,
+            self.docker.clone(),
+            &brief(&view, machines.is_kept),
+            interrupted().boxed(),
+        )
+        .await;
+        self.has_failed_cluster = started.is_err();
+        Ok(match started {
+            Ok(cluster) => {
+                if let Some(access) = cluster.as_written() {
+                    machines.cover(&mut self.coverage, access);
+                }
+                Ok(cluster)
+            }
+            // The agents' image lacks the tools that such a boot needs.
+            Err(UpError::Ports { source, .. }) if !machines.has_started() => {
+                Err(Problem::Unknown(source.to_string()))
+            }
+            Err(error) => {
+                let seen = machines.observe(error)?;
+                Err(machines.judge(self.results.recording.failed_start.insert(seen)))
+            }
+        })
     }
 
     /// Returns what `run` creates its clusters from.

@@ -1,29 +1,33 @@
-//! Fatal mistakes: the changes of the healthy configuration, and what the error must contain.
+//! Boots with a known verdict: a name, the changes of the healthy configuration, and what the error must contain.
 
 use super::{CLIENT, DATA, Edit, MAIN, SERVER, START, TLS};
 
-pub type Mistake = (&'static [Edit<'static>], &'static [&'static str]);
+pub type Case = (
+    &'static str,
+    &'static [Edit<'static>],
+    &'static [&'static str],
+);
 
 const ENABLED: &str = "  enabled = true\n";
 
 /// No agent needs to start to find them.
 #[rustfmt::skip]
-pub const OF_SCRIPTS: &[Mistake] = &[
-    (&[(SERVER, " --now", "")], &["never starts it", "server.sh:14"]),
-    (&[(SERVER, "echo \"deb", "# \"deb")], &["Unable to locate package nomad", "server.sh:6"]),
-    (&[(SERVER, "apt-get update", "@\ncurl -fs http://169.254.169.254/latest/meta-data/local-ipv4")], &["needs a token", "server.sh:6"]),
-    (&[(SERVER, "apt-get update", "@\nunzip a.zip")], &["unzip: command not found", "server.sh:6"]),
-    (&[(SERVER, "nomad=1.11.3-1", "nomad-enterprise=1.11.3+ent-1")], &["without a licence"]),
-    (&[(CLIENT, "cat >", "systemctl start nomad\n@")], &["before it writes its configuration"]),
-    (&[(CLIENT, START, "sed -i s,/usr/bin,/usr/local/bin, /lib/systemd/system/nomad.service\n@")], &["`ExecStart=/usr/local/bin/nomad`, which does not exist"]),
-    (&[(SERVER, START, "ufw allow ssh\nufw --force enable\n@")], &["closes port 4647", "server.sh:15"]),
-    (&[(SERVER, START, "curl -O https://a.example/nomad_1.11.3_linux_arm64.zip\n@")], &["downloads Nomad for `arm64`", "server.sh:14"]),
-    (&[(SERVER, START, "echo User=nobody2 >> /lib/systemd/system/nomad.service\n@")], &["`User=nobody2`, which does not exist"]),
-    (&[(SERVER, START, "sed -i '1a Requires=consul.service' /lib/systemd/system/nomad.service\n@")], &["Consul has no unit"]),
-    (&[(CLIENT, ENABLED, "")], &["no file that enables `server` or `client`"]),
-    (&[(CLIENT, DATA, "@region = \"eu\"\n")], &["the servers are in `global`", "client.sh:9"]),
-    (&[(CLIENT, "cat >", "IP=$(ec2metadata --public-ipv4)\n@"), (CLIENT, "'END'", "END\nbind_addr = \"$IP\"")], &["its public address", "client.sh:9"]),
-    (&[(CLIENT, "servers = [\"${server}\"]", SEARCH), (MAIN, "resource \"aws_instance\" \"client\" {", ROLE_OF_RDS)], &["does not trust `ec2.amazonaws.com`", "main.tf:37"]),
+pub const OF_SCRIPTS: &[Case] = &[
+    ("only-enabled", &[(SERVER, " --now", "")], &["never starts it", "server.sh:14"]),
+    ("no-repository", &[(SERVER, "echo \"deb", "# \"deb")], &["Unable to locate package nomad", "server.sh:6"]),
+    ("metadata-without-token", &[(SERVER, "apt-get update", "@\ncurl -fs http://169.254.169.254/latest/meta-data/local-ipv4")], &["needs a token", "server.sh:6"]),
+    ("no-unzip", &[(SERVER, "apt-get update", "@\nunzip a.zip")], &["unzip: command not found", "server.sh:6"]),
+    ("no-licence", &[(SERVER, "nomad=1.11.3-1", "nomad-enterprise=1.11.3+ent-1")], &["without a licence"]),
+    ("started-too-early", &[(CLIENT, "cat >", "systemctl start nomad\n@")], &["before it writes its configuration"]),
+    ("wrong-path-in-unit", &[(CLIENT, START, "sed -i s,/usr/bin,/usr/local/bin, /lib/systemd/system/nomad.service\n@")], &["`ExecStart=/usr/local/bin/nomad`, which does not exist"]),
+    ("firewall", &[(SERVER, START, "ufw allow ssh\nufw --force enable\n@")], &["closes port 4647", "server.sh:15"]),
+    ("wrong-architecture", &[(SERVER, START, "curl -O https://a.example/nomad_1.11.3_linux_arm64.zip\n@")], &["downloads Nomad for `arm64`", "server.sh:14"]),
+    ("unknown-user", &[(SERVER, START, "echo User=nobody2 >> /lib/systemd/system/nomad.service\n@")], &["`User=nobody2`, which does not exist"]),
+    ("consul-required", &[(SERVER, START, "sed -i '1a Requires=consul.service' /lib/systemd/system/nomad.service\n@")], &["Consul has no unit"]),
+    ("no-role", &[(CLIENT, ENABLED, "")], &["no file that enables `server` or `client`"]),
+    ("other-region", &[(CLIENT, DATA, "@region = \"eu\"\n")], &["the servers are in `global`", "client.sh:9"]),
+    ("public-address", &[(CLIENT, "cat >", "IP=$(ec2metadata --public-ipv4)\n@"), (CLIENT, "'END'", "END\nbind_addr = \"$IP\"")], &["its public address", "client.sh:9"]),
+    ("role-for-rds", &[(CLIENT, "servers = [\"${server}\"]", SEARCH), (MAIN, "resource \"aws_instance\" \"client\" {", ROLE_OF_RDS)], &["does not trust `ec2.amazonaws.com`", "main.tf:37"]),
 ];
 
 const SEARCH: &str = "server_join { retry_join = [\"provider=aws tag_key=a tag_value=b\"] }";
@@ -36,22 +40,44 @@ resource "aws_iam_instance_profile" "a" { role = aws_iam_role.a.name }
 
 /// An agent ends at its start.
 #[rustfmt::skip]
-pub const OF_FILES: &[Mistake] = &[
-    (&[(CLIENT, ENABLED, "@  network_interface = \"eth0\"\n")], &["does not start on `client`", "client.sh:11"]),
-    (&[(SERVER, START, "sed -i s/=root/=nomad/ /lib/systemd/system/nomad.service\nchown root /opt/nomad/data\n@")], &["permission denied", "server.sh:8"]),
-    (&[(SERVER, DATA, "")], &["does not start on `server`", "server.sh:7"]),
-    (&[(SERVER, DATA, "@data_center = \"a\"\n")], &["unexpected keys data_center", "server.sh:9"]),
-    (&[(SERVER, DATA, "@advertise { rpc = \"$PRIVATE_IP\" }\n")], &["$PRIVATE_IP", "server.sh:9"]),
-    (&[(SERVER, DATA, TLS)], &["does not start on `server`", ".pem"]),
-    (&[(CLIENT, ENABLED, "@  host_volume \"db\" { path = \"/srv/db\" }\n")], &["/srv/db", "client.sh:11"]),
+pub const OF_FILES: &[Case] = &[
+    ("unknown-interface", &[(CLIENT, ENABLED, "@  network_interface = \"eth0\"\n")], &["does not start on `client`", "client.sh:11"]),
+    ("data-of-root", &[(SERVER, START, "sed -i s/=root/=nomad/ /lib/systemd/system/nomad.service\nchown root /opt/nomad/data\n@")], &["permission denied", "server.sh:8"]),
+    ("no-data-dir", &[(SERVER, DATA, "")], &["does not start on `server`", "server.sh:7"]),
+    ("unknown-key", &[(SERVER, DATA, "@data_center = \"a\"\n")], &["unexpected keys data_center", "server.sh:9"]),
+    ("unexpanded-variable", &[(SERVER, DATA, "@advertise { rpc = \"$PRIVATE_IP\" }\n")], &["$PRIVATE_IP", "server.sh:9"]),
+    ("no-certificates", &[(SERVER, DATA, TLS)], &["does not start on `server`", ".pem"]),
+    ("no-host-volume", &[(CLIENT, ENABLED, "@  host_volume \"db\" { path = \"/srv/db\" }\n")], &["/srv/db", "client.sh:11"]),
 ];
 
 /// The agents run, but form no cluster.
 #[rustfmt::skip]
-pub const OF_JOINING: &[Mistake] = &[
-    (&[(CLIENT, "${server}", "127.0.0.1"), (CLIENT, "--now nomad", "@\nsed -i s/127.0.0.1/${server}/ /etc/nomad.d/nomad.hcl")], &["after Nomad has started", "client.sh:15"]),
+pub const OF_JOINING: &[Case] = &[
+    ("changed-too-late", &[(CLIENT, "${server}", "127.0.0.1"), (CLIENT, "--now nomad", "@\nsed -i s/127.0.0.1/${server}/ /etc/nomad.d/nomad.hcl")], &["after Nomad has started", "client.sh:15"]),
     // It is also the name of the server's agent.
-    (&[(CLIENT, "${server}", "server")], &["defines the name `server`", "client.sh:11"]),
-    (&[(SERVER, DATA, TLS), (SERVER, START, "for f in ca cert key; do curl -o /etc/nomad.d/$f.pem https://a.example/$f; done\n@")], &["`tls.rpc` differs", "server.sh:11"]),
-    (&[(SERVER, "server {\n", "@  client_introduction { enforcement = \"strict\" }\n")], &["introduction", "server.sh:10"]),
+    ("unknown-name", &[(CLIENT, "${server}", "server")], &["defines the name `server`", "client.sh:11"]),
+    ("tls-on-one-side", &[(SERVER, DATA, TLS), (SERVER, START, "for f in ca cert key; do curl -o /etc/nomad.d/$f.pem https://a.example/$f; done\n@")], &["`tls.rpc` differs", "server.sh:11"]),
+    ("strict-introduction", &[(SERVER, "server {\n", "@  client_introduction { enforcement = \"strict\" }\n")], &["introduction", "server.sh:10"]),
+];
+
+/// They fail here, but may work on AWS.
+#[rustfmt::skip]
+pub const DOUBTFUL: &[Case] = &[
+    ("downloaded-script", &[(SERVER, "systemctl enable --now nomad", "curl -s https://a.example/start.sh | bash")], &["a downloaded script is missing here"]),
+    // That version needs no `/opt/alloc_mounts`, which its user could not create.
+    ("older-version", &[(SERVER, "1.11.3", "1.6.3"), (CLIENT, "1.11.3", "1.6.3"), (CLIENT, "/nomad/data", "/nomad"), (CLIENT, START, UNPRIVILEGED)], &["your version of Nomad is missing"]),
+    ("other-interface", &[(CLIENT, ENABLED, "@  network_interface = \"wg0\"\n")], &["what `client.network_interface` names is missing"]),
+];
+
+const UNPRIVILEGED: &str =
+    "sed -i s/=root/=nomad/ /lib/systemd/system/nomad.service\nchown nomad /opt/nomad\n@";
+
+pub const HEALTHY: &[Case] = &[("healthy", &[], &[])];
+
+/// One of each kind runs on real Nomad for every change.
+pub const LIVE: [&str; 4] = [
+    "only-enabled",
+    "data-of-root",
+    "unknown-name",
+    "downloaded-script",
 ];

@@ -1,5 +1,6 @@
 //! `rehearse up --from` boots a configuration as it is written, and calls it ready only if that works.
 
+pub mod judged;
 mod mistakes;
 pub mod runs;
 
@@ -8,14 +9,9 @@ use std::net::TcpListener;
 use nomad_harness::spec::{Arch, ClusterSpec, Subnet};
 use nomad_harness::tls::Authority;
 
-use self::mistakes::{Mistake, OF_FILES, OF_JOINING, OF_SCRIPTS};
 use super::{Sandbox, needs};
 
 crate::tests! {
-    a_script_that_starts_no_agent_fails_with_its_line: [Docker, Nightly],
-    files_that_stop_an_agent_fail_with_their_line: [Docker],
-    agents_that_form_no_cluster_fail_with_the_setting: [Docker, Nightly],
-    nomad_itself_finds_the_same_mistakes: [Docker, Nomad, Nightly],
     a_boot_that_is_not_known_to_work_is_never_called_ready: [Docker],
     harmless_firewalls_and_late_changes_are_listed_as_not_tested: [Docker],
     an_api_that_only_its_machine_can_reach_is_judged_by_the_logs: [Docker],
@@ -74,39 +70,6 @@ fn nomad() -> String {
     format!("--nomad-binary={}", needs::find::nomad().unwrap().display())
 }
 
-async fn assert_found(name: &str, mistakes: &[Mistake], more: &[&str]) {
-    let sandbox = Sandbox::new().await;
-    for (edits, expected) in mistakes {
-        let (code, text) = up(&sandbox, name, edits, more).await;
-        assert!(
-            code == 20 && expected.iter().all(|one| text.contains(one)),
-            "{expected:?}: {code}\n{text}"
-        );
-        sandbox.assert_nothing_left(name).await;
-    }
-}
-
-async fn a_script_that_starts_no_agent_fails_with_its_line() {
-    assert_found("no-start", OF_SCRIPTS, &[SIMULATED]).await;
-}
-
-async fn files_that_stop_an_agent_fail_with_their_line() {
-    assert_found("stopping", OF_FILES, &[SIMULATED]).await;
-}
-
-async fn agents_that_form_no_cluster_fail_with_the_setting() {
-    assert_found("apart", OF_JOINING, &[SIMULATED, "--timeout=15s"]).await;
-}
-
-async fn nomad_itself_finds_the_same_mistakes() {
-    assert_found(
-        "judged",
-        &[OF_FILES, OF_JOINING].concat(),
-        &["--engine=binary", &nomad(), "--timeout=20s"],
-    )
-    .await;
-}
-
 async fn a_boot_that_is_not_known_to_work_is_never_called_ready() {
     let sandbox = Sandbox::new().await;
     let unknown = [(
@@ -136,25 +99,6 @@ async fn a_boot_that_is_not_known_to_work_is_never_called_ready() {
         );
         sandbox.run_ok(&["down", "unsure"]).await;
     }
-    let (code, text) = up(&sandbox, "unsure", &unknown, &[SIMULATED, "--as-written"]).await;
-    assert!(
-        code == 31 && text.contains("error: cannot tell"),
-        "{code}: {text}"
-    );
-    // That version needs no `/opt/alloc_mounts`, which its user could not create.
-    let unprivileged =
-        "sed -i s/=root/=nomad/ /lib/systemd/system/nomad.service\nchown nomad /opt/nomad\n@";
-    let old = [
-        (SERVER, "1.11.3", "1.6.3"),
-        (CLIENT, "1.11.3", "1.6.3"),
-        (CLIENT, "/nomad/data", "/nomad"),
-        (CLIENT, START, unprivileged),
-    ];
-    let (code, text) = up(&sandbox, "unsure", &old, &[SIMULATED, "--as-written"]).await;
-    assert!(
-        code == 31 && text.contains("your version of Nomad is missing"),
-        "{code}: {text}"
-    );
     sandbox.assert_nothing_left("unsure").await;
 }
 

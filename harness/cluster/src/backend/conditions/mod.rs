@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use futures::future::{BoxFuture, join_all, try_join_all};
 use semver::Version;
+use serde::{Deserialize, Serialize};
 
 use self::tracker::{Condition, Tracker, Unmet, all_for};
 use super::DockerCluster;
@@ -24,7 +25,7 @@ const BLOCK_MAX: Duration = Duration::from_secs(5);
 const CHOSEN_SECRET_SINCE: Version = Version::new(1, 3, 2);
 
 /// A condition that is not met.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Missing {
     /// Its name.
     pub condition: String,
@@ -41,7 +42,7 @@ impl fmt::Display for Missing {
 }
 
 /// Why a cluster did not become ready.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Unready {
     /// How long it was waited for.
     pub after: Duration,

@@ -1,0 +1,107 @@
+//! Everything that a boot has seen in containers, as a value that can be stored. Together with the configuration, it
+//! decides the verdict of `rehearse up --from`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rehearse_cluster::backend::Unready;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::EngineInfo;
+use semver::Version;
+use serde::{Deserialize, Serialize};
+
+use crate::Booted;
+use crate::container::Ran;
+use crate::disk::Disk;
+
+/// What a boot has seen. It contains the machines' files with their secrets.
+#[derive(Default, Serialize, Deserialize)]
+pub struct BootRecording {
+    /// By the machines' addresses. An error says why the user data could not run.
+    pub(crate) machines: BTreeMap<String, Result<UserDataRuns, String>>,
+    /// `None` if the agents came up, or were not started.
+    pub failed_start: Option<FailedStart>,
+}
+
+/// What the user data of one machine did.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct UserDataRuns {
+    pub as_written: UserDataRun,
+    /// If that set up no agent on a public image: a run that assumes more, to get settings for the secured cluster.
+    pub lenient: Option<UserDataRun>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct UserDataRun {
+    pub ran: Ran,
+    /// Says what the machine's image was assumed to contain.
+    pub guess: Option<String>,
+    /// Whether that includes the agent's configuration.
+    pub has_usual_files: bool,
+}
+
+/// Agents that were started with their machines' files, and formed no cluster.
+#[derive(Serialize, Deserialize)]
+pub struct FailedStart {
+    pub(crate) cluster: String,
+    pub(crate) engine: EngineInfo,
+    pub(crate) version: Version,
+    /// The version that the configuration installs, if it is another one.
+    pub(crate) wanted_version: Option<String>,
+    pub(crate) region: String,
+    pub(crate) symptom: Symptom,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) enum Symptom {
+    NomadEnded { agent: AgentName, log: String },
+    ConsulEnded { name: String, log: String },
+    NotReady(NoCluster),
+}
+
+/// What was seen of agents that ran until the time was over.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct NoCluster {
+    pub unready: Unready,
+    /// The first agent that did not meet a condition.
+    pub agent: Option<AgentName>,
+    pub closed_ports: Vec<String>,
+    pub ec2_answers: Vec<String>,
+    pub logs: BTreeMap<AgentName, String>,
+}
+
+/// A [`Ran`], with the fields that the JSON of `plan --run` leaves out.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct StoredRan {
+    booted: Booted,
+    lacking: BTreeSet<String>,
+    texts: BTreeMap<String, String>,
+    disk: Disk,
+}
+
+impl From<Ran> for StoredRan {
+    fn from(Ran { mut booted, disk }: Ran) -> Self {
+        let files = booted.files.iter_mut();
+        Self {
+            texts: files
+                .filter_map(|file| Some((file.path.clone(), file.text.take()?)))
+                .collect(),
+            lacking: std::mem::take(&mut booted.first.lacking),
+            booted,
+            disk,
+        }
+    }
+}
+
+impl From<StoredRan> for Ran {
+    fn from(mut stored: StoredRan) -> Self {
+        let mut booted = stored.booted;
+        booted.first.lacking = stored.lacking;
+        for file in &mut booted.files {
+            file.text = stored.texts.remove(&file.path);
+        }
+        Self {
+            booted,
+            disk: stored.disk,
+        }
+    }
+}

@@ -1,0 +1,144 @@
+//! Judges each boot of `mistakes.rs` from its recording, and records it again on real Nomad.
+
+use nomad_harness::boot::from_terraform::{Draft, FromOptions};
+use nomad_harness::failure::Failure;
+use nomad_harness::spec::{Arch, ClusterSpec};
+use nomad_harness::terraform::aws::AwsCluster;
+use nomad_harness::terraform::{self, Inputs};
+use serde_json::Value;
+
+use super::mistakes::{Case, DOUBTFUL, HEALTHY, LIVE, OF_FILES, OF_JOINING, OF_SCRIPTS};
+use super::{SIMULATED, configuration, nomad, up};
+use crate::needs::{Need, Test};
+use crate::{Sandbox, recordings};
+
+pub(crate) fn tests() -> Vec<Test> {
+    let mut tests = vec![
+        Test::new(
+            "as_written::simulated_agents_refuse_the_same_files",
+            &[Need::Docker],
+            || find_with_simulated_agents("stopping", OF_FILES),
+        ),
+        Test::new(
+            "as_written::simulated_agents_form_no_cluster_either",
+            &[Need::Docker, Need::Nightly],
+            || find_with_simulated_agents("apart", OF_JOINING),
+        ),
+    ];
+    for (cases, exit) in [
+        (HEALTHY, 0),
+        (OF_SCRIPTS, 20),
+        (OF_FILES, 20),
+        (OF_JOINING, 20),
+        (DOUBTFUL, 31),
+    ] {
+        for case @ (name, ..) in cases {
+            let judge_stored = move || {
+                assert_verdict(
+                    case,
+                    exit,
+                    judge(case, recordings::read(&format!("boots/{name}"))),
+                )
+            };
+            tests.push(Test::new(
+                &format!("as_written::recorded::{name}"),
+                &[],
+                judge_stored,
+            ));
+            let mut needs = vec![Need::Docker, Need::Nomad];
+            if !LIVE.contains(name) {
+                needs.push(Need::Nightly);
+            }
+            tests.push(Test::new(
+                &format!("as_written::record::{name}"),
+                &needs,
+                move || record(case, exit),
+            ));
+        }
+    }
+    tests
+}
+
+/// Returns the exit code and the error that the command would give.
+fn judge((_, edits, _): &Case, recording: Value) -> (i32, String) {
+    let folder = configuration(edits);
+    let dir = folder.path();
+    let configuration = terraform::read(dir, &Inputs::default()).unwrap();
+    let aws = AwsCluster::of(&configuration, dir);
+    let options = FromOptions {
+        dir,
+        inputs: Some(Inputs::default()),
+        leave_out: &[],
+        only_region: None,
+        open_ports: false,
+        static_join: false,
+        allow_failed_boot: false,
+        has_consul: false,
+    };
+    let draft = Draft::new(configuration, aws, Vec::new(), options).unwrap();
+    let recording = serde_json::from_value(recording).unwrap();
+    match draft.judge(recording, &mut ClusterSpec::new("recorded", Arch::Amd64)) {
+        Ok(()) => (0, String::new()),
+        Err(error) => {
+            let text = error.to_string();
+            (Failure::from(error).code() as i32, text)
+        }
+    }
+}
+
+fn assert_verdict((name, _, parts): &Case, expected: i32, (exit, text): (i32, String)) {
+    assert_eq!(exit, expected, "{name}: {text}");
+    for part in *parts {
+        assert!(text.contains(part), "{name}: no `{part}` in: {text}");
+    }
+}
+
+async fn record(case @ (name, edits, _): &Case, expected: i32) {
+    let sandbox = Sandbox::new().await;
+    let folder = configuration(edits);
+    let mut command = sandbox.rehearse();
+    command.args([
+        "up",
+        name,
+        "--as-written",
+        "--engine=binary",
+        &nomad(),
+        "--timeout=20s",
+    ]);
+    command.arg("--from").arg(folder.path());
+    let (exit, printed, mut recording) = recordings::record(&sandbox, command).await;
+    remove_system_files(&mut recording);
+    recordings::keep(&format!("boots/{name}"), &recording);
+    assert_verdict(case, expected, judge(case, recording));
+    assert_verdict(case, expected, (exit, printed));
+    if exit == 0 {
+        sandbox.run_ok(&["down", name]).await;
+    }
+    sandbox.assert_nothing_left(name).await;
+}
+
+/// Most of a disk is the folders and links of the image, which differ from one computer to the next.
+fn remove_system_files(recording: &mut Value) {
+    for machine in recording["machines"].as_object_mut().unwrap().values_mut() {
+        let disk = machine
+            .pointer_mut("/Ok/as_written/ran/disk/entries")
+            .unwrap();
+        disk.as_object_mut().unwrap().retain(|path, entry| {
+            entry["content"]["Text"].is_string()
+                || path.contains("nomad")
+                || path.matches('/').count() == 1
+        });
+    }
+}
+
+async fn find_with_simulated_agents(cluster: &str, cases: &[Case]) {
+    let sandbox = Sandbox::new().await;
+    for case @ (_, edits, _) in cases {
+        assert_verdict(
+            case,
+            20,
+            up(&sandbox, cluster, edits, &[SIMULATED, "--timeout=15s"]).await,
+        );
+        sandbox.assert_nothing_left(cluster).await;
+    }
+}
