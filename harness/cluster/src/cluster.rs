@@ -15,7 +15,7 @@ use crate::environment::Environment;
 use crate::nomad::{Api, ApiError};
 use crate::process::{self, Processes};
 use crate::progress::{Event, Progress};
-use crate::spec::{AgentName, Arch, ClusterSpec, DataSize, Role};
+use crate::spec::{AgentName, Arch, ClusterSpec, DataSize, Role, Subnet};
 use crate::target::{AgentInfo, AgentState, ControlError, EngineInfo, Target};
 use crate::time_scale::TimeScale;
 
@@ -47,6 +47,7 @@ pub struct ClusterBuilder {
     role_archs: Vec<(Role, Arch)>,
     engine: EngineRequest,
     companions: CompanionRequest,
+    subnet: Option<Subnet>,
     settings: Vec<(String, String)>,
     data_size: Option<DataSize>,
     timeout: Option<Duration>,
@@ -69,6 +70,7 @@ impl Default for ClusterBuilder {
             role_archs: Vec::new(),
             engine: EngineRequest::default(),
             companions: CompanionRequest::default(),
+            subnet: None,
             settings: Vec::new(),
             data_size: None,
             timeout: None,
@@ -180,6 +182,13 @@ impl ClusterBuilder {
         self
     }
 
+    /// Takes the cluster's network, a /24, from this range, even if this machine has a route to it. Plain processes
+    /// without their own networks always get loopback addresses.
+    pub fn subnet(mut self, range: Subnet) -> Self {
+        self.subnet = Some(range);
+        self
+    }
+
     /// Sets how long the cluster may take until it is ready.
     pub fn timeout(mut self, timeout: Duration) -> Self {
         self.timeout = Some(timeout);
@@ -248,7 +257,13 @@ impl ClusterBuilder {
             ephemeral: true,
         };
         let inner = bring_up_with(
-            (&spec, Additions::new(&self.companions)),
+            (
+                &spec,
+                Additions {
+                    subnet: self.subnet,
+                    ..Additions::new(&self.companions)
+                },
+            ),
             &self.engine,
             &options,
             &self.environment,

@@ -126,6 +126,7 @@ impl<'o> ClusterSlot<'o> {
             let (spec, companions) = machines.cluster(&spec, &template.companions);
             let mut additions = Additions::new(&companions);
             additions.machines = Some(machines);
+            additions.subnet = template.subnet;
             return Ok(self.bring_up(&spec, additions, &request, &options).await?);
         }
         let mut created = self

@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::{BootedConfiguration, runs_on_configuration};
 use crate::engine::{EngineKind, EngineRequest};
 use crate::scenario::Scenario;
-use crate::spec::{Arch, ClusterSpec, DataSize, Role};
+use crate::spec::{Arch, ClusterSpec, DataSize, Role, Subnet};
 use crate::target::docker::Additions;
 use crate::target::docker::companions::CompanionRequest;
 use crate::target::docker::snapshot::Snapshot;
@@ -28,6 +28,8 @@ pub struct ClusterTemplate {
     pub from: Option<BootedConfiguration>,
     /// How long a cluster may take to be ready.
     pub timeout: Option<Duration>,
+    /// The range for the clusters' networks.
+    pub subnet: Option<Subnet>,
 }
 
 /// The size of a cluster, and other properties that a scenario can require.
@@ -154,16 +156,19 @@ impl ClusterTemplate {
     pub fn additions(&self, size: &Size) -> Additions<'_> {
         static NONE: std::sync::LazyLock<CompanionRequest> =
             std::sync::LazyLock::new(CompanionRequest::default);
-        match self
+        let snapshot = self
             .snapshot
             .as_ref()
-            .filter(|_| size.clients == 0 && !size.is_adopted)
-        {
-            None => Additions::new(&self.companions),
-            snapshot => Additions {
-                snapshot,
-                ..Additions::new(&NONE)
+            .filter(|_| size.clients == 0 && !size.is_adopted);
+        Additions {
+            companions: if snapshot.is_some() {
+                &NONE
+            } else {
+                &self.companions
             },
+            machines: None,
+            snapshot,
+            subnet: self.subnet,
         }
     }
 

@@ -27,6 +27,7 @@ mod live;
 #[path = "../needs/mod.rs"]
 mod needs;
 mod no_route;
+mod office;
 mod other_people;
 mod planted;
 mod recordings;
@@ -87,6 +88,7 @@ fn main() {
         live::tests(),
         live::sample::tests(),
         no_route::tests(),
+        office::tests(),
         other_people::tests(),
         planted::tests(),
         regions::tests(),

@@ -68,6 +68,9 @@ impl DockerError {
             DockerErrorKind::NotFrozen => {
                 "rehearse doctor    # shows the cgroup version: with 1, processes that wait for the disk cannot be frozen"
             }
+            DockerErrorKind::SubnetTaken => {
+                "--subnet 10.99.0.0/20    # a range that this machine does not need"
+            }
             _ => return None,
         };
         Some(hint.to_owned())

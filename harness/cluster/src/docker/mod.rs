@@ -31,7 +31,7 @@ pub use self::error::{DockerError, DockerErrorKind, EngineSaid};
 pub use connect::{ConnectError, Origin, connect, is_named};
 pub use live::Docker;
 pub use login::Login;
-pub(crate) use subnets::{PREFIX as NETWORK_BITS, free_loopback};
+pub(crate) use subnets::{PREFIX as NETWORK_BITS, free_in_range, free_loopback};
 pub use subnets::{SubnetTaken, Surroundings, free_subnets};
 
 /// The former name of [`DockerErrorKind`].

@@ -3,18 +3,23 @@
 
 use std::net::Ipv4Addr;
 
-use super::NetworkFacts;
+use super::{DockerError, DockerErrorKind, EngineSaid, NetworkFacts};
 use crate::spec::Subnet;
 
 /// Prefix length of a cluster's network: 254 addresses.
 pub(crate) const PREFIX: u8 = 24;
 /// The pools, in the order in which they are tried. The first ones are large, and Docker does not use
 /// them by default (it uses 172.17.0.0/12 and 192.168.0.0/16).
-const POOLS: [(Ipv4Addr, u8); 3] = [
+const POOLS: [(Ipv4Addr, u8); 4] = [
     (Ipv4Addr::new(10, 208, 0, 0), 12),
     (Ipv4Addr::new(10, 96, 0, 0), 11),
     (Ipv4Addr::new(172, 16, 0, 0), 16),
+    (Ipv4Addr::new(192, 168, 128, 0), 17),
 ];
+const POOL_NAMES: &str = "10.208.0.0/12, 10.96.0.0/11, 172.16.0.0/16, 192.168.128.0/17";
+/// A route to a larger network is a part of the default route, as a virtual private network sets it with 0.0.0.0/1 and
+/// 128.0.0.0/1. The largest private network has this prefix.
+const ROUTE_PREFIX_MIN: u8 = 8;
 /// How many networks are returned at most: more than a machine usually has.
 const OFFERS_MAX: usize = 64;
 /// Distance between two returned networks. If a network is in use without being listed (e.g. by a route
@@ -25,7 +30,8 @@ const STRIDE: u32 = 379;
 /// The addresses that are in use.
 #[derive(Clone, Debug, Default)]
 pub struct Surroundings {
-    taken: Vec<Subnet>,
+    networks: Vec<Subnet>,
+    routes: Vec<Subnet>,
 }
 
 impl Surroundings {
@@ -33,15 +39,56 @@ impl Surroundings {
     /// text of `/proc/net/route`, if it exists).
     #[must_use]
     pub fn new(networks: &[NetworkFacts], routes: Option<&str>) -> Self {
-        let docker = networks.iter().flat_map(|network| network.subnets.clone());
-        let host = routes.map(read_routes).unwrap_or_default();
         Self {
-            taken: docker.chain(host).collect(),
+            networks: networks
+                .iter()
+                .flat_map(|network| network.subnets.clone())
+                .collect(),
+            routes: routes.map(read_routes).unwrap_or_default(),
         }
     }
 
     pub(crate) fn is_free(&self, subnet: Subnet) -> bool {
-        !self.taken.iter().any(|taken| taken.overlaps(subnet))
+        let mut taken = self.networks.iter().chain(&self.routes);
+        !taken.any(|taken| taken.overlaps(subnet))
+    }
+
+    fn without_routes(&self) -> Self {
+        Self {
+            networks: self.networks.clone(),
+            routes: Vec::new(),
+        }
+    }
+
+    /// Returns an error that names the routes into the pools, if they are the reason why no network is free.
+    pub(crate) fn blocking_routes(&self) -> Option<DockerError> {
+        free_subnets(&self.without_routes(), "").ok()?;
+        let mut names = Vec::new();
+        for route in self
+            .routes
+            .iter()
+            .filter(|route| !self.networks.contains(route))
+        {
+            let mut pools = POOLS
+                .iter()
+                .filter_map(|(base, bits)| Subnet::new(*base, *bits));
+            if pools.any(|pool| pool.overlaps(*route)) {
+                names.push(route.to_string());
+            }
+        }
+        Some(no_network(
+            POOL_NAMES,
+            format!("this machine has routes to {}", names.join(", ")),
+        ))
+    }
+}
+
+fn no_network(range: &str, why: String) -> DockerError {
+    DockerError {
+        action: "find a free network in",
+        object: range.to_owned(),
+        trouble: DockerErrorKind::SubnetTaken,
+        source: EngineSaid(why),
     }
 }
 
@@ -57,14 +104,15 @@ fn read_routes(table: &str) -> Vec<Subnet> {
         let destination = number(columns.next()?)?;
         let mask = number(columns.nth(5)?)?;
         let prefix = u32::from(mask).leading_ones();
-        Subnet::new(destination, u8::try_from(prefix).ok()?).filter(|s| s.prefix() > 0)
+        Subnet::new(destination, u8::try_from(prefix).ok()?)
+            .filter(|route| route.prefix() >= ROUTE_PREFIX_MIN)
     };
     table.lines().skip(1).filter_map(read).collect()
 }
 
 /// No network is free.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
-#[error("no free network of {PREFIX} bits in 10.208.0.0/12, 10.96.0.0/11 and 172.16.0.0/16")]
+#[error("no free network of {PREFIX} bits in {POOL_NAMES}")]
 pub struct SubnetTaken;
 
 impl SubnetTaken {
@@ -88,9 +136,30 @@ pub fn free_subnets(around: &Surroundings, seed: &str) -> Result<Vec<Subnet>, Su
     free_in(&POOLS, around, seed)
 }
 
-/// Like [`free_subnets`], but with loopback addresses.
+/// Like [`free_subnets`], but with loopback addresses, which no route takes away.
 pub(crate) fn free_loopback(around: &Surroundings, seed: &str) -> Result<Vec<Subnet>, SubnetTaken> {
-    free_in(&LOOPBACK, around, seed)
+    free_in(&LOOPBACK, &around.without_routes(), seed)
+}
+
+/// Like [`free_subnets`], in a range that the user has chosen. It wins over this machine's routes.
+pub(crate) fn free_in_range(
+    range: Subnet,
+    around: &Surroundings,
+    seed: &str,
+) -> Result<Vec<Subnet>, DockerError> {
+    let name = range.to_string();
+    if !(ROUTE_PREFIX_MIN..=PREFIX).contains(&range.prefix()) {
+        return Err(no_network(
+            &name,
+            format!("its prefix must be between /{ROUTE_PREFIX_MIN} and /{PREFIX}"),
+        ));
+    }
+    free_in(
+        &[(range.host(0), range.prefix())],
+        &around.without_routes(),
+        seed,
+    )
+    .map_err(|SubnetTaken| no_network(&name, "other networks use all of it".to_owned()))
 }
 
 fn free_in(
@@ -149,7 +218,7 @@ mod tests {
         );
         let networks = [network("10.96.0.0/12"), network("172.17.0.0/16")];
         let around = Surroundings::new(&networks, Some(&table));
-        assert_eq!(around.taken.len(), 3, "the default route takes nothing");
+        assert_eq!(around.routes.len(), 1, "the default route takes nothing");
         let offers = free_subnets(&around, "demo").unwrap();
         assert_eq!(offers.len(), OFFERS_MAX);
         let rest: Subnet = "10.112.0.0/12".parse().unwrap();
@@ -157,6 +226,45 @@ mod tests {
             offers.iter().all(|offer| rest.overlaps(*offer)),
             "{offers:?}"
         );
+    }
+
+    fn with_routes(routes: &[([u8; 4], [u8; 4])]) -> Surroundings {
+        let mut table = "Iface\n".to_owned();
+        for (address, mask) in routes {
+            table += &format!(
+                "tun0 {} 0 1 0 0 0 {}\n",
+                little_endian(*address),
+                little_endian(*mask)
+            );
+        }
+        Surroundings::new(&[], Some(&table))
+    }
+
+    #[test]
+    fn the_routes_of_a_virtual_private_network_leave_room_or_are_named() {
+        let routes = [
+            ([0, 0, 0, 0], [128, 0, 0, 0]),
+            ([128, 0, 0, 0], [128, 0, 0, 0]),
+            ([127, 0, 0, 0], [255, 0, 0, 0]),
+            ([10, 0, 0, 0], [255, 0, 0, 0]),
+            ([172, 16, 0, 0], [255, 240, 0, 0]),
+            ([192, 168, 0, 0], [255, 255, 0, 0]),
+        ];
+        for (count, start) in [(2, "10.2"), (5, "192.168.")] {
+            let first = free_subnets(&with_routes(&routes[..count]), "demo").unwrap()[0];
+            assert!(first.to_string().starts_with(start), "{first}");
+        }
+        let around = with_routes(&routes);
+        assert_eq!(free_subnets(&around, "demo"), Err(SubnetTaken));
+        assert!(free_loopback(&around, "demo").is_ok());
+        let why = around.blocking_routes().unwrap().source.0;
+        assert_eq!(
+            why,
+            "this machine has routes to 10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16"
+        );
+        let chosen = "10.9.8.0/24".parse().unwrap();
+        assert_eq!(free_in_range(chosen, &around, "demo").unwrap(), [chosen]);
+        assert!(free_in_range("10.9.8.0/25".parse().unwrap(), &around, "demo").is_err());
     }
 
     #[test]

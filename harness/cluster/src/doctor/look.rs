@@ -98,9 +98,12 @@ async fn free_subnet(docker: &Docker) -> Result<String, NoEngine> {
     let around = Surroundings::new(&networks, routes.as_deref());
     match docker::free_subnets(&around, "doctor") {
         Ok(subnets) => Ok(subnets[0].to_string()),
-        Err(error) => Err(NoEngine {
-            reason: error.to_string(),
-            hint: error.hint(),
+        Err(error) => Err(match around.blocking_routes() {
+            Some(routes) => no_engine(routes),
+            None => NoEngine {
+                reason: error.to_string(),
+                hint: error.hint(),
+            },
         }),
     }
 }

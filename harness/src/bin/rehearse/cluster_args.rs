@@ -8,7 +8,7 @@ use nomad_harness::engine::{EngineKind, EngineRequest};
 use nomad_harness::failure::Failure;
 use nomad_harness::runs::ClusterTemplate;
 use nomad_harness::scenario;
-use nomad_harness::spec::{AgentName, Arch, ClusterSpec, DataSize, Pull, Role};
+use nomad_harness::spec::{AgentName, Arch, ClusterSpec, DataSize, Pull, Role, Subnet};
 use nomad_harness::time_scale::TimeScale;
 
 /// Options that describe a new cluster.
@@ -86,6 +86,10 @@ pub struct ClusterArgs {
     /// to 64GiB [default: on disk, or 1GiB if a scenario needs it].
     #[arg(long, value_name = "SIZE")]
     data_size: Option<DataSize>,
+    /// Take each cluster's network, a /24, from this range, even if a route leads there [default: a private
+    /// range without a route].
+    #[arg(long, value_name = "CIDR")]
+    subnet: Option<Subnet>,
     /// Which images of `docker` jobs to pull: missing, never.
     #[arg(long, value_name = "WHEN", default_value_t = Pull::default())]
     pull: Pull,
@@ -181,6 +185,7 @@ impl ClusterArgs {
             snapshot: None,
             from: None,
             timeout: self.timeout,
+            subnet: self.subnet,
         })
     }
 

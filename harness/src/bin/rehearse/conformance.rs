@@ -100,12 +100,9 @@ async fn create(
         ephemeral: true,
     };
     let view = View::new();
-    let companions = args.cluster.companions.request()?;
+    let template = args.cluster.template()?;
     let cluster = bring_up_with(
-        (
-            &spec,
-            nomad_harness::target::docker::Additions::new(&companions),
-        ),
+        (&spec, template.additions(&template.size_for_all())),
         &request,
         &options,
         &context.environment,

@@ -225,6 +225,7 @@ impl Source {
         let (spec, companions) = machines.cluster(spec, &template.companions);
         let mut additions = Additions::new(&companions);
         additions.machines = Some(machines);
+        additions.subnet = template.subnet;
         let started = bring_up_with(
             (&spec, additions),
             &template.request,

@@ -15,8 +15,8 @@ use crate::backend::folder::{AgentRecord, Phase, Record, ToolImage};
 use crate::backend::tool::ToolError;
 use crate::backend::{plan, proxy};
 use crate::docker::{
-    DockerErrorKind, EngineFacts, NetworkPlan, SubnetTaken, Surroundings, free_loopback,
-    free_subnets,
+    DockerErrorKind, EngineFacts, NetworkPlan, SubnetTaken, Surroundings, free_in_range,
+    free_loopback, free_subnets,
 };
 use crate::engine::{License, Next, Program};
 use crate::owner::{Owner, now_secs};
@@ -73,19 +73,7 @@ impl Attempt<'_> {
         programs: BTreeMap<Arch, Program>,
         extras: Extras,
     ) -> Result<(String, Planned), UpError> {
-        let routes = facts
-            .local
-            .then(|| std::fs::read_to_string("/proc/net/route").ok());
-        let networks = self.docker.networks().await?;
-        let around = Surroundings::new(&networks, routes.flatten().as_deref());
-        let seed = format!("{} {}", self.spec.name, self.common.run);
-        let offers = match self.docker.processes() {
-            Some(_) if !self.spec.all_faults => free_loopback(&around, &seed),
-            _ => free_subnets(&around, &seed),
-        }?;
-        let preferred = self.spec.adoption.as_ref().and_then(|one| one.prefer);
-        let preferred = preferred.filter(|subnet| around.is_free(*subnet));
-        let offers = preferred.into_iter().chain(offers);
+        let offers = self.free_networks(facts).await?;
         let authority = Authority::new(&self.spec.region, OffsetDateTime::now_utc())?;
         let cli = authority.cli_leaf()?;
         let mut key = [0; 32];
@@ -132,6 +120,36 @@ impl Attempt<'_> {
             }
         }
         Err(refusal.map_or(UpError::Subnet(SubnetTaken), UpError::Docker))
+    }
+
+    /// Returns the networks to try, in this order.
+    async fn free_networks(&self, facts: &EngineFacts) -> Result<Vec<Subnet>, UpError> {
+        let routes = facts
+            .local
+            .then(|| std::fs::read_to_string("/proc/net/route").ok());
+        let networks = self.docker.networks().await?;
+        let around = Surroundings::new(&networks, routes.flatten().as_deref());
+        let seed = format!("{} {}", self.spec.name, self.common.run);
+        if self.docker.processes().is_some() && !self.spec.all_faults {
+            return Ok(free_loopback(&around, &seed)?);
+        }
+        if let Some(range) = self.subnet {
+            return Ok(free_in_range(range, &around, &seed)?);
+        }
+        let mut offers = free_subnets(&around, &seed).map_err(|taken| {
+            around
+                .blocking_routes()
+                .map_or(UpError::Subnet(taken), UpError::Docker)
+        })?;
+        let preferred = self
+            .spec
+            .adoption
+            .as_ref()
+            .and_then(|adoption| adoption.prefer);
+        if let Some(subnet) = preferred.filter(|subnet| around.is_free(*subnet)) {
+            offers.insert(0, subnet);
+        }
+        Ok(offers)
     }
 
     pub(super) fn add_own_files(&self, planned: &mut Planned) -> Result<(), UpError> {

@@ -32,7 +32,7 @@ use crate::environment::Environment;
 use crate::nomad::Token;
 use crate::process;
 use crate::progress::{Event, Progress};
-use crate::spec::ClusterSpec;
+use crate::spec::{ClusterSpec, Subnet};
 
 pub use error::UpError;
 pub(super) use error::{end_text, last_text, signal};
@@ -84,6 +84,8 @@ pub struct Additions<'a> {
     /// The agents run with the files that these have.
     pub machines: Option<&'a dyn Machines>,
     pub snapshot: Option<&'a Snapshot>,
+    /// The range from which the cluster's network is taken.
+    pub subnet: Option<Subnet>,
 }
 
 impl<'a> Additions<'a> {
@@ -92,6 +94,7 @@ impl<'a> Additions<'a> {
             companions,
             machines: None,
             snapshot: None,
+            subnet: None,
         }
     }
 }
@@ -125,6 +128,7 @@ pub async fn bring_up_with(
         machines: additions.machines,
         companions: additions.companions,
         snapshot: additions.snapshot,
+        subnet: additions.subnet,
         consul_tokens: OnceCell::new(),
         request,
         options,
@@ -167,6 +171,7 @@ struct Attempt<'a> {
     machines: Option<&'a dyn Machines>,
     companions: &'a CompanionRequest,
     snapshot: Option<&'a Snapshot>,
+    subnet: Option<Subnet>,
     consul_tokens: OnceCell<()>,
     request: &'a EngineRequest,
     options: &'a Options,

@@ -29,7 +29,7 @@ const TEXT_ONLY: &[&str] = &[
 
 /// What a Terraform configuration decides about a cluster.
 const SHAPE: &str = "servers clients server-arch client-arch agent-arch region datacenter";
-const AGENTS: &str = "arch data-size pull set";
+const AGENTS: &str = "arch data-size subnet pull set";
 const PROGRAM: &str = "engine nomad-version nomad-binary releases release-key license time-scale plant upgrade-to image base-image";
 const COMPANIONS: &str =
     "consul consul-binary consul-version consul-key vault vault-binary vault-version vault-secret";
