@@ -28,6 +28,12 @@ const SHOWN_LINES: usize = 3;
 const GUARD: &str =
     r#"exec 3<&0 </dev/null 2>&1; (read _ <&3; kill -s KILL 0) >/dev/null 2>&1 & sh -c "$1" 3<&-"#;
 
+/// Adds `$2` to the hosts that are not reached through a proxy. Programs differ in which variable they prefer.
+const WITHOUT_PROXY: &str = r#"export no_proxy="${no_proxy:-$NO_PROXY}" NO_PROXY="${NO_PROXY:-$no_proxy}"
+[ "$no_proxy" = '*' ] || no_proxy=${no_proxy:+$no_proxy,}$2
+[ "$NO_PROXY" = '*' ] || NO_PROXY=${NO_PROXY:+$NO_PROXY,}$2
+"#;
+
 pub(super) const FORM: Form = Form {
     name: "check",
     about: "runs a command on your machine, like [`--check`](your-jobs.md#your-own-test), and fails unless it exits \
@@ -116,7 +122,8 @@ pub(super) async fn run(
         addresses.map_err(|why| inconclusive(format!("cannot find the services: {why}")))?;
     let mut shell = Command::new("sh");
     shell
-        .args(["-c", GUARD, "sh", command])
+        .args(["-c", &[WITHOUT_PROXY, GUARD].concat(), "sh", command])
+        .arg(Vec::from_iter(addresses.hosts.clone()).join(","))
         .envs(variables)
         .envs(address_variables(scene, &agents))
         .envs(&addresses.variables)
@@ -185,6 +192,27 @@ async fn execute(mut shell: Command, output: &mut Vec<u8>) -> std::io::Result<Ex
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_users_exceptions_from_the_proxy_stay() {
+        for (name, value, expected) in [
+            ("other", "", "h h"),
+            ("no_proxy", "a,b", "a,b,h a,b,h"),
+            ("NO_PROXY", "a", "a,h a,h"),
+            ("no_proxy", "*", "* *"),
+        ] {
+            let script = format!(r#"{WITHOUT_PROXY}printf %s "$no_proxy $NO_PROXY""#);
+            let mut shell = std::process::Command::new("/bin/sh");
+            shell
+                .args(["-c", &script, "sh", "", "h"])
+                .env_clear()
+                .env(name, value);
+            assert_eq!(
+                String::from_utf8_lossy(&shell.output().unwrap().stdout),
+                expected
+            );
+        }
+    }
 
     #[tokio::test]
     async fn a_command_gives_its_status_and_output_and_leaves_no_process() {

@@ -1,6 +1,6 @@
 //! Tells a command on this machine where the services of the run's jobs are.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::net::{Ipv4Addr, SocketAddr};
 
@@ -16,6 +16,8 @@ use crate::probe::own_services::addresses;
 pub(super) struct Addresses {
     /// `REHEARSE_SERVICE_NAME` with one address, and `REHEARSE_INSTANCES_NAME` with all.
     pub(super) variables: BTreeMap<String, String>,
+    /// Those of the services and of the agents. No proxy reaches them.
+    pub(super) hosts: BTreeSet<String>,
     forwarders: JoinSet<()>,
 }
 
@@ -25,6 +27,13 @@ impl Addresses {
         agents: &Directory,
     ) -> Result<Self, Box<dyn Error + Send + Sync>> {
         let mut found = Self::default();
+        found.hosts.insert(Ipv4Addr::LOCALHOST.to_string());
+        for agent in scene.everywhere().all() {
+            found.hosts.insert(agent.info.address.to_string());
+            found
+                .hosts
+                .extend(agent.api.place().map(|address| address.ip().to_string()));
+        }
         for job in scene.jobs() {
             let id = &job.id;
             let job = match agents
@@ -37,7 +46,9 @@ impl Addresses {
             for endpoint in &job.endpoints {
                 let mut all = Vec::new();
                 for (_, at) in addresses(agents, endpoint).await? {
-                    all.push(found.way_to(agents, at).await?.to_string());
+                    let address = found.way_to(agents, at).await?;
+                    found.hosts.insert(address.ip().to_string());
+                    all.push(address.to_string());
                 }
                 let name = as_word(&endpoint.service.name).to_uppercase();
                 if let Some(first) = all.first() {

@@ -232,7 +232,7 @@ async fn an_address_is_enough_and_the_users_job_comes_back_on_nomad_itself() {
         .expect(unchanged, 0, &["its first deployment is not tested"])
         .await;
 
-    let tests = r#"--request http://site/ --request-expect ours --check 'curl -fsS --noproxy "*" $REHEARSE_SERVICE_SITE | grep ours'"#;
+    let tests = r#"--request http://site/ --request-expect ours --check 'http_proxy=http://127.0.0.1:1 curl -fsS $REHEARSE_SERVICE_SITE | grep ours'"#;
     machines
         .expect(
             &format!("{rollout} --job-var text=ours --replace-job site {tests}"),
