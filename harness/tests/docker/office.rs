@@ -6,6 +6,7 @@ use crate::Sandbox;
 
 crate::tests! {
     routes_to_all_private_networks_are_named_and_a_subnet_can_be_chosen: [Docker, Namespaces],
+    a_tag_of_the_user_outlives_the_image_of_an_older_program: [Docker],
 }
 
 const ONE_SERVER: [&str; 3] = ["--engine=simulator", "--servers=1", "--clients=0"];
@@ -33,4 +34,54 @@ async fn routes_to_all_private_networks_are_named_and_a_subnet_can_be_chosen() {
     let status = sandbox.run_ok(&["status", "routed", "--format=json"]).await;
     assert!(status.contains("10.76.5.11"), "{status}");
     sandbox.run_ok(&["down", "routed"]).await;
+}
+
+async fn a_tag_of_the_user_outlives_the_image_of_an_older_program() {
+    let mut sandbox = Sandbox::new().await;
+    let program = sandbox.folder.path().join("rehearse-agent");
+    sandbox.environment.agent = Some(program.clone());
+    let mine = format!("mine:{}", std::process::id());
+    let mut images = Vec::new();
+    for ending in [b"one", b"two"] {
+        let bytes = [
+            std::fs::read(env!("CARGO_BIN_EXE_rehearse")).unwrap(),
+            ending.to_vec(),
+        ]
+        .concat();
+        std::fs::copy(env!("CARGO_BIN_EXE_rehearse"), &program).unwrap();
+        std::fs::write(&program, bytes).unwrap();
+        let cluster = sandbox
+            .builder()
+            .servers(1)
+            .clients(0)
+            .start()
+            .await
+            .unwrap();
+        images.push(
+            cluster
+                .target()
+                .record()
+                .images()
+                .into_iter()
+                .next()
+                .unwrap(),
+        );
+        cluster.tear_down().await.unwrap();
+        if let [first] = &images[..] {
+            assert!(
+                Command::new("docker")
+                    .args(["tag", first, &mine])
+                    .status()
+                    .await
+                    .unwrap()
+                    .success()
+            );
+        }
+    }
+    let mut kept = Vec::new();
+    for tag in [&images[0], &images[1], &mine] {
+        kept.push(sandbox.docker.image(tag).await.unwrap().is_some());
+        drop(sandbox.docker.remove_image(tag).await);
+    }
+    assert_eq!(kept, [false, true, true]);
 }

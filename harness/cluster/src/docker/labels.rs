@@ -79,3 +79,10 @@ pub const EPHEMERAL: &str = "rehearse.ephemeral";
 pub const READY: &str = "rehearse.ready";
 /// On the containers of Consul and Vault: their name, e.g. `consul.client-1`.
 pub(crate) const COMPANION: &str = "rehearse.companion";
+
+/// Returns whether `rehearse` has given this tag to an image. The user's own tags and images can have our labels, too.
+#[doc(hidden)]
+#[must_use]
+pub fn is_own_tag(tag: &str) -> bool {
+    tag.starts_with("localhost/rehearse/")
+}

@@ -171,7 +171,7 @@ async fn forget_older(context: &EngineContext<'_>, origin: &str, newest: &str) {
     let older = images
         .into_iter()
         .flat_map(|image| image.tags)
-        .filter(|tag| tag != newest);
+        .filter(|tag| tag != newest && labels::is_own_tag(tag));
     for tag in older {
         if let Err(error) = context.docker.remove_image(&tag).await {
             tracing::debug!(%error, tag, "older image stays");

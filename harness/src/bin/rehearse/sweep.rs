@@ -86,7 +86,11 @@ async fn sweep_images(docker: &dyn DockerEngine, root: &StateRoot) -> Result<Vec
         .collect();
     let mut removed = Vec::new();
     for image in docker.images(&[(labels::ORIGIN, None)]).await? {
-        for tag in image.tags.into_iter().filter(|tag| !needed.contains(tag)) {
+        for tag in image
+            .tags
+            .into_iter()
+            .filter(|tag| labels::is_own_tag(tag) && !needed.contains(tag))
+        {
             match docker.remove_image(&tag).await {
                 Ok(()) => removed.push(tag),
                 // A container uses it.
