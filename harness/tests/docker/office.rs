@@ -3,10 +3,12 @@
 use tokio::process::Command;
 
 use crate::Sandbox;
+use crate::needs::find;
 
 crate::tests! {
     routes_to_all_private_networks_are_named_and_a_subnet_can_be_chosen: [Docker, Namespaces],
     a_tag_of_the_user_outlives_the_image_of_an_older_program: [Docker],
+    root_in_an_ordinary_container_runs_nomad_itself: [Docker, Nomad, Machines],
 }
 
 const ONE_SERVER: [&str; 3] = ["--engine=simulator", "--servers=1", "--clients=0"];
@@ -84,4 +86,35 @@ async fn a_tag_of_the_user_outlives_the_image_of_an_older_program() {
         drop(sandbox.docker.remove_image(tag).await);
     }
     assert_eq!(kept, [false, true, true]);
+}
+
+async fn root_in_an_ordinary_container_runs_nomad_itself() {
+    let sandbox = Sandbox::new().await;
+    let images = sandbox.docker.images(&[]).await.unwrap();
+    let mut tags = images.iter().flat_map(|image| &image.tags);
+    let debian = tags
+        .find(|tag| tag.starts_with("plain-test-machine:"))
+        .unwrap();
+    let script = "/rehearse run job-rollout --strict --target process --engine binary --nomad-binary /nomad --pull never \
+                  && ! pgrep -a -u nobody";
+    let mut command = Command::new("docker");
+    command.args([
+        "run",
+        "--rm",
+        "--init",
+        "--pull=never",
+        "--network=none",
+        "--env=REHEARSE_TEST_LOAD=calm",
+    ]);
+    command.arg(format!(
+        "--volume={}:/rehearse:ro",
+        env!("CARGO_BIN_EXE_rehearse")
+    ));
+    command.arg(format!(
+        "--volume={}:/nomad:ro",
+        find::nomad().unwrap().display()
+    ));
+    command.args([debian, "sh", "-c", script]);
+    let (code, out, err) = sandbox.texts(command).await;
+    assert!(code == 0 && out.contains("1 passed"), "{code}: {out}{err}");
 }

@@ -135,7 +135,7 @@ impl Processes {
         // Nomad does not end with its supervisor. The built-in program does that for it.
         if plan.command.iter().any(|word| word == NOMAD) {
             command.args([place.word(BUILT_IN).as_str(), "after", "--"]);
-            command.args(with_own_mounts(plan));
+            command.args(wrapper_for_nomad(plan).await);
         }
         let mut words = plan.command.iter().map(|word| place.word(word));
         command.args(words.next());
@@ -268,12 +268,39 @@ pub(super) fn killed_before(folder: &Path) -> u64 {
     text.parse().unwrap_or(0)
 }
 
-/// As root, Nomad mounts a file system for the secrets of each task. With its own mount namespace,
-/// these mounts disappear when it ends. In the namespaces of a run it is not root.
-fn with_own_mounts(plan: &Plan) -> &'static [&'static str] {
-    match nix::unistd::geteuid().is_root() && plan.address.is_none() {
-        true => &["unshare", "--mount", "--propagation", "private", "--"],
-        false => &[],
+/// Returns the command through which root starts Nomad.
+async fn wrapper_for_nomad(plan: &Plan) -> &'static [&'static str] {
+    // As root, Nomad mounts a file system for the secrets of each task. This way, the mounts disappear when it ends.
+    const WITH_OWN_MOUNTS: &[&str] = &["unshare", "--mount", "--propagation", "private", "--"];
+    // Root in an ordinary container can neither mount nor create control groups, and Nomad insists on both only if it
+    // is root. The user `nobody` keeps root's rights to files, because the cluster's folder is in root's home.
+    const AS_NOBODY: &[&str] = &[
+        "setpriv",
+        "--reuid=65534",
+        "--regid=65534",
+        "--clear-groups",
+        "--inh-caps=+dac_override,+fowner",
+        "--ambient-caps=+dac_override,+fowner",
+        "--pdeathsig=keep",
+        "--",
+    ];
+    // In the namespaces of a run, it is not root.
+    if !nix::unistd::geteuid().is_root() || plan.address.is_some() {
+        return &[];
+    }
+    let mut trial = Command::new(WITH_OWN_MOUNTS[0]);
+    trial
+        .args(&WITH_OWN_MOUNTS[1..])
+        .arg("true")
+        .env("PATH", PATH);
+    if trial
+        .output()
+        .await
+        .is_ok_and(|output| output.status.success())
+    {
+        WITH_OWN_MOUNTS
+    } else {
+        AS_NOBODY
     }
 }
 
