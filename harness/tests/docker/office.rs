@@ -1,5 +1,9 @@
 //! The first command on a machine that belongs to a company: with its routes, its proxy, and its CI containers.
 
+use std::path::Path;
+
+use nomad_harness::engine::release;
+use nomad_harness::spec::Arch;
 use tokio::process::Command;
 
 use crate::Sandbox;
@@ -9,6 +13,7 @@ crate::tests! {
     routes_to_all_private_networks_are_named_and_a_subnet_can_be_chosen: [Docker, Namespaces],
     a_tag_of_the_user_outlives_the_image_of_an_older_program: [Docker],
     root_in_an_ordinary_container_runs_nomad_itself: [Docker, Nomad, Machines],
+    a_default_release_that_does_not_come_up_is_replaced_by_nomad_itself: [Agents, Nomad],
 }
 
 const ONE_SERVER: [&str; 3] = ["--engine=simulator", "--servers=1", "--clients=0"];
@@ -117,4 +122,58 @@ async fn root_in_an_ordinary_container_runs_nomad_itself() {
     command.args([debian, "sh", "-c", script]);
     let (code, out, err) = sandbox.texts(command).await;
     assert!(code == 0 && out.contains("1 passed"), "{code}: {out}{err}");
+}
+
+async fn a_default_release_that_does_not_come_up_is_replaced_by_nomad_itself() {
+    let sandbox = Sandbox::without_docker().await;
+    let (folder, newest) = (sandbox.folder.path(), release::newest().to_string());
+    let source = format!(
+        r#"int puts(const char *); int main(int count, char **words) {{ puts("Nomad v{newest}"); return words[1][0] == 'a'; }}"#
+    );
+    std::fs::write(folder.join("broken.c"), source).unwrap();
+    let built = Command::new("cc")
+        .args(["broken.c", "-o", "broken"])
+        .current_dir(folder)
+        .status();
+    assert!(built.await.unwrap().success());
+    cache_release(folder, &newest, &folder.join("broken"));
+    cache_release(folder, "1.11.3", &find::nomad().unwrap());
+    let named = format!("--nomad-version={newest}");
+    for (option, exit) in [
+        (named.as_str(), 20),
+        ("--set=server.raft_multiplier=2", 20),
+        ("--pull=never", 0),
+    ] {
+        let mut command = sandbox.rehearse();
+        command.args([
+            "up",
+            "--engine=release",
+            "--servers=1",
+            "--clients=0",
+            option,
+        ]);
+        command
+            .env("XDG_CACHE_HOME", folder.join("cache"))
+            .env("REHEARSE_RELEASES", "http://127.0.0.1:1");
+        let (code, out, err) = sandbox.texts(command).await;
+        assert_eq!(code, exit, "{option}: {out}{err}");
+        assert_eq!(
+            err.contains("using Nomad 1.11.3, the newest tested version"),
+            exit == 0,
+            "{err}"
+        );
+    }
+    sandbox.run_ok(&["down"]).await;
+}
+
+/// Stores a program as if it had been downloaded.
+fn cache_release(home: &Path, version: &str, program: &Path) {
+    let folder = home.join(format!(
+        "cache/rehearse/releases/{version}/{}",
+        Arch::host().unwrap()
+    ));
+    std::fs::create_dir_all(&folder).unwrap();
+    let length = std::fs::copy(program, folder.join("nomad")).unwrap();
+    let record = serde_json::json!({ "zip_sha256": "", "sha256": "", "length": length, "key": "" });
+    std::fs::write(folder.join("release.json"), record.to_string()).unwrap();
 }

@@ -12,12 +12,13 @@ mod wait;
 
 use std::panic::AssertUnwindSafe;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::StreamExt as _;
 use futures::future::BoxFuture;
+use semver::Version;
 use tokio::sync::{Notify, OnceCell};
 
 use super::DockerCluster;
@@ -27,7 +28,7 @@ use super::folder::{Folder, Lock, StateRoot};
 use super::plan::Common;
 use super::snapshot::{Snapshot, SnapshotError};
 use crate::docker::{DockerEngine, labels};
-use crate::engine::{EngineError, EngineRequest};
+use crate::engine::{EngineError, EngineKind, EngineRequest, TESTED};
 use crate::environment::Environment;
 use crate::nomad::Token;
 use crate::process;
@@ -49,6 +50,8 @@ pub struct Options {
 }
 
 /// Starts a cluster, and returns it when it is ready.
+///
+/// If the request names no version, and the newest release does not come up, the newest tested one is used instead.
 ///
 /// The start is cancelled when `interrupt` completes. Pass a future that waits for signals, or one that never
 /// completes.
@@ -110,57 +113,123 @@ pub async fn bring_up_with(
     progress: &Progress,
     interrupt: BoxFuture<'_, ()>,
 ) -> Result<DockerCluster, UpError> {
-    spec.validate()?;
-    let adapted;
-    let mut spec = spec;
-    if let Some(processes) = docker.processes() {
-        let fits = processes.fit(spec).await;
-        adapted = fits.map_err(|what| EngineError::NeedsContainers { what })?;
-        spec = &adapted;
-        progress.tell(Event::Note(process::TASKS.to_owned()));
-    }
-    let root = StateRoot::new(&environment.state_root);
-    let lock = root.lock(&spec.name)?;
-    let folder = root.cluster(&spec.name);
-    let common = Common::new(spec, folder.path(), options.ephemeral);
-    let attempt = Attempt {
+    let interrupt = interrupt.shared();
+    let release = OnceLock::new();
+    let start = Start {
         spec,
-        machines: additions.machines,
-        companions: additions.companions,
-        snapshot: additions.snapshot,
-        subnet: additions.subnet,
-        consul_tokens: OnceCell::new(),
-        request,
+        additions,
         options,
         environment,
-        docker: docker.clone(),
+        docker,
         progress,
-        folder: &folder,
-        common: &common,
-        began: AtomicBool::new(false),
-        all_run: Notify::new(),
-        token: Mutex::new(None),
-        lock: &lock,
+        release: &release,
     };
-    let work = AssertUnwindSafe(attempt.run()).catch_unwind();
-    let outcome = tokio::select! {
-        outcome = work => outcome,
-        () = interrupt => Ok(Err(UpError::Interrupted { cluster: spec.name.clone() })),
+    let error = match start.attempt(request, interrupt.clone().boxed()).await {
+        Err(error @ (UpError::Died { .. } | UpError::NotReady { .. })) => error,
+        outcome => return outcome,
     };
-    let keep = options.keep && !matches!(outcome, Ok(Err(UpError::Interrupted { .. })));
-    match outcome {
-        Ok(Ok(cluster)) => Ok(cluster),
-        Ok(Err(error)) => {
-            if keep {
-                attempt.keep().await;
-            } else {
-                attempt.undo().await;
-            }
-            Err(error)
+    // With the user's own settings or state, the failure is a result, which another version must not hide.
+    let is_plain = spec.adoption.is_none() && spec.set.is_empty() && additions.snapshot.is_none();
+    let is_default = request.version.is_none() && request.upgrade_to.is_none();
+    let tested = TESTED.last().expect("some version was tested");
+    match release.get() {
+        Some(failed) if failed > tested && is_default && is_plain && !options.keep => {
+            let error = error.to_string();
+            progress.report(Event::Note(format!(
+                "using Nomad {tested}, the newest tested version, because {failed} did not come up: {}",
+                error.lines().next().unwrap_or_default()
+            )));
+            let request = EngineRequest {
+                kind: EngineKind::Release,
+                version: Some(tested.clone()),
+                ..request.clone()
+            };
+            start.attempt(&request, interrupt.boxed()).await
         }
-        Err(panic) => {
-            attempt.undo().await;
-            std::panic::resume_unwind(panic)
+        _ => Err(error),
+    }
+}
+
+/// What all attempts to start a cluster share.
+struct Start<'a> {
+    spec: &'a ClusterSpec,
+    additions: Additions<'a>,
+    options: &'a Options,
+    environment: &'a Environment,
+    docker: Arc<dyn DockerEngine>,
+    progress: &'a Progress,
+    /// Gets the version of the first attempt, if that uses one of HashiCorp's releases.
+    release: &'a OnceLock<Version>,
+}
+
+impl Start<'_> {
+    async fn attempt(
+        &self,
+        request: &EngineRequest,
+        interrupt: BoxFuture<'_, ()>,
+    ) -> Result<DockerCluster, UpError> {
+        let Self {
+            spec,
+            additions,
+            options,
+            environment,
+            ref docker,
+            progress,
+            release,
+        } = *self;
+        spec.validate()?;
+        let adapted;
+        let mut spec = spec;
+        if let Some(processes) = docker.processes() {
+            let fits = processes.fit(spec).await;
+            adapted = fits.map_err(|what| EngineError::NeedsContainers { what })?;
+            spec = &adapted;
+            progress.tell(Event::Note(process::TASKS.to_owned()));
+        }
+        let root = StateRoot::new(&environment.state_root);
+        let lock = root.lock(&spec.name)?;
+        let folder = root.cluster(&spec.name);
+        let common = Common::new(spec, folder.path(), options.ephemeral);
+        let attempt = Attempt {
+            spec,
+            machines: additions.machines,
+            companions: additions.companions,
+            snapshot: additions.snapshot,
+            subnet: additions.subnet,
+            consul_tokens: OnceCell::new(),
+            request,
+            options,
+            environment,
+            docker: docker.clone(),
+            progress,
+            folder: &folder,
+            common: &common,
+            began: AtomicBool::new(false),
+            all_run: Notify::new(),
+            token: Mutex::new(None),
+            release,
+            lock: &lock,
+        };
+        let work = AssertUnwindSafe(attempt.run()).catch_unwind();
+        let outcome = tokio::select! {
+            outcome = work => outcome,
+            () = interrupt => Ok(Err(UpError::Interrupted { cluster: spec.name.clone() })),
+        };
+        let keep = options.keep && !matches!(outcome, Ok(Err(UpError::Interrupted { .. })));
+        match outcome {
+            Ok(Ok(cluster)) => Ok(cluster),
+            Ok(Err(error)) => {
+                if keep {
+                    attempt.keep().await;
+                } else {
+                    attempt.undo().await;
+                }
+                Err(error)
+            }
+            Err(panic) => {
+                attempt.undo().await;
+                std::panic::resume_unwind(panic)
+            }
         }
     }
 }
@@ -186,6 +255,7 @@ struct Attempt<'a> {
     all_run: Notify,
     /// The management token, as soon as it is known.
     token: Mutex<Option<Token>>,
+    release: &'a OnceLock<Version>,
     #[expect(dead_code, reason = "held, so that no other `up` of the name runs")]
     lock: &'a Lock,
 }
@@ -193,6 +263,10 @@ struct Attempt<'a> {
 impl Attempt<'_> {
     async fn run(&self) -> Result<DockerCluster, UpError> {
         let (facts, programs, extras) = self.prepare().await?;
+        let program = layout::main_program(&programs);
+        if matches!(program.info.kind.parse(), Ok(EngineKind::Release)) {
+            self.release.get_or_init(|| program.version.clone());
+        }
         if let Some(snapshot) = self.snapshot {
             if self.docker.processes().is_some()
                 || self.companions.consul.is_some()
