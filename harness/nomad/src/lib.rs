@@ -36,6 +36,8 @@ pub mod poll;
 #[doc(hidden)]
 pub mod relay;
 #[doc(hidden)]
+pub mod secrets;
+#[doc(hidden)]
 pub mod slowness;
 pub mod spec;
 #[doc(hidden)]

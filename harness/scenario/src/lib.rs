@@ -31,7 +31,8 @@ mod fake;
 use rehearse_nomad::client as nomad;
 use rehearse_nomad::{
     agent_config, cause_of_end, causes, companion, directory, escape, exit, journal, measure,
-    owner, poll, slowness, spec, spelling, spent, target, time_scale, timeline, token_wait,
+    owner, poll, secrets, slowness, spec, spelling, spent, target, time_scale, timeline,
+    token_wait,
 };
 
 /// The former name of [`adapt`].

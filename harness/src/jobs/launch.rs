@@ -7,6 +7,7 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use agent::jobspec::{self, Values};
+use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::token_wait::TokenWait;
 
 use super::progress::{Ending, JobProgress};
@@ -22,11 +23,10 @@ use crate::job_check::{JobText, unrendered};
 use crate::nomad::types::{Job, JobRegistered};
 use crate::nomad::{Api, ApiError, Exchange};
 use crate::poll::{self, Look, PollError};
-use crate::runner::Extras;
+use crate::runs::secrets::is_secret_name;
 use crate::spec::{Pull, Role};
 use crate::target::docker::DockerCluster;
 use crate::target::{AgentInfo, AgentState, Target as _};
-use crate::terraform::aws::names_a_secret;
 
 /// How long to retry a registration. A new cluster may lose its leader for a moment when many jobs are registered at
 /// the same time.
@@ -124,13 +124,15 @@ impl Given {
         Ok(jobs)
     }
 
-    /// Returns the values that reports must not contain.
-    pub fn secrets(&self) -> Vec<String> {
-        let items = self.variables.values().flatten();
-        items
-            .filter(|(key, _)| names_a_secret(key))
-            .map(|(_, value)| value.clone())
-            .collect()
+    /// Returns the values that messages must not contain.
+    fn secrets(&self) -> RunSecrets {
+        let mut secrets = RunSecrets::default();
+        for (key, value) in self.variables.values().flatten() {
+            if is_secret_name(key) {
+                secrets.add(value);
+            }
+        }
+        secrets
     }
 
     /// Returns the clients of each host volume. `all` stands for all of them.
@@ -433,12 +435,9 @@ pub async fn last_output(site: &Site<'_>, job: &str, given: &Given) -> Option<St
             tasks.find(|(_, task)| task.failed || task.restarts > 0)?.0,
         ))
     })?;
-    let line = site.api.last_task_output(&alloc.id, task).await.pop()?;
-    let extras = Extras {
-        secrets: given.secrets(),
-        ..Extras::default()
-    };
-    let line: String = extras.without_secrets(&line).chars().take(300).collect();
+    let mut line = site.api.last_task_output(&alloc.id, task).await.pop()?;
+    given.secrets().hide(&mut line);
+    let line: String = line.chars().take(300).collect();
     Some(format!("task `{task}` last wrote: {line}"))
 }
 

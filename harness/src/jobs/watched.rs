@@ -157,9 +157,7 @@ impl Watched {
         self.files.provide(&site).await?;
         let (versions, notes) = self.jobs(&site).await?;
         let application = versions.into_application(&self.tests, cluster)?;
-        let mut with_jobs = WithJobs::of(scenario, Some(application), notes);
-        with_jobs.extras.secrets = self.files.given.secrets();
-        Ok(with_jobs)
+        Ok(WithJobs::of(scenario, Some(application), notes))
     }
 
     /// Adapts the jobs and their next versions. Also returns a note for each change.

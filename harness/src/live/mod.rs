@@ -159,7 +159,8 @@ impl<'a> Session<'a> {
         run: &ScenarioRun,
         reporting: &Reporting<'_>,
     ) -> Result<bool, Failure> {
-        let plan = self.plan(run).await?;
+        let mut plan = self.plan(run).await?;
+        plan.extras.secrets.add_all(reporting.reporter.secrets());
         let (target, reporter) = (self.target(), reporting.reporter);
         let options = runner::Options {
             seed: run.seed,
@@ -173,7 +174,7 @@ impl<'a> Session<'a> {
         let report = match plan.skipped {
             Some(why) => {
                 let why = format!("scenario `{}` cannot run here: {why}", run.scenario.name);
-                runner::skip(&run.scenario, target, options, why).await
+                runner::skip(&run.scenario, target, options, plan.extras.secrets, why).await
             }
             None => runner::run_with(&plan.scenario, target, options, plan.extras).await,
         };

@@ -57,7 +57,6 @@ impl Session<'_> {
         extras.replaceable_jobs = Some(self.request.replaceable.to_vec());
         let nomad = self.cluster.nomad();
         let variables = nomad.variables();
-        extras.secrets.extend(variables.get("NOMAD_TOKEN").cloned());
         if self.request.allow_commands
             || self
                 .request

@@ -6,6 +6,7 @@ pub mod differences;
 mod from;
 pub mod ignored_settings;
 mod reporter;
+pub mod secrets;
 mod template;
 mod workers;
 

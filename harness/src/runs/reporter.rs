@@ -9,6 +9,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::secrets::RunSecrets;
 
 use super::{Printer, ScenarioRun};
 use crate::escape;
@@ -47,6 +48,7 @@ pub struct Reporter {
     folder: PathBuf,
     printer: Box<dyn Printer>,
     planned: Vec<ScenarioRun>,
+    secrets: RunSecrets,
     /// When the command started, as RFC 3339.
     started_at: String,
     /// The reports so far, by the number of the run.
@@ -73,17 +75,28 @@ const PAUSE_FACTOR: u32 = 20;
 
 impl Reporter {
     /// Creates the reporter, and writes files that list all planned runs as not run.
-    pub fn open(folder: &Path, planned: &[ScenarioRun], printer: impl Printer + 'static) -> Self {
+    pub fn open(
+        folder: &Path,
+        planned: &[ScenarioRun],
+        secrets: RunSecrets,
+        printer: impl Printer + 'static,
+    ) -> Self {
         let reporter = Self {
             folder: folder.to_owned(),
             printer: Box::new(printer),
             planned: planned.to_vec(),
+            secrets,
             started_at: Recorder::new(None).started_at(),
             reports: Mutex::default(),
             written: Mutex::default(),
         };
         reporter.update_files();
         reporter
+    }
+
+    /// Returns the secrets that the user has given to the command.
+    pub fn secrets(&self) -> &RunSecrets {
+        &self.secrets
     }
 
     pub fn printer(&self) -> &dyn Printer {
@@ -158,7 +171,10 @@ impl Reporter {
         if !left.is_empty() {
             self.message(&format!("not run: {}", counted(left)));
         }
-        let failure = outcome.as_ref().err().map(Failure::one_line);
+        let mut failure = outcome.as_ref().err().map(Failure::one_line);
+        if let Some(text) = &mut failure {
+            self.secrets.hide(text);
+        }
         let reports = self.all_reports(failure.as_deref());
         let page = self
             .write(&reports)

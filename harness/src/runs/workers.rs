@@ -265,30 +265,14 @@ async fn with_jobs(
         with_jobs.extras.unsupported =
             crate::engine::unsupported_upgrade(&cluster.record().version, &next);
     }
-    let secrets = &mut with_jobs.extras.secrets;
-    secrets.extend(
-        cluster
-            .companions()
-            .iter()
-            .map(|one| one.token.secret().to_owned()),
-    );
-    if let ClusterSource::New { template, .. } = options.clusters {
-        secrets.extend(
-            template
-                .companions
-                .secrets
-                .values()
-                .flat_map(|one| one.values().cloned()),
-        );
+    with_jobs.extras.secrets.add_all(options.reporter.secrets());
+    for (_, text) in options.agent_files.iter().flat_map(|agent| &agent.files) {
+        super::secrets::add_from_file(&mut with_jobs.extras.secrets, text);
     }
     let only_checks =
         options.watched.is_some_and(Watched::has_check) && scenario.first_command().is_none();
     if options.allow_commands || only_checks {
         let variables = super::nomad_variables(cluster, &cluster.agents()[0]);
-        with_jobs
-            .extras
-            .secrets
-            .push(variables["NOMAD_TOKEN"].clone());
         let variables = variables
             .into_iter()
             .map(|(name, value)| (name.to_owned(), value));

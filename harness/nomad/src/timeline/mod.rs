@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
+use crate::secrets::RunSecrets;
 use crate::spec::AgentName;
 
 pub use series::{Sample, Series, Slice};
@@ -109,20 +110,36 @@ struct Inner {
     started_at: OffsetDateTime,
     timeline: Mutex<Timeline>,
     listener: Option<Listener>,
+    secrets: RunSecrets,
 }
 
 impl Recorder {
     /// Starts a timeline now.
     #[must_use]
     pub fn new(listener: Option<Listener>) -> Self {
+        Self::hiding(RunSecrets::default(), listener)
+    }
+
+    /// Starts a timeline whose events contain none of these secrets.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn hiding(secrets: RunSecrets, listener: Option<Listener>) -> Self {
         Self {
             inner: Arc::new(Inner {
                 start: Instant::now(),
                 started_at: OffsetDateTime::now_utc(),
                 timeline: Mutex::new(Timeline::default()),
                 listener,
+                secrets,
             }),
         }
+    }
+
+    /// Returns the secrets of the run.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn secrets(&self) -> &RunSecrets {
+        &self.inner.secrets
     }
 
     /// Returns the time since the start of the timeline.
@@ -151,13 +168,14 @@ impl Recorder {
         detail: impl Into<String>,
     ) {
         let offset = at.saturating_duration_since(self.inner.start);
-        let event = Event {
+        let mut event = Event {
             at_ms: millis(offset),
             wall: rfc3339(self.inner.started_at + offset),
             agent: agent.cloned(),
             kind,
             detail: detail.into(),
         };
+        self.inner.secrets.hide(&mut event.detail);
         if let Some(listener) = &self.inner.listener {
             listener(&event);
         }

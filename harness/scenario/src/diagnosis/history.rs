@@ -142,13 +142,12 @@ impl Reader {
                 Ok(api.last_task_output(alloc, task).await)
             });
             let lines = lines.await.unwrap_or_default();
-            let lines = lines.iter().map(|line| self.extras.without_secrets(line));
             if let Some(task) = self
                 .lock()
                 .get_mut(alloc)
                 .and_then(|alloc| alloc.tasks.get_mut(task))
             {
-                task.output = Some(lines.collect());
+                task.output = Some(lines);
             }
         });
         join_all(outputs).await;
@@ -200,7 +199,7 @@ impl Reader {
                     task.events.push(TaskEvent {
                         at_ms: self.at_ms(event.time),
                         kind: event.event_type.clone(),
-                        message: self.extras.without_secrets(event.display_message.trim()),
+                        message: event.display_message.trim().to_owned(),
                         nanos: event.time,
                         details,
                     });

@@ -9,9 +9,7 @@ use std::time::Duration;
 
 use super::MachineLoad;
 use crate::own_job::Application;
-
-/// Shorter values would be found in harmless texts.
-const SECRET_LENGTH_MIN: usize = 6;
+use crate::secrets::RunSecrets;
 
 /// The user's application, and the permission to run commands.
 #[derive(Default)]
@@ -24,8 +22,8 @@ pub struct Extras {
     pub command_variables: Option<BTreeMap<String, String>>,
     /// The IDs of the existing jobs that the run may replace; `None` for all.
     pub replaceable_jobs: Option<Vec<String>>,
-    /// Texts that the report must not contain.
-    pub secrets: Vec<String>,
+    /// The user's secrets. The run adds the tokens of its cluster.
+    pub secrets: RunSecrets,
     /// The user's configurations that an upgrade must accept.
     pub agent_files: Vec<AgentFiles>,
     /// What Nomad does not support in the cluster's upgrade.
@@ -67,18 +65,4 @@ pub struct AgentFiles {
     pub name: String,
     /// Paths and texts, in the order in which the agent reads them.
     pub files: Vec<(String, String)>,
-}
-
-impl Extras {
-    /// Returns the output of a program of the user without the secrets that are known.
-    #[must_use]
-    pub fn without_secrets(&self, text: &str) -> String {
-        let secrets = self
-            .secrets
-            .iter()
-            .filter(|one| one.len() >= SECRET_LENGTH_MIN);
-        secrets.fold(text.to_owned(), |text, secret| {
-            text.replace(secret, "(secret)")
-        })
-    }
 }

@@ -11,7 +11,7 @@ use crate::causes::with_causes;
 use crate::report::allocations::Allocation;
 use crate::report::{self, Report, Verdict};
 use crate::target::Target;
-use crate::timeline::Timeline;
+use crate::timeline::Recorder;
 
 /// How many lines of each agent's log are kept.
 const LOG_LINES: usize = 500;
@@ -91,6 +91,10 @@ impl Folder {
         &self.path
     }
 
+    pub(super) fn repeat_command(&self) -> Option<String> {
+        self.again.clone()
+    }
+
     pub(super) fn display_path(&self) -> String {
         display_path(&self.path)
     }
@@ -100,10 +104,9 @@ impl Folder {
     pub(super) async fn save(
         &self,
         report: &mut Report,
-        seen: (&Timeline, &[Allocation]),
+        seen: (&Recorder, &[Allocation]),
         target: &dyn Target,
     ) {
-        report.again.clone_from(&self.again);
         let Err(error) = self.write(&self.path, report, seen, target).await else {
             return;
         };
@@ -119,9 +122,10 @@ impl Folder {
         &self,
         folder: &Path,
         report: &Report,
-        (timeline, allocations): (&Timeline, &[Allocation]),
+        (recorder, allocations): (&Recorder, &[Allocation]),
         target: &dyn Target,
     ) -> Result<(), FolderError> {
+        let timeline = &recorder.timeline();
         // The most important files come first.
         write_file(folder, "result.json", &report::to_json(report))?;
         let mut events = serde_json::to_string_pretty(timeline).expect("a timeline is plain data");
@@ -141,10 +145,11 @@ impl Folder {
             && !target.has_snapshot()
         {
             for name in super::fitness::processes(target) {
-                let log = match target.logs(&name, LOG_LINES).await {
+                let mut log = match target.logs(&name, LOG_LINES).await {
                     Ok(log) => log,
                     Err(error) => format!("(no log: {})\n", with_causes(&error)),
                 };
+                recorder.secrets().hide(&mut log);
                 write_file(folder, &format!("{name}.log"), &log)?;
             }
         }

@@ -12,6 +12,7 @@ mod fitness;
 mod folder;
 mod gauge;
 mod heartbeat;
+mod hide;
 mod hung;
 mod inject;
 mod jobs;
@@ -37,6 +38,7 @@ use crate::journal::JournalError;
 use crate::report::allocations::Allocation;
 use crate::report::{AgentReport, Report, StepReport, Verdict};
 use crate::scenario::Scenario;
+use crate::secrets::RunSecrets;
 use crate::spent;
 use crate::step::journal::Journal;
 use crate::step::{Ledger, Scene, Step, StepError, StepPosition, heal_all};
@@ -121,9 +123,10 @@ pub async fn skip(
     scenario: &Scenario,
     target: &dyn Target,
     options: Options,
+    secrets: RunSecrets,
     why: String,
 ) -> Report {
-    let recorder = Recorder::new(options.listener);
+    let recorder = Recorder::hiding(secrets, options.listener);
     let report = Report {
         verdict: Verdict::Skipped,
         reason: Some(why),
@@ -160,7 +163,7 @@ async fn play(
         until,
         notes,
     } = options;
-    let recorder = Recorder::new(listener);
+    let recorder = Recorder::hiding(hide::all_secrets(&extras.secrets, target), listener);
     let mut report = new_report(scenario, target, seed, &recorder);
     report.notes = target.notes();
     report.notes.extend(notes);
@@ -216,7 +219,9 @@ async fn judge(
     steps: StepsResult,
     report: &mut Report,
 ) -> Vec<Allocation> {
-    let allocations = history.finish(scene).await;
+    let mut allocations = history.finish(scene).await;
+    // Now, because a finding may quote only the start of a line.
+    hide::in_allocations(scene.recorder.secrets(), &mut allocations);
     let last = report.steps.last().filter(|_| report.steps_left_out == 0);
     let failed = last.filter(|step| step.verdict == Verdict::Failed);
     let failed = failed.and_then(|step| scenario.steps.get(step.number - 1));
@@ -532,9 +537,11 @@ async fn finish(
         None => format!("`{}` {}", report.scenario, report.verdict),
     };
     recorder.record(Kind::RunEnded, None, words);
+    report.again = folder.as_ref().and_then(Folder::repeat_command);
+    hide::in_report(recorder.secrets(), &mut report);
     if let Some(folder) = folder {
         folder
-            .save(&mut report, (&recorder.timeline(), allocations), target)
+            .save(&mut report, (recorder, allocations), target)
             .await;
     }
     report

@@ -130,9 +130,7 @@ pub(super) async fn run(
         .env("REHEARSE_PHASE", phase.to_string());
     let mut output = Vec::new();
     let status = tokio::time::timeout(within, execute(shell, &mut output)).await;
-    let output = scene
-        .extras
-        .without_secrets(&String::from_utf8_lossy(&output));
+    let output = String::from_utf8_lossy(&output);
     let lines: Vec<&str> = output
         .lines()
         .filter(|line| !line.trim().is_empty())

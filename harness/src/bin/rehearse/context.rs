@@ -14,6 +14,7 @@ use nomad_harness::spec::Pull;
 use nomad_harness::target::docker::{
     DockerCluster, FolderError, Health, LifecycleError, StateRoot, check, list,
 };
+use rehearse_nomad::secrets::RunSecrets;
 
 use crate::cluster_args::ClusterArgs;
 use crate::live::Where;
@@ -92,6 +93,11 @@ impl Context {
     pub async fn docker(&self) -> Result<Arc<Docker>, Failure> {
         let docker = docker::connect(&self.environment).await?;
         Ok(Arc::new(docker.waiting_at_least(self.timeout)))
+    }
+
+    /// Returns the secrets in the options of the command.
+    pub fn secrets(&self) -> RunSecrets {
+        crate::repeat::secrets(&self.invocation)
     }
 
     pub fn root(&self) -> StateRoot {

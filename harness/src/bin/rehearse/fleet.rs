@@ -113,7 +113,7 @@ impl FleetArgs {
         }
         fleet.check_cluster()?;
         let terminal = Terminal::new(context.format, StepArgs::default());
-        let reporter = Reporter::open(spread.reports, &spread.runs, terminal);
+        let reporter = Reporter::open(spread.reports, &spread.runs, context.secrets(), terminal);
         let outcome = fleet.run(&reporter, signals::interrupt()).await;
         before_summary(&reporter);
         terminal::finish(reporter, outcome, context)

@@ -340,6 +340,7 @@ impl LiveRun<'_> {
         let reporter = Reporter::open(
             self.reports,
             &runs,
+            context.secrets(),
             Terminal::new(context.format, self.steps),
         );
         let reporting = Reporting {

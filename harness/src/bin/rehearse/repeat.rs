@@ -1,9 +1,13 @@
 //! Builds the command that repeats a run. It contains every option that matters, whether it came from the command
 //! line, the environment or `rehearse.hcl`.
 
+use std::path::Path;
+
 use clap::{ArgAction, ArgMatches, Command, CommandFactory as _};
 use nomad_harness::escape;
-use nomad_harness::terraform::aws::names_a_secret;
+use nomad_harness::runs::secrets::{add_from_file, is_secret_name};
+use nomad_harness::terraform::source::read_text;
+use rehearse_nomad::secrets::RunSecrets;
 
 use super::effect::Invocation;
 use super::{fleet, values};
@@ -42,49 +46,77 @@ pub fn joined(words: &[String]) -> String {
 /// Returns the options that `run` also has and that differ from their built-in defaults, for the command that repeats
 /// a run.
 pub fn options(invocation: &Invocation) -> String {
+    let secret_variables = secret_variables(invocation);
+    let mut line = String::new();
+    let mut option = "";
+    for word in &words_of_run(invocation) {
+        let shown = match split_secret(option, word, &secret_variables) {
+            Some((name, _)) => format!("{name}SECRET"),
+            None => word.clone(),
+        };
+        line += &format!(" {}", escape::shell(&shown));
+        option = word;
+    }
+    line
+}
+
+/// Returns the values that [`options`] leaves out, and the secrets in files of variables.
+pub fn secrets(invocation: &Invocation) -> RunSecrets {
+    let secret_variables = secret_variables(invocation);
+    let mut secrets = RunSecrets::default();
+    for pair in words_of_run(invocation).windows(2) {
+        let (option, word) = (pair[0].as_str(), &pair[1]);
+        if let Some((_, value)) = split_secret(option, word, &secret_variables) {
+            secrets.add(value.trim_matches('"'));
+            if option == "--request-header" {
+                // The credentials, without a scheme such as `Bearer`.
+                secrets.add(value.rsplit(' ').next().unwrap_or_default());
+            }
+        } else if ["--var-file", "--job-var-file"].contains(&option) && Path::new(word).is_file() {
+            // The command itself reports a file that cannot be read. A pipe can be read only once.
+            add_from_file(
+                &mut secrets,
+                &read_text(Path::new(word)).unwrap_or_default(),
+            );
+        }
+    }
+    secrets
+}
+
+fn words_of_run(invocation: &Invocation) -> Vec<String> {
     let cli = super::Cli::command();
     let run = cli.find_subcommand("run").expect("there is such a command");
     let without = [&WITHOUT, &fleet::OPTIONS[..], &invocation.without_effect()].concat();
-    let words = changed_options(run, &invocation.matches, &without);
-    let secret_variables = invocation
-        .chosen_configuration()
-        .map(values::secret_variables)
-        .unwrap_or_default();
-    let options = std::iter::once("").chain(words.iter().map(String::as_str));
-    options
-        .zip(&words)
-        .map(|(option, word)| {
-            format!(
-                " {}",
-                escape::shell(&without_secret(option, word, &secret_variables))
-            )
-        })
-        .collect()
+    changed_options(run, &invocation.matches, &without)
 }
 
-/// Returns the value of an option for a report.
-fn without_secret(option: &str, value: &str, secret_variables: &[String]) -> String {
-    if let ("--var", Some((name, _))) = (option, value.split_once('='))
-        && secret_variables.iter().any(|secret| secret == name)
-    {
-        return format!("{name}=SECRET");
-    }
-    let separator = match option {
-        "--request-header" => ':',
-        "--assume" | "--nomad-var" | "--job-var" | "--consul-key" | "--vault-secret" => '=',
-        _ => return value.to_owned(),
+fn secret_variables(invocation: &Invocation) -> Vec<String> {
+    invocation
+        .chosen_configuration()
+        .map(values::secret_variables)
+        .unwrap_or_default()
+}
+
+/// If the value of an option contains a secret, returns the text before the secret, and the secret.
+fn split_secret<'v>(
+    option: &str,
+    value: &'v str,
+    secret_variables: &[String],
+) -> Option<(&'v str, &'v str)> {
+    let separator = if option == "--request-header" {
+        ':'
+    } else {
+        '='
     };
-    let name = value.split(separator).next().unwrap_or_default();
-    let key = name.rsplit(':').next().unwrap_or(name).to_lowercase();
-    match option == "--vault-secret"
-        || names_a_secret(&key)
-        || ["authorization", "cookie", "key"]
-            .iter()
-            .any(|end| key.ends_with(end))
-    {
-        true => format!("{name}{separator}SECRET"),
-        false => value.to_owned(),
-    }
+    let (name, _) = value.split_once(separator)?;
+    let is_secret = match option {
+        "--vault-secret" => true,
+        "--var" => secret_variables.iter().any(|secret| secret == name) || is_secret_name(name),
+        "--assume" | "--consul-key" | "--job-var" | "--nomad-var" | "--request-header"
+        | "--set" => is_secret_name(name),
+        _ => false,
+    };
+    is_secret.then(|| value.split_at(name.len() + 1))
 }
 
 fn changed_options(command: &Command, matches: &ArgMatches, without: &[&str]) -> Vec<String> {
@@ -114,6 +146,34 @@ fn changed_options(command: &Command, matches: &ArgMatches, without: &[&str]) ->
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_secret_of_an_option_is_not_repeated_and_is_hidden_elsewhere() {
+        for option in [
+            "--set=consul.token=OpenSesame42",
+            "--consul-key=shop/password=OpenSesame42",
+            "--vault-secret=kv/data/shop:user=OpenSesame42",
+            "--nomad-var=nomad/jobs/shop:api_key=OpenSesame42",
+            "--job-var=password=OpenSesame42",
+            "--request-header=Authorization: Bearer OpenSesame42",
+        ] {
+            let line = [
+                "rehearse",
+                "run",
+                "--consul",
+                "--vault",
+                "--job=j",
+                "--request=u",
+                option,
+            ];
+            let matches = crate::Cli::command().try_get_matches_from(line).unwrap();
+            let invocation = Invocation::new(&matches, &crate::settings::Settings::default());
+            assert!(!options(&invocation).contains("Sesame"), "{option}");
+            let mut output = "OpenSesame42".to_owned();
+            secrets(&invocation).hide(&mut output);
+            assert_eq!(output, "(secret)", "{option}");
+        }
+    }
 
     #[test]
     fn only_options_that_matter_are_repeated() {

@@ -277,7 +277,7 @@ async fn run_here(
         mixed: args.jobs > 1,
         ..Terminal::new(context.format, args.steps)
     };
-    let reporter = Reporter::open(&args.report, &runs, terminal);
+    let reporter = Reporter::open(&args.report, &runs, context.secrets(), terminal);
     let interrupt = signals::interrupt();
     let prepared = match prepare(args, &runs, context).await {
         Ok(prepared) => prepared,

@@ -323,6 +323,7 @@ impl Trials<'_> {
         let reporter = Reporter::open(
             &self.folder,
             &runs,
+            self.context.secrets(),
             Terminal::new(Format::Json, StepArgs::default()),
         );
         let interrupt = signals::interrupt();

@@ -98,6 +98,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let reporter = Reporter::open(
         &args.report,
         &runs,
+        context.secrets(),
         Terminal::new(context.format, args.steps),
     );
     for run in &runs {

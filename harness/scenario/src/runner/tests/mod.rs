@@ -162,6 +162,35 @@ async fn a_job_that_may_not_be_replaced_is_left_alone() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn no_file_of_a_run_contains_a_secret() {
+    let mut target = fake(Defects::default()).await;
+    target.log = Some("cannot log in with OpenSesame42\n".to_owned());
+    let (_parent, folder) = own_folder();
+    let path = folder.path().to_owned();
+    let options = Options {
+        folder: Some(
+            folder.with_repeat_command("rehearse run --check 'echo OpenSesame42'".to_owned()),
+        ),
+        notes: vec!["a note on OpenSesame42".to_owned()],
+        ..Options::with_seed(1)
+    };
+    let mut extras = Extras {
+        command_variables: Some([].into()),
+        ..Extras::default()
+    };
+    extras.secrets.add("OpenSesame42");
+    let check = Step::check("echo OpenSesame42; false", crate::step::Phase::Before);
+    run_with(&scenario(vec![check]), &target, options, extras).await;
+    for file in ["result.json", "timeline.json", PAGE, "server-1.log"] {
+        let text = std::fs::read_to_string(path.join(file)).unwrap();
+        assert!(
+            text.contains("(secret)") && !text.contains("Sesame"),
+            "{file}: {text}"
+        );
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn healing_happens_in_reverse_order_on_failure() {
     let target = fake(Defects::default()).await;
     let steps = vec![

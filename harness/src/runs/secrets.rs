@@ -1,0 +1,61 @@
+//! Finds the secrets in what the user has given to a run, by the names of their keys.
+
+use rehearse_nomad::secrets::RunSecrets;
+
+use crate::terraform::aws::names_a_secret;
+
+/// Returns whether a variable, a header or a setting with this name holds a secret.
+pub fn is_secret_name(name: &str) -> bool {
+    let name = name.rsplit(':').next().unwrap_or(name).to_lowercase();
+    let endings = ["auth", "authorization", "cookie", "encrypt", "key"];
+    names_a_secret(&name) || endings.iter().any(|ending| name.ends_with(ending))
+}
+
+/// Adds the secrets of a file in HCL or JSON. It is not parsed, because errors quote the files that are invalid.
+pub fn add_from_file(secrets: &mut RunSecrets, text: &str) {
+    let is_in_name = |letter: char| letter.is_alphanumeric() || letter == '_';
+    for line in text.lines() {
+        for (at, _) in line.match_indices(['=', ':']) {
+            let before = line[..at].trim_end_matches([' ', '\t', '"']);
+            let name = &before[before.trim_end_matches(is_in_name).len()..];
+            // In a file, `key` alone names an item, e.g. a tag.
+            if !is_secret_name(name) || name == "key" {
+                continue;
+            }
+            let value = line[at + 1..].trim_start();
+            if let Some(quoted) = value.strip_prefix('"') {
+                secrets.add(quoted.split('"').next().unwrap_or_default());
+            } else if let Some(word) = value
+                .split_whitespace()
+                .next()
+                .filter(|word| !word.starts_with(['{', '[']))
+            {
+                // A parser's error quotes as much of it as looks like one token.
+                for part in word.split(|letter| !is_in_name(letter)).chain([word]) {
+                    secrets.add(part);
+                }
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn secrets_are_found_in_valid_and_in_invalid_files() {
+        for file in [
+            "consul {\r\n  token = OpenSesame42\r\n}",
+            "server { encrypt = OpenSesame42/abc== }",
+            "vault { token=\"OpenSesame42\" key_file = \"harmless\" }",
+            r#"{"region":"harmless","consul":{"token":"OpenSesame42"}}"#,
+        ] {
+            let mut secrets = RunSecrets::default();
+            add_from_file(&mut secrets, file);
+            let mut message = "harmless: IDENT OpenSesame42".to_owned();
+            secrets.hide(&mut message);
+            assert_eq!(message, "harmless: IDENT (secret)", "{file}");
+        }
+    }
+}
