@@ -174,7 +174,14 @@ impl<'a> Session<'a> {
         let report = match plan.skipped {
             Some(why) => {
                 let why = format!("scenario `{}` cannot run here: {why}", run.scenario.name);
-                runner::skip(&run.scenario, target, options, plan.extras.secrets, why).await
+                runner::skip(
+                    &run.scenario,
+                    Some(target),
+                    options,
+                    plan.extras.secrets,
+                    why,
+                )
+                .await
             }
             None => runner::run_with(&plan.scenario, target, options, plan.extras).await,
         };

@@ -7,6 +7,7 @@ use super::{BootedConfiguration, runs_on_configuration};
 use crate::engine::{EngineKind, EngineRequest};
 use crate::scenario::Scenario;
 use crate::spec::{Arch, ClusterSpec, DataSize, Role, Subnet};
+use crate::target::Capability;
 use crate::target::docker::Additions;
 use crate::target::docker::companions::CompanionRequest;
 use crate::target::docker::snapshot::Snapshot;
@@ -123,6 +124,46 @@ impl ClusterTemplate {
             clients: self.clients.unwrap_or(needed),
             regions: scenario.regions.clone(),
             ..size
+        }
+    }
+
+    /// Returns why a cluster of this size would have too few agents for a scenario, or the wrong version.
+    pub(super) fn wrong_agents(&self, scenario: &Scenario, size: &Size) -> Option<String> {
+        let name = &scenario.name;
+        let (servers, clients) = (usize::from(size.servers), usize::from(size.clients));
+        if !size.is_adopted && (servers < scenario.servers || clients < scenario.clients) {
+            return Some(format!(
+                "scenario `{name}` needs {} servers and {} clients; its cluster would have {servers} and {clients}",
+                scenario.servers, scenario.clients
+            ));
+        }
+        if let (Some(wanted), Some(version)) = (&scenario.nomad, &self.request.version)
+            && !wanted.matches(version)
+        {
+            return Some(format!(
+                "scenario `{name}` needs Nomad {wanted}; its cluster would run {version}"
+            ));
+        }
+        None
+    }
+
+    /// Returns whether the options alone show that no cluster will have a capability.
+    pub(super) fn rules_out(&self, capability: Capability) -> bool {
+        let request = &self.request;
+        let is_real = match request.kind {
+            EngineKind::Simulator => false,
+            EngineKind::Auto => {
+                request.image.is_some() || request.version.is_some() || !request.binaries.is_empty()
+            }
+            EngineKind::Binary | EngineKind::Release | EngineKind::Image => true,
+        };
+        match capability {
+            Capability::Consul => self.companions.consul.is_none(),
+            Capability::Vault => self.companions.vault.is_none(),
+            Capability::RealNomad | Capability::Federation => self.is_simulated(),
+            Capability::Upgrade => is_real && request.upgrade_to.is_none(),
+            Capability::Clock => is_real,
+            _ => false,
         }
     }
 

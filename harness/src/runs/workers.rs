@@ -17,8 +17,8 @@ use crate::jobs::{Watched, WithJobs};
 use crate::process;
 use crate::runner::{self, Extras, Interrupt};
 use crate::scenario::Scenario;
-use crate::target::Target as _;
 use crate::target::docker::{DockerCluster, Lock};
+use crate::target::{Capability, Target as _};
 
 /// Memory that one agent needs, in MiB: twice the measured use.
 const SIMULATED_AGENT: u64 = 40;
@@ -159,7 +159,12 @@ async fn work(
         let Some(next) = queue.take(slot.size()) else {
             break Ok(());
         };
-        match run_one(options, queue, &mut slot, next).await {
+        let (number, size, run) = &next;
+        let done = match why_skipped(options, &run.scenario, size) {
+            Some(why) => skip(options, *number, run, why).await.map(|()| false),
+            None => run_one(options, queue, &mut slot, next).await,
+        };
+        match done {
             Ok(keep) => kept = keep,
             Err(failure) => {
                 queue.close();
@@ -173,6 +178,50 @@ async fn work(
     };
     let cleared = slot.clear(kept).await;
     outcome.and(cleared)
+}
+
+/// Returns why it is no use to create a cluster for a scenario.
+fn why_skipped(options: &RunOptions<'_>, scenario: &Scenario, size: &Size) -> Option<String> {
+    let ClusterSource::New { template, engine } = options.clusters else {
+        return None;
+    };
+    let lacks = |capability| match capability {
+        Capability::RestartEngine => {
+            engine.processes().is_none() && options.restart_engine_with.is_none()
+        }
+        Capability::Readdress => engine.processes().is_none(),
+        _ => template.rules_out(capability),
+    };
+    if let Some(missing) = scenario.needs().into_iter().find(|needed| lacks(*needed)) {
+        let (name, word, how) = (&scenario.name, missing.word(), missing.how_to_enable()?);
+        return Some(format!(
+            "scenario `{name}` needs `{word}`, which its cluster would not support (to get it: {how})"
+        ));
+    }
+    // The user's jobs take the place of the scenario's.
+    if template.is_simulated()
+        && options.watched.is_none()
+        && let Some(why) = scenario.not_simulated()
+    {
+        return Some(why);
+    }
+    template.wrong_agents(scenario, size)
+}
+
+async fn skip(
+    options: &RunOptions<'_>,
+    number: usize,
+    run: &ScenarioRun,
+    why: String,
+) -> Result<(), Failure> {
+    let runner_options = runner::Options {
+        folder: Some(run.folder(options.reports, &(options.repeat_options)(&run.scenario))?),
+        ..runner::Options::with_seed(run.seed)
+    };
+    let secrets = options.reporter.secrets().clone();
+    let report = runner::skip(&run.scenario, None, runner_options, secrets, why).await;
+    options.reporter.add(number, report);
+    Ok(())
 }
 
 /// Runs one scenario. Returns whether the cluster must be kept as it is.

@@ -14,6 +14,7 @@ crate::tests! {
     a_tag_of_the_user_outlives_the_image_of_an_older_program: [Docker],
     root_in_an_ordinary_container_runs_nomad_itself: [Docker, Nomad, Machines],
     a_default_release_that_does_not_come_up_is_replaced_by_nomad_itself: [Agents, Nomad],
+    a_skip_that_the_options_show_starts_no_cluster: [Agents],
 }
 
 const ONE_SERVER: [&str; 3] = ["--engine=simulator", "--servers=1", "--clients=0"];
@@ -176,4 +177,31 @@ fn cache_release(home: &Path, version: &str, program: &Path) {
     let length = std::fs::copy(program, folder.join("nomad")).unwrap();
     let record = serde_json::json!({ "zip_sha256": "", "sha256": "", "length": length, "key": "" });
     std::fs::write(folder.join("release.json"), record.to_string()).unwrap();
+}
+
+async fn a_skip_that_the_options_show_starts_no_cluster() {
+    let sandbox = Sandbox::without_docker().await;
+    for (arguments, why) in [
+        (
+            "leader-failover --engine=simulator --servers=1",
+            "needs 3 servers",
+        ),
+        (
+            "server-upgrade --engine=binary --nomad-binary=/no/such/nomad",
+            "--upgrade-to",
+        ),
+        ("vault-away --engine=simulator", "(to get it: "),
+    ] {
+        let mut command = sandbox.rehearse();
+        command
+            .current_dir(sandbox.folder.path())
+            .arg("run")
+            .args(arguments.split(' '));
+        let (code, out, err) = sandbox.texts(command).await;
+        assert!(
+            code == 31 && out.contains("1 skipped") && out.contains(why),
+            "{code}: {out}{err}"
+        );
+        assert!(!err.contains("engine: "), "{err}");
+    }
 }

@@ -95,6 +95,8 @@ impl Side {
     pub fn ground(&self) -> String {
         let mut all: Vec<String> = self
             .reports()
+            // A scenario may have been skipped without a cluster.
+            .filter(|report| !report.engine.kind.is_empty())
             .map(|report| match report.arch_label() {
                 none if none.is_empty() => report.engine_label.clone(),
                 arch => format!("{}, {arch}", report.engine_label),

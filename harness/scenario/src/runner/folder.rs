@@ -105,7 +105,7 @@ impl Folder {
         &self,
         report: &mut Report,
         seen: (&Recorder, &[Allocation]),
-        target: &dyn Target,
+        target: Option<&dyn Target>,
     ) {
         let Err(error) = self.write(&self.path, report, seen, target).await else {
             return;
@@ -123,7 +123,7 @@ impl Folder {
         folder: &Path,
         report: &Report,
         (recorder, allocations): (&Recorder, &[Allocation]),
-        target: &dyn Target,
+        target: Option<&dyn Target>,
     ) -> Result<(), FolderError> {
         let timeline = &recorder.timeline();
         // The most important files come first.
@@ -142,7 +142,7 @@ impl Folder {
         }
         // Servers log why they refuse a job, which may quote a secret of the snapshot.
         if matches!(report.verdict, Verdict::Failed | Verdict::Inconclusive)
-            && !target.has_snapshot()
+            && let Some(target) = target.filter(|target| !target.has_snapshot())
         {
             for name in super::fitness::processes(target) {
                 let mut log = match target.logs(&name, LOG_LINES).await {

@@ -117,21 +117,29 @@ pub async fn run_with(
     spent::accounted(play(scenario, target, options, extras)).await
 }
 
-/// Writes the report of a scenario that cannot run on this cluster.
+/// Writes the report of a scenario that cannot run on this cluster, or on the one that it would get.
 #[doc(hidden)]
 pub async fn skip(
     scenario: &Scenario,
-    target: &dyn Target,
+    target: Option<&dyn Target>,
     options: Options,
     secrets: RunSecrets,
     why: String,
 ) -> Report {
     let recorder = Recorder::hiding(secrets, options.listener);
+    let empty = match target {
+        Some(target) => new_report(scenario, target, options.seed, &recorder),
+        None => Report {
+            engine_label: "no cluster".to_owned(),
+            not_run: false,
+            ..Report::not_started(scenario, options.seed, &recorder.started_at(), None)
+        },
+    };
     let report = Report {
         verdict: Verdict::Skipped,
         reason: Some(why),
         evidence: options.folder.as_ref().map(Folder::display_path),
-        ..new_report(scenario, target, options.seed, &recorder)
+        ..empty
     };
     finish(report, (&recorder, &[]), options.folder, target).await
 }
@@ -171,14 +179,14 @@ async fn play(
     if let Some(reason) = why_skipped(scenario, target, &extras).await {
         report.verdict = Verdict::Skipped;
         report.reason = Some(reason);
-        return finish(report, (&recorder, &[]), folder, target).await;
+        return finish(report, (&recorder, &[]), folder, Some(target)).await;
     }
     report.notes.extend(scenario.note_on_size(target));
     let journal = match begin_journal(scenario, target) {
         Ok(journal) => journal,
         Err(error) => {
             report.reason = Some(with_causes(&error));
-            return finish(report, (&recorder, &[]), folder, target).await;
+            return finish(report, (&recorder, &[]), folder, Some(target)).await;
         }
     };
     let words = format!(
@@ -207,7 +215,7 @@ async fn play(
     }
     observer.stop();
     report.configuration = Some(configuration_reader.finish().await);
-    finish(report, (&recorder, &allocations), folder, target).await
+    finish(report, (&recorder, &allocations), folder, Some(target)).await
 }
 
 /// Completes the recording, and puts its verdict into the report. Returns what happened to all allocations.
@@ -526,7 +534,7 @@ async fn finish(
     mut report: Report,
     (recorder, allocations): (&Recorder, &[Allocation]),
     folder: Option<Folder>,
-    target: &dyn Target,
+    target: Option<&dyn Target>,
 ) -> Report {
     report.took_ms = millis(recorder.elapsed());
     if report.verdict != Verdict::Skipped {
