@@ -37,7 +37,7 @@ impl<T> Look<T> {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PollError {
     /// The deadline passed.
-    #[error("{what}: not within {after:?}; last seen: {last_seen}")]
+    #[error("{what}: not within {:?}; last seen: {last_seen}", rounded(*.after))]
     TimedOut {
         /// The condition.
         what: String,
@@ -47,7 +47,7 @@ pub enum PollError {
         last_seen: String,
     },
     /// The condition can no longer be met.
-    #[error("{what}: no longer possible after {after:?}: {seen}")]
+    #[error("{what}: no longer possible after {:?}: {seen}", rounded(*.after))]
     Hopeless {
         /// The condition.
         what: String,
@@ -57,7 +57,7 @@ pub enum PollError {
         seen: String,
     },
     /// The condition was not met all the time.
-    #[error("{what}: broken after {after:?}: {seen}")]
+    #[error("{what}: broken after {:?}: {seen}", rounded(*.after))]
     Broken {
         /// The condition.
         what: String,
@@ -66,6 +66,19 @@ pub enum PollError {
         /// The result of the check that failed.
         seen: String,
     },
+}
+
+/// Rounds a time to what a sentence needs: tenths of a second, or milliseconds if it is short.
+fn rounded(time: Duration) -> Duration {
+    let step = if time.as_secs() >= 2 {
+        100_000_000
+    } else {
+        1_000_000
+    };
+    Duration::new(
+        time.as_secs(),
+        (time.subsec_nanos() + step / 2) / step * step,
+    )
 }
 
 impl PollError {

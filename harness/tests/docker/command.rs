@@ -410,7 +410,7 @@ struct Idle {
 impl Idle {
     async fn begin(sandbox: &Sandbox, args: &[&str]) -> Self {
         let mut command = sandbox.rehearse();
-        command.args(args).stderr(Stdio::piped());
+        command.args(args).arg("--verbose").stderr(Stdio::piped());
         let mut child = command.stdout(Stdio::null()).spawn().unwrap();
         let pid = child.id().unwrap();
         let mut lines = tokio::io::BufReader::new(child.stderr.take().unwrap()).lines();

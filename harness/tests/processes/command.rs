@@ -204,7 +204,21 @@ async fn a_terminal_keeps_only_the_faults_of_a_run_unless_it_is_verbose() {
     let (_, kept) = on_terminal(&sandbox, "run brief.scenario.hcl --verbose").await;
     assert!(has(&kept, "step 1 of 2"), "{kept:#?}");
     let (_, _, log) = sandbox.run(&["run", "brief.scenario.hcl"]).await;
-    assert!(log.contains("step 1 of 2"), "{log}");
+    assert!(
+        log.contains("injected: kill") && !log.contains("step 1 of 2"),
+        "{log}"
+    );
+
+    let failing = scenario.replace(
+        "  inject",
+        "  expect \"no_leader\" { within = \"1s\" }\n  inject",
+    );
+    std::fs::write(sandbox.folder.path().join("brief.scenario.hcl"), failing).unwrap();
+    let (_, _, log) = sandbox.run(&["run", "brief.scenario.hcl"]).await;
+    assert!(
+        log.contains("step 1 of 3") && log.contains("FAILED"),
+        "{log}"
+    );
 }
 
 async fn errors_show_the_line_of_each_kind_of_file_but_no_secret() {

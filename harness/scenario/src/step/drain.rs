@@ -74,7 +74,7 @@ pub(super) fn write_description(
 ) -> fmt::Result {
     write!(f, "drain {on}")?;
     if let Some(deadline) = deadline {
-        write!(f, " within {} s", deadline.as_secs_f64())?;
+        write!(f, " within {} s", super::seconds::rounded(deadline))?;
     }
     if force {
         f.write_str(" at once")?;

@@ -140,7 +140,7 @@ steps! {
     } as expect::FORM,
     needs: that.needs(),
     does: expect::run(scene, that, *within, measured_as.as_deref()).await,
-    says: write!(f, "expect {that} within {} s", within.as_secs_f64());
+    says: write!(f, "expect {that} within {} s", seconds::rounded(*within));
 
     /// Waits for some time. If there is a condition, it must be true all the time.
     Hold {
@@ -154,8 +154,8 @@ steps! {
     needs: that.as_ref().and_then(Condition::needs),
     does: hold::run(scene, that.as_ref(), *lasting).await,
     says: match that {
-        Some(that) => write!(f, "expect {that} for {} s", lasting.as_secs_f64()),
-        None => write!(f, "wait {} s", lasting.as_secs_f64()),
+        Some(that) => write!(f, "expect {that} for {} s", seconds::rounded(*lasting)),
+        None => write!(f, "wait {} s", seconds::rounded(*lasting)),
     };
 
     /// Waits until every client has sent a heartbeat to the current leader.
@@ -173,7 +173,7 @@ steps! {
     },
     needs: that.needs(),
     does: hold::never(scene, that, *lasting).await,
-    says: write!(f, "expect never {that} for {} s", lasting.as_secs_f64());
+    says: write!(f, "expect never {that} for {} s", seconds::rounded(*lasting));
 
     /// Injects a fault into agents.
     Inject {

@@ -42,7 +42,7 @@ pub struct StepOptions {
 impl std::fmt::Display for StepOptions {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         if let Some(limit) = self.within {
-            write!(f, " within {} s", limit.as_secs_f64())?;
+            write!(f, " within {} s", super::seconds::rounded(limit))?;
         }
         match (self.paced, self.keep_tasks) {
             (true, _) => f.write_str(", as fast as they finish"),

@@ -1,4 +1,4 @@
-//! Writes durations as seconds in JSON.
+//! Writes durations as seconds, in JSON and in sentences.
 
 use std::time::Duration;
 
@@ -11,4 +11,39 @@ pub(super) fn serialize<S: Serializer>(value: &Duration, s: S) -> Result<S::Ok, 
 pub(super) fn deserialize<'de, D: Deserializer<'de>>(d: D) -> Result<Duration, D::Error> {
     let seconds = f64::deserialize(d)?;
     Duration::try_from_secs_f64(seconds).map_err(serde::de::Error::custom)
+}
+
+/// Returns seconds for a sentence: to a tenth, or to a thousandth if that would hide too much.
+pub(super) fn rounded(duration: Duration) -> f64 {
+    let steps = if duration.as_secs() >= 2 {
+        10.0
+    } else {
+        1000.0
+    };
+    (duration.as_secs_f64() * steps).round() / steps
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::step::Step;
+
+    #[test]
+    fn a_step_names_a_rounded_time() {
+        for (millis, expected) in [
+            (116_000, "wait 38.7 s"),
+            (750, "wait 0.25 s"),
+            (90_000, "wait 30 s"),
+        ] {
+            let lasting = Duration::from_millis(millis) / 3;
+            assert_eq!(
+                Step::Hold {
+                    that: None,
+                    lasting
+                }
+                .to_string(),
+                expected
+            );
+        }
+    }
 }

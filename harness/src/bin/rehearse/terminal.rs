@@ -1,10 +1,12 @@
 //! Prints what happens during runs, and their summary. A terminal gets one live line for each running scenario, and
-//! keeps only faults and failures. Logs get every step.
+//! keeps only faults and failures. A log gets the same, and all steps if one does not pass.
 
 use std::collections::BTreeSet;
 use std::process::ExitCode;
+use std::sync::{Mutex, PoisonError};
 
 use clap::builder::FalseyValueParser;
+use indicatif::ProgressBar;
 use nomad_harness::failure::Failure;
 use nomad_harness::progress::Progress;
 use nomad_harness::runs::{Printer, Reporter, Summary};
@@ -18,10 +20,10 @@ use crate::context::Context;
 use crate::output::{self, Format};
 use crate::view::View;
 
-/// How much a terminal shows.
+/// How much is printed.
 #[derive(Clone, Copy, Default, clap::Args)]
 pub struct StepArgs {
-    /// Print every step, also on a terminal.
+    /// Print every step.
     #[arg(long, short, value_parser = FalseyValueParser::new())]
     verbose: bool,
 }
@@ -59,7 +61,7 @@ impl Printer for Terminal {
     }
 
     fn view(&self) -> Box<dyn AsRef<Progress>> {
-        Box::new(View::new())
+        Box::new(View::with_details(self.steps.verbose))
     }
 
     fn listener(&self, scenario: &str, cluster: &dyn Target) -> Option<Listener> {
@@ -72,21 +74,53 @@ impl Printer for Terminal {
             true => escape::line(&format!("{scenario:<20} ")),
             false => String::new(),
         };
+        // The lines that a log gets only if a step does not pass; `None` if all lines are printed.
+        let held_back = Mutex::new((!self.steps.verbose).then(Vec::new));
         Some(Box::new(move |event| {
             let Some(line) = report::live_line(&engine, &agents, event) else {
                 return;
             };
             let line = format!("{prefix}{line}");
-            match (&live, event.kind) {
-                (Some(live), Kind::RunStarted | Kind::StepStarted) => live.set_message(line),
-                (Some(_), Kind::StepPassed | Kind::LeaderSeen | Kind::Workload | Kind::Note) => {}
-                (Some(live), Kind::RunEnded) => {
-                    live.finish_and_clear();
-                    output::progress(&line);
-                }
-                _ => output::progress(&line),
+            match &live {
+                Some(live) => show_on_terminal(live, event.kind, line),
+                None => log(
+                    &mut held_back.lock().unwrap_or_else(PoisonError::into_inner),
+                    event.kind,
+                    line,
+                ),
             }
         }))
+    }
+}
+
+fn is_detail(kind: Kind) -> bool {
+    matches!(
+        kind,
+        Kind::StepStarted | Kind::StepPassed | Kind::LeaderSeen | Kind::Workload | Kind::Note
+    )
+}
+
+fn show_on_terminal(live: &ProgressBar, kind: Kind, line: String) {
+    match kind {
+        Kind::RunStarted | Kind::StepStarted => live.set_message(line),
+        Kind::RunEnded => {
+            live.finish_and_clear();
+            output::progress(&line);
+        }
+        _ if is_detail(kind) => {}
+        _ => output::progress(&line),
+    }
+}
+
+fn log(held_back: &mut Option<Vec<String>>, kind: Kind, line: String) {
+    if matches!(kind, Kind::StepFailed | Kind::StepCut) {
+        for earlier in held_back.take().unwrap_or_default() {
+            output::progress(&earlier);
+        }
+    }
+    match held_back {
+        Some(lines) if is_detail(kind) => lines.push(line),
+        _ => output::progress(&line),
     }
 }
 

@@ -18,6 +18,11 @@ pub struct View {
 impl View {
     /// Starts to show progress.
     pub fn new() -> Self {
+        Self::with_details(true)
+    }
+
+    /// Without details, a log does not get each condition that a new cluster has met.
+    pub fn with_details(has_details: bool) -> Self {
         if let Some(bar) = output::live_line() {
             let shown = bar.clone();
             let waiting = Mutex::new(BTreeMap::new());
@@ -30,7 +35,11 @@ impl View {
         let download = Mutex::new(0);
         Self {
             bar: None,
-            progress: Progress::new(move |event| plain(&download, &event)),
+            progress: Progress::new(move |event| {
+                if has_details || !matches!(event, Event::Met { .. }) {
+                    plain(&download, &event);
+                }
+            }),
         }
     }
 
