@@ -10,7 +10,7 @@
 # ci/cross-image.sh, or on macOS in Rust's own image, without network, from vendored sources.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-. ci/debian.sh
+. ci/lib/debian.sh
 
 # On macOS, ci/cross-image.sh cannot run. This image is used there, as a container of the target's architecture.
 rust_image=rust:1.89.0-slim-trixie
@@ -93,7 +93,7 @@ replace-with = "vendored"
 [source.vendored]
 directory = "/build/vendor"
 END
-  in_image=(docker run --rm --interactive "${platform[@]}" --network none --user "$(id -u):$(id -g)"
+  in_image=(docker run --rm --interactive "${platform[@]}" ${STARTED_WHEN_IDLE:+--cpu-shares=2} --network none --user "$(id -u):$(id -g)"
     -v "$PWD:/build/src:ro" -v "$vendor:/build/vendor:ro" -v "$PWD/$work:/build/out"
     -w /build/src -e CARGO_TARGET_DIR=/build/out -e CARGO_HOME=/build/out/home)
   local setting

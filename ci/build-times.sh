@@ -48,11 +48,11 @@ for part in "${parts[@]}"; do
   cd "$scratch/first"
   case $part in
     first) timed first cargo run -- run leader-failover job-rollout ;;
-    tests) timed tests cargo nextest run ;;
+    tests) timed tests cargo test ;;
     rule)
-      cargo nextest run -p rehearse-plan lint >"$scratch/log" 2>&1
+      cargo test -p rehearse-plan lint >"$scratch/log" 2>&1
       printf '\n// A change.\n' >>harness/plan/src/lint/transport.rs
-      timed rule cargo nextest run -p rehearse-plan lint
+      timed rule cargo test -p rehearse-plan lint
       ;;
     install) timed install cargo install --locked --path harness --root "$scratch/bin" --target-dir "$scratch/install" ;;
     gate)

@@ -7,7 +7,7 @@
 #   ci/coverage.sh --html      also writes a page that shows every line: target/llvm-cov/html/index.html
 set -euo pipefail
 cd "$(dirname "$0")/.."
-. ci/nextest.sh
+. ci/lib/tests.sh
 profile=default
 tests='not (binary(docker) or binary(scenarios))'
 html=
@@ -25,7 +25,7 @@ cargo llvm-cov --version >/dev/null 2>&1 || cargo install --locked --version 0.8
 rustup component add llvm-tools >/dev/null 2>&1 || true # the distribution's compiler may include them
 # nextest runs each test in a separate process, so that signals work as expected.
 install_nextest_if_missing
-NEXTEST_PROFILE=$profile cargo llvm-cov nextest --workspace --locked --no-report -E "$tests"
+REHEARSE_REQUIRE=long,${REHEARSE_REQUIRE:-} NEXTEST_PROFILE=$profile cargo llvm-cov nextest --workspace --locked --no-report -E "$tests"
 cargo llvm-cov report --json --summary-only >target/coverage.json
 python3 - "$PWD" <<'PYTHON'
 import collections, json, os, sys

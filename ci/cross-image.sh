@@ -12,7 +12,7 @@
 # packages on top of Debian's image. The image takes about 0.9 GB. It is created again if this file changes.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-. ci/debian.sh
+. ci/lib/debian.sh
 
 # Folders of /usr/share that a build does not need.
 unneeded=(doc man locale info lintian gdb bash-completion)
@@ -95,7 +95,7 @@ main() {
     exit 10
   }
   choose_packages "$arch" "$host"
-  tag=rehearse-build:$arch-on-$host-$(cat ci/cross-image.sh ci/debian.sh | sha256sum | cut -c1-12)
+  tag=rehearse-build:$arch-on-$host-$(cat ci/cross-image.sh ci/lib/debian.sh | sha256sum | cut -c1-12)
   if ! docker image inspect "$tag" >/dev/null 2>&1; then
     echo "making the build image $tag" >&2
     if [ -n "$(debian_mirror)" ]; then

@@ -28,11 +28,11 @@ if cargo +nightly fuzz --version >/dev/null 2>&1; then
   exit 0
 fi
 echo "\`cargo fuzz\` or a nightly compiler is not installed: running the test \`mutations\` instead" >&2
-cargo test --locked -p nomad-harness --test mutations --no-run
+cargo test --locked -p nomad-harness --test files --no-run
 end=$((SECONDS + seconds))
 seed=1
 while [ "$SECONDS" -lt "$end" ]; do
-  REHEARSE_MUTATIONS=2000 REHEARSE_MUTATIONS_SEED=$seed cargo test --quiet --locked -p nomad-harness --test mutations -- --exact no_text_makes_a_parser_panic
+  REHEARSE_MUTATIONS=2000 REHEARSE_MUTATIONS_SEED=$seed cargo test --quiet --locked -p nomad-harness --test files -- --include-ignored --exact mutations::no_text_makes_a_parser_panic
   seed=$((seed + 1))
 done
 echo "$((seed - 1)) rounds of 2000 texts for each parser" >&2

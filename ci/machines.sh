@@ -8,8 +8,8 @@
 # Exit code: 0 if everything is installed, 2 for wrong arguments.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-. ci/conda.sh
-. ci/debian.sh
+. ci/lib/conda.sh
+. ci/lib/debian.sh
 
 if [ $# != 0 ] && [ "$*" != --paths ]; then
   echo "usage: ci/machines.sh [--paths]" >&2

@@ -3,7 +3,7 @@
 # Nothing is linked, because that needs the framework `Security` from Apple's SDK.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-. ci/conda.sh
+. ci/lib/conda.sh
 
 tools=$(conda_install macos-rust-1.96 "run \`cargo check\` on a Mac" rust=1.96 rust-std-aarch64-apple-darwin=1.96 zig)
 target=${CARGO_TARGET_DIR:-target}/macos

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs what is too slow for every change, and installs what that needs. The program is optimised, but not for size, so
-# that it builds within minutes.
+# that it builds within minutes. With REHEARSE_TEST_PROFILE=dev, the build of `cargo test` is used instead.
 #
 #   ci/nightly.sh              runs all parts, one after the other, which takes hours
 #   ci/nightly.sh PART...      runs these parts
@@ -8,11 +8,13 @@
 #   ci/nightly.sh ARGUMENT...  runs the tests that these arguments of nextest select, also slow ones, e.g. `planted`
 #
 # Parts:
-#   tests                the tests without real Nomad, including the slow ones: every scenario on simulated agents,
+#   tests                the nightly tests without real Nomad: every scenario on simulated agents,
 #                        every planted defect, and a cluster with a hundred clients
 #   ignored-tests        the tests marked `#[ignore]`, such as 200 random histories of a cluster with faults
-#   nomad-tests          on real Nomad: all situations in which a check or a boot must fail, all documented commands,
+#   nomad-tests          on real Nomad: the slow situations in which a check must fail, all documented commands,
 #                        regions, Consul and Vault
+#   recordings           records all boots and runs of harness/tests/recordings again, and fails if a verdict changes.
+#                        With REHEARSE_TEST_UPDATE=1, it replaces the files
 #   scenarios-VERSION    all scenarios on real Nomad
 #   conformance-VERSION  the conformance suite on real Nomad
 #   upgrade-OLD-NEW      the scenarios that upgrade a cluster
@@ -28,11 +30,11 @@
 # The reports of a part are in target/rehearsals/nightly/PART. Exit code: 0 if all parts passed, 2 for an unknown part.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-. ci/nextest.sh
+. ci/lib/tests.sh
 export CHECKPOINT_DISABLE=1 # Nomad and Terraform would ask HashiCorp for newer versions
 
 parts=(
-  tests ignored-tests nomad-tests
+  tests ignored-tests nomad-tests recordings
   scenarios-{1.7.7,1.9.7,1.11.3}
   conformance-{1.7.7,1.9.7,1.11.3}
   upgrade-1.7.7-1.9.7 upgrade-1.9.7-1.11.3
@@ -42,27 +44,22 @@ upgrades=(server-upgrade client-upgrade upgrade-keeps-everything cluster-upgrade
 of_processes=(servers-replaced new-addresses ec2-api-away) # containers cannot run them
 
 target=${CARGO_TARGET_DIR:-target}
-required=${REHEARSE_REQUIRE:-$all_that_can_be_installed}
+export REHEARSE_TEST_PROFILE=${REHEARSE_TEST_PROFILE:-nightly}
 
 is_part() {
   printf '%s\n' "${parts[@]}" | grep -xF -- "$1" >/dev/null
 }
 
-may_lack() {
-  [[ ,$required, == *,-$1,* ]]
-}
-
 # .config/nextest.toml defines which tests must run alone, and the time limits.
 nextest() {
   install_nextest_if_missing
-  cargo nextest run --workspace --locked --cargo-profile nightly --profile nightly "$@"
+  cargo nextest run --workspace --locked --cargo-profile "$REHEARSE_TEST_PROFILE" --profile nightly "$@"
 }
 
-# Runs the tests that the arguments select, and keeps their report.
-run_tests() {
-  local code=0 junit=$target/nextest/nightly/junit.xml
-  rm -f "$junit"
-  nextest --no-fail-fast "$@" || code=$?
+# Runs tests, and keeps their report. $1: a job of ci/test-jobs.txt; others: arguments of nextest.
+run_job() {
+  local code=0 junit=$target/nextest/$1.xml
+  ci/test.sh "$@" || code=$?
   [ ! -e "$junit" ] || cp "$junit" "$reports"
   return "$code"
 }
@@ -72,7 +69,7 @@ rehearse_on() {
   local nomad
   nomad=$(ci/nomad.sh "$1")
   shift
-  cargo run --quiet --locked --profile nightly --package nomad-harness -- "$@" \
+  cargo run --quiet --locked --profile "$REHEARSE_TEST_PROFILE" --package nomad-harness -- "$@" \
     --engine binary --nomad-binary "$nomad" --pull never
 }
 
@@ -105,7 +102,7 @@ run_scenarios() {
     engine-restart                              # it would end all containers of this machine
     consul-{leader-lost,quorum-lost,agent-restarts} vault-away secret-changes # `nomad-tests` runs them
   )
-  ! may_lack netem || skipped+=(lossy-line slow-line)
+  if may_lack netem; then skipped+=(lossy-line slow-line); else install_need netem; fi
   [ "$version" != 1.7.7 ] || skipped+=(disconnect-and-reconcile) # it needs Nomad 1.8
   local may_fail=() # because of bugs in Nomad, which docs/nomad-versions.md explains
   [ "$version" != 1.7.7 ] || may_fail=(ec2-api-away=8)
@@ -144,46 +141,26 @@ run_part() {
   unset REHEARSE_NOMAD_BINARY # each part chooses its own
   IFS=- read -r kind old new <<<"$1"
   case $kind in
-    tests)
-      may_lack moto || ci/moto.sh >/dev/null
-      may_lack machines || ci/machines.sh >/dev/null
-      may_lack providers || ci/terraform.sh >/dev/null
-      if ! may_lack emulation; then
-        ci/qemu.sh s390x
-        ci/build-static.sh s390x --debug
-      fi
-      REHEARSE_REQUIRE=$required,nightly run_tests -E "not ($with_real_nomad)"
+    tests | versions | live) run_job "$1" ;;
+    nomad) run_job nomad-tests -- --skip ::record:: ;;
+    recordings)
+      run_job nomad ::record::
+      run_job nomad-tests ::record::
       ;;
     # In the programs that are left out, `ignored` means that a need is missing.
-    ignored) run_tests --run-ignored only -E 'not binary(/^(aws|docker|processes|scenarios|terraform_oracle)$/)' ;;
-    nomad)
-      nomad=$(ci/nomad.sh)
-      may_lack consul || ci/consul.sh >/dev/null
-      may_lack vault || ci/vault.sh >/dev/null
-      REHEARSE_NOMAD_BINARY=$nomad REHEARSE_REQUIRE=$required,nightly \
-        run_tests -E "$with_real_nomad and test(/^(as_written|checks|companions|documents|regions)::/)"
-      ;;
-    versions)
-      for new in 1.6.3 1.7.7 1.9.7 1.11.3; do nomad=$(ci/nomad.sh "$new"); done
-      REHEARSE_NOMAD_BINARY=$nomad REHEARSE_REQUIRE=$required,nightly run_tests -E 'binary(docker) and test(/^upgrades::/)'
-      ;;
-    live)
-      ci/machines.sh >/dev/null
-      nomad=$(ci/nomad.sh)
-      REHEARSE_NOMAD_BINARY=$nomad REHEARSE_REQUIRE=$required,machines,nightly run_tests -E 'test(/^live::every_offered_/)'
-      ;;
+    ignored) nextest --run-ignored only -E 'not (package(nomad-harness) and kind(test))' ;;
     testcontainers)
       cargo build --quiet --locked --package nomad-harness
-      REHEARSE_AGENT=$(realpath "$target/debug/rehearse") REHEARSE_REQUIRE=$required \
+      REHEARSE_AGENT=$(realpath "$target/debug/rehearse") REHEARSE_REQUIRE=long,docker \
         cargo test --locked -p rehearse-cluster --no-default-features --features testcontainers --test dev_agent
       ;;
     shop) run_shop ;;
-    terraform) ci/terraform-changes.sh ;;
+    terraform) ci/checks/terraform-changes.sh ;;
     macos) ci/macos.sh ;;
     vm)
-      cargo build --quiet --locked --profile nightly --package nomad-harness
+      cargo build --quiet --locked --profile "$REHEARSE_TEST_PROFILE" --package nomad-harness
       [ "$(id -u)" = 0 ] || as_root=sudo
-      ${as_root:-} env PATH="$PATH" "ci/$1.sh" "$target/nightly/rehearse" "$reports"
+      ${as_root:-} env PATH="$PATH" "ci/$1.sh" "$target/${REHEARSE_TEST_PROFILE/#dev/debug}/rehearse" "$reports"
       ;;
     scenarios) run_scenarios "$old" ;;
     conformance) rehearse_on "$old" conformance --target docker | tee "$reports/conformance.txt" ;;

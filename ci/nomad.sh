@@ -10,7 +10,7 @@
 # Exit code: 0 if it is installed, 2 for wrong arguments, otherwise 10.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-. ci/conda.sh
+. ci/lib/conda.sh
 
 versions=(1.6.3 1.7.7 1.9.7 1.11.3)
 

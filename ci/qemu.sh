@@ -13,7 +13,7 @@
 # Exit code: 0 if every ARCH works, 2 for wrong arguments, otherwise 10.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-. ci/debian.sh
+. ci/lib/debian.sh
 
 binfmt=/proc/sys/fs/binfmt_misc
 mounted_mark=/run/rehearse-binfmt-mounted

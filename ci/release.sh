@@ -6,10 +6,10 @@
 #
 # Writes target/release-archives/rehearse-VERSION-linux-ARCH.tar.gz and its checksum. The same sources and compiler
 # always give the same archive: the names are sorted, and owners and times are fixed. Needs the standard library
-# (`rustup target add`) and a linker for ARCH, which ci/release-tools.sh can install.
+# (`rustup target add`) and a linker for ARCH, which ci/release/tools.sh can install.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-. ci/archive.sh
+. ci/lib/archive.sh
 
 [ $# = 1 ] || {
   echo "error: missing architecture; usage: ci/release.sh ARCH (amd64, arm64, s390x)" >&2

@@ -3,7 +3,7 @@
 # conda-forge's packages, so it needs `micromamba` and Docker, but no registry.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-. ci/conda.sh
+. ci/lib/conda.sh
 
 image=localhost/rehearse-test/shop
 place=$(conda_install shop "pull the images that the jobs name" traefik=3 redis-server python=3.12)

@@ -8,7 +8,7 @@
 # Exit code: 0 if they are installed, 2 for wrong arguments, otherwise 10.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-. ci/conda.sh
+. ci/lib/conda.sh
 
 terraform=1.15.5
 aws=6.46.0

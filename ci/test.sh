@@ -1,45 +1,50 @@
 #!/usr/bin/env bash
-# Runs the tests with nextest, or with `cargo test` if nextest is not installed. Tests that cannot run on this machine
-# are skipped, or fail if REHEARSE_REQUIRE lists what they need (see CONTRIBUTING.md).
+# Runs the tests that a plain `cargo test` leaves out. They run with nextest, which is installed if necessary.
 #
-#   ci/test.sh              runs all tests, except the nightly ones
-#   ci/test.sh nomad        runs those that need real Nomad, from REHEARSE_NOMAD_BINARY, and fails without it
-#   ci/test.sh PART/PARTS   runs one part of the others, e.g. 1/2. A part has the same tests on every machine
+#   ci/test.sh                     runs all tests that can run here, except the nightly ones
+#   ci/test.sh JOB [ARGUMENT...]   installs what a job of ci/test-jobs.txt needs, which takes root, and runs its tests
+#                                  with these arguments of nextest. A test that cannot run fails, unless REHEARSE_REQUIRE
+#                                  has `-NEED`
 #
-# With an argument, this needs nextest, and installs it if necessary.
+# The report of a job is target/nextest/JOB.xml. REHEARSE_TEST_PROFILE chooses cargo's profile.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-. ci/nextest.sh
+. ci/lib/tests.sh
 export CHECKPOINT_DISABLE=1 # Nomad and Terraform would ask HashiCorp for newer versions
-which=${1:-all}
-if [ $# -gt 1 ] || ! [[ $which =~ ^(all|nomad|[0-9]+/[0-9]+)$ ]]; then
-  echo "usage: ci/test.sh [nomad | PART/PARTS]" >&2
-  exit 2
-fi
 
-if ! has_nextest && [ "$which" = all ]; then
-  exec cargo test --workspace --locked
-fi
-
-install_nextest_if_missing
-build_tests
-[ "$which" != nomad ] || export REHEARSE_REQUIRE=${REHEARSE_REQUIRE:-},nomad
-if [ "$which" = all ]; then
+if [ $# = 0 ]; then
+  export REHEARSE_REQUIRE=long,${REHEARSE_REQUIRE:-}
+  build_tests
   # Prints why tests will be skipped. nextest does not show that.
   cargo test --quiet --workspace --locked --tests -- --list >/dev/null
+  exec cargo nextest run --binaries-metadata "$BUILT_TESTS" --profile ci
 fi
 
-# These come first, so that no build runs beside them.
-if [ "$which" = all ] || [ "$which" = nomad ]; then
-  run_built_tests --profile nomad -E "$with_real_nomad"
+job=$1
+shift
+needs=$(needs_of "$job" | paste -s -d , -)
+if [ -z "$needs" ]; then
+  echo "usage: ci/test.sh [JOB [ARGUMENT...]], with a job of ci/test-jobs.txt" >&2
+  exit 2
 fi
-[ "$which" != nomad ] || exit 0
-part=${which/all/1/1}
+install_needs_of "$job"
+export REHEARSE_REQUIRE=$needs
+[ "$job" != quick ] || exec cargo test "$@"
 
-# If a test needs Nomad and the filter misses it, it must not get Nomad here. Then the gate fails, and names the test.
-unset REHEARSE_NOMAD_BINARY
-
-run_built_tests --profile ci --partition "hash:$part" -E "not ($with_real_nomad)"
-if [ "${part%%/*}" = 1 ]; then
-  cargo test --workspace --locked --doc # nextest does not run the examples in the documentation
+if [[ ,$needs, == *,nomad,* ]]; then
+  REHEARSE_NOMAD_BINARY=${REHEARSE_NOMAD_BINARY:-$(ci/nomad.sh)}
+  export REHEARSE_NOMAD_BINARY
 fi
+profile=ci
+[[ ,$needs, != *,nightly,* ]] || profile=nightly
+# These programs know the needs of their tests, and list only those of the job.
+programs='package(nomad-harness) and kind(test) - binary(public_api)'
+if [ "$job" = simulated ]; then
+  programs="($programs) or deps(agent)" # the crates in images/ are not default members of the workspace
+  export NEXTEST_TEST_THREADS=${NEXTEST_TEST_THREADS:-3} # these tests mostly wait
+fi
+build_tests
+reports=${CARGO_TARGET_DIR:-target}/nextest
+rm -f "$reports/$profile/junit.xml" "$reports/$job.xml"
+trap '[ ! -e "$reports/$profile/junit.xml" ] || mv "$reports/$profile/junit.xml" "$reports/$job.xml"' EXIT
+REHEARSE_TEST_JOB=$job cargo nextest run --binaries-metadata "$BUILT_TESTS" --profile "$profile" -E "$programs" "$@"

@@ -17,7 +17,7 @@ case ${1:-} in
     ;;
 esac
 dir=${2:-target/release-archives}
-. ci/archive.sh
+. ci/lib/archive.sh
 archive=$dir/rehearse-$version-linux-$arch.tar.gz
 [ -e "$archive" ] || {
   echo "error: there is no $archive" >&2

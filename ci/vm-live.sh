@@ -13,7 +13,7 @@ fi
 mkdir -p "$2"
 program=$(realpath "$1") reports=$(realpath "$2")
 cd "$(dirname "$0")/.."
-. ci/debian.sh
+. ci/lib/debian.sh
 . ci/vm/machine.sh
 
 nomad=$(ci/nomad.sh)

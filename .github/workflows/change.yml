@@ -20,7 +20,7 @@ jobs:
       - env:
           REHEARSE_REQUIRE: all
         run: ci/check.sh
-      - run: ci/deny.sh
+      - run: ci/checks/deny.sh
   oldest:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
@@ -28,16 +28,17 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - run: ci/oldest.sh
+      - run: ci/checks/oldest.sh
   test:
     strategy:
       fail-fast: false
       matrix:
-        runner: [ubuntu-24.04, ubuntu-24.04-arm]
-        part: [1/2, 2/2]
+        runner: [ubuntu-24.04]
+        job: [quick, simulated, s390x, nomad]
         include:
+          - { runner: ubuntu-24.04-arm, job: quick }
           # Terraform's tests run only on amd64.
-          - { runner: ubuntu-24.04-arm, except: ",-terraform,-providers" }
+          - { runner: ubuntu-24.04-arm, job: simulated, except: ",-terraform,-providers,-machines" }
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 90
     steps:
@@ -45,35 +46,14 @@ jobs:
         with:
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
-      - run: ci/moto.sh
-      - if: ${{ !matrix.except }}
-        run: ci/terraform.sh
       - env:
-          PART: ${{ matrix.part }}
-          # A test that cannot run fails, with these exceptions: the job does not run as root, the kernel may have no
-          # netem, and agents on s390x run in the cells.
-          REHEARSE_REQUIRE: all,-namespaces,-netem,-emulation,-machines${{ matrix.except }}
-        run: ci/test.sh "$PART"
+          JOB: ${{ matrix.job }}
+          REHEARSE_REQUIRE: netem${{ matrix.except }}
+        run: sudo --preserve-env env PATH="$PATH" ci/test.sh "$JOB"
       - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
-          name: tests-${{ matrix.runner }}-${{ strategy.job-index }}
-          path: target/nextest
-  nomad:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 90
-    steps:
-      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-        with:
-          persist-credentials: false
-      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
-      - env:
-          REHEARSE_REQUIRE: all,-consul,-vault,-machines # ci/consul.sh needs Debian, and ci/machines.sh root
-        run: REHEARSE_NOMAD_BINARY=$(ci/nomad.sh) ci/test.sh nomad
-      - if: ${{ !cancelled() }}
-        uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
-        with:
-          name: tests-nomad
+          name: tests-${{ matrix.runner }}-${{ matrix.job }}
           path: target/nextest
   cells:
     uses: ./.github/workflows/cells.yml

@@ -16,6 +16,7 @@ jobs:
           - tests
           - ignored-tests
           - nomad-tests
+          - recordings
           - scenarios-1.7.7
           - scenarios-1.9.7
           - scenarios-1.11.3
@@ -39,14 +40,10 @@ jobs:
         with:
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
-      - if: ${{ matrix.part == 'live' }}
-        run: sudo env PATH="$PATH" ci/machines.sh # builds the image
       - env:
           PART: ${{ matrix.part }}
-          # A test that cannot run fails, with these exceptions: the job does not run as root, the kernel may have no
-          # netem, agents on s390x run in the cells, and ci/consul.sh needs Debian.
-          REHEARSE_REQUIRE: all,-namespaces,-netem,-emulation,-machines,-consul,-vault
-        run: ci/nightly.sh "$PART"
+          REHEARSE_REQUIRE: netem
+        run: sudo --preserve-env env PATH="$PATH" ci/nightly.sh "$PART"
       - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:

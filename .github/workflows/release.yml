@@ -29,7 +29,7 @@ jobs:
       - env:
           ARCH: ${{ matrix.arch }}
         run: |
-          ci/release-tools.sh "$ARCH"
+          ci/release/tools.sh "$ARCH"
           ci/release.sh "$ARCH"
           ci/tool-image.sh "$ARCH"
       # Records which commit and workflow the archives come from. To check one:
@@ -58,7 +58,7 @@ jobs:
         with:
           name: archive-arm64
           path: target/linux
-      - run: ci/release-macos.sh target/linux
+      - run: ci/release/macos.sh target/linux
       - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
         with:
           subject-path: target/release-archives/*.tar.gz
@@ -85,4 +85,4 @@ jobs:
       - env:
           GH_TOKEN: ${{ github.token }}
           TAG: ${{ github.ref_name }}
-        run: ci/publish.sh "$TAG" archives
+        run: ci/release/publish.sh "$TAG" archives

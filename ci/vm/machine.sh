@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Sourced by ci/vm*.sh. Builds, starts and stops the virtual machine. What it writes is lost when it stops.
-# shellcheck disable=SC2154 # `debian_suite` is set in ci/debian.sh
+# shellcheck disable=SC2154 # `debian_suite` is set in ci/lib/debian.sh
 
 machine=$(rehearse_cache)/vm
 

@@ -1,6 +1,8 @@
 //! Runs each built-in scenario as a separate test, called `NAME::simulator`, on a new cluster of simulated agents.
 //! The quick ones also run on real Nomad, as `NAME::binary`. `ci/nightly.sh` runs the others on both.
 //!
+//! A plain `cargo test` runs only the main job of the command, from end to end.
+//!
 //! A test passes only if its scenario passes. If no simulated cluster can run a scenario here, its test is called
 //! `NAME::simulator::is_skipped`, and checks only that. Without a Docker engine, the agents are plain processes. The
 //! reports are in `target/rehearsals/tests`.
@@ -8,6 +10,7 @@
 mod needs;
 
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use libtest_mimic::Arguments;
 use nomad_harness::Cluster;
@@ -24,7 +27,7 @@ use needs::{Need, Test, find};
 /// The seed of every run, so that a failure can be repeated.
 const SEED: u64 = 1;
 
-/// The scenarios that every test run includes. The first two are those of the README.
+/// The scenarios of the gate. The first two are those of the README.
 const QUICK: [&str; 3] = ["leader-failover", "job-rollout", "mutual-tls-refusals"];
 
 /// What these clusters never have. Simulated agents support one region, without Consul and Vault, and no test may end
@@ -49,13 +52,71 @@ fn main() {
         let exists = library.iter().any(|scenario| scenario.name == name);
         assert!(exists, "there is no scenario `{name}`");
     }
-    needs::run_with(args, library.into_iter().map(tests_of))
+    let main_job = Test::quick(
+        "a_secured_cluster_fails_over_rolls_out_and_is_compared",
+        &[Need::Agents],
+        the_main_job,
+    );
+    needs::run_with(
+        args,
+        library.into_iter().map(tests_of).chain([vec![main_job]]),
+    )
+}
+
+/// Runs the README's scenarios, in Docker if there is one, and compares them with a run that has another setting.
+fn the_main_job() {
+    let folder = tempfile::tempdir().unwrap();
+    let target = if has_docker() { "docker" } else { "process" };
+    let rehearse = |line: &str, code: i32| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_rehearse"));
+        for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("REHEARSE_")) {
+            command.env_remove(name);
+        }
+        command.args(line.split(' ')).current_dir(folder.path());
+        command
+            .env("XDG_STATE_HOME", folder.path())
+            .env("REHEARSE_TEST_LOAD", "calm");
+        let output = command.output().unwrap();
+        let printed =
+            String::from_utf8_lossy(&[output.stderr, output.stdout].concat()).into_owned();
+        assert_eq!(
+            output.status.code(),
+            Some(code),
+            "rehearse {line}\n{printed}"
+        );
+        printed
+    };
+    let run = format!("run --engine=simulator --pull=never --target={target} mutual-tls-refusals");
+    let printed = rehearse(
+        &format!("{run} leader-failover job-rollout --report=first"),
+        0,
+    );
+    assert!(printed.contains("3 passed (SIMULATED"), "{printed}");
+    assert!(printed.lines().count() < 60, "{printed}");
+    let results = std::fs::read(folder.path().join("first/results.json")).unwrap();
+    for report in serde_json::from_slice::<Vec<Report>>(&results).unwrap() {
+        assert_eq!(report.agents.len(), 6);
+        for agents in report.configuration.unwrap().agents {
+            for key in ["acl.enabled", "tls.rpc", "tls.verify_https_client"] {
+                assert_eq!(agents.settings[key], true, "{key}");
+            }
+        }
+    }
+    rehearse(
+        &format!("{run} --set=server.heartbeat_grace=25s --report=second"),
+        0,
+    );
+    let differences = rehearse("compare first second", 40);
+    assert!(differences.contains("heartbeat_grace"), "{differences}");
+}
+
+fn has_docker() -> bool {
+    Need::Docker.is_required() || Need::Docker.missing().is_none()
 }
 
 fn tests_of(scenario: Scenario) -> Vec<Test> {
     let uses = |some: &[Capability]| some.iter().any(|one| scenario.needs().contains(one));
-    let has_docker = Need::Docker.is_required() || Need::Docker.missing().is_none();
-    let as_processes = !has_docker || uses(&OF_PROCESSES);
+    let as_processes = !has_docker() || uses(&OF_PROCESSES);
     let is_quick = QUICK.contains(&scenario.name.as_str());
     let is_skipped = uses(&NEVER);
     let needs = [

@@ -19,6 +19,7 @@ fn assert_prints(args: &[&str], variables: &[(&str, &str)], succeeds: bool, text
     let nowhere = format!("unix://{}/none.sock", folder.path().display());
     let mut command = Command::new(std::env::current_exe().unwrap());
     command.args(args).env_clear().env("DOCKER_HOST", nowhere);
+    command.env("REHEARSE_REQUIRE_LONG", "1");
     let output = command.envs(variables.iter().copied()).output().unwrap();
     let printed = [output.stdout, output.stderr].concat();
     let printed = String::from_utf8_lossy(&printed);

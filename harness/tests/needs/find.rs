@@ -38,7 +38,7 @@ pub(super) async fn look_for(need: Need) -> Result<(), String> {
         Need::Terraform => terraform().map(drop),
         Need::Providers => providers().map(drop),
         Need::Machines => python_of_machines().map(drop),
-        Need::Nightly => Ok(()),
+        Need::Long | Need::Nightly => Ok(()),
     }
 }
 

@@ -3,10 +3,13 @@
 //!
 //! If a need is missing, the test is reported as ignored. It fails instead if it is run anyway, or if the need is
 //! required: `REHEARSE_REQUIRE` is a list such as `docker,nomad`, or `all,-netem` for all needs except one.
+//!
+//! A test with any need also needs `Long`, so that a plain `cargo test` stays quick.
 
 #![allow(dead_code, reason = "each test program uses only a part")]
 
 pub mod find;
+pub mod jobs;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
@@ -48,12 +51,14 @@ pub enum Need {
     Providers,
     /// What the machines of `tests/machines/` are made of.
     Machines,
+    /// More time than a plain `cargo test` should take, or a tool that it must not need.
+    Long,
     /// Much time, or an optimised build. `all` does not include it.
     Nightly,
 }
 
 impl Need {
-    const ALL: [Self; 17] = [
+    const ALL: [Self; 18] = [
         Self::Agents,
         Self::Docker,
         Self::Routes,
@@ -70,6 +75,7 @@ impl Need {
         Self::Terraform,
         Self::Providers,
         Self::Machines,
+        Self::Long,
         Self::Nightly,
     ];
 
@@ -97,6 +103,9 @@ impl Need {
     fn reason_to_skip(self) -> Option<String> {
         match self {
             _ if self.is_required() => None,
+            Self::Long => {
+                Some("they take longer (hint: ci/test.sh, or REHEARSE_REQUIRE=long)".to_owned())
+            }
             Self::Nightly => Some("they are slow (hint: ci/nightly.sh)".to_owned()),
             _ => self.missing(),
         }
@@ -120,6 +129,9 @@ fn read_list(list: &str) -> Result<BTreeSet<Need>, String> {
             true => needs.retain(|need| !meant.contains(need)),
             false => needs.extend(meant),
         }
+    }
+    if needs.contains(&Need::Nightly) {
+        needs.insert(Need::Long);
     }
     Ok(needs)
 }
@@ -156,6 +168,15 @@ pub struct Test {
 
 impl Test {
     pub fn new<Kind>(name: &str, needs: &[Need], body: impl Body<Kind>) -> Self {
+        let mut test = Self::quick(name, needs, body);
+        if !needs.is_empty() {
+            test.needs.insert(0, Need::Long);
+        }
+        test
+    }
+
+    /// Returns a test that a plain `cargo test` runs, although it has needs.
+    pub fn quick<Kind>(name: &str, needs: &[Need], body: impl Body<Kind>) -> Self {
         Self {
             name: name.to_owned(),
             needs: needs.to_vec(),
@@ -201,7 +222,12 @@ pub fn run_with(mut args: Arguments, tests: impl IntoIterator<Item = Vec<Test>>)
     let is_chosen = !args.list && args.exact && std::env::var_os("NEXTEST").is_some();
     let mut skipped = BTreeMap::<_, usize>::new();
     let mut trials = Vec::new();
-    for test in tests.into_iter().flatten() {
+    let mut tests: Vec<Test> = tests.into_iter().flatten().collect();
+    tests.push(jobs::check(&tests));
+    if let Ok(job) = std::env::var("REHEARSE_TEST_JOB") {
+        tests.retain(|test| jobs::of(test) == Some(job.as_str()));
+    }
+    for test in tests {
         let needs = test.needs.clone();
         let trial = Trial::test(test.name.clone(), || test.run());
         let by_name = Arguments {

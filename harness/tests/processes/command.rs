@@ -7,14 +7,14 @@ use nomad_harness::target::AgentState;
 use super::Sandbox;
 
 crate::tests! {
-    commands_find_the_cluster_by_its_name: [],
-    a_killed_leader_is_replaced_and_tasks_end_with_their_client: [],
-    scenarios_that_need_more_than_processes_are_skipped_with_a_reason: [],
-    processes_do_not_replace_a_docker_engine_that_the_user_named: [],
-    a_scenario_with_an_error_is_refused_and_not_shrunk: [],
-    a_terminal_keeps_only_the_faults_of_a_run_unless_it_is_verbose: [],
-    errors_show_the_line_of_each_kind_of_file_but_no_secret: [],
-    files_in_another_encoding_are_refused_with_the_reason: [],
+    commands_find_the_cluster_by_its_name: [Agents],
+    a_killed_leader_is_replaced_and_tasks_end_with_their_client: [Agents],
+    scenarios_that_need_more_than_processes_are_skipped_with_a_reason: [Agents],
+    processes_do_not_replace_a_docker_engine_that_the_user_named: [Agents],
+    a_scenario_with_an_error_is_refused_and_not_shrunk: [Agents],
+    a_terminal_keeps_only_the_faults_of_a_run_unless_it_is_verbose: [Agents],
+    errors_show_the_line_of_each_kind_of_file_but_no_secret: [Agents],
+    files_in_another_encoding_are_refused_with_the_reason: [Agents],
 }
 
 /// Returns the path of a sample job.

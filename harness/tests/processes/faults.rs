@@ -14,7 +14,7 @@ use super::{Sandbox, TICK};
 
 crate::tests! {
     agents_have_separate_networks_disks_and_limits: [Namespaces, Limits],
-    agents_on_this_machines_network_cannot_be_isolated: [],
+    agents_on_this_machines_network_cannot_be_isolated: [Agents],
     an_agent_with_its_own_network_answers_right_after_a_restart: [Namespaces],
 }
 

@@ -7,7 +7,7 @@ use super::{COMMAND_MAX, Sandbox, TICK};
 
 crate::tests! {
     runs_whose_reports_were_lost_with_a_node_are_repeated: [Nightly],
-    a_soak_that_failed_on_a_fleet_can_be_made_small: [],
+    a_soak_that_failed_on_a_fleet_can_be_made_small: [Agents],
 }
 
 /// A seed whose first fault stops the leader.

@@ -8,10 +8,10 @@ use nomad_harness::target::Target as _;
 use super::{SOON, Sandbox, TICK};
 
 crate::tests! {
-    a_killed_up_leaves_nothing: [],
-    a_killed_run_leaves_nothing: [],
-    the_cluster_of_a_successful_up_keeps_running: [],
-    a_failed_test_ends_although_it_did_not_remove_its_cluster: [],
+    a_killed_up_leaves_nothing: [Agents],
+    a_killed_run_leaves_nothing: [Agents],
+    the_cluster_of_a_successful_up_keeps_running: [Agents],
+    a_failed_test_ends_although_it_did_not_remove_its_cluster: [Agents],
 }
 
 impl Sandbox {

@@ -22,13 +22,19 @@ const SOON: Duration = Duration::from_secs(20);
 const TICK: Duration = Duration::from_millis(10);
 
 fn main() {
-    needs::run([
-        command::tests(),
-        faults::tests(),
-        fleet::tests(),
-        killed::tests(),
-        shrink::tests(),
-    ])
+    let mut args = libtest_mimic::Arguments::from_args();
+    // These tests look at all interfaces and control groups of the machine.
+    args.test_threads = Some(1);
+    needs::run_with(
+        args,
+        [
+            command::tests(),
+            faults::tests(),
+            fleet::tests(),
+            killed::tests(),
+            shrink::tests(),
+        ],
+    )
 }
 
 /// Temporary folders for one test.

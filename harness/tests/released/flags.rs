@@ -1,8 +1,12 @@
 use std::process::Command;
 
+crate::tests! {
+    every_released_option_is_accepted: [Long],
+    a_removed_option_is_found: [],
+}
+
 /// Each line of `flags.txt` is a command with one option. The test adds `--help`, so that nothing runs. If an option
 /// was removed, or does not accept its value any more, the command fails before it prints the help.
-#[test]
 fn every_released_option_is_accepted() {
     let lines = include_str!("flags.txt").lines();
     let lines: Vec<&str> = lines.filter(|line| !line.is_empty()).collect();
@@ -11,7 +15,6 @@ fn every_released_option_is_accepted() {
     assert!(refused.is_empty(), "{}", refused.join("\n"));
 }
 
-#[test]
 fn a_removed_option_is_found() {
     assert!(refusal("up --no-such-option").is_some());
     assert!(refusal("up --servers many").is_some());

@@ -5,9 +5,14 @@ use std::process::Command;
 use nomad_harness::target::aws::{Done, Journal};
 use nomad_harness::target::docker::StateRoot;
 
+crate::tests! {
+    a_cluster_folder_opens: [],
+    a_heal_journal_opens: [],
+    a_report_can_be_compared: [],
+}
+
 const STORED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released/stored");
 
-#[test]
 fn a_cluster_folder_opens() {
     let root = tempfile::tempdir().unwrap();
     let folder = root.path().join("released");
@@ -29,7 +34,6 @@ fn a_cluster_folder_opens() {
     );
 }
 
-#[test]
 fn a_heal_journal_opens() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("journal");
@@ -47,7 +51,6 @@ fn a_heal_journal_opens() {
     assert_eq!(left, expected);
 }
 
-#[test]
 fn a_report_can_be_compared() {
     let report = format!("{STORED}/result.json");
     let compared = Command::new(env!("CARGO_BIN_EXE_rehearse"))

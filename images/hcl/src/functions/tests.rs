@@ -1,5 +1,5 @@
 //! Tests of the functions in job files. Those of Terraform are compared with Terraform itself, in
-//! `harness/tests/terraform_oracle.rs`.
+//! `harness/tests/files/terraform_oracle.rs`.
 
 use std::path::Path;
 use std::sync::Arc;

@@ -2,9 +2,9 @@
 # Applies terraform/ to moto with the real AWS provider, and checks that no later change takes away several servers.
 # moto's machines run nothing, so `curl` and `nomad` are replaced for roll.sh.
 #
-#   ci/terraform-changes.sh [COMMIT]   with a commit, the cluster is first created by its version of terraform/
+#   ci/checks/terraform-changes.sh [COMMIT]   with a commit, the cluster is first created by its version of terraform/
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 root=$PWD terraform=$(ci/terraform.sh) moto=$(ci/moto.sh) work=$(mktemp -d)
 port=$(python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])')
 # moto lacks an attribute that the provider sets on every Network Load Balancer.

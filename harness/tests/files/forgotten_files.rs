@@ -5,6 +5,16 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+crate::tests! {
+    every_source_file_is_compiled: [],
+    a_forgotten_file_is_found: [],
+    no_test_is_left_out_by_the_compiler: [],
+    no_test_returns_early: [],
+    an_early_return_is_found: [],
+    the_agent_has_no_let_chains: [],
+    let_chains_are_found: [],
+}
+
 /// Returns the sources of all crates, with their text.
 fn sources() -> Vec<(PathBuf, String)> {
     sources_in("src")
@@ -70,14 +80,12 @@ fn declares_for(file: &Path, folder: &Path) -> bool {
         || file.with_extension("") == folder
 }
 
-#[test]
 fn every_source_file_is_compiled() {
     let sources = sources();
     assert!(sources.len() > 500, "{} sources", sources.len());
     assert_eq!(forgotten(&sources), Vec::<String>::new());
 }
 
-#[test]
 fn a_forgotten_file_is_found() {
     let planted = [
         ("x/src/lib.rs", "mod a;\nmod b;\n"),
@@ -96,13 +104,14 @@ fn with_own_harness() -> Vec<(PathBuf, String)> {
     let programs = files
         .iter()
         .filter(|(_, text)| text.contains("\nmod needs;"));
-    let places: Vec<_> = programs
+    let mut places: Vec<_> = programs
         .map(|(path, _)| match path.ends_with("main.rs") {
             true => path.with_file_name(""),
             false => path.clone(),
         })
         .collect();
-    assert!(places.len() >= 6, "{places:?}");
+    places.push(Path::new(env!("CARGO_MANIFEST_DIR")).join("../harness/tests/released"));
+    assert!(places.len() >= 7, "{places:?}");
     files.retain(|(path, _)| places.iter().any(|place| path.starts_with(place)));
     files
 }
@@ -131,7 +140,6 @@ fn early_returns(text: &str, in_every_function: bool) -> Vec<usize> {
     found
 }
 
-#[test]
 fn no_test_is_left_out_by_the_compiler() {
     let mut files = with_own_harness();
     files.retain(|(_, text)| text.lines().any(is_test_attribute));
@@ -143,7 +151,6 @@ fn no_test_is_left_out_by_the_compiler() {
     );
 }
 
-#[test]
 fn no_test_returns_early() {
     let mut found = BTreeSet::new();
     for (files, own) in [
@@ -162,7 +169,6 @@ fn no_test_returns_early() {
     );
 }
 
-#[test]
 fn an_early_return_is_found() {
     let function = "fn a() {\n    let Some(b) = c else {\n        return;\n    };\n}\n";
     assert_eq!(early_returns(function, true), [3]);
@@ -186,7 +192,6 @@ fn let_chains(text: &str) -> Vec<usize> {
     found
 }
 
-#[test]
 fn the_agent_has_no_let_chains() {
     let sources = sources();
     let of_agent = sources.iter().filter(|(path, _)| {
@@ -205,7 +210,6 @@ fn the_agent_has_no_let_chains() {
     );
 }
 
-#[test]
 fn let_chains_are_found() {
     let chain = "if let Some(a) = b\n    && a\n{\n}\nif a\n    && let Some(b) = c\n{\n}\n";
     assert_eq!(let_chains(chain), [2, 6]);

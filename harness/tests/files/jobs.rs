@@ -8,6 +8,16 @@ use nomad_harness::terraform::aws::AwsCluster;
 use nomad_harness::terraform::{self, Inputs};
 use semver::Version;
 
+crate::tests! {
+    every_job_is_valid_and_states_the_first_version_that_accepts_it: [],
+    every_job_is_formatted: [],
+    the_variants_of_a_job_differ_only_in_their_driver: [],
+    a_driver_that_is_not_installed_on_aws_is_reported: [],
+    every_job_is_used_by_a_scenario_or_a_chapter: [],
+    the_page_about_jobs_lists_all_of_them: [],
+    every_job_in_a_chapter_exists: [],
+}
+
 fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../jobs")
 }
@@ -36,7 +46,6 @@ fn stated(text: &str) -> Option<Version> {
     Version::parse(after.split(' ').next()?).ok()
 }
 
-#[test]
 fn every_job_is_valid_and_states_the_first_version_that_accepts_it() {
     for (name, text) in jobs() {
         let checked = job_check::check(&name, &text, &CheckOptions::default());
@@ -46,7 +55,6 @@ fn every_job_is_valid_and_states_the_first_version_that_accepts_it() {
     }
 }
 
-#[test]
 fn every_job_is_formatted() {
     for (name, text) in jobs() {
         let formatted = scenario::format(&name, &text).expect("it is HCL");
@@ -77,7 +85,6 @@ fn without_driver(text: &str) -> serde_json::Value {
     serde_json::to_value(&job).expect("plain data")
 }
 
-#[test]
 fn the_variants_of_a_job_differ_only_in_their_driver() {
     let jobs = jobs();
     let text = |name: &str| {
@@ -101,7 +108,6 @@ fn the_variants_of_a_job_differ_only_in_their_driver() {
     }
 }
 
-#[test]
 fn a_driver_that_is_not_installed_on_aws_is_reported() {
     let ours = Path::new(env!("CARGO_MANIFEST_DIR")).join("../terraform");
     let inputs = Inputs {
@@ -154,7 +160,6 @@ fn uses(text: &str, name: &str) -> bool {
         || places.any(|(at, _)| ends(&text[at + built_in.len()..]))
 }
 
-#[test]
 fn every_job_is_used_by_a_scenario_or_a_chapter() {
     let users = users();
     for (file, _) in jobs() {
@@ -164,7 +169,6 @@ fn every_job_is_used_by_a_scenario_or_a_chapter() {
     assert!(!uses("job = builtin.whoami-v2\n", "whoami"));
 }
 
-#[test]
 fn the_page_about_jobs_lists_all_of_them() {
     let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/jobs.md");
     let page = std::fs::read_to_string(page).expect("the page exists");
@@ -174,7 +178,6 @@ fn the_page_about_jobs_lists_all_of_them() {
     }
 }
 
-#[test]
 fn every_job_in_a_chapter_exists() {
     let users = users();
     for (at, _) in users.match_indices("jobs/") {

@@ -3,6 +3,11 @@
 use std::collections::BTreeSet;
 use std::process::Command;
 
+crate::tests! {
+    cargo_build_and_the_tests_use_the_same_features: [Long],
+    only_the_crates_that_start_it_compile_the_simulator: [Long],
+}
+
 /// Returns each dependency with its version and features, as cargo resolves them.
 fn dependencies(args: &[&str]) -> BTreeSet<String> {
     let output = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
@@ -19,7 +24,6 @@ fn dependencies(args: &[&str]) -> BTreeSet<String> {
         .collect()
 }
 
-#[test]
 fn cargo_build_and_the_tests_use_the_same_features() {
     let build = dependencies(&["--edges=normal,build"]);
     let tests = dependencies(&["--edges=normal,build,dev", "--workspace"]);
@@ -31,7 +35,6 @@ fn cargo_build_and_the_tests_use_the_same_features() {
     );
 }
 
-#[test]
 fn only_the_crates_that_start_it_compile_the_simulator() {
     let of_simulator = |package: &str| {
         let all = dependencies(&[

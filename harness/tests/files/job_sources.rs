@@ -4,6 +4,13 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::process::Command;
 
+crate::tests! {
+    a_job_is_read_from_standard_input: [],
+    a_mistake_in_a_resource_is_reported_where_it_was_written: [],
+    a_pack_is_rendered_by_the_users_program: [],
+    a_template_is_recognised: [],
+}
+
 const JOB: &str = "job \"web\" {\n  group \"g\" {\n    COUNT\n    task \"t\" {\n      driver = \"raw_exec\"\n      \
                    config { command = \"/bin/true\" }\n    }\n  }\n}\n";
 
@@ -35,7 +42,6 @@ fn shell(files: &[(&str, &str)], line: &str) -> (Option<i32>, String) {
     )
 }
 
-#[test]
 fn a_job_is_read_from_standard_input() {
     let (code, text) = shell(
         &[("a", &JOB.replace("COUNT", "cuont = 2"))],
@@ -47,7 +53,6 @@ fn a_job_is_read_from_standard_input() {
     );
 }
 
-#[test]
 fn a_mistake_in_a_resource_is_reported_where_it_was_written() {
     let main = "variable \"n\" {}\nresource \"nomad_job\" \"web\" {\n  jobspec = templatefile(\"web.tftpl\", { n = var.n })\n}\n";
     let template = JOB.replace("COUNT", "cuont = ${n}");
@@ -64,7 +69,6 @@ fn a_mistake_in_a_resource_is_reported_where_it_was_written() {
     assert!(code == Some(2) && text.contains("is not known"), "{text}");
 }
 
-#[test]
 fn a_pack_is_rendered_by_the_users_program() {
     let program = "#!/bin/sh\n[ \"$1 $2 $5\" = 'render ./pack --var=n=2' ] && cp rendered \"${3#--to-dir=}/web.nomad\"\n";
     let job = JOB.replace("COUNT", "");
@@ -85,7 +89,6 @@ fn a_pack_is_rendered_by_the_users_program() {
     );
 }
 
-#[test]
 fn a_template_is_recognised() {
     for (count, expected) in [
         ("count = [[ .count ]]", 2),

@@ -2,10 +2,10 @@
 # Creates a draft release on GitHub for a tag, with the archives of ci/release.sh and ci/tool-image.sh. A maintainer must
 # review the draft and publish it. Needs GitHub's command `gh`, with a token in the environment.
 #
-#   ci/publish.sh TAG DIR [--check]      --check: only checks that all archives exist and match their checksums
+#   ci/release/publish.sh TAG DIR [--check]      --check: only checks that all archives exist and match their checksums
 set -euo pipefail
 tag=${1:?missing TAG} dir=${2:?missing DIR, the folder with the archives}
-source=$(cd "$(dirname "$0")/.." && pwd)
+source=$(cd "$(dirname "$0")/../.." && pwd)
 version=$(sed -n 's/^version = "\(.*\)"/\1/p' "$source/Cargo.toml" | head -n 1)
 [ "$tag" = "v$version" ] || {
   echo "error: tag \`$tag\` does not match version $version (expected \`v$version\`)" >&2

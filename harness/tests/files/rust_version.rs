@@ -3,6 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
 
+crate::tests! {
+    no_dependency_needs_a_newer_rust_than_its_crate_states: [Long],
+}
+
 fn cargo(args: &[&str]) -> String {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let output = Command::new(cargo)
@@ -90,7 +94,6 @@ fn stated(metadata: &serde_json::Value, name: &str) -> (u32, u32) {
     rust(own["rust_version"].as_str().expect("it states its Rust"))
 }
 
-#[test]
 fn no_dependency_needs_a_newer_rust_than_its_crate_states() {
     // Only for this platform, because crates for others are not downloaded.
     let platform = format!("{}-unknown-linux-gnu", std::env::consts::ARCH);

@@ -13,6 +13,24 @@ use nomad_harness::lint::{self, Finding, JobFile, Severity};
 use nomad_harness::terraform::aws::AwsCluster;
 use nomad_harness::terraform::{Inputs, read, read_plan_json};
 
+crate::tests! {
+    the_base_cluster_has_no_findings: [],
+    the_projects_cluster_has_no_findings: [],
+    the_projects_arm64_clients_detect_their_cpu_and_can_migrate_data: [],
+    missing_information_in_terraforms_output_is_not_a_finding: [],
+    a_plan_with_only_a_digest_of_the_user_data_gives_a_note: [],
+    every_rule_finds_its_fault: [],
+    every_fixture_belongs_to_a_rule: [],
+    the_number_of_rules_in_the_documentation_is_right: [],
+    changes_that_only_look_like_a_fault_are_not_found: [],
+    outgoing_rules_are_checked_like_incoming_ones: [],
+    a_comment_accepts_a_finding: [],
+    sarif_has_the_fields_that_code_hosts_read: [],
+    the_option_jobs_adds_files_and_folders: [],
+    null_for_raw_exec_means_the_default: [],
+    a_finding_names_the_line_to_change: [],
+}
+
 fn fixtures() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/lint")
 }
@@ -114,7 +132,6 @@ fn stem(path: &Path) -> String {
         .to_owned()
 }
 
-#[test]
 fn the_base_cluster_has_no_findings() {
     let dir = fixtures().join("base");
     let found = judged(&dir);
@@ -133,7 +150,6 @@ fn the_base_cluster_has_no_findings() {
     assert_eq!(shown, [image("server"), image("client")]);
 }
 
-#[test]
 fn the_projects_cluster_has_no_findings() {
     let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../terraform");
     let found = judged(&dir);
@@ -148,7 +164,6 @@ fn the_projects_cluster_has_no_findings() {
     );
 }
 
-#[test]
 fn the_projects_arm64_clients_detect_their_cpu_and_can_migrate_data() {
     let scratch = edited(&fixtures().join("faults/job-data-cannot-migrate.edit"));
     let jobs = JobFile::find(scratch.path()).unwrap();
@@ -170,7 +185,6 @@ fn the_projects_arm64_clients_detect_their_cpu_and_can_migrate_data() {
     assert!(found.is_empty(), "{}", lint::text(&found));
 }
 
-#[test]
 fn missing_information_in_terraforms_output_is_not_a_finding() {
     let plan = r#"{ "format_version": "1.2", "terraform_version": "1.11.0",
       "variables": { "aws_region": { "value": "eu-central-1" } },
@@ -192,7 +206,6 @@ fn missing_information_in_terraforms_output_is_not_a_finding() {
     }
 }
 
-#[test]
 fn a_plan_with_only_a_digest_of_the_user_data_gives_a_note() {
     let plan = |user_data: &str| {
         format!(
@@ -223,7 +236,6 @@ fn a_plan_with_only_a_digest_of_the_user_data_gives_a_note() {
     assert!(text.ends_with("was not found in the user data"), "{text}");
 }
 
-#[test]
 fn every_rule_finds_its_fault() {
     let mut missed = Vec::new();
     let faults = edits("faults");
@@ -261,7 +273,6 @@ fn every_rule_finds_its_fault() {
     assert!(missed.is_empty(), "{}", missed.join("\n"));
 }
 
-#[test]
 fn every_fixture_belongs_to_a_rule() {
     let known: Vec<&str> = lint::rules().map(|rule| rule.id).collect();
     for edit in edits("faults").into_iter().chain(edits("near")) {
@@ -273,7 +284,6 @@ fn every_fixture_belongs_to_a_rule() {
     assert_eq!(unique.len(), known.len(), "two rules have the same name");
 }
 
-#[test]
 fn the_number_of_rules_in_the_documentation_is_right() {
     let printed = format!("# {} rules;", lint::rules().count());
     for document in ["../README.md", "../docs/aws-check.md"] {
@@ -282,7 +292,6 @@ fn the_number_of_rules_in_the_documentation_is_right() {
     }
 }
 
-#[test]
 fn changes_that_only_look_like_a_fault_are_not_found() {
     for edit in edits("near") {
         let scratch = edited(&edit);
@@ -300,7 +309,6 @@ fn changes_that_only_look_like_a_fault_are_not_found() {
     }
 }
 
-#[test]
 fn outgoing_rules_are_checked_like_incoming_ones() {
     let whole = fixtures().join("base/main.tf");
     let whole = std::fs::read_to_string(whole).unwrap();
@@ -331,7 +339,6 @@ fn outgoing_rules_are_checked_like_incoming_ones() {
     assert_eq!(clients, [("clients-cannot-reach-servers", text.to_owned())]);
 }
 
-#[test]
 fn a_comment_accepts_a_finding() {
     let scratch = edited(&fixtures().join("faults/metadata-v1.edit"));
     let main = scratch.path().join("main.tf");
@@ -364,7 +371,6 @@ fn a_comment_accepts_a_finding() {
     );
 }
 
-#[test]
 fn sarif_has_the_fields_that_code_hosts_read() {
     let scratch = edited(&fixtures().join("faults/metadata-v1.edit"));
     let found = findings(scratch.path());
@@ -400,7 +406,6 @@ fn sarif_has_the_fields_that_code_hosts_read() {
     );
 }
 
-#[test]
 fn the_option_jobs_adds_files_and_folders() {
     let scratch = tempfile::tempdir().unwrap();
     let job = scratch.path().join("elsewhere.nomad.hcl");
@@ -446,7 +451,6 @@ fn the_option_jobs_adds_files_and_folders() {
 }
 
 /// All other variables of the project refuse null, or give it a meaning.
-#[test]
 fn null_for_raw_exec_means_the_default() {
     let ours = Path::new(env!("CARGO_MANIFEST_DIR")).join("../terraform");
     let scratch = tempfile::tempdir().unwrap();
@@ -467,7 +471,6 @@ fn null_for_raw_exec_means_the_default() {
     assert_eq!(found("raw_exec = null\n"), found(""));
 }
 
-#[test]
 fn a_finding_names_the_line_to_change() {
     let scratch = tempfile::tempdir().unwrap();
     let main = r#"variable "api_token" {

@@ -9,6 +9,12 @@ use nomad_harness::report::{self, Report};
 use nomad_harness::timeline::Timeline;
 use serde_json::Value;
 
+crate::tests! {
+    reports_escape_hostile_text: [],
+    comparisons_escape_hostile_text: [],
+    commands_escape_hostile_text_from_files: [],
+}
+
 /// A text that could do harm as a name, tag, description or output of a job.
 const HOSTILE: &str = "x\n::error file=a::FORGED\r\nerror: FORGED\n# FORGED\n| FORGED | y |\u{1b}]0;title\u{7}\
                        \u{9b}31m\u{202e}txt\u{200b}\u{2028}##[error]FORGED]]></script><img src=x onerror=alert(1)>\
@@ -37,7 +43,7 @@ fn with_hostile_text<T: serde::Serialize + serde::de::DeserializeOwned>(text: &s
 
 fn a_report() -> Report {
     let mut report: Report = with_hostile_text(include_str!(
-        "../scenario/src/report/html/fixtures/result.json"
+        "../../scenario/src/report/html/fixtures/result.json"
     ));
     report.verdict = report::Verdict::Failed;
     report.reason = Some(HOSTILE.to_owned());
@@ -47,7 +53,7 @@ fn a_report() -> Report {
 
 fn timeline() -> Timeline {
     with_hostile_text(include_str!(
-        "../scenario/src/report/html/fixtures/timeline.json"
+        "../../scenario/src/report/html/fixtures/timeline.json"
     ))
 }
 
@@ -115,7 +121,6 @@ fn assert_harmless_markup(what: &str, text: &str) {
     }
 }
 
-#[test]
 fn reports_escape_hostile_text() {
     let (report, timeline) = (a_report(), timeline());
     let reports = [report.clone(), report];
@@ -140,7 +145,6 @@ fn reports_escape_hostile_text() {
     assert_eq!(cases.count(), 2);
 }
 
-#[test]
 fn comparisons_escape_hostile_text() {
     let scratch = tempfile::tempdir().unwrap();
     let sides = ["a", "b"].map(|name| {
@@ -168,7 +172,6 @@ fn rehearse(folder: &Path, args: &[&str]) -> String {
     String::from_utf8(both).unwrap()
 }
 
-#[test]
 fn commands_escape_hostile_text_from_files() {
     let (scratch, text) = (tempfile::tempdir().unwrap(), quoted());
     let folder = scratch.path();

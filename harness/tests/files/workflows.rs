@@ -10,6 +10,23 @@ use boon::{Compiler, Schemas, ValidationError};
 use serde_json::{Value, json};
 use yaml_rust2::{Yaml, YamlLoader};
 
+use crate::needs::{Need, jobs};
+
+crate::tests! {
+    every_job_of_tests_runs_in_ci_with_all_its_needs: [],
+    the_gate_runs_the_test_command_of_the_readme: [],
+    every_workflow_matches_the_schema: [],
+    an_error_in_a_workflow_is_found: [],
+    actions_are_pinned_to_a_commit: [],
+    every_job_runs_an_existing_script_that_works_outside_of_ci: [],
+    only_listed_jobs_have_write_permissions: [],
+    every_job_has_a_timeout: [],
+    a_release_is_published_only_if_it_is_complete_and_has_the_right_version: [Long],
+    an_unknown_architecture_is_refused_by_every_release_script: [],
+    the_workflow_and_the_matrix_have_all_that_the_nightly_script_runs: [],
+    an_unknown_version_or_part_is_refused_before_anything_runs: [],
+}
+
 fn root() -> PathBuf {
     let harness = Path::new(env!("CARGO_MANIFEST_DIR"));
     harness.parent().expect("the workspace").to_path_buf()
@@ -77,7 +94,7 @@ fn to_json(yaml: &Yaml) -> Value {
 
 /// Returns the errors of a workflow according to the schema, each with its position.
 fn malformed(text: &str) -> Vec<String> {
-    let schema = include_str!("fixtures/workflow-schema.json");
+    let schema = include_str!("../fixtures/workflow-schema.json");
     let schema = serde_json::from_str(schema).expect("the schema is JSON");
     let mut schemas = Schemas::new();
     let mut compiler = Compiler::new();
@@ -106,14 +123,12 @@ fn innermost(error: &ValidationError) -> Vec<String> {
     error.causes.iter().flat_map(innermost).collect()
 }
 
-#[test]
 fn every_workflow_matches_the_schema() {
     for (name, text) in workflows() {
         assert_eq!(malformed(&text), Vec::<String>::new(), "{name}");
     }
 }
 
-#[test]
 fn an_error_in_a_workflow_is_found() {
     let good = "name: x\non:\n  pull_request:\npermissions: {}\njobs:\n  test:\n    runs-on: x\n    \
                 timeout-minutes: 5\n    steps:\n      - run: ci/test.sh\n";
@@ -136,7 +151,6 @@ fn an_error_in_a_workflow_is_found() {
     }
 }
 
-#[test]
 fn actions_are_pinned_to_a_commit() {
     for (name, text) in workflows() {
         for action in values(&text, "uses") {
@@ -155,7 +169,6 @@ fn actions_are_pinned_to_a_commit() {
     }
 }
 
-#[test]
 fn every_job_runs_an_existing_script_that_works_outside_of_ci() {
     for (name, text) in workflows() {
         let commands = values(&text, "run");
@@ -208,7 +221,6 @@ const MAY_WRITE: &[(&str, &[&str])] = &[(
     ],
 )];
 
-#[test]
 fn only_listed_jobs_have_write_permissions() {
     for (name, text) in workflows() {
         assert!(
@@ -230,7 +242,6 @@ fn only_listed_jobs_have_write_permissions() {
     }
 }
 
-#[test]
 fn every_job_has_a_timeout() {
     for (name, text) in workflows() {
         let runs = text.matches("runs-on:").count();
@@ -251,7 +262,6 @@ fn script(name: &str, args: &[&str]) -> (Option<i32>, String) {
     )
 }
 
-#[test]
 fn a_release_is_published_only_if_it_is_complete_and_has_the_right_version() {
     let version = env!("CARGO_PKG_VERSION");
     let folder = tempfile::tempdir().expect("a folder");
@@ -264,7 +274,7 @@ fn a_release_is_published_only_if_it_is_complete_and_has_the_right_version() {
         .into_iter()
         .chain(["macos-arm64.tar.gz".to_owned()])
     {
-        let (_, printed) = script("publish.sh", &[&tag, dir, "--check"]);
+        let (_, printed) = script("release/publish.sh", &[&tag, dir, "--check"]);
         assert!(
             printed.contains(&format!("{file}` is missing")),
             "{printed}"
@@ -279,9 +289,9 @@ fn a_release_is_published_only_if_it_is_complete_and_has_the_right_version() {
         )
         .expect("a file");
     }
-    let (code, printed) = script("publish.sh", &[&tag, dir, "--check"]);
+    let (code, printed) = script("release/publish.sh", &[&tag, dir, "--check"]);
     assert_eq!(code, Some(0), "{printed}");
-    let (code, printed) = script("publish.sh", &["v9.9.9", dir, "--check"]);
+    let (code, printed) = script("release/publish.sh", &["v9.9.9", dir, "--check"]);
     assert_eq!(code, Some(2));
     assert!(
         printed.contains("`v9.9.9` does not match version"),
@@ -289,30 +299,31 @@ fn a_release_is_published_only_if_it_is_complete_and_has_the_right_version() {
     );
     let archive = format!("rehearse-{version}-linux-s390x.tar.gz");
     fs::write(folder.path().join(archive), "torn").expect("a file");
-    assert_eq!(script("publish.sh", &[&tag, dir, "--check"]).0, Some(1));
+    assert_eq!(
+        script("release/publish.sh", &[&tag, dir, "--check"]).0,
+        Some(1)
+    );
 }
 
-#[test]
 fn an_unknown_architecture_is_refused_by_every_release_script() {
-    for name in ["release.sh", "release-tools.sh", "tool-image.sh"] {
+    for name in ["release.sh", "release/tools.sh", "tool-image.sh"] {
         let (code, text) = script(name, &["riscv64"]);
         assert_eq!(code, Some(2), "{text}");
         assert!(text.contains("amd64, arm64"), "{text}");
     }
 }
 
-#[test]
 fn the_workflow_and_the_matrix_have_all_that_the_nightly_script_runs() {
     let (code, listed) = script("nightly.sh", &["--list"]);
     assert_eq!(code, Some(0), "{listed}");
     let parts: Vec<_> = listed.lines().collect();
-    let workflow = include_str!("../../.github/workflows/nightly.yml");
+    let workflow = include_str!("../../../.github/workflows/nightly.yml");
     let workflow = to_json(&YamlLoader::load_from_str(workflow).expect("it is YAML")[0]);
     assert_eq!(
         workflow["jobs"]["test"]["strategy"]["matrix"]["part"],
         json!(parts)
     );
-    let matrix = include_str!("../../ci/matrix.hcl");
+    let matrix = include_str!("../../../ci/matrix.hcl");
     for version in parts
         .iter()
         .filter_map(|part| part.strip_prefix("scenarios-"))
@@ -321,7 +332,6 @@ fn the_workflow_and_the_matrix_have_all_that_the_nightly_script_runs() {
     }
 }
 
-#[test]
 fn an_unknown_version_or_part_is_refused_before_anything_runs() {
     for (name, args, expected) in [
         (
@@ -336,4 +346,55 @@ fn an_unknown_version_or_part_is_refused_before_anything_runs() {
         assert_eq!(code, Some(2), "{text}");
         assert!(text.contains(expected), "{text}");
     }
+}
+
+fn every_job_of_tests_runs_in_ci_with_all_its_needs() {
+    let gate = fs::read_to_string(root().join(".ci/run")).unwrap();
+    let stages = gate
+        .lines()
+        .find(|line| line.starts_with("stages=("))
+        .unwrap();
+    for job in jobs::ALL.iter() {
+        let is_nightly = job.provides.contains(&Need::Nightly);
+        let (file, key) = if is_nightly {
+            ("nightly", "part")
+        } else {
+            ("change", "job")
+        };
+        let text =
+            fs::read_to_string(root().join(format!(".github/workflows/{file}.yml"))).unwrap();
+        let workflow = to_json(&YamlLoader::load_from_str(&text).unwrap()[0]);
+        let listed = workflow["jobs"]["test"]["strategy"]["matrix"][key]
+            .as_array()
+            .unwrap();
+        assert!(
+            listed.contains(&json!(job.name)),
+            "{file}.yml does not run `{}`",
+            job.name
+        );
+        let required = values(&text, "REHEARSE_REQUIRE").concat();
+        assert!(
+            required.contains("netem") && !required.contains('-'),
+            "{file}.yml skips a need: {required}"
+        );
+        let is_stage = stages.split([' ', '(', ')']).any(|stage| stage == job.name);
+        assert!(
+            is_stage || is_nightly,
+            ".ci/run does not run `{}`",
+            job.name
+        );
+    }
+}
+
+fn the_gate_runs_the_test_command_of_the_readme() {
+    let readme = fs::read_to_string(root().join("README.md")).unwrap();
+    let (command, _) = readme
+        .lines()
+        .find_map(|line| line.split_once("# test rehearse itself"))
+        .unwrap();
+    let gate = fs::read_to_string(root().join(".ci/run")).unwrap();
+    assert!(
+        gate.contains(&format!(" {}\n", command.trim())),
+        "{command}"
+    );
 }

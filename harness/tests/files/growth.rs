@@ -13,6 +13,12 @@ use nomad_harness::terraform::aws::AwsCluster;
 use nomad_harness::terraform::{self, Inputs};
 use nomad_harness::{job_check, lint, scenario};
 
+crate::tests! {
+    ten_times_the_blocks_take_at_most_twelve_times_as_long: [Long],
+    fifty_thousand_blocks_take_linear_time_too: [Nightly],
+    quadratic_time_is_found: [Long],
+}
+
 /// The sizes of the inputs, relative to the smallest one.
 const TIMES: [usize; 3] = [1, 10, 50];
 
@@ -243,21 +249,17 @@ fn too_fast(kinds: &[Kind], smallest: usize) -> Vec<String> {
     wrong
 }
 
-#[test]
 fn ten_times_the_blocks_take_at_most_twelve_times_as_long() {
     let wrong = too_fast(KINDS, 100);
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
 /// For the figures in `docs/measured.md`.
-#[test]
-#[ignore = "takes minutes without an optimised build"]
 fn fifty_thousand_blocks_take_linear_time_too() {
     let wrong = too_fast(KINDS, 1000);
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
-#[test]
 fn quadratic_time_is_found() {
     let square = Kind {
         name: "each with each",

@@ -3,7 +3,7 @@
 # Installs these compilers with rustup if they are missing. `harness` includes the crates in its subfolders, which have
 # the same `rust-version`.
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 for crate in images/simulator harness; do
   version=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' "$crate/Cargo.toml")
   [ -n "$version" ] || {

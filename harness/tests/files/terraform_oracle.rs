@@ -1,7 +1,5 @@
 //! Compares our evaluation of Terraform configurations with that of Terraform itself. The results must be identical.
 
-mod needs;
-
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -9,7 +7,7 @@ use std::process::Command;
 use nomad_harness::terraform::{Inputs, read};
 use serde_json::Value as Json;
 
-use needs::find;
+use crate::needs::find;
 
 crate::tests! {
     expressions_templates_and_functions_give_the_same_values_as_terraform: [Terraform],
@@ -17,10 +15,6 @@ crate::tests! {
     the_projects_terraform_is_formatted: [Terraform],
     the_projects_terraform_is_valid_and_passes_its_tests: [Terraform, Providers],
     a_difference_is_found_with_its_path: [],
-}
-
-fn main() {
-    needs::run([tests()])
 }
 
 fn fixture(name: &str) -> PathBuf {
@@ -233,7 +227,7 @@ fn the_projects_terraform_is_valid_and_passes_its_tests() {
     terraform(dir, &["validate", "-no-color"]);
     let tested = terraform(dir, &["test", "-no-color"]);
     // Terraform also succeeds if it finds no test.
-    let tests = include_str!("../../terraform/tests/cluster.tftest.hcl").matches("\nrun \"");
+    let tests = include_str!("../../../terraform/tests/cluster.tftest.hcl").matches("\nrun \"");
     let all_passed = format!("Success! {} passed, 0 failed.", tests.count());
     assert!(tested.contains(&all_passed), "{tested}");
 }

@@ -2,11 +2,11 @@
 # Builds the release archive for macOS, on a Mac with arm64. It is the archive for Linux with another `rehearse`. The
 # program for Linux stays in it, as the program for the containers.
 #
-#   ci/release-macos.sh FOLDER   FOLDER contains the archive that `ci/release.sh arm64` has built
+#   ci/release/macos.sh FOLDER   FOLDER contains the archive that `ci/release.sh arm64` has built
 set -euo pipefail
 linux=$(cd "${1:?missing FOLDER, which contains the archive for Linux}" && pwd)
-cd "$(dirname "$0")/.."
-. ci/archive.sh
+cd "$(dirname "$0")/../.."
+. ci/lib/archive.sh
 
 cargo build --profile archive --locked --package nomad-harness --bin rehearse --target aarch64-apple-darwin
 name=rehearse-$version-macos-arm64

@@ -4,6 +4,23 @@
 use std::path::Path;
 use std::process::Command;
 
+crate::tests! {
+    the_last_option_wins_and_options_win_over_the_environment: [],
+    the_selected_workspace_is_used: [],
+    only_variables_that_matter_must_be_set_and_a_file_with_examples_is_suggested: [],
+    downloaded_modules_are_read_and_missing_ones_are_reported: [],
+    a_configuration_for_terraform_0_11_is_read_and_outdated_syntax_is_an_error: [],
+    lint_begins_with_the_variables_that_have_no_value: [],
+    a_workspace_without_values_is_one_finding: [],
+    sarif_has_a_line_even_for_values_from_the_environment: [],
+    a_server_with_the_packages_configuration_is_not_without_a_number_of_servers: [],
+    a_number_with_infinitely_many_decimals_is_not_an_error: [],
+    other_machines_addresses_and_public_keys_are_not_mistaken: [],
+    a_configuration_that_is_too_large_is_an_error_before_it_is_built: [],
+    removed_keys_and_unknown_versions_are_reported_by_plan_and_lint: [],
+    jobs_in_json_are_checked_by_job_check_and_lint: [],
+}
+
 const MACHINES: &str = r#"
 provider "aws" {
   region = { default = "us-east-1", prod = "eu-west-1" }[terraform.workspace]
@@ -49,7 +66,6 @@ fn planned(dir: &Path, args: &[&str], environment: &[(&str, &str)]) -> String {
     text.lines().next().unwrap_or_default().to_owned()
 }
 
-#[test]
 fn the_last_option_wins_and_options_win_over_the_environment() {
     let dir = folder(&[("main.tf", MACHINES), ("five.tfvars", "servers = 5\n")]);
     let number = |args: &[&str], environment: &[(&str, &str)]| {
@@ -78,7 +94,6 @@ fn the_last_option_wins_and_options_win_over_the_environment() {
     );
 }
 
-#[test]
 fn the_selected_workspace_is_used() {
     let dir = folder(&[("main.tf", MACHINES)]);
     let place = |environment: &[(&str, &str)]| planned(dir.path(), &[], environment);
@@ -103,7 +118,6 @@ fn the_selected_workspace_is_used() {
     );
 }
 
-#[test]
 fn only_variables_that_matter_must_be_set_and_a_file_with_examples_is_suggested() {
     let text = r#"
 variable "secret_key" { description = "Secret key of the account" }
@@ -163,7 +177,6 @@ resource "aws_instance" "server" {
     );
 }
 
-#[test]
 fn downloaded_modules_are_read_and_missing_ones_are_reported() {
     let call = r#"
 provider "aws" { region = "eu-west-1" }
@@ -212,7 +225,6 @@ module "servers" {
     assert!(printed.contains("not evaluated: 0"), "{printed}");
 }
 
-#[test]
 fn a_configuration_for_terraform_0_11_is_read_and_outdated_syntax_is_an_error() {
     let call = "module \"net\" {\n  source = \"modules/net\"\n}\n";
     let machine = r##"
@@ -248,7 +260,6 @@ resource "aws_eip" "server" {
     }
 }
 
-#[test]
 fn lint_begins_with_the_variables_that_have_no_value() {
     let text = "variable \"key\" {}\nvariable \"image\" {}\nresource \"aws_instance\" \"server\" {\n  ami      = var.image\n  key_name = var.key\n}\n";
     let dir = folder(&[("main.tf", text), ("example.tfvars", "image = \"ami-1\"\n")]);
@@ -259,7 +270,6 @@ fn lint_begins_with_the_variables_that_have_no_value() {
     assert!(!printed.contains("not everything"), "{printed}");
 }
 
-#[test]
 fn a_workspace_without_values_is_one_finding() {
     let text = "variable \"a\" {\n  default = { dev = 1 }\n}\nvariable \"b\" {\n  default = { dev = \"t3.small\" }\n}\nresource \"aws_instance\" \"server\" {\n  ami           = var.a[terraform.workspace]\n  instance_type = var.b[terraform.workspace]\n}\n";
     let dir = folder(&[("main.tf", text)]);
@@ -269,7 +279,6 @@ fn a_workspace_without_values_is_one_finding() {
     assert!(!printed.contains("configuration-refused"), "{printed}");
 }
 
-#[test]
 fn sarif_has_a_line_even_for_values_from_the_environment() {
     let text = "variable \"nomad_version\" { type = string }\nresource \"aws_instance\" \"server\" {\n  user_data = \"#!/bin/bash\\napt-get install -y nomad=${var.nomad_version}-1\\n\"\n}\n";
     let dir = folder(&[("main.tf", text)]);
@@ -304,7 +313,6 @@ fn sarif_has_a_line_even_for_values_from_the_environment() {
     );
 }
 
-#[test]
 fn a_server_with_the_packages_configuration_is_not_without_a_number_of_servers() {
     let user_data = |file: &str| {
         format!(
@@ -335,7 +343,6 @@ resource "aws_instance" "server" {{
     assert!(replaced.contains("expect-mismatch"), "{replaced}");
 }
 
-#[test]
 fn a_number_with_infinitely_many_decimals_is_not_an_error() {
     let text = r#"
 resource "aws_instance" "server" {
@@ -350,7 +357,6 @@ resource "aws_instance" "server" {
     assert!(!plan.contains("7/3"), "{plan}");
 }
 
-#[test]
 fn other_machines_addresses_and_public_keys_are_not_mistaken() {
     let text = r##"
 provider "aws" {
@@ -399,7 +405,6 @@ resource "aws_instance" "machine" {
     }
 }
 
-#[test]
 fn a_configuration_that_is_too_large_is_an_error_before_it_is_built() {
     let product = "length(setproduct(range(1000), range(1000), range(1000)))";
     let dynamic = |inner: &str| {
@@ -426,7 +431,6 @@ fn a_configuration_that_is_too_large_is_an_error_before_it_is_built() {
     }
 }
 
-#[test]
 fn removed_keys_and_unknown_versions_are_reported_by_plan_and_lint() {
     let output = |command: &str, version: &str| {
         let main = format!(
@@ -463,7 +467,6 @@ fn removed_keys_and_unknown_versions_are_reported_by_plan_and_lint() {
     }
 }
 
-#[test]
 fn jobs_in_json_are_checked_by_job_check_and_lint() {
     let job = |count: &str| {
         let task = r#"{ "Name": "t", "Driver": "docker", "Config": { "image": "a" } }"#;

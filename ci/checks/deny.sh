@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # Checks the dependencies against the rules in deny.toml. Installs cargo-deny if it is missing.
 #
-#   ci/deny.sh [CHECK...]      CHECK: advisories (uses a database on the internet), bans, licenses, sources;
+#   ci/checks/deny.sh [CHECK...]      CHECK: advisories (uses a database on the internet), bans, licenses, sources;
 #                              all of them by default
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 cargo deny --version >/dev/null 2>&1 || cargo install --locked --version 0.20.2 cargo-deny
 [ $# -gt 0 ] || set -- advisories bans licenses sources
 cargo deny check "$@"

@@ -3,12 +3,19 @@
 //!
 //! `REHEARSE_MUTATIONS=100000` sets their number. `fuzz/` has the same parsers as targets of `cargo fuzz`.
 
+#[path = "../parsers/mod.rs"]
 mod parsers;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 
 use parsers::{PARSERS, Parser};
+
+crate::tests! {
+    no_text_makes_a_parser_panic: [Long],
+    a_parser_that_panics_is_found: [Long],
+    deep_nesting_does_not_overflow_the_stack: [Long],
+}
 
 /// Default number of changed copies for each parser.
 const EACH: u64 = 2_000;
@@ -195,7 +202,6 @@ fn seed() -> u64 {
     asked.and_then(|text| text.parse().ok()).unwrap_or(7)
 }
 
-#[test]
 fn no_text_makes_a_parser_panic() {
     let mut ended = Vec::new();
     for parser in PARSERS {
@@ -209,7 +215,6 @@ fn no_text_makes_a_parser_panic() {
 }
 
 /// Planted fault: a parser that panics at an additional brace.
-#[test]
 fn a_parser_that_panics_is_found() {
     let planted = Parser {
         name: "planted",
@@ -226,7 +231,6 @@ fn a_parser_that_panics_is_found() {
 
 /// Deep nesting could overflow the stack, which cannot be caught. The parsers run in a thread with the usual stack
 /// size of the main thread.
-#[test]
 fn deep_nesting_does_not_overflow_the_stack() {
     let deep = |open: &str, close: &str| open.repeat(100_000) + &close.repeat(100_000);
     let texts = [

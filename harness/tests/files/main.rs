@@ -1,0 +1,37 @@
+//! Tests without a cluster: of what the command does with users' files, and of this repository's own files.
+
+mod forgotten_files;
+mod growth;
+mod hostile_text;
+mod job_sources;
+mod jobs;
+mod lint;
+mod mutations;
+#[path = "../needs/mod.rs"]
+mod needs;
+mod one_build;
+#[path = "../released/mod.rs"]
+mod released;
+mod rust_version;
+mod terraform_oracle;
+mod user_terraform;
+mod workflows;
+
+fn main() {
+    needs::run([
+        forgotten_files::tests(),
+        growth::tests(),
+        hostile_text::tests(),
+        job_sources::tests(),
+        jobs::tests(),
+        lint::tests(),
+        mutations::tests(),
+        one_build::tests(),
+        released::flags::tests(),
+        released::stored::tests(),
+        rust_version::tests(),
+        terraform_oracle::tests(),
+        user_terraform::tests(),
+        workflows::tests(),
+    ])
+}
