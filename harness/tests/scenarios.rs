@@ -146,9 +146,10 @@ fn tests_of(scenario: Scenario) -> Vec<Test> {
             assert_eq!(report.verdict, expected, "\n{summary}");
         })
     };
-    let mut tests = vec![match is_skipped {
-        true => test("simulator::is_skipped", &needs, simulator, Verdict::Skipped),
-        false => test("simulator", &needs, simulator, Verdict::Passed),
+    let mut tests = vec![if is_skipped {
+        test("simulator::is_skipped", &needs, simulator, Verdict::Skipped)
+    } else {
+        test("simulator", &needs, simulator, Verdict::Passed)
     }];
     if is_quick {
         let needs = [&needs[..], &[Need::Nomad]].concat();

@@ -295,9 +295,10 @@ impl Drop for Cluster {
         let remove = || -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
             let mut runtime = tokio::runtime::Builder::new_current_thread();
             runtime.enable_all().build()?.block_on(async {
-                let engine: Box<dyn DockerEngine> = match as_processes {
-                    true => Box::new(Processes::new(&environment)),
-                    false => Box::new(docker::connect(&environment).await?),
+                let engine: Box<dyn DockerEngine> = if as_processes {
+                    Box::new(Processes::new(&environment))
+                } else {
+                    Box::new(docker::connect(&environment).await?)
                 };
                 let root = StateRoot::new(&environment.state_root);
                 tear_down(name, engine.as_ref(), &root, &Progress::silent()).await?;

@@ -45,9 +45,10 @@ async fn settled(fixture: &Fixture, job: &Value) -> Result<u64, Broken> {
     fixture.evaluate(job).await?;
     let path = format!("job/{}", sample_jobs::id(job));
     // The job waits with a deployment. From 2.0.1 on, its status is then `running`.
-    let status = match fixture.at_least(2, 0, 1) {
-        true => "running",
-        false => "pending",
+    let status = if fixture.at_least(2, 0, 1) {
+        "running"
+    } else {
+        "pending"
     };
     let waits = |job: &Value| job["Status"] == status;
     fixture.wait_for("a job that waits", &path, waits).await?;

@@ -481,9 +481,10 @@ async fn a_paused_deployment_outlasts_its_progress_deadline(fixture: &Fixture) -
     let path = format!("deployment/{}", name(&paused));
     let is_paused = || async {
         let now = fixture.read(&path).await.map_err(|broken| broken.seen)?;
-        match now["Status"] == "paused" {
-            true => Ok(()),
-            false => Err(format!("it is {}", now["Status"])),
+        if now["Status"] == "paused" {
+            Ok(())
+        } else {
+            Err(format!("it is {}", now["Status"]))
         }
     };
     let (long, tick) = (
@@ -718,9 +719,10 @@ async fn a_deployment_has_its_creation_time(fixture: &Fixture) -> Law {
     let time = |key: &str| one[key].as_u64().unwrap_or(0);
     let (made, changed) = (time("CreateTime"), time("ModifyTime"));
     // Before 2.0.5, the end of a deployment sets `ModifyTime` to 0.
-    let expected = match fixture.at_least(2, 0, 5) {
-        true => changed >= made,
-        false => one["ModifyTime"] == 0,
+    let expected = if fixture.at_least(2, 0, 5) {
+        changed >= made
+    } else {
+        one["ModifyTime"] == 0
     };
     ensure!(made > 0 && expected, "made at {made}, changed at {changed}");
     Ok(())

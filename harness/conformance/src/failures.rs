@@ -203,9 +203,10 @@ async fn a_failed_service_is_rescheduled(fixture: &Fixture) -> Law {
     ensure!(old["DesiredStatus"] == "stop", "got {old}");
     let words = &old["DesiredDescription"];
     // From 1.10.1 on, the plan loses the description when it records the reschedule.
-    let expected = match fixture.at_least(1, 10, 1) {
-        true => "",
-        false => "alloc was rescheduled because it failed",
+    let expected = if fixture.at_least(1, 10, 1) {
+        ""
+    } else {
+        "alloc was rescheduled because it failed"
     };
     ensure!(*words == expected, "got {words}");
     let id = new["ID"].as_str().unwrap_or_default();

@@ -167,9 +167,10 @@ async fn boot_with_nomad(
     if let Some(fallback) = fallback.filter(|_| has_no_config(&booted)) {
         return Ok(fallback);
     }
-    let guess = match scripts::installs_nomad(&subject.user_data) {
-        true => ImageGuess::NomadFolder,
-        false => ImageGuess::Nomad,
+    let guess = if scripts::installs_nomad(&subject.user_data) {
+        ImageGuess::NomadFolder
+    } else {
+        ImageGuess::Nomad
     };
     Ok((booted, Some(guess)))
 }

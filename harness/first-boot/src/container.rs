@@ -332,9 +332,10 @@ impl Container<'_> {
         };
         let line = trace::rejected_line(output, &name).or_else(|| {
             let traced = trace::last_line(&trace, part, last)?;
-            match trace::ends_trace(&part.source_line(traced).1) {
-                true => trace::last_failure(failures, &name).filter(|_| last == LastLine::Ended),
-                false => Some(traced),
+            if trace::ends_trace(&part.source_line(traced).1) {
+                trace::last_failure(failures, &name).filter(|_| last == LastLine::Ended)
+            } else {
+                Some(traced)
             }
         });
         Ok(line.map(|line| part.source_line(line)))
@@ -390,9 +391,10 @@ impl Container<'_> {
             &self.read_text("/etc/passwd").await?,
             &self.read_text("/etc/group").await?,
         );
-        let found = match self.has_results() {
-            true => files::unpack("/", &self.lock_results(), &names)?,
-            false => self.changed_files(&names).await?,
+        let found = if self.has_results() {
+            files::unpack("/", &self.lock_results(), &names)?
+        } else {
+            self.changed_files(&names).await?
         };
         let is_ignored = |file: &BootFile| {
             let ignored = [

@@ -293,9 +293,10 @@ impl Booted {
     /// may be correct, because the image of the real machine may contain them.
     fn add_missing_notes(&mut self) {
         let notes = self.all_missing().into_iter().map(|name| {
-            let remark = match name.contains('/') && !name.starts_with('/') {
-                true => "nor in the placeholders for downloads",
-                false => "which may have it",
+            let remark = if name.contains('/') && !name.starts_with('/') {
+                "nor in the placeholders for downloads"
+            } else {
+                "which may have it"
             };
             format!(
                 "`{name}` is not in the image that is used instead of the machine's own, {remark}: `--boot-image REFERENCE` sets another one"

@@ -146,9 +146,10 @@ impl BootScripts {
             }
         };
         // Provisioners do not run again when the user data changes.
-        let script = match script.starts_with("#!") {
-            true => script,
-            false => format!("#!/bin/bash\n{script}"),
+        let script = if script.starts_with("#!") {
+            script
+        } else {
+            format!("#!/bin/bash\n{script}")
         };
         self.parts
             .push(Script::new(number, script, Vec::new(), true));

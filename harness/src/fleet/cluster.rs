@@ -83,11 +83,12 @@ fn driver(nodes: &[&NodeStub]) -> Option<Driver> {
 
 /// Refuses names that look like production, as live runs on AWS do.
 pub fn refuse_production(what: &str, name: &str) -> Result<(), Failure> {
-    match names_production(name) {
-        true => Err(Failure::input(escape::line(&format!(
+    if names_production(name) {
+        Err(Failure::input(escape::line(&format!(
             "the {what} `{name}` looks like production, where rehearse injects no faults"
-        )))),
-        false => Ok(()),
+        ))))
+    } else {
+        Ok(())
     }
 }
 

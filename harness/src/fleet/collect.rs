@@ -220,10 +220,12 @@ impl Collector<'_> {
             for allocation in &allocations {
                 self.take_from(allocation).await?;
             }
-            match state.status == "dead" {
-                true if state.stop => return Ok(End::Stopped),
-                is_over if is_over || self.left.is_empty() => return Ok(End::Done),
-                _ => {}
+            let is_over = state.status == "dead";
+            if is_over && state.stop {
+                return Ok(End::Stopped);
+            }
+            if is_over || self.left.is_empty() {
+                return Ok(End::Done);
             }
         }
     }

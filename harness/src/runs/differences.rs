@@ -63,9 +63,10 @@ pub fn text(adoption: &Adoption, coverage: &Coverage, verbose: bool) -> String {
     for note in &adoption.reading {
         text.push_str(&format!("\n  {}", escape::line(note)));
     }
-    let closed = match verbose {
-        true => adoption.closed_there.clone(),
-        false => vec![adoption.closed_there.join("; ")],
+    let closed = if verbose {
+        adoption.closed_there.clone()
+    } else {
+        vec![adoption.closed_there.join("; ")]
     };
     for closed in closed.iter().filter(|one| !one.is_empty()) {
         let closed = escape::line(closed);

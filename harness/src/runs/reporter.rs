@@ -183,9 +183,10 @@ impl Reporter {
         let each_written = reports.iter().all(is_written);
         Summary {
             exit: super::exit_code(&reports, left.is_empty(), each_written && page.is_ok()),
-            worker_exit: match left.is_empty() && each_written {
-                true => Exit::Passed,
-                false => Exit::MachineProblem,
+            worker_exit: if left.is_empty() && each_written {
+                Exit::Passed
+            } else {
+                Exit::MachineProblem
             },
             reports,
             page,

@@ -185,11 +185,12 @@ impl Definition {
         let outdated = is_outdated(texts.map(|(source, _)| source.text.as_str()));
         definition.is_outdated = outdated;
         for (file, source) in files.read.iter().zip(sources) {
-            let body = match file.is_json {
-                true => json::parse_body(&source),
-                false => definition
+            let body = if file.is_json {
+                json::parse_body(&source)
+            } else {
+                definition
                     .parse_hcl(&source, outdated)
-                    .map(|body| (body, Origin::whole(source))),
+                    .map(|body| (body, Origin::whole(source)))
             };
             match body {
                 Ok((body, origin)) => definition.add(&origin, body, file.overrides, &mut errors),
@@ -201,9 +202,10 @@ impl Definition {
         }
         if definition.sources.is_empty() {
             let dir = dir.to_owned();
-            return Err(match files::are_for_terragrunt(&dir) {
-                true => DefinitionError::Terragrunt { dir },
-                false => DefinitionError::Empty { dir },
+            return Err(if files::are_for_terragrunt(&dir) {
+                DefinitionError::Terragrunt { dir }
+            } else {
+                DefinitionError::Empty { dir }
             });
         }
         Ok(definition)

@@ -40,10 +40,11 @@ const FIELDS_MAX: usize = 500_000;
 ///
 /// If there are too many.
 pub(super) fn check_fields(fields: usize) -> Result<(), String> {
-    match fields > FIELDS_MAX {
-        true => Err(format!(
+    if fields > FIELDS_MAX {
+        Err(format!(
             "`dynamic` would create more than {FIELDS_MAX} blocks and arguments"
-        )),
-        false => Ok(()),
+        ))
+    } else {
+        Ok(())
     }
 }

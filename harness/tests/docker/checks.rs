@@ -85,9 +85,10 @@ pub(crate) fn tests() -> Vec<Test> {
 }
 
 async fn run(check: Check) {
-    let sandbox = match check.needs_consul() {
-        true => Sandbox::new().await,
-        false => Sandbox::without_docker().await,
+    let sandbox = if check.needs_consul() {
+        Sandbox::new().await
+    } else {
+        Sandbox::without_docker().await
     };
     let mut command = sandbox.rehearse();
     command

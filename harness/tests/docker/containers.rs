@@ -65,9 +65,10 @@ async fn until_all(sandbox: &Sandbox, number: usize, state: ContainerState) {
     let what = format!("tasks of client-{number} are {state:?}");
     let look = || async {
         let tasks = tasks(sandbox, number).await;
-        match !tasks.is_empty() && tasks.iter().all(|task| task.state == state) {
-            true => Look::Done(()),
-            false => Look::NotYet(format!("{tasks:?}")),
+        if !tasks.is_empty() && tasks.iter().all(|task| task.state == state) {
+            Look::Done(())
+        } else {
+            Look::NotYet(format!("{tasks:?}"))
         }
     };
     eventually(SOON, TICK, &what, look).await.unwrap();
@@ -135,12 +136,13 @@ async fn tasks_in_containers_stop_with_their_client_and_do_not_touch_other_conta
     sandbox.docker.kill_container(&client(1)).await.unwrap();
     let ended = || async {
         let tasks = tasks(&sandbox, 1).await;
-        match tasks
+        if tasks
             .iter()
             .any(|task| task.state == ContainerState::Running)
         {
-            false => Look::Done(()),
-            true => Look::NotYet(format!("{tasks:?}")),
+            Look::NotYet(format!("{tasks:?}"))
+        } else {
+            Look::Done(())
         }
     };
     eventually(SOON, TICK, "tasks end with their client", ended)

@@ -105,9 +105,12 @@ fn with_own_harness() -> Vec<(PathBuf, String)> {
         .iter()
         .filter(|(_, text)| text.contains("\nmod needs;"));
     let mut places: Vec<_> = programs
-        .map(|(path, _)| match path.ends_with("main.rs") {
-            true => path.with_file_name(""),
-            false => path.clone(),
+        .map(|(path, _)| {
+            if path.ends_with("main.rs") {
+                path.with_file_name("")
+            } else {
+                path.clone()
+            }
         })
         .collect();
     places.push(Path::new(env!("CARGO_MANIFEST_DIR")).join("../harness/tests/released"));

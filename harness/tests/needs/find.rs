@@ -101,14 +101,16 @@ fn limits() -> Result<(), String> {
     let top = Path::new("/sys/fs/cgroup");
     let in_v2 = std::fs::read_to_string(top.join("cgroup.controllers")).unwrap_or_default();
     for controller in ["cpu", "memory"] {
-        let folder = match in_v2.split_whitespace().any(|word| word == controller) {
-            true => top.to_owned(),
-            false => top.join(controller),
+        let folder = if in_v2.split_whitespace().any(|word| word == controller) {
+            top.to_owned()
+        } else {
+            top.join(controller)
         };
         // Root may be in a container, which cannot change them. For other users, Docker does that.
-        let right = match geteuid().is_root() {
-            true => AccessFlags::W_OK,
-            false => AccessFlags::F_OK,
+        let right = if geteuid().is_root() {
+            AccessFlags::W_OK
+        } else {
+            AccessFlags::F_OK
         };
         access(&folder, right).map_err(|error| {
             format!(

@@ -125,9 +125,10 @@ fn read_list(list: &str) -> Result<BTreeSet<Need>, String> {
                 "unknown need `{word}` in REHEARSE_REQUIRE: use all, {words}"
             ));
         }
-        match entry.starts_with('-') {
-            true => needs.retain(|need| !meant.contains(need)),
-            false => needs.extend(meant),
+        if entry.starts_with('-') {
+            needs.retain(|need| !meant.contains(need))
+        } else {
+            needs.extend(meant)
         }
     }
     if needs.contains(&Need::Nightly) {

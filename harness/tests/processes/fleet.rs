@@ -73,9 +73,10 @@ async fn runs_whose_reports_were_lost_with_a_node_are_repeated() {
     let status = ["job", "status", "rehearse-run-7-2", "--cluster", "fleet"];
     let look = || async {
         let state = sandbox.run_ok(&status).await;
-        match state.contains(", dead") {
-            true => Look::Done(()),
-            false => Look::Silent(state),
+        if state.contains(", dead") {
+            Look::Done(())
+        } else {
+            Look::Silent(state)
         }
     };
     eventually(COMMAND_MAX, TICK, "the job ends", look)

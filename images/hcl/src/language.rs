@@ -34,9 +34,10 @@ impl Language {
             }
         }
         let mut unevaluated = self.unevaluated.split_whitespace();
-        match unevaluated.any(|known| known == name) {
-            true => Named::Unevaluated,
-            false => Named::Unknown,
+        if unevaluated.any(|known| known == name) {
+            Named::Unevaluated
+        } else {
+            Named::Unknown
         }
     }
 

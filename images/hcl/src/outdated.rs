@@ -159,9 +159,10 @@ fn objects_to_blocks(text: &str, begin: usize, name: &str) -> String {
     let mut depth = 0_i32;
     for line in text[begin..].split_inclusive('\n') {
         let has_name = depth == 0 && object_name(line) == Some(name);
-        next.push_str(&match has_name {
-            true => line.replacen('=', " ", 1),
-            false => line.to_owned(),
+        next.push_str(&if has_name {
+            line.replacen('=', " ", 1)
+        } else {
+            line.to_owned()
         });
         for sign in line.chars() {
             depth += i32::from(sign == '{') - i32::from(sign == '}');
@@ -225,9 +226,10 @@ fn separated(text: &str, offset: usize) -> Option<String> {
     else {
         return Some(next);
     };
-    next = match next[begin + 1..].starts_with(' ') {
-        true => replaced(&next, begin + 1, 1, "\n"),
-        false => return None,
+    next = if next[begin + 1..].starts_with(' ') {
+        replaced(&next, begin + 1, 1, "\n")
+    } else {
+        return None;
     };
     let line = next[offset + 1..]
         .find('\n')
@@ -235,9 +237,10 @@ fn separated(text: &str, offset: usize) -> Option<String> {
     let end = next[offset + 1..line]
         .rfind('}')
         .map(|end| offset + 1 + end)?;
-    match next[..end].ends_with(' ') {
-        true => Some(replaced(&next, end - 1, 1, "\n")),
-        false => None,
+    if next[..end].ends_with(' ') {
+        Some(replaced(&next, end - 1, 1, "\n"))
+    } else {
+        None
     }
 }
 

@@ -51,9 +51,10 @@ pub(super) fn is_sensitive(expr: &Expression, scope: &Scope<'_>) -> Option<bool>
 /// Returns whether a value that consists of several others is sensitive. This is the case if one is.
 fn together<'e>(parts: impl Iterator<Item = &'e Expression>, scope: &Scope<'_>) -> Option<bool> {
     let known: Vec<_> = parts.map(|part| is_sensitive(part, scope)).collect();
-    match known.contains(&Some(true)) {
-        true => Some(true),
-        false => known.iter().all(Option::is_some).then_some(false),
+    if known.contains(&Some(true)) {
+        Some(true)
+    } else {
+        known.iter().all(Option::is_some).then_some(false)
     }
 }
 

@@ -280,9 +280,10 @@ pub(crate) fn with_masks<T>(
             Ok(parsed) => return Ok(parsed),
             Err(error) => {
                 let known = masked.as_deref().unwrap_or(text);
-                let next = match error.message.contains("unique object key") {
-                    true => keys.without(known, error.offset),
-                    false => without_number_at(known, error.offset),
+                let next = if error.message.contains("unique object key") {
+                    keys.without(known, error.offset)
+                } else {
+                    without_number_at(known, error.offset)
                 };
                 match next {
                     Some(next) => masked = Some(next),
@@ -308,9 +309,10 @@ fn without_number_at(text: &str, offset: usize) -> Option<String> {
     let start = text.get(..offset)?.rfind('\n').map_or(0, |at| at + 1);
     let too_large = |number: &str| {
         let whole = number.bytes().all(|byte| byte.is_ascii_digit());
-        match whole {
-            true => number.parse::<u64>().is_err(),
-            false => number.parse::<f64>().is_ok_and(f64::is_infinite),
+        if whole {
+            number.parse::<u64>().is_err()
+        } else {
+            number.parse::<f64>().is_ok_and(f64::is_infinite)
         }
     };
     let numbers = NUMBER.find_iter(text.get(start..)?);

@@ -11,9 +11,10 @@ pub fn nearest<'k>(word: &str, known: impl IntoIterator<Item = &'k str>) -> Opti
             let length = known.chars().count();
             // At most a third of the letters may differ, or half of them if the first letter is right,
             // because people rarely get this one wrong: `logs` is not a typo for `bogus`.
-            let most = match known.to_lowercase().chars().next() == word.chars().next() {
-                true => length / 2,
-                false => length.max(word.chars().count()) / 3,
+            let most = if known.to_lowercase().chars().next() == word.chars().next() {
+                length / 2
+            } else {
+                length.max(word.chars().count()) / 3
             };
             *distance <= most.clamp(1, 3) && *distance < length
         })

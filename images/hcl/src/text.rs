@@ -177,9 +177,10 @@ fn explained(text: &str, error: SyntaxError) -> (SyntaxError, Mistake) {
         in_template: code.is_some_and(|code| code.template),
         bracket: code.and_then(|code| code.begin),
     };
-    let (explanation, mistake) = match error.message.contains("unique attribute key") {
-        true => (slips::set_twice(&place), Mistake::SetTwice),
-        false => (slips::explain(&place), Mistake::Other),
+    let (explanation, mistake) = if error.message.contains("unique attribute key") {
+        (slips::set_twice(&place), Mistake::SetTwice)
+    } else {
+        (slips::explain(&place), Mistake::Other)
     };
     match explanation {
         Some(message) => (at(text, offset, message), mistake),

@@ -114,18 +114,20 @@ impl Flat<'_> {
     fn literal(&mut self, text: &str) {
         for line in text.split_inclusive('\n') {
             let is_blank = line.trim_end_matches(['\r', '\n']).is_empty();
-            match self.starts_line && !is_blank {
-                true => self.text(&format!("{}{line}", self.indent)),
-                false => self.text(line),
+            if self.starts_line && !is_blank {
+                self.text(&format!("{}{line}", self.indent))
+            } else {
+                self.text(line)
             }
             self.starts_line = line.ends_with('\n');
         }
     }
 
     fn text(&mut self, line: &str) {
-        let line = match std::mem::take(&mut self.strip_next) {
-            true => line.trim_start(),
-            false => line,
+        let line = if std::mem::take(&mut self.strip_next) {
+            line.trim_start()
+        } else {
+            line
         };
         self.parts.push((Part::Literal(line.to_owned()), 0));
     }

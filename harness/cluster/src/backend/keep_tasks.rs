@@ -66,9 +66,10 @@ impl DockerCluster {
         within: Duration,
     ) -> Result<(), PollError> {
         let look = || async {
-            match self.code_of_stopped(agent).await.is_some() == wanted {
-                true => Look::Done(()),
-                false => Look::NotYet("no change".to_owned()),
+            if self.code_of_stopped(agent).await.is_some() == wanted {
+                Look::Done(())
+            } else {
+                Look::NotYet("no change".to_owned())
             }
         };
         eventually(

@@ -182,9 +182,10 @@ impl EngineError {
                     Some(program) => program.display().to_string(),
                     None => "PATH".to_owned(),
                 };
-                let arch = match Some(*arch) == Arch::host() {
-                    true => String::new(),
-                    false => format!("{arch}="),
+                let arch = if Some(*arch) == Arch::host() {
+                    String::new()
+                } else {
+                    format!("{arch}=")
                 };
                 return Some(format!("rehearse up --nomad-binary {arch}{program}"));
             }

@@ -47,8 +47,9 @@ pub(super) fn add_built_in(
         let is_musl = loader.to_string_lossy().contains("ld-musl");
         !is_musl && (loader.starts_with("/lib") || loader.starts_with("/lib64"))
     };
-    match elf.interpreter.as_deref().is_none_or(is_of_image) {
-        true => Ok(()),
-        false => assembly::add_program(recipe, BUILT_IN, program, &elf),
+    if elf.interpreter.as_deref().is_none_or(is_of_image) {
+        Ok(())
+    } else {
+        assembly::add_program(recipe, BUILT_IN, program, &elf)
     }
 }

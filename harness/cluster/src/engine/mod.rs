@@ -448,9 +448,10 @@ async fn choose(
     if request.version.is_some() {
         return from_release(context, request, reason).await;
     }
-    let obstacle = match is_cached {
-        true => None,
-        false => download_obstacle(&source, &version, context.arch).await,
+    let obstacle = if is_cached {
+        None
+    } else {
+        download_obstacle(&source, &version, context.arch).await
     };
     let why = match obstacle {
         Some(why) => why,

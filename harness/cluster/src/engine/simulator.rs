@@ -84,9 +84,10 @@ async fn recipe(
 ) -> Result<ImageRecipe, EngineError> {
     let elf = assembly::check_program(context, program)?;
     let Some(reference) = &request.base_image else {
-        let base = match userland::is_missing(context) {
-            true => fallback::base(context, "shell").await?,
-            false => None,
+        let base = if userland::is_missing(context) {
+            fallback::base(context, "shell").await?
+        } else {
+            None
         };
         let mut recipe = assembly::base(context.arch);
         if let Some(base) = base {

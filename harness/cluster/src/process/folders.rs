@@ -54,9 +54,10 @@ impl AgentFolders {
         self.pairs.iter().find_map(|(folder, here)| {
             let rest = Path::new(inside).strip_prefix(folder).ok()?;
             // `join` with an empty path would add a slash.
-            Some(match rest.as_os_str().is_empty() {
-                true => here.clone(),
-                false => here.join(rest),
+            Some(if rest.as_os_str().is_empty() {
+                here.clone()
+            } else {
+                here.join(rest)
             })
         })
     }

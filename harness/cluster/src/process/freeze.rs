@@ -84,9 +84,10 @@ int main(int count, char **words, char **environment) {
         let agent = slow.current_dir(folder).kill_on_drop(true).spawn().unwrap();
         let _lock = adopt(folder, agent.id().unwrap());
         let is_waiting = || async {
-            match folder.join("waiting").exists() {
-                true => Look::Done(()),
-                false => Look::NotYet("there is no file `waiting`".to_owned()),
+            if folder.join("waiting").exists() {
+                Look::Done(())
+            } else {
+                Look::NotYet("there is no file `waiting`".to_owned())
             }
         };
         poll::eventually(WITHIN, INTERVAL, "the child waits", is_waiting)

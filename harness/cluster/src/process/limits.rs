@@ -22,9 +22,10 @@ fn parent_groups() -> io::Result<Vec<PathBuf>> {
 fn find_parent_groups(mounts: &str, own: &str) -> io::Result<Vec<PathBuf>> {
     let old = ["cpu", "memory"].map(|kind| own_v1_group(mounts, own, kind));
     if let [Some(processors), Some(memory)] = old {
-        return Ok(match processors == memory {
-            true => vec![memory],
-            false => vec![processors, memory],
+        return Ok(if processors == memory {
+            vec![memory]
+        } else {
+            vec![processors, memory]
         });
     }
     // In cgroup v2, a group with limited subgroups cannot contain processes itself. Only the root group

@@ -238,15 +238,14 @@ impl Agent {
                     || OTHER_INTERFACES.iter().any(|part| text.contains(part)))
             || key == "server.authoritative_region"
                 && setting.value.to_text().as_ref() != Some(&failed.region);
-        match () {
-            () if needs_more => Some(format!("what `{key}` names")),
-            () if is_other_version && depends_on_version => {
-                Some("your version of Nomad".to_owned())
-            }
-            () if is_address && failed.engine.simulated && is_beyond_simulator => {
-                Some("real Nomad".to_owned())
-            }
-            () => None,
+        if needs_more {
+            Some(format!("what `{key}` names"))
+        } else if is_other_version && depends_on_version {
+            Some("your version of Nomad".to_owned())
+        } else if is_address && failed.engine.simulated && is_beyond_simulator {
+            Some("real Nomad".to_owned())
+        } else {
+            None
         }
     }
 }

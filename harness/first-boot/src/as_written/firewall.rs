@@ -108,10 +108,12 @@ fn effect(call: &Call, port: u16) -> Option<Effect> {
         }
         _ => return None,
     };
-    Some(match () {
-        () if closes => Effect::Closes,
-        () if opens && may_mean(call, port) => Effect::MayOpen,
-        () => Effect::Other,
+    Some(if closes {
+        Effect::Closes
+    } else if opens && may_mean(call, port) {
+        Effect::MayOpen
+    } else {
+        Effect::Other
     })
 }
 

@@ -78,14 +78,17 @@ pub(super) fn find(disk: &Disk, with_enabled: bool) -> Result<Start, NoStart> {
     let has_init_script = ["/etc/init/nomad.conf", "/etc/init.d/nomad"]
         .iter()
         .any(|path| disk.get(path).is_some());
-    Err(match () {
-        () if has_init_script => NoStart::Unknown("an init script".to_owned()),
-        () if started.contains(&"nomad") => NoStart::Refused(
+    Err(if has_init_script {
+        NoStart::Unknown("an init script".to_owned())
+    } else if started.contains(&"nomad") {
+        NoStart::Refused(
             "there is no unit `nomad.service`".to_owned(),
             "systemctl".to_owned(),
-        ),
-        () if enabled.contains(&"nomad") => NoStart::OnlyEnabled,
-        () => NoStart::Never,
+        )
+    } else if enabled.contains(&"nomad") {
+        NoStart::OnlyEnabled
+    } else {
+        NoStart::Never
     })
 }
 

@@ -171,12 +171,13 @@ fn first_boot(results: &BootResults, address: &str, subject: &Subject) -> Option
 
 /// Returns the agent, unless the machine only has Nomad for its command line.
 fn agent_of(machine: &Machine, agent: BootedAgent) -> Result<BootedAgent, NoAgent> {
-    match agent.is_only_installed && machine.may_run_another_program() {
-        true => Err(NoAgent::NoConfiguration {
+    if agent.is_only_installed && machine.may_run_another_program() {
+        Err(NoAgent::NoConfiguration {
             missing: BTreeSet::new(),
             has_own_image: false,
-        }),
-        false => Ok(agent),
+        })
+    } else {
+        Ok(agent)
     }
 }
 

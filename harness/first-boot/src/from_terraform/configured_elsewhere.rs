@@ -42,9 +42,10 @@ pub(super) fn configure_others(
         let Some(by) = configures(machine) else {
             continue;
         };
-        let text = match machine.has_assumed_role() && !has_clients {
-            true => usual_configuration_of_both(&servers),
-            false => usual_configuration(role, &servers),
+        let text = if machine.has_assumed_role() && !has_clients {
+            usual_configuration_of_both(&servers)
+        } else {
+            usual_configuration(role, &servers)
         };
         let is_part = machine.agent.executed && !machine.agent.is_empty();
         if is_part {
@@ -56,13 +57,14 @@ pub(super) fn configure_others(
             machine.booted(&[(FILE.to_owned(), format!("{region}{text}"))]);
             summary.usual.push(machine.address.clone());
         }
-        let note = match is_part {
-            true => format!(
+        let note = if is_part {
+            format!(
                 "its user data does not enable its agent as a server or client, so {by} must do that: assumed a {role}"
-            ),
-            false => format!(
+            )
+        } else {
+            format!(
                 "{by} configures its agent, which does not run here, so it has the usual configuration of a {role}"
-            ),
+            )
         };
         summary.notes.push((machine.address.clone(), note));
         summary.image_joins = true;

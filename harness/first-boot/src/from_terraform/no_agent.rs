@@ -55,9 +55,10 @@ impl fmt::Display for NoAgent {
                 has_own_image,
             } => {
                 f.write_str("when executed here, it writes no configuration files for the agent")?;
-                match missing.is_empty() && *has_own_image {
-                    true => f.write_str("; if its image contains them, name such an image with `--boot-image REFERENCE`"),
-                    false => f.write_str(&image_hint(missing)),
+                if missing.is_empty() && *has_own_image {
+                    f.write_str("; if its image contains them, name such an image with `--boot-image REFERENCE`")
+                } else {
+                    f.write_str(&image_hint(missing))
                 }
             }
         }

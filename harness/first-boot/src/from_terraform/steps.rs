@@ -41,12 +41,13 @@ fn check_that_terraform_accepts_it(draft: &mut Draft<'_>) -> Result<(), FromErro
 }
 
 fn refuse(draft: &Draft<'_>, reasons: Vec<String>) -> Result<(), FromError> {
-    match reasons.is_empty() {
-        true => Ok(()),
-        false => Err(FromError::Refused {
+    if reasons.is_empty() {
+        Ok(())
+    } else {
+        Err(FromError::Refused {
             dir: draft.options.dir.to_owned(),
             reasons,
-        }),
+        })
     }
 }
 

@@ -294,9 +294,10 @@ pub fn volume_folders(spec: &ClusterSpec, agent: &AgentPlan) -> Vec<String> {
 #[must_use]
 pub fn alloc_mounts_line(version: &Version) -> String {
     let key = Key::find("client.alloc_mounts_dir").expect("the key is in the table");
-    match key.is_supported_by(version) {
-        true => format!("alloc_mounts_dir = \"{ALLOC_MOUNTS_DIR}\""),
-        false => String::new(),
+    if key.is_supported_by(version) {
+        format!("alloc_mounts_dir = \"{ALLOC_MOUNTS_DIR}\"")
+    } else {
+        String::new()
     }
 }
 
@@ -332,9 +333,10 @@ impl File<'_> {
         self.text("region", spec.region_of(agent));
         self.text("datacenter", &spec.datacenter);
         self.text("data_dir", DATA_DIR);
-        match agent.address.is_loopback() {
-            true => self.text("bind_addr", agent.address.to_string()),
-            false => self.text("bind_addr", "0.0.0.0"),
+        if agent.address.is_loopback() {
+            self.text("bind_addr", agent.address.to_string())
+        } else {
+            self.text("bind_addr", "0.0.0.0")
         }
         for listener in ["http", "rpc", "serf"] {
             self.text(&format!("advertise.{listener}"), agent.address.to_string());
@@ -408,9 +410,10 @@ impl File<'_> {
         self.text("client.alloc_mounts_dir", ALLOC_MOUNTS_DIR);
         // Without containers, the driver `docker` would find this machine's own engine, and remove its
         // images.
-        let drivers = match agent.address.is_loopback() {
-            true => "raw_exec,mock_driver",
-            false => "raw_exec,docker,mock_driver",
+        let drivers = if agent.address.is_loopback() {
+            "raw_exec,mock_driver"
+        } else {
+            "raw_exec,docker,mock_driver"
         };
         self.text("client.options.driver.allowlist", drivers);
         self.text("client.options.fingerprint.denylist", DENIED_FINGERPRINTS);

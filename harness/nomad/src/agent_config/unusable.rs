@@ -85,9 +85,10 @@ impl Changes<'_> {
         let theirs = self.theirs(key).map(plain);
         if theirs.is_some_and(|theirs| theirs != ours) {
             let number_or_flag = ours.parse::<f64>().is_ok() || ours.parse::<bool>().is_ok();
-            let expression = match number_or_flag {
-                true => ours.to_owned(),
-                false => quote(ours),
+            let expression = if number_or_flag {
+                ours.to_owned()
+            } else {
+                quote(ours)
             };
             self.set(key, expression, why);
         }

@@ -58,9 +58,10 @@ impl AgentInfo {
     /// Returns the agent's name for errors, with the architecture if it is emulated.
     #[must_use]
     pub fn called(&self) -> String {
-        match self.emulated {
-            true => format!("`{}` on {}", self.name, self.platform()),
-            false => format!("`{}`", self.name),
+        if self.emulated {
+            format!("`{}` on {}", self.name, self.platform())
+        } else {
+            format!("`{}`", self.name)
         }
     }
 }

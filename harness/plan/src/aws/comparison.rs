@@ -114,9 +114,12 @@ impl MachineComparison {
             let sides = [machine, twin].map(|one| tag(one, name));
             self.compare_values(machine, &format!("the tag `{name}`"), sides);
         }
-        let additional = sides_of(|one| match one.tags_whole {
-            true => Side::Nothing,
-            false => Side::Unknown("some of them are unknown".to_owned()),
+        let additional = sides_of(|one| {
+            if one.tags_whole {
+                Side::Nothing
+            } else {
+                Side::Unknown("some of them are unknown".to_owned())
+            }
         });
         self.compare_values(machine, "additional tags", additional);
     }

@@ -156,9 +156,10 @@ impl AwsCluster {
         let mut positions: HashMap<String, usize> = HashMap::new();
         for machine in &others {
             let resource = without_keys(&machine.address);
-            let name = match kept.contains(&resource) {
-                true => machine.address.clone(),
-                false => resource,
+            let name = if kept.contains(&resource) {
+                machine.address.clone()
+            } else {
+                resource
             };
             let position = *positions.entry(name).or_insert_with_key(|name| {
                 groups.push((name.clone(), Vec::new()));

@@ -130,9 +130,10 @@ fn number_with_role(cluster: &AwsCluster, role: Role) -> String {
     let counts = || cluster.of_role(role).map(|machine| machine.count.known());
     let known: usize = counts().flatten().sum();
     let unread = cluster.unevaluated.iter().filter(|part| {
-        let creates_machines = match part.is_absent_module() {
-            true => may_create_machines(&part.address),
-            false => is_uncounted(part),
+        let creates_machines = if part.is_absent_module() {
+            may_create_machines(&part.address)
+        } else {
+            is_uncounted(part)
         };
         creates_machines && roles::role_of_address(&part.address) == Some(role)
     });

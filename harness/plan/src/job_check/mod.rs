@@ -295,12 +295,13 @@ pub fn check_with(file: &str, text: &str, options: &CheckOptions<'_>, values: &V
         let message = "this is not UTF-8 (perhaps Latin-1), and Nomad would read it as `\u{fffd}`: save the file as UTF-8";
         log.report(at, Severity::Warning, About::Names, message);
     }
-    let job = match hcl_text::is_json(log.text) {
-        true => json::check(options, &values, &mut log),
-        false => parse(&mut log).and_then(|body| {
+    let job = if hcl_text::is_json(log.text) {
+        json::check(options, &values, &mut log)
+    } else {
+        parse(&mut log).and_then(|body| {
             versions::record_versions(&body, &mut log);
             check_body(&body, options, &values, &mut log)
-        }),
+        })
     };
     if let Some((at, message)) = unrendered::find(file, log.text) {
         match job {

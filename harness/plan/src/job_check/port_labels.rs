@@ -80,9 +80,10 @@ fn check_published(
         if known.contains(label.as_str()) || label.contains("${") || is_added(&label) {
             continue;
         }
-        let effect = match is_host {
-            true => "Nomad accepts the job, but the task fails",
-            false => "nothing is published for it",
+        let effect = if is_host {
+            "Nomad accepts the job, but the task fails"
+        } else {
+            "nothing is published for it"
         };
         let message = format!("{}: {effect}", no_such_port(&label, known));
         log.report(

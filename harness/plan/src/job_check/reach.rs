@@ -21,9 +21,10 @@ pub(super) fn check_against_clients(
     log: &mut FindingLog<'_>,
 ) {
     let Some(client) = aws.of_role(Role::Client).next() else {
-        let message = match aws.machines.iter().any(|machine| machine.role.is_none()) {
-            true => "it is unknown which machines of the configuration are clients",
-            false => "the configuration has no clients",
+        let message = if aws.machines.iter().any(|machine| machine.role.is_none()) {
+            "it is unknown which machines of the configuration are clients"
+        } else {
+            "the configuration has no clients"
         };
         log.report(0, Severity::Note, About::Port, message);
         return;

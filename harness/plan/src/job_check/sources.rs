@@ -69,15 +69,17 @@ impl JobText {
                 read(path)?,
             )]);
         }
-        let jobs = match path.join("metadata.hcl").is_file() {
-            true => of_pack(path, values)?,
-            false => of_terraform_folder(path, values, environment)?,
+        let jobs = if path.join("metadata.hcl").is_file() {
+            of_pack(path, values)?
+        } else {
+            of_terraform_folder(path, values, environment)?
         };
-        match jobs.is_empty() {
-            true => Err(SourceError::NoJobs(
+        if jobs.is_empty() {
+            Err(SourceError::NoJobs(
                 path.display().to_string().trim_end_matches('/').to_owned(),
-            )),
-            false => Ok(jobs),
+            ))
+        } else {
+            Ok(jobs)
         }
     }
 
@@ -265,10 +267,11 @@ fn of_pack(folder: &Path, values: &Values) -> Result<Vec<JobText>, SourceError> 
             }
         });
     let jobs: Vec<JobText> = jobs.collect();
-    match jobs.is_empty() {
-        true => Err(failed(
+    if jobs.is_empty() {
+        Err(failed(
             "it has no template that ends in `.nomad.tpl`".to_owned(),
-        )),
-        false => Ok(jobs),
+        ))
+    } else {
+        Ok(jobs)
     }
 }

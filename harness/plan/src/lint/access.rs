@@ -129,11 +129,10 @@ fn metadata(subject: &Subject<'_>) -> Vec<Hit> {
                 hits.certain.push((machine, site.clone(), message));
             }
             Fact::Absent => {
-                let why = match metadata.without_effect {
-                    true => {
-                        "a spot request ignores `metadata_options` (use an `aws_instance` with `instance_market_options`)"
-                    }
-                    false => "`http_tokens` is not set",
+                let why = if metadata.without_effect {
+                    "a spot request ignores `metadata_options` (use an `aws_instance` with `instance_market_options`)"
+                } else {
+                    "`http_tokens` is not set"
                 };
                 let message = format!(
                     "{why}: version 1 of the metadata service is enabled, unless the image or the account requires tokens"

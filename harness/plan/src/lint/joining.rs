@@ -310,9 +310,10 @@ fn check_tags(
         }
         // An unknown value may be the right one.
         let has = tag.is_some_and(|tag| tag == value || machine.known_tag(key).is_none());
-        let explanation = match machine.address.contains("aws_spot_instance_request.") {
-            true => ": the tags of a spot request stay on it, and its instance has none",
-            false => "",
+        let explanation = if machine.address.contains("aws_spot_instance_request.") {
+            ": the tags of a spot request stay on it, and its instance has none"
+        } else {
+            ""
         };
         wrong(machine, has).then(|| {
             let message = format!("{what} (`{key}` = `{value}`){explanation}");

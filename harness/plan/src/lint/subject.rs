@@ -274,9 +274,12 @@ pub(super) fn is_never_written(machine: &Machine, path: &str) -> bool {
         .filter(|line| !line.starts_with('#') && !own.contains(line));
     // If a loop waits for a file, something else must create it. So the whole line counts as one command.
     let is_waiting_loop = |line: &str| ["until ", "while "].iter().any(|one| line.starts_with(one));
-    let mut commands = lines.flat_map(|line| match is_waiting_loop(line) {
-        true => vec![line],
-        false => line.split(['&', ';', '|']).collect(),
+    let mut commands = lines.flat_map(|line| {
+        if is_waiting_loop(line) {
+            vec![line]
+        } else {
+            line.split(['&', ';', '|']).collect()
+        }
     });
     !commands.any(|command| may_write(command, path))
 }

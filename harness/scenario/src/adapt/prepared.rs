@@ -91,9 +91,10 @@ pub fn written_api_job(text: &str) -> Option<Value> {
     // Like Nomad, this ignores everything after the first value.
     let mut values = serde_json::Deserializer::from_str(text).into_iter::<Value>();
     let mut read = values.next()?.ok()?;
-    let mut job = match read["Job"].is_object() {
-        true => read["Job"].take(),
-        false => read,
+    let mut job = if read["Job"].is_object() {
+        read["Job"].take()
+    } else {
+        read
     };
     if !job["TaskGroups"].is_array() {
         return None;

@@ -91,9 +91,10 @@ fn programs_in_template(task: &Value, path: &str) -> BTreeSet<String> {
         program = words.next().unwrap_or(program);
     }
     let name = program.rsplit('/').next().unwrap_or(program);
-    let mut found = match SHELLS.contains(&name) {
-        true => commands(script),
-        false => BTreeSet::new(),
+    let mut found = if SHELLS.contains(&name) {
+        commands(script)
+    } else {
+        BTreeSet::new()
     };
     found.insert(program.to_owned());
     found

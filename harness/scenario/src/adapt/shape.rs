@@ -193,9 +193,10 @@ fn separate_clients(job: &Job, group: &TaskGroup) -> u16 {
     let mut networks = group.networks.iter().flatten();
     let cannot_share = constraints.any(|one| one.operand == "distinct_hosts")
         || networks.any(|network| network.reserved_ports.iter().flatten().next().is_some());
-    match cannot_share {
-        true => u16::try_from(group.count).unwrap_or(MAX_CLIENTS),
-        false => 1,
+    if cannot_share {
+        u16::try_from(group.count).unwrap_or(MAX_CLIENTS)
+    } else {
+        1
     }
 }
 

@@ -78,9 +78,10 @@ fn plan_task(task: &Value, volumes: &Value, features: &ClusterFeatures) -> TaskP
     if let Some(volume) = mounts.find(|name| !exists_on_client(&volumes[*name], features)) {
         return TaskPlan::Replaced(format!("clients do not have its volume `{volume}`"));
     }
-    match features.offers(driver) {
-        true => TaskPlan::Unchanged,
-        false => TaskPlan::WithoutIsolation,
+    if features.offers(driver) {
+        TaskPlan::Unchanged
+    } else {
+        TaskPlan::WithoutIsolation
     }
 }
 

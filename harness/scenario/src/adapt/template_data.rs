@@ -145,9 +145,10 @@ fn replacement(
     Some(match call.function.as_str() {
         "secret" | "pkiCert" => {
             made_up.secrets.insert(first);
-            match call.answer.is_object() {
-                true => parse_json_call(&call.answer),
-                false => parse_json_call(&json!({ "Data": {} })),
+            if call.answer.is_object() {
+                parse_json_call(&call.answer)
+            } else {
+                parse_json_call(&json!({ "Data": {} }))
             }
         }
         "key" => {
@@ -192,9 +193,10 @@ pub(super) fn made_up_key(call: &Call, template: &Template) -> String {
         .embedded_tmpl
         .get(..call.span.start)
         .unwrap_or_default();
-    match template.envvars && !before.rsplit('\n').next().unwrap_or_default().contains('=') {
-        true => format!("EXAMPLE={MADE_UP}"),
-        false => call.answer.as_str().unwrap_or(MADE_UP).to_owned(),
+    if template.envvars && !before.rsplit('\n').next().unwrap_or_default().contains('=') {
+        format!("EXAMPLE={MADE_UP}")
+    } else {
+        call.answer.as_str().unwrap_or(MADE_UP).to_owned()
     }
 }
 

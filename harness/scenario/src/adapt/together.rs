@@ -59,11 +59,10 @@ impl JobsOnCluster {
                 continue;
             }
             let nodes = candidates(&job, group, features);
-            let count = match is_system {
-                true => nodes.len(),
-                false => {
-                    usize::try_from(group["Count"].as_u64().unwrap_or(1)).unwrap_or(usize::MAX)
-                }
+            let count = if is_system {
+                nodes.len()
+            } else {
+                usize::try_from(group["Count"].as_u64().unwrap_or(1)).unwrap_or(usize::MAX)
             };
             self.reserve_ports(group, (&nodes, count), port_use, notes);
         }

@@ -61,9 +61,10 @@ pub(super) fn incidents(seen: &Seen, group: &Group<'_>) -> Vec<Incident> {
             let restarted = group.allocations.iter().filter(is_restarted).count();
             let running = group.running_at(request.at_ms).count();
             let is_all = restarted > 1 && restarted >= running;
-            let which = match is_all {
-                true => format!("all {restarted} instances of {} at once", group.title()),
-                false => group.task_title(alloc, task),
+            let which = if is_all {
+                format!("all {restarted} instances of {} at once", group.title())
+            } else {
+                group.task_title(alloc, task)
             };
             let (text, is_template) = describe_restart(group, alloc, task, request, &which);
             let weight = if is_all || !is_template {

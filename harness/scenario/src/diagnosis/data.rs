@@ -65,10 +65,10 @@ pub(super) async fn written_files(
             .filter(|one| !NO_DATA.iter().any(|end| one.name.ends_with(end)))
         {
             let path = format!("{folder}/{}", entry.name);
-            match entry.is_dir {
-                true => folders.push(path),
-                false if entry.size > 0 && !of_nomad.contains(&path) => files.push(path),
-                false => {}
+            if entry.is_dir {
+                folders.push(path)
+            } else if entry.size > 0 && !of_nomad.contains(&path) {
+                files.push(path)
             }
         }
     }
@@ -87,9 +87,10 @@ pub(super) fn left_behind(seen: &Seen, group: &Group<'_>) -> Option<String> {
         let has_moved = disk["Migrate"] == true && !is_lost || disk["Sticky"] == true && is_same_node;
         if !old.files.is_empty() && !has_moved {
             let place = group.place(new, &Setting::EphemeralDisk);
-            let advice = match is_lost {
-                true => format!("they were only on `{}`: keep them in a database, or on shared storage ({place})", old.node),
-                false => format!("use a volume, or add `ephemeral_disk {{ migrate = true }}` to its group ({place})"),
+            let advice = if is_lost {
+                format!("they were only on `{}`: keep them in a database, or on shared storage ({place})", old.node)
+            } else {
+                format!("use a volume, or add `ephemeral_disk {{ migrate = true }}` to its group ({place})")
             };
             let files = old.files.join("`, `");
             return Some(format!("data was lost: `{name}` had written `{files}`, and its replacement started without them: {advice}"));

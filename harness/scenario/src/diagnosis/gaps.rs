@@ -57,9 +57,10 @@ pub(super) fn incidents(seen: &Seen, group: &Group<'_>) -> Vec<Incident> {
                     .hits
                     .iter()
                     .any(|hit| hit.node == alloc.node && hit.at_ms <= at);
-                let when = match is_drained {
-                    true => format!("`{}` was drained", alloc.node),
-                    false => "it was updated".to_owned(),
+                let when = if is_drained {
+                    format!("`{}` was drained", alloc.node)
+                } else {
+                    "it was updated".to_owned()
                 };
                 found.push(outage(seen, group, alloc, at, &when));
             }
@@ -168,19 +169,20 @@ fn stop(group: &Group<'_>, alloc: &Allocation, at_ms: f64) -> Incident {
     let written = group.version(alloc).group(group.name);
     let delay = |of: &Value| of["ShutdownDelay"].as_u64().unwrap_or(0) > 0;
     let (name, place) = (&alloc.name, group.place(alloc, &Setting::ShutdownDelay));
-    let (cause, text) = match delay(written) || list_field(written, "Tasks").iter().any(delay) {
-        true => (
+    let (cause, text) = if delay(written) || list_field(written, "Tasks").iter().any(delay) {
+        (
             Cause::DelayedStop,
             format!(
                 "`{name}` still got requests when it ended: raise its `shutdown_delay` ({place})"
             ),
-        ),
-        false => (
+        )
+    } else {
+        (
             Cause::Stop,
             format!(
                 "`{name}` ended while it still got requests, as it will in every deployment: add `shutdown_delay = \"10s\"` to its group ({place})"
             ),
-        ),
+        )
     };
     Incident::new(
         group,

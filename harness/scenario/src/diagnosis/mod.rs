@@ -96,9 +96,10 @@ impl<'s> Group<'s> {
 
     /// Returns the version of the job that an allocation runs.
     fn version(&self, alloc: &Allocation) -> &'s Version {
-        match self.is_updated(alloc) {
-            true => self.job.last(),
-            false => &self.job.first,
+        if self.is_updated(alloc) {
+            self.job.last()
+        } else {
+            &self.job.first
         }
     }
 

@@ -66,9 +66,10 @@ pub(super) fn steps(application: &Application, all: &[Step], submitted: usize) -
         steps.push(expect(that, STARTS_WITHIN));
     }
     steps.extend(tests(application, &replacement, Phase::Before));
-    let loads = match needs_load {
-        true => replacement.loads(RATE, loss, None),
-        false => Vec::new(),
+    let loads = if needs_load {
+        replacement.loads(RATE, loss, None)
+    } else {
+        Vec::new()
     };
     let needs_stop = !loads.is_empty() && !judgement.contains(&Step::StopAll);
     steps.extend(loads);

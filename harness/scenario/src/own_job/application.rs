@@ -187,9 +187,12 @@ impl Application {
     /// Returns the jobs that a rollout updates.
     pub(super) fn updated(&self) -> impl Iterator<Item = &OwnJob> {
         let has_next = self.services().any(|job| job.next.is_some());
-        self.services().filter(move |job| match has_next {
-            true => job.next.is_some(),
-            false => self.aim.as_ref().is_none_or(|aim| *aim == job.id),
+        self.services().filter(move |job| {
+            if has_next {
+                job.next.is_some()
+            } else {
+                self.aim.as_ref().is_none_or(|aim| *aim == job.id)
+            }
         })
     }
 }

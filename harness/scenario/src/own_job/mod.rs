@@ -39,9 +39,10 @@ impl OwnService {
     /// services.
     #[must_use]
     pub fn measure_name(&self, name: &str) -> String {
-        let label = match self.name == self.job {
-            true => self.job.clone(),
-            false => format!("{}_{}", self.job, self.name),
+        let label = if self.name == self.job {
+            self.job.clone()
+        } else {
+            format!("{}_{}", self.job, self.name)
         };
         format!("{}_{name}", as_word(&label))
     }
@@ -232,10 +233,12 @@ impl OwnJob {
             &self.first.job
         };
         let groups = list_field(job, "TaskGroups").iter();
-        let endpoints = match is_updated && self.next.is_some() {
-            _ if !answering => Vec::new(),
-            true => endpoint::of_job(job, &[]),
-            false => self.endpoints.clone(),
+        let endpoints = if !answering {
+            Vec::new()
+        } else if is_updated && self.next.is_some() {
+            endpoint::of_job(job, &[])
+        } else {
+            self.endpoints.clone()
         };
         Expected {
             kind: self.kind,

@@ -209,9 +209,10 @@ impl<'a> Replacement<'a> {
         measured_as: Option<&str>,
     ) -> Vec<Step> {
         let is_of_jobs = that.job() == Some(SAMPLE_JOB);
-        let within = match that.job().is_some() || matches!(that, Condition::Drained { .. }) {
-            true => within + self.replacement_time(),
-            false => within,
+        let within = if that.job().is_some() || matches!(that, Condition::Drained { .. }) {
+            within + self.replacement_time()
+        } else {
+            within
         };
         let (mut steps, mut names) = (Vec::new(), Vec::new());
         for that in self.conditions(that) {
@@ -295,12 +296,15 @@ impl<'a> Replacement<'a> {
                 .collect(),
             Condition::Deployment { status, .. } => jobs
                 .filter(|job| !self.is_updated || self.has_updated(job))
-                .map(|job| match job.has_deployments() {
-                    true => Condition::Deployment {
-                        job: job.id.clone(),
-                        status: status.clone(),
-                    },
-                    false => self.runs(job, false),
+                .map(|job| {
+                    if job.has_deployments() {
+                        Condition::Deployment {
+                            job: job.id.clone(),
+                            status: status.clone(),
+                        }
+                    } else {
+                        self.runs(job, false)
+                    }
                 })
                 .collect(),
             // Other conditions say nothing about the user's jobs. Expect as many instances as their files ask for.

@@ -165,9 +165,10 @@ fn format_prediction(window: &Window) -> String {
         format_span(window.here),
         format_span(window.there),
     );
-    match here == there {
-        true => format!("{what} {here} on both sides"),
-        false => format!("{what} {here} here, {there} there"),
+    if here == there {
+        format!("{what} {here} on both sides")
+    } else {
+        format!("{what} {here} here, {there} there")
     }
 }
 

@@ -83,9 +83,10 @@ fn table(comparison: &Comparison, title: &str, rows: &[Row]) -> String {
         .map(|label| format!("<th><b>{}</b></th>", escaped(label)))
         .collect();
     let row = |row: &Row| {
-        let class = match row.is_heading {
-            true => " class=\"scenario\"",
-            false => "",
+        let class = if row.is_heading {
+            " class=\"scenario\""
+        } else {
+            ""
         };
         let cells: String = row.cells.iter().map(cell).collect();
         format!("<tr{class}><td>{}</td>{cells}</tr>\n", escaped(&row.name))

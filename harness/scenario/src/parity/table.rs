@@ -82,9 +82,10 @@ impl Comparison {
                 let value = span.map_or_else(|| "not known".to_owned(), |span| span.to_string());
                 let is_drift =
                     (self.drifts_of("timers", side)).any(|drift| drift.of.starts_with(&timer.what));
-                let mark = match is_drift {
-                    true => Mark::Drift,
-                    false => Mark::NotCompared,
+                let mark = if is_drift {
+                    Mark::Drift
+                } else {
+                    Mark::NotCompared
                 };
                 Cell::new(value, (span != timer.spans[0]).then_some(mark))
             })
@@ -114,9 +115,10 @@ impl Comparison {
     fn verdict_row(&self, scenario: &ScenarioRow) -> Row {
         let cell = |side: usize| {
             let (first, verdict) = (scenario.verdicts[0], scenario.verdicts[side]);
-            let mark = match is_conclusive(first) && is_conclusive(verdict) {
-                true => (first != verdict).then_some(Mark::Drift),
-                false => (side > 0).then_some(Mark::NotCompared),
+            let mark = if is_conclusive(first) && is_conclusive(verdict) {
+                (first != verdict).then_some(Mark::Drift)
+            } else {
+                (side > 0).then_some(Mark::NotCompared)
             };
             Cell {
                 verdict,
@@ -133,9 +135,10 @@ impl Comparison {
     fn order_row(&self, scenario: &ScenarioRow) -> Option<Row> {
         let beginning = format!("{}: order of ", scenario.scenario);
         let row = self.row("order of events", |side| {
-            match (self.drifts_of("order", side)).any(|drift| drift.of.starts_with(&beginning)) {
-                true => Cell::new("differs", Some(Mark::Drift)),
-                false => Cell::new("", None),
+            if (self.drifts_of("order", side)).any(|drift| drift.of.starts_with(&beginning)) {
+                Cell::new("differs", Some(Mark::Drift))
+            } else {
+                Cell::new("", None)
             }
         });
         let differs = row.cells.iter().any(|cell| cell.mark.is_some());

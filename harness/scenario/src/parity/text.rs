@@ -24,9 +24,10 @@ pub fn to_detailed_text(comparison: &Comparison) -> String {
     for row in comparison.timer_rows() {
         let spans: Vec<&str> = row.cells.iter().map(|cell| cell.value.as_str()).collect();
         let named = |(side, span)| format!("{span} in {}", comparison.label(side));
-        let times = match spans.iter().all(|span| *span == spans[0]) {
-            true => vec![format!("{} on all sides", spans[0])],
-            false => spans.iter().enumerate().map(named).collect(),
+        let times = if spans.iter().all(|span| *span == spans[0]) {
+            vec![format!("{} on all sides", spans[0])]
+        } else {
+            spans.iter().enumerate().map(named).collect()
         };
         lines.push(format!("predicted: {} {}", row.name, times.join(", ")));
     }

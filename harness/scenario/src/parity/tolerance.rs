@@ -168,12 +168,13 @@ impl Tolerance {
                     return None;
                 }
                 // Next to 0, or if no factor is tolerated, only the distance counts.
-                Some(match low > 0.0 && times > 1.0 {
-                    true => format!(
+                Some(if low > 0.0 && times > 1.0 {
+                    format!(
                         "a factor of {} (tolerated: {times})",
                         above(high / low, times)
-                    ),
-                    false => format!("{} apart (tolerated: {slack})", above(high - low, slack)),
+                    )
+                } else {
+                    format!("{} apart (tolerated: {slack})", above(high - low, slack))
                 })
             }
         }

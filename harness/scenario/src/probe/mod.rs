@@ -311,9 +311,10 @@ probes! {
     },
     job: job,
     looks: own_services::look_at_job(agents, job, expected).await,
-    says: match expected.endpoints.is_empty() {
-        true => write!(f, "your job `{job}` running"),
-        false => write!(f, "your job `{job}` answering"),
+    says: if expected.endpoints.is_empty() {
+        write!(f, "your job `{job}` running")
+    } else {
+        write!(f, "your job `{job}` answering")
     };
 
     /// All instances of a service of the user answer a request. It cannot be written in scripts.

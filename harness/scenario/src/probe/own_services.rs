@@ -98,9 +98,10 @@ pub(super) async fn look_at_job(
         }
         JobKind::Batch | JobKind::Periodic | JobKind::Parameterized => {
             let has_begun = |one: &AllocStub| one.is_running() || one.client_status == "complete";
-            return match all.iter().any(has_begun) {
-                true => Look::Done(in_words(&all)),
-                false => not_yet(),
+            return if all.iter().any(has_begun) {
+                Look::Done(in_words(&all))
+            } else {
+                not_yet()
             };
         }
     }

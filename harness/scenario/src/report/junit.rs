@@ -31,9 +31,10 @@ pub fn to_junit(reports: &[Report]) -> String {
         *number += 1;
         // The engine of a run that did not start is not known. So its number includes all runs of the
         // scenario.
-        let number = match report.not_run {
-            true => *of_scenario,
-            false => *number,
+        let number = if report.not_run {
+            *of_scenario
+        } else {
+            *number
         };
         xml.push_str(&case(report, number));
     }
@@ -63,9 +64,10 @@ fn case(report: &Report, number: usize) -> String {
     };
     let notes = report.notes.iter().filter(|note| Note::of(note).is_some());
     let notes: Vec<&str> = notes.map(String::as_str).collect();
-    let notes = match notes.is_empty() {
-        true => String::new(),
-        false => format!("<system-out>{}</system-out>", escape(&notes.join("\n"))),
+    let notes = if notes.is_empty() {
+        String::new()
+    } else {
+        format!("<system-out>{}</system-out>", escape(&notes.join("\n")))
     };
     format!("{head}{body}{notes}</testcase>\n")
 }

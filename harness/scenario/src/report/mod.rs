@@ -302,9 +302,12 @@ impl Report {
     /// Returns the agents' architecture, e.g. `s390x (emulated)`; an empty text if it is not known.
     #[must_use]
     pub fn arch_label(&self) -> String {
-        let of = |agent: &AgentReport| match agent.emulated {
-            true => format!("{} (emulated)", agent.arch),
-            false => agent.arch.to_string(),
+        let of = |agent: &AgentReport| {
+            if agent.emulated {
+                format!("{} (emulated)", agent.arch)
+            } else {
+                agent.arch.to_string()
+            }
         };
         let all: BTreeSet<String> = self.agents.iter().map(of).collect();
         all.into_iter().collect::<Vec<_>>().join(", ")

@@ -145,9 +145,10 @@ pub(super) fn html<'a>(reports: impl Iterator<Item = &'a Report>) -> String {
 /// Returns a link. Other addresses, e.g. `javascript:...` in a file from another source, are shown as text.
 fn address(link: &str) -> String {
     let shown = escaped(link);
-    match link.starts_with("https://") || link.starts_with("http://") {
-        true => format!("<a href=\"{shown}\">{shown}</a>"),
-        false => shown,
+    if link.starts_with("https://") || link.starts_with("http://") {
+        format!("<a href=\"{shown}\">{shown}</a>")
+    } else {
+        shown
     }
 }
 

@@ -119,9 +119,10 @@ mod tests {
 
         let reader = ConfigurationReader::start(&agents);
         let has_answered = || async {
-            match reader.answers.lock().unwrap().contains_key(&server) {
-                true => Look::Done(()),
-                false => Look::NotYet("no answer".to_owned()),
+            if reader.answers.lock().unwrap().contains_key(&server) {
+                Look::Done(())
+            } else {
+                Look::NotYet("no answer".to_owned())
             }
         };
         let first_answer = poll::eventually(WITHIN, INTERVAL, "an answer", has_answered);

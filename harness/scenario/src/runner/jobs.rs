@@ -164,9 +164,10 @@ async fn stop_job(agents: &Directory, job: &str, purge: bool) -> Result<(), Poll
     let what = format!("{verb} `{job}`");
     poll::eventually(2 * STOPPED_WITHIN, INTERVAL, &what, || async {
         let stopped = agents.ask(|api| async move {
-            match purge {
-                true => api.purge_job(job, STOPPED_WITHIN).await,
-                false => api.stop_job(job, false).await.map(drop),
+            if purge {
+                api.purge_job(job, STOPPED_WITHIN).await
+            } else {
+                api.stop_job(job, false).await.map(drop)
             }
         });
         match stopped.await {

@@ -342,9 +342,10 @@ async fn run_and_heal(
 /// before.
 async fn clean_up(scene: &Scene<'_>, keeps_jobs: bool, before: States, report: &mut Report) {
     let jobs = async {
-        match keeps_jobs {
-            false => jobs::remove(scene).await,
-            true => Vec::new(),
+        if keeps_jobs {
+            Vec::new()
+        } else {
+            jobs::remove(scene).await
         }
     };
     let (residue, jobs) = futures::join!(residue::compare(scene, before), jobs);

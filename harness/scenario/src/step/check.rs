@@ -112,9 +112,10 @@ pub(super) async fn run(
             "commands on this machine are not allowed".to_owned(),
         ));
     };
-    let phase = phase.unwrap_or(match scene.ledger.ever_touched().is_empty() {
-        true => Phase::Before,
-        false => Phase::After,
+    let phase = phase.unwrap_or(if scene.ledger.ever_touched().is_empty() {
+        Phase::Before
+    } else {
+        Phase::After
     });
     let agents = scene.agents_to_ask("the addresses of the services")?;
     let addresses = Addresses::of(scene, &agents).await;

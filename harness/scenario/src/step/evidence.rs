@@ -47,12 +47,13 @@ impl Unchecked {
     async fn check(&self, scene: &Scene<'_>) -> Result<(), String> {
         let Injection { fault, agent } = &self.injection;
         let look = || async {
-            match fault
+            if fault
                 .has_effect(scene.target, agent, self.before.as_deref())
                 .await
             {
-                true => Look::Done(()),
-                false => Look::NotYet("no effect".to_owned()),
+                Look::Done(())
+            } else {
+                Look::NotYet("no effect".to_owned())
             }
         };
         // On a slow machine, one look at an agent's network takes longer than an effect may.

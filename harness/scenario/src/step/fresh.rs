@@ -130,9 +130,10 @@ pub(super) async fn confirm(
             }
         });
         let silent: Vec<_> = join_all(silent).await.into_iter().flatten().collect();
-        match silent.is_empty() {
-            true => Look::Done(String::new()),
-            false => Look::NotYet(silent.join(", ")),
+        if silent.is_empty() {
+            Look::Done(String::new())
+        } else {
+            Look::NotYet(silent.join(", "))
         }
     };
     let longest = scene.allowed(scene.target.engine().time_scale.allowed(LONGEST));

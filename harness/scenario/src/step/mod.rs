@@ -359,9 +359,10 @@ steps! {
         purge: bool,
     } as stop_job::FORM,
     does: stop_job::run(scene, job, *purge).await,
-    says: match purge {
-        true => write!(f, "stop and purge job `{job}`"),
-        false => write!(f, "stop job `{job}`"),
+    says: if *purge {
+        write!(f, "stop and purge job `{job}`")
+    } else {
+        write!(f, "stop job `{job}`")
     };
 
     /// Starts instances of a parameterized job.

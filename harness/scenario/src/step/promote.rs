@@ -67,13 +67,14 @@ pub(super) async fn when_healthy(
             _ => Look::Done(groups().next().is_some()),
         }
     };
-    match poll::eventually(within, INTERVAL, &what, || {
+    if poll::eventually(within, INTERVAL, &what, || {
         current_deployment(&agents, job, judge)
     })
     .await?
     {
-        true => run(scene, job).await,
-        false => Ok("this change needs no canaries".to_owned()),
+        run(scene, job).await
+    } else {
+        Ok("this change needs no canaries".to_owned())
     }
 }
 

@@ -73,9 +73,10 @@ pub(super) async fn root_key(scene: &Scene<'_>) -> Result<String, StepError> {
             }
         },
     );
-    Ok(match rotated.await? {
-        true => "a new root key is active".to_owned(),
-        false => "this Nomad has no root keys".to_owned(),
+    Ok(if rotated.await? {
+        "a new root key is active".to_owned()
+    } else {
+        "this Nomad has no root keys".to_owned()
     })
 }
 

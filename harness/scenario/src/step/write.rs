@@ -69,11 +69,12 @@ where
         }
     })
     .await?;
-    written.map_err(|error| match error.is_retryable() {
-        true => StepError::Inconclusive {
-            why: format!("{what}: unknown whether it was applied: {error}"),
-        },
-        false => {
+    written.map_err(|error| {
+        if error.is_retryable() {
+            StepError::Inconclusive {
+                why: format!("{what}: unknown whether it was applied: {error}"),
+            }
+        } else {
             let why = format!("{what}: {error}");
             StepError::answered(scene, why, error.status(), FailureKind::Refused)
         }

@@ -103,9 +103,10 @@ fn healthy_or_new(known: &BTreeMap<String, Instance>) -> Vec<Instance> {
         found.cloned().collect()
     };
     let healthy = with_health(Some(true));
-    match healthy.is_empty() {
-        true => with_health(None),
-        false => healthy,
+    if healthy.is_empty() {
+        with_health(None)
+    } else {
+        healthy
     }
 }
 

@@ -244,13 +244,12 @@ fn describe_failed(recorder: &Recorder, load: &Load, failed: &[&Attempt]) -> Opt
     let mut with_faults = timeline
         .of(Kind::Injected)
         .filter_map(|event| event.agent.as_ref());
-    let hint = match load.endpoint.is_none()
+    let hint = if load.endpoint.is_none()
         && with_faults.any(|agent| agent.as_str() == first.to.node)
     {
-        true => {
-            " (if the scenario's fault is meant to cost requests, set `tolerant = true` in `start \"load\"`)"
-        }
-        false => "",
+        " (if the scenario's fault is meant to cost requests, set `tolerant = true` in `start \"load\"`)"
+    } else {
+        ""
     };
     Some(format!(
         "{} of the requests to `{}` failed{hint}; the first at {:.1} s to `{}` on `{}`: {}",

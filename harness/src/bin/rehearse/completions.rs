@@ -82,9 +82,12 @@ fn script(shell: Shell) -> String {
                 let mut options = [" -l cluster ", " -l on "].iter();
                 line.ends_with(" -r") && options.any(|option| line.contains(option))
             };
-            let lines = script.lines().map(|line| match names_a_cluster(&line) {
-                true => format!("{line} -f -a '(__rehearse_names)'\n"),
-                false => format!("{line}\n"),
+            let lines = script.lines().map(|line| {
+                if names_a_cluster(&line) {
+                    format!("{line} -f -a '(__rehearse_names)'\n")
+                } else {
+                    format!("{line}\n")
+                }
             });
             lines.collect::<String>() + FISH
         }

@@ -49,9 +49,10 @@ pub async fn run(_: Args, context: &Context) -> Result<ExitCode, Failure> {
         Format::Json => output::json(&as_json(&findings)),
         Format::Text => output::text(&as_table(&findings)),
     }
-    Ok(match doctor::can_start(&findings) {
-        true => ExitCode::SUCCESS,
-        false => Exit::MachineProblem.into(),
+    Ok(if doctor::can_start(&findings) {
+        ExitCode::SUCCESS
+    } else {
+        Exit::MachineProblem.into()
     })
 }
 
@@ -93,9 +94,10 @@ fn summary(findings: &[Finding]) -> String {
         .filter(|level| count(*level) > 0)
         .map(|level| format!("{} {}", count(level), level.word()))
         .collect();
-    let verdict = match doctor::can_start(findings) {
-        true => "clusters can start on this machine",
-        false => "clusters cannot start on this machine",
+    let verdict = if doctor::can_start(findings) {
+        "clusters can start on this machine"
+    } else {
+        "clusters cannot start on this machine"
     };
     format!("{verdict} ({})", counted.join(", "))
 }

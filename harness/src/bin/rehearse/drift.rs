@@ -30,14 +30,11 @@ fn not_covered(cluster: &DockerCluster) -> Vec<String> {
         .adoption
         .as_ref()
         .is_some_and(|one| !one.filters.is_empty());
-    let groups = match closed {
-        true => {
-            "security groups: this cluster has the rules from the time when it was created, which may have changed \
+    let groups = if closed {
+        "security groups: this cluster has the rules from the time when it was created, which may have changed \
              since"
-        }
-        false => {
-            "security groups: here every agent reaches every other on every port (check them with rehearse lint DIR)"
-        }
+    } else {
+        "security groups: here every agent reaches every other on every port (check them with rehearse lint DIR)"
     };
     let mut not_covered = vec![
         groups.to_owned(),

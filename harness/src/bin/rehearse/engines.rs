@@ -97,9 +97,10 @@ impl Context {
                 // The folder may be missing although processes of the cluster are still running.
                 let processes = Arc::new(Processes::new(&self.environment));
                 let of_cluster = [(docker::labels::CLUSTER, Some(name))];
-                match processes.containers(&of_cluster).await?.is_empty() {
-                    false => Ok(processes),
-                    true => Ok(self.docker().await?),
+                if processes.containers(&of_cluster).await?.is_empty() {
+                    Ok(self.docker().await?)
+                } else {
+                    Ok(processes)
                 }
             }
             _ => Ok(self.docker().await?),

@@ -139,9 +139,10 @@ fn with_heading(arg: Arg) -> Arg {
     };
     let is_rare = is_in(rare) || arg.is_hide_short_help_set();
     let own = arg.get_help_heading().is_some() || heading == "Options";
-    match own {
-        true => arg.hide_short_help(is_rare),
-        false => arg.help_heading(heading).hide_short_help(is_rare),
+    if own {
+        arg.hide_short_help(is_rare)
+    } else {
+        arg.help_heading(heading).hide_short_help(is_rare)
     }
 }
 

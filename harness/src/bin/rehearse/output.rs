@@ -55,9 +55,10 @@ fn print(text: &str) {
 /// Prints the content of a file or log. It is printed unchanged into a file or pipe, and escaped if a terminal or the
 /// log of a CI build shows it. Returns false if the pipe was closed.
 pub fn document(text: &str) -> bool {
-    match is_shown_to_people() {
-        true => bytes(escape::lines(text).as_bytes()),
-        false => bytes(text.as_bytes()),
+    if is_shown_to_people() {
+        bytes(escape::lines(text).as_bytes())
+    } else {
+        bytes(text.as_bytes())
     }
 }
 
@@ -216,9 +217,10 @@ fn wrap_indented(text: &str, columns: usize) -> String {
             .find("  ")
             .map_or(line.len(), |end| blanks + end);
         let second = line.len() - line[label..].trim_start().len();
-        let indent = match second <= SECOND_COLUMN_MAX {
-            true => second,
-            false => blanks + INDENT,
+        let indent = if second <= SECOND_COLUMN_MAX {
+            second
+        } else {
+            blanks + INDENT
         };
         let indent = " ".repeat(indent.min(columns / 2));
         let mut rest = line.to_owned();
@@ -318,9 +320,12 @@ fn narrow(widths: &mut [usize], min_widths: &[usize], max_width: usize) {
 fn format_row<'c>(cells: impl Iterator<Item = &'c str>, widths: &[usize]) -> Vec<String> {
     let cells: Vec<Vec<String>> = cells
         .zip(widths)
-        .map(|(cell, width)| match cell.chars().count() > *width {
-            true => wrap(cell, *width),
-            false => vec![cell.to_owned()],
+        .map(|(cell, width)| {
+            if cell.chars().count() > *width {
+                wrap(cell, *width)
+            } else {
+                vec![cell.to_owned()]
+            }
         })
         .collect();
     let height = cells.iter().map(Vec::len).max().unwrap_or(0);

@@ -78,10 +78,11 @@ pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
 /// Fails if the folder does not exist.
 fn check_folder(args: &FolderArgs) -> Result<&FolderArgs, Failure> {
     let dir = args.dir.display();
-    match args.dir.is_dir() {
-        true => Ok(args),
-        false => Err(Failure::input(format!("no folder `{dir}`"))
-            .hint(format!("rehearse pki create --dir {dir}"))),
+    if args.dir.is_dir() {
+        Ok(args)
+    } else {
+        Err(Failure::input(format!("no folder `{dir}`"))
+            .hint(format!("rehearse pki create --dir {dir}")))
     }
 }
 
@@ -117,9 +118,10 @@ fn check_networks(networks: &[String]) -> Result<(), Failure> {
         Some(format!("--operator-cidr `{network}`: {why}"))
     });
     let wrong: Vec<String> = wrong.collect();
-    match wrong.is_empty() {
-        true => Ok(()),
-        false => Err(Failure::input(wrong.join("\nerror: "))),
+    if wrong.is_empty() {
+        Ok(())
+    } else {
+        Err(Failure::input(wrong.join("\nerror: ")))
     }
 }
 
@@ -198,12 +200,13 @@ fn rotate(args: &RotateArgs) -> Result<ExitCode, Failure> {
 /// Returns the hint if a file of the authority is missing. If the folder `ca` exists, the user keeps the key
 /// elsewhere, as recommended, and must copy it here for this command.
 fn authority_hint(dir: &Path, missing: &Path) -> String {
-    match dir.join("ca").is_dir() {
-        true => format!(
+    if dir.join("ca").is_dir() {
+        format!(
             "cp YOUR-COPY {}    # remove it afterwards",
             missing.display()
-        ),
-        false => format!("rehearse pki create --dir {}", dir.display()),
+        )
+    } else {
+        format!("rehearse pki create --dir {}", dir.display())
     }
 }
 

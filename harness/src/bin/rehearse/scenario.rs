@@ -363,9 +363,10 @@ fn format_files(files: Vec<PathBuf>, check: bool) -> Result<ExitCode, Failure> {
 /// Returns the path of a scenario that is named without its folder and ending, as for other commands.
 fn own_file(path: PathBuf) -> PathBuf {
     let own = Path::new(SCENARIO_FOLDER).join(format!("{}{}", path.display(), scenario::ENDING));
-    match !path.exists() && own.exists() {
-        true => own,
-        false => path,
+    if !path.exists() && own.exists() {
+        own
+    } else {
+        path
     }
 }
 

@@ -175,9 +175,10 @@ fn find_scenario(result: &Path) -> Result<Failing, Failure> {
             seed: runs::random_seed(),
         });
     }
-    let json = match result.is_dir() {
-        true => result.join("result.json"),
-        false => result.to_owned(),
+    let json = if result.is_dir() {
+        result.join("result.json")
+    } else {
+        result.to_owned()
     };
     let report: Report = serde_json::from_str(&read(&json)?).map_err(|error| {
         Failure::input(format!("`{}` is not a report: {error}", json.display()))

@@ -410,17 +410,21 @@ fn node_cells(node: &NodeStub, agents: &[AgentRow]) -> Vec<String> {
         .iter()
         .find(|one| one.info.name.as_str() == node.name);
     let is_stopped = agent.is_some_and(|one| one.process != AgentState::Running);
-    let status = match is_stopped && node.status == "ready" {
-        true => "ready (agent is not running)".to_owned(),
-        false => node.status.clone(),
+    let status = if is_stopped && node.status == "ready" {
+        "ready (agent is not running)".to_owned()
+    } else {
+        node.status.clone()
     };
     let drivers: Vec<String> = node
         .drivers
         .iter()
         .filter(|(_, driver)| driver.detected)
-        .map(|(name, driver)| match driver.healthy {
-            true => name.clone(),
-            false => format!("{name} (unhealthy)"),
+        .map(|(name, driver)| {
+            if driver.healthy {
+                name.clone()
+            } else {
+                format!("{name} (unhealthy)")
+            }
         })
         .collect();
     vec![

@@ -70,9 +70,10 @@ impl Printer for Terminal {
         }
         let (engine, agents) = (cluster.engine().clone(), cluster.agents().to_vec());
         let live = (!self.steps.verbose).then(output::live_line).flatten();
-        let prefix = match self.mixed || live.is_some() {
-            true => escape::line(&format!("{scenario:<20} ")),
-            false => String::new(),
+        let prefix = if self.mixed || live.is_some() {
+            escape::line(&format!("{scenario:<20} "))
+        } else {
+            String::new()
         };
         // The lines that a log gets only if a step does not pass; `None` if all lines are printed.
         let held_back = Mutex::new((!self.steps.verbose).then(Vec::new));

@@ -254,9 +254,10 @@ fn counted(cluster: &DockerCluster, role: Role) -> String {
     if platforms.is_empty() {
         let adoption = cluster.record().spec.adoption.iter();
         let mut agents = adoption.flat_map(|adoption| &adoption.agents);
-        return match role == Role::Client && agents.any(|agent| agent.is_client) {
-            true => "each is also a client".to_owned(),
-            false => format!("no {role}s"),
+        return if role == Role::Client && agents.any(|agent| agent.is_client) {
+            "each is also a client".to_owned()
+        } else {
+            format!("no {role}s")
         };
     }
     let texts: Vec<String> = platforms.iter().map(text).collect();

@@ -76,9 +76,10 @@ pub async fn run(
             ));
         }
     }
-    Ok(match outcome.fails {
-        true => Exit::Failed.into(),
-        false => ExitCode::SUCCESS,
+    Ok(if outcome.fails {
+        Exit::Failed.into()
+    } else {
+        ExitCode::SUCCESS
     })
 }
 

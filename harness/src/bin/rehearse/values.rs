@@ -246,9 +246,10 @@ fn example(dir: &Path, missing: &BTreeSet<String>) -> Option<String> {
     let found = found.map(|(path, has)| (missing.intersection(&has).count(), path));
     let best = found.max_by_key(|(has, path)| (*has, std::cmp::Reverse(path.clone())));
     let (has, path) = best.filter(|(has, _)| *has > 0)?;
-    let has = match has == missing.len() {
-        true => "has all of them".to_owned(),
-        false => format!("has {has} of {}", missing.len()),
+    let has = if has == missing.len() {
+        "has all of them".to_owned()
+    } else {
+        format!("has {has} of {}", missing.len())
     };
     Some(format!("{VAR}-file {}    # {has}", path.display()))
 }
@@ -394,9 +395,10 @@ pub fn pairs(texts: &[String]) -> Result<Vec<(String, String)>, Failure> {
 
 /// Reads JSON that Terraform printed, from a file or, for `-`, from standard input.
 pub fn read_terraform_output(path: &Path) -> Result<Configuration, Failure> {
-    let read = match path == Path::new("-") {
-        true => terraform::read_stream(std::io::stdin(), Path::new(terraform::STANDARD_INPUT)),
-        false => terraform::read_plan_json(path),
+    let read = if path == Path::new("-") {
+        terraform::read_stream(std::io::stdin(), Path::new(terraform::STANDARD_INPUT))
+    } else {
+        terraform::read_plan_json(path)
     };
     read.map_err(|error| {
         let hint = error.hint();

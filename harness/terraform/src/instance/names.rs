@@ -233,11 +233,12 @@ impl ModuleInstance {
 
     /// Returns the error for a single word that nothing declares.
     fn undeclared_name(&self, name: &str, site: &Site) -> EvalError {
-        let message = match self.variables.contains_key(name) {
-            true => format!("there is no `{name}`: write `var.{name}`"),
-            false => format!(
+        let message = if self.variables.contains_key(name) {
+            format!("there is no `{name}`: write `var.{name}`")
+        } else {
+            format!(
                 "there is no `{name}` here: if `${{{name}}}` is for a template or a shell, write `$${{{name}}}`"
-            ),
+            )
         };
         self.shared.missing_name(site, message)
     }

@@ -122,13 +122,16 @@ impl ModuleInstance {
         attributes: &BTreeMap<String, Value>,
         declared: &Declared<Block>,
     ) -> Option<Value> {
-        let unknown = |name: &str| match self.shared.random_placeholders {
-            true => Value::string(PLACEHOLDER),
-            false => Value::Unknown(Unknown::of(
-                Why::DataSource,
-                format!("{address}.outputs.{name}"),
-                declared.site.clone(),
-            )),
+        let unknown = |name: &str| {
+            if self.shared.random_placeholders {
+                Value::string(PLACEHOLDER)
+            } else {
+                Value::Unknown(Unknown::of(
+                    Why::DataSource,
+                    format!("{address}.outputs.{name}"),
+                    declared.site.clone(),
+                ))
+            }
         };
         let (shared, dir) = (&self.shared.other_states, &self.shared.dir);
         shared.outputs(attributes, dir, unknown)

@@ -16,9 +16,12 @@ pub(super) fn detect_input(source: &Source) -> Result<(Basis, Json), PlanJsonErr
     let json: Json = match serde_json::from_str(&source.text) {
         Ok(json) => json,
         Err(error) => {
-            return first_test_plan(source).ok_or_else(|| match is_test_output(source) {
-                true => other(WITHOUT_PLAN),
-                false => syntax(source, &error),
+            return first_test_plan(source).ok_or_else(|| {
+                if is_test_output(source) {
+                    other(WITHOUT_PLAN)
+                } else {
+                    syntax(source, &error)
+                }
             });
         }
     };

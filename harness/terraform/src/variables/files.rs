@@ -53,9 +53,10 @@ pub(super) fn read_file(
     {
         return read_json(&source);
     }
-    let body = match outdated {
-        true => rehearse_hcl::outdated::parse_body(&source).map(|(body, _)| body),
-        false => parse_body(&source),
+    let body = if outdated {
+        rehearse_hcl::outdated::parse_body(&source).map(|(body, _)| body)
+    } else {
+        parse_body(&source)
     };
     let body = body.map_err(EvalError::from)?;
     let origin = Origin::whole(source);

@@ -67,9 +67,10 @@ fn records(text: &str) -> Result<Vec<(usize, Vec<String>)>, String> {
 fn field(text: &str) -> Result<(String, usize), &'static str> {
     let Some(quoted) = text.strip_prefix('"') else {
         let end = text.find([',', '\n']).unwrap_or(text.len());
-        return match text[..end].contains('"') {
-            true => Err("a `\"` in a field that is not in quotes"),
-            false => Ok((text[..end].to_owned(), end)),
+        return if text[..end].contains('"') {
+            Err("a `\"` in a field that is not in quotes")
+        } else {
+            Ok((text[..end].to_owned(), end))
         };
     };
     let mut field = String::new();

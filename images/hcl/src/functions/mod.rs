@@ -66,9 +66,10 @@ impl Args<'_> {
                 let written = path.strip_prefix(self.scope.dir).unwrap_or(path);
                 let folder = self.site.file.parent().unwrap_or(Path::new(""));
                 let beside = folder.join(written);
-                let more = match beside != path && beside.is_file() {
-                    true => format!(", but there is `{}`", beside.display()),
-                    false => String::new(),
+                let more = if beside != path && beside.is_file() {
+                    format!(", but there is `{}`", beside.display())
+                } else {
+                    String::new()
                 };
                 detail::missing_file(path.display(), &more)
             }
@@ -247,9 +248,10 @@ pub(super) fn call(
         Named::Unknown => None,
     };
     let unknown_function = || {
-        let what = match scope.language.has_functions() {
-            true => format!("unknown function `{name}`"),
-            false => format!("`{name}`: functions are not allowed here"),
+        let what = if scope.language.has_functions() {
+            format!("unknown function `{name}`")
+        } else {
+            format!("`{name}`: functions are not allowed here")
         };
         fault(site.clone(), what)
     };
@@ -312,9 +314,10 @@ fn apply(
     }
     result.map_err(|message| EvalError {
         // A missing file may be created before Terraform runs.
-        why: match lacks_file.get() {
-            true => Why::Elsewhere,
-            false => Why::Error,
+        why: if lacks_file.get() {
+            Why::Elsewhere
+        } else {
+            Why::Error
         },
         ..fault(site.clone(), message)
     })

@@ -195,9 +195,10 @@ fn title(args: &Args<'_>) -> Result<Value, String> {
         } else {
             titled.push(c)
         }
-        start = match c.is_ascii() {
-            true => !(c.is_ascii_alphanumeric() || c == '_'),
-            false => c.is_whitespace(),
+        start = if c.is_ascii() {
+            !(c.is_ascii_alphanumeric() || c == '_')
+        } else {
+            c.is_whitespace()
         };
     }
     Ok(Value::String(titled))

@@ -47,9 +47,10 @@ fn formatted(format: &str, time: &DateTime<FixedOffset>) -> Result<String, Strin
             continue;
         }
         let verb = &rest[..rest.len() - rest.trim_start_matches(next).len()];
-        match next.is_ascii_alphabetic() {
-            true => part(&mut text, verb, time)?,
-            false => text.push_str(verb),
+        if next.is_ascii_alphabetic() {
+            part(&mut text, verb, time)?
+        } else {
+            text.push_str(verb)
         }
         rest = &rest[verb.len()..];
     }

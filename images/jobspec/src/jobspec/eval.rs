@@ -260,11 +260,10 @@ impl Names for KnownValues {
     }
 
     fn reads_files(&self) -> Result<(), String> {
-        match self.reads_files {
-            true => Ok(()),
-            false => Err(
-                "servers do not read files: `rehearse job run` inserts their content".to_owned(),
-            ),
+        if self.reads_files {
+            Ok(())
+        } else {
+            Err("servers do not read files: `rehearse job run` inserts their content".to_owned())
         }
     }
 

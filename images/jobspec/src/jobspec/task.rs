@@ -17,9 +17,10 @@ pub(super) fn read(block: BlockReader<'_>, restart: &RestartPolicy) -> Task {
         check_raw_exec_config(&block);
     }
     // Only tasks in containers can have another user here.
-    let user = match driver == "docker" {
-        true => block.string("user").unwrap_or_default(),
-        false => String::new(),
+    let user = if driver == "docker" {
+        block.string("user").unwrap_or_default()
+    } else {
+        String::new()
     };
     let task = Task {
         config: block.json("config"),

@@ -127,9 +127,10 @@ pub fn render(
     let text = run::execute(&nodes, &context);
     let unanswered = context.unanswered.into_inner();
     // An error may be caused by missing data.
-    match unanswered.is_empty() {
-        true => text.map(Outcome::Text),
-        false => Ok(Outcome::NeedsData(unanswered)),
+    if unanswered.is_empty() {
+        text.map(Outcome::Text)
+    } else {
+        Ok(Outcome::NeedsData(unanswered))
     }
 }
 

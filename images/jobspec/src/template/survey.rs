@@ -183,9 +183,10 @@ impl Trace {
         if let (true, Some(element)) = (object.is_empty(), &*self.element.borrow()) {
             object.insert(PLACEHOLDER_KEY.to_owned(), element.placeholder());
         }
-        match object.is_empty() {
-            true => self.text().into(),
-            false => object.into(),
+        if object.is_empty() {
+            self.text().into()
+        } else {
+            object.into()
         }
     }
 
@@ -193,13 +194,18 @@ impl Trace {
     pub(super) fn text(&self) -> String {
         let name = self.name.to_lowercase();
         let has = |parts: &[&str]| parts.iter().any(|part| name.contains(part));
-        let text = match () {
-            () if self.is_number.get() || has(&["count", "ttl", "timeout", "size", "max"]) => "1",
-            () if has(&["port"]) => "8080",
-            () if has(&["url", "uri", "endpoint"]) => "http://127.0.0.1:8080",
-            () if has(&["addr", "host", "server"]) || name == "ip" => "127.0.0.1",
-            () if has(&["mail"]) => "made-up@example.com",
-            () => "made-up",
+        let text = if self.is_number.get() || has(&["count", "ttl", "timeout", "size", "max"]) {
+            "1"
+        } else if has(&["port"]) {
+            "8080"
+        } else if has(&["url", "uri", "endpoint"]) {
+            "http://127.0.0.1:8080"
+        } else if has(&["addr", "host", "server"]) || name == "ip" {
+            "127.0.0.1"
+        } else if has(&["mail"]) {
+            "made-up@example.com"
+        } else {
+            "made-up"
         };
         text.to_owned()
     }

@@ -168,12 +168,12 @@ impl Value {
     pub(super) fn compare(&self, other: &Self) -> Result<Ordering, String> {
         let numbers = matches!(self, Self::Int(_) | Self::Float(_))
             || matches!(other, Self::Int(_) | Self::Float(_));
-        let compared = match numbers {
-            true => self
-                .number()
+        let compared = if numbers {
+            self.number()
                 .zip(other.number())
-                .and_then(|(one, other)| one.partial_cmp(&other)),
-            false => Some(self.text().cmp(&other.text())),
+                .and_then(|(one, other)| one.partial_cmp(&other))
+        } else {
+            Some(self.text().cmp(&other.text()))
         };
         compared.ok_or_else(|| "incompatible types for comparison".to_owned())
     }

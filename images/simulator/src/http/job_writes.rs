@@ -227,9 +227,10 @@ pub(super) fn refuse_to_skip_delays(call: &Call, job: &Job) -> Result<(), ApiErr
     let has_delay = job.task_groups.iter().any(|group| {
         group.shutdown_delay > Some(0) || group.tasks.iter().any(|task| task.shutdown_delay > 0)
     });
-    match call.truth("no_shutdown_delay")? && has_delay {
-        true => Err(ApiError::not_simulated("parameter `no_shutdown_delay`")),
-        false => Ok(()),
+    if call.truth("no_shutdown_delay")? && has_delay {
+        Err(ApiError::not_simulated("parameter `no_shutdown_delay`"))
+    } else {
+        Ok(())
     }
 }
 

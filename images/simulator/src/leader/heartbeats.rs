@@ -39,9 +39,10 @@ pub(super) async fn run(ctx: Context) {
 /// sent one to it are not changed.
 fn reset_deadlines(ctx: &Context) {
     let term = term(ctx);
-    let granted = match plant::is(Plant::NewLeaderLosesNodes) {
-        true => Duration::ZERO,
-        false => clock::scaled(ctx.settings.failover_heartbeat_ttl),
+    let granted = if plant::is(Plant::NewLeaderLosesNodes) {
+        Duration::ZERO
+    } else {
+        clock::scaled(ctx.settings.failover_heartbeat_ttl)
     };
     let by = Instant::now() + granted;
     let mut deadlines = ctx.leader.lock_deadlines();

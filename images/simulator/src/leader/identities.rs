@@ -65,9 +65,10 @@ fn life() -> Nanos {
 
 /// Returns whether a client gets a new identity. `shown` is the time at which the one in its request expires.
 fn is_due(shown: Option<Nanos>, now: Nanos, took_over: bool) -> bool {
-    let renewal_window = match took_over && plant::is(Plant::IdentitiesNotRenewed) {
-        true => 0,
-        false => clock::scaled_time(life()) / 3,
+    let renewal_window = if took_over && plant::is(Plant::IdentitiesNotRenewed) {
+        0
+    } else {
+        clock::scaled_time(life()) / 3
     };
     shown.is_none_or(|end| end - now < renewal_window)
 }

@@ -116,11 +116,12 @@ impl Placer {
         penalised: &BTreeSet<String>,
     ) -> Result<Choice, Box<AllocMetrics>> {
         let ranking = Ranking::new(job, group, penalised, self.spread_nodes);
-        let limit = match ranking.needs_many_candidates() {
-            true => usize::try_from(group.count)
+        let limit = if ranking.needs_many_candidates() {
+            usize::try_from(group.count)
                 .unwrap_or(0)
-                .max(self.compared_nodes),
-            false => candidate_limit(job, nodes.len()),
+                .max(self.compared_nodes)
+        } else {
+            candidate_limit(job, nodes.len())
         };
         let requirements = Requirements::of(job, group);
         let mut shuffled = nodes.to_vec();

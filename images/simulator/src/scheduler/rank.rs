@@ -199,10 +199,12 @@ fn even_spread_score(counts: &BTreeMap<String, f64>, value: &str) -> f64 {
             (least - own) / least
         };
     }
-    match () {
-        () if most <= least => -1.0,
-        () if least == 0.0 => 1.0,
-        () => (most - least) / least,
+    if most <= least {
+        -1.0
+    } else if least == 0.0 {
+        1.0
+    } else {
+        (most - least) / least
     }
 }
 

@@ -56,9 +56,10 @@ pub(super) fn answer(responder: &Responder, request: &AwsRequest) -> Answer {
     match describe(responder, request) {
         Ok(machines) => {
             let names: Vec<&str> = machines.iter().map(|one| one.name.as_str()).collect();
-            let message = match names.is_empty() {
-                true => no_match_message(request),
-                false => format!("found {}", names.join(", ")),
+            let message = if names.is_empty() {
+                no_match_message(request)
+            } else {
+                format!("found {}", names.join(", "))
             };
             xml(StatusCode::OK, machines_xml(&machines)).with_log(message)
         }

@@ -129,9 +129,10 @@ impl AgentProcess {
         let Some(agent) = self.agent() else {
             return Ok(());
         };
-        let signal = match frozen {
-            true => Signal::SIGSTOP,
-            false => Signal::SIGCONT,
+        let signal = if frozen {
+            Signal::SIGSTOP
+        } else {
+            Signal::SIGCONT
         };
         let mut reached = Vec::new();
         // The next search finds processes that were started in between, because their parent is frozen

@@ -27,34 +27,28 @@ impl Attempt<'_> {
         ) = (self.companions, main_program(programs));
         let refuse = |why: String| Err(CompanionError::Unusable(why).into());
         let oldest = CompanionRequest::IDENTITIES_SINCE;
-        match () {
-            () if consul.is_none() && !keys.is_empty() => {
-                return refuse("`--consul-key` needs `--consul`".to_owned());
+        if consul.is_none() && !keys.is_empty() {
+            return refuse("`--consul-key` needs `--consul`".to_owned());
+        } else if vault.is_none() && !secrets.is_empty() {
+            return refuse("`--vault-secret` needs `--vault`".to_owned());
+        } else if consul.is_none() && vault.is_none() {
+            return Ok(None);
+        } else if nomad.info.simulated {
+            return Err(CompanionError::Simulated.into());
+        } else if !self.spec.further_regions.is_empty() {
+            return Err(CompanionError::Regions.into());
+        } else if self.docker.processes().is_some() {
+            return Err(EngineError::NeedsContainers {
+                what: "Consul or Vault".to_owned(),
             }
-            () if vault.is_none() && !secrets.is_empty() => {
-                return refuse("`--vault-secret` needs `--vault`".to_owned());
-            }
-            () if consul.is_none() && vault.is_none() => return Ok(None),
-            () if nomad.info.simulated => return Err(CompanionError::Simulated.into()),
-            () if !self.spec.further_regions.is_empty() => {
-                return Err(CompanionError::Regions.into());
-            }
-            () if self.docker.processes().is_some() => {
-                return Err(EngineError::NeedsContainers {
-                    what: "Consul or Vault".to_owned(),
-                }
-                .into());
-            }
-            () if vault.is_some() && nomad.version < oldest => {
-                return refuse(format!(
-                    "Vault needs Nomad {oldest} or later here, but this is {}",
-                    nomad.version
-                ));
-            }
-            () if consul.is_some() && programs.values().any(|one| !one.tools) => {
-                return refuse(format!("Consul needs `{BUILT_IN}` in the agents' image"));
-            }
-            () => {}
+            .into());
+        } else if vault.is_some() && nomad.version < oldest {
+            return refuse(format!(
+                "Vault needs Nomad {oldest} or later here, but this is {}",
+                nomad.version
+            ));
+        } else if consul.is_some() && programs.values().any(|one| !one.tools) {
+            return refuse(format!("Consul needs `{BUILT_IN}` in the agents' image"));
         }
         let (supply, arch) = (
             self.supply(self.progress),

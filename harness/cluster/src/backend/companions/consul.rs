@@ -217,13 +217,15 @@ impl DockerCluster {
             "disable_update_check": true,
             "acl": { "enabled": true, "default_policy": "deny", "tokens": { "agent": stored.agent_token } },
         });
-        all["recursors"] = match member.is_server {
+        all["recursors"] = if spec.adoption.is_some() {
             // Agents from `--from` have no way out.
-            _ if spec.adoption.is_some() => json!([]),
-            true => json!([DOCKER_DNS]),
-            false => servers()
-                .map(|one| format!("{}:8600", one.address))
-                .collect(),
+            json!([])
+        } else if member.is_server {
+            json!([DOCKER_DNS])
+        } else {
+            servers()
+                .map(|server| format!("{}:8600", server.address))
+                .collect()
         };
         if member.is_server {
             let first = if member.version < INITIAL_MANAGEMENT_SINCE {

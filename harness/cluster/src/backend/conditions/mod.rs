@@ -411,9 +411,10 @@ async fn root_key(tracker: &Tracker<'_>, servers: &[(&AgentInfo, Api)]) -> Resul
             .map_err(|error| Unmet::from_error(agent, &error))?
             .value;
         let mut keys = keys.as_array().into_iter().flatten();
-        match keys.any(|key| key["State"] == "active") {
-            true => Ok(()),
-            false => Err(Unmet::not_yet(None, "the leader has not created one yet")),
+        if keys.any(|key| key["State"] == "active") {
+            Ok(())
+        } else {
+            Err(Unmet::not_yet(None, "the leader has not created one yet"))
         }
     };
     tracker.wait_for(Condition::RootKey, look).await

@@ -226,9 +226,10 @@ impl Folder {
         is_stopped: bool,
     ) -> Result<(), FolderError> {
         let path = self.path.join(format!("{agent}.stopped"));
-        match is_stopped {
-            true => private_file(&path, ""),
-            false => std::fs::remove_file(&path).map_err(disk("remove", &path)),
+        if is_stopped {
+            private_file(&path, "")
+        } else {
+            std::fs::remove_file(&path).map_err(disk("remove", &path))
         }
     }
 

@@ -273,16 +273,19 @@ impl DockerEngine for Docker {
             (None, Some(folder)) => login::find(folder, reference).await,
             (login, _) => login,
         };
-        let credentials = login.map(|login| match login.user.is_empty() {
-            true => DockerCredentials {
-                identitytoken: Some(login.secret),
-                ..DockerCredentials::default()
-            },
-            false => DockerCredentials {
-                username: Some(login.user),
-                password: Some(login.secret),
-                ..DockerCredentials::default()
-            },
+        let credentials = login.map(|login| {
+            if login.user.is_empty() {
+                DockerCredentials {
+                    identitytoken: Some(login.secret),
+                    ..DockerCredentials::default()
+                }
+            } else {
+                DockerCredentials {
+                    username: Some(login.user),
+                    password: Some(login.secret),
+                    ..DockerCredentials::default()
+                }
+            }
         });
         // Without a tag, the engine would pull all tags.
         let named = reference
@@ -634,9 +637,10 @@ impl DockerEngine for Docker {
             .map_ok(output)
             .map_err(move |error| wrap("read the log of container", &object, error))
             .boxed();
-        match follow {
-            true => log,
-            false => with_silence_limit(log, id.to_owned()),
+        if follow {
+            log
+        } else {
+            with_silence_limit(log, id.to_owned())
         }
     }
 

@@ -303,9 +303,10 @@ impl Fetcher {
 
     fn client(&self, url: &str) -> &Client {
         let here = ["http://127.", "http://[::1]", "http://localhost"];
-        match here.iter().any(|start| url.starts_with(start)) {
-            true => &self.direct,
-            false => &self.proxied,
+        if here.iter().any(|start| url.starts_with(start)) {
+            &self.direct
+        } else {
+            &self.proxied
         }
     }
 

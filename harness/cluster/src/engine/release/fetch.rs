@@ -394,9 +394,10 @@ fn linux_builds(sums: &str, name: &str, version: &Version) -> String {
         .filter_map(|word| word.strip_prefix(&prefix)?.strip_suffix(".zip"))
         .map(|arch| format!("`{arch}`"))
         .collect();
-    match builds.is_empty() {
-        true => "other systems".to_owned(),
-        false => builds.join(", "),
+    if builds.is_empty() {
+        "other systems".to_owned()
+    } else {
+        builds.join(", ")
     }
 }
 

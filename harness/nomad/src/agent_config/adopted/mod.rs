@@ -76,9 +76,12 @@ pub fn substitutions(
         let setting = adopted.settings.iter().find(|one| one.key == change.key);
         let hidden = change.hidden;
         Substitution {
-            theirs: setting.map(|one| match hidden {
-                true => "a secret".to_owned(),
-                false => one.value.to_string(),
+            theirs: setting.map(|one| {
+                if hidden {
+                    "a secret".to_owned()
+                } else {
+                    one.value.to_string()
+                }
             }),
             ours: change.shown.map(str::to_owned).or(change.ours),
             why: change.why,
@@ -365,9 +368,10 @@ impl Changes<'_> {
             let own = quote(agent.name.as_str());
             let ours = replace_addresses(&theirs, spec, plan, agent);
             let (ours, why) = if setting.key == "name" && theirs != own {
-                let why = match theirs.contains(PLACEHOLDER_INSTANCE) {
-                    true => "on AWS this is the machine's ID",
-                    false => "the container's name, which identifies the agent here",
+                let why = if theirs.contains(PLACEHOLDER_INSTANCE) {
+                    "on AWS this is the machine's ID"
+                } else {
+                    "the container's name, which identifies the agent here"
                 };
                 (own, why)
             } else if ours != theirs

@@ -167,9 +167,10 @@ fn number(value: &Value) -> Option<Value> {
         clippy::cast_possible_truncation,
         reason = "its fraction is zero and it is small"
     )]
-    let value = match whole {
-        true => json!(number as i64),
-        false => json!(number),
+    let value = if whole {
+        json!(number as i64)
+    } else {
+        json!(number)
     };
     Some(value)
 }

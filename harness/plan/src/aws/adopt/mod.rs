@@ -79,9 +79,10 @@ pub fn adopt(
     let mut problems = merge_problems(found);
     agents.sort_by_key(|agent| agent.role);
     let may_be_server = |machine: &Machine| machine.role != Some(Role::Client);
-    let has_server = match problems.is_empty() {
-        true => agents.iter().any(|agent| agent.role == Role::Server),
-        false => cluster.machines.iter().any(may_be_server),
+    let has_server = if problems.is_empty() {
+        agents.iter().any(|agent| agent.role == Role::Server)
+    } else {
+        cluster.machines.iter().any(may_be_server)
     };
     if !has_server {
         problems.insert(0, no_server_message(configuration, cluster, source));

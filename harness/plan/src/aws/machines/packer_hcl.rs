@@ -84,9 +84,10 @@ pub(crate) fn images(folder: &Path) -> Vec<Image> {
         .all(|name| names.insert(name));
     let mut images = Vec::new();
     for file in &files {
-        let parts: Vec<&File> = match is_one_template {
-            true => files.iter().collect(),
-            false => vec![file],
+        let parts: Vec<&File> = if is_one_template {
+            files.iter().collect()
+        } else {
+            vec![file]
         };
         images.extend(builds_for_aws(file).filter_map(|build| image(folder, &parts, file, build)));
     }

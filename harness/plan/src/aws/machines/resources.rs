@@ -339,9 +339,10 @@ pub(super) fn rollout(
         // If the version refers to the template, each change of the template replaces the instance.
         let version = resource.field("launch_template[0].version");
         let follows_template = matches!(version, Some(Value::Unknown(_)));
-        return match follows_template && !ignored(&["launch_template"]) {
-            true => Rollout::ReplacedAtOnce,
-            false => Rollout::Ignored,
+        return if follows_template && !ignored(&["launch_template"]) {
+            Rollout::ReplacedAtOnce
+        } else {
+            Rollout::Ignored
         };
     }
     let replaced = resource

@@ -192,30 +192,31 @@ fn find_servers(agent: &Adopted, keys: &[&str], adoption: &Adoption) -> ServersF
             }
         }
     }
-    match () {
-        () if !hosts.is_empty() => ServersFound::Hosts(hosts),
-        () if !reasons.is_empty() => ServersFound::Nothing(reasons.join("; ")),
-        () if agent.by_consul => ServersFound::Any,
-        () => {
-            let key = if agent.role == Role::Server {
-                "retry_join"
-            } else {
-                "servers` or `retry_join"
-            };
-            let misplaced = agent
-                .settings
-                .iter()
-                .find(|one| one.key.ends_with("retry_join") || one.key.ends_with("start_join"));
-            ServersFound::Nothing(match misplaced {
-                Some(one) => format!(
-                    "`{1}` has no effect for a {0}: it belongs in the block `{2}`  {3}",
-                    agent.role, one.key, agent.role, one.place
-                ),
-                None => format!(
-                    "its configuration has no `{key}`, and Consul does not run on the machine"
-                ),
-            })
-        }
+    if !hosts.is_empty() {
+        ServersFound::Hosts(hosts)
+    } else if !reasons.is_empty() {
+        ServersFound::Nothing(reasons.join("; "))
+    } else if agent.by_consul {
+        ServersFound::Any
+    } else {
+        let key = if agent.role == Role::Server {
+            "retry_join"
+        } else {
+            "servers` or `retry_join"
+        };
+        let misplaced = agent
+            .settings
+            .iter()
+            .find(|one| one.key.ends_with("retry_join") || one.key.ends_with("start_join"));
+        ServersFound::Nothing(match misplaced {
+            Some(one) => format!(
+                "`{1}` has no effect for a {0}: it belongs in the block `{2}`  {3}",
+                agent.role, one.key, agent.role, one.place
+            ),
+            None => {
+                format!("its configuration has no `{key}`, and Consul does not run on the machine")
+            }
+        })
     }
 }
 

@@ -26,9 +26,10 @@ impl AwsCluster {
         let count = |machine: &Machine| machine.count.known().copied().unwrap_or(1);
         let (mut servers, mut clients) = (0, 0);
         for machine in self.machines.iter_mut().filter(|machine| is_open(machine)) {
-            let role = match !has_server && servers < SERVERS {
-                true => Role::Server,
-                false => Role::Client,
+            let role = if !has_server && servers < SERVERS {
+                Role::Server
+            } else {
+                Role::Client
             };
             match role {
                 Role::Server => servers += count(machine),

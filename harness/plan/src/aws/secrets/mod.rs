@@ -166,9 +166,12 @@ impl Secrets {
 
     /// Returns tags for output. The value of a tag that contains a secret is hidden completely.
     pub(super) fn shown(&self, tags: &BTreeMap<String, String>) -> BTreeMap<String, String> {
-        let show = |text: &String| match self.are_in(text) {
-            true => HIDDEN.to_owned(),
-            false => text.clone(),
+        let show = |text: &String| {
+            if self.are_in(text) {
+                HIDDEN.to_owned()
+            } else {
+                text.clone()
+            }
         };
         tags.iter()
             .map(|(name, text)| (name.clone(), show(text)))

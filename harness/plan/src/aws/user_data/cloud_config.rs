@@ -74,11 +74,14 @@ impl Merge {
         let is_recursive = dict.contains(&"recurse_array") || dict.contains(&"recurse_list");
         let list = options("list");
         let has = |word: &str| list.as_ref().is_some_and(|list| list.contains(&word));
-        Some(match () {
-            () if dict.contains(&"replace") => Self::Replaces,
-            () if is_recursive && (has("append") || has("prepend")) => Self::Adds,
-            () if is_recursive && list.is_some() && !has("no_replace") => Self::Replaces,
-            () => Self::Keeps,
+        Some(if dict.contains(&"replace") {
+            Self::Replaces
+        } else if is_recursive && (has("append") || has("prepend")) {
+            Self::Adds
+        } else if is_recursive && list.is_some() && !has("no_replace") {
+            Self::Replaces
+        } else {
+            Self::Keeps
         })
     }
 

@@ -139,9 +139,10 @@ fn body(message: &Message, lines: &[&str], depth: usize) -> Body {
         }
         _ => text.into_bytes(),
     };
-    let text = match is_zipped(&kind) {
-        true => crate::aws::gunzip(&bytes),
-        false => String::from_utf8(bytes).ok(),
+    let text = if is_zipped(&kind) {
+        crate::aws::gunzip(&bytes)
+    } else {
+        String::from_utf8(bytes).ok()
     };
     text.map_or(Body::Undecoded("a part that is not text"), Body::Text)
 }

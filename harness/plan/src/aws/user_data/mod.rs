@@ -71,9 +71,12 @@ pub(super) fn user_data(definition: &MachineDefinition<'_>, machine: &Site) -> U
         .as_deref()
         .is_some_and(|text| text.len() == 40 && text.chars().all(|c| c.is_ascii_hexdigit()));
     let known = text.as_deref().filter(|_| unknown.is_empty() && !zipped);
-    let sha1 = known.map(|text| match digest_only {
-        true => text.to_owned(),
-        false => sha1(text),
+    let sha1 = known.map(|text| {
+        if digest_only {
+            text.to_owned()
+        } else {
+            sha1(text)
+        }
     });
     let text = text.filter(|_| !digest_only);
     let run = text.as_deref().map(branches::without_dead_branches);
@@ -118,9 +121,12 @@ impl DecodedUserData {
             .is_some_and(|bytes| bytes.starts_with(&[0x1f, 0x8b]));
         let is_base64 = bytes.is_some();
         let sent = bytes.as_ref().map_or(given.len(), Vec::len);
-        let text = bytes.and_then(|bytes| match zipped {
-            true => super::gunzip(&bytes),
-            false => String::from_utf8(bytes).ok(),
+        let text = bytes.and_then(|bytes| {
+            if zipped {
+                super::gunzip(&bytes)
+            } else {
+                String::from_utf8(bytes).ok()
+            }
         });
         Self {
             text: text.unwrap_or_else(|| given.to_owned()),

@@ -170,9 +170,10 @@ fn template_content(text: &str) -> Option<&str> {
 /// Determines the kind of a part by its beginning. `kind` is the type in its header.
 fn detect_part(text: &str, kind: Option<&str>) -> Part {
     if let Some(content) = template_content(text) {
-        return match content.contains("{%") {
-            true => Part::Unread("a Jinja template with `{% ... %}`".to_owned()),
-            false => detect_part(content, None),
+        return if content.contains("{%") {
+            Part::Unread("a Jinja template with `{% ... %}`".to_owned())
+        } else {
+            detect_part(content, None)
         };
     }
     let beginning: String = text.trim_start().chars().take(40).collect();
@@ -195,12 +196,14 @@ fn detect_part(text: &str, kind: Option<&str>) -> Part {
     if others.iter().any(|other| begins_with(other)) {
         return Part::Unread(description);
     }
-    match () {
-        () if begins_with("#cloud-config") => parse_cloud_config(text),
-        () if begins_with("#cloud-boothook") => parse_hook(text),
-        () => Part::Ignored(format!(
+    if begins_with("#cloud-config") {
+        parse_cloud_config(text)
+    } else if begins_with("#cloud-boothook") {
+        parse_hook(text)
+    } else {
+        Part::Ignored(format!(
             "{description} (cloud-init ignores it with a warning, because it begins with neither `#!` nor `#cloud-config`)"
-        )),
+        ))
     }
 }
 

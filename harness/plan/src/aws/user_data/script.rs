@@ -82,9 +82,10 @@ impl HereDocument {
 
     /// Returns a line of the document as it is written.
     fn document_text<'a>(&self, line: &'a str) -> &'a str {
-        match self.strips_tabs {
-            true => line.trim_start_matches('\t'),
-            false => line,
+        if self.strips_tabs {
+            line.trim_start_matches('\t')
+        } else {
+            line
         }
     }
 }

@@ -229,10 +229,12 @@ fn parse_plain_scalar(text: String) -> Value {
     }
     let digits = |c: char| c.is_ascii_digit() || "+-.eE_:TZ ".contains(c);
     let number = text.contains(['.', '-', ':']) && text.chars().all(digits);
-    match number && text.starts_with(|c: char| c.is_ascii_digit() || "+-.".contains(c)) {
-        // IP addresses and versions contain more than one point.
-        true if text.matches('.').count() <= 1 => Value::Other(text),
-        _ => Value::Text(text),
+    let begins_like_one = text.starts_with(|c: char| c.is_ascii_digit() || "+-.".contains(c));
+    // IP addresses and versions contain more than one point.
+    if number && begins_like_one && text.matches('.').count() <= 1 {
+        Value::Other(text)
+    } else {
+        Value::Text(text)
     }
 }
 

@@ -136,11 +136,10 @@ impl<'a> Node<'a> {
 pub(super) fn quoted(text: &str) -> String {
     let mut quoted = String::from('"');
     for sign in text.chars() {
-        match sign.is_control() || "\"\\$%".contains(sign) {
-            true => {
-                write!(quoted, "\\u{:04x}", u32::from(sign)).expect("a string accepts any text")
-            }
-            false => quoted.push(sign),
+        if sign.is_control() || "\"\\$%".contains(sign) {
+            write!(quoted, "\\u{:04x}", u32::from(sign)).expect("a string accepts any text")
+        } else {
+            quoted.push(sign)
         }
     }
     quoted + "\""

@@ -121,12 +121,11 @@ impl Comparison {
     fn add_findings(&mut self, found: Findings, other: usize, scenarios: usize) {
         for (finding, affected_scenarios) in found.findings {
             // The scenarios are only named if the result does not apply to all.
-            let within = match affected_scenarios.len() == scenarios {
-                true => String::new(),
-                false => {
-                    let names: Vec<String> = affected_scenarios.into_iter().collect();
-                    format!(" ({})", names.join(", "))
-                }
+            let within = if affected_scenarios.len() == scenarios {
+                String::new()
+            } else {
+                let names: Vec<String> = affected_scenarios.into_iter().collect();
+                format!(" ({})", names.join(", "))
             };
             match finding {
                 Finding::Drift { area, of, values } => {

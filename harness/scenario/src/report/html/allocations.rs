@@ -74,9 +74,10 @@ pub(super) fn failed_tasks(all: &[Allocation]) -> String {
             ));
         }
     }
-    match inside.is_empty() {
-        true => inside,
-        false => section("Last output of the tasks that failed", &inside),
+    if inside.is_empty() {
+        inside
+    } else {
+        section("Last output of the tasks that failed", &inside)
     }
 }
 

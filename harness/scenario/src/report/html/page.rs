@@ -26,11 +26,13 @@ pub(crate) fn escaped_with_code(raw: &str) -> String {
     let rest: Vec<&str> = parts.collect();
     for (place, part) in rest.iter().enumerate() {
         let is_code = place % 2 == 0;
-        match is_code && place + 1 < rest.len() {
-            true => html.push_str(&format!("<code>{}</code>", escaped(part))),
+        if is_code && place + 1 < rest.len() {
+            html.push_str(&format!("<code>{}</code>", escaped(part)))
+        } else if is_code {
             // A single backtick is shown as it is.
-            false if is_code => html.push_str(&format!("`{}", escaped(part))),
-            false => html.push_str(&escaped(part)),
+            html.push_str(&format!("`{}", escaped(part)))
+        } else {
+            html.push_str(&escaped(part))
         }
     }
     html

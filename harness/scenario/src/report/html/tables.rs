@@ -129,9 +129,10 @@ pub(super) fn configuration(report: &Report) -> String {
             let value = value
                 .as_str()
                 .map_or_else(|| value.to_string(), str::to_owned);
-            let effect = match group.has_effect(key) {
-                true => "",
-                false => "ignored by the simulator",
+            let effect = if group.has_effect(key) {
+                ""
+            } else {
+                "ignored by the simulator"
             };
             let (key, value) = (escaped(key), escaped(&value));
             format!("<tr><td><code>{key}</code></td><td>{value}</td><td>{effect}</td></tr>\n")

@@ -169,9 +169,10 @@ fn changed_fields(diff: &Value, above: &str) -> Vec<String> {
         .filter(|part| part["Type"] != "None")
         .flat_map(|part| {
             let path = format!("{above}{}", text(part, "Name"));
-            match part["Type"] == "Edited" && part.get("Fields").is_some() {
-                true => changed_fields(part, &format!("{path}.")),
-                false => vec![path],
+            if part["Type"] == "Edited" && part.get("Fields").is_some() {
+                changed_fields(part, &format!("{path}."))
+            } else {
+                vec![path]
             }
         });
     changed.collect::<BTreeSet<_>>().into_iter().collect()

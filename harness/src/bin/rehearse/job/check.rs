@@ -139,9 +139,10 @@ fn result(checked: &Checked) -> String {
             .findings
             .iter()
             .filter(|one| one.severity == Severity::Error);
-        return escape::line(&match errors.all(|one| one.about == About::Rehearsal) {
-            true => format!("not checked: {}", checked.file),
-            false => format!("refused: {}: not a valid job file", checked.file),
+        return escape::line(&if errors.all(|one| one.about == About::Rehearsal) {
+            format!("not checked: {}", checked.file)
+        } else {
+            format!("refused: {}: not a valid job file", checked.file)
         });
     };
     let verdict = if checked.is_refused() {

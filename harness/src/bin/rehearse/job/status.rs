@@ -91,9 +91,10 @@ pub async fn stop(args: StopArgs, context: &Context) -> Result<ExitCode, Failure
     let (_cluster, api) = api(&args.cluster, context).await?;
     let job = api.job_whole(&args.job).await;
     let job = job.map_err(|error| failed(&args.job, error))?;
-    let stopped = match args.purge {
-        true => api.purge_job(&args.job, PURGE_WITHIN).await,
-        false => api.stop_job(&args.job, false).await.map(drop),
+    let stopped = if args.purge {
+        api.purge_job(&args.job, PURGE_WITHIN).await
+    } else {
+        api.stop_job(&args.job, false).await.map(drop)
     };
     stopped.map_err(Failure::environment)?;
     if args.purge {

@@ -199,9 +199,10 @@ fn section(
                 _ => Line::new(&cells[at], style(has_problem)),
             };
             // The last column gets the remaining width.
-            line = match index + 1 == shown.len() {
-                true => line.followed_by(cell),
-                false => line.followed_by(cell.fitted(width, " ")).with(" ", plain()),
+            line = if index + 1 == shown.len() {
+                line.followed_by(cell)
+            } else {
+                line.followed_by(cell.fitted(width, " ")).with(" ", plain())
             };
         }
         line

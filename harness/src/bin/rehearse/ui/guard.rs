@@ -88,9 +88,10 @@ impl Guard {
         let site = request.headers().get("sec-fetch-site");
         let is_our_page = site.is_none_or(|site| site == "same-origin" || site == "none");
         let mut cookies = all(COOKIE).flat_map(|line| line.split(';'));
-        match is_our_page && cookies.any(|one| is_same(one.trim(), &self.cookie)) {
-            true => Access::Allowed,
-            false => Access::Refused,
+        if is_our_page && cookies.any(|one| is_same(one.trim(), &self.cookie)) {
+            Access::Allowed
+        } else {
+            Access::Refused
         }
     }
 }

@@ -125,9 +125,10 @@ fn errors(service: &Service) -> Vec<String> {
                 check.name, service.name
             ));
         } else if let Some(why) = check_error(check, is_consul) {
-            found.0.push(match is_consul {
-                true => format!("Check {} invalid: {why}", check.name),
-                false => why,
+            found.0.push(if is_consul {
+                format!("Check {} invalid: {why}", check.name)
+            } else {
+                why
             });
         }
     }
@@ -147,9 +148,10 @@ fn is_name(name: &str) -> bool {
 /// Returns the first error in a check. Nomad does not report more.
 fn check_error(check: &ServiceCheck, is_consul: bool) -> Option<String> {
     let kind = check.check_type.to_lowercase();
-    let kinds: &[&str] = match is_consul {
-        true => &["grpc", "tcp", "http", "script"],
-        false => &["tcp", "http"],
+    let kinds: &[&str] = if is_consul {
+        &["grpc", "tcp", "http", "script"]
+    } else {
+        &["tcp", "http"]
     };
     if !kinds.contains(&kind.as_str()) {
         let kinds = kinds.join(", ");

@@ -239,9 +239,10 @@ fn call_local(name: &str, arguments: &[Value]) -> Result<Value, String> {
     };
     found.ok_or_else(|| {
         let count = arguments.len();
-        match is_supported(name) {
-            true => format!("template: wrong number of args for {name}: {count}"),
-            false => format!("template: function {name:?} not defined"),
+        if is_supported(name) {
+            format!("template: wrong number of args for {name}: {count}")
+        } else {
+            format!("template: function {name:?} not defined")
         }
     })
 }
@@ -310,9 +311,10 @@ fn call_math(name: &str, arguments: &[Value]) -> Result<Option<Value>, String> {
                 "minimum" => a.min(b),
                 _ => a.max(b),
             };
-            match is_int {
-                true => int(result),
-                false => Value::Float(result),
+            if is_int {
+                int(result)
+            } else {
+                Value::Float(result)
             }
         }
         ("len", [Value::List(items)]) => Value::Int(i64::try_from(items.len()).unwrap_or(i64::MAX)),

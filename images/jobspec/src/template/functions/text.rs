@@ -59,10 +59,13 @@ pub(super) fn call_text(name: &str, arguments: &[Value]) -> Result<Option<Value>
                 .replace_all(&text, new.text().as_str())
                 .into_owned()
         }
-        ("sprig_default", [default, value]) => match value.is_true() {
-            true => return Ok(Some(value.clone())),
-            false => return Ok(Some(default.clone())),
-        },
+        ("sprig_default", [default, value]) => {
+            if value.is_true() {
+                return Ok(Some(value.clone()));
+            } else {
+                return Ok(Some(default.clone()));
+            }
+        }
         (_, [text]) => match convert_text(name, &text.text()) {
             Some(text) => text,
             None => return Ok(None),

@@ -62,9 +62,10 @@ impl AllocRunner {
             self.waiting.remove(&task.name);
             self.start_task(&task.name, None);
         }
-        let stops_sidecars = match self.killing {
-            true => lifecycle::only_sidecars_left(&tasks, &self.states),
-            false => lifecycle::main_tasks_ended(&tasks, &self.states),
+        let stops_sidecars = if self.killing {
+            lifecycle::only_sidecars_left(&tasks, &self.states)
+        } else {
+            lifecycle::main_tasks_ended(&tasks, &self.states)
         };
         for task in tasks
             .iter()

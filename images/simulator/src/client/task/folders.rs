@@ -22,10 +22,13 @@ impl TaskRunner {
         ];
         let uses_docker = self.task().is_some_and(|task| task.driver == DOCKER);
         for dir in all {
-            let created = std::fs::create_dir_all(&dir).and_then(|()| match uses_docker {
-                // The image may use any user.
-                true => std::fs::set_permissions(&dir, Permissions::from_mode(0o777)),
-                false => Ok(()),
+            let created = std::fs::create_dir_all(&dir).and_then(|()| {
+                if uses_docker {
+                    // The image may use any user.
+                    std::fs::set_permissions(&dir, Permissions::from_mode(0o777))
+                } else {
+                    Ok(())
+                }
             });
             created
                 .map_err(|e| format!("failed to build task directory {}: {e}", dir.display()))?;

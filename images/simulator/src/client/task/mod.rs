@@ -181,9 +181,10 @@ impl TaskRunner {
                 return Some(true);
             };
             let config = task.config.as_ref();
-            let problem = match task.driver == DOCKER {
-                true => docker::config_problem(config),
-                false => raw_exec::config_problem(config),
+            let problem = if task.driver == DOCKER {
+                docker::config_problem(config)
+            } else {
+                raw_exec::config_problem(config)
             };
             if let Some(problem) = problem {
                 self.event(events::failed_validation(&problem));

@@ -257,13 +257,14 @@ impl TaskConfig {
 
 /// Adds the default tag to an image. Without one, Docker downloads all tags.
 fn with_tag(image: &str) -> String {
-    match image
+    if image
         .rsplit('/')
         .next()
         .is_some_and(|last| last.contains([':', '@']))
     {
-        true => image.to_owned(),
-        false => format!("{image}:latest"),
+        image.to_owned()
+    } else {
+        format!("{image}:latest")
     }
 }
 

@@ -290,9 +290,10 @@ impl ContainerContext<'_> {
 
     /// Returns an absolute path. Relative paths are in the task's folder.
     fn absolute_path(&self, path: &str) -> String {
-        match path.starts_with('/') {
-            true => path.to_owned(),
-            false => self.dir.join(path).display().to_string(),
+        if path.starts_with('/') {
+            path.to_owned()
+        } else {
+            self.dir.join(path).display().to_string()
         }
     }
 

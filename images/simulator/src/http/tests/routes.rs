@@ -56,10 +56,9 @@ fn paths() -> BTreeSet<String> {
 /// Returns a path with example values for its parameters.
 fn filled(path: &str) -> String {
     let places = path.replace("{operation}", "list");
-    let parts = places.split('/').map(|part| match part.starts_with('{') {
-        true => "web",
-        false => part,
-    });
+    let parts = places
+        .split('/')
+        .map(|part| if part.starts_with('{') { "web" } else { part });
     parts.collect::<Vec<_>>().join("/")
 }
 

@@ -188,9 +188,12 @@ impl<'a> GroupPlan<'a> {
         order.sort_by_key(|a| std::cmp::Reverse(names::index_of(&a.name)));
         // Before 2.0.4, a failed allocation is kept, and a running one is stopped instead.
         let keeps_failed = version::followed() < Version::new(2, 0, 4);
-        let is_over = |a: &Allocation| match keeps_failed {
-            true => a.client_status.is_terminal(),
-            false => a.desired_status != AllocDesiredStatus::Run,
+        let is_over = |a: &Allocation| {
+            if keeps_failed {
+                a.client_status.is_terminal()
+            } else {
+                a.desired_status != AllocDesiredStatus::Run
+            }
         };
         let mut rest: Vec<&Arc<Allocation>> = sorted
             .untainted

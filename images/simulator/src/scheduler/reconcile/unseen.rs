@@ -59,10 +59,12 @@ impl Reconciler<'_> {
         if is_new {
             sorted.disconnecting.push((Arc::clone(&alloc), until));
         }
-        let due = match group.is_some_and(follows_reschedule_policy) {
-            _ if keeps || !alloc.next_allocation.is_empty() => Due::Never,
-            true => reschedule::due_when_unknown(&alloc, since, self.now),
-            false => Due::Now,
+        let due = if keeps || !alloc.next_allocation.is_empty() {
+            Due::Never
+        } else if group.is_some_and(follows_reschedule_policy) {
+            reschedule::due_when_unknown(&alloc, since, self.now)
+        } else {
+            Due::Now
         };
         match due {
             Due::Now => sorted.unknown_due.push(alloc),

@@ -123,9 +123,10 @@ pub(super) fn format_query(query: &Query) -> String {
         .iter()
         .map(|(key, value)| format!("{key}={}", escaped(value)));
     let pairs: Vec<String> = pairs.collect();
-    match pairs.is_empty() {
-        true => String::new(),
-        false => format!("?{}", pairs.join("&")),
+    if pairs.is_empty() {
+        String::new()
+    } else {
+        format!("?{}", pairs.join("&"))
     }
 }
 

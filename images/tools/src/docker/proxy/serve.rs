@@ -147,9 +147,10 @@ impl Proxy {
     /// response is as if it did not exist.
     async fn own_container(&self, client: &str, id: &str) -> Result<Value, Refusal> {
         let container = self.ask(&format!("/containers/{id}/json")).await?;
-        match container["Config"]["Labels"][CLIENT] == client {
-            true => Ok(container),
-            false => Err(Refusal::no_container(id)),
+        if container["Config"]["Labels"][CLIENT] == client {
+            Ok(container)
+        } else {
+            Err(Refusal::no_container(id))
         }
     }
 

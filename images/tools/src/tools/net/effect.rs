@@ -50,17 +50,19 @@ impl Packet {
 
     /// Fails unless the kernel drops it when it arrives.
     pub(super) fn is_not_received(self, kernel: &Kernel) -> Result<(), NetError> {
-        match routes::is_accepted(kernel, self)? {
-            true => Err(NetError::StillReceived { peer: self.peer }),
-            false => Ok(()),
+        if routes::is_accepted(kernel, self)? {
+            Err(NetError::StillReceived { peer: self.peer })
+        } else {
+            Ok(())
         }
     }
 
     /// Fails unless the kernel drops it when this user sends it.
     pub(super) fn is_not_sent(self, kernel: &Kernel, user: Option<u32>) -> Result<(), NetError> {
-        match routes::is_sent(kernel, self, user)? {
-            true => Err(NetError::StillSent { peer: self.peer }),
-            false => Ok(()),
+        if routes::is_sent(kernel, self, user)? {
+            Err(NetError::StillSent { peer: self.peer })
+        } else {
+            Ok(())
         }
     }
 }

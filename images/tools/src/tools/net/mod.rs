@@ -137,9 +137,10 @@ pub(super) fn run(args: &[String]) -> Result<String, NetError> {
 
 /// Returns whether the permanent filter is installed; with `sealed`, whether the way out is closed, too.
 pub(super) fn is_filtered(sealed: bool) -> Result<bool, NetError> {
-    match sealed {
-        true => seal::is_sealed(&Kernel::open()?),
-        false => rules::is_filtered(&Kernel::open()?),
+    if sealed {
+        seal::is_sealed(&Kernel::open()?)
+    } else {
+        rules::is_filtered(&Kernel::open()?)
     }
 }
 

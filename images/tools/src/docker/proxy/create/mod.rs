@@ -83,9 +83,10 @@ impl Client {
     fn engine_path(&self, path: &Path) -> Option<String> {
         self.volumes.iter().find_map(|(inside, outside)| {
             let rest = path.strip_prefix(inside).ok()?;
-            Some(match rest.as_os_str().is_empty() {
-                true => outside.clone(),
-                false => format!("{outside}/{}", rest.display()),
+            Some(if rest.as_os_str().is_empty() {
+                outside.clone()
+            } else {
+                format!("{outside}/{}", rest.display())
             })
         })
     }
@@ -337,9 +338,10 @@ impl Rewriting<'_> {
                     other => other,
                 });
                 let options: Vec<&str> = options.collect();
-                let end = match options.is_empty() {
-                    true => String::new(),
-                    false => format!(":{}", options.join(",")),
+                let end = if options.is_empty() {
+                    String::new()
+                } else {
+                    format!(":{}", options.join(","))
                 };
                 binds.push(json!(format!("{path}:{target}{end}")));
             } else {
