@@ -66,7 +66,15 @@ async fn the_cluster_of_a_successful_up_keeps_running() {
         .await
         .unwrap();
     let status = sandbox.run_ok(&["status", "stays"]).await;
-    assert!(!status.contains("exit code"), "{status}");
+    let agents = status
+        .lines()
+        .filter(|line| line.starts_with("server-") || line.starts_with("client-"));
+    assert_eq!(
+        agents.filter(|line| line.contains(" running ")).count(),
+        6,
+        "{status}"
+    );
+    assert!(status.contains(" leader"), "{status}");
     sandbox.run_ok(&["down", "stays"]).await;
     sandbox.assert_nothing_left().await;
 }

@@ -133,8 +133,9 @@ fn settings_are_only_written_for_the_role_that_uses_them() {
 fn the_written_file_can_be_parsed() {
     for role in [Role::Server, Role::Client] {
         let text = text(role, "1.8.3", &[("client.meta.quote", "a\"b\\c")]).unwrap();
-        let body: ::hcl::Body = ::hcl::from_str(&text).unwrap();
-        drop(body);
+        let read: serde_json::Value = ::hcl::from_str(&text).unwrap();
+        let expected = (role == Role::Client).then_some("a\"b\\c");
+        assert_eq!(read["client"]["meta"]["quote"].as_str(), expected, "{text}");
     }
 }
 

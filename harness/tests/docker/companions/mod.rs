@@ -167,7 +167,7 @@ async fn nothing_is_left_of_them_after_a_killed_start_of_nomad_itself() {
         .await
         .unwrap();
         child.kill().await.unwrap();
-        sandbox.run(&["sweep"]).await;
+        sandbox.run_ok(&["sweep"]).await;
         sandbox.assert_nothing_left("halfway").await;
     }
 }
