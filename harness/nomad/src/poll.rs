@@ -69,7 +69,9 @@ pub enum PollError {
 }
 
 /// Rounds a time to what a sentence needs: tenths of a second, or milliseconds if it is short.
-fn rounded(time: Duration) -> Duration {
+#[doc(hidden)]
+#[must_use]
+pub fn rounded(time: Duration) -> Duration {
     let step = if time.as_secs() >= 2 {
         100_000_000
     } else {

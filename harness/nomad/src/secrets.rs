@@ -1,4 +1,4 @@
-//! The list of values that nothing may contain which a run prints or writes.
+//! The values that a run must never print or write.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;

@@ -152,9 +152,7 @@ impl ClusterTemplate {
         let request = &self.request;
         let is_real = match request.kind {
             EngineKind::Simulator => false,
-            EngineKind::Auto => {
-                request.image.is_some() || request.version.is_some() || !request.binaries.is_empty()
-            }
+            EngineKind::Auto => request.names_nomad(),
             EngineKind::Binary | EngineKind::Release | EngineKind::Image => true,
         };
         match capability {

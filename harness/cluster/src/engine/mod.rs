@@ -150,7 +150,9 @@ impl EngineRequest {
     }
 
     /// Returns whether the request names a program, an image or a version of Nomad.
-    fn names_nomad(&self) -> bool {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn names_nomad(&self) -> bool {
         self.image.is_some() || !self.binaries.is_empty() || self.version.is_some()
     }
 

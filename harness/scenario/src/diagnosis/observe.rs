@@ -67,7 +67,6 @@ pub(crate) async fn observe(
 ) -> Seen {
     let mut seen = Seen {
         allocations,
-        hits: hits(&scene.recorder.timeline()),
         end_ms: millis(scene.recorder.elapsed()),
         together_ms: millis(scene.target.engine().time_scale.exact(TOGETHER)),
         has_failed: failed.is_some(),
@@ -84,6 +83,7 @@ pub(crate) async fn observe(
         return seen;
     };
     seen.jobs.clone_from(&application.jobs);
+    seen.hits = hits(&scene.recorder.timeline());
     seen.sent = scene.losses.take();
     let agents = &scene.agents;
     for job in &application.jobs {

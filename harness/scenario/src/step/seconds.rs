@@ -15,12 +15,8 @@ pub(super) fn deserialize<'de, D: Deserializer<'de>>(d: D) -> Result<Duration, D
 
 /// Returns seconds for a sentence: to a tenth, or to a thousandth if that would hide too much.
 pub(super) fn rounded(duration: Duration) -> f64 {
-    let steps = if duration.as_secs() >= 2 {
-        10.0
-    } else {
-        1000.0
-    };
-    (duration.as_secs_f64() * steps).round() / steps
+    // `as_secs_f64` adds two numbers, which can leave a long tail of digits.
+    crate::poll::rounded(duration).as_millis() as f64 / 1000.0
 }
 
 #[cfg(test)]

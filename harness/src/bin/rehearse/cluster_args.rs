@@ -114,12 +114,6 @@ impl ClusterArgs {
         Ok(template)
     }
 
-    /// Converts the options to a specification of the cluster and of the Nomad program.
-    pub fn read(&self, name: &str) -> Result<(ClusterSpec, EngineRequest), Failure> {
-        let template = self.template()?;
-        Ok(template.cluster(name, &template.size_for_all()))
-    }
-
     /// Converts the options to a description of new clusters.
     pub fn template(&self) -> Result<ClusterTemplate, Failure> {
         let mut binaries = BTreeMap::new();

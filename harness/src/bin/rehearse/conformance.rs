@@ -92,7 +92,9 @@ async fn create(
     name: &str,
     docker: Arc<dyn DockerEngine>,
 ) -> Result<DockerCluster, Failure> {
-    let (spec, request) = args.cluster.read(name)?;
+    let template = args.cluster.template()?;
+    let size = template.size_for_all();
+    let (spec, request) = template.cluster(name, &size);
     spec.validate().map_err(UpError::Spec)?;
     let options = UpOptions {
         timeout: args.cluster.timeout,
@@ -100,9 +102,8 @@ async fn create(
         ephemeral: true,
     };
     let view = View::new();
-    let template = args.cluster.template()?;
     let cluster = bring_up_with(
-        (&spec, template.additions(&template.size_for_all())),
+        (&spec, template.additions(&size)),
         &request,
         &options,
         &context.environment,
