@@ -22,6 +22,7 @@ use openraft::{AnyError, BasicNode, LogId, OptionalSend, Vote};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::task::{JoinError, JoinHandle};
+use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::contacts::Contacts;
@@ -35,6 +36,9 @@ const RETRY: Duration = Duration::from_millis(200);
 
 /// The timeout of a request in the background. After this time, its connection is considered broken.
 const CALL_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// How long a response may take and still count. This is the lease of Nomad's leader.
+const LATE_RESPONSE: Duration = Duration::from_millis(500);
 
 /// The timeout for sending and installing a snapshot.
 const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(60);
@@ -56,7 +60,8 @@ impl RaftNetworkFactory<TypeConfig> for Network {
             target,
             address: self.address_of(target, node),
             network: self.clone(),
-            in_progress: None,
+            entries: None,
+            heartbeat: None,
         }
     }
 }
@@ -102,8 +107,29 @@ pub(super) struct Link {
     target: Uuid,
     address: Option<SocketAddr>,
     network: Network,
-    /// Sent entries without a response yet.
-    in_progress: Option<(SentEntries, JoinHandle<Result<Appended, Failure>>)>,
+    entries: Option<Pending>,
+    heartbeat: Option<Pending>,
+}
+
+/// A request whose response openraft has not got yet.
+#[derive(Debug)]
+struct Pending {
+    sent: SentEntries,
+    since: Instant,
+    call: JoinHandle<Result<Appended, Failure>>,
+}
+
+impl Pending {
+    /// Returns whether its response also answers a new request, or the first part of it.
+    fn answers(&self, new: &SentEntries) -> bool {
+        if self.sent == *new && new.last.is_some() {
+            return true;
+        }
+        self.sent.vote == new.vote
+            && self.sent.after == new.after
+            && self.sent.last <= new.last
+            && self.since.elapsed() < LATE_RESPONSE
+    }
 }
 
 /// The other server's response to entries.
@@ -145,6 +171,15 @@ impl<E: std::error::Error> From<Failure> for StreamingError<TypeConfig, E> {
 }
 
 impl Link {
+    /// Returns the open request of the same kind. A heartbeat between two attempts must not replace the entries.
+    fn pending(&mut self, request: &SentEntries) -> &mut Option<Pending> {
+        if request.last.is_some() {
+            &mut self.entries
+        } else {
+            &mut self.heartbeat
+        }
+    }
+
     /// Sends a request, and returns its response within `limit`. openraft drops this future after about
     /// one heartbeat interval. The request still continues, because aborting it would close the
     /// connection, and the next request would need a new handshake.
@@ -211,18 +246,30 @@ impl RaftNetwork<TypeConfig> for Link {
             after: rpc.prev_log_id,
             last: rpc.entries.last().map(|entry| entry.log_id),
         };
-        // openraft stops waiting after one heartbeat interval, and sends the same entries again.
-        // Entries that take longer (large ones, or with a slow network or disk) would never be
-        // accepted. Therefore, wait for the first request, and only send other entries.
-        let same = |(sent, _): &(SentEntries, _)| *sent == entries && entries.last.is_some();
-        if !self.in_progress.as_ref().is_some_and(same) {
+        // openraft stops waiting after one heartbeat interval, and sends the entries again, with those that were added
+        // meanwhile. Entries that take longer (large ones, or on a slow network or machine) would never be accepted,
+        // and the leader would lose its lease. Therefore, wait for the first request.
+        if !self
+            .pending(&entries)
+            .as_ref()
+            .is_some_and(|pending| pending.answers(&entries))
+        {
             let call = self.start("/raft/append", encode(&rpc), CALL_TIMEOUT)?;
-            self.in_progress = Some((entries, call));
+            *self.pending(&entries) = Some(Pending {
+                sent: entries.clone(),
+                since: Instant::now(),
+                call,
+            });
         }
-        let (_, call) = self.in_progress.as_mut().expect("it was just set");
-        let answer = ended(call.await);
-        self.in_progress = None;
-        answer?.map_err(|e| RemoteError::new(self.target, e).into())
+        let pending = self.pending(&entries).as_mut().expect("it was just set");
+        let (last, answer) = (pending.sent.last, ended((&mut pending.call).await));
+        *self.pending(&entries) = None;
+        match answer? {
+            Ok(AppendEntriesResponse::Success) if last != entries.last => {
+                Ok(AppendEntriesResponse::PartialSuccess(last))
+            }
+            answer => answer.map_err(|e| RemoteError::new(self.target, e).into()),
+        }
     }
 
     async fn vote(
@@ -394,6 +441,20 @@ mod tests {
         let answer = link.append_entries(entries(7), RPCOption::new(beat)).await;
         answer.unwrap();
         assert_eq!(SENT.load(Ordering::SeqCst), 3);
+        // While clients write, each attempt has one more entry, and a heartbeat may come between them.
+        let mut request = entries(8);
+        let call = link.append_entries(request.clone(), RPCOption::new(beat));
+        assert!(futures::FutureExt::now_or_never(call).is_none());
+        let heartbeat = AppendEntriesRequest {
+            entries: Vec::new(),
+            ..entries(8)
+        };
+        let call = link.append_entries(heartbeat, RPCOption::new(beat));
+        assert!(futures::FutureExt::now_or_never(call).is_none());
+        let first = Some(request.entries[0].log_id);
+        request.entries.extend(entries(9).entries);
+        let answer = link.append_entries(request, RPCOption::new(beat)).await;
+        assert!(matches!(answer, Ok(AppendEntriesResponse::PartialSuccess(last)) if last == first));
         serving.abort();
     }
 }
