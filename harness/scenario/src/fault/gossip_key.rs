@@ -50,7 +50,14 @@ impl FaultAction for WrongGossipKey {
         let servers = super::agents_where(target, |one| {
             one.role == Role::Server && one.region == *region
         });
-        (alive < servers.len()).then(|| format!("it sees {alive} servers alive in gossip"))
+        if alive < servers.len() {
+            return Some(format!("it sees {alive} servers alive in gossip"));
+        }
+        // If the others accept it with the wrong key, the fault is there, and the cluster is to blame.
+        let right_key = target.gossip_key()?;
+        let keyring = target.api(agent).gossip_keys().await.ok()?;
+        let has_wrong_key = keyring.keys.keys().any(|key| *key != right_key);
+        has_wrong_key.then(|| "it has another gossip key".to_owned())
     }
 }
 
