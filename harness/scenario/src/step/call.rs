@@ -422,10 +422,10 @@ fn evaluate(call: &Call, status: u16, body: &str) -> Look<String> {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
 
-    fn call(status: Option<u16>) -> Call {
+    pub(in crate::step) fn call(status: Option<u16>) -> Call {
         Call {
             method: "GET".into(),
             path: "/v1/jobs".into(),

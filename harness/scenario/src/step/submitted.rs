@@ -33,7 +33,11 @@ impl Scene<'_> {
     pub(super) fn settle_submissions(&self, passed: &Step) {
         match passed {
             Step::Expect {
-                that: Condition::Deployment { job, .. } | Condition::FailedAllocations { job, .. },
+                that:
+                    Condition::Deployment { job, .. }
+                    | Condition::FailedAllocations {
+                        job, count: 1.., ..
+                    },
                 ..
             }
             | Step::Revert { job, .. } => {
@@ -49,18 +53,31 @@ impl Scene<'_> {
                     submission.expected_version = Some(*number);
                 }
             }
-            Step::Call(call) | Step::CallAndSave { call, .. } if replaces_a_deployment(call) => {
-                self.lock().submitted.clear()
+            Step::Call(call) | Step::CallAndSave { call, .. } => {
+                self.lock()
+                    .submitted
+                    .retain(|(_, job), _| !replaces_deployment(call, job));
             }
             _ => {}
         }
     }
 }
 
-/// Returns whether a call may change a job, or fails a deployment on purpose.
-fn replaces_a_deployment(call: &Call) -> bool {
-    call.method != "GET"
-        && (call.path.starts_with("/v1/job") || call.path.starts_with("/v1/deployment/fail/"))
+/// Returns whether a call changes this job, or fails a deployment on purpose.
+fn replaces_deployment(call: &Call, job: &str) -> bool {
+    if call.method == "GET" || call.status != Some(200) {
+        return false;
+    }
+    let path = call.path.split('?').next().unwrap_or_default();
+    match path.split('/').collect::<Vec<_>>()[..] {
+        ["", "v1", "jobs"] => call
+            .body
+            .as_ref()
+            .is_some_and(|body| body["Job"]["ID"] == job),
+        ["", "v1", "job", id] | ["", "v1", "job", id, "revert" | "scale"] => id == job,
+        ["", "v1", "deployment", "fail", _] => true,
+        _ => false,
+    }
 }
 
 /// Checks a job's deployment. If that of the submitted version has failed, no later one counts.
@@ -95,5 +112,25 @@ pub(super) async fn look(
             deployment::judge(agents, first, wanted).await
         }
         _ => latest,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_call_that_changes_the_job_excuses_its_failed_deployment() {
+        for (path, status, expected) in [
+            ("/v1/job/web/revert?region=east", 200, true),
+            ("/v1/job/web/revert", 403, false),
+            ("/v1/job/web/plan", 200, false),
+            ("/v1/job/web2", 200, false),
+            ("/v1/jobs/parse", 200, false),
+        ] {
+            let mut call = crate::step::call::tests::call(Some(status));
+            (call.method, call.path) = ("POST".to_owned(), path.to_owned());
+            assert_eq!(replaces_deployment(&call, "web"), expected, "{path}");
+        }
     }
 }
