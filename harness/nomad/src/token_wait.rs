@@ -67,8 +67,11 @@ impl TokenWait {
                 Err(error) if error.is_unknown_token() => error,
                 Err(error) => return Err(error),
             };
-            if !leader().await.is_ok_and(|leader| leader.is_some()) {
-                return Err(refusal.into_no_leader());
+            match leader().await {
+                Ok(None) => return Err(refusal.into_no_leader()),
+                Err(error) if error.is_retryable() => return Err(refusal.into_no_leader()),
+                // E.g. a proxy that refuses this call, too.
+                Ok(Some(_)) | Err(_) => {}
             }
             let waited = refused_since.get_or_insert_with(Instant::now).elapsed();
             if waited >= self.slowness.allowed(WITHIN) || self.is_wrong.load(Ordering::Relaxed) {
