@@ -1,7 +1,7 @@
 //! Runs each built-in scenario as a separate test, called `NAME::simulator`, on a new cluster of simulated agents.
-//! The quick ones also run on real Nomad, as `NAME::binary`. `ci/nightly.sh` runs the others on both.
 //!
-//! A plain `cargo test` runs only the main job of the command, from end to end.
+//! The quick ones run on real Nomad instead, as `NAME::binary`. On simulated agents, they are part of the main job of
+//! the command, which a plain `cargo test` runs from end to end.
 //!
 //! A test passes only if its scenario passes. If no simulated cluster can run a scenario here, its test is called
 //! `NAME::simulator::is_skipped`, and checks only that. Without a Docker engine, the agents are plain processes. The
@@ -59,7 +59,7 @@ fn main() {
     );
     needs::run_with(
         args,
-        library.into_iter().map(tests_of).chain([vec![main_job]]),
+        [library.into_iter().map(test_of).collect(), vec![main_job]],
     )
 }
 
@@ -114,7 +114,7 @@ fn has_docker() -> bool {
     Need::Docker.is_required() || Need::Docker.missing().is_none()
 }
 
-fn tests_of(scenario: Scenario) -> Vec<Test> {
+fn test_of(scenario: Scenario) -> Test {
     let uses = |some: &[Capability]| some.iter().any(|one| scenario.needs().contains(one));
     let as_processes = !has_docker() || uses(&OF_PROCESSES);
     let is_quick = QUICK.contains(&scenario.name.as_str());
@@ -146,16 +146,14 @@ fn tests_of(scenario: Scenario) -> Vec<Test> {
             assert_eq!(report.verdict, expected, "\n{summary}");
         })
     };
-    let mut tests = vec![if is_skipped {
+    if is_quick {
+        let needs = [&needs[..], &[Need::Nomad]].concat();
+        test("binary", &needs, find::nomad_engine, Verdict::Passed)
+    } else if is_skipped {
         test("simulator::is_skipped", &needs, simulator, Verdict::Skipped)
     } else {
         test("simulator", &needs, simulator, Verdict::Passed)
-    }];
-    if is_quick {
-        let needs = [&needs[..], &[Need::Nomad]].concat();
-        tests.push(test("binary", &needs, find::nomad_engine, Verdict::Passed));
     }
-    tests
 }
 
 fn simulator() -> EngineRequest {
@@ -196,7 +194,9 @@ async fn on_a_cluster(scenario: &Scenario, engine: EngineRequest, as_processes: 
     };
     let cluster = builder.start().await;
     let cluster = cluster.unwrap_or_else(|error| panic!("{error}"));
-    let report = runner::run(scenario, cluster.target(), options).await;
+    let mut extras = runner::Extras::default();
+    extras.test.load = Some(runner::MachineLoad::calm());
+    let report = runner::run_with(scenario, cluster.target(), options, extras).await;
     cluster.tear_down().await.unwrap();
     report
 }

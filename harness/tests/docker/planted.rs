@@ -366,31 +366,46 @@ async fn verdict(
     }
     let cluster = builder.start().await.unwrap();
     let options = runner::Options::with_seed(1);
-    let report = runner::run(scenario, cluster.target(), options).await;
+    let mut extras = runner::Extras::default();
+    extras.test.load = Some(runner::MachineLoad::calm());
+    let report = runner::run_with(scenario, cluster.target(), options, extras).await;
     cluster.tear_down().await.unwrap();
     let summary = nomad_harness::report::summary(std::slice::from_ref(&report));
     (report.verdict, summary)
 }
 
-async fn a_scenario_finds_its_defect() {
+/// Checks that each scenario fails with its defect, and passes if it has none. Names all that do not.
+async fn assert_scenarios_find(runs: Vec<(&str, u32, Option<&str>)>) {
     let sandbox = Sandbox::without_docker().await;
-    for (plant, finder) in TABLE {
-        let Scenario(name, scale) = finder else {
-            continue;
+    let mut wrong = Vec::new();
+    for (name, scale, plant) in runs {
+        let expected = if plant.is_some() {
+            Verdict::Failed
+        } else {
+            Verdict::Passed
         };
-        let (planted, text) = verdict(&sandbox, name, *scale, Some(plant)).await;
-        eprintln!("{plant}: {text}");
-        assert_eq!(planted, Verdict::Failed, "{plant}: {text}");
-        let (sound, text) = verdict(&sandbox, name, *scale, None).await;
-        assert_eq!(sound, Verdict::Passed, "without {plant}: {text}");
+        let (verdict, text) = verdict(&sandbox, name, scale, plant).await;
+        eprintln!("{plant:?}: {text}");
+        if verdict != expected {
+            wrong.push(format!("{plant:?}: {text}"));
+        }
     }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+async fn a_scenario_finds_its_defect() {
+    let mut runs = Vec::new();
+    for (plant, finder) in TABLE {
+        if let Scenario(name, scale) = finder {
+            runs.extend([(*name, *scale, Some(*plant)), (*name, *scale, None)]);
+        }
+    }
+    assert_scenarios_find(runs).await;
 }
 
 async fn a_scenario_of_an_outage_finds_a_defect() {
-    let sandbox = Sandbox::without_docker().await;
-    for (name, plant, scale) in OUTAGES {
-        let (planted, text) = verdict(&sandbox, name, *scale, Some(plant)).await;
-        eprintln!("{name}: {text}");
-        assert_eq!(planted, Verdict::Failed, "{name}, {plant}: {text}");
-    }
+    let runs = OUTAGES
+        .iter()
+        .map(|(name, plant, scale)| (*name, *scale, Some(*plant)));
+    assert_scenarios_find(runs.collect()).await;
 }
