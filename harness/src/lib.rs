@@ -18,6 +18,7 @@ pub mod runs;
 
 #[doc(hidden)]
 pub mod matrix;
+#[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod settings;
 

@@ -161,20 +161,63 @@ async fn load(context: &EngineContext<'_>, archive: ImageArchive) -> Result<(), 
     }
 }
 
-/// Removes older images from the same source, because each build of the program makes a new one. The
-/// engine keeps those that a container uses.
+/// Returns whether an image contains a copy of a test program that is gone, or has not started a cluster for a while.
+/// Its origin may never come again, because cargo gives a test program another name when its dependencies change.
+fn is_of_old_test(origin: &str) -> bool {
+    const UNUSED_MAX: Duration = Duration::from_secs(3600);
+    let Some((start, _)) = origin.split_once(".rehearse/rehearse-agent") else {
+        return false;
+    };
+    let Some((_, program)) = start.rsplit_once(" /") else {
+        return false;
+    };
+    // Each use of the copy writes this file.
+    match std::fs::metadata(format!("/{program}.rehearse/lock")).and_then(|lock| lock.modified()) {
+        Ok(used) => used.elapsed().is_ok_and(|unused| unused > UNUSED_MAX),
+        Err(error) => error.kind() == std::io::ErrorKind::NotFound,
+    }
+}
+
+/// Removes older images from the same source, because each build of the program makes a new one, and those of old
+/// test programs. The engine keeps those that a container uses.
 async fn forget_older(context: &EngineContext<'_>, origin: &str, newest: &str) {
-    let filter = [(labels::ORIGIN, Some(origin))];
-    let Ok(images) = context.docker.images(&filter).await else {
+    let Ok(images) = context.docker.images(&[(labels::ORIGIN, None)]).await else {
         return;
     };
     let older = images
         .into_iter()
+        .filter(|image| {
+            labels::get(&image.labels, labels::ORIGIN)
+                .is_some_and(|other| other == origin || is_of_old_test(other))
+        })
         .flat_map(|image| image.tags)
         .filter(|tag| tag != newest && labels::is_own_tag(tag));
     for tag in older {
         if let Err(error) = context.docker.remove_image(&tag).await {
             tracing::debug!(%error, tag, "older image stays");
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_test_program_that_is_gone_or_long_unused_is_old() {
+        let target = tempfile::tempdir().unwrap();
+        let folder = target.path().join("my crate/shop-1f.rehearse");
+        let origin = format!(
+            "binary amd64 /bin/nomad {}/rehearse-agent",
+            folder.display()
+        );
+        assert!(is_of_old_test(&origin));
+        std::fs::create_dir_all(&folder).unwrap();
+        let lock = File::create(folder.join("lock")).unwrap();
+        lock.set_modified(std::time::UNIX_EPOCH).unwrap();
+        assert!(is_of_old_test(&origin));
+        File::create(folder.join("lock")).unwrap();
+        assert!(!is_of_old_test(&origin));
+        assert!(!is_of_old_test("simulator amd64 /gone/rehearse"));
     }
 }

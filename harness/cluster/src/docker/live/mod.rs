@@ -63,6 +63,11 @@ impl Docker {
         podman: bool,
         config: Option<PathBuf>,
     ) -> Self {
+        // The query, the headers and the body may contain secrets.
+        let client = client.with_request_modifier(|request| {
+            tracing::debug!(target: "rehearse::docker", method = %request.method(), path = request.uri().path(), "request");
+            request
+        });
         Self {
             patient: client.clone().with_timeout(LONG_ANSWER_MAX),
             client,

@@ -76,7 +76,6 @@ pub(super) fn client(
             token: None,
         })?
     } else {
-        // Without this, the builder looks for a TLS provider of the process, which does not exist.
         trust_no_authority()?
     };
     let builder = match place {

@@ -441,6 +441,7 @@ impl Api {
     ) -> Result<reqwest::RequestBuilder, ApiError> {
         let method = Method::from_bytes(exchange.method.as_bytes())
             .map_err(|error| ApiError::Client(Box::new(error)))?;
+        self.log(&method, &exchange.path);
         let url = format!("{}{}", self.addr, exchange.path);
         let mut request = self.way.get().0.request(method, url).timeout(after);
         if let Some(token) = &self.token {
@@ -453,6 +454,13 @@ impl Api {
             Some(body) => request.body(body.clone()),
             None => request,
         })
+    }
+
+    /// Logs a request without its query, headers and body, which may contain secrets.
+    fn log(&self, method: &Method, path: &str) {
+        let path = path.split('?').next().unwrap_or_default();
+        let agent = self.addr.rsplit('@').next().unwrap_or_default();
+        tracing::debug!(target: "rehearse::nomad", %method, path, agent, "request");
     }
 
     async fn send(
@@ -478,6 +486,7 @@ impl Api {
             let wait = query.blocking.map_or(Duration::ZERO, |(_, wait)| wait);
             CALL_TIMEOUT + wait + wait / 16
         });
+        self.log(&method, &call.path);
         let (http, _) = self.way.get();
         let mut request = http
             .request(method, format!("{}{}", self.addr, call.path))
