@@ -194,9 +194,9 @@ async fn on_a_cluster(scenario: &Scenario, engine: EngineRequest, as_processes: 
     };
     let cluster = builder.start().await;
     let cluster = cluster.unwrap_or_else(|error| panic!("{error}"));
-    let mut extras = runner::Extras::default();
-    extras.test.load = Some(runner::MachineLoad::calm());
-    let report = runner::run_with(scenario, cluster.target(), options, extras).await;
+    let mut request = runner::RunRequest::from(options);
+    request.test.load = Some(runner::MachineLoad::calm());
+    let report = runner::run_with(scenario, cluster.target(), request).await;
     cluster.tear_down().await.unwrap();
     report
 }

@@ -12,7 +12,7 @@ use crate::failure::Failure;
 use crate::job_check::JobText;
 use crate::nomad::{Api, ApiError};
 use crate::own_job::{Application, Lines, OwnJob};
-use crate::runner::Extras;
+use crate::runner::RunRequest;
 use crate::scenario::Scenario;
 use crate::spec::ClusterSpec;
 use crate::target::Target;
@@ -34,7 +34,7 @@ pub struct Watched {
 /// A scenario with the user's jobs.
 pub struct WithJobs {
     pub scenario: Scenario,
-    pub extras: Extras,
+    pub request: RunRequest,
     /// For the report.
     pub notes: Vec<String>,
 }
@@ -48,7 +48,7 @@ impl WithJobs {
     ) -> Self {
         let mut with_jobs = Self {
             scenario: scenario.clone(),
-            extras: Extras::default(),
+            request: RunRequest::default(),
             notes,
         };
         match application
@@ -57,10 +57,10 @@ impl WithJobs {
         {
             Some(Ok(scenario)) => {
                 with_jobs.scenario = scenario;
-                with_jobs.extras.application = application;
+                with_jobs.request.application = application;
             }
             Some(Err(why)) => {
-                with_jobs.extras.ignores_jobs = true;
+                with_jobs.request.ignores_jobs = true;
                 with_jobs.notes = vec![why];
             }
             None => {}

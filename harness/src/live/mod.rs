@@ -160,30 +160,23 @@ impl<'a> Session<'a> {
         reporting: &Reporting<'_>,
     ) -> Result<bool, Failure> {
         let mut plan = self.plan(run).await?;
-        plan.extras.secrets.add_all(reporting.reporter.secrets());
+        plan.request.secrets.add_all(reporting.reporter.secrets());
         let (target, reporter) = (self.target(), reporting.reporter);
-        let options = runner::Options {
+        let request = runner::RunRequest {
             seed: run.seed,
             folder: Some(run.folder(reporting.reports, reporting.repeat_options)?),
             keep_failed: reporting.keep_failed,
             interrupt: reporting.interrupt.clone(),
             listener: reporter.printer().listener(&run.scenario.name, target),
-            until: None,
             notes: plan.notes,
+            ..plan.request
         };
         let report = match plan.skipped {
             Some(why) => {
                 let why = format!("scenario `{}` cannot run here: {why}", run.scenario.name);
-                runner::skip(
-                    &run.scenario,
-                    Some(target),
-                    options,
-                    plan.extras.secrets,
-                    why,
-                )
-                .await
+                runner::skip(&run.scenario, Some(target), request, why).await
             }
-            None => runner::run_with(&plan.scenario, target, options, plan.extras).await,
+            None => runner::run_with(&plan.scenario, target, request).await,
         };
         let may_go_on =
             report.cluster_fit && (crate::runs::passed(&report) || !reporting.keep_failed);

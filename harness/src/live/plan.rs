@@ -7,7 +7,7 @@ use crate::failure::Failure;
 use crate::fault::Fault;
 use crate::jobs::WithJobs;
 use crate::nomad::segment;
-use crate::runner::Extras;
+use crate::runner::RunRequest;
 use crate::runs::ScenarioRun;
 use crate::scenario::Scenario;
 use crate::spec::Role;
@@ -18,7 +18,7 @@ use crate::target::Capability;
 pub struct Plan {
     /// With the user's jobs, if there are any.
     pub scenario: Scenario,
-    pub(super) extras: Extras,
+    pub(super) request: RunRequest,
     /// What it does to the cluster, and what it assumes.
     pub notes: Vec<String>,
     /// Why it cannot run.
@@ -51,10 +51,10 @@ impl Session<'_> {
     fn prepare(&self, scenario: &Scenario, is_built_in: bool) -> Plan {
         let WithJobs {
             mut scenario,
-            mut extras,
+            mut request,
             mut notes,
         } = WithJobs::of(scenario, self.application.clone(), Vec::new());
-        extras.replaceable_jobs = Some(self.request.replaceable.to_vec());
+        request.replaceable_jobs = Some(self.request.replaceable.to_vec());
         let nomad = self.cluster.nomad();
         let variables = nomad.variables();
         if self.request.allow_commands
@@ -63,7 +63,7 @@ impl Session<'_> {
                 .watched
                 .is_some_and(|watched| watched.has_check())
         {
-            extras.command_variables = Some(variables);
+            request.command_variables = Some(variables);
         }
         if needs::fits_any_size(&scenario) {
             self.ask_for_fewer_agents(&mut scenario, is_built_in);
@@ -83,7 +83,7 @@ impl Session<'_> {
         }
         Plan {
             scenario,
-            extras,
+            request,
             notes,
             skipped: None,
         }

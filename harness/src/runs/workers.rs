@@ -15,7 +15,7 @@ use crate::environment::Environment;
 use crate::failure::Failure;
 use crate::jobs::{Watched, WithJobs};
 use crate::process;
-use crate::runner::{self, Extras, Interrupt};
+use crate::runner::{self, Interrupt, RunRequest};
 use crate::scenario::Scenario;
 use crate::target::docker::{DockerCluster, Lock};
 use crate::target::{Capability, Target as _};
@@ -214,12 +214,13 @@ async fn skip(
     run: &ScenarioRun,
     why: String,
 ) -> Result<(), Failure> {
-    let runner_options = runner::Options {
+    let request = RunRequest {
+        seed: run.seed,
         folder: Some(run.folder(options.reports, &(options.repeat_options)(&run.scenario))?),
-        ..runner::Options::with_seed(run.seed)
+        secrets: options.reporter.secrets().clone(),
+        ..RunRequest::default()
     };
-    let secrets = options.reporter.secrets().clone();
-    let report = runner::skip(&run.scenario, None, runner_options, secrets, why).await;
+    let report = runner::skip(&run.scenario, None, request, why).await;
     options.reporter.add(number, report);
     Ok(())
 }
@@ -252,7 +253,7 @@ async fn run_one(
     }
     let with_jobs = with_jobs(options, &run.scenario, cluster).await?;
     notes.extend(with_jobs.notes);
-    let runner_options = runner::Options {
+    let request = RunRequest {
         seed: run.seed,
         folder: Some(folder),
         keep_failed: options.keep_failed,
@@ -263,14 +264,9 @@ async fn run_one(
             .listener(&run.scenario.name, cluster),
         until: options.until,
         notes,
+        ..with_jobs.request
     };
-    let report = runner::run_with(
-        &with_jobs.scenario,
-        cluster,
-        runner_options,
-        with_jobs.extras,
-    )
-    .await;
+    let report = runner::run_with(&with_jobs.scenario, cluster, request).await;
     let (failed, fit) = (!passed(&report), report.cluster_fit);
     options.reporter.add(number, report);
     if failed && options.keep_failed {
@@ -304,19 +300,22 @@ async fn with_jobs(
         Some(watched) => watched.put_into(scenario, cluster, &progress).await?,
         None => WithJobs {
             scenario: scenario.clone(),
-            extras: Extras::default(),
+            request: RunRequest::default(),
             notes: Vec::new(),
         },
     };
-    with_jobs.extras.test = options.test.clone();
-    with_jobs.extras.agent_files = options.agent_files.to_vec();
+    with_jobs.request.test = options.test.clone();
+    with_jobs.request.agent_files = options.agent_files.to_vec();
     if let Some(next) = cluster.next_version() {
-        with_jobs.extras.unsupported =
+        with_jobs.request.unsupported =
             crate::engine::unsupported_upgrade(&cluster.record().version, &next);
     }
-    with_jobs.extras.secrets.add_all(options.reporter.secrets());
+    with_jobs
+        .request
+        .secrets
+        .add_all(options.reporter.secrets());
     for (_, text) in options.agent_files.iter().flat_map(|agent| &agent.files) {
-        super::secrets::add_from_file(&mut with_jobs.extras.secrets, text);
+        super::secrets::add_from_file(&mut with_jobs.request.secrets, text);
     }
     let only_checks =
         options.watched.is_some_and(Watched::has_check) && scenario.first_command().is_none();
@@ -325,7 +324,7 @@ async fn with_jobs(
         let variables = variables
             .into_iter()
             .map(|(name, value)| (name.to_owned(), value));
-        with_jobs.extras.command_variables = Some(variables.collect());
+        with_jobs.request.command_variables = Some(variables.collect());
     }
     Ok(with_jobs)
 }

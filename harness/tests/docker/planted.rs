@@ -366,9 +366,9 @@ async fn verdict(
     }
     let cluster = builder.start().await.unwrap();
     let options = runner::Options::with_seed(1);
-    let mut extras = runner::Extras::default();
-    extras.test.load = Some(runner::MachineLoad::calm());
-    let report = runner::run_with(scenario, cluster.target(), options, extras).await;
+    let mut request = runner::RunRequest::from(options);
+    request.test.load = Some(runner::MachineLoad::calm());
+    let report = runner::run_with(scenario, cluster.target(), request).await;
     cluster.tear_down().await.unwrap();
     let summary = nomad_harness::report::summary(std::slice::from_ref(&report));
     (report.verdict, summary)

@@ -14,7 +14,7 @@ use crate::nomad::types::AllocStub;
 use crate::own_job::JobKind;
 use crate::poll;
 use crate::report::allocations::{Allocation, DETAILS, TaskEvent};
-use crate::runner::Extras;
+use crate::runner::RunRequest;
 use crate::step::Scene;
 use crate::timeline::{Recorder, millis};
 
@@ -34,7 +34,7 @@ pub(crate) struct History {
 struct Reader {
     agents: Directory,
     recorder: Recorder,
-    extras: Arc<Extras>,
+    request: Arc<RunRequest>,
     /// The start of the run, in milliseconds since 1970; `None` if the agents' clocks run faster than this machine's.
     start_ms: Option<f64>,
     seen: Arc<Mutex<BTreeMap<String, Allocation>>>,
@@ -49,7 +49,7 @@ impl History {
         let reader = Reader {
             agents: scene.agents.clone(),
             recorder: scene.recorder.clone(),
-            extras: Arc::clone(&scene.extras),
+            request: Arc::clone(&scene.request),
             start_ms: scene
                 .target
                 .engine()
@@ -59,7 +59,7 @@ impl History {
             seen: Arc::default(),
         };
         let mut tasks = JoinSet::new();
-        if scene.extras.application.is_some() {
+        if scene.request.application.is_some() {
             let (first, second) = (reader.clone(), reader.clone());
             tasks.spawn(async move {
                 loop {
@@ -83,7 +83,7 @@ impl History {
         let reader = self.reader;
         reader.read_own_jobs().await;
         reader.read_files(|alloc| alloc.stop_ms.is_some()).await;
-        let own = reader.extras.application.iter().flat_map(|all| &all.jobs);
+        let own = reader.request.application.iter().flat_map(|all| &all.jobs);
         let jobs = scene.jobs();
         let others = jobs
             .iter()
@@ -105,7 +105,7 @@ impl Reader {
     }
 
     async fn read_own_jobs(&self) {
-        let jobs = self.extras.application.iter().flat_map(|all| &all.jobs);
+        let jobs = self.request.application.iter().flat_map(|all| &all.jobs);
         let reads = jobs.map(|job| async move {
             if job.kind != JobKind::Periodic {
                 return self.read_job(&job.id, &job.id).await;
@@ -216,7 +216,7 @@ impl Reader {
 
     /// Lists what these allocations of the user's services have written, unless something was found before.
     async fn read_files(&self, is_wanted: fn(&Allocation) -> bool) {
-        let Some(application) = &self.extras.application else {
+        let Some(application) = &self.request.application else {
             return;
         };
         let is_open = |alloc: &&Allocation| alloc.files.is_empty() && is_wanted(alloc);

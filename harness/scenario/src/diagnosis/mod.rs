@@ -19,7 +19,7 @@ use crate::failure_kind::FailureKind;
 use crate::own_job::{OwnJob, Setting, Version, list_field, text_field};
 use crate::report::allocations::Allocation;
 use crate::report::notes::Note;
-use crate::runner::Extras;
+use crate::runner::RunRequest;
 use crate::scenario::Scenario;
 use crate::step::Step;
 
@@ -155,13 +155,13 @@ pub(crate) fn findings(seen: &Seen) -> Vec<Finding> {
 /// Returns the note that says how much of the user's application a run has tested.
 pub(crate) fn tested(
     scenario: &Scenario,
-    extras: &Extras,
+    request: &RunRequest,
     allocations: &[Allocation],
 ) -> Option<String> {
-    if extras.ignores_jobs {
+    if request.ignores_jobs {
         return Some(Note::Tested.with("your jobs did not run"));
     }
-    let application = extras.application.as_ref()?;
+    let application = request.application.as_ref()?;
     let started = allocations.iter().flat_map(|alloc| {
         let tasks = alloc
             .tasks

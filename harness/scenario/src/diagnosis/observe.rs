@@ -79,7 +79,7 @@ pub(crate) async fn observe(
         ),
         ..Seen::default()
     };
-    let Some(application) = &scene.extras.application else {
+    let Some(application) = &scene.request.application else {
         return seen;
     };
     seen.jobs.clone_from(&application.jobs);

@@ -7,7 +7,6 @@
 
 mod configuration;
 mod disk;
-mod extras;
 mod fitness;
 mod folder;
 mod gauge;
@@ -19,6 +18,7 @@ mod jobs;
 mod machine;
 mod observe;
 mod recording;
+mod request;
 mod residue;
 mod restore;
 mod result;
@@ -38,7 +38,6 @@ use crate::journal::JournalError;
 use crate::report::allocations::Allocation;
 use crate::report::{AgentReport, Report, StepReport, Verdict};
 use crate::scenario::Scenario;
-use crate::secrets::RunSecrets;
 use crate::spent;
 use crate::step::journal::Journal;
 use crate::step::{Ledger, Scene, Step, StepError, StepPosition, heal_all};
@@ -46,8 +45,6 @@ use crate::target::Target;
 use crate::timeline::{Kind, Listener, Recorder, millis};
 use crate::workload::StopReason;
 
-#[doc(hidden)]
-pub use extras::{AgentFiles, Extras, TestInputs};
 pub use folder::{Folder, FolderError, PAGE, write_whole};
 #[doc(hidden)]
 pub use inject::inject_and_keep;
@@ -56,6 +53,8 @@ pub use machine::MachineLoad;
 #[doc(hidden)]
 pub use recording::RunRecording;
 pub use rehearse_nomad::interrupt::{Interrupt, Interrupter};
+#[doc(hidden)]
+pub use request::{AgentFiles, RunRequest, TestInputs};
 pub use undo::{UndoScope, Undone, undo_remaining_changes};
 
 use configuration::ConfigurationReader;
@@ -103,18 +102,13 @@ impl Options {
 /// Runs a scenario and restores the cluster. It does not panic, whatever the cluster does; all problems are
 /// in the report.
 pub async fn run(scenario: &Scenario, target: &dyn Target, options: Options) -> Report {
-    run_with(scenario, target, options, Extras::default()).await
+    run_with(scenario, target, options.into()).await
 }
 
-/// Like [`run`], with the user's application.
+/// Like [`run`], with everything that a run can be given.
 #[doc(hidden)]
-pub async fn run_with(
-    scenario: &Scenario,
-    target: &dyn Target,
-    options: Options,
-    extras: Extras,
-) -> Report {
-    spent::accounted(play(scenario, target, options, extras)).await
+pub async fn run_with(scenario: &Scenario, target: &dyn Target, request: RunRequest) -> Report {
+    spent::accounted(play(scenario, target, request)).await
 }
 
 /// Writes the report of a scenario that cannot run on this cluster, or on the one that it would get.
@@ -122,26 +116,25 @@ pub async fn run_with(
 pub async fn skip(
     scenario: &Scenario,
     target: Option<&dyn Target>,
-    options: Options,
-    secrets: RunSecrets,
+    request: RunRequest,
     why: String,
 ) -> Report {
-    let recorder = Recorder::hiding(secrets, options.listener);
+    let recorder = Recorder::hiding(request.secrets, request.listener);
     let empty = match target {
-        Some(target) => new_report(scenario, target, options.seed, &recorder),
+        Some(target) => new_report(scenario, target, request.seed, &recorder),
         None => Report {
             engine_label: "no cluster".to_owned(),
             not_run: false,
-            ..Report::not_started(scenario, options.seed, &recorder.started_at(), None)
+            ..Report::not_started(scenario, request.seed, &recorder.started_at(), None)
         },
     };
     let report = Report {
         verdict: Verdict::Skipped,
         reason: Some(why),
-        evidence: options.folder.as_ref().map(Folder::display_path),
+        evidence: request.folder.as_ref().map(Folder::display_path),
         ..empty
     };
-    finish(report, (&recorder, &[]), options.folder, target).await
+    finish(report, (&recorder, &[]), request.folder, target).await
 }
 
 /// Waits until a cluster is as healthy as it must be before the first step. This only reads.
@@ -156,27 +149,14 @@ pub async fn wait_until_healthy(target: &dyn Target) -> Result<(), crate::poll::
     .await
 }
 
-async fn play(
-    scenario: &Scenario,
-    target: &dyn Target,
-    options: Options,
-    extras: Extras,
-) -> Report {
-    let Options {
-        seed,
-        folder,
-        keep_failed,
-        interrupt,
-        listener,
-        until,
-        notes,
-    } = options;
-    let recorder = Recorder::hiding(hide::all_secrets(&extras.secrets, target), listener);
+async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest) -> Report {
+    let (seed, folder, listener) = (request.seed, request.folder.take(), request.listener.take());
+    let recorder = Recorder::hiding(hide::all_secrets(&request.secrets, target), listener);
     let mut report = new_report(scenario, target, seed, &recorder);
     report.notes = target.notes();
-    report.notes.extend(notes);
+    report.notes.append(&mut request.notes);
     report.evidence = folder.as_ref().map(|folder| folder.display_path());
-    if let Some(reason) = why_skipped(scenario, target, &extras).await {
+    if let Some(reason) = why_skipped(scenario, target, &request).await {
         report.verdict = Verdict::Skipped;
         report.reason = Some(reason);
         return finish(report, (&recorder, &[]), folder, Some(target)).await;
@@ -198,16 +178,16 @@ async fn play(
     recorder.record(Kind::RunStarted, None, words);
     let scene = Scene::new(target, recorder.clone(), Ledger::default(), seed);
     let mut scene = scene.journaled(journal.clone());
-    scene.extras = Arc::new(extras);
-    let meter = LoadMeter::start(scene.extras.test.load.clone(), target, &recorder);
+    scene.request = Arc::new(request);
+    let meter = LoadMeter::start(scene.request.test.load.clone(), target, &recorder);
     let everywhere = scene.everywhere();
     let observer = Observer::start(&everywhere, &recorder, !target.has_snapshot());
     let configuration_reader = ConfigurationReader::start(&everywhere);
     let history = History::start(&scene);
-    let (result, before) = run_and_heal(scenario, &scene, &interrupt, until, &mut report).await;
+    let (result, before) = run_and_heal(scenario, &scene, &mut report).await;
     let allocations = judge(scenario, &scene, history, meter, result, &mut report).await;
     report.measures = scene.measures();
-    let keeps_jobs = keep_failed && report.verdict != Verdict::Passed;
+    let keeps_jobs = scene.request.keep_failed && report.verdict != Verdict::Passed;
     clean_up(&scene, keeps_jobs, before, &mut report).await;
     if let Some(journal) = journal {
         // On a live cluster, `heal` must still be able to bring back a job that was replaced.
@@ -236,14 +216,14 @@ async fn judge(
     report.notes.splice(0..0, scene.take_notes());
     report
         .notes
-        .extend(diagnosis::tested(scenario, &scene.extras, &allocations));
+        .extend(diagnosis::tested(scenario, &scene.request, &allocations));
     let recording = RunRecording {
         steps,
         seen: diagnosis::observe(scene, allocations, failed).await,
         load: meter.stop().await,
     };
     (report.verdict, report.reason) = recording.judge(&mut report.notes);
-    if let Err(error) = scene.extras.test.store(&recording) {
+    if let Err(error) = scene.request.test.store(&recording) {
         report
             .notes
             .push(format!("cannot store the recording: {error}"));
@@ -265,11 +245,15 @@ fn begin_journal(
 }
 
 /// Returns why the scenario cannot run here. This tests the capabilities that it needs.
-async fn why_skipped(scenario: &Scenario, target: &dyn Target, extras: &Extras) -> Option<String> {
+async fn why_skipped(
+    scenario: &Scenario,
+    target: &dyn Target,
+    request: &RunRequest,
+) -> Option<String> {
     if let Some(why) = scenario.missing_on(target) {
         return Some(why);
     }
-    if let (Some(command), None) = (scenario.first_command(), &extras.command_variables) {
+    if let (Some(command), None) = (scenario.first_command(), &request.command_variables) {
         return Some(format!(
             "scenario `{}` runs `{command}` on this machine (hint: rehearse run --allow-commands)",
             scenario.name
@@ -292,8 +276,6 @@ async fn why_skipped(scenario: &Scenario, target: &dyn Target, extras: &Extras) 
 async fn run_and_heal(
     scenario: &Scenario,
     scene: &Scene<'_>,
-    interrupt: &Interrupt,
-    until: Option<Duration>,
     report: &mut Report,
 ) -> (StepsResult, States) {
     if let Some(dead) = fitness::not_running(scene.target).await {
@@ -314,8 +296,7 @@ async fn run_and_heal(
     let before = residue::read_states(scene.target, scenario).shared();
     let scene = &scene.no_fault_before(before.clone().map(drop));
     // If a bug in this program causes a panic, the active faults are still healed.
-    let steps =
-        AssertUnwindSafe(run_steps(scenario, scene, interrupt, until, report)).catch_unwind();
+    let steps = AssertUnwindSafe(run_steps(scenario, scene, report)).catch_unwind();
     let (before, result) = futures::join!(before, steps);
     let result = result.unwrap_or_else(|_| StepsResult::Inconclusive {
         why: "a step failed because of a bug in this program (its message is above)".to_owned(),
@@ -375,18 +356,12 @@ fn new_report(scenario: &Scenario, target: &dyn Target, seed: u64, recorder: &Re
 }
 
 /// Runs the steps until one does not pass, the run is interrupted, or an agent ends unexpectedly.
-async fn run_steps<'t>(
-    scenario: &Scenario,
-    scene: &Scene<'t>,
-    interrupt: &Interrupt,
-    until: Option<Duration>,
-    report: &mut Report,
-) -> StepsResult {
+async fn run_steps<'t>(scenario: &Scenario, scene: &Scene<'t>, report: &mut Report) -> StepsResult {
     let watch = Watch {
         target: scene.target,
         ledger: scene.ledger.clone(),
     };
-    let (recorder, interrupt) = (scene.recorder.clone(), interrupt.clone());
+    let (recorder, interrupt) = (scene.recorder.clone(), scene.request.interrupt.clone());
     let cut = async move {
         let cut = watch.wait_for_early_end(interrupt).await;
         record_early_end(&recorder, &cut)
@@ -403,7 +378,10 @@ async fn run_steps<'t>(
     let steps = scenario.steps.iter().map(adapted_step);
     for (index, step) in steps.enumerate() {
         let number = index + 1;
-        time_is_over |= until.is_some_and(|until| scene.recorder.elapsed() >= until)
+        time_is_over |= scene
+            .request
+            .until
+            .is_some_and(|until| scene.recorder.elapsed() >= until)
             && had_fault
             && scene.ledger.entries().is_empty()
             && matches!(step.plain(), Step::Inject { .. });

@@ -107,7 +107,7 @@ pub(super) async fn run(
     within: Duration,
 ) -> Result<String, StepError> {
     let inconclusive = |why: String| StepError::Inconclusive { why };
-    let Some(variables) = &scene.extras.command_variables else {
+    let Some(variables) = &scene.request.command_variables else {
         return Err(inconclusive(
             "commands on this machine are not allowed".to_owned(),
         ));

@@ -20,7 +20,7 @@ use crate::fault::Fault;
 use crate::journal::JournalError;
 use crate::measure::Measure;
 use crate::pick::{Pick, PickError};
-use crate::runner::Extras;
+use crate::runner::RunRequest;
 use crate::spec::{AgentName, Role};
 use crate::target::Target;
 use crate::timeline::{Kind, Recorder};
@@ -41,7 +41,7 @@ pub struct Scene<'t> {
     /// The active faults.
     pub ledger: Ledger,
     /// The user's application, and what commands get.
-    pub(crate) extras: Arc<Extras>,
+    pub(crate) request: Arc<RunRequest>,
     /// The requests to the user's services that have failed.
     pub(crate) losses: Losses,
     /// Lets another process undo changes if this one is killed.
@@ -120,7 +120,7 @@ impl<'t> Scene<'t> {
             agents: Directory::of(target).of_region(None),
             recorder,
             ledger,
-            extras: Arc::default(),
+            request: Arc::default(),
             losses: Losses::default(),
             journal: None,
             region: None,

@@ -126,7 +126,7 @@ async fn claim(scene: &Scene<'_>, api: &Api, id: &str) -> Result<Result<(), Step
     }
     let existing = existing_job(scene, api, id).await?;
     if existing.is_some()
-        && let Some(replaceable) = &scene.extras.replaceable_jobs
+        && let Some(replaceable) = &scene.request.replaceable_jobs
         && !replaceable.iter().any(|allowed| allowed == id)
     {
         let why = format!(

@@ -86,10 +86,10 @@ async fn run_under(
     target: &dyn Target,
     options: Options,
 ) -> Report {
-    let mut extras = Extras::default();
-    extras.test.load = Some(load);
-    extras.test.effect_within = Some(crate::fake::EFFECT_WITHIN);
-    run_with(scenario, target, options, extras).await
+    let mut request = RunRequest::from(options);
+    request.test.load = Some(load);
+    request.test.effect_within = Some(crate::fake::EFFECT_WITHIN);
+    run_with(scenario, target, request).await
 }
 
 async fn run_on(target: &FakeTarget, steps: Vec<Step>) -> Report {
@@ -146,17 +146,11 @@ async fn a_job_that_may_not_be_replaced_is_left_alone() {
         .await
         .unwrap();
     let before = api.job("whoami").await.unwrap();
-    let extras = Extras {
+    let request = RunRequest {
         replaceable_jobs: Some(vec!["another".to_owned()]),
-        ..Extras::default()
+        ..RunRequest::default()
     };
-    let report = run_with(
-        &scenario(vec![submit()]),
-        &target,
-        Options::with_seed(1),
-        extras,
-    )
-    .await;
+    let report = run_with(&scenario(vec![submit()]), &target, request).await;
     assert!(reason(&report).contains("left alone"), "{report:?}");
     assert_eq!(api.job("whoami").await.unwrap(), before);
 }
@@ -174,13 +168,13 @@ async fn no_file_of_a_run_contains_a_secret() {
         notes: vec!["a note on OpenSesame42".to_owned()],
         ..Options::with_seed(1)
     };
-    let mut extras = Extras {
+    let mut request = RunRequest {
         command_variables: Some([].into()),
-        ..Extras::default()
+        ..options.into()
     };
-    extras.secrets.add("OpenSesame42");
+    request.secrets.add("OpenSesame42");
     let check = Step::check("echo OpenSesame42; false", crate::step::Phase::Before);
-    run_with(&scenario(vec![check]), &target, options, extras).await;
+    run_with(&scenario(vec![check]), &target, request).await;
     for file in ["result.json", "timeline.json", PAGE, "server-1.log"] {
         let text = std::fs::read_to_string(path.join(file)).unwrap();
         assert!(

@@ -29,7 +29,7 @@ pub(super) async fn compare(
     new: &Version,
     found: &mut Findings,
 ) -> Result<(), StepError> {
-    let all = &scene.extras.agent_files;
+    let all = &scene.request.agent_files;
     found.not_tested.extend(
         all.is_empty()
             .then(|| "your agents' files (`--agent-config` or `--from`)".to_owned()),

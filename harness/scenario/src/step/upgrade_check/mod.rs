@@ -148,10 +148,10 @@ pub(super) async fn after(scene: &Scene<'_>) -> Result<String, StepError> {
     files::compare(scene, &new, &mut found).await?;
     found
         .problems
-        .extend(scene.extras.unsupported.iter().cloned());
+        .extend(scene.request.unsupported.iter().cloned());
     found.facts.extend(
         scene
-            .extras
+            .request
             .unsupported
             .is_empty()
             .then(|| format!("Nomad supports an upgrade from {old} to {new}")),

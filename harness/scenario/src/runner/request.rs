@@ -1,4 +1,4 @@
-//! What `rehearse run` gives to a run, besides its options.
+//! Everything that a run is given. The released [`Options`] cannot get fields, so they are converted to this.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -7,13 +7,20 @@ use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use super::MachineLoad;
+use super::{Folder, Interrupt, MachineLoad, Options};
 use crate::own_job::Application;
 use crate::secrets::RunSecrets;
+use crate::timeline::Listener;
 
-/// The user's application, and the permission to run commands.
-#[derive(Default)]
-pub struct Extras {
+/// How to run a scenario. The first fields are those of [`Options`].
+pub struct RunRequest {
+    pub seed: u64,
+    pub folder: Option<Folder>,
+    pub keep_failed: bool,
+    pub interrupt: Interrupt,
+    pub listener: Option<Listener>,
+    pub until: Option<Duration>,
+    pub notes: Vec<String>,
     /// The user's jobs, if the scenario runs them.
     pub application: Option<Application>,
     /// Whether the user has given jobs that this scenario cannot run.
@@ -30,6 +37,34 @@ pub struct Extras {
     pub unsupported: Vec<String>,
     /// What a test of `rehearse` itself has set.
     pub test: TestInputs,
+}
+
+impl From<Options> for RunRequest {
+    fn from(options: Options) -> Self {
+        Self {
+            seed: options.seed,
+            folder: options.folder,
+            keep_failed: options.keep_failed,
+            interrupt: options.interrupt,
+            listener: options.listener,
+            until: options.until,
+            notes: options.notes,
+            application: None,
+            ignores_jobs: false,
+            command_variables: None,
+            replaceable_jobs: None,
+            secrets: RunSecrets::default(),
+            agent_files: Vec::new(),
+            unsupported: Vec::new(),
+            test: TestInputs::default(),
+        }
+    }
+}
+
+impl Default for RunRequest {
+    fn default() -> Self {
+        Options::with_seed(0).into()
+    }
 }
 
 /// What only the tests of `rehearse` itself set.
