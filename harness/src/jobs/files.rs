@@ -2,14 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
-use agent::jobspec::Values;
 use futures::stream::{self, StreamExt as _};
 
 use super::launch::{self, Given, Site};
+use super::{UserJob, ValuesFor};
 use crate::adapt::{self, AdaptedJob, Shape};
 use crate::failure::Failure;
-use crate::job_check::JobText;
-use crate::own_job::Lines;
 use crate::spec::ClusterSpec;
 
 /// Maximum number of jobs that are read or followed at the same time: each needs a connection to a server.
@@ -18,58 +16,46 @@ pub const PARALLEL: usize = 32;
 /// Job files, and the values of their variables.
 pub struct Files {
     /// The jobs, in the order of the options.
-    pub texts: Vec<JobText>,
-    pub(super) given: Given,
+    pub jobs: Vec<UserJob>,
+    pub(crate) given: Given,
 }
 
 impl Files {
     /// Reads the jobs that match these patterns.
     pub fn find(patterns: &[String], given: Given) -> Result<Self, Failure> {
-        let mut texts = Vec::new();
+        let mut jobs = Vec::new();
         for path in files(patterns)? {
-            texts.extend(given.read(&path)?);
+            jobs.extend(UserJob::read(&path, &given, ValuesFor::SeveralJobs)?);
         }
-        Ok(Self { texts, given })
+        Ok(Self { jobs, given })
     }
 
     /// Adapts the specification of a cluster to the jobs, e.g. its datacenter. Options on the command line win.
     pub fn adapt_cluster(&self, spec: &mut ClusterSpec, may_grow: bool) {
-        let texts = self
-            .texts
-            .iter()
-            .map(|job| (job.text.as_str(), self.values_of(job)));
-        Shape::of(texts).apply(spec, may_grow);
+        Shape::of_files(self.jobs.iter().map(|job| &job.file)).apply(spec, may_grow);
     }
 
     /// Adapts the jobs to the cluster and to each other.
     pub async fn adapted(&self, site: &Site<'_>) -> Vec<Result<AdaptedJob, Failure>> {
-        let read = stream::iter(&self.texts).map(|text| self.adapted_alone(site, text));
+        let read = stream::iter(&self.jobs).map(|file| launch::adapted(site, file, &self.given));
         let mut jobs: Vec<_> = read.buffered(PARALLEL).collect().await;
-        let read = self.texts.iter().zip(&mut jobs);
+        let read = self.jobs.iter().zip(&mut jobs);
         let mut read: Vec<(String, &mut AdaptedJob)> = read
-            .filter_map(|(text, job)| Some((text.name.clone(), job.as_mut().ok()?)))
+            .filter_map(|(file, job)| Some((file.name().to_owned(), job.as_mut().ok()?)))
             .collect();
         adapt::fit_together(&mut read, &site.offer);
         jobs
-    }
-
-    async fn adapted_alone(&self, site: &Site<'_>, text: &JobText) -> Result<AdaptedJob, Failure> {
-        let given = Given {
-            values: self.values_of(text),
-            ..self.given.clone()
-        };
-        launch::adapted(site, text, &given).await
     }
 
     /// Like [`Self::adapted`], for a job that is not one of these, e.g. the next version of one.
     pub async fn adapted_other(
         &self,
         site: &Site<'_>,
-        text: &JobText,
+        file: &UserJob,
     ) -> Result<AdaptedJob, Failure> {
-        let mut adapted = self.adapted_alone(site, text).await?;
-        adapt::fit_together(&mut [(text.name.clone(), &mut adapted)], &site.offer);
-        self.provide_for(site, text, &mut adapted).await?;
+        let mut adapted = launch::adapted(site, file, &self.given).await?;
+        adapt::fit_together(&mut [(file.name().to_owned(), &mut adapted)], &site.offer);
+        self.provide_for(site, file, &mut adapted).await?;
         Ok(adapted)
     }
 
@@ -77,33 +63,16 @@ impl Files {
     pub async fn provide_for(
         &self,
         site: &Site<'_>,
-        text: &JobText,
+        file: &UserJob,
         adapted: &mut AdaptedJob,
     ) -> Result<(), Failure> {
-        self.given.check(&text.name, adapted)?;
+        self.given.check(file.name(), adapted)?;
         launch::provide(site, adapted, &self.given).await
-    }
-
-    /// Returns the places of a job's settings.
-    pub(super) fn lines_of(&self, job: &JobText) -> Lines {
-        Lines::read(&job.name, &job.text, &self.values_of(job), &|line| {
-            job.site(line).to_string()
-        })
     }
 
     /// Creates the Nomad variables that were given.
     pub async fn provide(&self, site: &Site<'_>) -> Result<(), Failure> {
         launch::provide_given(site, &self.given.variables).await
-    }
-
-    /// Returns the values for one file: only those of variables that it declares.
-    pub(super) fn values_of(&self, job: &JobText) -> Values {
-        let given = || {
-            self.given
-                .values
-                .for_variables(&adapt::variables(&job.text))
-        };
-        job.values.clone().unwrap_or_else(given)
     }
 }
 

@@ -2,7 +2,6 @@
 //! until it runs or fails.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
@@ -10,6 +9,7 @@ use agent::jobspec::{self, Values};
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::token_wait::TokenWait;
 
+use super::UserJob;
 use super::progress::{Ending, JobProgress};
 use crate::adapt::{
     self, AdaptedJob, ClusterFeatures, Difference, Image, ParsedJob, Prepared, Variables,
@@ -109,21 +109,6 @@ pub struct Given {
 }
 
 impl Given {
-    /// Reads the jobs at a path.
-    pub fn read(&self, path: &Path) -> Result<Vec<JobText>, Failure> {
-        let jobs = JobText::read_all(path, &self.values, &self.terraform_environment)
-            .map_err(Failure::input)?;
-        for JobText { name, text, .. } in &jobs {
-            if let (Some((_, message)), Err(_)) = (
-                unrendered::find(name, text),
-                agent::hcl_text::parse_job(text),
-            ) {
-                return Err(Failure::input(format!("{name}: {message}")));
-            }
-        }
-        Ok(jobs)
-    }
-
     /// Returns the values that messages must not contain.
     fn secrets(&self) -> RunSecrets {
         let mut secrets = RunSecrets::default();
@@ -174,10 +159,10 @@ impl Given {
     }
 }
 
-/// Parses a job, and adapts it to the cluster.
+/// Adapts a job to the cluster.
 pub async fn adapted(
     site: &Site<'_>,
-    source: &JobText,
+    UserJob { source, file }: &UserJob,
     given: &Given,
 ) -> Result<AdaptedJob, Failure> {
     let JobText {
@@ -191,16 +176,16 @@ pub async fn adapted(
         values,
         job,
         differences,
-    } = adapt::prepare(written, source.values.as_ref().unwrap_or(&given.values));
+    } = &file.prepared;
     let draft = if let Some(job) = job {
-        ParsedJob::of(job)
+        ParsedJob::of(job.clone())
     } else if site.target.engine().simulated {
-        adapt::read(&text, &values).map_err(wrong)?
+        file.for_simulator().map_err(wrong)?
     } else {
-        let whole = jobspec::complete(&text, &values).map_err(wrong)?;
+        let whole = jobspec::complete(text, values).map_err(wrong)?;
         let job = site.api.parse_job(&whole).await;
         let job = job.map_err(|error| unregistered(name, site.target.name(), error))?;
-        ParsedJob::of(job).of_file(&text, &values)
+        file.as_parsed_by_nomad(job)
     };
     let mut offer = site.offer.clone();
     offer.missing = missing_programs(site, draft.programs()).await;
@@ -223,7 +208,7 @@ pub async fn adapted(
             place: String::new(),
             what,
         }));
-    adapted.differences.splice(0..0, differences);
+    adapted.differences.splice(0..0, differences.clone());
     fill_companions(site, name, &mut adapted).await?;
     given.check(name, &adapted)?;
     Ok(adapted)

@@ -7,13 +7,13 @@ use futures::stream::{self, StreamExt as _};
 use rehearse_nomad::exit::Exit;
 use serde::Serialize;
 
+use super::UserJob;
 use super::files::{Files, PARALLEL};
 use super::launch::{self, Site};
 use super::progress::Ending;
 use crate::adapt::{AdaptedJob, Difference};
 use crate::escape;
 use crate::failure::Failure;
-use crate::job_check::JobText;
 use crate::target::docker::DockerCluster;
 
 /// The result for a job.
@@ -61,13 +61,13 @@ impl Jobs {
         cluster: &DockerCluster,
         progress: &(dyn Fn(&str) + Sync),
     ) -> Result<Vec<Outcome>, Failure> {
-        if self.files.texts.is_empty() {
+        if self.files.jobs.is_empty() {
             return Ok(Vec::new());
         }
         let site = Site::look(cluster, self.within, progress).await?;
         self.files.provide(&site).await?;
         let jobs = self.files.adapted(&site).await;
-        let jobs = stream::iter(self.files.texts.iter().zip(jobs));
+        let jobs = stream::iter(self.files.jobs.iter().zip(jobs));
         let outcomes = jobs.map(|(file, job)| self.run_file(&site, file, job));
         Ok(outcomes.buffered(PARALLEL).collect().await)
     }
@@ -75,11 +75,11 @@ impl Jobs {
     async fn run_file(
         &self,
         site: &Site<'_>,
-        file: &JobText,
+        file: &UserJob,
         job: Result<AdaptedJob, Failure>,
     ) -> Outcome {
         let mut outcome = Outcome {
-            file: file.name.clone(),
+            file: file.name().to_owned(),
             job: None,
             state: State::Failed,
             after_ms: 0,
@@ -101,7 +101,7 @@ impl Jobs {
     async fn run_job(
         &self,
         site: &Site<'_>,
-        file: &JobText,
+        file: &UserJob,
         mut adapted: AdaptedJob,
         outcome: &mut Outcome,
     ) -> Result<(), Failure> {
@@ -110,7 +110,7 @@ impl Jobs {
         outcome.stand_ins.clone_from(&adapted.stand_ins);
         outcome.differences.clone_from(&adapted.differences);
         let start = Instant::now();
-        let launched = launch::register(site, &file.name, &adapted).await?;
+        let launched = launch::register(site, file.name(), &adapted).await?;
         if launched.reply.eval_id.is_empty() {
             outcome.state = State::Registered;
             return Ok(());

@@ -6,10 +6,10 @@ use serde_json::Value;
 
 use super::files::Files;
 use super::launch::{Given, Site};
+use super::{UserJob, ValuesFor};
 use crate::adapt::AdaptedJob;
 use crate::escape;
 use crate::failure::Failure;
-use crate::job_check::JobText;
 use crate::nomad::{Api, ApiError};
 use crate::own_job::{Application, Lines, OwnJob};
 use crate::runner::RunRequest;
@@ -26,7 +26,7 @@ pub struct Watched {
     pub(super) files: Files,
     /// IDs of jobs that already run on the cluster.
     pub(super) ids: Vec<String>,
-    pub(super) next_versions: Vec<JobText>,
+    pub(super) next_versions: Vec<UserJob>,
     /// What decides whether they work. It has no jobs yet.
     pub(super) tests: Application,
 }
@@ -129,7 +129,9 @@ impl Watched {
         };
         let (ids, patterns): (Vec<String>, Vec<String>) = names.iter().cloned().partition(is_id);
         Ok(Self {
-            next_versions: new_version.map_or(Ok(Vec::new()), |path| given.read(path))?,
+            next_versions: new_version.map_or(Ok(Vec::new()), |path| {
+                UserJob::read(path, &given, ValuesFor::SeveralJobs)
+            })?,
             files: Files::find(&patterns, given)?,
             ids,
             tests,
@@ -171,23 +173,21 @@ impl Watched {
             }
         };
         let mut versions = Versions::default();
-        for (text, adapted) in self.files.texts.iter().zip(self.files.adapted(site).await) {
+        for (file, adapted) in self.files.jobs.iter().zip(self.files.adapted(site).await) {
             let mut adapted = adapted?;
-            self.files.provide_for(site, text, &mut adapted).await?;
+            self.files.provide_for(site, file, &mut adapted).await?;
             note_changes(&adapted);
-            versions
-                .first
-                .push((adapted.job, self.files.lines_of(text)));
+            versions.first.push((adapted.job, file.lines()));
         }
         for id in &self.ids {
             versions
                 .first
                 .push((running(&site.api, id).await?, Lines::default()));
         }
-        for text in &self.next_versions {
-            let adapted = self.files.adapted_other(site, text).await?;
+        for file in &self.next_versions {
+            let adapted = self.files.adapted_other(site, file).await?;
             note_changes(&adapted);
-            versions.add_next(&text.name, adapted.job, self.files.lines_of(text))?;
+            versions.add_next(file.name(), adapted.job, file.lines())?;
         }
         Ok((versions, notes))
     }

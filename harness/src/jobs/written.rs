@@ -4,6 +4,7 @@ use agent::jobspec;
 use rehearse_live::attach::AttachError;
 use serde_json::{Value, json};
 
+use super::UserJob;
 use super::watched::{Versions, Watched, running};
 use crate::adapt;
 use crate::escape;
@@ -37,22 +38,21 @@ impl Watched {
     ) -> Result<WrittenJobs, Failure> {
         let api = api.in_namespace(namespace);
         let mut versions = Versions::default();
-        for text in &self.files.texts {
-            versions.first.push((
-                self.parse(&api, text, namespace).await?,
-                self.files.lines_of(text),
-            ));
+        for job in &self.files.jobs {
+            versions
+                .first
+                .push((Self::parse(&api, job, namespace).await?, job.lines()));
         }
         for id in &self.ids {
             versions
                 .first
                 .push((running(&api, id).await?, Lines::default()));
         }
-        for text in &self.next_versions {
+        for job in &self.next_versions {
             versions.add_next(
-                &text.name,
-                self.parse(&api, text, namespace).await?,
-                self.files.lines_of(text),
+                job.name(),
+                Self::parse(&api, job, namespace).await?,
+                job.lines(),
             )?;
         }
         let mut namespaces = Vec::new();
@@ -75,13 +75,17 @@ impl Watched {
         })
     }
 
-    async fn parse(&self, api: &Api, source: &JobText, namespace: &str) -> Result<Value, Failure> {
+    async fn parse(
+        api: &Api,
+        UserJob { source, file }: &UserJob,
+        namespace: &str,
+    ) -> Result<Value, Failure> {
         let JobText { name, text, .. } = source;
         let (mut job, named) = if let Some(job) = adapt::written_api_job(text) {
             let named = job["Namespace"].clone();
             (job, named)
         } else {
-            let whole = jobspec::complete(text, &self.files.values_of(source));
+            let whole = jobspec::complete(text, &file.given);
             let whole = whole.map_err(|errors| super::wrong(name, Some(text), &errors))?;
             let named = named_namespace(api, &whole)
                 .await

@@ -7,12 +7,12 @@
 mod companions;
 mod containers;
 mod features;
+mod job_file;
 pub(crate) mod json;
 mod left_out;
 mod missing_parts;
 mod networks;
 mod places;
-mod prepared;
 mod programs;
 mod provided;
 mod services;
@@ -25,17 +25,18 @@ mod volumes;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::sync::Arc;
 
 use rehearse_jobspec::RAW_EXEC_NOT_SIMULATED;
-use rehearse_jobspec::jobspec::{self, JobFileBlock, JobspecError, Problem, Values};
-use rehearse_jobspec::{hcl_text, types};
+use rehearse_jobspec::jobspec::{self, JobFileBlock, JobspecError, Values};
+use rehearse_jobspec::types;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 pub use companions::fill_companions;
 pub use containers::{Image, Login};
 pub use features::ClusterFeatures;
-pub use prepared::{Prepared, prepare, written_api_job};
+pub use job_file::{JobFile, Prepared, prepare, written_api_job};
 pub use provided::{create_given_variables, create_variables, remove_variables};
 pub use shape::Shape;
 pub use template_data::Variables;
@@ -46,6 +47,7 @@ pub(crate) use programs::path_in_task_dir;
 pub(crate) use tasks::is_stand_in;
 pub(crate) use volumes::volume_of_client;
 
+use job_file::Content;
 use json::{list_mut, text};
 
 /// A difference between the job on the cluster and its file.
@@ -137,7 +139,7 @@ pub struct AdaptedJob {
 pub struct ParsedJob {
     job: Value,
     /// The file, and its parts that simulated agents ignore; `None` if Nomad itself parsed it.
-    ignored_parts: Option<(String, Vec<JobspecError>)>,
+    content: Option<Arc<Content>>,
     /// Line numbers of its constraints.
     lines: Lines,
 }
@@ -148,24 +150,8 @@ pub struct ParsedJob {
 /// # Errors
 /// All errors for which Nomad itself would refuse the file.
 pub fn read(source: &str, values: &Values) -> Result<ParsedJob, Vec<JobspecError>> {
-    let source = rehearse_jobspec::without_mark(source);
-    let body = hcl_text::parse_job(source).map_err(|error| vec![error.into()])?;
-    let (job, problems) = jobspec::parse_with_errors(source, &body, values);
-    let is_ignored = |kind: &Problem| matches!(kind, Problem::NotSimulated | Problem::Unevaluated);
-    let (ignored, errors): (Vec<_>, Vec<_>) =
-        problems.into_iter().partition(|p| is_ignored(&p.kind));
-    let job = match job {
-        Some(job) if errors.is_empty() => job,
-        _ => return Err(errors),
-    };
-    let mut job = canonical_json(&job);
-    let written = jobspec::read_blocks(source, &body, values);
-    missing_parts::add(&mut job, &written);
-    Ok(ParsedJob {
-        job,
-        ignored_parts: Some((source.to_owned(), ignored)),
-        lines: Lines::of(source, &written),
-    })
+    let content = Content::parse(rehearse_jobspec::without_mark(source), values);
+    Arc::new(content.map_err(|error| vec![error])?).for_simulator()
 }
 
 impl ParsedJob {
@@ -175,7 +161,7 @@ impl ParsedJob {
         json::drop_nulls(&mut job);
         Self {
             job,
-            ignored_parts: None,
+            content: None,
             lines: Lines::default(),
         }
     }
@@ -183,8 +169,8 @@ impl ParsedJob {
     /// Adds line numbers from the job's file.
     #[must_use]
     pub fn of_file(mut self, source: &str, values: &Values) -> Self {
-        if let Ok(body) = hcl_text::parse_job(source) {
-            self.lines = Lines::of(source, &jobspec::read_blocks(source, &body, values));
+        if let Ok(content) = Content::parse(source, values) {
+            self.lines = Lines::of(source, &content.blocks);
         }
         self
     }
@@ -222,42 +208,23 @@ impl ParsedJob {
             // This removes everything that simulated agents do not know.
             adapted.job = json!(job);
         }
-        if let Some((source, ignored_parts)) = self.ignored_parts
-            && let Ok(body) = hcl_text::parse_job(&source)
-        {
-            let ignored_notes =
-                left_out::list_ignored_parts(&source, &body, &ignored_parts, &adapted.stand_ins);
+        if let Some(file) = self.content {
+            let ignored_notes = left_out::list_ignored_parts(
+                &file.text,
+                &file.body,
+                &file.problems,
+                &adapted.stand_ins,
+            );
             adapted.differences.extend(ignored_notes);
         }
         adapted
     }
 }
 
-/// Parses a job as far as possible; `None` if nothing can be parsed.
-fn parse_leniently(source: &str, values: &Values) -> Option<types::Job> {
-    let Prepared {
-        text, values, job, ..
-    } = prepare(source, values);
-    let mut job = match job {
-        Some(job) => serde_json::from_value(job).ok()?,
-        None => {
-            let body = hcl_text::parse_job(&text).ok()?;
-            jobspec::parse_with_errors(&text, &body, &values).0?
-        }
-    };
-    jobspec::canonicalize(&mut job);
-    Some(job)
-}
-
 /// Returns the names of the variables that a job's file declares.
 #[must_use]
 pub fn variables(source: &str) -> BTreeSet<String> {
-    let Ok(body) = hcl_text::parse_job(rehearse_jobspec::without_mark(source)) else {
-        return BTreeSet::new();
-    };
-    let blocks = body.get_blocks("variable");
-    let labels = blocks.filter_map(|block| block.labels.first());
-    labels.map(|label| label.as_str().to_owned()).collect()
+    JobFile::read(source, |_| Values::default()).declared
 }
 
 /// Returns the job as it would be sent to Nomad, with all defaults.

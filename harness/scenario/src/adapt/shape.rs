@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use rehearse_jobspec::jobspec::Values;
 use rehearse_jobspec::types::{Constraint, Job, TaskGroup};
 
-use super::parse_leniently;
+use super::JobFile;
 use crate::spec::{AgentName, ClusterSpec, Role};
 
 /// The default datacenter of a cluster.
@@ -39,9 +39,15 @@ impl Shape {
     /// Determines the shape from jobs, as far as they can be parsed. Errors in them are reported when they
     /// are run.
     pub fn of<'t>(jobs: impl Iterator<Item = (&'t str, Values)>) -> Self {
-        let jobs: Vec<Job> = jobs
-            .filter_map(|(text, values)| parse_leniently(text, &values))
+        let files: Vec<_> = jobs
+            .map(|(text, values)| JobFile::read(text, |_| values))
             .collect();
+        Self::of_files(files.iter())
+    }
+
+    #[doc(hidden)]
+    pub fn of_files<'f>(files: impl Iterator<Item = &'f JobFile>) -> Self {
+        let jobs: Vec<Job> = files.filter_map(JobFile::job_despite_errors).collect();
         let mut shape = Self::default();
         if jobs.is_empty() {
             return shape;

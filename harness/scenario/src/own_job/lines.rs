@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use rehearse_jobspec::hcl_text;
-use rehearse_jobspec::jobspec::{self, JobFileBlock, Values};
+use rehearse_jobspec::jobspec::JobFileBlock;
 use serde::{Deserialize, Serialize};
+
+use crate::adapt::JobFile;
 
 /// A setting of a group. Some belong to a task or a service, whose name they have.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -53,15 +54,16 @@ impl GroupLines {
 impl Lines {
     /// Reads a job's file. `place` returns the place of a line, which starts at 1.
     #[must_use]
-    pub fn read(file: &str, text: &str, values: &Values, place: &dyn Fn(usize) -> String) -> Self {
-        let text = rehearse_jobspec::without_mark(text);
+    pub fn read(file: &str, content: &JobFile, place: &dyn Fn(usize) -> String) -> Self {
+        let text = &content.prepared.text;
         let ends: Vec<usize> = text.match_indices('\n').map(|(at, _)| at).collect();
         let place = |offset: usize| place(ends.partition_point(|end| *end < offset) + 1);
-        let blocks =
-            hcl_text::parse_job(text).map(|body| jobspec::read_blocks(text, &body, values));
-        let blocks = blocks.unwrap_or_default();
         let mut groups = BTreeMap::new();
-        for job in blocks.blocks("job") {
+        for job in content
+            .blocks()
+            .into_iter()
+            .flat_map(|file| file.blocks("job"))
+        {
             for group in job.blocks("group") {
                 let found = settings(job, group).into_iter();
                 let found = found.filter_map(|(setting, at)| Some((setting, place(at?))));

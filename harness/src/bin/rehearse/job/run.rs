@@ -5,8 +5,8 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use nomad_harness::failure::Failure;
-use nomad_harness::jobs::Ending;
 use nomad_harness::jobs::launch::{self, Given, Site, running_server};
+use nomad_harness::jobs::{Ending, UserJob, ValuesFor};
 use nomad_harness::nomad::Api;
 use nomad_harness::scenario::duration_or_seconds;
 use nomad_harness::target::Target as _;
@@ -69,7 +69,8 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         volume_clients: super::variables::volume_clients(&args.host_volume)?,
         terraform_environment: crate::plan::terraform_environment(),
     };
-    let Ok([text]) = <[_; 1]>::try_from(given.read(&args.file)?) else {
+    let Ok([job]) = <[_; 1]>::try_from(UserJob::read(&args.file, &given, ValuesFor::OneJob)?)
+    else {
         let folder = args.file.display();
         return Err(Failure::input(format!("`{folder}` has several jobs"))
             .hint(format!("rehearse up --job {folder}")));
@@ -81,12 +82,12 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let cluster = context.open(&name).await?;
     let site = Site::look(&cluster, args.timeout, &output::progress).await?;
     launch::provide_given(&site, &given.variables).await?;
-    let mut adapted = launch::adapted(&site, &text, &given).await?;
+    let mut adapted = launch::adapted(&site, &job, &given).await?;
     launch::provide(&site, &mut adapted, &given).await?;
     for difference in &adapted.differences {
         output::line(&format!("changed here: {difference}"));
     }
-    let launched = launch::register(&site, &text.name, &adapted).await?;
+    let launched = launch::register(&site, job.name(), &adapted).await?;
     let (id, version) = (&launched.job.id, launched.job.version);
     output::line(&format!("job `{id}`: version {version}"));
     let warnings = launch::warnings(&launched.reply);

@@ -1,0 +1,257 @@
+//! Parses a job's file once, for all that need it: converts older formats, and sets variables that have no value.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use hcl_edit::structure::Body;
+use rehearse_jobspec::jobspec::{self, JobFileBlock, JobspecError, Problem, Values};
+use rehearse_jobspec::{hcl_text, types, without_mark};
+use serde_json::Value;
+
+use super::json::drop_nulls;
+use super::{Difference, Lines, ParsedJob, canonical_json, missing_parts};
+
+/// A job's file that can be parsed.
+#[derive(Clone, Debug)]
+pub struct Prepared {
+    /// Its text in HCL 2.
+    pub text: String,
+    /// Values of its variables.
+    pub values: Values,
+    /// The job itself, if the file contains it in the API's format.
+    pub job: Option<Value>,
+    /// Differences from the file.
+    pub differences: Vec<Difference>,
+}
+
+/// Prepares a file. HCL 1 is converted to HCL 2, JSON is read as a job in the API's format, and variables
+/// without a value get one.
+#[must_use]
+pub fn prepare(text: &str, values: &Values) -> Prepared {
+    JobFile::read(text, |_| values.clone()).prepared
+}
+
+/// A job's file, as far as it can be parsed.
+#[doc(hidden)]
+pub struct JobFile {
+    pub prepared: Prepared,
+    /// The names of its variables.
+    pub declared: BTreeSet<String>,
+    /// Their values, without any that were made up.
+    pub given: Values,
+    /// Whether the file, as it is written, has a syntax error.
+    pub has_syntax_error: bool,
+    content: Result<Arc<Content>, JobspecError>,
+}
+
+/// A text with valid syntax, evaluated with the values of its variables.
+#[derive(Debug)]
+pub(super) struct Content {
+    pub(super) text: String,
+    pub(super) body: Body,
+    job: Option<types::Job>,
+    pub(super) problems: Vec<JobspecError>,
+    pub(super) blocks: JobFileBlock,
+}
+
+impl Content {
+    pub(super) fn parse(text: &str, values: &Values) -> Result<Self, JobspecError> {
+        Ok(Self::evaluate(text, hcl_text::parse_job(text)?, values))
+    }
+
+    fn evaluate(text: &str, body: Body, values: &Values) -> Self {
+        let (job, problems) = jobspec::parse_with_errors(text, &body, values);
+        let blocks = jobspec::read_blocks(text, &body, values);
+        Self {
+            text: text.to_owned(),
+            body,
+            job,
+            problems,
+            blocks,
+        }
+    }
+
+    /// Returns the problems for which Nomad itself would refuse the file.
+    fn errors(&self) -> impl Iterator<Item = &JobspecError> {
+        self.problems
+            .iter()
+            .filter(|problem| !matches!(problem.kind, Problem::NotSimulated | Problem::Unevaluated))
+    }
+
+    /// Returns whether current versions of Nomad accept the file, except for missing values of variables.
+    fn is_hcl2(&self) -> bool {
+        self.errors().all(|error| error.kind == Problem::NoValue)
+    }
+
+    pub(super) fn for_simulator(self: Arc<Self>) -> Result<ParsedJob, Vec<JobspecError>> {
+        let errors: Vec<_> = self.errors().cloned().collect();
+        let mut job = match &self.job {
+            Some(job) if errors.is_empty() => canonical_json(job),
+            _ => return Err(errors),
+        };
+        missing_parts::add(&mut job, &self.blocks);
+        Ok(ParsedJob {
+            job,
+            lines: Lines::of(&self.text, &self.blocks),
+            content: Some(self),
+        })
+    }
+}
+
+impl JobFile {
+    /// Parses a file as [`prepare`] describes. `values` gets the names of its variables.
+    pub fn read(text: &str, values: impl FnOnce(&BTreeSet<String>) -> Values) -> Self {
+        let text = without_mark(text);
+        let body = hcl_text::parse_job(text).map_err(JobspecError::from);
+        let declared = body.as_ref().map(declared_variables).unwrap_or_default();
+        let given = values(&declared);
+        let mut prepared = Prepared {
+            text: text.to_owned(),
+            values: given.clone(),
+            job: written_api_job(text),
+            differences: Vec::new(),
+        };
+        let has_syntax_error = body.is_err();
+        let mut content = body.map(|body| Content::evaluate(text, body, &given));
+        if let Some(job) = &mut prepared.job {
+            jobspec::add_missing_values(job);
+        } else if !hcl_text::is_json(text)
+            && !content.as_ref().is_ok_and(Content::is_hcl2)
+            && let Some(newer) = jobspec::from_hcl1(text)
+            && let Ok(converted) = Content::parse(&newer, &given)
+            && converted.is_hcl2()
+        {
+            (prepared.text, content) = (newer, Ok(converted));
+            prepared.add_difference(
+                "the file is read as HCL 1, as `nomad job run -hcl1` does up to Nomad 1.8",
+            );
+        }
+        let content = content.map(|content| Arc::new(prepared.make_up_values(content)));
+        Self {
+            prepared,
+            declared,
+            given,
+            has_syntax_error,
+            content,
+        }
+    }
+
+    /// Returns the job for simulated agents, or all errors for which Nomad itself would refuse the file.
+    pub fn for_simulator(&self) -> Result<ParsedJob, Vec<JobspecError>> {
+        self.content
+            .clone()
+            .map_err(|error| vec![error])?
+            .for_simulator()
+    }
+
+    /// Adds the lines of this file to the job that Nomad has made of it.
+    pub fn as_parsed_by_nomad(&self, job: Value) -> ParsedJob {
+        let lines = self
+            .blocks()
+            .map(|blocks| Lines::of(&self.prepared.text, blocks));
+        ParsedJob {
+            lines: lines.unwrap_or_default(),
+            ..ParsedJob::of(job)
+        }
+    }
+
+    pub(crate) fn blocks(&self) -> Option<&JobFileBlock> {
+        Some(&self.content.as_ref().ok()?.blocks)
+    }
+
+    /// Returns the job with all defaults, even if the file has errors.
+    pub(super) fn job_despite_errors(&self) -> Option<types::Job> {
+        let mut job = match &self.prepared.job {
+            Some(job) => serde_json::from_value(job.clone()).ok()?,
+            None => self.content.as_ref().ok()?.job.clone()?,
+        };
+        jobspec::canonicalize(&mut job);
+        Some(job)
+    }
+}
+
+fn declared_variables(body: &Body) -> BTreeSet<String> {
+    let labels = body
+        .get_blocks("variable")
+        .filter_map(|block| block.labels.first());
+    labels.map(|label| label.as_str().to_owned()).collect()
+}
+
+impl Prepared {
+    fn make_up_values(&mut self, content: Content) -> Content {
+        let made_up = jobspec::placeholder_values(&content.body, &self.values);
+        if made_up.is_empty() {
+            return content;
+        }
+        for (name, value) in made_up {
+            self.add_difference(format!("variable `{name}` has no value: using `{value}`"));
+            self.values.arguments.insert(name, value);
+        }
+        Content::evaluate(&content.text, content.body, &self.values)
+    }
+
+    fn add_difference(&mut self, what: impl Into<String>) {
+        self.differences.push(Difference {
+            place: String::new(),
+            what: what.into(),
+        });
+    }
+}
+
+/// Parses the format of `nomad job run -json`: a job, or an object that contains one.
+#[must_use]
+pub fn written_api_job(text: &str) -> Option<Value> {
+    let text = without_mark(text);
+    if !hcl_text::is_json(text) {
+        return None;
+    }
+    // Like Nomad, this ignores everything after the first value.
+    let mut values = serde_json::Deserializer::from_str(text).into_iter::<Value>();
+    let mut read = values.next()?.ok()?;
+    let mut job = if read["Job"].is_object() {
+        read["Job"].take()
+    } else {
+        read
+    };
+    if !job["TaskGroups"].is_array() {
+        return None;
+    }
+    drop_nulls(&mut job);
+    Some(job)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn json_hcl_1_and_missing_values_are_accepted() {
+        let json = r#"{ "Job": { "ID": "a", "Name": null, "TaskGroups": [{ "Name": "g" }] } }"#;
+        let job = prepare(json, &Values::default()).job.expect("it is a job");
+        assert_eq!(
+            (&job["ID"], &job["TaskGroups"][0]["Count"]),
+            (&"a".into(), &1.into())
+        );
+        assert!(
+            prepare(&format!("{json}}}"), &Values::default())
+                .job
+                .is_some()
+        );
+        let prepare_text = |text: &str| {
+            let prepared = prepare(text, &Values::default());
+            let differences = prepared.differences.iter().map(ToString::to_string);
+            (prepared.text.clone(), differences.collect::<Vec<String>>())
+        };
+        let (text, old) = prepare_text("job \"a\" { type = \"batch\", group \"g\" {} }");
+        assert!(hcl_text::parse_job(&text).is_ok(), "{text}");
+        assert!(old[0].contains("HCL 1"), "{old:?}");
+        // HCL 2 accepts this file, but with another meaning.
+        let (_, old) = prepare_text("job \"a\" {\n datacenters = \"dc1\"\n group \"g\" {}\n}\n");
+        assert!(old[0].contains("HCL 1"), "{old:?}");
+        let (_, unset) = prepare_text("variable \"port\" {}\njob \"a\" {}");
+        assert_eq!(unset, ["variable `port` has no value: using `8080`"]);
+        // A file that no version of Nomad accepts is not changed, so that its errors are reported.
+        let (text, nothing) = prepare_text("job \"a\" {{");
+        assert_eq!((text.as_str(), nothing.len()), ("job \"a\" {{", 0));
+    }
+}
