@@ -45,10 +45,6 @@ FOREIGN = [
     (r"axum(?:_core)?::(body::Body|routing::Router)", r"axum::\1"),
 ]
 
-# The words of the scenario language, and what they need of a cluster. Each release may add some, so users must match
-# them with a `_` arm. They cannot become `#[non_exhaustive]` without breaking those who do not, at once.
-GROWING = {"step::Step", "fault::Fault", "probe::Condition", "target::capability::Capability"}
-
 
 class Unnameable(Exception):
     """A type or trait has no path that the test can write."""
@@ -315,7 +311,7 @@ def parts(writer: Writer, path: str, item: Item) -> str:
         arms = [arm(writer, path, item)]
     else:
         arms = [arm(writer, f"{path}::{one.name}", one) for one in item.visible(item.inner["variants"])]
-        arms += ["_ => {}"] * (is_open(item) or not arms or "::".join(item.key[2:]) in GROWING)
+        arms += ["_ => {}"] * (is_open(item) or not arms)
     generics, clause = writer.generics(item.inner["generics"])
     names = ", ".join(one["name"] for one in item.inner["generics"]["params"])
     body = "".join(f"\n        {one}" for one in arms)

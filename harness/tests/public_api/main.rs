@@ -3,8 +3,7 @@
 //! `released/` uses every public path, function, field, variant and trait of every release. Nothing in it runs: the
 //! test is that it compiles. If you move an item, re-export it at its old path; if you rename it, keep the old name as
 //! an alias. Users may list all fields or variants of a type, so it gets no more unless it is `#[non_exhaustive]` or
-//! has a private one. The exceptions are `Step`, `Fault`, `Condition` and `Capability`, which grow with the scenario
-//! language.
+//! has a private one. That includes `Step`, `Fault`, `Condition` and `Capability`.
 //!
 //! After a release, add to `released/` with `ci/public_api.py COMMIT`, which leaves out hidden items. Never edit it.
 

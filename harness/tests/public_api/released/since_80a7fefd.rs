@@ -272,7 +272,6 @@ fn target_Capability(it: &rehearse_nomad::target::Capability) {
         rehearse_nomad::target::Capability::KeepTasks {  } => { }
         rehearse_nomad::target::Capability::AddClient {  } => { }
         rehearse_nomad::target::Capability::RealNomad {  } => { }
-        _ => {}
     }
 }
 fn target_Capability_all() { let _: &dyn Iterator<Item = rehearse_nomad::target::Capability> = &rehearse_nomad::target::Capability::all(); }
@@ -413,7 +412,6 @@ fn fault_Fault(it: &rehearse_scenario::fault::Fault) {
         rehearse_scenario::fault::Fault::Clock {  } => { }
         rehearse_scenario::fault::Fault::Ec2Away {  } => { }
         rehearse_scenario::fault::Fault::Seal {  } => { }
-        _ => {}
     }
 }
 fn pick_PICKS() { let _: &&[_] = &rehearse_scenario::pick::PICKS; }
@@ -483,7 +481,6 @@ fn probe_Condition(it: &rehearse_scenario::probe::Condition) {
         rehearse_scenario::probe::Condition::Answers { endpoint: a0, request: a1 } => {
             let _: &Box<_> = a0;
             let _: &rehearse_scenario::probe::Request = a1; }
-        _ => {}
     }
 }
 fn probe_PROBES() { let _: &&[_] = &rehearse_scenario::probe::PROBES; }
@@ -733,7 +730,6 @@ fn step_Step(it: &rehearse_scenario::step::Step) {
         rehearse_scenario::step::Step::With { options: a0, inner: a1 } => {
             let _: &rehearse_scenario::step::StepOptions = a0;
             let _: &Box<rehearse_scenario::step::Step> = a1; }
-        _ => {}
     }
 }
 fn step_Step_play<'a>(a0: &'a rehearse_scenario::step::Step, a1: &'a rehearse_scenario::step::Scene<'_>, a2: rehearse_scenario::step::StepPosition) { let _: futures::future::BoxFuture<'a, Result<String, rehearse_scenario::step::StepError>> = rehearse_scenario::step::Step::play(a0, a1, a2); }
