@@ -1,6 +1,7 @@
 //! The error type of all commands: an error with its causes, a hint, and the exit code.
 
 use std::error::Error;
+use std::fmt;
 
 use rehearse_live::attach::AttachError;
 use rehearse_nomad::exit::Exit;
@@ -8,6 +9,7 @@ use rehearse_nomad::exit::Exit;
 use crate::aws::AwsError;
 use crate::boot::from_terraform::FromError;
 use crate::boot::{BootError, as_written};
+use crate::cluster::StartError;
 use crate::docker::{ConnectError, DockerError};
 use crate::engine::EngineError;
 use crate::excerpt::Excerpts;
@@ -19,8 +21,7 @@ use crate::target::docker::snapshot::SnapshotError;
 use crate::target::docker::{FolderError, LifecycleError, OpenError, SweepError, UpError};
 use crate::{causes, escape};
 
-/// An error that ends a command.
-#[derive(Debug)]
+/// An error that ends a command or a test. `Display` and `Debug` both show its causes and its hint.
 pub struct Failure {
     code: Exit,
     error: Box<dyn Error + Send + Sync>,
@@ -32,6 +33,7 @@ pub struct Failure {
 #[error("{}", .0.iter().map(|(message, _)| message.as_str()).collect::<Vec<_>>().join("\n"))]
 struct InFiles(Vec<(String, Option<String>)>);
 
+#[doc(hidden)]
 impl Failure {
     /// A problem of this machine: Docker, disk, network.
     pub fn environment(error: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
@@ -74,6 +76,11 @@ impl Failure {
         )
     }
 
+    /// A job, a scenario or a comparison has not passed.
+    pub(crate) fn not_passed(code: Exit, text: impl Into<String>) -> Self {
+        Self::new(code, None, text.into())
+    }
+
     /// Adds a hint: a command to type next.
     pub fn hint(mut self, hint: impl Into<String>) -> Self {
         self.hint = Some(hint.into());
@@ -92,30 +99,7 @@ impl Failure {
 
     /// Returns the error, its causes and the hint, each on its own line.
     pub fn text(&self) -> String {
-        let mut text = match self.error.downcast_ref() {
-            Some(InFiles(problems)) => {
-                let lines = problems.iter().flat_map(|(message, excerpt)| {
-                    [Some(format!("error: {message}")), excerpt.clone()]
-                });
-                lines.flatten().map(|line| line + "\n").collect()
-            }
-            None => format!("error: {}\n", self.error),
-        };
-        let mut printed = self.error.to_string();
-        let mut cause = self.error.source();
-        while let Some(current) = cause {
-            let message = current.to_string();
-            // Some errors contain the text of their cause.
-            if !printed.contains(&message) {
-                text.push_str(&format!("  cause: {message}\n"));
-            }
-            printed = message;
-            cause = current.source();
-        }
-        if let Some(hint) = &self.hint {
-            text.push_str(&format!("  hint: {hint}\n"));
-        }
-        text
+        format!("error: {self}\n")
     }
 
     fn new(
@@ -127,6 +111,42 @@ impl Failure {
             code,
             error: error.into(),
             hint,
+        }
+    }
+}
+
+impl fmt::Display for Failure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Some(InFiles(problems)) = self.error.downcast_ref() else {
+            return f.write_str(&causes::in_lines(self.error.as_ref(), self.hint.as_deref()));
+        };
+        for (index, (message, excerpt)) in problems.iter().enumerate() {
+            let start = if index == 0 { "" } else { "\nerror: " };
+            write!(f, "{start}{message}")?;
+            if let Some(excerpt) = excerpt {
+                write!(f, "\n{excerpt}")?;
+            }
+        }
+        self.hint
+            .iter()
+            .try_for_each(|hint| write!(f, "\n  hint: {hint}"))
+    }
+}
+
+impl fmt::Debug for Failure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}
+
+impl Error for Failure {}
+
+impl From<StartError> for Failure {
+    fn from(error: StartError) -> Self {
+        match error {
+            StartError::Arch => Self::environment(error),
+            StartError::Connect(error) => error.into(),
+            StartError::Up(error) => error.into(),
         }
     }
 }

@@ -1,6 +1,6 @@
-//! Tests how a HashiCorp Nomad cluster handles failures, on local Docker, before it is deployed to AWS.
-//!
-//! Begin with [`Cluster`] for a test of your own, or with [`scenario`] and [`runner`] to run scenarios.
+#![doc = include_str!("front_page.md")]
+
+mod api;
 
 // What the command does between reading its options and printing.
 #[doc(hidden)]
@@ -10,11 +10,17 @@ pub mod failure;
 #[doc(hidden)]
 pub mod fleet;
 #[doc(hidden)]
+pub mod from;
+#[doc(hidden)]
+pub mod host;
+#[doc(hidden)]
 pub mod jobs;
 #[doc(hidden)]
 pub mod live;
 #[doc(hidden)]
 pub mod runs;
+#[doc(hidden)]
+pub mod up;
 
 #[doc(hidden)]
 pub mod matrix;
@@ -37,9 +43,36 @@ pub mod terraform {
     pub use rehearse_terraform::*;
 }
 
-#[cfg(feature = "testcontainers")]
-pub use rehearse_cluster::dev_agent;
+pub mod prelude {
+    //! Everything that a test needs: `use nomad_harness::prelude::*;`.
+
+    pub use crate::fault::Fault;
+    pub use crate::report::{Report, Verdict};
+    #[cfg(feature = "scenario-tests")]
+    pub use crate::scenario_tests;
+    pub use crate::spec::Arch;
+    #[cfg(feature = "testcontainers")]
+    pub use crate::testcontainers::{
+        ContainerAsync, GenericImage, ImageExt, core::WaitFor, runners::AsyncRunner,
+    };
+    pub use crate::{
+        Cluster, ClusterExt, Deployment, EngineKind, Gate, Job, Rehearsal, Terraform, TestResult,
+        compare,
+    };
+}
+
+/// What a test returns. `?` works with every error, and those of this crate are printed as the command prints them.
+pub type TestResult<T = ()> = Result<T, Box<dyn std::error::Error + Send + Sync>>;
+
+#[cfg(feature = "scenario-tests")]
+#[doc(hidden)]
+pub use self::api::scenario_tests::run_scenario_tests;
+pub use self::api::{ClusterExt, Deployment, Job, Rehearsal, Results, compare};
+#[doc(inline)]
+pub use self::{engine::EngineKind, failure::Failure, from::Terraform, parity::Gate};
 pub use rehearse_cluster::{Agent, Cluster, ClusterBuilder, Source};
+#[cfg(feature = "testcontainers")]
+pub use rehearse_cluster::{dev_agent, testcontainers};
 pub use rehearse_conformance as conformance;
 pub use rehearse_nomad::client as nomad;
 pub use rehearse_nomad::{companion, directory, measure, poll, spec, time_scale, timeline};

@@ -9,9 +9,8 @@
 //! let cluster = Cluster::builder().engine(EngineKind::Simulator).start().await?;
 //! let leader = cluster.leader().await?;
 //! leader.kill().await?;
-//! let other = cluster.servers().find(|server| server.name() != leader.name());
-//! let nodes = other.expect("there are three").api().nodes().await?;
-//! assert_eq!(nodes.len(), 3);
+//! assert_ne!(cluster.leader().await?.name(), leader.name());
+//! assert_eq!(cluster.api().await?.nodes().await?.len(), 3);
 //! leader.start().await?;
 //! cluster.tear_down().await?;
 //! # Ok(())
@@ -19,7 +18,7 @@
 //! ```
 //!
 //! A cluster is removed when it is dropped, also after a panic. If the process is killed, the next
-//! `start`, `rehearse ls` or `rehearse sweep` removes it.
+//! `start`, `rehearse ls` or `rehearse sweep` removes it. The crate `nomad-harness` adds jobs, scenarios and Terraform.
 
 #[doc(hidden)]
 pub mod backend;
@@ -41,6 +40,9 @@ pub mod pki;
 pub mod process;
 #[doc(hidden)]
 pub mod progress;
+
+#[cfg(feature = "testcontainers")]
+pub use testcontainers;
 
 pub use rehearse_nomad::client as nomad;
 pub use rehearse_nomad::companion;

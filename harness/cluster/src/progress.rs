@@ -1,4 +1,4 @@
-//! Events that are reported while a cluster starts or stops. The library itself prints nothing.
+//! Events that are reported while a cluster starts or stops.
 
 use std::sync::Arc;
 use std::time::Duration;

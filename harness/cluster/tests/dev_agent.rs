@@ -41,7 +41,7 @@ async fn a_development_agent_is_both_server_and_client_and_is_removed_when_dropp
 
     let made = docker.containers(&[]).await.unwrap();
     assert!(made.iter().any(|one| one.id == id));
-    container.rm().await.unwrap();
+    drop(container);
     let left = docker.containers(&[]).await.unwrap();
     assert!(left.iter().all(|one| one.id != id));
 }

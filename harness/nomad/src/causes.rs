@@ -11,3 +11,26 @@ pub fn with_causes(error: &dyn std::error::Error) -> String {
     }
     text
 }
+
+/// Returns an error, its causes and a hint, each on its own line. A test prints the `Debug` form of the error that it
+/// returns, so the errors that tests get use this.
+#[doc(hidden)]
+#[must_use]
+pub fn in_lines(error: &dyn std::error::Error, hint: Option<&str>) -> String {
+    let mut text = error.to_string();
+    let mut printed = text.clone();
+    let mut cause = error.source();
+    while let Some(current) = cause {
+        let message = current.to_string();
+        // Some errors contain the text of their cause.
+        if !printed.contains(&message) {
+            text.push_str(&format!("\n  cause: {message}"));
+        }
+        printed = message;
+        cause = current.source();
+    }
+    if let Some(hint) = hint {
+        text.push_str(&format!("\n  hint: {hint}"));
+    }
+    text
+}

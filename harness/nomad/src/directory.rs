@@ -205,6 +205,20 @@ impl Directory {
         }
     }
 
+    /// Returns an address at which any program of this machine reaches a task. Without a route, that is a port of this
+    /// process, which works until `forwarders` is dropped.
+    #[doc(hidden)]
+    pub async fn open_way_to(
+        &self,
+        at: (Ipv4Addr, u16),
+        forwarders: &mut tokio::task::JoinSet<()>,
+    ) -> std::io::Result<SocketAddr> {
+        match self.relay_to(at.0) {
+            Some(relay) => relay.forward(at.into(), forwarders).await,
+            None => Ok(self.way_to(at).into()),
+        }
+    }
+
     /// Returns the relay for requests to tasks, if this machine has no route to them.
     #[doc(hidden)]
     #[must_use]

@@ -27,7 +27,13 @@ impl Owner {
     /// Returns this process.
     #[must_use]
     pub fn this() -> Self {
-        let pid = std::process::id();
+        Self::of_process(std::process::id())
+    }
+
+    /// Returns a running process of this machine.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of_process(pid: u32) -> Self {
         Self {
             machine: machine(),
             boot: boot(),

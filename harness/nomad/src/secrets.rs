@@ -3,6 +3,8 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use crate::target::Target;
+
 /// Shorter values would be found in harmless texts.
 const LENGTH_MIN: usize = 6;
 
@@ -30,6 +32,21 @@ impl RunSecrets {
 
     pub fn add_all(&mut self, other: &Self) {
         self.values.extend(other.values.iter().cloned());
+    }
+
+    /// Returns these secrets together with those of the cluster.
+    #[must_use]
+    pub fn with_tokens_of(&self, target: &dyn Target) -> Self {
+        let mut secrets = self.clone();
+        for agent in target.agents() {
+            if let Some(token) = target.api(&agent.name).token() {
+                secrets.add(token.secret());
+            }
+        }
+        for companion in target.companions() {
+            secrets.add(companion.token.secret());
+        }
+        secrets
     }
 
     /// Replaces each secret in a text.

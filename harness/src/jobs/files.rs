@@ -8,7 +8,8 @@ use super::launch::{self, Given, Site};
 use super::{UserJob, ValuesFor};
 use crate::adapt::{self, AdaptedJob, Shape};
 use crate::failure::Failure;
-use crate::spec::ClusterSpec;
+use crate::spec::Role;
+use crate::target::docker::ClusterRequest;
 
 /// Maximum number of jobs that are read or followed at the same time: each needs a connection to a server.
 pub const PARALLEL: usize = 32;
@@ -31,8 +32,9 @@ impl Files {
     }
 
     /// Adapts the specification of a cluster to the jobs, e.g. its datacenter. Options on the command line win.
-    pub fn adapt_cluster(&self, spec: &mut ClusterSpec, may_grow: bool) {
-        Shape::of_files(self.jobs.iter().map(|job| &job.file)).apply(spec, may_grow);
+    pub fn adapt_cluster(&self, request: &mut ClusterRequest) {
+        let may_grow = request.fixed_count(Role::Client).is_none();
+        Shape::of_files(self.jobs.iter().map(|job| &job.file)).apply(&mut request.spec, may_grow);
     }
 
     /// Adapts the jobs to the cluster and to each other.

@@ -23,7 +23,7 @@ use crate::job_check::{JobText, unrendered};
 use crate::nomad::types::{Job, JobRegistered};
 use crate::nomad::{Api, ApiError, Exchange};
 use crate::poll::{self, Look, PollError};
-use crate::runs::secrets::is_secret_name;
+use crate::runs::secrets::add_named;
 use crate::spec::{Pull, Role};
 use crate::target::docker::DockerCluster;
 use crate::target::{AgentInfo, AgentState, Target as _};
@@ -58,7 +58,20 @@ impl<'c> Site<'c> {
         progress: &'c (dyn Fn(&str) + Sync),
     ) -> Result<Self, Failure> {
         let server = running_server(cluster).await;
-        let api = cluster.api(&server.name).timeout(timeout);
+        Self::through(
+            cluster,
+            cluster.api(&server.name).timeout(timeout),
+            progress,
+        )
+        .await
+    }
+
+    /// Like [`Self::look`], with the API of this server.
+    pub(crate) async fn through(
+        cluster: &'c DockerCluster,
+        api: Api,
+        progress: &'c (dyn Fn(&str) + Sync),
+    ) -> Result<Self, Failure> {
         let look = || async {
             // The server checks the token of this call itself, as it will for `jobs/parse`.
             api.agent_self_whole().await?;
@@ -94,7 +107,7 @@ pub struct Launched {
 }
 
 /// What the user sets for a job, besides its file.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Default)]
 pub struct Given {
     /// Values of the file's variables.
     pub values: Values,
@@ -102,6 +115,10 @@ pub struct Given {
     pub variables: Variables,
     /// Refuse a job that needs a stand-in.
     pub real_only: bool,
+    /// Refuse a job with a task that cannot run its own program. Other changes are allowed.
+    pub own_programs_only: bool,
+    /// Secrets that the names of the values do not show.
+    pub other_secrets: RunSecrets,
     /// The clients of host volumes, by their names.
     pub volume_clients: BTreeMap<String, Vec<String>>,
     /// Values of Terraform's variables from the environment, for jobs that are resources.
@@ -110,12 +127,14 @@ pub struct Given {
 
 impl Given {
     /// Returns the values that messages must not contain.
-    fn secrets(&self) -> RunSecrets {
-        let mut secrets = RunSecrets::default();
-        for (key, value) in self.variables.values().flatten() {
-            if is_secret_name(key) {
-                secrets.add(value);
-            }
+    pub(crate) fn secrets(&self) -> RunSecrets {
+        let mut secrets = self.other_secrets.clone();
+        for values in self
+            .variables
+            .values()
+            .chain([&self.values.arguments, &self.values.environment])
+        {
+            add_named(&mut secrets, values);
         }
         secrets
     }
@@ -147,6 +166,19 @@ impl Given {
 
     /// With `real_only`, returns an error if the job differs from its file.
     pub fn check(&self, file: &str, adapted: &AdaptedJob) -> Result<(), Failure> {
+        if self.own_programs_only
+            && let Some(task) = adapted.stand_ins.first()
+        {
+            let why = adapted
+                .differences
+                .iter()
+                .filter(|change| change.place == *task);
+            let why: String = why.map(|change| format!("\n  {change}")).collect();
+            let problem = format!(
+                "{file}: task `{task}` cannot run its own program here, and `Job::allow_stand_ins` was not called:{why}"
+            );
+            return Err(Failure::input(escape::lines(&problem)));
+        }
         if !self.real_only || adapted.differences.is_empty() {
             return Ok(());
         }
@@ -511,6 +543,8 @@ pub fn warnings(reply: &JobRegistered) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_nomad::exit::Exit;
+
     use super::*;
 
     #[test]
@@ -533,24 +567,24 @@ mod tests {
         for (error, code, hint) in [
             (
                 status(400, "1,2: no"),
-                "WrongInput",
+                Exit::WrongInput,
                 "rehearse job check a.hcl",
             ),
             (
                 status(500, "1 error occurred"),
-                "WrongInput",
+                Exit::WrongInput,
                 "rehearse job check a.hcl",
             ),
             (
                 status(500, "No cluster leader"),
-                "MachineProblem",
+                Exit::MachineProblem,
                 "rehearse status demo",
             ),
-            (late, "MachineProblem", "--timeout TIME"),
+            (late, Exit::MachineProblem, "--timeout TIME"),
         ] {
-            let failure = format!("{:?}", unregistered("a.hcl", "demo", error));
-            assert!(failure.contains(&format!("code: {code}")), "{failure}");
-            assert!(failure.contains(hint), "{failure}");
+            let failure = unregistered("a.hcl", "demo", error);
+            assert_eq!(failure.code(), code, "{failure}");
+            assert!(failure.text().contains(hint), "{failure}");
         }
     }
 }

@@ -15,7 +15,7 @@ use agent::jobspec::{JobspecError, Problem};
 pub use self::files::Files;
 pub use self::progress::Ending;
 pub use self::start::{Jobs, Outcome, exit_code};
-pub use self::user_job::{UserJob, ValuesFor};
+pub use self::user_job::{UserJob, ValuesFor, read_values};
 pub use self::watched::{Watched, WithJobs};
 pub(crate) use self::written::{WrittenJobs, check_region, named_namespace, refused};
 use crate::excerpt::Excerpts;

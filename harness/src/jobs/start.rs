@@ -72,7 +72,7 @@ impl Jobs {
         Ok(outcomes.buffered(PARALLEL).collect().await)
     }
 
-    async fn run_file(
+    pub(crate) async fn run_file(
         &self,
         site: &Site<'_>,
         file: &UserJob,

@@ -1,11 +1,14 @@
 //! One of the user's jobs, with the place that it comes from.
 
-use std::path::Path;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use agent::jobspec::{Values, ValuesFile};
 
 use super::launch::Given;
 use crate::adapt::JobFile;
 use crate::failure::Failure;
-use crate::job_check::{JobText, unrendered};
+use crate::job_check::{self, JobText, unrendered};
 use crate::own_job::Lines;
 
 /// A job that was read and parsed.
@@ -55,4 +58,29 @@ impl UserJob {
             self.source.site(line).to_string()
         })
     }
+}
+
+/// Collects the values of variables, as `nomad job run` does: also from files and the environment.
+pub fn read_values(
+    arguments: BTreeMap<String, String>,
+    var_files: &[PathBuf],
+) -> Result<Values, Failure> {
+    let environment = std::env::vars_os().filter_map(|(name, value)| {
+        let name = name.to_str()?.strip_prefix("NOMAD_VAR_")?.to_owned();
+        Some((name, value.into_string().ok()?))
+    });
+    Ok(Values {
+        arguments,
+        files: files(var_files)?,
+        environment: environment.collect(),
+    })
+}
+
+fn files(paths: &[PathBuf]) -> Result<Vec<ValuesFile>, Failure> {
+    let files = paths.iter().map(|path| {
+        let name = path.display().to_string();
+        let text = job_check::read(path).map_err(Failure::input)?;
+        ValuesFile::read(&name, &text).map_err(|errors| super::wrong(&name, None, &errors))
+    });
+    files.collect()
 }

@@ -14,7 +14,6 @@ use crate::nomad::{Api, ApiError};
 use crate::own_job::{Application, Lines, OwnJob};
 use crate::runner::RunRequest;
 use crate::scenario::Scenario;
-use crate::spec::ClusterSpec;
 use crate::target::Target;
 use crate::target::docker::DockerCluster;
 
@@ -23,12 +22,14 @@ const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(60);
 
 /// Jobs that scenarios watch.
 pub struct Watched {
-    pub(super) files: Files,
+    pub(crate) files: Files,
     /// IDs of jobs that already run on the cluster.
-    pub(super) ids: Vec<String>,
-    pub(super) next_versions: Vec<UserJob>,
+    pub(crate) ids: Vec<String>,
+    pub(crate) next_versions: Vec<UserJob>,
     /// What decides whether they work. It has no jobs yet.
-    pub(super) tests: Application,
+    pub(crate) tests: Application,
+    /// Whether a scenario that has no place for them is an error.
+    pub(crate) must_run: bool,
 }
 
 /// A scenario with the user's jobs.
@@ -135,12 +136,8 @@ impl Watched {
             files: Files::find(&patterns, given)?,
             ids,
             tests,
+            must_run: false,
         })
-    }
-
-    /// Adapts the specification of a new cluster to the jobs.
-    pub fn adapt_cluster(&self, spec: &mut ClusterSpec, may_grow: bool) {
-        self.files.adapt_cluster(spec, may_grow);
     }
 
     /// Returns whether the user has given a command that tests the jobs.

@@ -6,15 +6,11 @@ use std::sync::Arc;
 use super::Size;
 use super::workers::{ClusterSource, RunOptions};
 use crate::docker::DockerEngine;
-use crate::engine::EngineRequest;
 use crate::failure::Failure;
-use crate::spec::ClusterSpec;
 use crate::target::Target as _;
 use crate::target::docker::as_written::FilesError;
 use crate::target::docker::companions::CompanionError;
-use crate::target::docker::{
-    Additions, DockerCluster, Lock, Options, StateRoot, UpError, bring_up_with, tear_down,
-};
+use crate::target::docker::{ClusterRequest, DockerCluster, Lock, StateRoot, UpError, tear_down};
 
 pub struct ClusterSlot<'o> {
     options: &'o RunOptions<'o>,
@@ -96,75 +92,54 @@ impl<'o> ClusterSlot<'o> {
     /// Creates a cluster. If the Nomad program cannot federate regions, the cluster gets only one: scenarios that
     /// need several are then skipped with a reason.
     async fn create(&self, size: &Size) -> Result<DockerCluster, NoCluster> {
-        let ClusterSource::New { template, .. } = self.options.clusters else {
+        let ClusterSource::New { new, .. } = self.options.clusters else {
             unreachable!("an existing cluster is not created");
         };
-        let name = format!("run-{:08x}", rand::random::<u32>());
-        let (mut spec, request) = template.cluster(&name, size);
+        let mut request = new.of_size(size, self.options.keep_failed);
         if let Some(watched) = self
             .options
             .watched
             .filter(|_| size.clients > 0 || size.is_adopted)
         {
-            watched.adapt_cluster(&mut spec, template.may_grow());
+            watched.files.adapt_cluster(&mut request);
         }
         if let Some(processes) = self.docker.processes()
-            && template.size_for_all().data_size.is_none()
+            && new.request.spec.data_size.is_none()
             && processes.lacks_namespaces().await.is_some()
         {
             // Scenarios that need it are skipped with a reason.
-            spec.data_size = None;
+            request.spec.data_size = None;
         }
-        let options = Options {
-            timeout: template.timeout,
-            keep: self.options.keep_failed,
-            // `sweep` must not remove a kept cluster after this process has ended.
-            ephemeral: !self.options.keep_failed,
-        };
-        let from = template.configuration_for(size);
-        if let Some(machines) = from.and_then(|from| from.as_written.as_ref()) {
-            let (spec, companions) = machines.cluster(&spec, &template.companions);
-            let mut additions = Additions::new(&companions);
-            additions.machines = Some(machines);
-            additions.subnet = template.subnet;
-            return Ok(self.bring_up(&spec, additions, &request, &options).await?);
+        if let Some(machines) = new
+            .configuration_for(size)
+            .and_then(|from| from.as_written.as_ref())
+        {
+            request = crate::from::as_written(&request, machines);
         }
-        let mut created = self
-            .bring_up(&spec, template.additions(size), &request, &options)
-            .await;
+        let mut created = self.start(&request).await;
         if let Err(
             UpError::NoFederation { .. }
             | UpError::Files(FilesError::Companion(CompanionError::Regions)),
         ) = created
             && !size.regions.is_empty()
         {
-            spec.further_regions.clear();
-            created = self
-                .bring_up(&spec, template.additions(size), &request, &options)
-                .await;
+            request.spec.further_regions.clear();
+            created = self.start(&request).await;
         }
         Ok(created?)
     }
 
-    async fn bring_up(
-        &self,
-        spec: &ClusterSpec,
-        additions: Additions<'_>,
-        request: &EngineRequest,
-        options: &Options,
-    ) -> Result<DockerCluster, UpError> {
+    async fn start(&self, request: &ClusterRequest) -> Result<DockerCluster, UpError> {
         let view = self.options.reporter.printer().view();
-        let interrupt = self.options.interrupt.clone();
-        bring_up_with(
-            (spec, additions),
-            request,
-            options,
-            self.options.environment,
-            self.docker.clone(),
-            (*view).as_ref(),
-            Box::pin(async move { interrupt.raised().await }),
-        )
-        .await
+        let interrupt = Box::pin(self.options.interrupt.raised());
+        request
+            .start(
+                self.options.environment,
+                self.docker.clone(),
+                (*view).as_ref(),
+                interrupt,
+            )
+            .await
     }
 
     /// Removes the cluster, unless it existed before.

@@ -1,21 +1,26 @@
 //! The Terraform configuration of `run --from`, from which clusters are created.
 
 use std::collections::BTreeSet;
-use std::sync::Once;
+use std::sync::{Arc, Once};
 
-use super::{Printer, differences};
+use super::{NewClusters, Printer, differences};
 use crate::boot::as_written::AsWritten;
 use crate::boot::from_terraform::Coverage;
+use crate::failure::Failure;
+use crate::from::{Source, Terraform};
+use crate::host::Host;
+use crate::progress::Progress;
+use crate::runner::AgentFiles;
 use crate::scenario::Scenario;
 use crate::spec::ClusterSpec;
 use crate::step::Step;
-use crate::target::docker::DockerCluster;
+use crate::target::docker::{DockerCluster, StateRoot};
 
 /// A configuration whose boot has been judged.
 pub struct BootedConfiguration {
     pub(super) spec: ClusterSpec,
     /// The machines, if scenarios run on them instead of the secured cluster.
-    pub(super) as_written: Option<AsWritten>,
+    pub(super) as_written: Option<Arc<AsWritten>>,
     coverage: Coverage,
     described: Once,
 }
@@ -31,16 +36,48 @@ pub fn runs_on_configuration(scenario: &Scenario, has_snapshot: bool) -> bool {
     scenario.clients > 0 || !(has_snapshot || checks_agent_files(scenario))
 }
 
-impl BootedConfiguration {
-    pub fn new(spec: ClusterSpec, as_written: Option<AsWritten>, coverage: Coverage) -> Self {
-        Self {
-            spec,
-            as_written,
-            coverage,
-            described: Once::new(),
+impl NewClusters {
+    /// Judges the boot of a configuration, from which the clusters are then created. Returns its agents' files.
+    pub async fn boot(
+        &mut self,
+        terraform: &Terraform,
+        keep_failed: bool,
+        host: &Host<'_>,
+    ) -> Result<Vec<AgentFiles>, Failure> {
+        let mut request = self.for_run(keep_failed);
+        let mut source = Source::read(terraform, &mut request, host).await?;
+        request.validate()?;
+        let booted = source.boot(terraform, &request, host).await;
+        let name = &request.spec.name;
+        if booted.is_err()
+            && keep_failed
+            && StateRoot::new(&host.environment.state_root)
+                .cluster(name)
+                .exists()
+        {
+            host.printer.message(&format!(
+                "kept: cluster `{name}` (rehearse logs {name}; rehearse down {name})"
+            ));
         }
+        if let Some(cluster) = booted? {
+            cluster.tear_down(&Progress::silent()).await?;
+        }
+        self.from = Some(BootedConfiguration {
+            spec: request.spec,
+            as_written: source.machines.ok().filter(|machines| machines.is_kept),
+            coverage: source.coverage,
+            described: Once::new(),
+        });
+        Ok(source.agent_files)
     }
 
+    /// Returns why the boot proves too little.
+    pub(crate) fn weak_boot(&self) -> Option<&'static str> {
+        self.from.as_ref()?.coverage.weakness()
+    }
+}
+
+impl BootedConfiguration {
     /// Shows how a cluster differs from the configuration, unless that was shown for an earlier one.
     pub(super) fn describe(&self, cluster: &DockerCluster, printer: &dyn Printer) {
         let Some(adoption) = &cluster.record().spec.adoption else {

@@ -5,9 +5,10 @@ mod cluster_slot;
 pub mod differences;
 mod from;
 pub mod ignored_settings;
+mod new_clusters;
 mod reporter;
 pub mod secrets;
-mod template;
+mod selection;
 mod workers;
 
 use std::collections::BTreeMap;
@@ -15,13 +16,15 @@ use std::collections::BTreeMap;
 use rehearse_nomad::exit::Exit;
 
 pub use self::from::{BootedConfiguration, checks_agent_files, runs_on_configuration};
+pub use self::new_clusters::{NewClusters, Size};
 use self::reporter::FILES;
 pub use self::reporter::{Reporter, Summary};
-pub use self::template::{ClusterTemplate, Size};
+pub use self::selection::Selection;
 pub use self::workers::{ClusterSource, RunOptions, run_all};
 use crate::companion::Product;
 use crate::escape;
 use crate::failure::Failure;
+use crate::fault::Fault;
 use crate::progress::Progress;
 use crate::report::{self, Report, Verdict};
 use crate::runner::Folder;
@@ -156,6 +159,26 @@ pub fn nomad_variables(
     all
 }
 
+/// Refuses a fault that a cluster does not support.
+pub async fn check_fault(cluster: &DockerCluster, fault: Fault) -> Result<(), Failure> {
+    let name = cluster.name();
+    if let Some(needed) = fault.needs() {
+        if !cluster.capabilities().contains(&needed) {
+            let failure = Failure::input(format!("cluster `{name}` does not support `{fault}`"));
+            return Err(needed
+                .how_to_enable()
+                .into_iter()
+                .fold(failure, Failure::hint));
+        }
+        if let Some(why) = cluster.why_unavailable(needed).await {
+            return Err(Failure::environment(format!(
+                "`{fault}` does not work here: {why}"
+            )));
+        }
+    }
+    Ok(())
+}
+
 /// Returns a random seed that is short enough to type.
 pub fn random_seed() -> u64 {
     u64::from(rand::random::<u32>())
@@ -170,6 +193,13 @@ pub(crate) fn passed(report: &Report) -> bool {
 /// written, success becomes a problem of this machine.
 fn exit_code(reports: &[Report], complete: bool, written: bool) -> Exit {
     code(report::combined_verdict(reports), complete, written)
+}
+
+/// Returns the error of `--strict` for a result that has passed, but has not tested everything.
+pub fn refused_by_strict(exit: Exit, weaknesses: &[String]) -> Option<Failure> {
+    let why = format!("`--strict` was given, but {}", weaknesses.join(", and "));
+    (exit == Exit::Passed && !weaknesses.is_empty())
+        .then(|| Failure::not_passed(Exit::Inconclusive, why))
 }
 
 fn code(verdict: Verdict, complete: bool, written: bool) -> Exit {

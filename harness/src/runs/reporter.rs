@@ -1,11 +1,11 @@
 //! Collects the reports of all runs. Writes the summary page and the files for CI servers. They are written before
 //! the first run and updated after each, so that they are right even if the command is killed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
 use rehearse_nomad::exit::Exit;
@@ -55,6 +55,8 @@ pub struct Reporter {
     reports: Mutex<BTreeMap<usize, Report>>,
     /// When the files were last written, and how long that took.
     written: Mutex<Option<(Instant, Duration)>>,
+    /// Why the boot of `--from` proves too little.
+    pub(super) weak_boot: OnceLock<&'static str>,
 }
 
 /// The results of all runs.
@@ -67,6 +69,25 @@ pub struct Summary {
     /// The exit code for a worker of a fleet. It succeeds even if runs failed: Nomad must not repeat them on another
     /// node.
     pub worker_exit: Exit,
+    weak_boot: Option<&'static str>,
+}
+
+impl Summary {
+    /// Returns why these runs did not test everything on real Nomad.
+    pub fn weaknesses(&self) -> Vec<String> {
+        let mut weaknesses = Vec::from_iter(self.weak_boot.map(str::to_owned));
+        if self.reports.iter().any(|report| report.engine.simulated) {
+            weaknesses.push("the agents were simulated".to_owned());
+        }
+        let skipped = self
+            .reports
+            .iter()
+            .filter(|report| report.verdict == Verdict::Skipped);
+        for name in BTreeSet::from_iter(skipped.map(|report| &report.scenario)) {
+            weaknesses.push(format!("`{name}` was skipped"));
+        }
+        weaknesses
+    }
 }
 
 /// After the files were written, wait at least this many times as long before the next update: with hundreds of runs
@@ -89,6 +110,7 @@ impl Reporter {
             started_at: Recorder::new(None).started_at(),
             reports: Mutex::default(),
             written: Mutex::default(),
+            weak_boot: OnceLock::new(),
         };
         reporter.update_files();
         reporter
@@ -190,6 +212,7 @@ impl Reporter {
             },
             reports,
             page,
+            weak_boot: self.weak_boot.get().copied(),
         }
     }
 

@@ -1,7 +1,10 @@
 //! Finds the secrets in what the user has given to a run, by the names of their keys.
 
+use std::collections::BTreeMap;
+
 use rehearse_nomad::secrets::RunSecrets;
 
+use crate::target::docker::ClusterRequest;
 use crate::terraform::aws::names_a_secret;
 
 /// Returns whether a variable, a header or a setting with this name holds a secret.
@@ -9,6 +12,22 @@ pub fn is_secret_name(name: &str) -> bool {
     let name = name.rsplit(':').next().unwrap_or(name).to_lowercase();
     let endings = ["auth", "authorization", "cookie", "encrypt", "key"];
     names_a_secret(&name) || endings.iter().any(|ending| name.ends_with(ending))
+}
+
+/// Returns the secrets in the description of a cluster.
+pub(crate) fn of_cluster(request: &ClusterRequest) -> RunSecrets {
+    let mut secrets = RunSecrets::default();
+    add_named(&mut secrets, &request.spec.set);
+    secrets
+}
+
+/// Adds the values whose names show that they are secrets.
+pub(crate) fn add_named(secrets: &mut RunSecrets, values: &BTreeMap<String, String>) {
+    for (name, value) in values {
+        if is_secret_name(name) {
+            secrets.add(value);
+        }
+    }
 }
 
 /// Adds the secrets of a file in HCL or JSON. It is not parsed, because errors quote the files that are invalid.

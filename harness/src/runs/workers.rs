@@ -8,14 +8,14 @@ use std::sync::{Arc, Mutex, PoisonError};
 use futures::future::join_all;
 
 use super::cluster_slot::{ClusterSlot, NoCluster};
-use super::{ClusterTemplate, Reporter, ScenarioRun, Size, ignored_settings, passed};
+use super::{NewClusters, Reporter, ScenarioRun, Size, ignored_settings, passed};
 use crate::docker::DockerEngine;
 use crate::docker::probe::EngineReport;
 use crate::environment::Environment;
 use crate::failure::Failure;
 use crate::jobs::{Watched, WithJobs};
 use crate::process;
-use crate::runner::{self, Interrupt, RunRequest};
+use crate::runner::{self, Folder, Interrupt, RunRequest};
 use crate::scenario::Scenario;
 use crate::target::docker::{DockerCluster, Lock};
 use crate::target::{Capability, Target as _};
@@ -39,15 +39,15 @@ pub enum ClusterSource {
     New {
         /// The engine that runs them.
         engine: Arc<dyn DockerEngine>,
-        template: Box<ClusterTemplate>,
+        new: Box<NewClusters>,
     },
 }
 
 /// How to run the scenarios.
 pub struct RunOptions<'o> {
     pub environment: &'o Environment,
-    /// Returns the options of a scenario for [`repeat_command`](super::repeat_command).
-    pub repeat_options: &'o dyn Fn(&Scenario) -> String,
+    /// Returns the options of a scenario for [`repeat_command`](super::repeat_command), if a command can repeat it.
+    pub repeat_options: Option<&'o dyn Fn(&Scenario) -> String>,
     pub clusters: &'o ClusterSource,
     pub reporter: &'o Reporter,
     pub reports: &'o std::path::Path,
@@ -67,6 +67,15 @@ pub struct RunOptions<'o> {
     /// The configurations that an upgrade must accept.
     pub agent_files: &'o [runner::AgentFiles],
     pub test: &'o runner::TestInputs,
+}
+
+impl RunOptions<'_> {
+    fn folder_for(&self, run: &ScenarioRun) -> Result<Folder, Failure> {
+        match self.repeat_options {
+            Some(options) => run.folder(self.reports, &options(&run.scenario)),
+            None => Folder::create(self.reports, &run.scenario.name).map_err(Failure::environment),
+        }
+    }
 }
 
 /// The runs that no worker has taken yet, with their numbers and the clusters that they need.
@@ -106,10 +115,13 @@ pub async fn run_all(
         .collect();
     let jobs = match options.clusters {
         ClusterSource::Existing { .. } => 1,
-        ClusterSource::New { template, .. } => {
+        ClusterSource::New { new, .. } => {
+            if let Some(why) = new.weak_boot() {
+                options.reporter.weak_boot.get_or_init(|| why);
+            }
             let machine = docker.report().await?;
             let largest = queued.iter().map(|(_, size, _)| size.agents()).max();
-            let most = max_clusters(&machine, largest.unwrap_or(0), template.is_simulated());
+            let most = max_clusters(&machine, largest.unwrap_or(0), new.is_simulated());
             let jobs = options.jobs.min(most).min(queued.len()).max(1);
             if most < options.jobs.min(queued.len()) {
                 options.reporter.message(&format!(
@@ -162,7 +174,7 @@ async fn work(
         let (number, size, run) = &next;
         let done = match why_skipped(options, &run.scenario, size) {
             Some(why) => skip(options, *number, run, why).await.map(|()| false),
-            None => run_one(options, queue, &mut slot, next).await,
+            None => Box::pin(run_one(options, queue, &mut slot, next)).await,
         };
         match done {
             Ok(keep) => kept = keep,
@@ -182,7 +194,7 @@ async fn work(
 
 /// Returns why it is no use to create a cluster for a scenario.
 fn why_skipped(options: &RunOptions<'_>, scenario: &Scenario, size: &Size) -> Option<String> {
-    let ClusterSource::New { template, engine } = options.clusters else {
+    let ClusterSource::New { new, engine } = options.clusters else {
         return None;
     };
     let lacks = |capability| match capability {
@@ -190,7 +202,7 @@ fn why_skipped(options: &RunOptions<'_>, scenario: &Scenario, size: &Size) -> Op
             engine.processes().is_none() && options.restart_engine_with.is_none()
         }
         Capability::Readdress => engine.processes().is_none(),
-        _ => template.rules_out(capability),
+        _ => new.rules_out(capability),
     };
     if let Some(missing) = scenario.needs().into_iter().find(|needed| lacks(*needed)) {
         let (name, word, how) = (&scenario.name, missing.word(), missing.how_to_enable()?);
@@ -199,13 +211,13 @@ fn why_skipped(options: &RunOptions<'_>, scenario: &Scenario, size: &Size) -> Op
         ));
     }
     // The user's jobs take the place of the scenario's.
-    if template.is_simulated()
+    if new.is_simulated()
         && options.watched.is_none()
         && let Some(why) = scenario.not_simulated()
     {
         return Some(why);
     }
-    template.wrong_agents(scenario, size)
+    new.wrong_agents(scenario, size)
 }
 
 async fn skip(
@@ -216,7 +228,7 @@ async fn skip(
 ) -> Result<(), Failure> {
     let request = RunRequest {
         seed: run.seed,
-        folder: Some(run.folder(options.reports, &(options.repeat_options)(&run.scenario))?),
+        folder: Some(options.folder_for(run)?),
         secrets: options.reporter.secrets().clone(),
         ..RunRequest::default()
     };
@@ -232,7 +244,7 @@ async fn run_one(
     slot: &mut ClusterSlot<'_>,
     (number, size, run): (usize, Size, ScenarioRun),
 ) -> Result<bool, Failure> {
-    let folder = run.folder(options.reports, &(options.repeat_options)(&run.scenario))?;
+    let folder = options.folder_for(&run)?;
     let cluster = match slot.cluster(&size).await {
         Ok(cluster) => cluster,
         Err(NoCluster::Interrupted) => {
@@ -245,8 +257,8 @@ async fn run_one(
     };
     let mut notes = ignored_settings::warnings(cluster).await;
     notes.extend(options.clusters.notes_on(&size, &run));
-    if let ClusterSource::New { template, .. } = options.clusters
-        && let Some(from) = &template.from
+    if let ClusterSource::New { new, .. } = options.clusters
+        && let Some(from) = &new.from
     {
         from.describe(cluster, options.reporter.printer());
         notes.extend(from.notes(cluster));
@@ -304,6 +316,19 @@ async fn with_jobs(
             notes: Vec::new(),
         },
     };
+    if with_jobs.request.application.is_none()
+        && options.watched.is_some_and(|watched| watched.must_run)
+    {
+        let why: String = with_jobs
+            .notes
+            .iter()
+            .map(|note| format!(": {note}"))
+            .collect();
+        return Err(Failure::input(format!(
+            "scenario `{}` would not run your jobs{why}",
+            scenario.name
+        )));
+    }
     with_jobs.request.test = options.test.clone();
     with_jobs.request.agent_files = options.agent_files.to_vec();
     if let Some(next) = cluster.next_version() {
@@ -333,13 +358,13 @@ impl ClusterSource {
     /// Returns a note for the report if a scenario does not run with the requested time scale or snapshot.
     fn notes_on(&self, size: &Size, run: &ScenarioRun) -> Option<String> {
         match self {
-            Self::New { template, .. } if size.time_scale < template.time_scale() => Some(format!(
+            Self::New { new, .. } if size.time_scale < new.time_scale() => Some(format!(
                 "time scale {} instead of {}: the most that `{}` supports",
                 size.time_scale,
-                template.time_scale(),
+                new.time_scale(),
                 run.scenario.name
             )),
-            Self::New { template, .. } if template.snapshot.is_some() && size.clients > 0 => {
+            Self::New { new, .. } if new.snapshot.is_some() && size.clients > 0 => {
                 Some("without your snapshot, whose tasks would run on these clients".to_owned())
             }
             Self::Existing { .. } | Self::New { .. } => None,
@@ -349,14 +374,14 @@ impl ClusterSource {
     fn size_for(&self, run: &ScenarioRun) -> Size {
         match self {
             Self::Existing { .. } => Size::default(),
-            Self::New { template, engine } => Size {
+            Self::New { new, engine } => Size {
                 all_faults: engine.processes().is_some()
                     && run
                         .scenario
                         .needs()
                         .into_iter()
                         .any(process::needs_namespaces),
-                ..template.size_for(&run.scenario)
+                ..new.size_for(&run.scenario)
             },
         }
     }

@@ -7,6 +7,7 @@ use std::sync::mpsc;
 use std::time::Duration;
 
 use nomad_harness::poll::rest;
+use nomad_harness::{ClusterExt as _, TestResult};
 use serde_json::Value;
 use tokio::net::{TcpListener, TcpStream};
 
@@ -15,6 +16,7 @@ use super::Sandbox;
 crate::tests! {
     scenarios_reach_tasks_through_the_relay: [Docker, Namespaces, Nightly],
     the_users_check_reaches_tasks_of_nomad_itself_through_the_relay: [Docker, Namespaces, Nomad],
+    a_test_reaches_its_job_through_the_relay: [Docker, Namespaces],
     a_relay_that_is_gone_is_not_blamed_on_the_job: [Docker, Namespaces, Nightly],
 }
 
@@ -164,4 +166,24 @@ async fn a_relay_that_is_gone_is_not_blamed_on_the_job() {
     assert!(printed.contains("the cluster's relay failed"), "{printed}");
     sandbox.run_ok(&["down", "no-route"]).await;
     sandbox.assert_nothing_left("no-route").await;
+}
+
+async fn a_test_reaches_its_job_through_the_relay() {
+    let sandbox = Sandbox::new().await;
+    let builder = sandbox.builder().servers(1).clients(1);
+    let test = async move || -> TestResult<String> {
+        let cluster = builder.start().await?;
+        let job = concat!(env!("CARGO_MANIFEST_DIR"), "/../jobs/whoami.nomad.hcl");
+        let url = cluster.deploy(job).await?.url("http").await?;
+        let client = reqwest::Client::builder().no_proxy().build()?;
+        Ok(client.get(url).send().await?.text().await?)
+    };
+    // New threads are in the same network.
+    let start = || std::thread::spawn(|| tokio::runtime::Runtime::new()?.block_on(test()));
+    let thread = Laptop::new(&sandbox).inside(start).await;
+    let answer = tokio::task::spawn_blocking(|| thread.join().unwrap())
+        .await
+        .unwrap()
+        .unwrap();
+    assert!(answer.contains("client-1"), "{answer}");
 }

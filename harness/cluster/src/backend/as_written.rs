@@ -35,7 +35,7 @@ const LOG_LINES: usize = 5000;
 const READ_LOGS_AGAIN: Duration = Duration::from_secs(1);
 
 /// The machines of a configuration, after their user data has run.
-pub trait Machines: Sync {
+pub trait Machines: Send + Sync {
     /// Returns their files, once addresses and program are known. The secrets are for those that only AWS knows.
     fn prepare(
         &self,

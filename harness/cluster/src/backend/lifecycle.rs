@@ -28,7 +28,7 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(15);
 const LOOK_AGAIN: Duration = Duration::from_millis(20);
 
 /// Why a cluster could not be stopped, started or removed.
-#[derive(Debug, thiserror::Error)]
+#[derive(thiserror::Error)]
 pub enum LifecycleError {
     /// There is no such cluster.
     #[error("there is no cluster `{name}`")]
@@ -128,6 +128,12 @@ pub enum LifecycleError {
     /// Its containers, networks or volumes could not be removed.
     #[error(transparent)]
     Sweep(#[from] SweepError),
+}
+
+impl std::fmt::Debug for LifecycleError {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&crate::causes::in_lines(self, self.hint().as_deref()))
+    }
 }
 
 /// The old name of [`recreate_hint`].
@@ -394,7 +400,7 @@ impl DockerCluster {
 
     /// Waits until an agent answers on its HTTP API, even with an error. Then it also listens on its
     /// RPC port. Returns whether it answers.
-    async fn answers(&self, agent: &AgentName) -> Result<bool, LifecycleError> {
+    pub(crate) async fn answers(&self, agent: &AgentName) -> Result<bool, LifecycleError> {
         let api = self.api(agent).stale();
         let look = || async {
             let error = match api.leader().await {

@@ -14,6 +14,7 @@ mod control;
 mod engine_restart;
 mod folder;
 mod grow;
+mod guests;
 mod keep_tasks;
 mod lifecycle;
 mod missing;
@@ -21,6 +22,7 @@ mod order;
 mod plan;
 mod proxy;
 mod relay;
+mod request;
 mod responder;
 mod sample_jobs;
 #[doc(hidden)]
@@ -42,12 +44,13 @@ use crate::target::{AgentInfo, Capability, EngineInfo};
 
 use addresses::Moved;
 
-pub use bring_up::{Additions, Options, UpError, bring_up, bring_up_with};
+pub use bring_up::{Options, UpError, bring_up};
 pub use certificates::PaperError;
 pub use conditions::{Missing, Unready};
 pub use engine_restart::RestartError;
 pub use folder::{AgentRecord, CliFiles, Folder, FolderError, Lock, Phase, Record, StateRoot};
 pub use lifecycle::{LifecycleError, anew, check, recreate_hint, tear_down};
+pub use request::ClusterRequest;
 pub use sweep::{ClusterSummary, Health, Sweep, SweepError, Swept, list, sweep};
 pub use upgrade::UpgradeError;
 

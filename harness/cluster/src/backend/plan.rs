@@ -83,7 +83,7 @@ impl Common {
 
     /// Returns the name of the cluster's network.
     pub(super) fn network(&self) -> String {
-        format!("rehearse-{}", self.cluster)
+        network_name(&self.cluster)
     }
 
     /// Returns the name of an agent's container and volume.
@@ -100,6 +100,10 @@ impl Common {
     pub(super) fn marker(&self) -> String {
         format!("rehearse-{}-ready", self.cluster)
     }
+}
+
+pub(super) fn network_name(cluster: &str) -> String {
+    format!("rehearse-{cluster}")
 }
 
 fn spec_hash(spec: &ClusterSpec) -> String {
@@ -346,6 +350,12 @@ pub enum FilesError {
     /// The program of this image, for an upgrade in place.
     #[error("`{0}` has no program `nomad` in /usr/local/bin, /usr/bin or /bin")]
     NoProgram(String),
+    /// An environment variable that the library reads.
+    #[error("`{name}` is invalid: {why}")]
+    Variable { name: &'static str, why: String },
+    /// Its turn on a cluster that tests share.
+    #[error("cannot share a cluster with other tests")]
+    Sharing(#[source] std::io::Error),
     /// Its certificate.
     #[error(transparent)]
     Tls(#[from] TlsError),

@@ -94,7 +94,7 @@ impl DockerCluster {
         found.is_ok_and(|found| found.state == ContainerState::Running)
     }
 
-    async fn net_tool_of(
+    pub(super) async fn net_tool_of(
         &self,
         agent: &AgentName,
         container: &str,

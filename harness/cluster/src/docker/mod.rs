@@ -316,6 +316,16 @@ pub trait DockerEngine: Send + Sync {
     async fn report(&self) -> Result<probe::EngineReport, DockerError> {
         Ok(probe::EngineReport::default())
     }
+
+    /// Returns the address of a container in a network; `None` if it has none there.
+    async fn address_in(
+        &self,
+        _container: &str,
+        _network: &str,
+    ) -> Result<Option<std::net::Ipv4Addr>, DockerError> {
+        Ok(None)
+    }
+
     /// Returns facts about the engine.
     async fn facts(&self) -> Result<EngineFacts, DockerError>;
 

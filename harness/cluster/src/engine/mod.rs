@@ -113,6 +113,22 @@ pub struct UnknownEngine {
     text: String,
 }
 
+/// Parses a version of Nomad, e.g. `1.8.3`, `v1.8.3` or `1.8.3+ent`.
+pub fn parse_version(text: &str) -> Result<Version, String> {
+    let number = text.strip_prefix('v').unwrap_or(text);
+    number.parse().map_err(|_| {
+        format!("invalid Nomad version `{text}`: expected three numbers, e.g. `1.8.3`")
+    })
+}
+
+/// Parses the path of a binary, which may follow its architecture: `s390x=PATH`.
+pub fn parse_binary(text: &str) -> Result<(Option<Arch>, PathBuf), <Arch as FromStr>::Err> {
+    Ok(match text.split_once('=') {
+        Some((arch, path)) => (Some(arch.parse()?), path.into()),
+        None => (None, text.into()),
+    })
+}
+
 /// The requested engine and its options.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct EngineRequest {
@@ -142,7 +158,7 @@ pub struct EngineRequest {
 
 impl EngineRequest {
     /// Returns the requested option that only the simulator supports, if any.
-    fn simulator_only(&self) -> Option<String> {
+    pub(crate) fn simulator_only(&self) -> Option<String> {
         if let Some(defect) = &self.plant {
             return Some(format!("--plant {defect}"));
         }

@@ -27,6 +27,7 @@ use crate::docker::{
     DockerErrorKind, EngineFacts, ImageFacts, LabelFilter, Labels, LayerPlan, Limits, NetworkFacts,
     NetworkPlan, Output, Running, VolumeFacts, labels,
 };
+use crate::owner::Owner;
 use crate::spec::{RPC_PORT, Subnet};
 
 /// The error for images, limits and other things that only containers have.
@@ -256,7 +257,9 @@ impl DockerEngine for Processes {
 
     async fn create_volume(&self, name: &str, tags: &Labels) -> Result<(), DockerError> {
         let run = self.run_folder(tags);
-        let outlives = labels::get(tags, labels::EPHEMERAL).is_none();
+        // A cluster that tests share may belong to their runner.
+        let is_ours = labels::get(tags, labels::OWNER) == Some(&Owner::this().to_string());
+        let outlives = !is_ours || labels::get(tags, labels::EPHEMERAL).is_none();
         if outlives && labels::get(tags, labels::READY).is_some() {
             std::fs::write(run.join(KEPT), "").map_err(io_error("keep", name))?;
         }

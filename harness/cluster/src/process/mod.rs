@@ -71,18 +71,43 @@ pub async fn docker_or_processes(
     environment: &Environment,
     report: &(dyn Fn(String) + Sync),
 ) -> Result<Arc<dyn DockerEngine>, ConnectError> {
-    docker_or_processes_within(environment, None, report).await
+    connect(None, environment, None, report).await
 }
 
-/// Like [`docker_or_processes`]. `timeout` raises the time limit for Docker's answers.
-pub async fn docker_or_processes_within(
+/// Where agents run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub enum Runtime {
+    Docker,
+    Processes,
+}
+
+impl Runtime {
+    pub(crate) fn of(engine: &dyn DockerEngine) -> Self {
+        if engine.processes().is_some() {
+            Self::Processes
+        } else {
+            Self::Docker
+        }
+    }
+}
+
+/// Returns the chosen engine, or that of [`docker_or_processes`]. `timeout` raises the time limit for Docker's answers.
+pub async fn connect(
+    runtime: Option<Runtime>,
     environment: &Environment,
     timeout: Option<std::time::Duration>,
     report: &(dyn Fn(String) + Sync),
 ) -> Result<Arc<dyn DockerEngine>, ConnectError> {
+    if runtime == Some(Runtime::Processes) {
+        return Ok(Arc::new(Processes::new(environment)));
+    }
     match docker::connect(environment).await {
         Ok(docker) => Ok(Arc::new(docker.waiting_at_least(timeout))),
-        Err(error) if docker::is_named(environment) || !Processes::is_supported() => Err(error),
+        Err(error)
+            if runtime.is_some() || docker::is_named(environment) || !Processes::is_supported() =>
+        {
+            Err(error)
+        }
         Err(error) => {
             report(format!("{error}, so {DIFFERENCE}"));
             Ok(Arc::new(Processes::new(environment)))

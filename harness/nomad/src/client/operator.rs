@@ -67,6 +67,17 @@ impl Api {
         Ok(self.put(&path, &Query::default(), &body).await?.value)
     }
 
+    /// Proves that the leader has a majority: it commits a change of autopilot's configuration, on a condition that is
+    /// never met.
+    #[doc(hidden)]
+    pub async fn commit_nothing(&self) -> Result<(), ApiError> {
+        const PATH: &str = "operator/autopilot/configuration";
+        let current = self.get_value(PATH, &Query::default()).await?.value;
+        // Index 1 is Raft's own first entry.
+        let never = Query::default().param("cas", "1");
+        self.put::<bool>(PATH, &never, &current).await.map(drop)
+    }
+
     /// Creates a management token.
     ///
     /// # Errors

@@ -92,9 +92,10 @@ impl Api {
         const LINES: usize = 10;
         let mut found = Vec::new();
         for stream in [Stream::Stdout, Stream::Stderr] {
-            let request = log_request(alloc, task, stream, &format!("&origin=end&offset={BYTES}"));
-            let bytes = self.exchange(&request).await.and_then(check_status);
-            let text = String::from_utf8_lossy(&bytes.unwrap_or_default()).into_owned();
+            let text = self
+                .end_of_task_output(alloc, task, stream, BYTES)
+                .await
+                .unwrap_or_default();
             let lines: Vec<&str> = text
                 .lines()
                 .filter(|line| !line.trim().is_empty())
@@ -103,6 +104,20 @@ impl Api {
             found.extend(last.iter().map(|line| line.trim_end().to_owned()));
         }
         found
+    }
+
+    /// Returns the last bytes that a task has written.
+    #[doc(hidden)]
+    pub async fn end_of_task_output(
+        &self,
+        alloc: &str,
+        task: &str,
+        stream: Stream,
+        bytes: usize,
+    ) -> Result<String, ApiError> {
+        let request = log_request(alloc, task, stream, &format!("&origin=end&offset={bytes}"));
+        let output = check_status(self.exchange(&request).await?)?;
+        Ok(String::from_utf8_lossy(&output).into_owned())
     }
 
     /// Reads the output of a task after the first `from` bytes, until it ends or `enough` returns true.

@@ -131,7 +131,7 @@ pub enum AgentState {
 }
 
 /// An action on an agent failed.
-#[derive(Debug, thiserror::Error)]
+#[derive(thiserror::Error)]
 #[error("cannot {action} {agent}")]
 pub struct ControlError {
     /// The action, e.g. `kill`.
@@ -141,6 +141,12 @@ pub struct ControlError {
     /// The cause.
     #[source]
     pub source: Box<dyn std::error::Error + Send + Sync>,
+}
+
+impl std::fmt::Debug for ControlError {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&crate::causes::in_lines(self, None))
+    }
 }
 
 impl ControlError {

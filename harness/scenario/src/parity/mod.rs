@@ -32,7 +32,6 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 pub use configured::TimerRow;
-#[doc(hidden)]
 pub use gate::Gate;
 pub use html::to_html;
 pub use runs::{Comparison, compare};

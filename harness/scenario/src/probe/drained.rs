@@ -42,6 +42,12 @@ impl Placed {
 /// Checks that exactly `wanted` nodes are ineligible, no longer draining, and empty. Nomad ends a drain when it has
 /// asked the last task to stop, and an ineligible node may never have been drained.
 pub async fn look(agents: &Directory, wanted: usize) -> Look<String> {
+    look_at(agents, None, wanted).await
+}
+
+/// Like [`look`], for the node with this name, or for all.
+#[doc(hidden)]
+pub async fn look_at(agents: &Directory, name: Option<&str>, wanted: usize) -> Look<String> {
     let answers = agents.ask(|api| async move {
         let nodes = api.nodes().await?;
         let query = Query::default().param("namespace", "*");
@@ -55,7 +61,10 @@ pub async fn look(agents: &Directory, wanted: usize) -> Look<String> {
         Err(error) => return Look::failed(&error),
     };
     let (mut drained, mut words) = (0, Vec::new());
-    for node in &nodes {
+    for node in nodes
+        .iter()
+        .filter(|node| name.is_none_or(|name| node.name == name))
+    {
         let on_node = placed.iter().filter(|alloc| alloc.node_id == node.id);
         let left = on_node.filter(|alloc| alloc.is_left()).count();
         let state = if node.drain {

@@ -8,7 +8,7 @@ use futures::future::join_all;
 use super::Condition;
 use crate::directory::{Directory, Entry};
 use crate::grammar::Word;
-use crate::nomad::{ApiError, Query};
+use crate::nomad::ApiError;
 use crate::poll::Look;
 use crate::spec::AgentName;
 
@@ -41,17 +41,13 @@ pub(super) async fn look_and_describe(agents: &Directory) -> Look<String> {
 }
 
 /// A leader that has lost its majority still reports itself for up to a second. So if most servers have a fault, it has
-/// to commit something: a change of autopilot's configuration, on a condition that is never met.
+/// to commit something.
 async fn prove_majority(agents: &Directory, leader: &AgentName) -> Result<(), ApiError> {
-    const PATH: &str = "operator/autopilot/configuration";
     let is_majority = agents.servers().count() > agents.left_out().servers().count();
     let Some(Entry { api, .. }) = agents.get(leader).filter(|_| !is_majority) else {
         return Ok(());
     };
-    let current = api.get_value(PATH, &Query::default()).await?.value;
-    // Index 1 is Raft's own first entry.
-    let never = Query::default().param("cas", "1");
-    api.put::<bool>(PATH, &never, &current).await.map(drop)
+    api.commit_nothing().await
 }
 
 /// Checks that all servers report the same leader, and that it is one of them.

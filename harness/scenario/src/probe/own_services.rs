@@ -205,6 +205,31 @@ pub(crate) async fn ask_all(
     Ok(join_all(answers).await)
 }
 
+/// Finds a running instance of a job, on the clients among `agents`, that accepts connections at this port.
+#[doc(hidden)]
+pub async fn open_port(
+    agents: &Directory,
+    job: &str,
+    label: &str,
+) -> Result<Look<(Ipv4Addr, u16)>, ApiError> {
+    let mut seen = "no instance with this port runs".to_owned();
+    for alloc in agents.job_allocations(job).await? {
+        if alloc.is_running()
+            && agents.get(&AgentName(alloc.node_name.clone())).is_some()
+            && let Some(at) = place(agents, &alloc.id, label).await?.at
+        {
+            match Port::of(agents, at)
+                .ask(&Question::Open, ANSWER_WITHIN)
+                .await
+            {
+                Ok(_) => return Ok(Look::Done(at)),
+                Err(refusal) => seen = format!("`{}`: {refusal}", alloc.name),
+            }
+        }
+    }
+    Ok(Look::NotYet(seen))
+}
+
 /// Returns the running instances of a service, on the clients among `agents`.
 pub(crate) async fn addresses(
     agents: &Directory,

@@ -185,6 +185,7 @@ impl AgentReport {
 
 /// The result of a run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[must_use = "a run that has failed also returns a report: look at its verdict"]
 pub struct Report {
     /// See [`SCHEMA`].
     pub schema: u32,
@@ -254,10 +255,42 @@ fn is_zero(count: &usize) -> bool {
     *count == 0
 }
 
+/// A run has no measurement with this name.
+#[derive(thiserror::Error)]
+#[error("the run has no measurement `{name}`; it has: {known}")]
+pub struct NoSuchMeasure {
+    name: String,
+    known: String,
+}
+
+impl fmt::Debug for NoSuchMeasure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}
+
 impl Report {
+    /// Returns the value of a measurement, e.g. of `leaderless_ms`.
+    ///
+    /// # Errors
+    /// [`NoSuchMeasure`], which lists those that the run has.
+    pub fn measure(&self, name: &str) -> Result<f64, NoSuchMeasure> {
+        if let Some(measure) = self.measures.iter().find(|measure| measure.name == name) {
+            return Ok(measure.value);
+        }
+        let known: Vec<_> = self
+            .measures
+            .iter()
+            .map(|measure| measure.name.as_str())
+            .collect();
+        Err(NoSuchMeasure {
+            name: name.to_owned(),
+            known: known.join(", "),
+        })
+    }
+
     /// Returns the report of a run that was requested at a time (RFC 3339) but did not start. `failure`
     /// contains the error that prevented it, if there was one.
-    #[must_use]
     pub fn not_started(
         scenario: &Scenario,
         seed: u64,

@@ -5,21 +5,6 @@ use serde_json::Value;
 use crate::report::Report;
 use crate::report::allocations::Allocation;
 use crate::secrets::RunSecrets;
-use crate::target::Target;
-
-/// Returns the user's secrets together with those of the cluster.
-pub(super) fn all_secrets(given: &RunSecrets, target: &dyn Target) -> RunSecrets {
-    let mut secrets = given.clone();
-    for agent in target.agents() {
-        if let Some(token) = target.api(&agent.name).token() {
-            secrets.add(token.secret());
-        }
-    }
-    for companion in target.companions() {
-        secrets.add(companion.token.secret());
-    }
-    secrets
-}
 
 pub(super) fn in_report(secrets: &RunSecrets, report: &mut Report) {
     for text in report

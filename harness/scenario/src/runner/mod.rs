@@ -108,7 +108,8 @@ pub async fn run(scenario: &Scenario, target: &dyn Target, options: Options) -> 
 /// Like [`run`], with everything that a run can be given.
 #[doc(hidden)]
 pub async fn run_with(scenario: &Scenario, target: &dyn Target, request: RunRequest) -> Report {
-    spent::accounted(play(scenario, target, request)).await
+    // This future is too large to be copied on the stack of a test.
+    spent::accounted(Box::pin(play(scenario, target, request))).await
 }
 
 /// Writes the report of a scenario that cannot run on this cluster, or on the one that it would get.
@@ -151,7 +152,7 @@ pub async fn wait_until_healthy(target: &dyn Target) -> Result<(), crate::poll::
 
 async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest) -> Report {
     let (seed, folder, listener) = (request.seed, request.folder.take(), request.listener.take());
-    let recorder = Recorder::hiding(hide::all_secrets(&request.secrets, target), listener);
+    let recorder = Recorder::hiding(request.secrets.with_tokens_of(target), listener);
     let mut report = new_report(scenario, target, seed, &recorder);
     report.notes = target.notes();
     report.notes.append(&mut request.notes);

@@ -13,6 +13,7 @@ use crate::secrets::RunSecrets;
 use crate::timeline::Listener;
 
 /// How to run a scenario. The first fields are those of [`Options`].
+#[doc(hidden)]
 pub struct RunRequest {
     pub seed: u64,
     pub folder: Option<Folder>,

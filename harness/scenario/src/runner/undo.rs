@@ -193,7 +193,7 @@ mod tests {
         let mut target = FakeTarget::start(Duration::from_millis(50), Defects::default()).await;
         target.journal = Some(path.clone());
         let scenario = Scenario::new("test", "").then(inject(Fault::Pause, 2));
-        run(&scenario, &target, Options::with_seed(1)).await;
+        let _report = run(&scenario, &target, Options::with_seed(1)).await;
         assert_eq!(std::fs::read_to_string(&path).unwrap(), "");
         // If the journal cannot be written, nothing is changed.
         std::fs::remove_file(&path).unwrap();

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::Ipv4Addr;
 
 use tokio::task::JoinSet;
 
@@ -46,7 +46,7 @@ impl Addresses {
             for endpoint in &job.endpoints {
                 let mut all = Vec::new();
                 for (_, at) in addresses(agents, endpoint).await? {
-                    let address = found.way_to(agents, at).await?;
+                    let address = agents.open_way_to(at, &mut found.forwarders).await?;
                     found.hosts.insert(address.ip().to_string());
                     all.push(address.to_string());
                 }
@@ -62,17 +62,5 @@ impl Addresses {
             }
         }
         Ok(found)
-    }
-
-    /// Returns the address at which this machine reaches a task. Without a route, that is a port of its own.
-    async fn way_to(
-        &mut self,
-        agents: &Directory,
-        at: (Ipv4Addr, u16),
-    ) -> std::io::Result<SocketAddr> {
-        match agents.relay_to(at.0) {
-            Some(relay) => relay.forward(at.into(), &mut self.forwarders).await,
-            None => Ok(agents.way_to(at).into()),
-        }
     }
 }

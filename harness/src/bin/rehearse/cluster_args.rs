@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use nomad_harness::engine::{EngineKind, EngineRequest};
+use nomad_harness::engine::{EngineKind, EngineRequest, parse_binary};
 use nomad_harness::failure::Failure;
-use nomad_harness::runs::ClusterTemplate;
 use nomad_harness::scenario;
 use nomad_harness::spec::{AgentName, Arch, ClusterSpec, DataSize, Pull, Role, Subnet};
+use nomad_harness::target::docker::ClusterRequest;
 use nomad_harness::time_scale::TimeScale;
 
 /// Options that describe a new cluster.
@@ -25,7 +25,7 @@ pub struct ClusterArgs {
     engine: EngineKind,
     /// Nomad version: the release to download, the version that the binary must have, or the one that
     /// simulated agents follow (1.8.0 to 2.0.5) [default: the newest]
-    #[arg(long, value_name = "VERSION", value_parser = super::names::nomad_version)]
+    #[arg(long, value_name = "VERSION", value_parser = nomad_harness::engine::parse_version)]
     nomad_version: Option<semver::Version>,
     /// A Nomad binary. If it is for another architecture than this machine's, add the architecture:
     /// `s390x=PATH`.
@@ -105,24 +105,19 @@ pub struct ClusterArgs {
 }
 
 impl ClusterArgs {
-    /// Like [`Self::template`], but fails if no cluster can be created with these options.
-    pub fn checked_template(&self) -> Result<ClusterTemplate, Failure> {
-        let template = self.template()?;
-        let (spec, _) = template.cluster("check", &template.size_for_all());
-        spec.validate()
-            .map_err(nomad_harness::target::docker::UpError::Spec)?;
-        Ok(template)
+    /// Like [`Self::request`], but fails if no cluster can be created with these options.
+    pub fn checked_request(&self) -> Result<ClusterRequest, Failure> {
+        let request = self.request()?;
+        request.validate()?;
+        Ok(request)
     }
 
-    /// Converts the options to a description of new clusters.
-    pub fn template(&self) -> Result<ClusterTemplate, Failure> {
+    /// Converts the options to the description of a cluster. The caller gives it its name.
+    pub fn request(&self) -> Result<ClusterRequest, Failure> {
         let mut binaries = BTreeMap::new();
         for text in &self.nomad_binary {
-            let (arch, path) = match text.split_once('=') {
-                Some((arch, path)) => (arch.parse::<Arch>().map_err(Failure::input)?, path),
-                None => (self.arch.map_or_else(host, Ok)?, text.as_str()),
-            };
-            binaries.insert(arch, PathBuf::from(path));
+            let (arch, path) = parse_binary(text).map_err(Failure::input)?;
+            binaries.insert(arch.or(self.arch).map_or_else(host, Ok)?, path);
         }
         // If there is only one binary, it decides the architecture.
         let arch = match (self.arch, binaries.len()) {
@@ -132,7 +127,7 @@ impl ClusterArgs {
             }
             (None, _) => host()?,
         };
-        let mut spec = ClusterSpec::new("", arch);
+        let mut spec = ClusterSpec::new("unnamed", arch);
         let mut regions = self.region.iter().cloned();
         spec.region = regions.next().unwrap_or_default();
         spec.further_regions = regions.collect();
@@ -149,7 +144,7 @@ impl ClusterArgs {
                 })?;
             spec.set.insert(key.to_owned(), value.to_owned());
         }
-        let request = EngineRequest {
+        let engine = EngineRequest {
             kind: self.engine,
             version: self.nomad_version.clone(),
             binaries,
@@ -162,25 +157,22 @@ impl ClusterArgs {
             plant: self.plant.clone(),
             upgrade_to: self.upgrade_to.clone(),
         };
-        let roles = [
-            (Role::Server, self.server_arch),
-            (Role::Client, self.client_arch),
-        ];
-        let role_archs = roles
-            .into_iter()
-            .filter_map(|(role, arch)| Some((role, arch?)));
-        Ok(ClusterTemplate {
-            servers: self.servers,
-            clients: self.clients,
-            role_archs: role_archs.collect(),
-            spec,
-            request,
-            companions: self.companions.request()?,
-            snapshot: None,
-            from: None,
-            timeout: self.timeout,
-            subnet: self.subnet,
-        })
+        let mut request = ClusterRequest::new(spec, engine);
+        for (role, count, arch) in [
+            (Role::Server, self.servers, self.server_arch),
+            (Role::Client, self.clients, self.client_arch),
+        ] {
+            if let Some(count) = count {
+                request.fix_count(role, count);
+            }
+            if let Some(arch) = arch {
+                request.role_archs.push((role, arch));
+            }
+        }
+        request.companions = self.companions.request()?;
+        request.options.timeout = self.timeout;
+        request.subnet = self.subnet;
+        Ok(request)
     }
 
     fn read_agent_archs(&self, spec: &mut ClusterSpec) -> Result<(), Failure> {

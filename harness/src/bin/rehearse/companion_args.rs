@@ -38,7 +38,7 @@ pub struct CompanionArgs {
 }
 
 fn version(text: &str) -> Result<Version, &'static str> {
-    super::names::nomad_version(text).map_err(|_| "expected three numbers, e.g. `1.21.4`")
+    nomad_harness::engine::parse_version(text).map_err(|_| "expected three numbers, e.g. `1.21.4`")
 }
 
 fn source(is_wanted: bool, binary: &Option<PathBuf>, version: &Option<Version>) -> Option<Source> {

@@ -1,26 +1,21 @@
 //! `rehearse conformance`.
 
 use std::process::ExitCode;
-use std::sync::Arc;
 
 use nomad_harness::conformance::{self, Case, Kept, Outcome, Score, Unfinished};
-use nomad_harness::docker::DockerEngine;
 use nomad_harness::failure::Failure;
 use nomad_harness::progress::Progress;
 use nomad_harness::runner::Interrupt;
-use nomad_harness::target::docker::{
-    DockerCluster, Options as UpOptions, UpError, bring_up_with, tear_down,
-};
+use nomad_harness::target::docker::DockerCluster;
 use nomad_harness::target::{AgentState, Target as _};
 use rehearse_nomad::exit::Exit;
 use semver::Version;
 use serde::Serialize;
 
 use super::cluster_args::ClusterArgs;
-use super::engines::TargetArgs;
+use super::engines::{self, TargetArgs};
 use super::output::{self, Format};
 use super::signals;
-use super::view::View;
 use crate::context::Context;
 
 /// Check whether a cluster behaves like Nomad, with more than 450 laws about its API and scheduling.
@@ -72,46 +67,22 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         return Ok(end.show(context.format));
     }
     let name = format!("conformance-{:08x}", rand::random::<u32>());
-    let docker = args.target.engine(context).await?;
-    let cluster = create(&args, context, &name, docker.clone()).await?;
+    let mut request = args.cluster.request()?;
+    request.spec.name.clone_from(&name);
+    request.runtime = engines::runtime(args.target.target)?;
+    request.options.ephemeral = true;
+    let cluster = nomad_harness::up::start(request, None, None, &context.host())
+        .await?
+        .cluster;
     // Prevents other commands from using the cluster. `tear_down` takes the lock itself.
     let lock = context.root().lock(&name)?;
     let end = tokio::select! {
         end = check(&args, context, &cluster, &cases, Interrupt::never()) => end,
         () = signals::interrupted() => Ok(End::Interrupted),
     };
-    drop((cluster, lock));
-    tear_down(&name, docker.as_ref(), &context.root(), &Progress::silent()).await?;
+    drop(lock);
+    cluster.tear_down(&Progress::silent()).await?;
     Ok(end?.show(context.format))
-}
-
-/// Creates the cluster.
-async fn create(
-    args: &Args,
-    context: &Context,
-    name: &str,
-    docker: Arc<dyn DockerEngine>,
-) -> Result<DockerCluster, Failure> {
-    let template = args.cluster.template()?;
-    let size = template.size_for_all();
-    let (spec, request) = template.cluster(name, &size);
-    spec.validate().map_err(UpError::Spec)?;
-    let options = UpOptions {
-        timeout: args.cluster.timeout,
-        keep: false,
-        ephemeral: true,
-    };
-    let view = View::new();
-    let cluster = bring_up_with(
-        (&spec, template.additions(&size)),
-        &request,
-        &options,
-        &context.environment,
-        docker,
-        view.progress(),
-        Box::pin(signals::interrupted()),
-    );
-    Ok(cluster.await?)
 }
 
 async fn check(

@@ -8,8 +8,9 @@ use clap::parser::ValueSource;
 use nomad_harness::docker::{self, Docker};
 use nomad_harness::environment::Environment;
 use nomad_harness::failure::Failure;
-use nomad_harness::runner::{MachineLoad, TestInputs, UndoScope};
-use nomad_harness::runs::ClusterSource;
+use nomad_harness::host::Host;
+use nomad_harness::runner::{TestInputs, UndoScope};
+use nomad_harness::runs::{ClusterSource, NewClusters};
 use nomad_harness::spec::Pull;
 use nomad_harness::target::docker::{
     DockerCluster, FolderError, Health, LifecycleError, StateRoot, check, list,
@@ -20,6 +21,7 @@ use crate::cluster_args::ClusterArgs;
 use crate::live::Where;
 use crate::names::{self, ParsedNames, Selection};
 use crate::output::Format;
+use crate::terminal::Terminal;
 use crate::{leftovers, settings};
 
 /// Data that every command gets.
@@ -38,21 +40,6 @@ pub struct Context {
     pub pull: Pull,
     pub strict: bool,
     pub test: TestInputs,
-}
-
-/// Reads the variables that the tests of `rehearse` itself set.
-pub fn test_inputs() -> TestInputs {
-    let load = match std::env::var("REHEARSE_TEST_LOAD").as_deref() {
-        Ok("calm") => Some(MachineLoad::calm()),
-        Ok("busy") => Some(MachineLoad::busy()),
-        _ => None,
-    };
-    let recording = std::env::var_os("REHEARSE_TEST_RECORDING").map(Into::into);
-    TestInputs {
-        load,
-        recording,
-        ..TestInputs::default()
-    }
 }
 
 /// Returns the value of an option, if the command has it.
@@ -93,6 +80,15 @@ impl Context {
     pub async fn docker(&self) -> Result<Arc<Docker>, Failure> {
         let docker = docker::connect(&self.environment).await?;
         Ok(Arc::new(docker.waiting_at_least(self.timeout)))
+    }
+
+    pub fn host(&self) -> Host<'_> {
+        Host {
+            environment: &self.environment,
+            printer: &Terminal::DETAILED,
+            interrupted: || Box::pin(crate::signals::interrupted()),
+            test: &self.test,
+        }
     }
 
     /// Returns the secrets in the options of the command.
@@ -235,10 +231,11 @@ impl Context {
                 _lock: lock,
             });
         }
-        let template = Box::new(cluster.checked_template()?);
+        let mut request = cluster.checked_request()?;
+        request.runtime = crate::engines::runtime(target)?;
         Ok(ClusterSource::New {
-            engine: self.engine(target).await?,
-            template,
+            engine: self.host().connect(&request).await?,
+            new: Box::new(NewClusters::like(request)),
         })
     }
 

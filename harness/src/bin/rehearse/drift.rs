@@ -6,6 +6,7 @@ use std::process::ExitCode;
 
 use nomad_harness::boot::from_terraform::{BootResults, assume_roles, take_out_others};
 use nomad_harness::failure::Failure;
+use nomad_harness::from::user_data::read_agent_files;
 use nomad_harness::parity::config::{
     self, Agent, Configurations, Difference, Setting, SourcedValue,
 };
@@ -20,7 +21,6 @@ use rehearse_nomad::exit::Exit;
 
 use super::output::{self, Format};
 use super::plan::ValueArgs;
-use super::user_data;
 use crate::context::Context;
 
 /// Returns what a comparison of configuration files cannot cover.
@@ -57,7 +57,10 @@ pub async fn run(
     html: Option<&Path>,
     context: &Context,
 ) -> Result<ExitCode, Failure> {
-    let (configuration, mut aws, _) = values.read_counted(dir, true)?;
+    let (configuration, mut aws, _) =
+        values
+            .values()?
+            .read_counted(dir, true, context.host().printer)?;
     assume_roles(&mut aws, dir);
     let left_out = take_out_others(&mut aws, dir);
     let cluster = context.open(name).await?;
@@ -111,11 +114,18 @@ async fn execute_user_data(
     if cluster.record().spec.adoption.is_none() {
         return Ok(Vec::new());
     }
-    values.prepare_user_data(dir, aws)?;
+    values.values()?.prepare_user_data(dir, aws)?;
     let docker = context.docker().await?;
     let mut results = BootResults::read(cluster.folder());
-    let summary =
-        user_data::read_agent_files(aws, dir, &mut results, docker.as_ref(), context).await?;
+    let summary = read_agent_files(
+        aws,
+        dir,
+        &mut results,
+        docker.as_ref(),
+        context.pull,
+        &context.host(),
+    )
+    .await?;
     Ok(summary.not_executed)
 }
 

@@ -6,7 +6,7 @@ use clap::ArgMatches;
 use clap::parser::ValueSource;
 use nomad_harness::docker::{self, DockerEngine};
 use nomad_harness::failure::Failure;
-use nomad_harness::process::{self, Processes};
+use nomad_harness::process::{self, Processes, Runtime};
 use nomad_harness::target::docker::FolderError;
 
 use super::live::Where;
@@ -65,34 +65,25 @@ impl TargetArgs {
         };
         vec!["--target".to_owned(), value.to_owned()]
     }
+}
 
-    /// Returns the chosen engine, or the available one.
-    pub async fn engine(&self, context: &Context) -> Result<Arc<dyn DockerEngine>, Failure> {
-        context.engine(self.target).await
+/// Returns where the user wants new clusters to run.
+pub fn runtime(target: Option<Where>) -> Result<Option<Runtime>, Failure> {
+    match target {
+        Some(Where::Process) if !Processes::is_supported() => {
+            Err(Failure::input("`--target process` needs Linux").hint("rehearse up    # on Docker"))
+        }
+        Some(Where::Process) => Ok(Some(Runtime::Processes)),
+        Some(Where::Docker) => Ok(Some(Runtime::Docker)),
+        Some(Where::Aws | Where::Nomad) | None => Ok(None),
     }
 }
 
 impl Context {
-    /// Returns the engine for new clusters. By default this is Docker, or plain processes if there is no Docker
-    /// engine.
-    pub async fn engine(&self, target: Option<Where>) -> Result<Arc<dyn DockerEngine>, Failure> {
-        match target {
-            Some(Where::Process) => self.processes(),
-            Some(Where::Docker) => Ok(self.docker().await?),
-            Some(Where::Aws | Where::Nomad) | None => {
-                let print = |note: String| output::message(&format!("note: {note}"));
-                Ok(
-                    process::docker_or_processes_within(&self.environment, self.timeout, &print)
-                        .await?,
-                )
-            }
-        }
-    }
-
     /// Returns the engine of an existing cluster.
     pub async fn engine_of(&self, name: &str) -> Result<Arc<dyn DockerEngine>, Failure> {
         match self.root().cluster(name).read() {
-            Ok(record) if record.docker == process::ID => self.processes(),
+            Ok(record) if record.docker == process::ID => Ok(self.processes()),
             Err(FolderError::Absent { .. }) => {
                 // The folder may be missing although processes of the cluster are still running.
                 let processes = Arc::new(Processes::new(&self.environment));
@@ -118,16 +109,12 @@ impl Context {
             Err(error) => output::message(&format!("note: skipping clusters on Docker: {error}")),
         }
         if Processes::is_supported() {
-            engines.push(self.processes()?);
+            engines.push(self.processes());
         }
         Ok(engines)
     }
 
-    fn processes(&self) -> Result<Arc<dyn DockerEngine>, Failure> {
-        if !Processes::is_supported() {
-            let problem = "`--target process` needs Linux";
-            return Err(Failure::input(problem).hint("rehearse up    # on Docker"));
-        }
-        Ok(Arc::new(Processes::new(&self.environment)))
+    fn processes(&self) -> Arc<dyn DockerEngine> {
+        Arc::new(Processes::new(&self.environment))
     }
 }

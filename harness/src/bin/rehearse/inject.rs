@@ -73,20 +73,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         Some(group) => group,
         None => Pick::Named(cluster.named_with_companions(&agents)?),
     };
-    if let Some(needed) = fault.needs() {
-        if !cluster.capabilities().contains(&needed) {
-            let failure = Failure::input(format!("cluster `{name}` does not support `{fault}`"));
-            return Err(needed
-                .how_to_enable()
-                .into_iter()
-                .fold(failure, Failure::hint));
-        }
-        if let Some(why) = cluster.why_unavailable(needed).await {
-            return Err(Failure::environment(format!(
-                "`{fault}` does not work here: {why}"
-            )));
-        }
-    }
+    nomad_harness::runs::check_fault(&cluster, fault).await?;
     let undo = format!("rehearse heal {name}");
     let picked = match runner::inject_and_keep(&cluster, fault, &on).await {
         Ok(picked) => picked,

@@ -5,12 +5,13 @@ use std::process::ExitCode;
 
 use clap::ValueEnum;
 use nomad_harness::failure::Failure;
+use nomad_harness::from::values::report_missing;
 use nomad_harness::lint::{self, Finding, JobFile, Severity};
 use rehearse_nomad::exit::Exit;
 
 use super::output::{self, Format};
 use super::plan::SourceArgs;
-use super::values::report_missing;
+use super::terminal::Terminal;
 use crate::context::Context;
 
 /// Find mistakes in a Terraform configuration for AWS and in its jobs.
@@ -56,7 +57,7 @@ pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
     // Missing values are allowed: only rules that depend on them are skipped.
     let (configuration, cluster) = args.source.read(true)?;
     if args.source.dir.is_dir() {
-        report_missing(&configuration, &args.source.dir);
+        report_missing(&configuration, &args.source.dir, &Terminal::DETAILED);
     }
     let findings = lint::check(&configuration, &cluster, &jobs(args)?);
     match context.format {

@@ -8,6 +8,7 @@ use std::process::ExitCode;
 use clap::ValueEnum;
 use nomad_harness::escape;
 use nomad_harness::failure::Failure;
+use nomad_harness::from::values::data_dir;
 use nomad_harness::jobs::Watched;
 use nomad_harness::live::{
     Attached, Description, Operator, Plan, Reporting, Request, Session, Source, Survey,
@@ -21,7 +22,6 @@ use serde_json::{Value, json};
 use super::output::{self, Format};
 use super::signals;
 use super::terminal::{self, StepArgs, Terminal};
-use super::values::data_dir;
 use crate::context::Context;
 
 /// Where a cluster runs.

@@ -191,7 +191,7 @@ fn main() -> ExitCode {
         repeat_options: repeat::options(&invocation),
         worker_options: fleet::options_for_workers(&matches, &invocation),
         invocation,
-        test: context::test_inputs(),
+        test: nomad_harness::host::test_inputs(),
         timeout: context::option(&matches, "timeout"),
         strict: context::option(&matches, "strict").unwrap_or_default(),
         pull: context::option(&matches, "pull").unwrap_or_default(),

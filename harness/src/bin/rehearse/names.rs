@@ -59,14 +59,6 @@ pub fn takes_agents(arg: &clap::Arg) -> bool {
         .any(|name| [CLUSTER_AND_AGENTS, CLUSTER_AND_SOME_AGENT].contains(&name.as_str()))
 }
 
-/// Parses a version of Nomad, e.g. `1.8.3`, `v1.8.3` or `1.8.3+ent`.
-pub fn nomad_version(text: &str) -> Result<semver::Version, String> {
-    let number = text.strip_prefix('v').unwrap_or(text);
-    number.parse().map_err(|_| {
-        format!("invalid Nomad version `{text}`: expected three numbers, e.g. `1.8.3`")
-    })
-}
-
 /// The names on a command line.
 #[derive(Debug, PartialEq, Eq)]
 pub struct ParsedNames {
@@ -118,15 +110,17 @@ fn is_agent(name: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use nomad_harness::engine::parse_version;
+
     use super::*;
 
     #[test]
     fn versions_may_start_with_v_and_name_enterprise() {
         for text in ["1.8.3", "v1.8.3"] {
-            assert_eq!(nomad_version(text), Ok(semver::Version::new(1, 8, 3)));
+            assert_eq!(parse_version(text), Ok(semver::Version::new(1, 8, 3)));
         }
-        assert_eq!(nomad_version("1.8.3+ent").unwrap().build.as_str(), "ent");
-        let error = nomad_version("1.8").unwrap_err();
+        assert_eq!(parse_version("1.8.3+ent").unwrap().build.as_str(), "ent");
+        let error = parse_version("1.8").unwrap_err();
         assert!(error.starts_with("invalid Nomad version `1.8`"), "{error}");
     }
 

@@ -280,8 +280,9 @@ mod tests {
             tfvars: Some(scratch.path().join("x.tfvars")),
             operator_cidrs: networks.to_vec(),
         };
-        let error = create(&args).err().map(|one| format!("{one:?}")).unwrap();
-        assert!(error.contains("code: WrongInput"), "{error}");
+        let failure = create(&args).err().unwrap();
+        assert_eq!(failure.code(), Exit::WrongInput);
+        let error = failure.text();
         assert!(error.contains("`foo`: expected a network"), "{error}");
         assert!(
             error.contains("`0.0.0.0/0`: a network of length 0"),
@@ -298,14 +299,10 @@ mod tests {
             region: "global".to_owned(),
         };
         assert!(check_folder(&folder(scratch.path().to_owned())).is_ok());
-        let error = check_folder(&folder("nope".into()))
-            .err()
-            .map(|one| format!("{one:?}"));
-        let error = error.unwrap();
-        assert!(
-            error.contains("code: WrongInput") && error.contains("no folder `nope`"),
-            "{error}"
-        );
+        let failure = check_folder(&folder("nope".into())).err().unwrap();
+        assert_eq!(failure.code(), Exit::WrongInput);
+        let error = failure.text();
+        assert!(error.contains("no folder `nope`"), "{error}");
         assert!(error.contains("rehearse pki create --dir nope"), "{error}");
     }
 

@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use nomad_harness::boot::BootOptions;
 use nomad_harness::failure::Failure;
+use nomad_harness::from::user_data::prepare;
+use nomad_harness::from::values::read_terraform_output;
 use nomad_harness::lint::{self, Severity};
 use nomad_harness::scenario::duration_or_seconds;
 use nomad_harness::terraform::Configuration;
@@ -13,8 +15,7 @@ use nomad_harness::terraform::aws::AwsCluster;
 
 use super::output::{self, Format};
 use super::user_data;
-use super::values::read_terraform_output;
-pub use super::values::{SourceArgs, ValueArgs, pairs, terraform_environment, unreadable};
+pub use super::values::{SourceArgs, ValueArgs, pairs};
 use crate::context::Context;
 use rehearse_nomad::exit::Exit;
 
@@ -58,26 +59,27 @@ pub struct Args {
 pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
     if args.run {
         let source = &args.source;
-        let (configuration, mut cluster, notes) = source.values.read_counted(&source.dir, false)?;
+        let (values, host) = (source.values.values()?, context.host());
+        let (configuration, mut cluster, notes) =
+            values.read_counted(&source.dir, false, host.printer)?;
         report_version(&configuration, &cluster);
         for line in notes {
             output::message(&format!("note: {line}"));
         }
-        source.values.prepare_user_data(&source.dir, &mut cluster)?;
+        values.prepare_user_data(&source.dir, &mut cluster)?;
         let docker = context.docker().await?;
         let options = BootOptions {
             limit: args.timeout,
             again: !args.once,
-            ..user_data::prepare(args.boot_image.as_deref(), docker.as_ref(), context).await?
+            ..prepare(
+                args.boot_image.as_deref(),
+                docker.as_ref(),
+                context.pull,
+                &host,
+            )
+            .await?
         };
-        return user_data::run(
-            &cluster,
-            &source.dir,
-            docker.as_ref(),
-            &options,
-            context.format,
-        )
-        .await;
+        return user_data::run(&cluster, &source.dir, docker.as_ref(), &options, context).await;
     }
     let (configuration, cluster) = args.source.read(false)?;
     report_version(&configuration, &cluster);

@@ -10,7 +10,7 @@ use nomad_harness::terraform::source::read_text;
 use rehearse_nomad::secrets::RunSecrets;
 
 use super::effect::Invocation;
-use super::{fleet, values};
+use super::fleet;
 
 /// Options of `run` that do not change a single run, and the confirmation `--yes`.
 const WITHOUT: [&str; 9] = [
@@ -93,7 +93,7 @@ fn words_of_run(invocation: &Invocation) -> Vec<String> {
 fn secret_variables(invocation: &Invocation) -> Vec<String> {
     invocation
         .chosen_configuration()
-        .map(values::secret_variables)
+        .map(nomad_harness::from::values::secret_variables)
         .unwrap_or_default()
 }
 

@@ -1,25 +1,22 @@
 //! `rehearse run`.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::FromArgMatches as _;
 use nomad_harness::escape;
 use nomad_harness::failure::Failure;
 use nomad_harness::fleet::Spread;
+use nomad_harness::from::values;
 use nomad_harness::jobs::Watched;
-use nomad_harness::progress::Progress;
 use nomad_harness::runner::AgentFiles;
-use nomad_harness::runs::{
-    self, ClusterSource, ClusterTemplate, Reporter, RunOptions, ScenarioRun, repeat_command,
-};
+use nomad_harness::runs::{self, ClusterSource, Reporter, RunOptions, ScenarioRun, repeat_command};
 use nomad_harness::scenario::{Scenario, built_in};
-use nomad_harness::target::docker::{Options, UpError};
 use rehearse_nomad::exit::Exit;
 
 use super::cluster_args::ClusterArgs;
 use super::fleet::{self, FleetArgs};
-use super::from::{BootArgs, Source};
+use super::from::BootArgs;
 use super::job::WatchArgs;
 use super::live::{AttachArgs, LiveRun, Where};
 use super::output;
@@ -28,7 +25,7 @@ use super::signals;
 use super::terminal::{StepArgs, Terminal};
 use super::upgrade_args::{UpgradeArgs, check_region, read_snapshot};
 use crate::context::Context;
-use crate::{repeat, values};
+use crate::repeat;
 
 /// Run scenarios, on new clusters or on yours.
 ///
@@ -291,7 +288,9 @@ async fn run_here(
         test: &context.test,
         agent_files: &prepared.agent_files,
         environment: &context.environment,
-        repeat_options: &|scenario| repeat::options(&context.invocation.with_scenarios([scenario])),
+        repeat_options: Some(&|scenario| {
+            repeat::options(&context.invocation.with_scenarios([scenario]))
+        }),
         clusters: &prepared.clusters,
         reporter: &reporter,
         reports: &args.report,
@@ -304,22 +303,13 @@ async fn run_here(
         allow_commands: args.allow_commands,
     };
     let outcome = runs::run_all(&options, runs).await;
-    let code = args.fleet.finish(reporter, outcome, context)?;
-    if let Some(why) = prepared.weakness.filter(|_| args.strict) {
-        output::message(&format!("error: `--strict` was given, but {why}"));
-        if code == ExitCode::SUCCESS {
-            return Ok(Exit::Inconclusive.into());
-        }
-    }
-    Ok(code)
+    args.fleet.finish(reporter, outcome, context)
 }
 
 /// What runs on this machine need.
 struct Prepared {
     clusters: ClusterSource,
     agent_files: Vec<AgentFiles>,
-    /// Why the boot of `--from` is not enough for `--strict`.
-    weakness: Option<&'static str>,
 }
 
 async fn prepare(
@@ -347,10 +337,14 @@ async fn prepare(
     let mut clusters = context
         .cluster_source(args.on.clone(), &args.cluster, target)
         .await?;
-    let (mut written, mut weakness) = (Vec::new(), None);
-    if let ClusterSource::New { template, .. } = &mut clusters {
+    let (mut written, host) = (Vec::new(), context.host());
+    if let ClusterSource::New { new, .. } = &mut clusters {
         match &args.from {
-            Some(dir) if boots => (written, weakness) = boot(args, dir, template, context).await?,
+            Some(dir) if boots => {
+                written = new
+                    .boot(&args.boot.terraform(dir)?, args.keep_failed, &host)
+                    .await?
+            }
             Some(dir)
                 if runs
                     .iter()
@@ -363,12 +357,17 @@ async fn prepare(
             }
             _ => {}
         }
-        template.snapshot = snapshot;
-        check_region(template, context)?;
+        if let Some(snapshot) = &snapshot {
+            check_region(&new.request, snapshot, context)?;
+        }
+        new.snapshot = snapshot;
     }
     if let Some(dir) = args.from.as_ref().filter(|_| checks_files) {
         if !boots {
-            written = args.boot.agent_files(dir, context).await?;
+            let terraform = args.boot.terraform(dir)?;
+            written = terraform
+                .agent_files(args.cluster.request()?, &host)
+                .await?;
         }
         if written.is_empty() {
             let problem = format!(
@@ -382,42 +381,5 @@ async fn prepare(
     Ok(Prepared {
         clusters,
         agent_files,
-        weakness,
     })
-}
-
-/// Judges the boot of a configuration, and puts it into the template. Returns its agents' files, and its weakness.
-async fn boot(
-    args: &Args,
-    dir: &Path,
-    template: &mut ClusterTemplate,
-    context: &Context,
-) -> Result<(Vec<AgentFiles>, Option<&'static str>), Failure> {
-    let name = format!("run-{:08x}", runs::random_seed());
-    let (mut spec, _) = template.cluster(&name, &template.size_for_all());
-    let mut source =
-        Source::read(&args.boot, dir, args.target, template, &mut spec, context).await?;
-    spec.validate().map_err(UpError::Spec)?;
-    let options = Options {
-        timeout: template.timeout,
-        keep: args.keep_failed,
-        ephemeral: !args.keep_failed,
-    };
-    let booted = source
-        .boot(&args.boot, &spec, template, &options, context)
-        .await;
-    if booted.is_err() && args.keep_failed && context.root().cluster(&name).exists() {
-        output::message(&format!(
-            "kept: cluster `{name}` (rehearse logs {name}; rehearse down {name})"
-        ));
-    }
-    if let Some(cluster) = booted? {
-        cluster.tear_down(&Progress::silent()).await?;
-    }
-    let found = (
-        std::mem::take(&mut source.agent_files),
-        source.coverage.weakness(),
-    );
-    template.from = Some(source.into_configuration(spec));
-    Ok(found)
 }

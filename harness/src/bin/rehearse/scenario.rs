@@ -5,10 +5,12 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Subcommand;
+use nomad_harness::causes::with_causes;
 use nomad_harness::escape;
 use nomad_harness::failure::Failure;
 use nomad_harness::runs::SCENARIO_FOLDER;
-use nomad_harness::scenario::{self, LibraryError, Problem, Scenario, Script};
+use nomad_harness::runs::Selection;
+use nomad_harness::scenario::{self, Scenario};
 use nomad_harness::step::Step;
 use nomad_harness::terraform::VariableOption;
 use rehearse_nomad::exit::Exit;
@@ -104,81 +106,14 @@ impl Which {
         &self,
         of_terraform: &[String],
     ) -> Result<Vec<(String, Scenario)>, Failure> {
-        let scripts = self.find()?;
-        let given = self.values();
-        let mut scenarios = Vec::new();
-        let mut problems: Vec<Problem> = Vec::new();
-        for script in &scripts {
-            match script.read(&given) {
-                Ok(scenario) => scenarios.push(scenario),
-                Err(error) => problems.extend(error.problems),
-            }
+        self.selection().read(of_terraform)
+    }
+
+    fn selection(&self) -> Selection {
+        Selection {
+            patterns: self.patterns.clone(),
+            values: self.values(),
         }
-        if !problems.is_empty() {
-            let text_of = |file: &str| {
-                let script = scripts.iter().find(|script| script.file == file);
-                script.map(|script| script.text.as_str())
-            };
-            return Err(Failure::of_problems(&problems, text_of)
-                .hint("rehearse scenario new NAME    # writes an example that works"));
-        }
-        self.refuse_unknown(&scenarios, of_terraform)?;
-        Ok(scripts.iter().map(argument).zip(scenarios).collect())
-    }
-
-    fn find(&self) -> Result<Vec<Script>, Failure> {
-        scenario::chosen(&self.patterns, Path::new(SCENARIO_FOLDER)).map_err(|errors| {
-            let messages: Vec<_> = errors.iter().map(message).collect();
-            Failure::input(messages.join("\n")).hint("rehearse scenario list")
-        })
-    }
-
-    /// Returns an error if a variable does not exist in any of the scenarios: its name is probably misspelt.
-    fn refuse_unknown(
-        &self,
-        scenarios: &[Scenario],
-        of_terraform: &[String],
-    ) -> Result<(), Failure> {
-        let known: Vec<_> = scenarios
-            .iter()
-            .flat_map(|scenario| scenario.variables.iter())
-            .map(|variable| variable.name.as_str())
-            .chain(of_terraform.iter().map(String::as_str))
-            .collect();
-        let owners = if of_terraform.is_empty() {
-            "none of the selected scenarios"
-        } else {
-            "neither the configuration nor a selected scenario"
-        };
-        let unknown: Vec<_> = self
-            .values()
-            .iter()
-            .filter(|(name, _)| !known.contains(&name.as_str()))
-            .map(|(name, _)| {
-                let hint = nomad_harness::grammar::suggest(name, known.iter().copied());
-                format!("{owners} has a variable `{name}`{hint}")
-            })
-            .collect();
-        if unknown.is_empty() {
-            return Ok(());
-        }
-        Err(Failure::input(escape::joined(&unknown)))
-    }
-}
-
-/// Returns the argument that names a scenario on the command line: its name, or the path of its file if that is in
-/// another folder.
-fn argument(script: &Script) -> String {
-    match &script.folder {
-        Some(folder) if folder != Path::new(SCENARIO_FOLDER) => script.file.clone(),
-        _ => script.name.clone(),
-    }
-}
-
-fn message(error: &LibraryError) -> String {
-    match error {
-        LibraryError::Read { source, .. } => format!("{error}: {source}"),
-        LibraryError::Unmatched { .. } => error.to_string(),
     }
 }
 
@@ -226,7 +161,7 @@ pub fn list(scenarios: &[Scenario], format: Format) {
 
 fn show(which: &Which, source: bool, format: Format) -> Result<(), Failure> {
     if source {
-        for script in which.find()? {
+        for script in which.selection().find()? {
             output::document(&format!("{}\n", script.text.trim_end()));
         }
         return Ok(());
@@ -372,7 +307,7 @@ fn own_file(path: PathBuf) -> PathBuf {
 
 fn own_files() -> Result<Vec<PathBuf>, Failure> {
     let scripts = scenario::scripts(Path::new(SCENARIO_FOLDER));
-    let scripts = scripts.map_err(|error| Failure::input(message(&error)))?;
+    let scripts = scripts.map_err(|error| Failure::input(with_causes(&error)))?;
     let own = scripts.into_iter().filter(|one| one.folder.is_some());
     Ok(own.map(|script| PathBuf::from(script.file)).collect())
 }
@@ -386,7 +321,7 @@ mod tests {
         let folder = tempfile::tempdir().expect("a temporary folder");
         new("mine", folder.path()).expect("it can be written");
         let path = folder.path().join("mine.scenario.hcl");
-        let script = Script::at(&path).expect("it was written");
+        let script = scenario::Script::at(&path).expect("it was written");
         let scenario = script.read(&BTreeMap::new()).expect("it is valid");
         assert_eq!(scenario.name, "mine");
         let formatted = scenario::format("x", &script.text).expect("it is HCL");

@@ -331,7 +331,7 @@ impl Trials<'_> {
         let options = RunOptions {
             test: &self.context.test,
             environment: &self.context.environment,
-            repeat_options: &|_| self.context.repeat_options.clone(),
+            repeat_options: Some(&|_| self.context.repeat_options.clone()),
             clusters: self.clusters,
             reporter: &reporter,
             reports: &self.folder,

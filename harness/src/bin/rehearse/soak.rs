@@ -178,7 +178,7 @@ async fn run_here(
     let options = RunOptions {
         test: &context.test,
         environment: &context.environment,
-        repeat_options: &|_| context.repeat_options.clone(),
+        repeat_options: Some(&|_| context.repeat_options.clone()),
         clusters: &clusters,
         reporter,
         reports: &args.report,

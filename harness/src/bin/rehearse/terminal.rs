@@ -1,7 +1,6 @@
 //! Prints what happens during runs, and their summary. A terminal gets one live line for each running scenario, and
 //! keeps only faults and failures. A log gets the same, and all steps if one does not pass.
 
-use std::collections::BTreeSet;
 use std::process::ExitCode;
 use std::sync::{Mutex, PoisonError};
 
@@ -9,11 +8,10 @@ use clap::builder::FalseyValueParser;
 use indicatif::ProgressBar;
 use nomad_harness::failure::Failure;
 use nomad_harness::progress::Progress;
-use nomad_harness::runs::{Printer, Reporter, Summary};
+use nomad_harness::runs::{Printer, Reporter, Summary, refused_by_strict};
 use nomad_harness::target::Target;
 use nomad_harness::timeline::{Kind, Listener};
 use nomad_harness::{causes, escape, report};
-
 use rehearse_nomad::exit::Exit;
 
 use crate::context::Context;
@@ -37,6 +35,13 @@ pub struct Terminal {
 }
 
 impl Terminal {
+    /// For the start of a single cluster.
+    pub const DETAILED: Self = Self {
+        format: Format::Text,
+        mixed: false,
+        steps: StepArgs { verbose: true },
+    };
+
     /// Returns the printer for runs that follow each other.
     pub fn new(format: Format, steps: StepArgs) -> Self {
         Self {
@@ -154,25 +159,20 @@ pub fn finish(
     let summary = reporter.finish(&outcome);
     print_summary(&summary, context.format);
     outcome?;
-    let weak = weaknesses(&summary.reports);
-    if context.strict && summary.exit == Exit::Passed && !weak.is_empty() {
-        output::message(&format!(
-            "error: `--strict` was given, but {}",
-            weak.join(", and ")
-        ));
-        return Ok(Exit::Inconclusive.into());
-    }
-    Ok(summary.exit.into())
+    Ok(strict_exit(
+        summary.exit,
+        &summary.weaknesses(),
+        context.strict,
+    ))
 }
 
-/// Returns why these runs did not test everything on real Nomad.
-fn weaknesses(reports: &[report::Report]) -> Vec<String> {
-    let skipped = reports
-        .iter()
-        .filter(|one| one.verdict == report::Verdict::Skipped);
-    let skipped: BTreeSet<&str> = skipped.map(|one| one.scenario.as_str()).collect();
-    let skipped = skipped.iter().map(|name| format!("`{name}` was skipped"));
-    let simulated = reports.iter().any(|one| one.engine.simulated);
-    let simulated = simulated.then(|| "the agents were simulated".to_owned());
-    simulated.into_iter().chain(skipped).collect()
+/// Returns the exit code, and says why if `--strict` has changed it.
+pub fn strict_exit(exit: Exit, weaknesses: &[String], is_strict: bool) -> ExitCode {
+    match refused_by_strict(exit, weaknesses) {
+        Some(failure) if is_strict => {
+            output::failure(&failure);
+            failure.code().into()
+        }
+        _ => exit.into(),
+    }
 }

@@ -6,25 +6,24 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use clap::builder::FalseyValueParser;
-use futures::FutureExt as _;
 use nomad_harness::boot::from_terraform::Coverage;
 use nomad_harness::failure::Failure;
 use nomad_harness::jobs::{self, Outcome};
-use nomad_harness::runs::{ClusterTemplate, differences, ignored_settings};
+use nomad_harness::runs::differences;
 use nomad_harness::spec::{Adoption, Role};
-use nomad_harness::target::docker::{DockerCluster, Options, UpError, bring_up_with};
+use nomad_harness::target::docker::{ClusterRequest, DockerCluster};
 use nomad_harness::target::{AgentInfo, EngineInfo, Target as _};
-use rehearse_nomad::exit::Exit;
+use nomad_harness::up;
 use serde::Serialize;
 
 use super::cluster_args::ClusterArgs;
-use super::engines::TargetArgs;
-use super::from::{self, BootArgs, Source};
+use super::engines::{self, TargetArgs};
+use super::from::BootArgs;
 use super::job::JobArgs;
 use super::names;
 use super::output::{self, Format};
-use super::signals::interrupted;
-use super::view::View;
+use super::terminal::strict_exit;
+use super::upgrade_args::{check_region, read_snapshot};
 use crate::context::Context;
 
 /// Start a secured cluster, and wait until it is ready.
@@ -60,13 +59,17 @@ pub struct Args {
 }
 
 impl Args {
-    fn template(&self) -> Result<ClusterTemplate, Failure> {
-        let mut template = self.cluster.template()?;
+    fn request(&self, context: &Context) -> Result<ClusterRequest, Failure> {
+        let mut request = self.cluster.request()?;
+        request.spec.name.clone_from(&self.name);
+        request.runtime = engines::runtime(self.target.target)?;
+        request.options.keep = self.keep;
         if let Some(path) = &self.snapshot {
-            (template.snapshot, template.clients) =
-                (Some(super::upgrade_args::read_snapshot(path)?), Some(0));
+            let snapshot = read_snapshot(path)?;
+            check_region(&request, &snapshot, context)?;
+            request.restore(snapshot);
         }
-        Ok(template)
+        Ok(request)
     }
 }
 
@@ -91,81 +94,35 @@ struct Up<'a> {
 /// Runs the command.
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let start = Instant::now();
-    let template = args.template()?;
-    super::upgrade_args::check_region(&template, context)?;
-    let (mut spec, request) = template.cluster(&args.name, &template.size_for_all());
-    let (mut source, target) = (None, args.target.target);
-    if let Some(dir) = &args.from {
-        source = Some(Source::read(&args.boot, dir, target, &template, &mut spec, context).await?);
-    }
-    let jobs = args.jobs.read(&mut spec, template.may_grow())?;
-    // Finds invalid options before Docker is asked.
-    spec.validate().map_err(UpError::Spec)?;
-    let options = Options {
-        timeout: args.cluster.timeout,
-        keep: args.keep,
-        ephemeral: false,
-    };
-    let (own, docker) = match &mut source {
-        Some(source) => (
-            source
-                .boot(&args.boot, &spec, &template, &options, context)
-                .await?,
-            source.docker.clone(),
-        ),
-        None => (None, args.target.engine(context).await?),
-    };
-    let cluster = match own {
-        Some(cluster) => cluster,
-        None => {
-            let (view, environment) = (View::new(), &context.environment);
-            let (brief, stop) = (from::brief(&view, true), interrupted().boxed());
-            let progress = source.as_ref().map_or(view.progress(), |_| &brief);
-            bring_up_with(
-                (&spec, template.additions(&template.size_for_all())),
-                &request,
-                &options,
-                environment,
-                docker,
-                progress,
-                stop,
-            )
-            .await?
-        }
-    };
+    let request = args.request(context)?;
+    let terraform = args
+        .from
+        .as_ref()
+        .map(|dir| args.boot.terraform(dir))
+        .transpose()?;
+    let jobs = args.jobs.read()?;
+    let started = up::start(
+        request,
+        terraform.as_ref(),
+        Some(&jobs.files),
+        &context.host(),
+    )
+    .await?;
     let ready_after = start.elapsed();
-    let coverage = source.map(|source| {
-        source.results.write(cluster.folder());
-        source.coverage.with_engine(cluster.record())
-    });
-    for warning in ignored_settings::warnings(&cluster).await {
-        output::message(&format!("warning: {warning}"));
-    }
-    let jobs = jobs.start(&cluster, &output::progress).await?;
+    let jobs = jobs.start(&started.cluster, &output::progress).await?;
     report(
-        &cluster,
+        &started.cluster,
         ready_after,
         &jobs,
-        coverage.as_ref(),
+        started.coverage.as_ref(),
         args.verbose,
         context.format,
     );
-    let weakness = weakness(&cluster, coverage.as_ref());
-    match (jobs::exit_code(&jobs), weakness) {
-        (Exit::Passed, Some(why)) if args.strict => {
-            output::message(&format!("error: `--strict` was given, but {why}"));
-            Ok(Exit::Inconclusive.into())
-        }
-        (exit, _) => Ok(exit.into()),
-    }
-}
-
-/// Returns why `--strict` fails.
-fn weakness(cluster: &DockerCluster, coverage: Option<&Coverage>) -> Option<&'static str> {
-    let is_simulated = cluster.engine().simulated;
-    coverage
-        .and_then(Coverage::weakness)
-        .or(is_simulated.then_some("the agents are simulated"))
+    Ok(strict_exit(
+        jobs::exit_code(&jobs),
+        started.weakness().as_slice(),
+        args.strict,
+    ))
 }
 
 fn report(

@@ -1,11 +1,12 @@
 //! The options of `run` that describe the cluster which is to be upgraded.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use nomad_harness::causes::with_causes;
 use nomad_harness::failure::Failure;
 use nomad_harness::runner::AgentFiles;
-use nomad_harness::runs::ClusterTemplate;
+use nomad_harness::target::docker::ClusterRequest;
 use nomad_harness::target::docker::snapshot::Snapshot;
 
 use crate::context::Context;
@@ -20,19 +21,21 @@ pub struct UpgradeArgs {
     agent_config: Vec<PathBuf>,
 }
 
-pub fn read_snapshot(path: &Path) -> Result<Snapshot, Failure> {
-    Snapshot::read(path).map_err(|error| {
+pub fn read_snapshot(path: &Path) -> Result<Arc<Snapshot>, Failure> {
+    Snapshot::read(path).map(Arc::new).map_err(|error| {
         Failure::input(with_causes(&error)).hint("nomad operator snapshot save FILE")
     })
 }
 
 /// Refuses a typed `--region` that the snapshot would replace with its own.
-pub fn check_region(template: &ClusterTemplate, context: &Context) -> Result<(), Failure> {
-    let mut spec = template.spec.clone();
-    if let Some(snapshot) = &template.snapshot {
-        snapshot.shape(&mut spec);
-    }
-    if spec.region != template.spec.region && context.invocation.is_typed("region") {
+pub fn check_region(
+    request: &ClusterRequest,
+    snapshot: &Snapshot,
+    context: &Context,
+) -> Result<(), Failure> {
+    let mut spec = request.spec.clone();
+    snapshot.shape(&mut spec);
+    if spec.region != request.spec.region && context.invocation.is_typed("region") {
         let problem = format!(
             "`--region` has no effect with this snapshot: its region is `{}`",
             spec.region

@@ -45,7 +45,7 @@ async fn check((name, affected, fixed): (&str, &str, Option<&str>)) {
         script.read(&Default::default()).unwrap().steps.len()
     );
     if let Some(fixed) = fixed {
-        super::run(
+        let _report = super::run(
             &sandbox,
             &find::nomad_of(fixed).unwrap(),
             &[name],

@@ -44,7 +44,7 @@ async fn run(sandbox: &Sandbox, nomad: &str, args: &[&str], verdict: Verdict) ->
 
 async fn tasks_outlive_their_agent(sandbox: Sandbox) {
     let scenario = format!("{HERE}/agent-alone.scenario.hcl");
-    run(
+    let _report = run(
         &sandbox,
         &nomad(),
         &[

@@ -21,12 +21,12 @@ use futures::future::BoxFuture;
 use semver::Version;
 use tokio::sync::{Notify, OnceCell};
 
-use super::DockerCluster;
 use super::as_written::{self, Machines};
 use super::companions::CompanionRequest;
 use super::folder::{Folder, Lock, StateRoot};
 use super::plan::Common;
 use super::snapshot::{Snapshot, SnapshotError};
+use super::{ClusterRequest, DockerCluster};
 use crate::docker::{DockerEngine, labels};
 use crate::engine::{EngineError, EngineKind, EngineRequest, TESTED};
 use crate::environment::Environment;
@@ -67,93 +67,65 @@ pub async fn bring_up(
     progress: &Progress,
     interrupt: BoxFuture<'_, ()>,
 ) -> Result<DockerCluster, UpError> {
-    bring_up_with(
-        (spec, Additions::new(&CompanionRequest::default())),
-        request,
-        options,
-        environment,
-        docker,
-        progress,
-        interrupt,
-    )
-    .await
+    let mut cluster = ClusterRequest::new(spec.clone(), request.clone());
+    cluster.options = options.clone();
+    cluster
+        .start(environment, docker, progress, interrupt)
+        .await
 }
 
-/// What a cluster gets besides its specification.
-#[doc(hidden)]
-#[derive(Clone, Copy)]
-pub struct Additions<'a> {
-    pub companions: &'a CompanionRequest,
-    /// The agents run with the files that these have.
-    pub machines: Option<&'a dyn Machines>,
-    pub snapshot: Option<&'a Snapshot>,
-    /// The range from which the cluster's network is taken.
-    pub subnet: Option<Subnet>,
-}
-
-impl<'a> Additions<'a> {
-    pub fn new(companions: &'a CompanionRequest) -> Self {
-        Self {
-            companions,
-            machines: None,
-            snapshot: None,
-            subnet: None,
-        }
-    }
-}
-
-/// Like [`bring_up`], with additions.
-#[doc(hidden)]
-pub async fn bring_up_with(
-    (spec, additions): (&ClusterSpec, Additions<'_>),
-    request: &EngineRequest,
-    options: &Options,
-    environment: &Environment,
-    docker: Arc<dyn DockerEngine>,
-    progress: &Progress,
-    interrupt: BoxFuture<'_, ()>,
-) -> Result<DockerCluster, UpError> {
-    let interrupt = interrupt.shared();
-    let release = OnceLock::new();
-    let start = Start {
-        spec,
-        additions,
-        options,
-        environment,
-        docker,
-        progress,
-        release: &release,
-    };
-    let error = match start.attempt(request, interrupt.clone().boxed()).await {
-        Err(error @ (UpError::Died { .. } | UpError::NotReady { .. })) => error,
-        outcome => return outcome,
-    };
-    // With the user's own settings or state, the failure is a result, which another version must not hide.
-    let is_plain = spec.adoption.is_none() && spec.set.is_empty() && additions.snapshot.is_none();
-    let is_default = request.version.is_none() && request.upgrade_to.is_none();
-    let tested = TESTED.last().expect("some version was tested");
-    match release.get() {
-        Some(failed) if failed > tested && is_default && is_plain && !options.keep => {
-            let error = error.to_string();
-            progress.report(Event::Note(format!(
+impl ClusterRequest {
+    /// Starts the cluster, as [`bring_up`] describes.
+    pub async fn start(
+        &self,
+        environment: &Environment,
+        docker: Arc<dyn DockerEngine>,
+        progress: &Progress,
+        interrupt: BoxFuture<'_, ()>,
+    ) -> Result<DockerCluster, UpError> {
+        let (spec, request, options) = (&self.whole_spec(), &self.engine, &self.options);
+        let interrupt = interrupt.shared();
+        let release = OnceLock::new();
+        let start = Start {
+            spec,
+            cluster: self,
+            options,
+            environment,
+            docker,
+            progress,
+            release: &release,
+        };
+        let error = match Box::pin(start.attempt(request, interrupt.clone().boxed())).await {
+            Err(error @ (UpError::Died { .. } | UpError::NotReady { .. })) => error,
+            outcome => return outcome,
+        };
+        // With the user's own settings or state, the failure is a result, which another version must not hide.
+        let is_plain = spec.adoption.is_none() && spec.set.is_empty() && self.snapshot.is_none();
+        let is_default = request.version.is_none() && request.upgrade_to.is_none();
+        let tested = TESTED.last().expect("some version was tested");
+        match release.get() {
+            Some(failed) if failed > tested && is_default && is_plain && !options.keep => {
+                let error = error.to_string();
+                progress.report(Event::Note(format!(
                 "using Nomad {tested}, the newest tested version, because {failed} did not come up: {}",
                 error.lines().next().unwrap_or_default()
             )));
-            let request = EngineRequest {
-                kind: EngineKind::Release,
-                version: Some(tested.clone()),
-                ..request.clone()
-            };
-            start.attempt(&request, interrupt.boxed()).await
+                let request = EngineRequest {
+                    kind: EngineKind::Release,
+                    version: Some(tested.clone()),
+                    ..request.clone()
+                };
+                Box::pin(start.attempt(&request, interrupt.boxed())).await
+            }
+            _ => Err(error),
         }
-        _ => Err(error),
     }
 }
 
 /// What all attempts to start a cluster share.
 struct Start<'a> {
     spec: &'a ClusterSpec,
-    additions: Additions<'a>,
+    cluster: &'a ClusterRequest,
     options: &'a Options,
     environment: &'a Environment,
     docker: Arc<dyn DockerEngine>,
@@ -170,7 +142,7 @@ impl Start<'_> {
     ) -> Result<DockerCluster, UpError> {
         let Self {
             spec,
-            additions,
+            cluster,
             options,
             environment,
             ref docker,
@@ -189,13 +161,16 @@ impl Start<'_> {
         let root = StateRoot::new(&environment.state_root);
         let lock = root.lock(&spec.name)?;
         let folder = root.cluster(&spec.name);
-        let common = Common::new(spec, folder.path(), options.ephemeral);
+        let mut common = Common::new(spec, folder.path(), options.ephemeral);
+        common
+            .labels
+            .insert(labels::OWNER.to_owned(), cluster.owner.to_string());
         let attempt = Attempt {
             spec,
-            machines: additions.machines,
-            companions: additions.companions,
-            snapshot: additions.snapshot,
-            subnet: additions.subnet,
+            machines: cluster.machines.as_deref(),
+            companions: &cluster.companions,
+            snapshot: cluster.snapshot.as_deref(),
+            subnet: cluster.subnet,
             consul_tokens: OnceCell::new(),
             request,
             options,
@@ -210,7 +185,8 @@ impl Start<'_> {
             release,
             lock: &lock,
         };
-        let work = AssertUnwindSafe(attempt.run()).catch_unwind();
+        // Without optimisation, each caller would copy this large future, and a test has only 2 MiB of stack.
+        let work = AssertUnwindSafe(Box::pin(attempt.run())).catch_unwind();
         let outcome = tokio::select! {
             outcome = work => outcome,
             () = interrupt => Ok(Err(UpError::Interrupted { cluster: spec.name.clone() })),
@@ -262,7 +238,7 @@ struct Attempt<'a> {
 
 impl Attempt<'_> {
     async fn run(&self) -> Result<DockerCluster, UpError> {
-        let (facts, programs, extras) = self.prepare().await?;
+        let (facts, programs, extras) = Box::pin(self.prepare()).await?;
         let program = layout::main_program(&programs);
         if matches!(program.info.kind.parse(), Ok(EngineKind::Release)) {
             self.release.get_or_init(|| program.version.clone());
@@ -294,7 +270,7 @@ impl Attempt<'_> {
         });
         let outcome = tokio::select! {
             biased;
-            outcome = self.make_and_wait(&network, &planned) => outcome,
+            outcome = Box::pin(self.make_and_wait(&network, &planned)) => outcome,
             Some(death) = ends.next() => Err(self.died(&planned.record, &death).await),
         };
         if let (Err(_), Some(machines)) = (&outcome, self.machines) {

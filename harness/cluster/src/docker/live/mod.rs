@@ -3,6 +3,7 @@
 
 mod convert;
 mod error;
+mod guests;
 mod late_answers;
 
 use std::collections::HashMap;
@@ -377,8 +378,21 @@ impl DockerEngine for Docker {
     }
 
     async fn remove_network(&self, id: &str) -> Result<(), DockerError> {
-        let outcome = self.client.remove_network(id).await;
+        let mut outcome = self.client.remove_network(id).await;
+        if outcome.is_err() && self.disconnect_guests(id).await {
+            outcome = self.client.remove_network(id).await;
+        }
         ignore_not_found(outcome.map_err(|error| wrap("remove network", id, error)))
+    }
+
+    async fn address_in(
+        &self,
+        container: &str,
+        network: &str,
+    ) -> Result<Option<std::net::Ipv4Addr>, DockerError> {
+        let found = self.client.inspect_container(container, None).await;
+        let found = found.map_err(|error| wrap("inspect container", container, error))?;
+        Ok(guests::address(found, network))
     }
 
     async fn volumes(&self, filter: LabelFilter<'_>) -> Result<Vec<VolumeFacts>, DockerError> {

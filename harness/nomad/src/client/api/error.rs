@@ -24,7 +24,7 @@ impl fmt::Display for Call {
 }
 
 /// Why a call failed, or why a client could not be created.
-#[derive(Debug, thiserror::Error)]
+#[derive(thiserror::Error)]
 pub enum ApiError {
     /// None of the agents is a server.
     #[error("there is no server to ask")]
@@ -93,6 +93,12 @@ pub enum ApiError {
         /// The beginning of the reply.
         body: String,
     },
+}
+
+impl std::fmt::Debug for ApiError {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&crate::causes::in_lines(self, None))
+    }
 }
 
 /// Messages of servers that are caused by a missing leader or a broken connection to it, not by the

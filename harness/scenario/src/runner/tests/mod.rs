@@ -174,7 +174,7 @@ async fn no_file_of_a_run_contains_a_secret() {
     };
     request.secrets.add("OpenSesame42");
     let check = Step::check("echo OpenSesame42; false", crate::step::Phase::Before);
-    run_with(&scenario(vec![check]), &target, request).await;
+    let _report = run_with(&scenario(vec![check]), &target, request).await;
     for file in ["result.json", "timeline.json", PAGE, "server-1.log"] {
         let text = std::fs::read_to_string(path.join(file)).unwrap();
         assert!(
@@ -757,7 +757,7 @@ async fn the_timeline_contains_leaders_and_workload_results() {
         folder: Some(folder),
         ..Options::with_seed(1)
     };
-    run(&scenario(writes_over_a_failover()), &target, options).await;
+    let _report = run(&scenario(writes_over_a_failover()), &target, options).await;
     let text = std::fs::read_to_string(path).expect("it was written");
     let timeline: crate::timeline::Timeline = serde_json::from_str(&text).expect("our own words");
     let lost = crate::report::windows::leaderless(&timeline);

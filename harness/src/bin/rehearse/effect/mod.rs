@@ -189,7 +189,7 @@ impl Invocation {
         let mut paths = ["dir", "from", "with"]
             .into_iter()
             .filter_map(|option| self.value(option));
-        paths.any(|path| crate::values::is_terraform_output(Path::new(path)))
+        paths.any(|path| nomad_harness::from::values::is_terraform_output(Path::new(path)))
     }
 
     /// Returns whether the scenarios are known, and none has this property.

@@ -8,6 +8,7 @@ use nomad_harness::causes::with_causes;
 use nomad_harness::escape;
 use nomad_harness::excerpt::Excerpts;
 use nomad_harness::failure::Failure;
+use nomad_harness::from::values::{terraform_environment, unreadable};
 use nomad_harness::job_check::{self, About, CheckOptions, Checked, JobText, Severity};
 use nomad_harness::terraform::aws::AwsCluster;
 use nomad_harness::terraform::{self, Inputs};
@@ -16,7 +17,7 @@ use semver::Version;
 
 use crate::context::Context;
 use crate::output::{self, Format};
-use crate::plan::{pairs, terraform_environment, unreadable};
+use crate::plan::pairs;
 
 /// Find mistakes in job files: syntax, fields, versions, drivers, ports.
 ///
@@ -32,7 +33,7 @@ pub struct Args {
     #[arg(required = true)]
     files: Vec<PathBuf>,
     /// The Nomad version that you will use.
-    #[arg(long, value_name = "VERSION", value_parser = crate::names::nomad_version)]
+    #[arg(long, value_name = "VERSION", value_parser = nomad_harness::engine::parse_version)]
     nomad_version: Option<Version>,
     /// Drivers that your nodes offer, separated by commas.
     #[arg(long, value_name = "DRIVERS", value_delimiter = ',')]

@@ -4,14 +4,13 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use nomad_harness::failure::Failure;
+use nomad_harness::from::values::terraform_environment;
 use nomad_harness::jobs::launch::Given;
 use nomad_harness::jobs::{Files, Jobs, Watched};
 use nomad_harness::own_job::{Application, UserRequest};
 use nomad_harness::scenario::duration_or_seconds;
-use nomad_harness::spec::ClusterSpec;
 
 use super::variables;
-use crate::plan::terraform_environment;
 
 /// Options that name the user's own job files.
 #[derive(clap::Args)]
@@ -48,6 +47,7 @@ impl FileArgs {
             real_only: self.real_only,
             volume_clients: variables::volume_clients(&self.host_volume)?,
             terraform_environment: terraform_environment(),
+            ..Given::default()
         })
     }
 }
@@ -64,10 +64,9 @@ pub struct JobArgs {
 }
 
 impl JobArgs {
-    /// Finds the files, and adapts the specification of the cluster to them.
-    pub fn read(&self, spec: &mut ClusterSpec, may_grow: bool) -> Result<Jobs, Failure> {
+    /// Finds and reads the files.
+    pub fn read(&self) -> Result<Jobs, Failure> {
         let files = Files::find(&self.files.job_files, self.files.given()?)?;
-        files.adapt_cluster(spec, may_grow);
         Ok(Jobs {
             files,
             within: self.job_timeout,

@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use nomad_harness::failure::Failure;
+use nomad_harness::from::values::terraform_environment;
 use nomad_harness::jobs::launch::{self, Given, Site, running_server};
 use nomad_harness::jobs::{Ending, UserJob, ValuesFor};
 use nomad_harness::nomad::Api;
@@ -67,7 +68,8 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         variables: super::variables::values_by_path("--nomad-var", &args.nomad_var)?,
         real_only: args.real_only,
         volume_clients: super::variables::volume_clients(&args.host_volume)?,
-        terraform_environment: crate::plan::terraform_environment(),
+        terraform_environment: terraform_environment(),
+        ..Given::default()
     };
     let Ok([job]) = <[_; 1]>::try_from(UserJob::read(&args.file, &given, ValuesFor::OneJob)?)
     else {

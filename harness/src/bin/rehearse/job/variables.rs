@@ -3,14 +3,10 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use agent::jobspec::{Values, ValuesFile};
+use agent::jobspec::Values;
 use nomad_harness::adapt::Variables;
 use nomad_harness::failure::Failure;
-use nomad_harness::job_check;
-use nomad_harness::jobs::wrong;
-
-/// Prefix of environment variables that set a variable of a job.
-const PREFIX: &str = "NOMAD_VAR_";
+use nomad_harness::jobs::read_values;
 
 /// Options that set the variables of a job.
 #[derive(clap::Args)]
@@ -39,24 +35,7 @@ pub fn values(vars: &[String], var_files: &[PathBuf]) -> Result<Values, Failure>
             "`{text}` is not of the form `NAME=VALUE`"
         ))),
     });
-    let environment = std::env::vars_os().filter_map(|(name, value)| {
-        let name = name.to_str()?.strip_prefix(PREFIX)?.to_owned();
-        Some((name, value.into_string().ok()?))
-    });
-    Ok(Values {
-        arguments: arguments.collect::<Result<_, _>>()?,
-        files: files(var_files)?,
-        environment: environment.collect(),
-    })
-}
-
-fn files(paths: &[PathBuf]) -> Result<Vec<ValuesFile>, Failure> {
-    let files = paths.iter().map(|path| {
-        let name = path.display().to_string();
-        let text = job_check::read(path).map_err(Failure::input)?;
-        ValuesFile::read(&name, &text).map_err(|errors| wrong(&name, None, &errors))
-    });
-    files.collect()
+    read_values(arguments.collect::<Result<_, _>>()?, var_files)
 }
 
 /// Parses the clients of host volumes: `NAME=CLIENT,CLIENT`.

@@ -103,7 +103,7 @@ fn refused(entry: &Setting) -> Option<String> {
     let args = args.chain(values.map(|value| format!("--{}={value}", entry.key)));
     // A parse error was already reported by the definition of the command line.
     let parsed = ClusterOptions::try_parse_from(args).ok()?;
-    Some(parsed.cluster.checked_template().err()?.one_line())
+    Some(parsed.cluster.checked_request().err()?.one_line())
 }
 
 /// A command line with only the options of a cluster.
@@ -121,6 +121,7 @@ const OTHERS: &[&str] = &[
     "REHEARSE_AGENT",
     agent::version::ANNOUNCED,
     agent::version::FOLLOWED,
+    nomad_harness::cluster::KEEP_CLUSTER,
     "REHEARSE_PLANT",
     "REHEARSE_RELEASE_KEY_ADDRESS",
     "REHEARSE_REQUIRE",

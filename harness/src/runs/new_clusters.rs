@@ -1,36 +1,24 @@
-//! Describes new clusters. What the user has left open depends on the scenario.
+//! Fits the cluster that the user has described to each scenario.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::sync::Arc;
 
 use super::{BootedConfiguration, runs_on_configuration};
-use crate::engine::{EngineKind, EngineRequest};
+use crate::engine::EngineKind;
 use crate::scenario::Scenario;
-use crate::spec::{Arch, ClusterSpec, DataSize, Role, Subnet};
+use crate::spec::{ClusterSpec, DataSize, Role};
 use crate::target::Capability;
-use crate::target::docker::Additions;
-use crate::target::docker::companions::CompanionRequest;
+use crate::target::docker::ClusterRequest;
 use crate::target::docker::snapshot::Snapshot;
 use crate::time_scale::TimeScale;
 
-/// What the user has chosen for new clusters.
-pub struct ClusterTemplate {
-    pub servers: Option<u16>,
-    pub clients: Option<u16>,
-    /// Architectures of whole roles. Those of single agents win.
-    pub role_archs: Vec<(Role, Arch)>,
-    /// Everything but the name and the numbers of agents.
-    pub spec: ClusterSpec,
-    pub request: EngineRequest,
-    pub companions: CompanionRequest,
+/// The clusters that runs create, and what only some of them get.
+pub struct NewClusters {
+    pub request: ClusterRequest,
     /// The state for clusters without clients.
-    pub snapshot: Option<Snapshot>,
+    pub snapshot: Option<Arc<Snapshot>>,
     /// The configuration of `--from`.
-    pub from: Option<BootedConfiguration>,
-    /// How long a cluster may take to be ready.
-    pub timeout: Option<Duration>,
-    /// The range for the clusters' networks.
-    pub subnet: Option<Subnet>,
+    pub(super) from: Option<BootedConfiguration>,
 }
 
 /// The size of a cluster, and other properties that a scenario can require.
@@ -76,14 +64,24 @@ impl Size {
     }
 }
 
-impl ClusterTemplate {
+impl NewClusters {
+    pub fn like(request: ClusterRequest) -> Self {
+        Self {
+            request,
+            snapshot: None,
+            from: None,
+        }
+    }
+
     /// Returns the size of a cluster for a scenario. Options on the command line win over what the scenario needs.
     pub fn size_for(&self, scenario: &Scenario) -> Size {
-        let max_time_scale = scenario.max_time_scale.unwrap_or(self.request.time_scale);
+        let max_time_scale = scenario
+            .max_time_scale
+            .unwrap_or(self.request.engine.time_scale);
         let size = self.size_of(
             scenario.servers,
             scenario.clients,
-            self.request.time_scale.min(max_time_scale),
+            self.request.engine.time_scale.min(max_time_scale),
         );
         if let Some(from) = &self.from
             && runs_on_configuration(scenario, self.snapshot.is_some())
@@ -105,9 +103,12 @@ impl ClusterTemplate {
             given.or(exact.map(|count| count.try_into().unwrap_or(u16::MAX)))
         };
         let size = Size {
-            servers: count(self.servers, exact.servers).unwrap_or(size.servers),
+            servers: count(self.request.fixed_count(Role::Server), exact.servers)
+                .unwrap_or(size.servers),
             clients: count(
-                self.clients.filter(|_| exact.clients != Some(0)),
+                self.request
+                    .fixed_count(Role::Client)
+                    .filter(|_| exact.clients != Some(0)),
                 exact.clients,
             )
             .unwrap_or(size.clients),
@@ -115,13 +116,13 @@ impl ClusterTemplate {
             data_size: size.data_size.or_else(|| scenario.data_size()),
             ..size
         };
-        if scenario.regions.is_empty() || !self.spec.further_regions.is_empty() {
+        if scenario.regions.is_empty() || !self.request.spec.further_regions.is_empty() {
             return size;
         }
         let needed = u16::try_from(scenario.clients).unwrap_or(u16::MAX);
         Size {
             // Only as many as needed, because every region gets them.
-            clients: self.clients.unwrap_or(needed),
+            clients: self.request.fixed_count(Role::Client).unwrap_or(needed),
             regions: scenario.regions.clone(),
             ..size
         }
@@ -137,7 +138,7 @@ impl ClusterTemplate {
                 scenario.servers, scenario.clients
             ));
         }
-        if let (Some(wanted), Some(version)) = (&scenario.nomad, &self.request.version)
+        if let (Some(wanted), Some(version)) = (&scenario.nomad, &self.request.engine.version)
             && !wanted.matches(version)
         {
             return Some(format!(
@@ -149,15 +150,15 @@ impl ClusterTemplate {
 
     /// Returns whether the options alone show that no cluster will have a capability.
     pub(super) fn rules_out(&self, capability: Capability) -> bool {
-        let request = &self.request;
+        let request = &self.request.engine;
         let is_real = match request.kind {
             EngineKind::Simulator => false,
             EngineKind::Auto => request.names_nomad(),
             EngineKind::Binary | EngineKind::Release | EngineKind::Image => true,
         };
         match capability {
-            Capability::Consul => self.companions.consul.is_none(),
-            Capability::Vault => self.companions.vault.is_none(),
+            Capability::Consul => self.request.companions.consul.is_none(),
+            Capability::Vault => self.request.companions.vault.is_none(),
             Capability::RealNomad | Capability::Federation => self.is_simulated(),
             Capability::Upgrade => is_real && request.upgrade_to.is_none(),
             Capability::Clock => is_real,
@@ -170,44 +171,17 @@ impl ClusterTemplate {
         let needed = if servers > 3 { 5 } else { default.servers };
         let clients = u16::try_from(clients).unwrap_or(u16::MAX);
         Size {
-            servers: self.servers.unwrap_or(needed),
-            clients: self.clients.unwrap_or_else(|| default.clients.max(clients)),
+            servers: self.request.fixed_count(Role::Server).unwrap_or(needed),
+            clients: self
+                .request
+                .fixed_count(Role::Client)
+                .unwrap_or_else(|| default.clients.max(clients)),
             regions: default.regions,
             time_scale,
-            data_size: self.spec.data_size,
+            data_size: self.request.spec.data_size,
             all_faults: false,
             set: BTreeMap::new(),
             is_adopted: false,
-        }
-    }
-
-    /// Returns the size of a cluster that is not created for a scenario.
-    pub fn size_for_all(&self) -> Size {
-        self.size_of(0, 0, self.request.time_scale)
-    }
-
-    /// Returns whether the cluster may get more clients, because their number was not set.
-    pub fn may_grow(&self) -> bool {
-        self.clients.is_none()
-    }
-
-    /// Returns what a cluster of this size gets besides its specification.
-    pub fn additions(&self, size: &Size) -> Additions<'_> {
-        static NONE: std::sync::LazyLock<CompanionRequest> =
-            std::sync::LazyLock::new(CompanionRequest::default);
-        let snapshot = self
-            .snapshot
-            .as_ref()
-            .filter(|_| size.clients == 0 && !size.is_adopted);
-        Additions {
-            companions: if snapshot.is_some() {
-                &NONE
-            } else {
-                &self.companions
-            },
-            machines: None,
-            snapshot,
-            subnet: self.subnet,
         }
     }
 
@@ -217,38 +191,48 @@ impl ClusterTemplate {
 
     /// Returns the requested time scale.
     pub fn time_scale(&self) -> TimeScale {
-        self.request.time_scale
+        self.request.engine.time_scale
     }
 
     /// Returns whether the options require simulated agents.
     pub fn is_simulated(&self) -> bool {
-        self.request.kind == EngineKind::Simulator
+        self.request.engine.kind == EngineKind::Simulator
     }
 
-    /// Returns the specification of a cluster of this size, and of its Nomad program.
-    pub fn cluster(&self, name: &str, size: &Size) -> (ClusterSpec, EngineRequest) {
-        let mut spec = self
-            .configuration_for(size)
-            .map_or(&self.spec, |from| &from.spec)
-            .clone();
-        name.clone_into(&mut spec.name);
+    /// Returns the description of a cluster of this size, with a new name.
+    pub(super) fn of_size(&self, size: &Size, keep_failed: bool) -> ClusterRequest {
+        let mut request = self.for_run(keep_failed);
+        let spec = &mut request.spec;
+        if let Some(from) = self.configuration_for(size) {
+            *spec = ClusterSpec {
+                name: spec.name.clone(),
+                ..from.spec.clone()
+            };
+        }
         (spec.servers, spec.clients) = (size.servers, size.clients);
         if let Some((first, further)) = size.regions.split_first() {
             (spec.region, spec.further_regions) = (first.clone(), further.to_vec());
         }
         (spec.data_size, spec.all_faults) = (size.data_size, size.all_faults);
-        spec.set = size.set.clone().into_iter().chain(spec.set).collect();
-        self.additions(size)
-            .snapshot
-            .inspect(|snapshot| snapshot.shape(&mut spec));
-        for (role, arch) in &self.role_archs {
-            spec.set_role_arch(*role, *arch);
+        for (key, value) in &size.set {
+            spec.set.entry(key.clone()).or_insert_with(|| value.clone());
         }
-        spec.agent_archs.extend(self.spec.agent_archs.clone());
-        let request = EngineRequest {
-            time_scale: size.time_scale,
-            ..self.request.clone()
-        };
-        (spec, request)
+        request.engine.time_scale = size.time_scale;
+        if let Some(snapshot) = &self.snapshot
+            && size.clients == 0
+            && !size.is_adopted
+        {
+            request.restore(snapshot.clone());
+        }
+        request
+    }
+
+    pub(super) fn for_run(&self, keep_failed: bool) -> ClusterRequest {
+        let mut request = self.request.clone();
+        request.spec.name = format!("run-{:08x}", rand::random::<u32>());
+        request.options.keep = keep_failed;
+        // `sweep` must not remove a kept cluster after this process has ended.
+        request.options.ephemeral = !keep_failed;
+        request
     }
 }

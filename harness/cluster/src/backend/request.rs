@@ -1,0 +1,109 @@
+//! The one description of a new cluster. The command fills it from its options, and a test through the builder.
+
+use std::fmt;
+use std::sync::Arc;
+
+use super::as_written::Machines;
+use super::companions::CompanionRequest;
+use super::snapshot::Snapshot;
+use super::{Options, UpError};
+use crate::engine::EngineRequest;
+use crate::owner::Owner;
+use crate::process::Runtime;
+use crate::spec::{Arch, ClusterSpec, Role, Subnet};
+
+/// A cluster to start. Unlike the released types in it, it may get more fields.
+#[derive(Clone)]
+#[non_exhaustive]
+pub struct ClusterRequest {
+    /// What the cluster's folder stores.
+    pub spec: ClusterSpec,
+    /// Architectures of whole roles. Those of single agents win.
+    pub role_archs: Vec<(Role, Arch)>,
+    pub engine: EngineRequest,
+    /// Where the agents run. Default: in Docker, if there is one.
+    pub runtime: Option<Runtime>,
+    pub companions: CompanionRequest,
+    /// The agents run with the files that these have.
+    pub machines: Option<Arc<dyn Machines>>,
+    pub snapshot: Option<Arc<Snapshot>>,
+    /// The range from which the cluster's network is taken.
+    pub subnet: Option<Subnet>,
+    pub options: Options,
+    /// The roles whose number of agents the user has chosen. Scenarios and jobs may change the others.
+    fixed_counts: Vec<Role>,
+    /// The process with which an ephemeral cluster ends.
+    pub(crate) owner: Owner,
+}
+
+impl fmt::Debug for ClusterRequest {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("ClusterRequest")
+            .field("spec", &self.whole_spec())
+            .field("engine", &self.engine)
+            .field("runtime", &self.runtime)
+            .field("companions", &self.companions)
+            .field("subnet", &self.subnet)
+            .finish_non_exhaustive()
+    }
+}
+
+impl ClusterRequest {
+    #[must_use]
+    pub fn new(spec: ClusterSpec, engine: EngineRequest) -> Self {
+        Self {
+            spec,
+            role_archs: Vec::new(),
+            engine,
+            runtime: None,
+            companions: CompanionRequest::default(),
+            machines: None,
+            snapshot: None,
+            subnet: None,
+            options: Options::default(),
+            fixed_counts: Vec::new(),
+            owner: Owner::this(),
+        }
+    }
+
+    /// Sets the number of servers or clients in each region, whatever a scenario or a job needs.
+    pub fn fix_count(&mut self, role: Role, count: u16) {
+        match role {
+            Role::Server => self.spec.servers = count,
+            Role::Client => self.spec.clients = count,
+        }
+        self.fixed_counts.push(role);
+    }
+
+    /// Returns the number that [`Self::fix_count`] has set.
+    #[must_use]
+    pub fn fixed_count(&self, role: Role) -> Option<u16> {
+        self.fixed_counts.contains(&role).then_some(match role {
+            Role::Server => self.spec.servers,
+            Role::Client => self.spec.clients,
+        })
+    }
+
+    /// Gives the servers the state of another cluster. They then run alone, so that none of its tasks starts.
+    pub fn restore(&mut self, snapshot: Arc<Snapshot>) {
+        self.fix_count(Role::Client, 0);
+        self.companions = CompanionRequest::default();
+        snapshot.shape(&mut self.spec);
+        self.snapshot = Some(snapshot);
+    }
+
+    /// Finds invalid values without asking Docker.
+    pub fn validate(&self) -> Result<(), UpError> {
+        Ok(self.whole_spec().validate()?)
+    }
+
+    /// Returns the specification with the architecture of each agent.
+    pub(super) fn whole_spec(&self) -> ClusterSpec {
+        let mut spec = self.spec.clone();
+        for (role, arch) in &self.role_archs {
+            spec.set_role_arch(*role, *arch);
+        }
+        spec.agent_archs.extend(self.spec.agent_archs.clone());
+        spec
+    }
+}

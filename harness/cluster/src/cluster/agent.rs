@@ -1,0 +1,132 @@
+//! The handle of one agent.
+
+use super::Cluster;
+use crate::nomad::Api;
+use crate::spec::{AgentName, Role};
+use crate::target::{AgentInfo, AgentState, ControlError, Target as _};
+
+/// One agent of a running cluster.
+#[derive(Clone, Copy, Debug)]
+pub struct Agent<'a> {
+    pub(super) cluster: &'a Cluster,
+    pub(super) info: &'a AgentInfo,
+}
+
+impl Agent<'_> {
+    #[must_use]
+    pub fn name(&self) -> &AgentName {
+        &self.info.name
+    }
+
+    #[must_use]
+    pub fn role(&self) -> Role {
+        self.info.role
+    }
+
+    /// Returns its address, role and architecture.
+    #[must_use]
+    pub fn info(&self) -> &AgentInfo {
+        self.info
+    }
+
+    /// Returns the client of its HTTP API, with the management token.
+    #[must_use]
+    pub fn api(&self) -> Api {
+        self.cluster.inner.api(self.name())
+    }
+
+    /// Returns the state of its process.
+    ///
+    /// # Errors
+    /// [`ControlError`].
+    pub async fn state(&self) -> Result<AgentState, ControlError> {
+        self.cluster.inner.state(self.name()).await
+    }
+
+    /// Ends its process with SIGKILL and waits until it is gone.
+    ///
+    /// # Errors
+    /// [`ControlError`].
+    pub async fn kill(&self) -> Result<(), ControlError> {
+        self.cluster.target().kill(self.name()).await
+    }
+
+    /// Ends its process with SIGTERM.
+    ///
+    /// # Errors
+    /// [`ControlError`], also if it did not end within 90 s and was killed.
+    pub async fn stop(&self) -> Result<(), ControlError> {
+        self.cluster.target().stop(self.name()).await
+    }
+
+    /// Starts it again, with the same address and data, and waits until its API answers. A client that finds no server
+    /// may not answer yet.
+    ///
+    /// # Errors
+    /// [`ControlError`].
+    pub async fn start(&self) -> Result<(), ControlError> {
+        let cluster = &self.cluster.inner;
+        cluster.start(self.name()).await?;
+        match cluster.answers(self.name()).await {
+            Ok(_) => Ok(()),
+            Err(error) => Err(ControlError {
+                action: "start",
+                agent: cluster.called(self.name()),
+                source: error.into(),
+            }),
+        }
+    }
+
+    /// Freezes its process. Its connections stay open.
+    ///
+    /// # Errors
+    /// [`ControlError`].
+    pub async fn pause(&self) -> Result<(), ControlError> {
+        self.cluster.target().pause(self.name()).await
+    }
+
+    /// Lets a frozen process continue.
+    ///
+    /// # Errors
+    /// [`ControlError`].
+    pub async fn resume(&self) -> Result<(), ControlError> {
+        self.cluster.inner.resume(self.name()).await
+    }
+
+    /// Blocks traffic between it and all other agents, in both directions.
+    ///
+    /// # Errors
+    /// [`ControlError`].
+    pub async fn isolate(&self) -> Result<(), ControlError> {
+        let others = self.cluster.inner.agents().iter().map(|agent| &agent.name);
+        let others: Vec<AgentName> = others
+            .filter(|name| *name != self.name())
+            .cloned()
+            .collect();
+        self.isolate_from(&others).await
+    }
+
+    /// Blocks traffic between it and some agents, in both directions.
+    ///
+    /// # Errors
+    /// [`ControlError`].
+    pub async fn isolate_from(&self, peers: &[AgentName]) -> Result<(), ControlError> {
+        self.cluster.target().isolate(self.name(), peers).await
+    }
+
+    /// Undoes [`Agent::isolate`] and [`Agent::isolate_from`].
+    ///
+    /// # Errors
+    /// [`ControlError`].
+    pub async fn heal(&self) -> Result<(), ControlError> {
+        self.cluster.inner.heal(self.name()).await
+    }
+
+    /// Returns the last `lines` lines of its log.
+    ///
+    /// # Errors
+    /// [`ControlError`].
+    pub async fn logs(&self, lines: usize) -> Result<String, ControlError> {
+        self.cluster.inner.logs(self.name(), lines).await
+    }
+}

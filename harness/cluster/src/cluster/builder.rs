@@ -1,0 +1,262 @@
+//! Describes a cluster in code.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use super::Cluster;
+use super::setup::{Choices, Setup};
+use crate::backend::{ClusterRequest, UpError};
+use crate::docker::ConnectError;
+use crate::engine::companion::Source;
+use crate::engine::{EngineKind, EngineRequest};
+use crate::environment::Environment;
+use crate::process::Runtime;
+use crate::progress::Progress;
+use crate::spec::{Arch, ClusterSpec, DataSize, Role, Subnet};
+use crate::time_scale::TimeScale;
+
+/// Why a cluster did not start.
+#[derive(thiserror::Error)]
+pub enum StartError {
+    /// This machine's architecture is not supported, and no other was chosen.
+    #[error("this machine's architecture is not supported (expected amd64, arm64 or s390x)")]
+    Arch,
+    /// There is no Docker engine.
+    #[error(transparent)]
+    Connect(#[from] ConnectError),
+    /// The cluster did not become ready.
+    #[error(transparent)]
+    Up(#[from] UpError),
+}
+
+impl std::fmt::Debug for StartError {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&crate::causes::in_lines(self, self.hint().as_deref()))
+    }
+}
+
+impl StartError {
+    fn hint(&self) -> Option<String> {
+        match self {
+            Self::Arch => None,
+            Self::Connect(error) => error.hint(),
+            Self::Up(error) => error.hint(),
+        }
+    }
+}
+
+/// The cluster to start. By default: three servers, three clients, the engine `auto`, a unique name.
+///
+/// What the code leaves open comes from the variables that the command reads, too: `REHEARSE_ENGINE`,
+/// `REHEARSE_NOMAD_VERSION`, `REHEARSE_NOMAD_BINARY`, `REHEARSE_IMAGE`, `REHEARSE_ARCH`, `REHEARSE_TARGET`,
+/// `REHEARSE_PULL` and `REHEARSE_SUBNET`.
+#[derive(Clone, Debug)]
+#[must_use = "a builder does nothing until it is started"]
+pub struct ClusterBuilder {
+    setup: Setup,
+    choices: Choices,
+}
+
+impl Default for ClusterBuilder {
+    fn default() -> Self {
+        // The name and the architecture are among the choices.
+        let request =
+            ClusterRequest::new(ClusterSpec::new("", Arch::Amd64), EngineRequest::default());
+        Self {
+            setup: Setup {
+                request,
+                environment: Environment::of_process(),
+                listener: None,
+            },
+            choices: Choices::default(),
+        }
+    }
+}
+
+impl ClusterBuilder {
+    /// Sets the name of the cluster. Default: a unique name.
+    pub fn name(mut self, name: impl Into<String>) -> Self {
+        self.choices.name = Some(name.into());
+        self
+    }
+
+    /// Sets the number of servers in each region: 1, 3 or 5.
+    pub fn servers(mut self, servers: u16) -> Self {
+        self.setup.request.fix_count(Role::Server, servers);
+        self
+    }
+
+    /// Sets the number of clients in each region.
+    pub fn clients(mut self, clients: u16) -> Self {
+        self.setup.request.fix_count(Role::Client, clients);
+        self
+    }
+
+    /// Sets Nomad's region.
+    pub fn region(mut self, region: impl Into<String>) -> Self {
+        self.setup.request.spec.region = region.into();
+        self
+    }
+
+    /// Federates the region with others and makes it the authoritative one. Each region has as many
+    /// servers and clients. Only real Nomad supports it, the simulator does not.
+    pub fn federated_with<R: Into<String>>(mut self, others: impl IntoIterator<Item = R>) -> Self {
+        self.setup.request.spec.further_regions = others.into_iter().map(Into::into).collect();
+        self
+    }
+
+    /// Sets Nomad's datacenter.
+    pub fn datacenter(mut self, datacenter: impl Into<String>) -> Self {
+        self.setup.request.spec.datacenter = datacenter.into();
+        self
+    }
+
+    /// Sets the agents' architecture. Default: this machine's.
+    pub fn arch(mut self, arch: Arch) -> Self {
+        self.choices.arch = Some(arch);
+        self
+    }
+
+    /// Sets another architecture for all servers or for all clients.
+    pub fn role_arch(mut self, role: Role, arch: Arch) -> Self {
+        self.setup.request.role_archs.push((role, arch));
+        self
+    }
+
+    /// Sets where the agents' program comes from.
+    pub fn engine(mut self, kind: EngineKind) -> Self {
+        self.choices.kind = Some(kind);
+        self
+    }
+
+    /// Sets where the agents' program comes from, with a version, a binary or an image.
+    pub fn engine_request(mut self, request: EngineRequest) -> Self {
+        self.choices.kind = Some(request.kind);
+        self.choices.is_whole_engine = true;
+        self.setup.request.engine = request;
+        self
+    }
+
+    /// Sets the version of Nomad, e.g. `1.11.3`: the release to download, the version that the binary must have, or the
+    /// one that simulated agents follow.
+    pub fn nomad_version(mut self, version: impl Into<String>) -> Self {
+        self.choices.version = Some(version.into());
+        self
+    }
+
+    /// Runs this Nomad program.
+    pub fn nomad_binary(mut self, path: impl Into<PathBuf>) -> Self {
+        self.choices.binary = Some(path.into());
+        self
+    }
+
+    /// Runs real Consul on every machine. It needs real Nomad, and Docker.
+    pub fn consul(mut self, source: Source) -> Self {
+        self.setup.request.companions.consul = Some(source);
+        self
+    }
+
+    /// Runs a real Vault server. It needs real Nomad, and Docker.
+    pub fn vault(mut self, source: Source) -> Self {
+        self.setup.request.companions.vault = Some(source);
+        self
+    }
+
+    /// Makes Nomad's timers run this many times faster. Only the simulator supports it.
+    pub fn time_scale(mut self, scale: TimeScale) -> Self {
+        self.setup.request.engine.time_scale = scale;
+        self
+    }
+
+    /// Plants a defect in the agents, to check that a test finds it. Only the simulator supports it.
+    /// Every output then names the defect.
+    pub fn plant(mut self, defect: impl Into<String>) -> Self {
+        self.setup.request.engine.plant = Some(defect.into());
+        self
+    }
+
+    /// Adds agent configuration, e.g. `("server.raft_multiplier", "2")`.
+    pub fn set(mut self, key: impl Into<String>, value: impl Into<String>) -> Self {
+        self.setup.request.spec.set.insert(key.into(), value.into());
+        self
+    }
+
+    /// Puts each agent's data on a file system in memory of this size, so that it can be filled. `None`
+    /// leaves the data on the engine's disk.
+    pub fn data_size(mut self, size: Option<DataSize>) -> Self {
+        self.setup.request.spec.data_size = size;
+        self
+    }
+
+    /// Takes the cluster's network, a /24, from this range, even if this machine has a route to it. Plain processes
+    /// without their own networks always get loopback addresses.
+    pub fn subnet(mut self, range: Subnet) -> Self {
+        self.setup.request.subnet = Some(range);
+        self
+    }
+
+    /// Sets how long the cluster may take until it is ready.
+    pub fn timeout(mut self, timeout: Duration) -> Self {
+        self.setup.request.options.timeout = Some(timeout);
+        self
+    }
+
+    /// Sets a listener for what happens while the cluster starts. Without one, a line says what runs.
+    pub fn progress(mut self, progress: Progress) -> Self {
+        self.setup.listener = Some(progress);
+        self
+    }
+
+    /// Sets the environment: folders and the address of the Docker engine.
+    pub fn environment(mut self, environment: Environment) -> Self {
+        self.setup.environment = environment;
+        self
+    }
+
+    /// Runs the agents as processes on this machine, without Docker. This is also the default if there
+    /// is no Docker engine. Such a cluster starts faster; for some faults it needs
+    /// [`ClusterBuilder::all_faults`].
+    pub fn as_processes(mut self) -> Self {
+        self.setup.request.runtime = Some(Runtime::Processes);
+        self
+    }
+
+    /// Gives agents that run as processes their own networks, disks and limits, which some faults need.
+    /// This requires root; without it, such faults are refused. Containers always have them.
+    pub fn all_faults(mut self) -> Self {
+        self.setup.request.spec.all_faults = true;
+        self
+    }
+
+    /// Starts the cluster and returns it when it is ready.
+    ///
+    /// # Errors
+    /// [`StartError`]. Everything that was made is removed then.
+    pub async fn start(self) -> Result<Cluster, StartError> {
+        self.into_setup()?.start().await
+    }
+
+    /// Returns a cluster that all tests of this run share, if their builders are the same, including the
+    /// [name](ClusterBuilder::name). This also works across runtimes, and across the processes of nextest.
+    ///
+    /// The tests take turns: a test has the cluster until it drops it. Each finds it healthy, without jobs and without
+    /// Nomad variables. Everything else that a test has written stays, e.g. policies. After a test that has injected a
+    /// fault, the next one gets a new cluster. The cluster is removed a few seconds after the last test.
+    ///
+    /// # Errors
+    /// [`StartError`].
+    #[cfg(feature = "simulator")]
+    pub async fn shared(mut self) -> Result<Cluster, StartError> {
+        // A name only tells shared clusters apart.
+        let group = self.choices.name.take();
+        Box::pin(super::shared::take_turn(self.into_setup()?, group)).await
+    }
+
+    /// Fills in what the code has left open.
+    #[doc(hidden)]
+    pub fn into_setup(mut self) -> Result<Setup, StartError> {
+        let variable = |name: &str| Some(std::env::var_os(name)?.to_string_lossy().into_owned());
+        self.choices.complete(&mut self.setup.request, &variable)?;
+        Ok(self.setup)
+    }
+}

@@ -1,0 +1,163 @@
+//! Writes the logs of a test's agents and tasks into cargo's target folder.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use futures::future::{join_all, select_ok};
+
+use super::{Cluster, Error};
+use crate::backend::{DockerCluster, StateRoot};
+use crate::causes::with_causes;
+use crate::docker::DockerEngine;
+use crate::nomad::Stream;
+use crate::nomad::types::AllocStub;
+use crate::spec::{AgentName, Role};
+use crate::target::Target as _;
+
+const AGENT_LINES: usize = 2000;
+const TASK_BYTES: usize = 256 * 1024;
+/// Only the newest allocations are read.
+const ALLOCATIONS_MAX: usize = 50;
+/// The test may have frozen the agent.
+const ANSWER_WITHIN: Duration = Duration::from_secs(3);
+
+/// Returns `target/rehearsals/PROGRAM/TEST/KIND-NUMBER`, and removes what an earlier run of the test has left there.
+#[must_use]
+pub fn folder_for_test(kind: &str) -> PathBuf {
+    static COUNTS: Mutex<BTreeMap<PathBuf, usize>> = Mutex::new(BTreeMap::new());
+    let program = std::env::current_exe().unwrap_or_default();
+    let target = program
+        .ancestors()
+        .find(|folder| folder.join("CACHEDIR.TAG").exists());
+    let root = target.unwrap_or("target".as_ref()).join("rehearsals");
+    // It ends with a hash, so two crates may have tests with the same name.
+    let program = program.file_name().unwrap_or_default();
+    // Rust's test runner names a thread after its test. With other runners, several processes could meet here.
+    let test = match std::thread::current().name() {
+        Some(name) if name != "main" && !name.starts_with("tokio-") => file_name(name),
+        _ => format!("process-{}", std::process::id()),
+    };
+    let (folder, kind) = (root.join(program).join(test), file_name(kind));
+    let mut counts = COUNTS.lock().unwrap_or_else(PoisonError::into_inner);
+    let count = counts.entry(folder.join(&kind)).or_default();
+    *count += 1;
+    let folder = folder.join(format!("{kind}-{count}"));
+    // There is usually none. Other problems show when it is written.
+    drop(fs::remove_dir_all(&folder));
+    folder
+}
+
+fn file_name(text: &str) -> String {
+    let name = text.replace("::", "-").replace(
+        |letter: char| !letter.is_alphanumeric() && letter != '-',
+        "_",
+    );
+    name.chars().take(120).collect()
+}
+
+/// Opens the cluster again, because its own connections belong to the test's runtime.
+pub(super) async fn write(
+    cluster: &Cluster,
+    root: &StateRoot,
+    docker: Arc<dyn DockerEngine>,
+) -> Result<(), Error> {
+    let opened = DockerCluster::open(cluster.name(), root, docker).await?;
+    let first_index = cluster.turn.as_ref().map_or(0, |turn| turn.first_index);
+    let agents = opened.named_with_companions(&[])?;
+    let (of_agents, of_tasks) = futures::join!(
+        join_all(agents.iter().map(|agent| agent_log(&opened, agent))),
+        task_logs(&opened, first_index)
+    );
+    let secrets = cluster.changes().secrets.with_tokens_of(&opened);
+    fs::create_dir_all(&cluster.log_folder)?;
+    for (name, mut text) in of_agents.into_iter().chain(of_tasks) {
+        secrets.hide(&mut text);
+        fs::write(cluster.log_folder.join(name), text)?;
+    }
+    Ok(())
+}
+
+async fn agent_log(cluster: &DockerCluster, agent: &AgentName) -> (String, String) {
+    let log = cluster.logs(agent, AGENT_LINES).await;
+    (
+        format!("{agent}.log"),
+        log.unwrap_or_else(|error| no_log(&error)),
+    )
+}
+
+/// Returns a file for each job, with its name.
+async fn task_logs(cluster: &DockerCluster, first_index: u64) -> BTreeMap<String, String> {
+    let servers = cluster
+        .agents()
+        .iter()
+        .filter(|agent| agent.role == Role::Server && agent.region.is_none());
+    let lists = servers.map(|server| {
+        let api = cluster
+            .api(&server.name)
+            .timeout(ANSWER_WITHIN)
+            .in_namespace("*");
+        Box::pin(async move {
+            match api.all_allocations().await {
+                Err(_) => api.stale().all_allocations().await,
+                listed => listed,
+            }
+        })
+    });
+    let mut allocations = match select_ok(lists).await {
+        Ok((allocations, _)) => allocations,
+        Err(error) => return [("jobs.log".to_owned(), no_log(&error))].into(),
+    };
+    allocations.retain(|alloc| alloc.create_index > first_index);
+    allocations.sort_by_key(|alloc| alloc.create_index);
+    let newest = &allocations[allocations.len().saturating_sub(ALLOCATIONS_MAX)..];
+    let texts = join_all(newest.iter().map(|alloc| allocation_log(cluster, alloc))).await;
+    let mut files = BTreeMap::<String, String>::new();
+    for (alloc, text) in newest.iter().zip(texts) {
+        files
+            .entry(format!("job-{}.log", file_name(&alloc.job_id)))
+            .or_default()
+            .push_str(&text);
+    }
+    files
+}
+
+async fn allocation_log(cluster: &DockerCluster, alloc: &AllocStub) -> String {
+    // A client answers without a leader, too.
+    let client = cluster
+        .agent(&AgentName(alloc.node_name.clone()))
+        .unwrap_or(&cluster.agents()[0]);
+    let api = cluster.api(&client.name).timeout(ANSWER_WITHIN);
+    let mut text = format!(
+        "# {} on {}: {}\n",
+        alloc.name, alloc.node_name, alloc.client_status
+    );
+    for (task, state) in &alloc.task_states {
+        text.push_str(&format!("## {task}: events\n"));
+        for event in &state.events {
+            text.push_str(&format!(
+                "{}: {}\n",
+                event.event_type, event.display_message
+            ));
+        }
+        for (stream, title) in [
+            (Stream::Stdout, "standard output"),
+            (Stream::Stderr, "standard error"),
+        ] {
+            let output = api
+                .end_of_task_output(&alloc.id, task, stream, TASK_BYTES)
+                .await;
+            text.push_str(&format!(
+                "## {task}: {title}\n{}\n",
+                output.unwrap_or_else(|error| no_log(&error))
+            ));
+        }
+    }
+    text
+}
+
+fn no_log(error: &(dyn std::error::Error + 'static)) -> String {
+    format!("(no log: {})\n", with_causes(error))
+}

@@ -1,0 +1,298 @@
+//! A cluster for `cargo test`: the same code as `rehearse up`, with one handle for each agent.
+
+mod agent;
+mod builder;
+mod leader;
+mod logs;
+#[cfg(feature = "simulator")]
+mod reaper;
+mod setup;
+#[cfg(feature = "simulator")]
+mod shared;
+
+use std::fs::File;
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use rehearse_nomad::secrets::RunSecrets;
+
+pub use self::agent::Agent;
+pub use self::builder::{ClusterBuilder, StartError};
+pub use self::logs::folder_for_test;
+pub use self::setup::{KEEP_CLUSTER, Setup};
+use crate::backend::{DockerCluster, LifecycleError, StateRoot, tear_down};
+use crate::causes::with_causes;
+use crate::companion::Companion;
+use crate::nomad::{Api, ApiError};
+use crate::process::Runtime;
+use crate::progress::Progress;
+use crate::spec::Role;
+use crate::target::{ControlError, EngineInfo, Target as _};
+
+type Error = Box<dyn std::error::Error + Send + Sync>;
+
+/// A running cluster that belongs to a test.
+///
+/// When it is dropped, the logs of its agents and tasks are written to [`Cluster::log_folder`], and it is removed. With
+/// `REHEARSE_KEEP_CLUSTER=1`, it stays until `rehearse down`.
+pub struct Cluster {
+    inner: DockerCluster,
+    setup: Setup,
+    log_folder: PathBuf,
+    turn: Option<Turn>,
+    changes: Mutex<Changes>,
+    is_removed: bool,
+}
+
+/// A test's turn on a shared cluster.
+#[cfg_attr(not(feature = "simulator"), allow(dead_code))]
+struct Turn {
+    /// It is locked. While it is empty, no other test may get the cluster as it is.
+    file: File,
+    /// Allocations up to this index are those of earlier tests.
+    first_index: u64,
+}
+
+/// What a test has done with its cluster.
+#[derive(Default)]
+pub struct Changes {
+    /// Whether it may have got a fault.
+    pub is_disturbed: bool,
+    /// What its logs must not show.
+    pub secrets: RunSecrets,
+    /// The user's containers that are cut off.
+    cut_off: Vec<String>,
+}
+
+impl std::fmt::Debug for Cluster {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Cluster")
+            .field("name", &self.name())
+            .field("engine", &self.engine().label())
+            .finish_non_exhaustive()
+    }
+}
+
+impl Drop for Cluster {
+    fn drop(&mut self) {
+        if self.is_removed {
+            return;
+        }
+        // The test's runtime cannot work while this waits, and its connections neither. So this has its own.
+        let ended = std::thread::scope(|scope| scope.spawn(|| block_on(self.end())).join());
+        if let Ok(Err(error)) = ended {
+            eprintln!(
+                "warning: cluster `{}` stays until the next sweep: {}",
+                self.name(),
+                with_causes(error.as_ref())
+            );
+        }
+    }
+}
+
+fn block_on(work: impl Future<Output = Result<(), Error>>) -> Result<(), Error> {
+    tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?
+        .block_on(work)
+}
+
+#[doc(hidden)]
+impl Cluster {
+    /// Takes over a cluster that was started for this setup.
+    #[must_use]
+    pub fn new(inner: DockerCluster, mut setup: Setup) -> Self {
+        setup.announce(&inner);
+        setup.request.runtime = Some(Runtime::of(inner.docker().as_ref()));
+        Self {
+            inner,
+            setup,
+            log_folder: folder_for_test("cluster"),
+            turn: None,
+            changes: Mutex::default(),
+            is_removed: false,
+        }
+    }
+
+    /// Like [`Cluster::target`], for callers that record their [`Changes`] themselves.
+    pub fn inner(&self) -> &DockerCluster {
+        &self.inner
+    }
+
+    pub fn setup(&self) -> &Setup {
+        &self.setup
+    }
+
+    pub fn changes(&self) -> MutexGuard<'_, Changes> {
+        self.changes.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Undoes [`Cluster::cut_off`].
+    pub async fn heal_containers(&self) -> Result<(), ControlError> {
+        let containers = self.changes().cut_off.clone();
+        for container in &containers {
+            self.inner
+                .heal_guest(container)
+                .await
+                .map_err(failed("heal the container", container))?;
+        }
+        self.changes().cut_off.clear();
+        Ok(())
+    }
+
+    /// A returned `Err` cannot be seen from here, so the logs are written for every test. The test runner shows these
+    /// lines only if it fails.
+    async fn end(&self) -> Result<(), Error> {
+        let (name, docker) = (self.name(), self.setup.connect().await?);
+        let root = StateRoot::new(&self.setup.environment.state_root);
+        match logs::write(self, &root, docker.clone()).await {
+            Ok(()) => eprintln!(
+                "logs of `{name}`, {}: {}",
+                self.engine().label(),
+                self.log_folder.display()
+            ),
+            Err(error) => eprintln!(
+                "warning: cannot write all logs to `{}`: {error}",
+                self.log_folder.display()
+            ),
+        }
+        if self.setup.request.options.keep {
+            writeln!(
+                std::io::stderr(),
+                "kept: cluster `{name}` (rehearse status {name}; rehearse down {name})"
+            )?;
+        } else if let Some(turn) = self.turn.as_ref().filter(|_| !self.changes().is_disturbed) {
+            turn.file.set_len(1)?;
+        } else {
+            tear_down(name, docker.as_ref(), &root, &Progress::silent()).await?;
+        }
+        Ok(())
+    }
+}
+
+fn failed(action: &'static str, object: &str) -> impl FnOnce(Error) -> ControlError {
+    move |source| ControlError {
+        action,
+        agent: format!("`{object}`"),
+        source,
+    }
+}
+
+impl Cluster {
+    /// Returns a builder with the default settings.
+    pub fn builder() -> ClusterBuilder {
+        ClusterBuilder::default()
+    }
+
+    /// Returns the cluster's name.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        self.inner.name()
+    }
+
+    /// Returns the program that the agents run.
+    #[must_use]
+    pub fn engine(&self) -> &EngineInfo {
+        self.inner.engine()
+    }
+
+    /// Returns the cluster as the target of faults, probes and scenarios. No other test gets a shared cluster after this.
+    #[must_use]
+    pub fn target(&self) -> &DockerCluster {
+        self.changes().is_disturbed = true;
+        &self.inner
+    }
+
+    /// Returns all agents, servers first.
+    pub fn agents(&self) -> impl Iterator<Item = Agent<'_>> {
+        self.inner.agents().iter().map(|info| Agent {
+            cluster: self,
+            info,
+        })
+    }
+
+    /// Returns the servers.
+    pub fn servers(&self) -> impl Iterator<Item = Agent<'_>> {
+        self.agents().filter(|agent| agent.role() == Role::Server)
+    }
+
+    /// Returns the clients.
+    pub fn clients(&self) -> impl Iterator<Item = Agent<'_>> {
+        self.agents().filter(|agent| agent.role() == Role::Client)
+    }
+
+    /// Returns a process of Consul or Vault, e.g. `consul.server-1` or `vault.server`.
+    #[must_use]
+    pub fn companion(&self, name: &str) -> Option<Companion> {
+        self.inner
+            .companions()
+            .into_iter()
+            .find(|one| one.name.as_str() == name)
+    }
+
+    /// Returns the agent with this name, e.g. `server-1`.
+    #[must_use]
+    pub fn agent(&self, name: &str) -> Option<Agent<'_>> {
+        self.agents().find(|agent| agent.name().as_str() == name)
+    }
+
+    /// Returns the leader, and waits up to 30 s if there is none. It is never a server that is dead, frozen or cut off
+    /// from the majority, because it has to commit a write that changes nothing. If there are several regions, it is the
+    /// leader of the first one.
+    ///
+    /// # Errors
+    /// [`ApiError`] if no server leads in time.
+    #[doc(alias = "wait_for_leader")]
+    pub async fn leader(&self) -> Result<Agent<'_>, ApiError> {
+        leader::wait(self).await
+    }
+
+    /// Returns the HTTP API of the [leader](Cluster::leader), with the management token.
+    ///
+    /// # Errors
+    /// [`ApiError`] if no server leads in time.
+    pub async fn api(&self) -> Result<Api, ApiError> {
+        Ok(self.leader().await?.api())
+    }
+
+    /// Returns the name of its Docker network. Jobs reach a container in it by its address. The container and the
+    /// cluster may be dropped in any order.
+    ///
+    /// # Errors
+    /// [`ControlError`] if the agents are not containers.
+    pub fn network(&self) -> Result<String, ControlError> {
+        self.inner
+            .network_for_guests()
+            .map_err(failed("join the network of", self.name()))
+    }
+
+    /// Blocks the traffic between a container in the cluster's [network](Cluster::network) and all agents and tasks.
+    /// The test itself still reaches it. `heal` of `nomad-harness` undoes this.
+    ///
+    /// # Errors
+    /// [`ControlError`], e.g. if no container with this ID or name is in the network.
+    pub async fn cut_off(&self, container: &str) -> Result<(), ControlError> {
+        self.inner
+            .cut_off_guest(container)
+            .await
+            .map_err(failed("cut off the container", container))?;
+        self.changes().cut_off.push(container.to_owned());
+        Ok(())
+    }
+
+    /// Returns the folder that gets the logs of the agents and tasks when the cluster is dropped.
+    #[must_use]
+    pub fn log_folder(&self) -> &Path {
+        &self.log_folder
+    }
+
+    /// Removes the whole cluster: containers, network, volumes, folder. Unlike dropping it, this writes no logs.
+    ///
+    /// # Errors
+    /// [`LifecycleError`]. The next sweep removes what is left.
+    pub async fn tear_down(mut self) -> Result<(), LifecycleError> {
+        self.is_removed = true;
+        self.inner.remove(&Progress::silent()).await
+    }
+}

@@ -1,0 +1,287 @@
+//! Combines what a test has chosen with the environment variables, and says what runs.
+
+use std::collections::BTreeSet;
+use std::fmt::Display;
+use std::io::Write as _;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use super::{Cluster, StartError};
+use crate::backend::as_written::FilesError;
+use crate::backend::{ClusterRequest, UpError};
+use crate::docker::{ConnectError, DockerEngine};
+use crate::engine::{EngineKind, parse_binary, parse_version};
+use crate::environment::Environment;
+use crate::escape;
+use crate::process::{self, Runtime};
+use crate::progress::{Event, Progress};
+use crate::spec::Arch;
+use crate::target::{AgentInfo, Target};
+
+/// The variable with which a cluster stays after its test.
+pub const KEEP_CLUSTER: &str = "REHEARSE_KEEP_CLUSTER";
+
+/// Returns the value of an environment variable.
+type Variables<'v> = &'v dyn Fn(&str) -> Option<String>;
+
+/// What the code has chosen, of the things that have another source otherwise.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Choices {
+    pub(super) name: Option<String>,
+    pub(super) arch: Option<Arch>,
+    pub(super) kind: Option<EngineKind>,
+    pub(super) version: Option<String>,
+    pub(super) binary: Option<PathBuf>,
+    /// Whether the code has given an `EngineRequest`.
+    pub(super) is_whole_engine: bool,
+}
+
+impl Choices {
+    pub(super) fn complete(
+        mut self,
+        request: &mut ClusterRequest,
+        variables: Variables<'_>,
+    ) -> Result<(), StartError> {
+        if self.arch.is_none() {
+            self.arch = read(variables, "REHEARSE_ARCH", str::parse)?;
+        }
+        if let Some(version) = &self.version {
+            request.engine.version =
+                Some(parse_version(version).map_err(|why| invalid("nomad_version", why))?);
+        }
+        // Otherwise, the code has named the program.
+        if !self.is_whole_engine
+            && self.binary.is_none()
+            && request.engine.simulator_only().is_none()
+        {
+            self.read_engine(request, variables)?;
+        }
+        request.engine.kind = self.kind.unwrap_or_default();
+        request.spec.arch = self.arch.or_else(Arch::host).ok_or(StartError::Arch)?;
+        if let Some(binary) = self.binary {
+            request.engine.binaries.insert(request.spec.arch, binary);
+        }
+        request.spec.name = self
+            .name
+            .unwrap_or_else(|| format!("test-{:08x}", rand::random::<u32>()));
+        request.spec.pull = read(variables, "REHEARSE_PULL", str::parse)?.unwrap_or_default();
+        if request.subnet.is_none() {
+            request.subnet = read(variables, "REHEARSE_SUBNET", str::parse)?;
+        }
+        if request.runtime.is_none() {
+            request.runtime = read(variables, "REHEARSE_TARGET", parse_runtime)?.flatten();
+        }
+        request.options.keep = read(variables, KEEP_CLUSTER, parse_switch)?.unwrap_or(false);
+        request.options.ephemeral = !request.options.keep;
+        Ok(())
+    }
+
+    fn read_engine(
+        &mut self,
+        request: &mut ClusterRequest,
+        variables: Variables<'_>,
+    ) -> Result<(), StartError> {
+        let (engine, in_code) = (&mut request.engine, self.kind.unwrap_or_default());
+        if self.kind.is_none() {
+            self.kind = read(variables, "REHEARSE_ENGINE", str::parse)?;
+        }
+        if engine.version.is_none() {
+            engine.version = read(variables, "REHEARSE_NOMAD_VERSION", parse_version)?;
+        }
+        if matches!(in_code, EngineKind::Auto | EngineKind::Image) {
+            engine.image = read(variables, "REHEARSE_IMAGE", str::parse)?;
+        }
+        if matches!(in_code, EngineKind::Auto | EngineKind::Binary) {
+            match read(variables, "REHEARSE_NOMAD_BINARY", parse_binary)? {
+                Some((Some(arch), path)) => {
+                    engine.binaries.insert(arch, path);
+                    self.arch.get_or_insert(arch);
+                }
+                Some((None, path)) => self.binary = Some(path),
+                None => {}
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Parses a variable. An empty one is not set, as in a cell of a CI matrix that lacks it.
+fn read<T, E: Display>(
+    variables: Variables<'_>,
+    name: &'static str,
+    parse: impl Fn(&str) -> Result<T, E>,
+) -> Result<Option<T>, StartError> {
+    match variables(name) {
+        Some(text) if !text.is_empty() => parse(&text).map(Some).map_err(|why| invalid(name, why)),
+        _ => Ok(None),
+    }
+}
+
+fn invalid(name: &'static str, why: impl Display) -> StartError {
+    UpError::Files(FilesError::Variable {
+        name,
+        why: escape::line(&why.to_string()),
+    })
+    .into()
+}
+
+fn parse_runtime(text: &str) -> Result<Option<Runtime>, &'static str> {
+    match text {
+        "docker" => Ok(Some(Runtime::Docker)),
+        "process" => Ok(Some(Runtime::Processes)),
+        // These are for `rehearse run`.
+        "aws" | "nomad" => Ok(None),
+        _ => Err("expected `docker` or `process`"),
+    }
+}
+
+fn parse_switch(text: &str) -> Result<bool, &'static str> {
+    match text {
+        "1" | "true" => Ok(true),
+        "0" | "false" => Ok(false),
+        _ => Err("expected `1` or `0`"),
+    }
+}
+
+/// A cluster for a test, and the machine on which it starts.
+#[derive(Clone, Debug)]
+pub struct Setup {
+    pub request: ClusterRequest,
+    pub environment: Environment,
+    pub(super) listener: Option<Progress>,
+}
+
+impl Setup {
+    /// Returns the user's listener, or one whose lines the test runner shows if the test fails.
+    #[must_use]
+    pub fn progress(&self) -> Progress {
+        self.listener.clone().unwrap_or_else(|| {
+            Progress::new(|event| match event {
+                Event::Engine { label, reason, .. } => {
+                    eprintln!("engine: {label}: {}", escape::line(&reason))
+                }
+                Event::Note(note) => eprintln!("note: {}", escape::line(&note)),
+                _ => {}
+            })
+        })
+    }
+
+    /// Says what runs, unless this process has said the same before.
+    pub fn announce(&self, cluster: &dyn Target) {
+        static SAID: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+        let platforms: BTreeSet<_> = cluster.agents().iter().map(AgentInfo::platform).collect();
+        let line = format!(
+            "rehearse: {} on {}\n",
+            cluster.engine().label(),
+            Vec::from_iter(platforms).join(", ")
+        );
+        if self.listener.is_none()
+            && SAID
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner)
+                .insert(line.clone())
+        {
+            // `cargo test` would hide the output of `eprint!` when the test passes.
+            drop(std::io::stderr().write_all(line.as_bytes()));
+        }
+    }
+
+    pub async fn connect(&self) -> Result<Arc<dyn DockerEngine>, ConnectError> {
+        let report = |note| self.progress().report(Event::Note(note));
+        process::connect(
+            self.request.runtime,
+            &self.environment,
+            self.request.options.timeout,
+            &report,
+        )
+        .await
+    }
+
+    pub(super) async fn start(self) -> Result<Cluster, StartError> {
+        let (docker, never) = (self.connect().await?, Box::pin(std::future::pending()));
+        let inner = self
+            .request
+            .start(&self.environment, docker, &self.progress(), never)
+            .await?;
+        Ok(Cluster::new(inner, self))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::EngineRequest;
+    use crate::spec::ClusterSpec;
+
+    const CELL: &str =
+        "ENGINE=binary ARCH=s390x NOMAD_VERSION=v1.9.7 NOMAD_BINARY=/cell/nomad IMAGE=";
+
+    fn complete(choices: Choices, variables: &str) -> Result<ClusterRequest, StartError> {
+        let mut request =
+            ClusterRequest::new(ClusterSpec::new("", Arch::Amd64), EngineRequest::default());
+        choices.complete(&mut request, &|name| {
+            let start = format!("{}=", name.strip_prefix("REHEARSE_")?);
+            variables
+                .split(' ')
+                .find_map(|pair| pair.strip_prefix(&start))
+                .map(str::to_owned)
+        })?;
+        Ok(request)
+    }
+
+    #[test]
+    fn variables_choose_what_the_code_leaves_open() {
+        let request = complete(Choices::default(), CELL).unwrap();
+        let expected = EngineRequest {
+            kind: EngineKind::Binary,
+            version: "1.9.7".parse().ok(),
+            binaries: [(Arch::S390x, "/cell/nomad".into())].into(),
+            ..EngineRequest::default()
+        };
+        assert_eq!((request.spec.arch, request.engine), (Arch::S390x, expected));
+    }
+
+    #[test]
+    fn the_code_wins() {
+        let own = Choices {
+            arch: Some(Arch::Arm64),
+            binary: Some("/own".into()),
+            ..Choices::default()
+        };
+        let expected = EngineRequest {
+            binaries: [(Arch::Arm64, "/own".into())].into(),
+            ..EngineRequest::default()
+        };
+        assert_eq!(complete(own, CELL).unwrap().engine, expected);
+        let simulated = Choices {
+            kind: Some(EngineKind::Simulator),
+            version: Some("1.8.3".into()),
+            ..Choices::default()
+        };
+        let expected = EngineRequest {
+            kind: EngineKind::Simulator,
+            version: "1.8.3".parse().ok(),
+            ..EngineRequest::default()
+        };
+        assert_eq!(complete(simulated, CELL).unwrap().engine, expected);
+    }
+
+    #[test]
+    fn an_invalid_variable_is_named() {
+        for name in [
+            "ENGINE",
+            "ARCH",
+            "NOMAD_VERSION",
+            "TARGET",
+            "PULL",
+            "SUBNET",
+            "KEEP_CLUSTER",
+        ] {
+            let error = complete(Choices::default(), &format!("{name}=1.10")).unwrap_err();
+            assert!(
+                format!("{error:?}").starts_with(&format!("`REHEARSE_{name}` is invalid: ")),
+                "{error}"
+            );
+        }
+    }
+}

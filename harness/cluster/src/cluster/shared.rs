@@ -1,0 +1,192 @@
+//! Lets the tests of one run take turns on a cluster. They meet only in a locked file, and each opens its own
+//! connections, so it does not matter whether they are threads or processes.
+
+use std::fs::{DirBuilder, File};
+use std::io;
+use std::os::unix::fs::DirBuilderExt as _;
+use std::sync::Arc;
+use std::time::Duration;
+
+use serde_json::Value;
+use sha2::{Digest as _, Sha256};
+
+use super::reaper::Reaper;
+use super::{Cluster, Error, Setup, StartError, Turn};
+use crate::backend::as_written::FilesError;
+use crate::backend::{DockerCluster, LifecycleError, StateRoot, UpError, tear_down};
+use crate::docker::DockerEngine;
+use crate::files;
+use crate::nomad::{Api, Exchange, Query, segment};
+use crate::owner::Owner;
+use crate::poll::{Look, eventually};
+use crate::process::Runtime;
+use crate::progress::{Event, Progress};
+use crate::target::Target as _;
+
+/// How long all other tests may keep the cluster.
+const TURN_WITHIN: Duration = Duration::from_secs(3600);
+/// After this time, a new cluster is quicker than waiting for the old one.
+const CLEAN_WITHIN: Duration = Duration::from_secs(15);
+const INTERVAL: Duration = Duration::from_millis(20);
+
+pub(super) async fn take_turn(
+    mut setup: Setup,
+    group: Option<String>,
+) -> Result<Cluster, StartError> {
+    // A cluster that is kept must stay as its test has left it.
+    if setup.request.options.keep {
+        return setup.start().await;
+    }
+    // nextest starts a process for each test.
+    if std::env::var_os("NEXTEST").is_some() {
+        setup.request.owner = Owner::of_process(std::os::unix::process::parent_id());
+    }
+    let docker = setup.connect().await?;
+    setup.request.runtime = Some(Runtime::of(docker.as_ref()));
+    setup.request.spec.name = group.unwrap_or_default();
+    setup.request.spec.name = common_name(&setup);
+    let failed = |error| UpError::Files(FilesError::Sharing(error));
+    let file = lock(&setup).await.map_err(failed)?;
+    let (mut cluster, first_index) = match reuse_or_remove(&setup, &file, docker)
+        .await
+        .map_err(failed)?
+    {
+        Some((inner, index)) => (Cluster::new(inner, setup), index),
+        None => (setup.start().await?, 0),
+    };
+    cluster.turn = Some(Turn { file, first_index });
+    Ok(cluster)
+}
+
+/// Returns a name that is the same for equal clusters in one run of tests.
+fn common_name(setup: &Setup) -> String {
+    let description = format!("{} {:?}", setup.request.owner, setup.request);
+    format!("shared-{}", hex::encode(&Sha256::digest(description)[..5]))
+}
+
+async fn lock(setup: &Setup) -> io::Result<File> {
+    DirBuilder::new()
+        .recursive(true)
+        .mode(0o700)
+        .create(&setup.environment.state_root)?;
+    let reaper = Reaper::of(setup);
+    let file = match File::create_new(reaper.lock_file()) {
+        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
+            File::options().write(true).open(reaper.lock_file())?
+        }
+        created => {
+            let file = created?;
+            reaper.spawn()?;
+            file
+        }
+    };
+    if !files::lock_within(&file, TURN_WITHIN, || {}).await? {
+        return Err(io::Error::other(
+            "it was in use for an hour; a test must drop it before it asks for it again",
+        ));
+    }
+    Ok(file)
+}
+
+/// Returns the cluster of the last test, with the index of its last allocation, if it is as good as a new one.
+async fn reuse_or_remove(
+    setup: &Setup,
+    file: &File,
+    docker: Arc<dyn DockerEngine>,
+) -> io::Result<Option<(DockerCluster, u64)>> {
+    let (name, root) = (
+        &setup.request.spec.name,
+        StateRoot::new(&setup.environment.state_root),
+    );
+    let was_given_back = file.metadata()?.len() > 0;
+    // If this test is killed, the next one sees it.
+    file.set_len(0)?;
+    if was_given_back {
+        match open_and_clean(name, &root, docker.clone()).await {
+            Ok(cleaned) => return Ok(Some(cleaned)),
+            Err(error) => setup.progress().report(Event::Note(format!(
+                "replacing the shared cluster: {error}"
+            ))),
+        }
+    }
+    match tear_down(name, docker.as_ref(), &root, &Progress::silent()).await {
+        Ok(_) | Err(LifecycleError::Absent { .. }) => Ok(None),
+        Err(error) => Err(io::Error::other(error)),
+    }
+}
+
+async fn open_and_clean(
+    name: &str,
+    root: &StateRoot,
+    docker: Arc<dyn DockerEngine>,
+) -> Result<(DockerCluster, u64), Error> {
+    let cluster = DockerCluster::open(name, root, docker).await?;
+    if cluster.regions().len() > 1 {
+        return Err("it has several regions".into());
+    }
+    let within = cluster.engine().slowness.allowed(CLEAN_WITHIN);
+    let api = cluster.api(&cluster.agents()[0].name);
+    for node in api.nodes().await? {
+        if node.scheduling_eligibility != "eligible" {
+            return Err(format!("`{}` gets no new work", node.name).into());
+        }
+    }
+    let index = remove_jobs(&api, within).await?;
+    for (namespace, path) in list(&api, "vars", "Path").await? {
+        api.exchange(&Exchange::new(
+            "DELETE",
+            &format!("var/{path}?namespace={}", segment(&namespace)),
+        ))
+        .await?;
+    }
+    // E.g. a periodic job has launched another one meanwhile, or a variable is locked.
+    if !list(&api, "jobs", "ID").await?.is_empty() || !list(&api, "vars", "Path").await?.is_empty()
+    {
+        return Err("it still has jobs or variables".into());
+    }
+    cluster.wait_ready(within, &Progress::silent()).await?;
+    Ok((cluster, index))
+}
+
+/// Returns the index of the last allocation, when no task runs any more.
+async fn remove_jobs(api: &Api, within: Duration) -> Result<u64, Error> {
+    for (namespace, id) in list(api, "jobs", "ID").await? {
+        api.in_namespace(&namespace).purge_job(&id, within).await?;
+    }
+    let ended = eventually(within, INTERVAL, "the end of all tasks", || async {
+        let allocations = match api.in_namespace("*").all_allocations().await {
+            Ok(allocations) => allocations,
+            Err(error) => return Look::failed(&error),
+        };
+        match allocations
+            .iter()
+            .find(|alloc| matches!(alloc.client_status.as_str(), "pending" | "running"))
+        {
+            Some(alloc) => Look::NotYet(format!("`{}` is {}", alloc.name, alloc.client_status)),
+            None => Look::Done(
+                allocations
+                    .iter()
+                    .map(|alloc| alloc.create_index)
+                    .max()
+                    .unwrap_or(0),
+            ),
+        }
+    });
+    Ok(ended.await?)
+}
+
+/// Returns the namespace and one field of each item at a path.
+async fn list(api: &Api, path: &str, field: &str) -> Result<Vec<(String, String)>, Error> {
+    let items = api
+        .in_namespace("*")
+        .get::<Option<Vec<Value>>>(path, &Query::default())
+        .await?;
+    let mut found = Vec::new();
+    for item in items.value.unwrap_or_default() {
+        found.push((
+            item["Namespace"].as_str().unwrap_or("default").to_owned(),
+            item[field].as_str().unwrap_or_default().to_owned(),
+        ));
+    }
+    Ok(found)
+}

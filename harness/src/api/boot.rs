@@ -1,0 +1,64 @@
+//! Boots a Terraform configuration in a test.
+
+use rehearse_nomad::exit::Exit;
+
+use super::test_host::{TestHost, print};
+use crate::runs::differences;
+use crate::spec::Role;
+use crate::target::docker::ClusterRequest;
+use crate::up::{self, Started};
+use crate::{Cluster, ClusterBuilder, Failure, Terraform};
+
+impl Terraform {
+    /// Runs the user data of each machine, boots the agents as they are written, and returns their cluster when it is
+    /// ready. It prints what was tested, and what was not.
+    ///
+    /// # Errors
+    /// If the cluster would not come up on AWS, with the cause and its line. Also if that cannot be told.
+    pub async fn boot(&self) -> Result<Cluster, Failure> {
+        self.boot_with(Cluster::builder()).await
+    }
+
+    /// Like [`Terraform::boot`]. The builder chooses the programs, e.g. a version of Nomad, or Consul.
+    ///
+    /// # Errors
+    /// As for [`Terraform::boot`].
+    pub async fn boot_with(&self, builder: ClusterBuilder) -> Result<Cluster, Failure> {
+        let test = TestHost::new(builder.into_setup()?);
+        refuse_own_agents(&test.setup.request)?;
+        let Started { cluster, coverage } = Box::pin(up::start(
+            test.setup.request.clone(),
+            Some(self),
+            None,
+            &test.host(),
+        ))
+        .await?;
+        let cluster = Cluster::new(cluster, test.setup);
+        let coverage = coverage.expect("it has a configuration");
+        if let Some(adoption) = &cluster.inner().record().spec.adoption {
+            print(&differences::text(adoption, &coverage, false));
+        }
+        let tested = differences::tested(&coverage);
+        if let Some(why) = coverage.weakness() {
+            return Err(Failure::not_passed(
+                Exit::Inconclusive,
+                format!("{why}\n{tested}"),
+            ));
+        }
+        print(&tested);
+        Ok(cluster)
+    }
+}
+
+pub(super) fn refuse_own_agents(request: &ClusterRequest) -> Result<(), Failure> {
+    if request
+        .fixed_count(Role::Server)
+        .or(request.fixed_count(Role::Client))
+        .is_some()
+    {
+        return Err(Failure::input(
+            "the Terraform configuration decides how many agents there are: leave out `servers` and `clients`",
+        ));
+    }
+    Ok(())
+}

@@ -1,0 +1,129 @@
+//! The methods of a cluster that need jobs and faults. Its own crate knows neither.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use rehearse_nomad::exit::Exit;
+
+use super::deployment::{deploy, working_agents};
+use crate::fault::Fault;
+use crate::pick::Pick;
+use crate::poll::eventually;
+use crate::probe::drained;
+use crate::progress::Progress;
+use crate::runner::{self, UndoScope};
+use crate::runs::{check_fault, nomad_variables};
+use crate::target::docker::{DockerCluster, StateRoot};
+use crate::{Agent, Cluster, Deployment, Failure, Job};
+
+/// Each instance that moves must be healthy before the next one does, which takes 10 s by default.
+const DRAINED_WITHIN: Duration = Duration::from_secs(180);
+const READY_WITHIN: Duration = Duration::from_secs(90);
+const INTERVAL: Duration = Duration::from_millis(100);
+
+/// Keeps others from implementing [`ClusterExt`], so that it may get more methods.
+pub trait Sealed {}
+
+impl Sealed for Cluster {}
+
+/// Jobs and faults for a [`Cluster`].
+#[allow(async_fn_in_trait, reason = "only `Cluster` implements it")]
+pub trait ClusterExt: Sealed {
+    /// Runs a [`Job`], or the file at a path, and waits until it is healthy. A batch job must have finished. Of an update
+    /// that must be promoted, only the canaries are healthy then.
+    ///
+    /// # Errors
+    /// The same as those of `rehearse job run`: the line of a mistake, or what a failed task has written last.
+    async fn deploy(&self, job: impl Into<Job>) -> Result<Deployment<'_>, Failure>;
+
+    /// Injects any fault of the scenario language, as `rehearse inject` does. It stays until [`ClusterExt::heal`].
+    ///
+    /// # Errors
+    /// If this cluster does not support the fault, or it had no effect that could be seen.
+    async fn inject(&self, fault: Fault, agent: Agent<'_>) -> Result<(), Failure>;
+
+    /// Drains a client, and waits until its tasks have ended.
+    ///
+    /// # Errors
+    /// If they have not within 180 s.
+    async fn drain(&self, client: Agent<'_>) -> Result<(), Failure>;
+
+    /// Undoes all faults, and waits until all servers vote and all clients are ready.
+    ///
+    /// # Errors
+    /// If a fault stays, or the cluster does not become healthy.
+    async fn heal(&self) -> Result<(), Failure>;
+
+    /// Returns `NOMAD_ADDR` of the leader, `NOMAD_TOKEN` and the other variables for your own client, as `rehearse env`
+    /// does.
+    ///
+    /// # Errors
+    /// If there is no leader.
+    async fn env(&self) -> Result<BTreeMap<&'static str, String>, Failure>;
+}
+
+impl ClusterExt for Cluster {
+    async fn deploy(&self, job: impl Into<Job>) -> Result<Deployment<'_>, Failure> {
+        Box::pin(deploy(self, job.into())).await
+    }
+
+    async fn inject(&self, fault: Fault, agent: Agent<'_>) -> Result<(), Failure> {
+        check_fault(self.target(), fault).await?;
+        let on = Pick::Named(vec![agent.name().clone()]);
+        let injected = runner::inject_and_keep(&with_journal(self).await?, fault, &on).await;
+        injected.map(drop).map_err(Failure::environment)
+    }
+
+    async fn drain(&self, client: Agent<'_>) -> Result<(), Failure> {
+        self.inject(Fault::Drain, client).await?;
+        let agents = working_agents(self).await.map_err(Failure::environment)?;
+        let within = self.engine().slowness.allowed(DRAINED_WITHIN);
+        let ended = eventually(within, INTERVAL, "the drain", || {
+            drained::look_at(&agents, Some(client.name().as_str()), 1)
+        });
+        ended
+            .await
+            .map(drop)
+            .map_err(|error| Failure::not_passed(Exit::Failed, error.to_string()))
+    }
+
+    async fn heal(&self) -> Result<(), Failure> {
+        self.heal_containers().await.map_err(Failure::environment)?;
+        let cluster = with_journal(self).await?;
+        let agents = cluster.named_with_companions(&[])?;
+        // The faults of `Agent` are not in the journal. Those that are may need a leader to be undone.
+        runner::undo_remaining_changes(&cluster, UndoScope::ToStart(&agents)).await?;
+        cluster.start_agents(&agents).await?;
+        let undone = runner::undo_remaining_changes(&cluster, UndoScope::All).await?;
+        if !undone.left.is_empty() {
+            return Err(Failure::environment(format!(
+                "cannot heal all faults: {}",
+                undone.notes.join("; ")
+            )));
+        }
+        // Until a client has registered again, the servers may still report its old state.
+        cluster
+            .wait_ready(
+                self.engine().slowness.allowed(READY_WITHIN),
+                &Progress::silent(),
+            )
+            .await?;
+        runner::wait_until_healthy(&cluster)
+            .await
+            .map_err(Failure::environment)
+    }
+
+    async fn env(&self) -> Result<BTreeMap<&'static str, String>, Failure> {
+        let leader = self.leader().await.map_err(Failure::environment)?;
+        Ok(nomad_variables(self.inner(), leader.info()))
+    }
+}
+
+/// Opens the cluster as `rehearse inject` does. Its own value has no journal, which would rule out some scenarios.
+async fn with_journal(cluster: &Cluster) -> Result<DockerCluster, Failure> {
+    let root = StateRoot::new(&cluster.setup().environment.state_root);
+    let mut opened =
+        DockerCluster::open(cluster.name(), &root, cluster.inner().docker().clone()).await?;
+    opened.keep_journal();
+    Ok(opened)
+}

@@ -1,0 +1,61 @@
+//! Compares runs in a test.
+
+use std::path::{Path, PathBuf};
+
+use rehearse_nomad::exit::Exit;
+
+use super::test_host::print;
+use crate::Failure;
+use crate::parity::{self, Gate, Side, Tolerances};
+use crate::report::Report;
+
+/// One side of [`compare`]: a [`Report`], or the path of a folder that `rehearse run --report` has written.
+#[derive(Clone, Debug)]
+pub struct Results(Option<PathBuf>);
+
+impl From<&Report> for Results {
+    fn from(report: &Report) -> Self {
+        Self(report.evidence.as_ref().map(PathBuf::from))
+    }
+}
+
+impl From<&Path> for Results {
+    fn from(path: &Path) -> Self {
+        Self(Some(path.to_owned()))
+    }
+}
+
+impl From<&str> for Results {
+    fn from(path: &str) -> Self {
+        Path::new(path).into()
+    }
+}
+
+impl Results {
+    fn read(self) -> Result<Side, Failure> {
+        let folder = self.0.ok_or_else(|| {
+            Failure::input("cannot compare a report that was not written to a folder")
+        })?;
+        Side::read(&folder).map_err(Failure::input)
+    }
+}
+
+/// Compares two runs, as `rehearse compare --gate` does.
+///
+/// # Errors
+/// With the whole comparison, if they differ in what the gate covers, or if a verdict is missing.
+pub fn compare(
+    first: impl Into<Results>,
+    second: impl Into<Results>,
+    gate: Gate,
+) -> Result<(), Failure> {
+    let sides = [first.into().read()?, second.into().read()?];
+    let mut comparison = parity::compare(&sides, &Tolerances::default());
+    let code = comparison.apply_gate(gate);
+    let text = parity::to_text(&comparison);
+    if code != Exit::Passed as u8 {
+        return Err(Failure::not_passed(Exit::Findings, text));
+    }
+    print(&text);
+    Ok(())
+}

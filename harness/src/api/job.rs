@@ -1,0 +1,148 @@
+//! Describes a job file in code.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use crate::Failure;
+use crate::adapt::Variables;
+use crate::from::values::terraform_environment;
+use crate::grammar::suggest;
+use crate::jobs::launch::Given;
+use crate::jobs::{Files, UserJob, ValuesFor, read_values};
+use crate::runs::secrets::add_from_file;
+use crate::terraform::source::read_text;
+
+/// A job file, with the values of its variables.
+///
+/// As with `rehearse job run`, the job is adapted to what the cluster offers, e.g. to its datacenter, and each change
+/// is printed. Unlike there, a task that cannot run its own program is an error.
+#[derive(Clone)]
+#[must_use = "a job does nothing until it is deployed"]
+pub struct Job {
+    pub(super) path: PathBuf,
+    vars: BTreeMap<String, String>,
+    var_files: Vec<PathBuf>,
+    pub(super) timeout: Duration,
+    nomad_vars: Variables,
+    allows_stand_ins: bool,
+    real_only: bool,
+}
+
+impl Job {
+    /// Uses this file. A relative path starts at the folder of your `Cargo.toml`, where cargo runs tests.
+    pub fn file(path: impl Into<PathBuf>) -> Self {
+        Self {
+            path: path.into(),
+            vars: BTreeMap::new(),
+            var_files: Vec::new(),
+            timeout: Duration::from_secs(120),
+            nomad_vars: Variables::new(),
+            allows_stand_ins: false,
+            real_only: false,
+        }
+    }
+
+    /// Sets a variable of the file. It overrides [`Job::var_file`], which overrides `NOMAD_VAR_name`.
+    pub fn var(mut self, name: impl Into<String>, value: impl ToString) -> Self {
+        self.vars.insert(name.into(), value.to_string());
+        self
+    }
+
+    /// Adds a file with values of variables.
+    pub fn var_file(mut self, path: impl Into<PathBuf>) -> Self {
+        self.var_files.push(path.into());
+        self
+    }
+
+    /// Sets a key of the Nomad variable at `path`, for the job's templates.
+    pub fn nomad_var(
+        mut self,
+        path: impl Into<String>,
+        key: impl Into<String>,
+        value: impl ToString,
+    ) -> Self {
+        self.nomad_vars
+            .entry(path.into())
+            .or_default()
+            .insert(key.into(), value.to_string());
+        self
+    }
+
+    /// Lets a built-in web server take the place of a task whose program or image is not here.
+    pub fn allow_stand_ins(mut self) -> Self {
+        self.allows_stand_ins = true;
+        self
+    }
+
+    /// Refuses the job if anything in it would be changed, or a value would be made up.
+    pub fn real_only(mut self) -> Self {
+        self.real_only = true;
+        self
+    }
+
+    /// Sets how long its deployment may take, in addition to its `min_healthy_time`. Default: 120 s. A scenario has its
+    /// own limits.
+    pub fn timeout(mut self, timeout: Duration) -> Self {
+        self.timeout = timeout;
+        self
+    }
+
+    /// Reads the file. What must hold for it is added to `all`, so that the strictest job decides.
+    pub(super) fn read_into(&self, all: &mut Given) -> Result<Vec<UserJob>, Failure> {
+        let given = Given {
+            values: read_values(self.vars.clone(), &self.var_files)?,
+            terraform_environment: terraform_environment(),
+            ..Given::default()
+        };
+        let jobs = UserJob::read(&self.path, &given, ValuesFor::OneJob)?;
+        for job in jobs.iter().filter(|job| job.source.values.is_none()) {
+            let declared = &job.file.declared;
+            if let Some(name) = self.vars.keys().find(|name| !declared.contains(*name))
+                && !job.file.has_syntax_error
+            {
+                let hint = suggest(name, declared.iter().map(String::as_str));
+                return Err(Failure::input(format!(
+                    "{}: the job has no variable `{name}`{hint}",
+                    job.name()
+                )));
+            }
+        }
+        all.real_only |= self.real_only;
+        all.own_programs_only |= !self.allows_stand_ins;
+        all.other_secrets.add_all(&given.secrets());
+        for path in &self.var_files {
+            add_from_file(
+                &mut all.other_secrets,
+                &read_text(path).map_err(Failure::input)?,
+            );
+        }
+        for (path, items) in self.nomad_vars.clone() {
+            all.variables.entry(path).or_default().extend(items);
+        }
+        Ok(jobs)
+    }
+}
+
+pub(super) fn read_all(jobs: &[Job]) -> Result<Files, Failure> {
+    let mut files = Files {
+        jobs: Vec::new(),
+        given: Given::default(),
+    };
+    for job in jobs {
+        files.jobs.extend(job.read_into(&mut files.given)?);
+    }
+    Ok(files)
+}
+
+impl From<&str> for Job {
+    fn from(path: &str) -> Self {
+        Self::file(path)
+    }
+}
+
+impl From<&Self> for Job {
+    fn from(job: &Self) -> Self {
+        job.clone()
+    }
+}

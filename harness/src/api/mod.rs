@@ -1,0 +1,18 @@
+//! What tests call. Each part turns its arguments into the calls that the command makes, and a result that has not
+//! passed into an error.
+
+mod boot;
+mod cluster;
+mod compare;
+mod deployment;
+mod job;
+mod rehearsal;
+#[cfg(feature = "scenario-tests")]
+pub mod scenario_tests;
+mod test_host;
+
+pub use self::cluster::ClusterExt;
+pub use self::compare::{Results, compare};
+pub use self::deployment::Deployment;
+pub use self::job::Job;
+pub use self::rehearsal::Rehearsal;

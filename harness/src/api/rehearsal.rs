@@ -1,0 +1,277 @@
+//! Runs a scenario in a test.
+
+use rehearse_nomad::exit::Exit;
+
+use super::boot::refuse_own_agents;
+use super::job::{Job, read_all};
+use super::test_host::{TestHost, print};
+use crate::cluster::folder_for_test;
+use crate::jobs::Watched;
+use crate::own_job::{Application, UserRequest};
+use crate::report::{self, Report, Verdict};
+use crate::runner::{AgentFiles, Interrupt};
+use crate::runs::{
+    self, ClusterSource, NewClusters, Reporter, RunOptions, ScenarioRun, Selection, secrets,
+};
+use crate::target::docker::StateRoot;
+use crate::{Cluster, ClusterBuilder, Failure, Terraform, escape};
+
+/// A run of one scenario, as with `rehearse run`. Its report is written to `target/rehearsals/`.
+#[derive(Clone)]
+#[must_use = "a rehearsal does nothing until it is run"]
+pub struct Rehearsal {
+    selection: Selection,
+    jobs: Vec<Job>,
+    new_versions: Vec<Job>,
+    requests: Vec<String>,
+    seed: Option<u64>,
+    allows_commands: bool,
+    expected: Verdict,
+    builder: Option<ClusterBuilder>,
+    terraform: Option<Terraform>,
+}
+
+/// What was read from the user's files, before a cluster is started.
+struct Plan {
+    run: ScenarioRun,
+    watched: Option<Watched>,
+    agent_files: Vec<AgentFiles>,
+}
+
+impl Rehearsal {
+    /// Takes the name of a scenario that is built in or in `scenarios/`, or the path of its file.
+    pub fn new(scenario: impl Into<String>) -> Self {
+        Self {
+            selection: Selection {
+                patterns: vec![scenario.into()],
+                ..Selection::default()
+            },
+            jobs: Vec::new(),
+            new_versions: Vec::new(),
+            requests: Vec::new(),
+            seed: None,
+            allows_commands: false,
+            expected: Verdict::Passed,
+            builder: None,
+            terraform: None,
+        }
+    }
+
+    /// Runs this job in place of the scenario's sample job. May be repeated. What one of the jobs refuses, e.g.
+    /// stand-ins, is refused for all.
+    pub fn job(mut self, job: impl Into<Job>) -> Self {
+        self.jobs.push(job.into());
+        self
+    }
+
+    /// Sets the next version of a job, for scenarios that update it. Default: the same job with another `meta`.
+    pub fn new_version(mut self, job: impl Into<Job>) -> Self {
+        self.new_versions.push(job.into());
+        self
+    }
+
+    /// Sends this request during the fault, e.g. `http://web/orders`. The host is a service of your jobs. May be
+    /// repeated. Default: the jobs' health checks.
+    pub fn request(mut self, url: impl Into<String>) -> Self {
+        self.requests.push(url.into());
+        self
+    }
+
+    /// Sets a variable of the scenario.
+    pub fn var(mut self, name: impl Into<String>, value: impl ToString) -> Self {
+        self.selection.values.insert(name.into(), value.to_string());
+        self
+    }
+
+    /// Sets the seed for random choices. Default: a random one, which is printed.
+    pub fn seed(mut self, seed: u64) -> Self {
+        self.seed = Some(seed);
+        self
+    }
+
+    /// Allows the scenario's `check` steps to run commands on this machine.
+    pub fn allow_commands(mut self) -> Self {
+        self.allows_commands = true;
+        self
+    }
+
+    /// Expects this verdict instead of [`Verdict::Passed`], e.g. to show that a scenario finds a mistake.
+    pub fn expect(mut self, verdict: Verdict) -> Self {
+        self.expected = verdict;
+        self
+    }
+
+    /// Describes the cluster for [`Rehearsal::run`]. What it leaves open is as the scenario and the jobs need it.
+    pub fn cluster(mut self, builder: ClusterBuilder) -> Self {
+        self.builder = Some(builder);
+        self
+    }
+
+    /// Lets [`Rehearsal::run`] use the agents of this configuration.
+    pub fn terraform(mut self, terraform: Terraform) -> Self {
+        self.terraform = Some(terraform);
+        self
+    }
+
+    /// Runs the scenario on a new cluster, and removes that.
+    ///
+    /// # Errors
+    /// Unless the scenario has passed: also if it was skipped or inconclusive, or could not run your jobs. The error has
+    /// the cause, the measurements, and the folder with the logs.
+    pub async fn run(&self) -> Result<Report, Failure> {
+        let mut plan = self.read()?;
+        let test = TestHost::new(self.builder.clone().unwrap_or_default().into_setup()?);
+        let request = &test.setup.request;
+        let mut new = Box::new(NewClusters::like(request.clone()));
+        if let Some(terraform) = &self.terraform {
+            refuse_own_agents(request)?;
+            plan.agent_files =
+                Box::pin(new.boot(terraform, request.options.keep, &test.host())).await?;
+        }
+        let weak_boot = new.weak_boot();
+        let clusters = ClusterSource::New {
+            engine: test.setup.connect().await?,
+            new,
+        };
+        let report = self.play(plan, &clusters, &test).await?;
+        match weak_boot {
+            Some(why) => Err(Failure::not_passed(Exit::Inconclusive, why)),
+            None => Ok(report),
+        }
+    }
+
+    /// Runs the scenario on this cluster. Afterwards, its faults are healed and its jobs are removed.
+    ///
+    /// # Errors
+    /// As for [`Rehearsal::run`].
+    pub async fn run_on(&self, cluster: &Cluster) -> Result<Report, Failure> {
+        if self.builder.is_some() || self.terraform.is_some() {
+            return Err(Failure::input(
+                "`cluster` and `terraform` describe a new cluster: use `run` instead of `run_on`",
+            ));
+        }
+        let (plan, test) = (self.read()?, TestHost::new(cluster.setup().clone()));
+        if let Some(watched) = &plan.watched {
+            cluster
+                .changes()
+                .secrets
+                .add_all(&watched.files.given.secrets());
+        }
+        let clusters = ClusterSource::Existing {
+            name: cluster.name().to_owned(),
+            engine: cluster.inner().docker().clone(),
+            _lock: StateRoot::new(&test.setup.environment.state_root).lock(cluster.name())?,
+        };
+        // This stays if the run ends in any other way than with a restored cluster.
+        let was_disturbed = std::mem::replace(&mut cluster.changes().is_disturbed, true);
+        let report = self.play(plan, &clusters, &test).await?;
+        cluster.changes().is_disturbed = was_disturbed || !report.cluster_fit;
+        Ok(report)
+    }
+
+    fn read(&self) -> Result<Plan, Failure> {
+        let Ok([(argument, scenario)]) = <[_; 1]>::try_from(self.selection.read(&[])?) else {
+            return Err(Failure::input(format!(
+                "`{}` names several scenarios, and a rehearsal runs one",
+                self.selection.patterns[0]
+            )));
+        };
+        if let Some(command) = scenario.first_command().filter(|_| !self.allows_commands) {
+            let problem = format!(
+                "`{argument}` would run a command on this machine, which needs `Rehearsal::allow_commands`: {command}"
+            );
+            return Err(Failure::input(escape::line(&problem)));
+        }
+        let seed = self.seed.unwrap_or_else(runs::random_seed);
+        Ok(Plan {
+            run: ScenarioRun {
+                scenario,
+                argument,
+                seed,
+            },
+            watched: self.read_jobs()?,
+            agent_files: Vec::new(),
+        })
+    }
+
+    fn read_jobs(&self) -> Result<Option<Watched>, Failure> {
+        if self.jobs.is_empty() {
+            if self.requests.is_empty() && self.new_versions.is_empty() {
+                return Ok(None);
+            }
+            return Err(Failure::input("`request` and `new_version` need a `job`"));
+        }
+        let (mut files, mut next_versions) = (read_all(&self.jobs)?, Vec::new());
+        for job in &self.new_versions {
+            next_versions.extend(job.read_into(&mut files.given)?);
+        }
+        let mut tests = Application {
+            jobs: Vec::new(),
+            requests: Vec::new(),
+            check: None,
+            aim: None,
+        };
+        for url in &self.requests {
+            let request = UserRequest::parse(url, &[], None);
+            tests
+                .requests
+                .push(request.map_err(|why| Failure::input(format!("request `{url}`: {why}")))?);
+        }
+        Ok(Some(Watched {
+            files,
+            ids: Vec::new(),
+            next_versions,
+            tests,
+            must_run: true,
+        }))
+    }
+
+    async fn play(
+        &self,
+        plan: Plan,
+        clusters: &ClusterSource,
+        test: &TestHost,
+    ) -> Result<Report, Failure> {
+        let folder = folder_for_test(&plan.run.scenario.name);
+        let mut secrets = secrets::of_cluster(&test.setup.request);
+        if let Some(watched) = &plan.watched {
+            secrets.add_all(&watched.files.given.secrets());
+        }
+        secrets::add_named(&mut secrets, &self.selection.values);
+        if let Some(terraform) = &self.terraform {
+            terraform.add_secrets(&mut secrets);
+        }
+        let runs = vec![plan.run];
+        let reporter = Reporter::open(&folder, &runs, secrets, test.clone());
+        let options = RunOptions {
+            environment: &test.setup.environment,
+            repeat_options: None,
+            clusters,
+            reporter: &reporter,
+            reports: &folder,
+            keep_failed: test.setup.request.options.keep,
+            interrupt: Interrupt::never(),
+            jobs: 1,
+            restart_engine_with: None,
+            until: None,
+            watched: plan.watched.as_ref(),
+            allow_commands: self.allows_commands,
+            agent_files: &plan.agent_files,
+            test: &test.inputs,
+        };
+        let outcome = Box::pin(runs::run_all(&options, runs)).await;
+        let mut reports = reporter.finish(&outcome).reports;
+        outcome?;
+        let summary = report::summary(&reports);
+        let report = reports.remove(0);
+        if report.verdict != self.expected {
+            let text = format!(
+                "the verdict of `{}` is {}, not {}\n{summary}",
+                report.scenario, report.verdict, self.expected
+            );
+            return Err(Failure::not_passed(Exit::Failed, text));
+        }
+        print(&summary);
+        Ok(report)
+    }
+}

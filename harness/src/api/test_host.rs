@@ -1,0 +1,59 @@
+//! A test as the program that calls the library. The test runner shows its lines only if it fails.
+
+use crate::cluster::Setup;
+use crate::escape;
+use crate::host::{Host, test_inputs};
+use crate::progress::Progress;
+use crate::runner::TestInputs;
+use crate::runs::Printer;
+use crate::target::Target;
+use crate::timeline::Listener;
+
+#[derive(Clone)]
+pub(super) struct TestHost {
+    pub(super) setup: Setup,
+    pub(super) inputs: TestInputs,
+}
+
+impl TestHost {
+    pub(super) fn new(setup: Setup) -> Self {
+        Self {
+            setup,
+            inputs: test_inputs(),
+        }
+    }
+
+    /// A signal ends a test at once. A handler would change that for the user's whole program.
+    pub(super) fn host(&self) -> Host<'_> {
+        Host {
+            environment: &self.setup.environment,
+            printer: self,
+            interrupted: || Box::pin(std::future::pending()),
+            test: &self.inputs,
+        }
+    }
+}
+
+pub(super) fn print(text: &str) {
+    eprintln!("{}", escape::lines(text));
+}
+
+impl Printer for TestHost {
+    fn message(&self, line: &str) {
+        print(line);
+    }
+
+    fn progress(&self, line: &str) {
+        print(line);
+    }
+
+    fn view(&self) -> Box<dyn AsRef<Progress>> {
+        Box::new(Box::new(self.setup.progress()))
+    }
+
+    /// The steps are in the report.
+    fn listener(&self, _: &str, cluster: &dyn Target) -> Option<Listener> {
+        self.setup.announce(cluster);
+        None
+    }
+}

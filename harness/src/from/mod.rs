@@ -1,0 +1,106 @@
+//! Starts the cluster of a Terraform configuration.
+
+mod source;
+pub mod user_data;
+pub mod values;
+
+use std::path::PathBuf;
+
+use rehearse_nomad::secrets::RunSecrets;
+
+pub(crate) use self::source::{Source, as_written, brief};
+use self::values::TerraformValues;
+use crate::runs::secrets::add_from_file;
+use crate::terraform::VariableOption;
+use crate::terraform::source::read_text;
+
+/// A Terraform configuration for Nomad on AWS, as for `rehearse up --from`. It needs Docker, but neither Terraform nor
+/// an AWS account.
+#[derive(Clone)]
+#[must_use = "a configuration does nothing until it is booted"]
+pub struct Terraform {
+    pub(crate) dir: PathBuf,
+    pub(crate) settings: BootSettings,
+}
+
+/// The options of `--from`, with the same names.
+#[derive(Clone, Default)]
+pub struct BootSettings {
+    pub values: TerraformValues,
+    pub as_written: bool,
+    pub allow_failed_boot: bool,
+    pub boot_image: Option<String>,
+    pub leave_out: Vec<String>,
+    pub only_region: Option<String>,
+    pub open_ports: bool,
+    pub static_join: bool,
+}
+
+impl Terraform {
+    /// Uses the configuration in this folder.
+    pub fn folder(dir: impl Into<PathBuf>) -> Self {
+        Self::with(dir, BootSettings::default())
+    }
+
+    #[doc(hidden)]
+    pub fn with(dir: impl Into<PathBuf>, settings: BootSettings) -> Self {
+        Self {
+            dir: dir.into(),
+            settings,
+        }
+    }
+
+    /// Sets a variable, as `terraform plan -var` does.
+    pub fn var(mut self, name: impl Into<String>, value: impl ToString) -> Self {
+        self.settings
+            .values
+            .options
+            .push(VariableOption::Var(name.into(), value.to_string()));
+        self
+    }
+
+    /// Adds a file with values. Of this and [`Terraform::var`], the later one wins.
+    pub fn var_file(mut self, path: impl Into<PathBuf>) -> Self {
+        self.settings
+            .values
+            .options
+            .push(VariableOption::File(path.into()));
+        self
+    }
+
+    /// Sets a value that only AWS knows, e.g. that of `data.aws_ami.ubuntu.id`.
+    pub fn assume(mut self, address: impl Into<String>, value: impl ToString) -> Self {
+        self.settings
+            .values
+            .assumptions
+            .push((address.into(), value.to_string()));
+        self
+    }
+
+    /// Leaves out a machine, e.g. a bastion, by its name or address.
+    pub fn leave_out(mut self, machine: impl Into<String>) -> Self {
+        self.settings.leave_out.push(machine.into());
+        self
+    }
+
+    /// Uses the cluster that the configuration itself starts, with its own TLS and ACL settings. Otherwise, that one is
+    /// only judged, and a secured copy of it is used.
+    pub fn as_written(mut self) -> Self {
+        self.settings.as_written = true;
+        self
+    }
+
+    pub(crate) fn add_secrets(&self, secrets: &mut RunSecrets) {
+        let names = values::secret_variables(&self.dir);
+        for option in &self.settings.values.options {
+            match option {
+                VariableOption::Var(name, value) if names.contains(name) => secrets.add(value),
+                VariableOption::Var(..) => {}
+                // The boot reports a file that cannot be read.
+                VariableOption::File(path) => {
+                    add_from_file(secrets, &read_text(path).unwrap_or_default())
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,225 @@
+//! Runs the machines' user data, and boots their agents as they are written.
+
+use std::sync::Arc;
+
+use super::{Terraform, user_data};
+use crate::boot::as_written::{AsWritten, Problem};
+use crate::boot::from_terraform::{
+    BootResults, BootSummary, Coverage, Draft, FromError, FromOptions,
+};
+use crate::docker::DockerEngine;
+use crate::failure::Failure;
+use crate::host::Host;
+use crate::process::Runtime;
+use crate::progress::{Event, Progress};
+use crate::runner::AgentFiles;
+use crate::spec::Arch;
+use crate::target::docker::{ClusterRequest, DockerCluster, StateRoot, UpError, tear_down};
+
+impl Terraform {
+    async fn run_user_data(
+        &self,
+        request: &ClusterRequest,
+        host: &Host<'_>,
+    ) -> Result<(Draft<'_>, BootResults, BootSummary), Failure> {
+        let Self { dir, settings } = self;
+        let (configuration, aws, notes) = settings.values.read_counted(dir, false, host.printer)?;
+        let options = FromOptions {
+            dir,
+            inputs: settings.values.inputs_for_placeholders(dir)?,
+            leave_out: &settings.leave_out,
+            only_region: settings.only_region.as_deref(),
+            open_ports: settings.open_ports,
+            static_join: settings.static_join,
+            allow_failed_boot: settings.allow_failed_boot,
+            has_consul: request.companions.consul.is_some(),
+        };
+        let mut draft = Draft::new(configuration, aws, notes, options)?;
+        settings.values.add_downloads(draft.machines())?;
+        let docker = host.connect(request).await?;
+        let mut results = draft.results(settings.boot_image.clone());
+        let booted = user_data::read_agent_files(
+            draft.machines(),
+            dir,
+            &mut results,
+            docker.as_ref(),
+            request.spec.pull,
+            host,
+        )
+        .await?;
+        Ok((draft, results, booted))
+    }
+
+    /// Returns the files that the user data writes for the agents. Starts no agent.
+    #[doc(hidden)]
+    pub async fn agent_files(
+        &self,
+        mut request: ClusterRequest,
+        host: &Host<'_>,
+    ) -> Result<Vec<AgentFiles>, Failure> {
+        (request.runtime, request.companions.consul) = (Some(Runtime::Docker), None);
+        let (_, _, booted) = self.run_user_data(&request, host).await?;
+        Ok(agent_files(&booted))
+    }
+}
+
+fn agent_files(booted: &BootSummary) -> Vec<AgentFiles> {
+    booted
+        .agent_files()
+        .map(|(name, files)| AgentFiles { name, files })
+        .collect()
+}
+
+fn store_recording(results: &BootResults, host: &Host<'_>) -> Result<(), Failure> {
+    host.test
+        .store(&results.recording)
+        .map_err(Failure::environment)
+}
+
+/// A configuration whose user data has run.
+pub struct Source {
+    docker: Arc<dyn DockerEngine>,
+    pub results: BootResults,
+    pub coverage: Coverage,
+    pub agent_files: Vec<AgentFiles>,
+    pub machines: Result<Arc<AsWritten>, Problem>,
+    /// Whether agents were started and did not come up. With `--keep`, they are still there.
+    has_failed_cluster: bool,
+}
+
+impl Source {
+    /// Fills the request with the agents of a Terraform configuration.
+    pub async fn read(
+        terraform: &Terraform,
+        request: &mut ClusterRequest,
+        host: &Host<'_>,
+    ) -> Result<Self, Failure> {
+        if request.runtime.replace(Runtime::Docker) == Some(Runtime::Processes) {
+            let problem = "`--from` runs the machines' user data in a container: it needs Docker";
+            return Err(Failure::input(problem));
+        }
+        let companions = &request.companions;
+        if terraform.settings.as_written
+            && (companions.vault.is_some() || !companions.keys.is_empty())
+        {
+            return Err(Failure::input(
+                "`--as-written` runs only what your files start: leave out `--vault` and `--consul-key`",
+            ));
+        }
+        let (draft, results, booted) = terraform.run_user_data(request, host).await?;
+        let agent_files = agent_files(&booted);
+        let finished = draft.finish(booted, &mut request.spec);
+        if finished.is_err() {
+            store_recording(&results, host)?;
+        }
+        let (coverage, mut machines) = finished?;
+        if let Ok(machines) = &mut machines {
+            machines.is_kept = terraform.settings.as_written;
+        }
+        Ok(Self {
+            docker: host.connect(request).await?,
+            agent_files,
+            results,
+            coverage,
+            machines: machines.map(Arc::new),
+            has_failed_cluster: false,
+        })
+    }
+
+    /// Boots the agents as they are written. Returns their cluster if the user wants to keep it.
+    pub async fn boot(
+        &mut self,
+        Terraform { settings, .. }: &Terraform,
+        request: &ClusterRequest,
+        host: &Host<'_>,
+    ) -> Result<Option<DockerCluster>, Failure> {
+        let started = self.start(request, host).await?;
+        store_recording(&self.results, host)?;
+        match started {
+            Ok(cluster) if settings.as_written => return Ok(Some(cluster)),
+            Ok(cluster) => cluster.tear_down(&Progress::silent()).await?,
+            Err(problem)
+                if settings.as_written || problem.is_fatal() && !settings.allow_failed_boot =>
+            {
+                return Err(FromError::Boot(problem).into());
+            }
+            Err(problem) => self.coverage.problem = Some(problem.to_string()),
+        }
+        if request.options.keep && self.has_failed_cluster {
+            let root = StateRoot::new(&host.environment.state_root);
+            tear_down(
+                &request.spec.name,
+                self.docker.as_ref(),
+                &root,
+                &Progress::silent(),
+            )
+            .await?;
+        }
+        Ok(None)
+    }
+
+    /// Starts the agents with their machines' files. Returns their cluster, or why they form none.
+    async fn start(
+        &mut self,
+        request: &ClusterRequest,
+        host: &Host<'_>,
+    ) -> Result<Result<DockerCluster, Problem>, Failure> {
+        let machines = match &self.machines {
+            Ok(machines) => machines,
+            Err(problem) => return Ok(Err(problem.clone())),
+        };
+        if Arch::host() != Some(request.spec.arch) {
+            let why = "emulated agents are not booted as written";
+            return Ok(Err(Problem::Unknown(why.to_owned())));
+        }
+        let mut request = as_written(request, machines);
+        request.options.ephemeral |= !machines.is_kept && !request.options.keep;
+        let view = host.printer.view();
+        let progress = brief((*view).as_ref(), machines.is_kept);
+        let started = request
+            .start(
+                host.environment,
+                self.docker.clone(),
+                &progress,
+                (host.interrupted)(),
+            )
+            .await;
+        self.has_failed_cluster = started.is_err();
+        Ok(match started {
+            Ok(cluster) => {
+                if let Some(access) = cluster.as_written() {
+                    machines.cover(&mut self.coverage, access);
+                }
+                Ok(cluster)
+            }
+            // The agents' image lacks the tools that such a boot needs.
+            Err(UpError::Ports { source, .. }) if !machines.has_started() => {
+                Err(Problem::Unknown(source.to_string()))
+            }
+            Err(error) => {
+                let seen = machines.observe(error)?;
+                Err(machines.judge(self.results.recording.failed_start.insert(seen)))
+            }
+        })
+    }
+}
+
+/// Returns the cluster whose agents run with their machines' files.
+pub fn as_written(secured: &ClusterRequest, machines: &Arc<AsWritten>) -> ClusterRequest {
+    let mut request = secured.clone();
+    (request.spec, request.companions) = machines.cluster(&secured.spec, &secured.companions);
+    request.machines = Some(machines.clone());
+    request.snapshot = None;
+    request
+}
+
+/// Leaves out the conditions, so that the verdict is not lost among them. Unless the cluster is kept, also leaves out
+/// what the next start reports again.
+pub fn brief(progress: &Progress, is_kept: bool) -> Progress {
+    let progress = progress.clone();
+    Progress::new(move |event| match event {
+        Event::Met { .. } | Event::Waiting { .. } => {}
+        Event::Engine { .. } | Event::Note(_) | Event::TearingDown { .. } if !is_kept => {}
+        event => progress.report(event),
+    })
+}

@@ -1,0 +1,76 @@
+//! Executes user data with progress, until it ends or the user interrupts it.
+
+use std::path::Path;
+use std::time::Duration;
+
+use crate::boot::BootOptions;
+use crate::boot::from_terraform::{self, BootResults, BootSummary};
+use crate::docker::{DockerEngine, labels, remove_labelled};
+use crate::engine;
+use crate::failure::Failure;
+use crate::host::Host;
+use crate::spec::{Arch, Pull};
+use crate::terraform::aws::AwsCluster;
+
+/// Time limit for user data if only the agent's configuration is needed. A script that only waits ends much earlier, so
+/// this is for a busy machine.
+const LIMIT: Duration = Duration::from_secs(90);
+
+/// Prepares the image in which user data runs: the named one, or one that is made here.
+pub async fn prepare(
+    image: Option<&str>,
+    docker: &dyn DockerEngine,
+    pull: Pull,
+    host: &Host<'_>,
+) -> Result<BootOptions, Failure> {
+    let arch = Arch::host()
+        .ok_or_else(|| Failure::environment("this machine's architecture is not supported"))?;
+    let (environment, view) = (host.environment, host.printer.view());
+    let mut supply = engine::Supply::new(environment, docker, (*view).as_ref());
+    supply.pull = pull;
+    Ok(BootOptions {
+        image: supply.workbench(image, arch).await?,
+        platform: arch.platform(),
+        limit: LIMIT,
+        run: format!("boot-{:08x}", rand::random::<u32>()),
+        again: false,
+        started_is_enough: false,
+    })
+}
+
+/// Gives the machines the agents that their user data sets up. Fails only if it is interrupted.
+pub async fn read_agent_files(
+    cluster: &mut AwsCluster,
+    dir: &Path,
+    results: &mut BootResults,
+    docker: &dyn DockerEngine,
+    pull: Pull,
+    host: &Host<'_>,
+) -> Result<BootSummary, Failure> {
+    let options = match prepare(results.image.as_deref(), docker, pull, host).await {
+        Ok(options) => BootOptions {
+            started_is_enough: true,
+            ..options
+        },
+        Err(failure) => return Ok(BootSummary::not_executed(&failure.one_line())),
+    };
+    let _spinner = host.printer.view();
+    let read = from_terraform::read_agent_files(cluster, dir, results, docker, &options);
+    unless_interrupted(docker, &options, host, read).await
+}
+
+/// Runs a future that creates containers. After an interrupt, removes them and returns an error.
+pub async fn unless_interrupted<T>(
+    docker: &dyn DockerEngine,
+    options: &BootOptions,
+    host: &Host<'_>,
+    work: impl Future<Output = T>,
+) -> Result<T, Failure> {
+    tokio::select! {
+        done = work => Ok(done),
+        () = (host.interrupted)() => {
+            remove_labelled(docker, labels::RUN, &options.run).await?;
+            Err(Failure::interrupted())
+        }
+    }
+}

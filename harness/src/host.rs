@@ -1,0 +1,54 @@
+//! The program in which clusters are started: the command, or a test.
+
+use std::sync::Arc;
+
+use futures::future::BoxFuture;
+
+use crate::docker::DockerEngine;
+use crate::environment::Environment;
+use crate::failure::Failure;
+use crate::process;
+use crate::runner::{MachineLoad, TestInputs};
+use crate::runs::Printer;
+use crate::target::docker::ClusterRequest;
+
+/// What the library needs of the program that calls it.
+pub struct Host<'h> {
+    pub environment: &'h Environment,
+    pub printer: &'h dyn Printer,
+    /// Returns a future that ends when the user interrupts the program.
+    pub interrupted: fn() -> BoxFuture<'static, ()>,
+    pub test: &'h TestInputs,
+}
+
+impl Host<'_> {
+    /// Returns the engine for a new cluster.
+    pub async fn connect(
+        &self,
+        request: &ClusterRequest,
+    ) -> Result<Arc<dyn DockerEngine>, Failure> {
+        let print = |note: String| self.printer.message(&format!("note: {note}"));
+        Ok(process::connect(
+            request.runtime,
+            self.environment,
+            request.options.timeout,
+            &print,
+        )
+        .await?)
+    }
+}
+
+/// Reads the variables that the tests of `rehearse` itself set.
+pub fn test_inputs() -> TestInputs {
+    let load = match std::env::var("REHEARSE_TEST_LOAD").as_deref() {
+        Ok("calm") => Some(MachineLoad::calm()),
+        Ok("busy") => Some(MachineLoad::busy()),
+        _ => None,
+    };
+    let recording = std::env::var_os("REHEARSE_TEST_RECORDING").map(Into::into);
+    TestInputs {
+        load,
+        recording,
+        ..TestInputs::default()
+    }
+}

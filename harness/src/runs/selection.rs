@@ -1,0 +1,91 @@
+//! Finds and reads the scenarios that the user has named.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use super::SCENARIO_FOLDER;
+use crate::causes::with_causes;
+use crate::escape;
+use crate::failure::Failure;
+use crate::scenario::{self, Problem, Scenario, Script};
+
+/// Names, patterns or paths of scenarios, and the values of their variables.
+#[derive(Clone, Default)]
+pub struct Selection {
+    pub patterns: Vec<String>,
+    pub values: BTreeMap<String, String>,
+}
+
+impl Selection {
+    /// Returns each scenario with the argument that names it on the command line. Reports all problems at once. The
+    /// values may also set the variables `of_terraform`.
+    pub fn read(&self, of_terraform: &[String]) -> Result<Vec<(String, Scenario)>, Failure> {
+        let scripts = self.find()?;
+        let mut scenarios = Vec::new();
+        let mut problems: Vec<Problem> = Vec::new();
+        for script in &scripts {
+            match script.read(&self.values) {
+                Ok(scenario) => scenarios.push(scenario),
+                Err(error) => problems.extend(error.problems),
+            }
+        }
+        if !problems.is_empty() {
+            let text_of = |file: &str| {
+                let script = scripts.iter().find(|script| script.file == file);
+                script.map(|script| script.text.as_str())
+            };
+            return Err(Failure::of_problems(&problems, text_of)
+                .hint("rehearse scenario new NAME    # writes an example that works"));
+        }
+        self.refuse_unknown(&scenarios, of_terraform)?;
+        Ok(scripts.iter().map(argument).zip(scenarios).collect())
+    }
+
+    pub fn find(&self) -> Result<Vec<Script>, Failure> {
+        scenario::chosen(&self.patterns, Path::new(SCENARIO_FOLDER)).map_err(|errors| {
+            let messages: Vec<_> = errors.iter().map(|error| with_causes(error)).collect();
+            Failure::input(messages.join("\n")).hint("rehearse scenario list")
+        })
+    }
+
+    /// Returns an error if a variable does not exist in any of the scenarios: its name is probably misspelt.
+    fn refuse_unknown(
+        &self,
+        scenarios: &[Scenario],
+        of_terraform: &[String],
+    ) -> Result<(), Failure> {
+        let known: Vec<_> = scenarios
+            .iter()
+            .flat_map(|scenario| scenario.variables.iter())
+            .map(|variable| variable.name.as_str())
+            .chain(of_terraform.iter().map(String::as_str))
+            .collect();
+        let owners = if of_terraform.is_empty() {
+            "none of the selected scenarios"
+        } else {
+            "neither the configuration nor a selected scenario"
+        };
+        let unknown: Vec<_> = self
+            .values
+            .iter()
+            .filter(|(name, _)| !known.contains(&name.as_str()))
+            .map(|(name, _)| {
+                let hint = crate::grammar::suggest(name, known.iter().copied());
+                format!("{owners} has a variable `{name}`{hint}")
+            })
+            .collect();
+        if unknown.is_empty() {
+            return Ok(());
+        }
+        Err(Failure::input(escape::joined(&unknown)))
+    }
+}
+
+/// Returns the argument that names a scenario on the command line: its name, or the path of its file if that is in
+/// another folder.
+fn argument(script: &Script) -> String {
+    match &script.folder {
+        Some(folder) if folder != Path::new(SCENARIO_FOLDER) => script.file.clone(),
+        _ => script.name.clone(),
+    }
+}

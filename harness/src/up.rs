@@ -1,0 +1,77 @@
+//! Starts one cluster, for `rehearse up` and for tests.
+
+use crate::boot::from_terraform::Coverage;
+use crate::failure::Failure;
+use crate::from::{Source, Terraform, brief};
+use crate::host::Host;
+use crate::jobs::Files;
+use crate::runs::ignored_settings;
+use crate::target::Target as _;
+use crate::target::docker::{ClusterRequest, DockerCluster};
+
+/// A cluster that is ready.
+pub struct Started {
+    pub cluster: DockerCluster,
+    /// What the boot of its Terraform configuration has tested.
+    pub coverage: Option<Coverage>,
+}
+
+impl Started {
+    /// Returns why it does not show that the same cluster comes up with real Nomad on AWS.
+    pub fn weakness(&self) -> Option<String> {
+        let simulated = self
+            .cluster
+            .engine()
+            .simulated
+            .then_some("the agents are simulated");
+        self.coverage
+            .as_ref()
+            .and_then(Coverage::weakness)
+            .or(simulated)
+            .map(str::to_owned)
+    }
+}
+
+/// Starts a cluster that fits the jobs. With a configuration, its boot is judged first.
+pub async fn start(
+    mut request: ClusterRequest,
+    from: Option<&Terraform>,
+    jobs: Option<&Files>,
+    host: &Host<'_>,
+) -> Result<Started, Failure> {
+    let mut source = None;
+    if let Some(terraform) = from {
+        source = Some(Source::read(terraform, &mut request, host).await?);
+    }
+    if let Some(jobs) = jobs {
+        jobs.adapt_cluster(&mut request);
+    }
+    request.validate()?;
+    let mut as_written = None;
+    if let (Some(terraform), Some(source)) = (from, &mut source) {
+        as_written = source.boot(terraform, &request, host).await?;
+    }
+    let cluster = match as_written {
+        Some(cluster) => cluster,
+        None => {
+            let docker = host.connect(&request).await?;
+            let view = host.printer.view();
+            let mut progress = (*view).as_ref().clone();
+            if from.is_some() {
+                progress = brief(&progress, true);
+            }
+            request
+                .start(host.environment, docker, &progress, (host.interrupted)())
+                .await?
+        }
+    };
+    let mut coverage = None;
+    if let Some(source) = source {
+        source.results.write(cluster.folder());
+        coverage = Some(source.coverage.with_engine(cluster.record()));
+    }
+    for warning in ignored_settings::warnings(&cluster).await {
+        host.printer.message(&format!("warning: {warning}"));
+    }
+    Ok(Started { cluster, coverage })
+}
