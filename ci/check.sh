@@ -29,7 +29,8 @@ check_format() {
   if shellcheck=$(find_program shellcheck 0.11.0); then
     # Left out: notes about `$` in single quotes, `\` in echo, and `tr a-z A-Z`, which these scripts use on purpose.
     "$shellcheck" --external-sources --exclude=SC2016,SC2018,SC2019,SC2028 .ci/run ci/{.,*,vm/live}/*.sh \
-      jobs/shop/*.sh terraform/scripts/*.sh harness/tests/machines/guest/*.sh harness/live/src/cluster/scripts/*.sh
+      jobs/shop/*.sh examples/*/*.sh \
+      terraform/scripts/*.sh harness/tests/machines/guest/*.sh harness/live/src/cluster/scripts/*.sh
     # The shims are the parts of one script. They match with patterns in variables, and store names of commands.
     cat harness/first-boot/src/shims/{base,packages,fetch,cloud,agents,main}.sh |
       "$shellcheck" --severity=warning --exclude=SC2163,SC2164,SC2209,SC2254 -
@@ -43,7 +44,7 @@ check_format() {
   fi
   if cargo fmt --version >/dev/null 2>&1; then
     cargo fmt --all --check
-    rustfmt --check --edition 2024 fuzz/fuzz_targets/*.rs # not part of the workspace
+    rustfmt --check --edition 2024 fuzz/fuzz_targets/*.rs examples/*/tests/{*,*/main}.rs # not part of the workspace
   else
     missing "rustfmt is not installed: formatting was not checked"
   fi

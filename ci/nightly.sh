@@ -20,6 +20,7 @@
 #   upgrade-OLD-NEW      the scenarios that upgrade a cluster
 #   versions             the tests that compare versions of Nomad: known bugs, and upgrades of snapshots
 #   live                 every scenario that can run on a live cluster, on the test machines; needs root at first
+#   library              examples/cargo-test on real Nomad, and its shared tests 20 times under each runner
 #   testcontainers       the test of this optional feature, for which many crates are compiled again
 #   shop                 the application in jobs/shop on real Nomad, with requests through its proxy
 #   terraform            changes of terraform/, and roll.sh, on a simulated AWS API
@@ -38,7 +39,7 @@ parts=(
   scenarios-{1.7.7,1.9.7,1.11.3}
   conformance-{1.7.7,1.9.7,1.11.3}
   upgrade-1.7.7-1.9.7 upgrade-1.9.7-1.11.3
-  versions live testcontainers shop terraform macos vm vm-live
+  versions live library testcontainers shop terraform macos vm vm-live
 )
 upgrades=(server-upgrade client-upgrade upgrade-keeps-everything cluster-upgrade)
 of_processes=(servers-replaced new-addresses ec2-api-away) # containers cannot run them
@@ -153,6 +154,12 @@ run_part() {
       cargo build --quiet --locked --package nomad-harness
       REHEARSE_AGENT=$(realpath "$target/debug/rehearse") REHEARSE_REQUIRE=long,docker \
         cargo test --locked -p rehearse-cluster --no-default-features --features testcontainers --test dev_agent
+      ;;
+    library)
+      scratch=$(mktemp -d)
+      trap 'rm -rf "$scratch"' EXIT
+      ci/checks/outside.sh "$scratch" --nomad
+      ci/checks/outside.sh "$scratch" --repeat
       ;;
     shop) run_shop ;;
     terraform) ci/checks/terraform-changes.sh ;;

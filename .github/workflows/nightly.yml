@@ -27,6 +27,7 @@ jobs:
           - upgrade-1.9.7-1.11.3
           - versions
           - live
+          - library
           - testcontainers
           - shop
           - terraform

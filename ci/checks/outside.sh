@@ -1,62 +1,135 @@
 #!/usr/bin/env bash
-# Tests docs/cargo-test.md as a new user would: a crate outside the workspace, with exactly the two blocks of that page,
-# without Nomad, without a network and without `rehearse`. It runs with Docker, and without.
+# Tests the library as a user would: with a copy of examples/cargo-test outside the workspace, and without `rehearse`.
 #
-#   ci/checks/outside.sh                  builds and tests it in a temporary folder
-#   ci/checks/outside.sh FOLDER           in this folder, which is kept
+#   ci/checks/outside.sh                  builds it in a temporary folder, and runs it on simulated agents
+#   ci/checks/outside.sh FOLDER           the same in this folder, which is kept
 #   ci/checks/outside.sh FOLDER --no-run  only builds it there
+#   ci/checks/outside.sh FOLDER --nomad   runs it on Nomad 1.11.3
+#   ci/checks/outside.sh FOLDER --repeat  runs the tests that share a cluster 20 times under each runner
 #
-# Needs root, to hide Docker and the network from the test.
+# Needs root, to make the image and to hide Docker from a test.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+. ci/lib/tests.sh
 
+project=$PWD
+target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 scratch=$(realpath -m "${1:-$(mktemp -d)}")
 [ $# -gt 0 ] || trap 'rm -rf "$scratch"' EXIT
-mkdir -p "$scratch/user/tests" "$scratch/user/src"
-ln -sfn "$PWD" "$scratch/rehearse"
 
-block() {
-  awk -v start="\`\`\`$1" '$0 == "```" { on = 0 } on { print } $0 == start { on = 1 }' docs/cargo-test.md
+fail() {
+  echo "error: $1" >&2
+  exit 1
 }
-{
-  printf '[package]\nname = "user"\nedition = "2024"\n\n'
-  block toml
-  # With our profile and our build folder, most dependencies are compiled already.
-  awk '/^\[/ { on = /^\[profile\.dev(\]|\.package\.("\*"|sha2|ring))/ } on' Cargo.toml
-} >"$scratch/user/Cargo.toml"
-block rust >"$scratch/user/tests/cluster.rs"
-: >"$scratch/user/src/lib.rs"
-cp Cargo.lock "$scratch/user" # these versions are downloaded already
 
-target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
-cd "$scratch/user"
+build() {
+  mkdir -p "$scratch/user"
+  ln -sfn "$project" "$scratch/rehearse"
+  # With our versions, our profile and our build folder, most dependencies are compiled already.
+  cp -pr Cargo.lock examples/cargo-test/{infra,jobs,scenarios,tests} "$scratch/user"
+  {
+    sed 's|\.\./\.\./harness|../rehearse/harness|' examples/cargo-test/Cargo.toml
+    printf '[lints.rust]\nwarnings = "deny"\n'
+    awk '/^\[/ { on = /^\[profile\.dev(\]|\.package\.("\*"|sha2|ring))/ } on' Cargo.toml
+  } >"$scratch/user/Cargo.toml"
+  cd "$scratch/user"
+  export CARGO_TARGET_DIR=$target RUSTC_WORKSPACE_WRAPPER=clippy-driver
+  local built name tree
+  built=$(cargo test --quiet --no-run --message-format json-render-diagnostics)
+  for name in shop scenarios; do # away from `rehearse`
+    cp -p "$(sed -n 's/.*"executable":"\([^"]*\/'"$name"'-[^"]*\)".*/\1/p' <<<"$built")" "$name-test"
+  done
+  tree=$(cargo tree --quiet --prefix none)
+  ! grep -E '^(crossterm|indicatif|clap_complete) ' <<<"$tree" || fail "tests compile parts of the command"
+}
+
+# Runs tests, and keeps their output in the file `output`. $1: a text that it must have; others: the command.
+expect() {
+  "${@:2}" >output 2>&1 || true
+  has "$1"
+  echo "${*:2}: $(grep -E '^test result|Summary' output)"
+}
+
+has() {
+  grep -qE -- "$1" output || fail "$(cat output)"$'\n'"the output above lacks \`$1\`"
+}
+
+passes() {
+  expect '^test result: ok. [1-9]' "$@"
+}
+
+passes_in_nextest() {
+  expect 'Summary.* ([1-9][0-9]*) tests? run: \1 passed(,|$)' cargo nextest run --test-threads 2 "$@"
+}
+
+check_failures() {
+  local test
+  for test in by_an_error by_a_panic; do
+    expect '0 passed; 1 failed' ./shop-test --ignored "$test"
+    has '^rehearse: SIMULATED agent'
+    [ -s "$(sed -n 's/^logs of .*): //p' output)/server-1.log" ] || fail "\`$test\` has left no logs"
+  done
+  REHEARSE_KEEP_CLUSTER=1 expect 'kept: cluster' ./shop-test --ignored by_a_panic
+  has 'rehearse::docker.*/containers/create'
+  has 'rehearse::nomad.*/v1/nodes'
+  local kept token
+  kept=$(ls "$XDG_STATE_HOME/rehearse")
+  token=$(cat "$XDG_STATE_HOME/rehearse/$kept/management.token")
+  "$target/debug/rehearse" down "$kept"
+  ! grep -qFf <(echo "$token") output || fail "the log of requests has the token"
+}
+
+# A shared cluster is removed after its runner has ended.
+check_nothing_is_left() {
+  local limit=$((SECONDS + 60)) left
+  while
+    left=$(
+      find "$XDG_STATE_HOME" -type f
+      docker ps --all --quiet --filter "ancestor=$image"
+      docker network ls --format '{{.Label "rehearse.folder"}}' | grep -F "$XDG_STATE_HOME" || true
+    )
+    [ -n "$left" ]
+  do
+    [ "$SECONDS" -lt "$limit" ] || fail "the tests have left: $left"
+    sleep 0.2
+  done
+}
+
 unset "${!REHEARSE_@}"
-built=$(cargo test --offline --quiet --no-run --test cluster --target-dir "$target" --message-format json-render-diagnostics)
-cp "$(sed -n 's/.*"executable":"\([^"]*\)".*/\1/p' <<<"$built")" user-test # away from `rehearse`
+build
 [ "${2:-}" != --no-run ] || exit 0
 
-run() {
-  local label=$1 output
-  shift
-  # No release server listens at this port.
-  output=$(XDG_STATE_HOME=$scratch/state XDG_CACHE_HOME=$scratch/cache REHEARSE_RELEASES=http://127.0.0.1:1 \
-    "$@" env PATH= ./user-test 2>&1) || true
-  if ! grep -q '^test result: ok. 1 passed' <<<"$output"; then
-    printf '%s\nerror: the test of docs/cargo-test.md fails %s\n' "$output" "$label" >&2
-    exit 1
-  fi
-  echo "$label: $(grep '^test result' <<<"$output")"
-}
-
-images() {
-  docker images --quiet --filter "label=rehearse.origin=simulator $(dpkg --print-architecture) $(find "$PWD" -name rehearse-agent -path '*.rehearse/*')"
-}
-
-run "with Docker" env
-image=$(images)
-if [ -z "$image" ]; then
-  echo "error: the test did not use Docker" >&2
-  exit 1
-fi
-docker rmi "$image" >/dev/null
-run "without Docker" unshare --mount --net sh -c 'mount -t tmpfs none /run && ip link set lo up && exec "$@"' sh
+install_nextest_if_missing
+image=$("$project/examples/cargo-test/image.sh")
+export XDG_STATE_HOME=$scratch/state REHEARSE_PULL=never REHEARSE_TEST_LOAD=calm RUST_TEST_THREADS=2
+case ${2:-} in
+  --nomad)
+    REHEARSE_NOMAD_BINARY=$("$project/ci/nomad.sh")
+    export REHEARSE_NOMAD_BINARY
+    passes ./shop-test --test-threads 1 # the shared cluster runs beside each test's own
+    has '^(test .*)?rehearse: Nomad 1.11.3'
+    passes ./scenarios-test
+    ;;
+  --repeat)
+    export REHEARSE_ENGINE=simulator
+    for _ in {1..20}; do
+      passes ./shop-test --test-threads 4 shared::
+      passes_in_nextest shared::
+    done
+    ;;
+  *)
+    export REHEARSE_ENGINE=simulator
+    RUST_MIN_STACK=1500000 passes ./shop-test # the rest of a test's 2 MiB is for the user
+    expect '^test result: ok. 1 passed' ./scenarios-test leader-freezes
+    passes_in_nextest shared::small follower-dies
+    passes unshare --mount --net sh -c 'mount -t tmpfs none /run && ip link set lo up && PATH= ./shop-test shared::'
+    check_nothing_is_left
+    check_failures
+    ;;
+esac
+check_nothing_is_left
+docker images --format '{{.Repository}}:{{.Tag}}' --filter label=rehearse.origin | while read -r tag; do
+  origin=$(docker image inspect --format '{{index .Config.Labels "rehearse.origin"}}' "$tag")
+  [[ $origin != *" $PWD/"* ]] || docker image rm "$tag" >/dev/null
+done
+docker image rm "$image" >/dev/null

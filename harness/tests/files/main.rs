@@ -1,5 +1,6 @@
 //! Tests without a cluster: of what the command does with users' files, and of this repository's own files.
 
+mod example;
 mod forgotten_files;
 mod growth;
 mod hostile_text;
@@ -19,6 +20,7 @@ mod workflows;
 
 fn main() {
     needs::run([
+        example::tests(),
         forgotten_files::tests(),
         growth::tests(),
         hostile_text::tests(),

@@ -1,0 +1,1 @@
+nomad_harness::scenario_tests!("scenarios");

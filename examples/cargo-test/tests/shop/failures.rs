@@ -1,0 +1,70 @@
+use nomad_harness::prelude::*;
+
+async fn error_of(job: Job) -> TestResult<String> {
+    let cluster = Cluster::builder().shared().await?;
+    Ok(format!("{:?}", cluster.deploy(job).await.unwrap_err()))
+}
+
+#[tokio::test]
+async fn a_mistake_in_the_file_has_its_line() -> TestResult {
+    let error = error_of(Job::file("jobs/misspelt.nomad.hcl")).await?;
+    assert!(
+        error.contains("jobs/misspelt.nomad.hcl") && error.contains(".hcl:3"),
+        "{error}"
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_misspelt_variable_is_refused() -> TestResult {
+    let error = error_of(Job::file("jobs/web.nomad.hcl").var("greting", "hi")).await?;
+    assert!(error.contains("did you mean `greeting`"), "{error}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_missing_image_gets_no_stand_in() -> TestResult {
+    let error = error_of(Job::file("jobs/web.nomad.hcl").var("image", "localhost/none:1")).await?;
+    assert!(
+        error.contains("cannot run its own program") && error.contains("localhost/none:1"),
+        "{error}"
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_failed_task_leaves_its_output_but_not_its_password() -> TestResult {
+    let cluster = Cluster::builder().shared().await?;
+    let job = Job::file("jobs/migrate.nomad.hcl").var("password", "battery-staple");
+    let error = cluster.deploy(job).await.unwrap_err().to_string();
+    let logs = cluster.log_folder().to_owned();
+    drop(cluster);
+    for text in [
+        error,
+        std::fs::read_to_string(logs.join("job-migrate.log"))?,
+    ] {
+        assert!(text.contains("cannot log in with (secret)"), "{text}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+#[ignore = "it fails, to show what that looks like"]
+async fn by_an_error() -> TestResult {
+    let cluster = Cluster::builder().servers(1).clients(1).start().await?;
+    let job = Job::file("jobs/migrate.nomad.hcl").var("password", "battery-staple");
+    cluster.deploy(job).await?;
+    Ok(())
+}
+
+#[tokio::test]
+#[ignore = "it fails, to show what that looks like"]
+async fn by_a_panic() -> TestResult {
+    tracing_subscriber::fmt()
+        .with_max_level(tracing_subscriber::filter::LevelFilter::DEBUG)
+        .with_test_writer()
+        .init();
+    let cluster = Cluster::builder().servers(1).clients(1).start().await?;
+    assert_eq!(cluster.api().await?.nodes().await?.len(), 2);
+    Ok(())
+}

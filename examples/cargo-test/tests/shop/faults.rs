@@ -1,0 +1,53 @@
+use nomad_harness::prelude::*;
+
+#[tokio::test]
+async fn a_killed_leader_is_replaced_and_answers_after_its_start() -> TestResult {
+    let cluster = Cluster::builder().clients(1).start().await?;
+    let old = cluster.leader().await?;
+    old.kill().await?;
+    assert_ne!(cluster.leader().await?.name(), old.name());
+    old.start().await?;
+    old.api().stale().leader().await?;
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_partitioned_leader_is_replaced_and_votes_again() -> TestResult {
+    let cluster = Cluster::builder().clients(1).start().await?;
+    let old = cluster.leader().await?;
+    old.isolate().await?;
+    assert_ne!(cluster.leader().await?.name(), old.name());
+    cluster.heal().await?;
+    assert_eq!(old.api().peers().await?.len(), 3);
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_api_is_not_that_of_a_frozen_server() -> TestResult {
+    let cluster = Cluster::builder().clients(1).start().await?;
+    cluster.leader().await?.pause().await?;
+    assert_eq!(cluster.api().await?.nodes().await?.len(), 1);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_drain_moves_the_shop() -> TestResult {
+    let cluster = Cluster::builder().servers(1).start().await?;
+    let web = cluster.deploy("jobs/web.nomad.hcl").await?;
+    let instance = cluster.api().await?.job_allocations("web").await?.remove(0);
+    let client = cluster.agent(&instance.node_name).unwrap();
+    cluster.drain(client).await?;
+    assert_ne!(web.address("http").await?.ip(), client.info().address);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_healed_client_gets_work_again() -> TestResult {
+    let cluster = Cluster::builder().servers(1).clients(1).start().await?;
+    let client = cluster.clients().next().unwrap();
+    cluster.inject(Fault::Ineligible, client).await?;
+    client.kill().await?;
+    cluster.heal().await?;
+    cluster.deploy("jobs/migrate.nomad.hcl").await?;
+    Ok(())
+}
