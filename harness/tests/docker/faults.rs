@@ -18,6 +18,7 @@ crate::tests! {
     a_late_line_has_the_requested_delay_and_heals_completely: [Docker, Netem],
     an_agent_with_a_damaged_log_stops_and_healing_resets_its_data_once: [Docker],
     a_full_disk_stops_the_agent_and_healing_loses_no_data: [Docker],
+    the_clock_of_each_agent_can_be_set: [Docker],
     faults_on_one_server: [Docker],
     little_memory_sets_a_limit_above_the_current_use_and_healing_removes_it: [Docker, Limits],
 }
@@ -357,4 +358,29 @@ async fn a_disk_without_a_size_limit_is_not_filled(cluster: &Cluster) {
     let error = target.fill(server.name()).await.unwrap_err();
     let text = error.source.to_string();
     assert!(text.contains("not `data fill /opt/nomad/data`"), "{text}");
+}
+
+async fn the_clock_of_each_agent_can_be_set() {
+    let sandbox = Sandbox::new().await;
+    let cluster = sandbox
+        .builder()
+        .servers(1)
+        .clients(1)
+        .start()
+        .await
+        .unwrap();
+    for agent in cluster.agents() {
+        cluster.target().set_clock(agent.name(), 60).await.unwrap();
+        let has_logged = || async {
+            let log = agent.logs(20).await.unwrap();
+            if log.contains("the clock is ahead") {
+                Look::Done(())
+            } else {
+                Look::NotYet(log)
+            }
+        };
+        eventually(SOON, TICK, "a new time", has_logged)
+            .await
+            .unwrap();
+    }
 }

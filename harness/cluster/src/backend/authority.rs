@@ -7,7 +7,7 @@ use super::certificates::PaperError;
 use crate::agent_config::{CONFIG_DIR, TLS_DIR};
 use crate::nomad::ApiError;
 use crate::spec::AgentName;
-use crate::target::{CertificateKind, Signer};
+use crate::target::{Capability, CertificateKind, Signer, Target as _};
 use crate::tls::{Authority, CA_FILE};
 
 /// The authority could not be replaced.
@@ -64,7 +64,11 @@ impl DockerCluster {
         // An agent that does not run reads it when it starts.
         let container = self.container(agent);
         if self.runs(container).await {
-            self.docker.signal_container(container, "USR1").await?;
+            // The tool `unit` would take SIGUSR1 as the order to stop its agent.
+            let has_unit =
+                self.runs_tasks(agent) && self.capabilities.contains(&Capability::KeepTasks);
+            let signal = if has_unit { "WINCH" } else { "USR1" };
+            self.docker.signal_container(container, signal).await?;
         }
         Ok(())
     }

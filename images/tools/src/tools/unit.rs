@@ -1,7 +1,8 @@
 //! `unit FOLDER -- COMMAND`: runs a client's agent, and can end it alone, like systemd with `KillMode=process`.
 //!
 //! Normally it passes signals on, and ends with the agent, which ends the container and all tasks. After SIGUSR1, it
-//! stops the agent and stays. A second SIGUSR1 kills the agent, and SIGUSR2 starts it again.
+//! stops the agent and stays. A second SIGUSR1 kills the agent, and SIGUSR2 starts it again. To send SIGUSR1 to the
+//! agent itself, send SIGWINCH.
 
 use std::io;
 use std::os::unix::process::ExitStatusExt as _;
@@ -59,7 +60,7 @@ async fn serve(folder: &Path, program: &str, args: &[String]) -> io::Result<u8> 
             std::fs::write(folder.join(STOPPED), code.to_string())?;
             then = match signals.recv().await {
                 Some(Signal::SIGUSR2) => Then::Start,
-                Some(Signal::SIGUSR1 | Signal::SIGHUP) => Then::Stay,
+                Some(Signal::SIGUSR1 | Signal::SIGHUP | Signal::SIGWINCH) => Then::Stay,
                 _ => Then::End,
             };
         }
@@ -94,6 +95,7 @@ async fn wait(
             (Signal::SIGUSR1, _) => (Some(Signal::SIGTERM), Then::Stay),
             (Signal::SIGUSR2, Then::End) => (None, Then::End),
             (Signal::SIGUSR2, _) => (None, Then::Start),
+            (Signal::SIGWINCH, then) => (Some(Signal::SIGUSR1), then),
             (Signal::SIGHUP, then) => (Some(received), then),
             _ => (Some(received), Then::End),
         };
@@ -102,9 +104,9 @@ async fn wait(
 }
 
 fn signals() -> io::Result<UnboundedReceiver<Signal>> {
-    use Signal::{SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
+    use Signal::{SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGWINCH};
     let (sender, receiver) = unbounded_channel();
-    for kind in [SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2] {
+    for kind in [SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGWINCH] {
         let (mut stream, sender) = (signal(SignalKind::from_raw(kind as i32))?, sender.clone());
         crate::task::spawn(async move {
             while stream.recv().await.is_some() && sender.send(kind).is_ok() {}
