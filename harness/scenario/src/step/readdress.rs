@@ -1,15 +1,21 @@
 //! Restarts servers with other addresses. In a cloud, machines may get a new address when they are stopped
 //! and started.
 
+use std::time::Duration;
+
 use futures::future::join_all;
 
 use super::{Choice, Form, Injection, Label, Scene, Step, StepError};
+use crate::failure_kind::FailureKind;
 use crate::fault::Fault;
 use crate::grammar::{Arg, Type};
 use crate::pick::Pick;
+use crate::poll::{Look, eventually};
 use crate::spec::AgentName;
 use crate::timeline::Kind;
 
+const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
+const INTERVAL: Duration = Duration::from_millis(50);
 const TIMELINE_NAME: &str = "readdress";
 
 pub(super) const FORM: Form = Form {
@@ -34,6 +40,24 @@ pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepErro
     scene.record_permanent_change(&format!("{names} have new addresses"));
     let moved = async { Ok(scene.target.readdress(&picked, false).await?) };
     while_stopped(scene, &picked, TIMELINE_NAME, moved).await?;
+    // A check that there is no leader needs an answer from each.
+    for server in &picked {
+        let api = scene.target.api(server).stale();
+        let answers = || async {
+            match api.leader().await {
+                Err(error) if error.status().is_none() => Look::Silent(error.to_string()),
+                _ => Look::Done(()),
+            }
+        };
+        let answered = eventually(
+            scene.allowed(ANSWERS_WITHIN),
+            INTERVAL,
+            "an answer at the new address",
+            answers,
+        )
+        .await;
+        answered.map_err(|error| FailureKind::NoAnswer.error(error.to_string()))?;
+    }
     Ok(format!("new addresses: {names}"))
 }
 
