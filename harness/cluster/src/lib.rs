@@ -34,6 +34,7 @@ pub mod doctor;
 pub mod emulation;
 #[doc(hidden)]
 pub mod engine;
+mod former_names;
 #[doc(hidden)]
 pub mod pki;
 #[doc(hidden)]

@@ -78,9 +78,4 @@ impl Progress {
     pub fn report(&self, event: Event) {
         (self.0)(event);
     }
-
-    /// The old name of [`Progress::report`].
-    pub fn tell(&self, event: Event) {
-        self.report(event);
-    }
 }

@@ -6,6 +6,7 @@ pub mod attach;
 #[doc(hidden)]
 pub mod aws;
 pub mod cluster;
+mod former_names;
 
 use rehearse_nomad::client as nomad;
 use rehearse_nomad::{environment, escape, poll, spec, target};

@@ -25,6 +25,7 @@ pub mod escape;
 pub mod exit;
 #[doc(hidden)]
 pub mod files;
+mod former_names;
 #[doc(hidden)]
 pub mod interrupt;
 #[doc(hidden)]

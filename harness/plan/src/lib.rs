@@ -4,6 +4,7 @@
 #![doc(hidden)]
 
 pub mod aws;
+mod former_names;
 pub mod job_check;
 pub mod lint;
 

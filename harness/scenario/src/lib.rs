@@ -7,6 +7,7 @@ pub mod adapt;
 mod diagnosis;
 mod failure_kind;
 pub mod fault;
+mod former_names;
 #[doc(hidden)]
 pub mod grammar;
 #[doc(hidden)]

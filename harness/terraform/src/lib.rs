@@ -16,6 +16,7 @@ mod data;
 pub mod definition;
 mod fetched;
 mod files;
+mod former_names;
 mod index;
 mod instance;
 mod json;
@@ -47,7 +48,7 @@ pub use rehearse_hcl::{detail, functions, provenance};
 pub use self::address::without_keys;
 pub use self::eval::EvalError;
 #[expect(deprecated, reason = "the old name stays available")]
-pub use self::plan_json::read_told;
+pub use self::former_names::read_told;
 pub use self::plan_json::{PlanJsonError, STANDARD_INPUT, read_plan_json, read_stream, read_text};
 pub use self::private_files::is_private as is_private_file;
 pub use self::read::{ReadError, read};

@@ -10,10 +10,10 @@
 mod probe;
 mod repair;
 
+#[expect(deprecated, reason = "the old name stays available")]
+pub use crate::former_names::mend;
 pub use probe::{ProbeError, probe};
 pub use rehearse_nomad::emulation::{End, Fault, NotWorking, Rates, Working, fault_in_log, judge};
-#[expect(deprecated, reason = "the old name stays available")]
-pub use repair::mend;
 pub use repair::{EngineHost, repair_command};
 
 /// The former name of [`EngineHost`].

@@ -72,13 +72,6 @@ pub fn repair_command(fault: &Fault, arch: Arch, place: EngineHost) -> String {
     }
 }
 
-/// The old name of [`repair_command`].
-#[deprecated(note = "use `repair_command`")]
-#[must_use]
-pub fn mend(fault: &Fault, arch: Arch, place: EngineHost) -> String {
-    repair_command(fault, arch, place)
-}
-
 /// QEMU's name for the architecture's emulator.
 fn emulator(arch: Arch) -> &'static str {
     match arch {

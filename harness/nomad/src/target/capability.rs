@@ -128,12 +128,6 @@ impl Capability {
         }
     }
 
-    /// The old name of [`Capability::how_to_enable`].
-    #[must_use]
-    pub fn had_by(self) -> Option<&'static str> {
-        self.how_to_enable()
-    }
-
     /// Returns its name in scenarios and messages, e.g. `stop-start`.
     #[must_use]
     pub fn word(self) -> String {

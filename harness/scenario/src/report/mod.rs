@@ -75,13 +75,6 @@ impl Verdict {
         worst
     }
 
-    /// The old name of [`Verdict::combine`].
-    #[deprecated(note = "renamed to `combine`")]
-    #[must_use]
-    pub fn of_all(verdicts: impl IntoIterator<Item = Self>) -> Self {
-        Self::combine(verdicts)
-    }
-
     /// Returns the exit code of the program (`docs/troubleshooting.md`, "Exit codes"). If everything was
     /// skipped, nothing is proved.
     #[must_use]

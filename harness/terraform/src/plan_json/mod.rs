@@ -48,16 +48,6 @@ pub fn read_plan_json(path: &Path) -> Result<Configuration, PlanJsonError> {
     read_stream(file, path)
 }
 
-/// The old name of [`read_plan_json`].
-///
-/// # Errors
-///
-/// As [`read_plan_json`].
-#[deprecated(note = "use `read_plan_json`")]
-pub fn read_told(path: &Path) -> Result<Configuration, PlanJsonError> {
-    read_plan_json(path)
-}
-
 /// Reads output of Terraform from a stream, e.g. a pipe. `path` is its name in messages.
 ///
 /// # Errors

@@ -156,7 +156,7 @@ impl Start<'_> {
             let fits = processes.fit(spec).await;
             adapted = fits.map_err(|what| EngineError::NeedsContainers { what })?;
             spec = &adapted;
-            progress.tell(Event::Note(process::TASKS.to_owned()));
+            progress.report(Event::Note(process::TASKS.to_owned()));
         }
         let root = StateRoot::new(&environment.state_root);
         let lock = root.lock(&spec.name)?;

@@ -195,12 +195,12 @@ impl Attempt<'_> {
         let slowness = native.map_or_else(Slowness::default, |native| {
             let slowness = Slowness::of_ratio(rates.slowness_beside(&native));
             let text = emulation_text(arch, rates, &native, slowness);
-            self.progress.tell(Event::Note(text));
+            self.progress.report(Event::Note(text));
             slowness
         });
         let servers = self.spec.archs_of(Role::Server);
         if servers.contains(&arch) && !self.spec.set.contains_key(plan::RAFT_MULTIPLIER) {
-            self.progress.tell(Event::Note(format!(
+            self.progress.report(Event::Note(format!(
                 "emulated servers get `{}` = {}: elections take longer by this factor",
                 plan::RAFT_MULTIPLIER,
                 plan::EMULATED_MULTIPLIER
@@ -211,7 +211,7 @@ impl Attempt<'_> {
 
     /// Removes what interrupted starts of any cluster left behind. It is an error if the cluster's name is in use.
     async fn clear_name(&self, engine: &str) -> Result<(), UpError> {
-        let report = |what: String| self.progress.tell(Event::Note(what));
+        let report = |what: String| self.progress.report(Event::Note(what));
         let docker = self.docker.as_ref();
         match sweep::clear_for(docker, self.folder, engine, &report).await? {
             InTheWay::Nothing => Ok(()),

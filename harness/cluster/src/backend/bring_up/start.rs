@@ -39,7 +39,7 @@ impl Attempt<'_> {
         if let Some(snapshot) = self.snapshot
             && let Some(note) = cluster.restore(snapshot).await?
         {
-            self.progress.tell(Event::Note(note));
+            self.progress.report(Event::Note(note));
         }
         cluster.create_relay(self.common, network).await;
         cluster.as_written = self.folder.read_access()?;
@@ -90,7 +90,7 @@ impl Attempt<'_> {
                 Some(region) => format!("region `{region}`: every agent has started"),
             };
             let after = began.elapsed();
-            self.progress.tell(Event::Met { condition, after });
+            self.progress.report(Event::Met { condition, after });
             Ok(ports)
         };
         match self.wait_beside(&cluster, region, started).await? {
@@ -214,7 +214,7 @@ impl Attempt<'_> {
                     let consul = own.and_then(|own| own.consul.as_ref());
                     cluster.create_consul(self.common, name, consul).await?;
                     cluster.start_new_consul(name, &self.consul_tokens).await?;
-                    self.progress.tell(Event::Started {
+                    self.progress.report(Event::Started {
                         agent: agent.plan.name.clone(),
                     });
                     return Ok(agent.api_port);

@@ -41,10 +41,10 @@ impl Attempt<'_> {
             self.folder.write(&record)
         });
         if let Err(error) = marked {
-            self.progress.tell(Event::Note(error.to_string()));
+            self.progress.report(Event::Note(error.to_string()));
         }
         if let Err(error) = written {
-            self.progress.tell(Event::Note(error.to_string()));
+            self.progress.report(Event::Note(error.to_string()));
         }
     }
 
@@ -55,20 +55,20 @@ impl Attempt<'_> {
             return;
         }
         let docker = self.docker.as_ref();
-        self.progress.tell(Event::TearingDown {
+        self.progress.report(Event::TearingDown {
             cluster: self.spec.name.clone(),
         });
         if let Err(error) = lifecycle::remove_run(docker, &self.common.run).await {
             let error = with_causes(&error);
             let text = format!("could not remove everything: {error}; run `rehearse sweep`");
-            self.progress.tell(Event::Note(text));
+            self.progress.report(Event::Note(text));
         }
         let ours = self
             .folder
             .read()
             .is_ok_and(|record| record.run == self.common.run);
         if ours && let Err(error) = self.folder.remove() {
-            self.progress.tell(Event::Note(error.to_string()));
+            self.progress.report(Event::Note(error.to_string()));
         }
     }
 }

@@ -72,7 +72,7 @@ impl Attempt<'_> {
                 .expect("no thread panics while it holds the lock") = Some(token.clone());
             // Write it immediately, because a cluster that does not come up may be kept.
             if let Err(error) = self.folder.write_token(token) {
-                self.progress.tell(Event::Note(error.to_string()));
+                self.progress.report(Event::Note(error.to_string()));
             }
         };
         // Agents that find each other through Consul pause for half a minute between their attempts.

@@ -318,14 +318,6 @@ impl Machines {
         self.about_to(agent, Done::Drain).map(drop)
     }
 
-    /// The old name of [`Machines::record_drain`].
-    ///
-    /// # Errors
-    /// [`LeverError`].
-    pub async fn node_goes(&self, agent: &AgentName, draining: bool) -> Result<(), LeverError> {
-        self.record_drain(agent, draining).await
-    }
-
     /// Reboots an agent's machine, and waits until EC2 reports it as running (which it does all the
     /// time).
     ///

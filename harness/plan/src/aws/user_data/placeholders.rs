@@ -16,12 +16,6 @@ use crate::terraform::{Configuration, Inputs, Unevaluated, read};
 const DEFAULT_REGION: &str = "us-east-1";
 
 impl AwsCluster {
-    /// The former name of [`fill_in_placeholders`](Self::fill_in_placeholders).
-    #[doc(hidden)]
-    pub fn stand_in(&mut self, dir: &Path, inputs: &Inputs) {
-        self.fill_in_placeholders(dir, inputs);
-    }
-
     /// Sets a text to execute ([`UserData::stood_in`](crate::aws::UserData)) for user data that is not
     /// completely known, and completes the files and scripts of provisioners. Values from providers are
     /// replaced with [`PLACEHOLDER`]. `dir` and `inputs` are those from which the cluster was read. Nothing

@@ -1,0 +1,14 @@
+//! Released functions that have another name now. Other aliases stand at their old paths.
+
+use std::path::Path;
+
+use crate::aws::AwsCluster;
+use crate::terraform::Inputs;
+
+impl AwsCluster {
+    /// The former name of [`fill_in_placeholders`](Self::fill_in_placeholders).
+    #[doc(hidden)]
+    pub fn stand_in(&mut self, dir: &Path, inputs: &Inputs) {
+        self.fill_in_placeholders(dir, inputs);
+    }
+}
