@@ -233,4 +233,22 @@ mod tests {
         assert_eq!(code(Verdict::Passed, true, false), Exit::MachineProblem);
         assert_eq!(code(Verdict::Failed, false, false), Exit::Failed);
     }
+
+    #[test]
+    fn a_file_with_the_name_of_a_built_in_scenario_is_not_built_in() {
+        let script = scenario::built_in_scripts().remove(0);
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder
+            .path()
+            .join(format!("{}{}", script.name, scenario::ENDING));
+        std::fs::write(&file, &script.text).unwrap();
+        let mut run = ScenarioRun {
+            scenario: script.read(&BTreeMap::new()).unwrap(),
+            argument: script.name,
+            seed: 1,
+        };
+        assert!(run.is_built_in());
+        run.argument = file.display().to_string();
+        assert!(!run.is_built_in());
+    }
 }
