@@ -128,7 +128,7 @@ case ${2:-} in
     ;;
 esac
 check_nothing_is_left
-docker images --format '{{.Repository}}:{{.Tag}}' --filter label=rehearse.origin | while read -r tag; do
+docker images --format '{{.Repository}}:{{.Tag}}' --filter label=rehearse.origin --filter dangling=false | while read -r tag; do
   origin=$(docker image inspect --format '{{index .Config.Labels "rehearse.origin"}}' "$tag")
   [[ $origin != *" $PWD/"* ]] || docker image rm "$tag" >/dev/null
 done
