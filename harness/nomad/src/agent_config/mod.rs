@@ -59,6 +59,12 @@ const ALLOC_MOUNTS_DIR: &str = "/opt/nomad/data/alloc_mounts";
 pub const CLIENT_COMPUTE_MHZ: u32 = 4000;
 /// Memory of one client in MiB.
 pub const CLIENT_MEMORY_MB: u32 = 4096;
+/// From this version on, the driver `docker` refuses [`DOCKER_MODES`] unless the client has `allowed_modes` or
+/// `allow_privileged`. This was read in its source, not run.
+#[doc(hidden)]
+pub const MODES_RESTRICTED: Version = Version::new(2, 0, 4);
+#[doc(hidden)]
+pub const DOCKER_MODES: [&str; 4] = ["ipc_mode", "pid_mode", "userns_mode", "uts_mode"];
 /// Clients would wait for services that are not here.
 const DENIED_FINGERPRINTS: &str = "env_aws,env_azure,env_digitalocean,env_gce,consul,vault";
 /// Disk of one client in MiB.
@@ -420,6 +426,15 @@ impl File<'_> {
         self.flag("plugin.raw_exec.config.enabled", true);
         if !agent.address.is_loopback() {
             self.flag("plugin.docker.config.volumes.enabled", true);
+            if *self.version >= MODES_RESTRICTED {
+                // The cluster's Docker proxy decides what a container may share.
+                for mode in ["pid", "ipc"] {
+                    self.put(
+                        &format!("plugin.docker.config.allowed_modes.{mode}"),
+                        r#"["*"]"#,
+                    );
+                }
+            }
         }
     }
 

@@ -55,7 +55,9 @@ fn the_newest_version_gets_the_same_keys() {
         assert_eq!(text(role, "1.11.0", &[]).unwrap(), middle);
         // Nomad ignores it with a warning since 1.11.1.
         let newest = middle.replace("  disk_free_mb = 20480\n", "");
-        assert_eq!(text(role, "2.0.5", &[]).unwrap(), newest);
+        assert_eq!(text(role, "2.0.3", &[]).unwrap(), newest);
+        let restricted = text(role, "2.0.4", &[]).unwrap();
+        assert_eq!(restricted.contains("allowed_modes {"), role == Role::Client);
     }
 }
 

@@ -7,6 +7,7 @@ use hcl_edit::expr::Expression;
 use hcl_edit::structure::{Block, Body};
 use rehearse_jobspec::nearest;
 use rehearse_jobspec::types::{Job, JobType};
+use rehearse_nomad::agent_config::{DOCKER_MODES, MODES_RESTRICTED};
 use semver::Version;
 
 use super::{About, CheckOptions, FindingLog, REHEARSED_DRIVERS, Severity};
@@ -189,14 +190,25 @@ fn check_driver_options(task: &Block, driver: &str, log: &mut FindingLog<'_>) {
     let options = config
         .into_iter()
         .flat_map(|config| config.body.attributes());
-    for option in options.filter(|_| driver == "raw_exec") {
+    for option in options {
         let name = option.key.as_str();
-        if !RAW_EXEC.contains(&name) {
+        let at = option.key.span().map_or(0, |span| span.start);
+        if driver == "docker"
+            && DOCKER_MODES.contains(&name)
+            && log
+                .version
+                .is_none_or(|version| *version >= MODES_RESTRICTED)
+        {
+            let message = format!(
+                "from Nomad {MODES_RESTRICTED} on, a task with `{name}` starts only on clients with `allowed_modes` or `allow_privileged`"
+            );
+            log.report(at, Severity::Warning, About::Version, message);
+        }
+        if driver == "raw_exec" && !RAW_EXEC.contains(&name) {
             let hint = suggest(name, RAW_EXEC.iter().copied());
             let message = format!(
                 "`raw_exec` has no option `{name}`{hint}: Nomad accepts the job, but the task fails"
             );
-            let at = option.key.span().map_or(0, |span| span.start);
             log.report(at, Severity::Warning, About::Driver, message);
         }
     }

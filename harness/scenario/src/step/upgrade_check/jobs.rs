@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use super::{AT_ONCE, Findings, one_line, some_of, state};
 use crate::adapt::json::{list, list_mut, text};
+use crate::agent_config::{DOCKER_MODES, MODES_RESTRICTED};
 use crate::nomad::{Api, ApiError, Exchange, segment};
 
 /// Fields that are accepted, but have no effect from [`IGNORED_SINCE`] on: of groups, and of tasks.
@@ -200,21 +201,17 @@ pub(super) async fn compare(
     let answers: Vec<Answer> = plans.buffered(AT_ONCE).try_collect().await?;
     let (mut by_effect, mut fine) = (BTreeMap::<Effect, Vec<&str>>::new(), 0);
     for (job, answer) in all.iter().zip(answers) {
-        let effects = job.effects(answer, *old < IGNORED_SINCE && *new >= IGNORED_SINCE);
+        let mut effects = job.effects(answer, *old < IGNORED_SINCE && *new >= IGNORED_SINCE);
+        effects.extend(restricted_mode(&job.stored, old, new).map(Effect::Warning));
         fine += usize::from(effects.iter().all(|one| matches!(one, Effect::Warning(_))));
         for effect in effects {
             by_effect.entry(effect).or_default().push(&job.label);
         }
     }
     for (effect, labels) in by_effect {
-        let (jobs, some) = (
-            format!(
-                "job{} `{}`",
-                if labels.len() == 1 { "" } else { "s" },
-                labels.join("`, `")
-            ),
-            some_of(&labels),
-        );
+        let plural = if labels.len() == 1 { "" } else { "s" };
+        let jobs = format!("job{plural} `{}`", labels.join("`, `"));
+        let some = some_of(&labels);
         let (list, text) = match effect {
             Effect::Refused(why) => (
                 &mut found.problems,
@@ -357,6 +354,25 @@ impl Job {
     }
 }
 
+/// Returns a warning if the new version's clients need a setting to run one of a job's containers.
+fn restricted_mode(job: &Value, old: &Version, new: &Version) -> Option<String> {
+    if *old >= MODES_RESTRICTED || *new < MODES_RESTRICTED {
+        return None;
+    }
+    let mut containers = list(job, "TaskGroups")
+        .iter()
+        .flat_map(|group| list(group, "Tasks"))
+        .filter(|task| task["Driver"] == "docker");
+    let mode = containers.find_map(|task| {
+        DOCKER_MODES
+            .into_iter()
+            .find(|mode| !text(&task["Config"], mode).is_empty())
+    })?;
+    Some(format!(
+        "on Nomad {new}, a task with `{mode}` starts only on clients with `allowed_modes` or `allow_privileged`"
+    ))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -375,5 +391,16 @@ mod tests {
             job.without_values(message),
             "Job \"invoices\": bad (value), bad \"(value)\""
         );
+    }
+
+    #[test]
+    fn a_mode_of_a_container_is_named_only_by_the_upgrade_that_restricts_it() {
+        let job = json!({ "TaskGroups": [{ "Tasks": [{ "Driver": "docker", "Config": { "pid_mode": "host" } }] }] });
+        for (old, new, is_named) in [(3, 4, true), (2, 3, false), (4, 5, false)] {
+            assert_eq!(
+                restricted_mode(&job, &Version::new(2, 0, old), &Version::new(2, 0, new)).is_some(),
+                is_named
+            );
+        }
     }
 }
