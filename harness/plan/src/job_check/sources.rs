@@ -35,9 +35,7 @@ pub enum SourceError {
     Rendered(#[from] JobFileError),
     #[error(transparent)]
     Terraform(#[from] ReadError),
-    #[error(
-        "`{0}` is a folder without `nomad_job` resources, and no pack: name its job files, e.g. '{0}/*.nomad.hcl'"
-    )]
+    #[error("the folder `{0}` has no job files and no `nomad_job` resources, and is no pack")]
     NoJobs(String),
     #[error("{site}: {why}")]
     Unknown { site: Site, why: String },
@@ -69,11 +67,16 @@ impl JobText {
                 read(path)?,
             )]);
         }
-        let jobs = if path.join("metadata.hcl").is_file() {
+        let mut jobs = if path.join("metadata.hcl").is_file() {
             of_pack(path, values)?
         } else {
             of_terraform_folder(path, values, environment)?
         };
+        if jobs.is_empty() {
+            for file in JobFile::find(path)? {
+                jobs.push(Self::of_file(&file.path.display().to_string(), file.text));
+            }
+        }
         if jobs.is_empty() {
             Err(SourceError::NoJobs(
                 path.display().to_string().trim_end_matches('/').to_owned(),

@@ -118,7 +118,7 @@ pub enum JobFileError {
 
 impl JobFile {
     /// Reads a job file, or all in a folder and its subfolders (`*.nomad.hcl`, `*.nomad`, `*.nomad.json`, and
-    /// other `*.json` that contain a job). Hidden folders are skipped.
+    /// other `*.json` and `*.hcl` that contain a job). Hidden folders are skipped.
     ///
     /// # Errors
     ///
@@ -143,11 +143,12 @@ impl JobFile {
             let has_job = || {
                 let path = entry.path();
                 path.is_file()
-                    && job_check::read(&path).is_ok_and(|text| job_check::is_json_job(&text))
+                    && job_check::read(&path)
+                        .is_ok_and(|text| job_check::is_json_job(&text) || has_job_block(&text))
             };
             let endings = [".nomad.hcl", ".nomad", ".nomad.json"];
             let is_job = endings.iter().any(|end| name.ends_with(end))
-                || (name.ends_with(".json") && has_job());
+                || ((name.ends_with(".json") || name.ends_with(".hcl")) && has_job());
             if !name.starts_with('.') && (is_folder || is_job) {
                 found.extend(Self::find(&entry.path())?);
             }
@@ -267,4 +268,14 @@ fn hit(finding: &job_check::Finding) -> Hit {
         (site.line, site.column) = (place.line, place.column);
     }
     Hit::new(&site, finding.message.clone())
+}
+
+/// Also finds the job in a file with a syntax error, which must not be skipped.
+fn has_job_block(text: &str) -> bool {
+    let mut lines = rehearse_jobspec::without_mark(text).lines();
+    lines.any(|line| {
+        line.trim_start()
+            .strip_prefix("job")
+            .is_some_and(|rest| rest.trim_start().starts_with('"'))
+    })
 }
