@@ -661,6 +661,14 @@ impl Target for DockerCluster {
         self.count_ec2_refusals().await
     }
 
+    async fn listeners(
+        &self,
+        client: &AgentName,
+        container: Option<&str>,
+    ) -> Option<Vec<std::net::SocketAddr>> {
+        self.open_addresses(client, container).await
+    }
+
     async fn exec(
         &self,
         agent: &AgentName,

@@ -89,6 +89,31 @@ impl DockerCluster {
         futures::try_join!(self.net_tool(agent, arguments), of_tasks).map(drop)
     }
 
+    /// Returns the TCP addresses that are open in the network of a task's container, or of its client.
+    pub(super) async fn open_addresses(
+        &self,
+        client: &AgentName,
+        task: Option<&str>,
+    ) -> Option<Vec<std::net::SocketAddr>> {
+        if self.shares_network() || self.agent(client).is_none() {
+            return None;
+        }
+        let mut container = self.container(client).to_owned();
+        if let Some(name) = task {
+            let tasks = self
+                .docker
+                .containers(&[(docker::CLIENT, Some(container.as_str()))])
+                .await
+                .ok()?;
+            container = tasks.into_iter().find(|task| task.name.ends_with(name))?.id;
+        }
+        let listed = self
+            .net_tool_of(client, &container, &["listening".to_owned()])
+            .await
+            .ok()?;
+        listed.lines().map(|line| line.parse().ok()).collect()
+    }
+
     pub(super) async fn runs(&self, container: &str) -> bool {
         let found = self.docker.container(container).await;
         found.is_ok_and(|found| found.state == ContainerState::Running)

@@ -213,6 +213,17 @@ pub trait Target: Send + Sync {
     /// Changes a built-in job, in the API's format, so that it runs on this cluster.
     #[doc(hidden)]
     fn fit_sample_job(&self, _job: &mut serde_json::Value) {}
+
+    /// Returns the TCP addresses that are open in the network of a task's container, or else in that of its client.
+    /// Returns `None` if they cannot be read.
+    #[doc(hidden)]
+    async fn listeners(
+        &self,
+        _client: &AgentName,
+        _container: Option<&str>,
+    ) -> Option<Vec<std::net::SocketAddr>> {
+        None
+    }
     /// Runs a shell script without a network. It gets these files, and the first or the next version as `nomad`.
     #[doc(hidden)]
     async fn run_alone(

@@ -14,12 +14,14 @@
 //! `net try-shape LINE NUMBER`, `net heal`, `net state`; `net filter UID IP=tcp:FIRST-LAST,udp:...` for
 //! permanently closed ports; `net dropped`, which counts lost packets; and `net reach IP:PORT...`,
 //! which tests connections. `net seal UID INTERFACE [IP=...]` is `net filter`, and also closes the way out.
+//! `net listening` lists the open TCP ports.
 
 mod dropped;
 mod effect;
 mod kernel;
 #[cfg_attr(not(target_os = "linux"), expect(dead_code))]
 pub(crate) mod links;
+mod listening;
 mod queue;
 mod reach;
 mod routes;
@@ -46,7 +48,7 @@ pub(crate) enum NetError {
     #[error(
         "expected `net cut IP...`, `net block both|out|in UID all|PORT/tcp,... IP...`, `net shape \
          delay|loss|rate NUMBER`, `net try-block`, `net try-shape delay|loss|rate NUMBER`, `net filter \
-         UID IP=tcp:FIRST-LAST,udp:...`, `net seal UID INTERFACE`, `net reach IP:PORT...`, `net heal`, `net dropped` or `net state`, not \
+         UID IP=tcp:FIRST-LAST,udp:...`, `net seal UID INTERFACE`, `net reach IP:PORT...`, `net heal`, `net dropped`, `net listening` or `net state`, not \
          `net {0}`"
     )]
     Usage(String),
@@ -130,6 +132,7 @@ pub(super) fn run(args: &[String]) -> Result<String, NetError> {
             let kernel = Kernel::open()?;
             Ok(routes::state(&kernel)? + &rules::state(&kernel)? + &queue::state(&kernel)?)
         }
+        ["listening"] => listening::listening(),
         ["dropped"] => dropped::dropped(),
         _ => Err(usage()),
     }
