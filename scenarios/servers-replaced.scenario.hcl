@@ -51,6 +51,14 @@ scenario "servers-replaced" {
       within      = "3m"
       measured_as = "replaced_ms"
     }
+
+    # A new server with `bootstrap_expect` first asks the others whether there is a cluster. If it asks the dead one,
+    # it tries for 63 s. Meanwhile it has a vote, but may answer "No cluster leader" to every client.
+    call {
+      at     = each
+      path   = "/v1/jobs"
+      within = "90s"
+    }
   }
   replace {
     on = leader
