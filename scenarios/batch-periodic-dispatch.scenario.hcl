@@ -3,6 +3,11 @@
 scenario "batch-periodic-dispatch" {
   description = "batch, dispatched and periodic jobs succeed and run exactly once, even if their node is drained"
 
+  needs {
+    servers = 1
+    clients = 3
+  }
+
   submit {
     job = builtin.batch
   }

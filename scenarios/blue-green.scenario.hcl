@@ -4,6 +4,11 @@
 scenario "blue-green" {
   description = "a complete new version runs beside the old one until it is promoted; then the old one stops, and no request is lost"
 
+  needs {
+    servers = 1
+    clients = 1
+  }
+
   submit {
     job = builtin.canary
   }

@@ -4,6 +4,11 @@
 scenario "canary-fails-auto-revert" {
   description = "the canary of a bad version fails: Nomad reverts the job, and the old instances keep serving"
 
+  needs {
+    servers = 1
+    clients = 1
+  }
+
   submit {
     job = builtin.canary
   }

@@ -4,6 +4,11 @@
 scenario "canary-promote" {
   description = "a canary of a new version runs beside the old instances, and after its promotion the others are updated; no request is lost, except at instances that are being stopped"
 
+  needs {
+    servers = 1
+    clients = 1
+  }
+
   submit {
     job = builtin.canary
   }

@@ -4,6 +4,11 @@
 scenario "client-loss" {
   description = "a client crashes: its node is reported as down, its allocations run elsewhere, and the node becomes ready again"
 
+  needs {
+    servers = 1
+    clients = 2
+  }
+
   submit {
     job = builtin.whoami
   }

@@ -4,6 +4,11 @@
 scenario "client-reconnects" {
   description = "a client loses its servers: its allocations are replaced; when it is back, the old ones stop and it accepts work again"
 
+  needs {
+    servers = 1
+    clients = 3
+  }
+
   submit {
     job = builtin.whoami
   }

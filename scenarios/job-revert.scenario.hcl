@@ -3,6 +3,11 @@
 scenario "job-revert" {
   description = "a job is reverted to its first version under load: there are always enough healthy instances, and no request is lost, except at instances that are being stopped"
 
+  needs {
+    servers = 1
+    clients = 1
+  }
+
   submit {
     job = builtin.whoami
   }

@@ -5,8 +5,8 @@ scenario "job-rollout" {
   description = "a new version replaces the old one instance by instance: there are always enough healthy instances, and no request is lost, except at instances that are being stopped"
 
   needs {
-    servers = 3
-    clients = 3
+    servers = 1
+    clients = 1
   }
 
   submit {

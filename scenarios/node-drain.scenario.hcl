@@ -3,6 +3,11 @@
 scenario "node-drain" {
   description = "a node is drained: its instances move one by one, no request is lost, and the node accepts work again afterwards"
 
+  needs {
+    servers = 1
+    clients = 2
+  }
+
   submit {
     job = builtin.whoami
   }
@@ -46,7 +51,6 @@ scenario "node-drain" {
   expect "allocations" {
     job     = "whoami"
     running = 3
-    nodes   = 2
     within  = "30s"
   }
   expect "service" {

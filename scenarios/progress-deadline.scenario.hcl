@@ -4,6 +4,11 @@
 scenario "progress-deadline" {
   description = "a version that never becomes healthy fails at its progress deadline; the remaining old instances keep serving, and a corrected version repairs the job"
 
+  needs {
+    servers = 1
+    clients = 1
+  }
+
   submit {
     job = builtin.canary
   }

@@ -3,6 +3,11 @@
 scenario "scale-up-down" {
   description = "a service is scaled from 3 to 6 instances and back: no request is lost, except at instances that are being stopped"
 
+  needs {
+    servers = 1
+    clients = 3
+  }
+
   submit {
     job = builtin.whoami
   }

@@ -9,6 +9,11 @@ scenario "secret-changes" {
     link = "https://github.com/hashicorp/nomad/issues/19171"
   }
 
+  needs {
+    servers = 1
+    clients = 1
+  }
+
   # Nomad reads a secret again after its `ttl`. Without one, that takes minutes.
   secret {
     path   = "rehearse/whoami"

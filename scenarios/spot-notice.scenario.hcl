@@ -9,6 +9,11 @@ scenario "spot-notice" {
     link = "https://github.com/hashicorp/nomad/issues/20008"
   }
 
+  needs {
+    servers = 1
+    clients = 3
+  }
+
   submit {
     job = builtin.whoami
   }

@@ -4,6 +4,11 @@
 scenario "spread-and-constraints" {
   description = "constraints are met for every allocation, an allocation without a suitable node waits, and a spread is even"
 
+  needs {
+    servers = 1
+    clients = 3
+  }
+
   submit {
     job = builtin.apart
   }

@@ -3,6 +3,11 @@
 scenario "system-job-and-new-client" {
   description = "a system job gets an instance on a node that joins later, and an instance is not replaced if its node dies"
 
+  needs {
+    servers = 1
+    clients = 3
+  }
+
   # A new leader notices the loss of a node only after its next heartbeat or after 5 minutes
   # (`failover_heartbeat_ttl`). The previous scenario may have ended with an election.
   wait_for_heartbeats {}

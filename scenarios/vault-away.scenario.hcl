@@ -9,6 +9,11 @@ scenario "vault-away" {
     link = "https://fly.io/infra-log/vault-tls-outage/"
   }
 
+  needs {
+    servers = 1
+    clients = 3
+  }
+
   # Nomad reads a secret again after its `ttl`. Without one, that takes minutes.
   secret {
     path   = "rehearse/whoami"

@@ -45,7 +45,7 @@ impl Excerpts {
 }
 
 /// Returns whether a line, or a block that it is in, has the name of a secret, or whether it has what looks like a key.
-fn may_be_secret(source: &str, above: &[&str]) -> bool {
+pub(crate) fn may_be_secret(source: &str, above: &[&str]) -> bool {
     let names_one = |line: &str| {
         let mut words = line.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
         words.any(|word| word == "encrypt" || names_a_secret(word))
@@ -64,7 +64,23 @@ fn may_be_secret(source: &str, above: &[&str]) -> bool {
         }
         is_around
     });
-    names_one(source) || words.any(is_key) || blocks.any(|line| names_one(line))
+    let has_login = source
+        .split_once("://")
+        .is_some_and(|(_, rest)| rest.contains('@'));
+    let name = source
+        .split(['=', ':'])
+        .next()
+        .unwrap_or_default()
+        .trim()
+        .to_lowercase();
+    let has_short_name = ["_key", "pass", "pwd"]
+        .iter()
+        .any(|ending| name.ends_with(ending));
+    has_login
+        || has_short_name
+        || names_one(source)
+        || words.any(is_key)
+        || blocks.any(|line| names_one(line))
 }
 
 fn render(source: &str, line: usize, column: usize) -> String {
@@ -152,6 +168,8 @@ mod tests {
         for (text, line) in [
             ("DB_PASSWORD = \"hunter2", 1),
             ("encrypt = \"abc", 1),
+            ("DB_PASS = \"abc", 1),
+            ("URL = \"redis://u:abc@db", 1),
             ("a = \"5a0c2d1e-7f3b-4c8e-9d21-0b6a4e8f1c37", 1),
             (
                 "variable \"db_password\" {\n\n  default = [\n    \"hunter2",

@@ -10,6 +10,7 @@ use tokio::task::JoinSet;
 
 use super::job::{Job, read_all};
 use super::test_host::print;
+use crate::adapt::json::{list, ports};
 use crate::directory::Directory;
 use crate::grammar::suggest;
 use crate::jobs::launch::Site;
@@ -34,10 +35,11 @@ pub struct Deployment<'c> {
 }
 
 pub(super) async fn deploy(cluster: &Cluster, job: Job) -> Result<Deployment<'_>, Failure> {
-    let jobs = Jobs {
+    let mut jobs = Jobs {
         files: read_all(std::slice::from_ref(&job))?,
         within: job.timeout,
     };
+    Box::pin(jobs.files.check_for(&cluster.setup().request, &[])).await?;
     let [file] = &jobs.files.jobs[..] else {
         return Err(Failure::input(format!(
             "`{}` has several jobs, and `deploy` takes one",
@@ -54,11 +56,10 @@ pub(super) async fn deploy(cluster: &Cluster, job: Job) -> Result<Deployment<'_>
     };
     let api = cluster.api().await.map_err(Failure::environment)?;
     let site = Site::through(cluster.inner(), api.timeout(job.timeout), &progress).await?;
-    jobs.files.provide(&site).await?;
-    let adapted = jobs.files.adapted(&site).await.remove(0)?;
-    let ports = port_labels(&adapted.job);
+    let adapted = Box::pin(jobs.files.fitted(&site, &[])).await?.remove(0)?;
+    let ports = port_labels(&adapted.fitted.job);
     let outcome = jobs.run_file(&site, file, Ok(adapted)).await;
-    let mut text = outcome.text();
+    let mut text = outcome.text(false);
     secrets.hide(&mut text);
     match exit_code(std::slice::from_ref(&outcome)) {
         Exit::Passed => print(&text),
@@ -78,16 +79,11 @@ pub(super) async fn deploy(cluster: &Cluster, job: Job) -> Result<Deployment<'_>
 }
 
 fn port_labels(job: &Value) -> BTreeSet<String> {
-    fn list(value: &Value) -> impl Iterator<Item = &Value> {
-        value.as_array().into_iter().flatten()
-    }
-    let mut labels = BTreeSet::new();
-    for network in list(&job["TaskGroups"]).flat_map(|group| list(&group["Networks"])) {
-        for port in list(&network["DynamicPorts"]).chain(list(&network["ReservedPorts"])) {
-            labels.extend(port["Label"].as_str().map(str::to_owned));
-        }
-    }
-    labels
+    list(job, "TaskGroups")
+        .iter()
+        .flat_map(ports)
+        .filter_map(|port| Some(port["Label"].as_str()?.to_owned()))
+        .collect()
 }
 
 impl Deployment<'_> {

@@ -15,8 +15,8 @@ use crate::terraform::source::read_text;
 
 /// A job file, with the values of its variables.
 ///
-/// As with `rehearse job run`, the job is adapted to what the cluster offers, e.g. to its datacenter, and each change
-/// is printed. Unlike there, a task that cannot run its own program is an error.
+/// As with `rehearse job run`, the job is adapted to what the cluster offers, e.g. to its datacenter, and each
+/// assumption is printed. Unlike there, a task that cannot run its own program is an error.
 #[derive(Clone)]
 #[must_use = "a job does nothing until it is deployed"]
 pub struct Job {
@@ -26,11 +26,13 @@ pub struct Job {
     pub(super) timeout: Duration,
     nomad_vars: Variables,
     allows_stand_ins: bool,
-    real_only: bool,
+    is_strict: bool,
+    facts: Vec<String>,
+    policies: Vec<PathBuf>,
 }
 
 impl Job {
-    /// Uses this file. A relative path starts at the folder of your `Cargo.toml`, where cargo runs tests.
+    /// Uses this file, or the files in this folder. A relative path starts at the folder of your `Cargo.toml`, where cargo runs tests.
     pub fn file(path: impl Into<PathBuf>) -> Self {
         Self {
             path: path.into(),
@@ -39,7 +41,9 @@ impl Job {
             timeout: Duration::from_secs(120),
             nomad_vars: Variables::new(),
             allows_stand_ins: false,
-            real_only: false,
+            is_strict: false,
+            facts: Vec::new(),
+            policies: Vec::new(),
         }
     }
 
@@ -75,9 +79,21 @@ impl Job {
         self
     }
 
-    /// Refuses the job if anything in it would be changed, or a value would be made up.
-    pub fn real_only(mut self) -> Self {
-        self.real_only = true;
+    /// Refuses the job if something about production would have to be assumed, as `--strict` does.
+    pub fn strict(mut self) -> Self {
+        self.is_strict = true;
+        self
+    }
+
+    /// Confirms an assumption, as `--fact` does, e.g. `namespace=shop`.
+    pub fn fact(mut self, fact: impl Into<String>) -> Self {
+        self.facts.push(fact.into());
+        self
+    }
+
+    /// Attaches the ACL policy in this file to the job.
+    pub fn acl_policy(mut self, path: impl Into<PathBuf>) -> Self {
+        self.policies.push(path.into());
         self
     }
 
@@ -95,21 +111,40 @@ impl Job {
             terraform_environment: terraform_environment(),
             ..Given::default()
         };
-        let jobs = UserJob::read(&self.path, &given, ValuesFor::OneJob)?;
-        for job in jobs.iter().filter(|job| job.source.values.is_none()) {
-            let declared = &job.file.declared;
-            if let Some(name) = self.vars.keys().find(|name| !declared.contains(*name))
-                && !job.file.has_syntax_error
-            {
-                let hint = suggest(name, declared.iter().map(String::as_str));
-                return Err(Failure::input(format!(
-                    "{}: the job has no variable `{name}`{hint}",
-                    job.name()
-                )));
+        let values_for = if self.path.is_dir() {
+            ValuesFor::SeveralJobs
+        } else {
+            ValuesFor::OneJob
+        };
+        let jobs = UserJob::read(&self.path, &given, values_for)?;
+        let declared = jobs
+            .iter()
+            .flat_map(|job| &job.file.declared)
+            .map(String::as_str);
+        if let Some(name) = self
+            .vars
+            .keys()
+            .find(|name| declared.clone().all(|known| known != *name))
+            && jobs
+                .iter()
+                .all(|job| job.source.values.is_none() && !job.file.has_syntax_error)
+        {
+            return Err(Failure::input(format!(
+                "{}: the job has no variable `{name}`{}",
+                self.path.display(),
+                suggest(name, declared)
+            )));
+        }
+        all.no_assumptions |= self.is_strict;
+        if !self.allows_stand_ins {
+            all.no_stand_ins = Some("`Job::allow_stand_ins` was not called");
+        }
+        all.production.facts.extend_from_slice(&self.facts);
+        for id in jobs.iter().filter_map(|job| job.file.id()) {
+            for path in &self.policies {
+                all.add_policy(&id, path)?;
             }
         }
-        all.real_only |= self.real_only;
-        all.own_programs_only |= !self.allows_stand_ins;
         all.other_secrets.add_all(&given.secrets());
         for path in &self.var_files {
             add_from_file(
@@ -118,7 +153,11 @@ impl Job {
             );
         }
         for (path, items) in self.nomad_vars.clone() {
-            all.variables.entry(path).or_default().extend(items);
+            all.production
+                .variables
+                .entry(path)
+                .or_default()
+                .extend(items);
         }
         Ok(jobs)
     }

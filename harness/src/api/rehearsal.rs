@@ -10,6 +10,7 @@ use crate::jobs::Watched;
 use crate::own_job::{Application, UserRequest};
 use crate::report::{self, Report, Verdict};
 use crate::runner::{AgentFiles, Interrupt};
+use crate::runs::Part;
 use crate::runs::{
     self, ClusterSource, NewClusters, Reporter, RunOptions, ScenarioRun, Selection, secrets,
 };
@@ -61,6 +62,7 @@ impl Rehearsal {
     /// stand-ins, is refused for all.
     pub fn job(mut self, job: impl Into<Job>) -> Self {
         self.jobs.push(job.into());
+        self.selection.has_jobs = true;
         self
     }
 
@@ -122,6 +124,9 @@ impl Rehearsal {
         let mut plan = self.read()?;
         let test = TestHost::new(self.builder.clone().unwrap_or_default().into_setup()?);
         let request = &test.setup.request;
+        if let Some(watched) = &mut plan.watched {
+            watched.check_for(request).await?;
+        }
         let mut new = Box::new(NewClusters::like(request.clone()));
         if let Some(terraform) = &self.terraform {
             refuse_own_agents(request)?;
@@ -150,8 +155,9 @@ impl Rehearsal {
                 "`cluster` and `terraform` describe a new cluster: use `run` instead of `run_on`",
             ));
         }
-        let (plan, test) = (self.read()?, TestHost::new(cluster.setup().clone()));
-        if let Some(watched) = &plan.watched {
+        let (mut plan, test) = (self.read()?, TestHost::new(cluster.setup().clone()));
+        if let Some(watched) = &mut plan.watched {
+            watched.check_for(&test.setup.request).await?;
             cluster
                 .changes()
                 .secrets
@@ -185,6 +191,7 @@ impl Rehearsal {
         let seed = self.seed.unwrap_or_else(runs::random_seed);
         Ok(Plan {
             run: ScenarioRun {
+                part: Part::Alone,
                 scenario,
                 argument,
                 seed,
@@ -205,12 +212,7 @@ impl Rehearsal {
         for job in &self.new_versions {
             next_versions.extend(job.read_into(&mut files.given)?);
         }
-        let mut tests = Application {
-            jobs: Vec::new(),
-            requests: Vec::new(),
-            check: None,
-            aim: None,
-        };
+        let mut tests = Application::default();
         for url in &self.requests {
             let request = UserRequest::parse(url, &[], None);
             tests

@@ -77,9 +77,11 @@ mod tests {
     use crate::scenario::Scenario;
 
     use super::*;
+    use crate::runs::Part;
 
     fn runs(seeds: std::ops::Range<u64>) -> Vec<ScenarioRun> {
         let run = |seed| ScenarioRun {
+            part: Part::Alone,
             scenario: Scenario::new("s", ""),
             argument: "s".to_owned(),
             seed,

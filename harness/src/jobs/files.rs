@@ -5,9 +5,10 @@ use std::path::{Path, PathBuf};
 use futures::stream::{self, StreamExt as _};
 
 use super::launch::{self, Given, Site};
-use super::{UserJob, ValuesFor};
-use crate::adapt::{self, AdaptedJob, Shape};
+use super::{Candidate, UserJob, ValuesFor};
+use crate::adapt::{self, ClusterFeatures, Shape};
 use crate::failure::Failure;
+use crate::grammar::suggest;
 use crate::spec::Role;
 use crate::target::docker::ClusterRequest;
 
@@ -18,7 +19,7 @@ pub const PARALLEL: usize = 32;
 pub struct Files {
     /// The jobs, in the order of the options.
     pub jobs: Vec<UserJob>,
-    pub(crate) given: Given,
+    pub given: Given,
 }
 
 impl Files {
@@ -26,7 +27,14 @@ impl Files {
     pub fn find(patterns: &[String], given: Given) -> Result<Self, Failure> {
         let mut jobs = Vec::new();
         for path in files(patterns)? {
-            jobs.extend(UserJob::read(&path, &given, ValuesFor::SeveralJobs)?);
+            for job in UserJob::read(&path, &given, ValuesFor::SeveralJobs)? {
+                // A file may be named, and also be in a folder.
+                if !jobs.iter().any(|other: &UserJob| {
+                    other.name() == job.name() && other.source.text == job.source.text
+                }) {
+                    jobs.push(job);
+                }
+            }
         }
         Ok(Self { jobs, given })
     }
@@ -37,44 +45,93 @@ impl Files {
         Shape::of_files(self.jobs.iter().map(|job| &job.file)).apply(&mut request.spec, may_grow);
     }
 
-    /// Adapts the jobs to the cluster and to each other.
-    pub async fn adapted(&self, site: &Site<'_>) -> Vec<Result<AdaptedJob, Failure>> {
-        let read = stream::iter(&self.jobs).map(|file| launch::adapted(site, file, &self.given));
-        let mut jobs: Vec<_> = read.buffered(PARALLEL).collect().await;
-        let read = self.jobs.iter().zip(&mut jobs);
-        let mut read: Vec<(String, &mut AdaptedJob)> = read
-            .filter_map(|(file, job)| Some((file.name().to_owned(), job.as_mut().ok()?)))
-            .collect();
-        adapt::fit_together(&mut read, &site.offer);
-        jobs
-    }
-
-    /// Like [`Self::adapted`], for a job that is not one of these, e.g. the next version of one.
-    pub async fn adapted_other(
-        &self,
-        site: &Site<'_>,
-        file: &UserJob,
-    ) -> Result<AdaptedJob, Failure> {
-        let mut adapted = launch::adapted(site, file, &self.given).await?;
-        adapt::fit_together(&mut [(file.name().to_owned(), &mut adapted)], &site.offer);
-        self.provide_for(site, file, &mut adapted).await?;
-        Ok(adapted)
-    }
-
-    /// Creates the Nomad variables that a job needs. With `--real-only`, refuses a job that differs from its file.
-    pub async fn provide_for(
-        &self,
-        site: &Site<'_>,
-        file: &UserJob,
-        adapted: &mut AdaptedJob,
+    /// Takes note of what the description of a new cluster says about production. Refuses the files that its Nomad
+    /// would refuse, if its version is known already. `others` are checked, too.
+    pub async fn check_for(
+        &mut self,
+        request: &ClusterRequest,
+        others: &[UserJob],
     ) -> Result<(), Failure> {
-        self.given.check(file.name(), adapted)?;
-        launch::provide(site, adapted, &self.given).await
+        let production = &mut self.given.production;
+        production.has_client_count = request.fixed_count(Role::Client).is_some();
+        production.has_secrets = !request.companions.secrets.is_empty();
+        production.has_keys = !request.companions.keys.is_empty();
+        if !self.jobs.is_empty()
+            && let Some(version) = request.engine.named_version().await
+        {
+            for job in self.jobs.iter().chain(others) {
+                job.check(
+                    &version,
+                    request.engine.kind == crate::EngineKind::Simulator,
+                )?;
+            }
+        }
+        Ok(())
     }
 
-    /// Creates the Nomad variables that were given.
-    pub async fn provide(&self, site: &Site<'_>) -> Result<(), Failure> {
-        launch::provide_given(site, &self.given.variables).await
+    /// Adapts the jobs to the cluster and to each other, and provides what they need. The results for the next
+    /// versions of some of them follow theirs.
+    pub async fn fitted(
+        &self,
+        site: &Site<'_>,
+        next_versions: &[UserJob],
+    ) -> Result<Vec<Result<Candidate, Failure>>, Failure> {
+        let offer = self.given.offer(site)?;
+        launch::provide_given(site, &offer.production.variables).await?;
+        let files: Vec<&UserJob> = self.jobs.iter().chain(next_versions).collect();
+        let fitting: Vec<_> = files
+            .iter()
+            .map(|file| launch::fitted(site, file, offer.clone()))
+            .collect();
+        let mut results: Vec<_> = stream::iter(fitting).buffered(PARALLEL).collect().await;
+        self.fit_to_each_other(&files, &mut results, &offer)?;
+        for result in &mut results {
+            if let Ok(candidate) = result {
+                let provided = Box::pin(launch::provide(site, &mut candidate.fitted, &offer)).await;
+                if let Err(failure) = provided.and_then(|()| candidate.check(&self.given)) {
+                    *result = Err(failure);
+                }
+            }
+        }
+        Ok(results)
+    }
+
+    fn fit_to_each_other(
+        &self,
+        files: &[&UserJob],
+        results: &mut [Result<Candidate, Failure>],
+        offer: &ClusterFeatures,
+    ) -> Result<(), Failure> {
+        let (mut first, mut next, mut lines) = (Vec::new(), Vec::new(), Vec::new());
+        for (index, result) in results.iter_mut().enumerate() {
+            let Ok(candidate) = result else { continue };
+            let version = if index < self.jobs.len() {
+                &mut first
+            } else {
+                &mut next
+            };
+            version.push((files[index].name(), &mut candidate.fitted));
+            lines.push(&candidate.lines);
+        }
+        adapt::fit_to_each_other(&mut first, offer);
+        adapt::fit_to_each_other(&mut next, offer);
+        let mut jobs: Vec<_> = first.into_iter().chain(next).map(|(_, job)| job).collect();
+        adapt::check_services(&mut jobs, offer, &|index, spot| {
+            lines[index].outline.place(spot).to_owned()
+        });
+        let ids = jobs.iter().map(|job| job.id());
+        match offer
+            .production
+            .policies
+            .iter()
+            .find(|[job, ..]| ids.clone().all(|id| id != job))
+        {
+            Some([job, ..]) if jobs.len() == files.len() => Err(Failure::input(format!(
+                "`--acl-policy`: there is no job `{job}`{}",
+                suggest(job, ids)
+            ))),
+            _ => Ok(()),
+        }
     }
 }
 

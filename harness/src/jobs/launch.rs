@@ -9,13 +9,13 @@ use agent::jobspec::{self, Values};
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::token_wait::TokenWait;
 
-use super::UserJob;
 use super::progress::{Ending, JobProgress};
+use super::{Candidate, UserJob};
 use crate::adapt::{
-    self, AdaptedJob, ClusterFeatures, Difference, Image, ParsedJob, Prepared, Variables,
+    self, ClusterFeatures, Fact, FittedJob, Image, ParsedJob, Prepared, Production, Spot, Variables,
 };
-use crate::companion::SecretError;
-use crate::docker::Login;
+
+use crate::docker::{DockerErrorKind, Login};
 use crate::escape;
 use crate::failure::Failure;
 use crate::grammar::suggest;
@@ -111,16 +111,13 @@ pub struct Launched {
 pub struct Given {
     /// Values of the file's variables.
     pub values: Values,
-    /// Values of Nomad variables.
-    pub variables: Variables,
-    /// Refuse a job that needs a stand-in.
-    pub real_only: bool,
-    /// Refuse a job with a task that cannot run its own program. Other changes are allowed.
-    pub own_programs_only: bool,
+    pub production: Production,
+    /// Why a job that needs a stand-in is refused, as a part of the message.
+    pub no_stand_ins: Option<&'static str>,
+    pub no_assumptions: bool,
     /// Secrets that the names of the values do not show.
     pub other_secrets: RunSecrets,
-    /// The clients of host volumes, by their names.
-    pub volume_clients: BTreeMap<String, Vec<String>>,
+
     /// Values of Terraform's variables from the environment, for jobs that are resources.
     pub terraform_environment: BTreeMap<String, String>,
 }
@@ -130,6 +127,7 @@ impl Given {
     pub(crate) fn secrets(&self) -> RunSecrets {
         let mut secrets = self.other_secrets.clone();
         for values in self
+            .production
             .variables
             .values()
             .chain([&self.values.arguments, &self.values.environment])
@@ -150,7 +148,7 @@ impl Given {
             .iter()
             .filter(|agent| site.target.runs_tasks(&agent.name));
         let clients: Vec<String> = clients.map(|agent| agent.name.to_string()).collect();
-        let mut all = self.volume_clients.clone();
+        let mut all = self.production.volume_clients.clone();
         for (volume, named) in &mut all {
             if named == &["all"] {
                 named.clone_from(&clients);
@@ -164,39 +162,42 @@ impl Given {
         Ok(all)
     }
 
-    /// With `real_only`, returns an error if the job differs from its file.
-    pub fn check(&self, file: &str, adapted: &AdaptedJob) -> Result<(), Failure> {
-        if self.own_programs_only
-            && let Some(task) = adapted.stand_ins.first()
-        {
-            let why = adapted
-                .differences
-                .iter()
-                .filter(|change| change.place == *task);
-            let why: String = why.map(|change| format!("\n  {change}")).collect();
-            let problem = format!(
-                "{file}: task `{task}` cannot run its own program here, and `Job::allow_stand_ins` was not called:{why}"
-            );
-            return Err(Failure::input(escape::lines(&problem)));
-        }
-        if !self.real_only || adapted.differences.is_empty() {
-            return Ok(());
-        }
-        let changes = adapted.differences.iter().map(|one| format!("\n  {one}"));
-        let changes: String = changes.collect();
-        Err(Failure::input(format!(
-            "{file}: the cluster does not offer everything that the job needs, and `--real-only` allows no \
-             stand-ins:{changes}"
-        )))
+    /// Reads an ACL policy for a job.
+    pub fn add_policy(&mut self, job: &str, path: &std::path::Path) -> Result<(), Failure> {
+        let file = path.display().to_string();
+        let rules = crate::terraform::source::read_text(path)
+            .map_err(|error| Failure::input(format!("cannot read the policy `{file}`: {error}")))?;
+        self.production.policies.push([
+            job.to_owned(),
+            file,
+            agent::without_mark(&rules).to_owned(),
+        ]);
+        Ok(())
+    }
+
+    /// Returns what a cluster offers, together with what the user has said about production.
+    pub(super) fn offer(&self, site: &Site<'_>) -> Result<ClusterFeatures, Failure> {
+        let (mut offer, spec) = (site.offer.clone(), &site.target.record().spec);
+        // Agents from `--from` have no way out.
+        offer.no_downloads = spec.pull == Pull::Never || spec.adoption.is_some();
+        offer.spec = Some(spec.clone());
+        offer.production = Production {
+            volume_clients: self.clients_of_volumes(site)?,
+            ..self.production.clone()
+        };
+        Ok(offer)
     }
 }
 
-/// Adapts a job to the cluster.
-pub async fn adapted(
+/// Checks a job as it is written, and then adapts it to the cluster.
+pub(super) async fn fitted(
     site: &Site<'_>,
-    UserJob { source, file }: &UserJob,
-    given: &Given,
-) -> Result<AdaptedJob, Failure> {
+    user_job: &UserJob,
+    mut offer: ClusterFeatures,
+) -> Result<Candidate, Failure> {
+    let (UserJob { source, file }, is_simulated) = (user_job, site.target.engine().simulated);
+    let mut lines = user_job.lines();
+    lines.doubts = user_job.check(&site.target.record().version, is_simulated)?;
     let JobText {
         name,
         text: written,
@@ -204,14 +205,11 @@ pub async fn adapted(
     } = source;
     let wrong = |errors: Vec<jobspec::JobspecError>| super::wrong(name, Some(written), &errors);
     let Prepared {
-        text,
-        values,
-        job,
-        differences,
+        text, values, job, ..
     } = &file.prepared;
     let draft = if let Some(job) = job {
         ParsedJob::of(job.clone())
-    } else if site.target.engine().simulated {
+    } else if is_simulated {
         file.for_simulator().map_err(wrong)?
     } else {
         let whole = jobspec::complete(text, values).map_err(wrong)?;
@@ -219,72 +217,101 @@ pub async fn adapted(
         let job = job.map_err(|error| unregistered(name, site.target.name(), error))?;
         file.as_parsed_by_nomad(job)
     };
-    let mut offer = site.offer.clone();
+    if !is_simulated {
+        validate(site, name, &draft).await?;
+    }
     offer.missing = missing_programs(site, draft.programs()).await;
     if offer.offers("docker") {
-        offer.no_image = missing_images(site, name, draft.images()).await?;
+        pull_images(site, name, draft.images(), &mut offer).await?;
         let tools = site.target.record().tools.as_ref();
         offer.own_image = tools.map(|tools| tools.image.clone());
     } else {
         offer.no_containers = site.target.record().no_containers.clone();
     }
-    let spec = &site.target.record().spec;
-    // Agents from `--from` have no way out.
-    offer.no_downloads = spec.pull == Pull::Never || spec.adoption.is_some();
-    offer.volume_clients = given.clients_of_volumes(site)?;
-    let mut adapted = draft.fit(&offer);
-    let template = unrendered::find(name, written);
-    adapted
-        .differences
-        .extend(template.map(|(_, what)| Difference {
-            place: String::new(),
-            what,
-        }));
-    adapted.differences.splice(0..0, differences.clone());
-    fill_companions(site, name, &mut adapted).await?;
-    given.check(name, &adapted)?;
-    Ok(adapted)
+    let mut fitted = draft.fitted(&offer);
+    if let Some((_, what)) = unrendered::find(name, written) {
+        fitted.changes.assume(Spot::default(), Fact::Rendered, what);
+    }
+    Ok(Candidate { fitted, lines })
 }
 
-/// Uses Vault, and the Consul agent beside a running server.
-async fn fill_companions(
+/// Asks Nomad whether it would accept a job without our changes.
+async fn validate(site: &Site<'_>, file: &str, job: &ParsedJob) -> Result<(), Failure> {
+    let body = serde_json::json!({ "Job": job.to_validate(&site.offer) });
+    let answer = poll::eventually(REGISTER_WITHIN, RETRY_AFTER, file, || async {
+        settled(site.api.post_value("validate/job", &body).await)
+    });
+    let answer = answer
+        .await
+        .map_err(Failure::environment)?
+        .map_err(|error| unregistered(file, site.target.name(), error))?;
+    match answer["Error"].as_str().unwrap_or_default() {
+        "" => Ok(()),
+        error => Err(Failure::input(format!(
+            "{file}: Nomad refuses the job: {}",
+            escape::words(error)
+        ))),
+    }
+}
+
+/// Gives a job its policies, and what its templates need.
+pub(super) async fn provide(
     site: &Site<'_>,
-    file: &str,
-    adapted: &mut AdaptedJob,
+    fitted: &mut FittedJob,
+    offer: &ClusterFeatures,
 ) -> Result<(), Failure> {
-    let mut all = site.target.companions();
-    all.retain(|one| {
-        one.machine
+    let id = fitted.id().to_owned();
+    let policies: Vec<_> = offer
+        .production
+        .policies
+        .iter()
+        .filter(|[job, ..]| *job == id)
+        .collect();
+    for (number, [_, file, rules]) in (0..).zip(policies) {
+        let written = adapt::write_policy(
+            &site.api,
+            &mut fitted.job,
+            number,
+            &for_default_namespace(rules, &fitted.written),
+        )
+        .await;
+        written.map_err(|error| {
+            if error.is_retryable() {
+                Failure::environment(error)
+            } else {
+                Failure::input(format!("Nomad refuses the policy `{file}`: {error}"))
+            }
+        })?;
+    }
+    // Vault, and the Consul agent beside a running server.
+    let mut companions = site.target.companions();
+    companions.retain(|companion| {
+        companion
+            .machine
             .iter()
             .all(|name| site.target.api(name).addr() == site.api.addr())
     });
-    adapt::fill_companions(adapted, &all)
-        .await
-        .map_err(|error| match error {
-            SecretError::Api(error) => {
-                Failure::environment(error).hint(format!("rehearse status {}", site.target.name()))
-            }
-            error => Failure::input(format!("{file}: {error}")),
-        })
-}
-
-/// Creates the variables that a job's templates need.
-pub async fn provide(
-    site: &Site<'_>,
-    adapted: &mut AdaptedJob,
-    given: &Given,
-) -> Result<(), Failure> {
-    let name = adapted.job["ID"].as_str().unwrap_or_default().to_owned();
-    let whole = tokio::sync::Mutex::new(adapted);
-    let provided = poll::eventually(REGISTER_WITHIN, RETRY_AFTER, &name, || async {
-        let mut adapted = whole.lock().await;
-        settled(adapt::create_variables(&site.api, &mut adapted, &given.variables).await)
+    failed(
+        site,
+        Ok(adapt::fill_companions(fitted, &companions, &offer.production).await),
+    )?;
+    let fitted = tokio::sync::Mutex::new(fitted);
+    let provided = poll::eventually(REGISTER_WITHIN, RETRY_AFTER, &id, || async {
+        let mut fitted = fitted.lock().await;
+        settled(adapt::provide_variables(&site.api, &mut fitted, offer).await)
     });
     failed(site, provided.await)
 }
 
+/// Every job runs in `default` here, so that namespace and the job's own change places in its policy.
+fn for_default_namespace(rules: &str, job: &serde_json::Value) -> String {
+    let [own, default] = [job["Namespace"].as_str().unwrap_or("default"), "default"]
+        .map(|name| format!("namespace \"{name}\""));
+    Vec::from_iter(rules.split(&own).map(|part| part.replace(&default, &own))).join(&default)
+}
+
 /// Creates the variables that the user has set.
-pub async fn provide_given(site: &Site<'_>, variables: &Variables) -> Result<(), Failure> {
+pub(super) async fn provide_given(site: &Site<'_>, variables: &Variables) -> Result<(), Failure> {
     let what = "Nomad variables";
     let provided = poll::eventually(REGISTER_WITHIN, RETRY_AFTER, what, || async {
         settled(adapt::create_given_variables(&site.api, variables).await)
@@ -306,15 +333,15 @@ fn failed(site: &Site<'_>, answer: Result<Result<(), ApiError>, PollError>) -> R
     answer.map_err(|error| Failure::environment(error).hint(hint()))
 }
 
-/// Pulls the images that are missing. Returns those that could not be pulled, with the reason. Fails if a
+/// Pulls the images that are missing. Records those that could not be pulled, with the reason. Fails if a
 /// registry refuses the password in the job's file.
-async fn missing_images(
+async fn pull_images(
     site: &Site<'_>,
     file: &str,
     images: Vec<Image>,
-) -> Result<BTreeMap<String, String>, Failure> {
-    let docker = site.target.docker();
-    let mut missing = BTreeMap::new();
+    offer: &mut ClusterFeatures,
+) -> Result<(), Failure> {
+    let (docker, missing) = (site.target.docker(), &mut offer.no_image);
     for image in images {
         let name = image.name;
         match docker.image(&name).await {
@@ -359,17 +386,21 @@ async fn missing_images(
                 );
                 return Err(Failure::input(problem));
             }
+            // A private registry answers the same to a stranger, whether it has the image or not.
+            if error.trouble == DockerErrorKind::NotFound && !refuses_login(&why) {
+                offer.unknown_images.insert(name.clone());
+            }
             missing.insert(name, why);
         }
     }
-    Ok(missing)
+    Ok(())
 }
 
 /// Returns whether the engine's message says that a registry has refused a login. The engine passes on the registry's
 /// code only in this text.
 fn refuses_login(message: &str) -> bool {
     let message = message.to_lowercase();
-    ["unauthorized", "denied:", "403 forbidden"]
+    ["unauthorized", "denied", "403 forbidden"]
         .iter()
         .any(|code| message.contains(code))
 }
@@ -397,7 +428,7 @@ async fn missing_programs(site: &Site<'_>, programs: BTreeSet<String>) -> BTreeS
 pub async fn register(
     site: &Site<'_>,
     name: &str,
-    adapted: &AdaptedJob,
+    adapted: &FittedJob,
 ) -> Result<Launched, Failure> {
     let id = adapted.job["ID"].as_str().unwrap_or_default();
     // A retry is harmless: registering the same job twice creates only one version.
@@ -440,22 +471,6 @@ pub async fn follow(
             Err(format!("no result within {within:?}{last_seen}{checks}"))
         }
     }
-}
-
-/// Returns the last line that a failed task of a job has written, for the end of a message.
-pub async fn last_output(site: &Site<'_>, job: &str, given: &Given) -> Option<String> {
-    let allocations = site.api.job_allocations(job).await.ok()?;
-    let (alloc, task) = allocations.iter().find_map(|alloc| {
-        let mut tasks = alloc.task_states.iter();
-        Some((
-            alloc,
-            tasks.find(|(_, task)| task.failed || task.restarts > 0)?.0,
-        ))
-    })?;
-    let mut line = site.api.last_task_output(&alloc.id, task).await.pop()?;
-    given.secrets().hide(&mut line);
-    let line: String = line.chars().take(300).collect();
-    Some(format!("task `{task}` last wrote: {line}"))
 }
 
 async fn follow_events(

@@ -1,5 +1,6 @@
 //! Runs the user's own job files on a local cluster: for `up --job`, `run --job` and `job run`.
 
+mod candidate;
 mod files;
 pub mod launch;
 mod progress;
@@ -12,6 +13,7 @@ use std::time::Duration;
 
 use agent::jobspec::{JobspecError, Problem};
 
+pub use self::candidate::Candidate;
 pub use self::files::Files;
 pub use self::progress::Ending;
 pub use self::start::{Jobs, Outcome, exit_code};
@@ -20,6 +22,9 @@ pub use self::watched::{Watched, WithJobs};
 pub(crate) use self::written::{WrittenJobs, check_region, named_namespace, refused};
 use crate::excerpt::Excerpts;
 use crate::failure::Failure;
+
+/// Why `--strict` refuses jobs with assumptions.
+pub const ASSUMED: &str = "the jobs work only if the assumptions above are true";
 
 /// How long the scheduler may take to see that a job was stopped, before it is purged.
 pub const PURGE_WITHIN: Duration = Duration::from_secs(60);

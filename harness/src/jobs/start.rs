@@ -7,11 +7,11 @@ use futures::stream::{self, StreamExt as _};
 use rehearse_nomad::exit::Exit;
 use serde::Serialize;
 
-use super::UserJob;
 use super::files::{Files, PARALLEL};
 use super::launch::{self, Site};
 use super::progress::Ending;
-use crate::adapt::{AdaptedJob, Difference};
+use super::{Candidate, UserJob};
+use crate::adapt::Difference;
 use crate::escape;
 use crate::failure::Failure;
 use crate::target::docker::DockerCluster;
@@ -45,6 +45,11 @@ pub struct Outcome {
     pub stand_ins: Vec<String>,
     /// Changes compared with the file.
     pub differences: Vec<Difference>,
+    /// What must be true in production.
+    pub assumptions: Vec<String>,
+    /// The lines to print below the reason.
+    #[serde(skip)]
+    details: Vec<String>,
 }
 
 /// The jobs to run, once there is a cluster.
@@ -65,8 +70,7 @@ impl Jobs {
             return Ok(Vec::new());
         }
         let site = Site::look(cluster, self.within, progress).await?;
-        self.files.provide(&site).await?;
-        let jobs = self.files.adapted(&site).await;
+        let jobs = self.files.fitted(&site, &[]).await?;
         let jobs = stream::iter(self.files.jobs.iter().zip(jobs));
         let outcomes = jobs.map(|(file, job)| self.run_file(&site, file, job));
         Ok(outcomes.buffered(PARALLEL).collect().await)
@@ -76,7 +80,7 @@ impl Jobs {
         &self,
         site: &Site<'_>,
         file: &UserJob,
-        job: Result<AdaptedJob, Failure>,
+        job: Result<Candidate, Failure>,
     ) -> Outcome {
         let mut outcome = Outcome {
             file: file.name().to_owned(),
@@ -86,6 +90,8 @@ impl Jobs {
             reason: None,
             stand_ins: Vec::new(),
             differences: Vec::new(),
+            assumptions: Vec::new(),
+            details: Vec::new(),
         };
         let ended = match job {
             Ok(job) => self.run_job(site, file, job, &mut outcome).await,
@@ -102,15 +108,20 @@ impl Jobs {
         &self,
         site: &Site<'_>,
         file: &UserJob,
-        mut adapted: AdaptedJob,
+        candidate: Candidate,
         outcome: &mut Outcome,
     ) -> Result<(), Failure> {
-        self.files.provide_for(site, file, &mut adapted).await?;
+        let (adapted, given) = (&candidate.fitted, &self.files.given);
         outcome.job = adapted.job["ID"].as_str().map(str::to_owned);
         outcome.stand_ins.clone_from(&adapted.stand_ins);
-        outcome.differences.clone_from(&adapted.differences);
+        outcome.differences = adapted.changes.differences();
+        outcome.assumptions = candidate.assumptions(given);
+        if !candidate.mistakes().is_empty() {
+            outcome.explain(candidate.explain(site, given, Duration::ZERO).await);
+            return Ok(());
+        }
         let start = Instant::now();
-        let launched = launch::register(site, file.name(), &adapted).await?;
+        let launched = launch::register(site, file.name(), adapted).await?;
         if launched.reply.eval_id.is_empty() {
             outcome.state = State::Registered;
             return Ok(());
@@ -130,10 +141,8 @@ impl Jobs {
             Err(why) => (State::NotSettled, Some(why)),
         };
         (outcome.state, outcome.reason) = (state, reason);
-        if let Some(reason) = &mut outcome.reason
-            && let Some(output) = launch::last_output(site, id, &self.files.given).await
-        {
-            reason.push_str(&format!("; {output}"));
+        if state != State::Up {
+            outcome.explain(candidate.explain(site, given, start.elapsed()).await);
         }
         Ok(())
     }
@@ -151,8 +160,14 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Outcome {
-    /// Returns a line about the job, and one for each difference.
-    pub fn text(&self) -> String {
+    fn explain(&mut self, explanation: Option<(String, Vec<String>)>) {
+        if let Some((cause, details)) = explanation {
+            (self.reason, self.details) = (Some(cause), details);
+        }
+    }
+
+    /// Returns a line about the job, and one for each assumption.
+    pub fn text(&self, with_changes: bool) -> String {
         let name = self.job.as_ref().map_or_else(
             || format!("`{}`", self.file),
             |job| format!("job `{job}` ({})", self.file),
@@ -167,16 +182,21 @@ impl Outcome {
             State::NotSettled => "not up".to_owned(),
         };
         let reason = self.reason.as_ref().map(|why| format!(": {why}"));
-        let mut lines = vec![escape::line(&format!(
-            "{name}: {state}{}",
-            reason.unwrap_or_default()
-        ))];
-        let changes = self
-            .differences
-            .iter()
-            .map(|one| format!("  changed here: {one}"));
-        lines.extend(changes.map(|line| escape::line(&line)));
-        lines.join("\n")
+        let mut lines = vec![format!("{name}: {state}{}", reason.unwrap_or_default())];
+        lines.extend_from_slice(&self.details);
+        lines.extend(
+            self.assumptions
+                .iter()
+                .map(|text| format!("  assumed: {text}")),
+        );
+        if with_changes {
+            lines.extend(
+                self.differences
+                    .iter()
+                    .map(|change| format!("  changed here: {change}")),
+            );
+        }
+        escape::joined(&lines)
     }
 }
 

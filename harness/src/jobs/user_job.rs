@@ -4,11 +4,14 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use agent::jobspec::{Values, ValuesFile};
+use semver::Version;
 
 use super::launch::Given;
 use crate::adapt::JobFile;
+use crate::advisories;
+use crate::excerpt::Excerpts;
 use crate::failure::Failure;
-use crate::job_check::{self, JobText, unrendered};
+use crate::job_check::{self, About, CheckOptions, JobText, Severity, unrendered};
 use crate::own_job::Lines;
 
 /// A job that was read and parsed.
@@ -50,6 +53,66 @@ impl UserJob {
     /// Returns its file, or where else it comes from.
     pub fn name(&self) -> &str {
         &self.source.name
+    }
+
+    /// Refuses the file if this version of Nomad would. Otherwise returns what may still make its tasks fail.
+    pub(super) fn check(
+        &self,
+        version: &Version,
+        reads_hcl1: bool,
+    ) -> Result<Vec<String>, Failure> {
+        // What only Nomad Enterprise accepts is an assumption.
+        let version = Version {
+            build: "ent".parse().unwrap_or_default(),
+            ..version.clone()
+        };
+        let is_known = advisories::newer_than_known(&version).is_none();
+        let text = if reads_hcl1 || version < Version::new(1, 9, 0) {
+            &self.file.prepared.text
+        } else {
+            &self.source.text
+        };
+        let options = CheckOptions {
+            version: Some(version),
+            ..CheckOptions::default()
+        };
+        let (mut errors, mut doubts, mut excerpts) = (Vec::new(), Vec::new(), Excerpts::default());
+        for mut finding in
+            job_check::check_with(self.name(), text, &options, &self.file.given).findings
+        {
+            let in_text = finding.place;
+            self.source.relocate(&mut finding);
+            let (file, message) = (&finding.file, &finding.message);
+            match (finding.severity, finding.about, finding.place) {
+                (Severity::Error, About::Names | About::Values | About::Version, Some(place))
+                    if is_known =>
+                {
+                    let excerpt = excerpts
+                        .of_text(text, place.line, place.column)
+                        .filter(|_| in_text == finding.place);
+                    errors.push((
+                        crate::escape::line(&format!(
+                            "{file}:{}:{}: {message}",
+                            place.line, place.column
+                        )),
+                        excerpt,
+                    ));
+                }
+                (Severity::Warning, About::Port | About::Driver, Some(place)) => {
+                    doubts.push(format!("{message} ({file}:{})", place.line))
+                }
+                _ => {}
+            }
+        }
+        if errors.is_empty() {
+            return Ok(doubts);
+        }
+        let failure = Failure::in_files(errors);
+        Err(if self.file.is_hcl1 {
+            failure.hint("--nomad-version 1.8.4    # if you submit this file with `-hcl1`")
+        } else {
+            failure
+        })
     }
 
     /// Returns the places of its settings.

@@ -7,15 +7,15 @@ use serde_json::Value;
 use super::files::Files;
 use super::launch::{Given, Site};
 use super::{UserJob, ValuesFor};
-use crate::adapt::AdaptedJob;
-use crate::escape;
 use crate::failure::Failure;
 use crate::nomad::{Api, ApiError};
 use crate::own_job::{Application, Lines, OwnJob};
+use crate::report::notes::Note;
 use crate::runner::RunRequest;
 use crate::scenario::Scenario;
+use crate::spec::Pull;
 use crate::target::Target;
-use crate::target::docker::DockerCluster;
+use crate::target::docker::{ClusterRequest, DockerCluster};
 
 /// How long a server may take to parse a large job.
 const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(60);
@@ -49,7 +49,10 @@ impl WithJobs {
     ) -> Self {
         let mut with_jobs = Self {
             scenario: scenario.clone(),
-            request: RunRequest::default(),
+            request: RunRequest {
+                may_be_secret: crate::excerpt::may_be_secret,
+                ..RunRequest::default()
+            },
             notes,
         };
         match application
@@ -108,7 +111,9 @@ impl Versions {
                 .jobs
                 .push(job.with_lines(lines, next_lines.unwrap_or_default()));
         }
-        application.check_names().map_err(Failure::input)?;
+        if application.mistakes.is_empty() {
+            application.check_names().map_err(Failure::input)?;
+        }
         Ok(application)
     }
 }
@@ -129,11 +134,28 @@ impl Watched {
                 && !Path::new(name).exists()
         };
         let (ids, patterns): (Vec<String>, Vec<String>) = names.iter().cloned().partition(is_id);
+        let next_versions = new_version.map_or(Ok(Vec::new()), |path| {
+            UserJob::read(path, &given, ValuesFor::SeveralJobs)
+        })?;
+        let mut files = Files::find(&patterns, given)?;
+        for next in &next_versions {
+            // The next version may be in the same folder as the old one.
+            let versions = files
+                .jobs
+                .iter()
+                .filter(|job| job.file.service_id() == next.file.service_id())
+                .count();
+            if let Ok(path) = Path::new(next.name()).canonicalize()
+                && versions > 1
+            {
+                files.jobs.retain(|job| {
+                    Path::new(job.name()).canonicalize().ok().as_ref() != Some(&path)
+                });
+            }
+        }
         Ok(Self {
-            next_versions: new_version.map_or(Ok(Vec::new()), |path| {
-                UserJob::read(path, &given, ValuesFor::SeveralJobs)
-            })?,
-            files: Files::find(&patterns, given)?,
+            next_versions,
+            files,
             ids,
             tests,
             must_run: false,
@@ -145,48 +167,96 @@ impl Watched {
         self.tests.check.is_some()
     }
 
-    /// Replaces the sample service in a scenario by the user's jobs.
-    pub async fn put_into(
-        &self,
-        scenario: &Scenario,
-        cluster: &DockerCluster,
-        progress: &(dyn Fn(&str) + Sync),
-    ) -> Result<WithJobs, Failure> {
-        let site = Site::look(cluster, TIMEOUT, progress).await?;
-        self.files.provide(&site).await?;
-        let (versions, notes) = self.jobs(&site).await?;
-        let application = versions.into_application(&self.tests, cluster)?;
-        Ok(WithJobs::of(scenario, Some(application), notes))
+    /// See [`Files::check_for`].
+    pub async fn check_for(&mut self, request: &ClusterRequest) -> Result<(), Failure> {
+        self.files.check_for(request, &self.next_versions).await
     }
 
-    /// Adapts the jobs and their next versions. Also returns a note for each change.
-    async fn jobs(&self, site: &Site<'_>) -> Result<(Versions, Vec<String>), Failure> {
-        let mut notes: Vec<String> = Vec::new();
-        let mut note_changes = |adapted: &AdaptedJob| {
-            let id = adapted.job["ID"].as_str().unwrap_or_default();
-            for one in &adapted.differences {
-                let note = escape::line(&format!("job `{id}`, changed here: {one}"));
-                notes.extend((!notes.contains(&note)).then_some(note));
-            }
-        };
-        let mut versions = Versions::default();
-        for (file, adapted) in self.files.jobs.iter().zip(self.files.adapted(site).await) {
-            let mut adapted = adapted?;
-            self.files.provide_for(site, file, &mut adapted).await?;
-            note_changes(&adapted);
-            versions.first.push((adapted.job, file.lines()));
+    /// Returns the IDs of the jobs that faults can be aimed at.
+    pub(crate) fn services(&self) -> Vec<String> {
+        if let Some(aim) = &self.tests.aim {
+            return vec![aim.clone()];
         }
+        let mut ids = self.ids.clone();
+        for own in self
+            .files
+            .jobs
+            .iter()
+            .filter_map(|job| job.file.service_id())
+        {
+            // As on the cluster, a second job with this ID gets a number.
+            let numbered = (2..).map(|number| format!("{own}-{number}"));
+            ids.extend(
+                std::iter::once(own.clone())
+                    .chain(numbered)
+                    .find(|id| !ids.contains(id)),
+            );
+        }
+        ids
+    }
+
+    /// Adapts the jobs and their next versions to a cluster. Also returns the notes about their changes.
+    pub(crate) async fn application(
+        &self,
+        cluster: &DockerCluster,
+        progress: &(dyn Fn(&str) + Sync),
+    ) -> Result<(Application, Vec<String>), Failure> {
+        let site = Site::look(cluster, TIMEOUT, progress).await?;
+        let mut first = self
+            .files
+            .fitted(&site, &self.next_versions)
+            .await?
+            .into_iter()
+            .collect::<Result<Vec<_>, _>>()?;
+        let mut next = first.split_off(self.files.jobs.len());
+        for new in next
+            .iter_mut()
+            .filter(|_| cluster.record().spec.pull == Pull::Never)
+        {
+            if let Some(old) = first.iter().find(|old| old.fitted.id() == new.fitted.id()) {
+                new.check_image_after(&old.fitted);
+            }
+        }
+        let (mut tests, mut notes) = (self.tests.clone(), Vec::new());
+        for candidate in first.iter().chain(&next) {
+            tests.mistakes.extend(candidate.mistakes());
+            let changes = candidate
+                .fitted
+                .changes
+                .differences()
+                .iter()
+                .map(ToString::to_string)
+                .collect();
+            for (kind, texts) in [
+                (Note::Warning, candidate.lines.doubts.clone()),
+                (Note::Assumed, candidate.assumptions(&self.files.given)),
+                (Note::Changed, changes),
+            ] {
+                for note in texts
+                    .iter()
+                    .map(|text| kind.with(&Note::about(candidate.fitted.id(), text)))
+                {
+                    if !notes.contains(&note) {
+                        notes.push(note);
+                    }
+                }
+            }
+        }
+        let mut versions = Versions::default();
+        versions.first.extend(
+            first
+                .into_iter()
+                .map(|candidate| (candidate.fitted.job, candidate.lines)),
+        );
         for id in &self.ids {
             versions
                 .first
                 .push((running(&site.api, id).await?, Lines::default()));
         }
-        for file in &self.next_versions {
-            let adapted = self.files.adapted_other(site, file).await?;
-            note_changes(&adapted);
-            versions.add_next(file.name(), adapted.job, file.lines())?;
+        for (file, candidate) in self.next_versions.iter().zip(next) {
+            versions.add_next(file.name(), candidate.fitted.job, candidate.lines)?;
         }
-        Ok((versions, notes))
+        Ok((versions.into_application(&tests, cluster)?, notes))
     }
 }
 

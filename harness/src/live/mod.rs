@@ -139,7 +139,7 @@ impl<'a> Session<'a> {
                 not_run.push(run.scenario.name);
             } else if !self.run(number, &run, reporting).await? {
                 not_run.push(
-                    "further scenarios, because the cluster was not fully restored".to_owned(),
+                    "further scenarios, because the jobs did not start or the cluster was not fully restored".to_owned(),
                 );
             }
         }
@@ -178,8 +178,9 @@ impl<'a> Session<'a> {
             }
             None => runner::run_with(&plan.scenario, target, request).await,
         };
-        let may_go_on =
-            report.cluster_fit && (crate::runs::passed(&report) || !reporting.keep_failed);
+        let may_go_on = report.cluster_fit
+            && (crate::runs::passed(&report)
+                || !reporting.keep_failed && run.part != crate::runs::Part::Start);
         reporter.add(number, report);
         if let Some(machines) = self.cluster.machines() {
             // Undoes what the run itself could not: e.g. a stop that AWS refused at first, or a process that was

@@ -29,7 +29,7 @@ impl Session<'_> {
     /// Tries everything that a scenario needs. This only reads.
     pub async fn plan(&mut self, run: &ScenarioRun) -> Result<Plan, Failure> {
         let is_built_in = run.is_built_in();
-        let mut plan = self.prepare(&run.scenario, is_built_in);
+        let mut plan = self.prepare(run, is_built_in);
         self.cluster
             .nomad_mut()
             .set_sample_clients(run.scenario.clients);
@@ -48,12 +48,20 @@ impl Session<'_> {
         Ok(plan)
     }
 
-    fn prepare(&self, scenario: &Scenario, is_built_in: bool) -> Plan {
+    fn prepare(&self, run: &ScenarioRun, is_built_in: bool) -> Plan {
+        let mut application = self.application.clone();
+        if let Some(application) = &mut application {
+            run.part.apply(
+                application,
+                &std::collections::BTreeSet::new(),
+                self.target(),
+            );
+        }
         let WithJobs {
             mut scenario,
             mut request,
             mut notes,
-        } = WithJobs::of(scenario, self.application.clone(), Vec::new());
+        } = WithJobs::of(&run.scenario, application, Vec::new());
         request.replaceable_jobs = Some(self.request.replaceable.to_vec());
         let nomad = self.cluster.nomad();
         let variables = nomad.variables();

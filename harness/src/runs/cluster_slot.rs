@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use super::Size;
+use super::app::RunningJobs;
 use super::workers::{ClusterSource, RunOptions};
 use crate::docker::DockerEngine;
 use crate::failure::Failure;
@@ -18,6 +19,7 @@ pub struct ClusterSlot<'o> {
     cluster: Option<(Size, DockerCluster)>,
     /// Prevents other commands from using a new cluster. An existing one is already locked.
     lock: Option<Lock>,
+    pub(super) jobs: Option<RunningJobs>,
 }
 
 /// Why there is no cluster.
@@ -44,6 +46,7 @@ impl<'o> ClusterSlot<'o> {
             docker,
             cluster: None,
             lock: None,
+            jobs: None,
         }
     }
 
@@ -151,6 +154,7 @@ impl<'o> ClusterSlot<'o> {
             drop(cluster);
             // `tear_down` takes the lock itself.
             self.lock = None;
+            self.jobs = None;
             let view = self.options.reporter.printer().view();
             let root = self.root();
             tear_down(&name, self.docker.as_ref(), &root, (*view).as_ref()).await?;

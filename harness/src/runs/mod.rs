@@ -1,6 +1,7 @@
 //! Runs scenarios, for `run`, `soak` and `tour`: workers take the scenarios from a queue and run them on clusters,
 //! and the reporter collects and writes the results.
 
+mod app;
 mod cluster_slot;
 pub mod differences;
 mod from;
@@ -15,6 +16,7 @@ use std::collections::BTreeMap;
 
 use rehearse_nomad::exit::Exit;
 
+pub use self::app::{Part, for_each_service};
 pub use self::from::{BootedConfiguration, checks_agent_files, runs_on_configuration};
 pub use self::new_clusters::{NewClusters, Size};
 use self::reporter::FILES;
@@ -59,6 +61,7 @@ pub struct ScenarioRun {
     pub argument: String,
     /// Seed for random choices.
     pub seed: u64,
+    pub part: Part,
 }
 
 impl ScenarioRun {
@@ -69,16 +72,23 @@ impl ScenarioRun {
         let Some(script) = chosen.unwrap_or_default().pop() else {
             return false;
         };
-        scenario::built_in_scripts()
-            .iter()
-            .any(|built_in| built_in.name == self.argument && built_in.text == script.text)
+        script.folder.is_none() && self.part == Part::Start
+            || scenario::built_in_scripts()
+                .iter()
+                .any(|built_in| built_in.name == self.argument && built_in.text == script.text)
     }
 
     /// Creates the folder for the run's report. `options` are those for [`repeat_command`].
     pub fn folder(&self, reports: &std::path::Path, options: &str) -> Result<Folder, Failure> {
         let folder = Folder::create(reports, &self.scenario.name)
             .map_err(|error| Failure::environment(error).hint("rehearse run --report DIR"))?;
-        Ok(folder.with_repeat_command(repeat_command(&self.argument, self.seed, options)))
+        let mut command = repeat_command(&self.argument, self.seed, options);
+        let aim = self
+            .part
+            .aim()
+            .map(|job| format!(" --aim {}", escape::shell(job)));
+        command.extend(aim.filter(|aim| !options.contains(aim)));
+        Ok(folder.with_repeat_command(command))
     }
 }
 
@@ -246,6 +256,7 @@ mod tests {
             scenario: script.read(&BTreeMap::new()).unwrap(),
             argument: script.name,
             seed: 1,
+            part: Part::Alone,
         };
         assert!(run.is_built_in());
         run.argument = file.display().to_string();

@@ -14,6 +14,7 @@ use rehearse_nomad::secrets::RunSecrets;
 use super::{Printer, ScenarioRun};
 use crate::escape;
 use crate::failure::Failure;
+use crate::report::notes::Note;
 use crate::report::{self, Report, Verdict};
 use crate::runner::{self, PAGE};
 use crate::timeline::Recorder;
@@ -69,6 +70,7 @@ pub struct Summary {
     /// The exit code for a worker of a fleet. It succeeds even if runs failed: Nomad must not repeat them on another
     /// node.
     pub worker_exit: Exit,
+    pub is_verbose: bool,
     weak_boot: Option<&'static str>,
 }
 
@@ -78,6 +80,9 @@ impl Summary {
         let mut weaknesses = Vec::from_iter(self.weak_boot.map(str::to_owned));
         if self.reports.iter().any(|report| report.engine.simulated) {
             weaknesses.push("the agents were simulated".to_owned());
+        }
+        if !report::app::distinct(Note::Assumed, &self.reports).is_empty() {
+            weaknesses.push(crate::jobs::ASSUMED.to_owned());
         }
         let skipped = self
             .reports
@@ -212,6 +217,7 @@ impl Reporter {
             },
             reports,
             page,
+            is_verbose: self.printer.is_verbose(),
             weak_boot: self.weak_boot.get().copied(),
         }
     }

@@ -14,6 +14,8 @@ use crate::scenario::{self, Problem, Scenario, Script};
 pub struct Selection {
     pub patterns: Vec<String>,
     pub values: BTreeMap<String, String>,
+    /// Whether they get the user's jobs, to which every scenario can send requests.
+    pub has_jobs: bool,
 }
 
 impl Selection {
@@ -37,8 +39,46 @@ impl Selection {
             return Err(Failure::of_problems(&problems, text_of)
                 .hint("rehearse scenario new NAME    # writes an example that works"));
         }
+        self.add_request_rate(&mut scenarios)?;
         self.refuse_unknown(&scenarios, of_terraform)?;
         Ok(scripts.iter().map(argument).zip(scenarios).collect())
+    }
+
+    /// Returns whether the group `app` is named, and not a scenario of the user's with that name.
+    pub fn has_app(&self) -> bool {
+        self.patterns.iter().any(|pattern| pattern == scenario::APP)
+            && !Path::new(SCENARIO_FOLDER)
+                .join(format!("{}{}", scenario::APP, scenario::ENDING))
+                .exists()
+    }
+
+    fn add_request_rate(&self, scenarios: &mut [Scenario]) -> Result<(), Failure> {
+        let Some((name, text)) = self
+            .values
+            .get_key_value("requests")
+            .filter(|_| self.has_jobs)
+        else {
+            return Ok(());
+        };
+        for scenario in scenarios.iter_mut().filter(|scenario| {
+            scenario
+                .variables
+                .iter()
+                .all(|variable| variable.name != *name)
+        }) {
+            let Ok(rate @ 1..=1000) = text.parse::<u32>() else {
+                return Err(Failure::input(
+                    "`--var requests`: expected a number from 1 to 1000",
+                ));
+            };
+            scenario.variables.push(scenario::Variable {
+                name: name.clone(),
+                of: "number".to_owned(),
+                description: "Requests per second to your jobs.".to_owned(),
+                value: Some(rate.into()),
+            });
+        }
+        Ok(())
     }
 
     pub fn find(&self) -> Result<Vec<Script>, Failure> {

@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use futures::future::join_all;
 
+use super::app::{Part, RunningJobs};
 use super::cluster_slot::{ClusterSlot, NoCluster};
 use super::{NewClusters, Reporter, ScenarioRun, Size, ignored_settings, passed};
 use crate::docker::DockerEngine;
@@ -92,7 +93,10 @@ impl Queue {
             return None;
         }
         let mut runs = self.runs.lock().unwrap_or_else(PoisonError::into_inner);
-        let fits = runs.iter().position(|(_, needed, _)| Some(needed) == size);
+        // The runs of `app` keep their order.
+        let fits = runs
+            .iter()
+            .position(|(_, needed, run)| Some(needed) == size || run.part != Part::Alone);
         runs.remove(fits.unwrap_or(0))
     }
 
@@ -245,6 +249,16 @@ async fn run_one(
     (number, size, run): (usize, Size, ScenarioRun),
 ) -> Result<bool, Failure> {
     let folder = options.folder_for(&run)?;
+    // A scenario of the user's may need its first steps, which would be left out for jobs that run already.
+    let shares_jobs = run.part != Part::Alone
+        && run.is_built_in()
+        && matches!(options.clusters, ClusterSource::New { .. });
+    if slot.jobs.is_some()
+        && (!shares_jobs || run.part == Part::Start || slot.size() != Some(&size))
+    {
+        slot.remove().await?;
+    }
+    let mut jobs = slot.jobs.take();
     let cluster = match slot.cluster(&size).await {
         Ok(cluster) => cluster,
         Err(NoCluster::Interrupted) => {
@@ -255,15 +269,8 @@ async fn run_one(
         }
         Err(NoCluster::Failed(failure)) => return Err(failure),
     };
-    let mut notes = ignored_settings::warnings(cluster).await;
-    notes.extend(options.clusters.notes_on(&size, &run));
-    if let ClusterSource::New { new, .. } = options.clusters
-        && let Some(from) = &new.from
-    {
-        from.describe(cluster, options.reporter.printer());
-        notes.extend(from.notes(cluster));
-    }
-    let with_jobs = with_jobs(options, &run.scenario, cluster).await?;
+    let mut notes = notes_on_cluster(options, cluster, &size, &run).await;
+    let with_jobs = Box::pin(with_jobs(options, &run, cluster, &mut jobs)).await?;
     notes.extend(with_jobs.notes);
     let request = RunRequest {
         seed: run.seed,
@@ -275,46 +282,85 @@ async fn run_one(
             .printer()
             .listener(&run.scenario.name, cluster),
         until: options.until,
+        keeps_jobs: shares_jobs,
         notes,
         ..with_jobs.request
     };
     let report = runner::run_with(&with_jobs.scenario, cluster, request).await;
-    let (failed, fit) = (!passed(&report), report.cluster_fit);
-    options.reporter.add(number, report);
-    if failed && options.keep_failed {
+    options.reporter.add(number, report.clone());
+    if !passed(&report) && options.keep_failed {
         return Ok(true);
     }
-    match options.clusters {
-        _ if fit => {}
-        // An existing cluster cannot be replaced, and a damaged one would spoil the next results.
-        ClusterSource::Existing { name, .. } => {
-            let text =
-                format!("cluster `{name}` was not fully restored: no further scenario runs on it");
-            options.reporter.message(&text);
-            queue.close();
-        }
-        ClusterSource::New { .. } => slot.remove().await?,
+    if run.part == Part::Start && !passed(&report) {
+        queue.close();
+    }
+    if let Some(jobs) = jobs.filter(|_| shares_jobs) {
+        slot.jobs = tokio::select! {
+            jobs = jobs.after(&run.part, &with_jobs.scenario, &report, cluster) => jobs,
+            () = options.interrupt.raised() => None,
+        };
+    }
+    if !report.cluster_fit || shares_jobs && slot.jobs.is_none() {
+        give_up_cluster(options, queue, slot).await?;
     }
     Ok(false)
+}
+
+async fn give_up_cluster(
+    options: &RunOptions<'_>,
+    queue: &Queue,
+    slot: &mut ClusterSlot<'_>,
+) -> Result<(), Failure> {
+    // An existing cluster cannot be replaced, and a damaged one would spoil the next results.
+    if let ClusterSource::Existing { name, .. } = options.clusters {
+        options.reporter.message(&format!(
+            "cluster `{name}` was not fully restored: no further scenario runs on it"
+        ));
+        queue.close();
+    }
+    slot.remove().await
+}
+
+async fn notes_on_cluster(
+    options: &RunOptions<'_>,
+    cluster: &DockerCluster,
+    size: &Size,
+    run: &ScenarioRun,
+) -> Vec<String> {
+    let mut notes = ignored_settings::warnings(cluster).await;
+    notes.extend(options.clusters.notes_on(size, run));
+    if let ClusterSource::New { new, .. } = options.clusters
+        && let Some(from) = &new.from
+    {
+        from.describe(cluster, options.reporter.printer());
+        notes.extend(from.notes(cluster));
+    }
+    notes
 }
 
 /// Puts the user's jobs into a scenario, if there are any, and allows the commands that the user has allowed.
 async fn with_jobs(
     options: &RunOptions<'_>,
-    scenario: &Scenario,
+    ScenarioRun { scenario, part, .. }: &ScenarioRun,
     cluster: &DockerCluster,
+    jobs: &mut Option<RunningJobs>,
 ) -> Result<WithJobs, Failure> {
     let progress = |line: &str| options.reporter.printer().progress(line);
-    let mut with_jobs = match options
-        .watched
-        .filter(|_| scenario.exact_cluster().clients != Some(0) && !cluster.has_snapshot())
+    if let Some(watched) = options.watched
+        && jobs.is_none()
+        && scenario.exact_cluster().clients != Some(0)
+        && !cluster.has_snapshot()
     {
-        Some(watched) => watched.put_into(scenario, cluster, &progress).await?,
-        None => WithJobs {
-            scenario: scenario.clone(),
-            request: RunRequest::default(),
-            notes: Vec::new(),
-        },
+        *jobs = Some(RunningJobs::new(
+            watched.application(cluster, &progress).await?,
+        ));
+    }
+    let mut with_jobs = match jobs.clone() {
+        Some(mut jobs) => {
+            part.apply(&mut jobs.application, &jobs.rolled_out, cluster);
+            WithJobs::of(scenario, Some(jobs.application), jobs.notes)
+        }
+        None => WithJobs::of(scenario, None, Vec::new()),
     };
     if with_jobs.request.application.is_none()
         && options.watched.is_some_and(|watched| watched.must_run)
@@ -420,6 +466,7 @@ mod tests {
     #[test]
     fn a_worker_prefers_runs_that_fit_its_cluster() {
         let run = |name: &str| ScenarioRun {
+            part: Part::Alone,
             scenario: Scenario::new(name, ""),
             argument: name.to_owned(),
             seed: 1,

@@ -158,7 +158,7 @@ pub(super) async fn provide_file(
     let mut version = remembered.and_then(|known| known.version);
     // With a base image, the program may need its libraries, so its version is read in a container.
     if version.is_none() && !has_base && is_native(context) {
-        version = Some(native_version(context, path).await?);
+        version = Some(native_version(path, context.time_limit()).await?);
     }
     let mut known = images::ensure_image(context, recipe).await?;
     let version = match version {
@@ -195,7 +195,7 @@ async fn as_process(
     {
         assembly::needs(NOMAD, path, &elf)?;
     }
-    let version = native_version(context, path).await?;
+    let version = native_version(path, context.time_limit()).await?;
     check_version(path, from, &version)?;
     let file = path.display().to_string();
     Ok(program(from, version, file, true, reason))
@@ -243,13 +243,16 @@ pub(super) fn is_native(context: &EngineContext<'_>) -> bool {
 }
 
 /// Runs `nomad version` on this machine.
-async fn native_version(context: &EngineContext<'_>, path: &Path) -> Result<Version, EngineError> {
+pub(super) async fn native_version(
+    path: &Path,
+    limit: std::time::Duration,
+) -> Result<Version, EngineError> {
     let running = tokio::process::Command::new(path)
         .arg("version")
         .stdin(Stdio::null())
         .kill_on_drop(true)
         .output();
-    let limit = context.time_limit();
+
     let output = match tokio::time::timeout(limit, running).await {
         Ok(Ok(output)) => [output.stdout, output.stderr].concat(),
         Ok(Err(error)) => error.to_string().into_bytes(),

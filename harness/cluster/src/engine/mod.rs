@@ -172,6 +172,21 @@ impl EngineRequest {
         self.image.is_some() || !self.binaries.is_empty() || self.version.is_some()
     }
 
+    /// Returns the version of Nomad, if that is known before a cluster is started.
+    #[doc(hidden)]
+    pub async fn named_version(&self) -> Option<Version> {
+        if self.version.is_some()
+            || self.image.is_some()
+            || !matches!(self.kind, EngineKind::Auto | EngineKind::Binary)
+        {
+            return self.version.clone();
+        }
+        let path = self.binaries.get(&Arch::host()?)?.canonicalize().ok()?;
+        binary::native_version(&path, std::time::Duration::from_secs(10))
+            .await
+            .ok()
+    }
+
     /// Returns the source of releases: the one requested, or the one from the environment.
     fn releases(&self) -> ReleaseSource {
         let usual = ReleaseSource::from_env();

@@ -1,90 +1,114 @@
-//! Gives real Consul and Vault what a job's templates need and they do not have.
+//! Gives real Consul and Vault what a job's templates need, unless the user has filled them.
 
-use rehearse_jobspec::template::{self, Call};
-use rehearse_jobspec::types::Template;
 use serde_json::{Map, Value, json};
 
-use super::json::{list, text};
-use super::template_data::{MADE_UP, MadeUp, known_env, made_up_key};
-use super::{AdaptedJob, Notes};
+use super::json::{list, tasks, text};
+use super::queries::{self, Query, may_be_made_up};
+use super::template_data::{MADE_UP, made_up_key};
+use super::{Changes, Fact, FittedJob, Production};
 use crate::companion::{Companion, Product, SecretError, Store};
+use crate::nomad::ApiError;
 
-/// Creates missing roles, keys and secrets, and lists the values that are made up. This can be repeated.
+/// Creates missing roles, keys and secrets. This can be repeated.
 pub async fn fill_companions(
-    adapted: &mut AdaptedJob,
+    fitted: &mut FittedJob,
     running: &[Companion],
-) -> Result<(), SecretError> {
-    let [consul, vault] = [Product::Consul, Product::Vault]
-        .map(|product| running.iter().find(|one| one.product == product));
-    let (job, mut notes) = (&adapted.job, Notes::default());
-    for group in list(job, "TaskGroups")
-        .iter()
-        .filter(|_| !running.is_empty())
-    {
-        for task in list(group, "Tasks") {
-            let (role, mut made_up) = (text(&task["Vault"], "Role"), MadeUp::default());
-            if let Some(vault) = vault.filter(|_| !role.is_empty()) {
+    production: &Production,
+) -> Result<(), ApiError> {
+    let FittedJob { job, changes, .. } = fitted;
+    let [consul, vault] = [Product::Consul, Product::Vault].map(|product| {
+        running
+            .iter()
+            .find(|companion| companion.product == product)
+    });
+    for group in list(job, "TaskGroups") {
+        for (spot, task) in Vec::from_iter(tasks(group)) {
+            let role = text(&task["Vault"], "Role");
+            if let Some(vault) = vault
+                && !role.is_empty()
+            {
                 vault.add_role(role).await?;
+                changes.assume(
+                    spot.join("vault.role"),
+                    Fact::VaultRole(role.to_owned()),
+                    "",
+                );
             }
-            let env = known_env(task, text(job, "ID"), text(group, "Name"));
-            for one in list(task, "Templates") {
-                let template: Template = serde_json::from_value(one.clone()).unwrap_or_default();
-                for call in
-                    template::survey(&template, &|name| env.get(name).cloned()).unwrap_or_default()
-                {
-                    let path = call
-                        .arguments
-                        .first()
-                        .and_then(|path| path.split(['?', '@']).next())
-                        .unwrap_or_default();
-                    match (call.function.as_str(), consul, vault) {
-                        // Only a client knows it.
-                        _ if path.is_empty() => {}
-                        ("key", Some(consul), _)
-                            if consul
-                                .fill_key(path, &made_up_key(&call, &template))
-                                .await? =>
-                        {
-                            made_up.keys.insert(path.to_owned());
-                        }
-                        ("secret", _, Some(vault)) if fill_secret(vault, path, &call).await? => {
-                            made_up.secrets.insert(path.to_owned());
-                        }
-                        _ => {}
-                    }
-                }
-            }
-            made_up.add_notes(
-                &format!("{}.{}", text(group, "Name"), text(task, "Name")),
-                &mut notes,
-            );
         }
     }
-    adapted.differences.extend(notes.0);
+    for query in queries::of_job(job) {
+        let path = query.path();
+        match (query.call.function.as_str(), consul, vault) {
+            _ if path.is_empty() || query.is_optional(path) => {}
+            ("key", Some(consul), _)
+                if !production.has_keys
+                    && consul
+                        .fill_key(path, &made_up_key(&query.call, &query.template))
+                        .await? =>
+            {
+                changes.assume(
+                    query.spot(),
+                    Fact::Key(path.to_owned()),
+                    format!("Consul key `{path}`: made up"),
+                );
+            }
+            ("secret", _, Some(vault)) => {
+                match fill_secret(vault, &query, production, changes).await {
+                    Ok(()) => {}
+                    Err(SecretError::Api(error)) => return Err(error),
+                    Err(error) => changes.mistake(query.spot(), error.to_string()),
+                }
+            }
+            _ => {}
+        }
+    }
     Ok(())
 }
 
-/// Adds the keys that a template reads. Returns whether one of them is made up.
-async fn fill_secret(vault: &Companion, path: &str, call: &Call) -> Result<bool, SecretError> {
-    let data = &call.answer["Data"];
+async fn fill_secret(
+    vault: &Companion,
+    query: &Query<'_>,
+    production: &Production,
+    changes: &mut Changes,
+) -> Result<(), SecretError> {
+    let (path, data) = (query.path(), &query.call.answer["Data"]);
     let (read, store) = match data.get("data") {
         Some(inner) => (inner, Some(Store::V2)),
+        None if data.get("metadata").is_some() => (&Value::Null, Some(Store::V2)),
         None => (data, data.is_object().then_some(Store::V1)),
     };
-    let fill = |all: &mut Map<String, Value>| {
-        // A template that goes through all keys names none.
-        let named = read
-            .as_object()
-            .into_iter()
-            .flatten()
-            .filter(|(key, _)| *key != "EXAMPLE");
-        let made_up = named
-            .filter(|(key, value)| all.entry(*key).or_insert((*value).clone()) == *value)
-            .count();
-        if all.is_empty() {
-            all.insert("EXAMPLE".to_owned(), json!(MADE_UP));
+    let mut read = read.as_object().cloned().unwrap_or_default();
+    // A template that goes through all keys names none.
+    read.remove("EXAMPLE");
+    if let Some(key) = read.keys().next()
+        && store == Some(Store::V1)
+        && path.split('/').nth(1) == Some("data")
+    {
+        changes.mistake(query.block.with_text(key), format!("a template reads `.Data.{key}`, but `{path}` is in a store of version 2, which has it in `.Data.data.{key}`"));
+    }
+    let fill = |existing: &mut Map<String, Value>| {
+        let is_ours = existing
+            .iter()
+            .all(|(key, value)| may_be_made_up(value) || read.get(key) == Some(value));
+        if is_ours && !production.has_secrets {
+            for (key, value) in read {
+                existing.entry(key).or_insert(value);
+            }
+            if existing.is_empty() {
+                existing.insert("EXAMPLE".to_owned(), json!(MADE_UP));
+            }
+            changes.assume(
+                query.spot(),
+                Fact::Secret(path.to_owned()),
+                format!("Vault secret `{path}`: made up"),
+            );
+        } else if !existing.is_empty() {
+            query.check_keys(
+                read.keys(),
+                &Vec::from_iter(existing.keys().map(String::as_str)),
+                changes,
+            );
         }
-        made_up > 0 || all.contains_key("EXAMPLE")
     };
     vault.change_secret(path, store, fill).await
 }

@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 
 use super::json::{list, list_mut, remove_fields, text};
 use super::tasks::{DOCKER, PROGRAM};
-use super::{ClusterFeatures, Notes};
+use super::{Changes, ClusterFeatures, Fact, Spot};
+use crate::agent_config::MODES_RESTRICTED;
 
 /// Settings that affect more than the container, that have no meaning on a single machine, or that another
 /// machine may not support.
@@ -18,6 +19,7 @@ const UNSUPPORTED_SETTINGS: &[&str] = &[
     "devices",
     "ipv4_address",
     "ipv6_address",
+    "load",
     "mac_address",
     "network_aliases",
     "oom_score_adj",
@@ -36,7 +38,6 @@ const IMAGE_SETTINGS: &[&str] = &[
     "force_pull",
     "image_pull_timeout",
     "isolation",
-    "load",
 ];
 /// Folders in which a program expects files of the machine, not its own data.
 const SYSTEM_FOLDERS: &[&str] = &[
@@ -89,7 +90,9 @@ fn login(config: &Value) -> Login {
 
 /// Returns the images of a job's containers without duplicates.
 pub(super) fn images(job: &Value) -> Vec<Image> {
-    let tasks = list(job, "TaskGroups")
+    let mut job = job.clone();
+    resolve_images(&mut job);
+    let tasks = list(&job, "TaskGroups")
         .iter()
         .flat_map(|group| list(group, "Tasks"));
     let mut images: Vec<Image> = Vec::new();
@@ -107,6 +110,55 @@ pub(super) fn images(job: &Value) -> Vec<Image> {
         });
     }
     images
+}
+
+/// Puts the values of `meta` and `env` into the names of images, as a client would.
+pub(super) fn resolve_images(job: &mut Value) {
+    let of_job = job["Meta"].clone();
+    for group in list_mut(job, "TaskGroups") {
+        let of_group = group["Meta"].clone();
+        for task in list_mut(group, "Tasks") {
+            let Some(mut image) = task["Config"]["image"].as_str().map(str::to_owned) else {
+                continue;
+            };
+            for (prefix, values) in [
+                ("", &task["Env"]),
+                ("NOMAD_META_", &task["Meta"]),
+                ("NOMAD_META_", &of_group),
+                ("NOMAD_META_", &of_job),
+            ] {
+                for (name, value) in values.as_object().into_iter().flatten() {
+                    image = image.replace(
+                        &format!("${{{prefix}{name}}}"),
+                        value.as_str().unwrap_or_default(),
+                    );
+                }
+            }
+            task["Config"]["image"] = json!(image);
+        }
+    }
+}
+
+/// Returns why no client can get a container's image.
+pub(super) fn wrong_image(task: &Value, features: &ClusterFeatures) -> Option<String> {
+    let image = text(&task["Config"], "image");
+    if features.unknown_images.contains(image) && task["Config"]["load"].is_null() {
+        return Some(format!(
+            "the registry says that the image `{image}` does not exist"
+        ));
+    }
+    let is_template = image.contains("${") || image.contains("[[");
+    (!is_template && !is_image_name(image.trim_start_matches("https://")))
+        .then(|| format!("`{image}` is not a valid name of an image"))
+}
+
+/// Records that a setting of a container was not tested.
+fn assume_option(place: &str, key: &str, what: impl Into<String>, changes: &mut Changes) {
+    changes.assume(
+        Spot::new(place, "config").join(key),
+        Fact::DockerOption(key.to_owned()),
+        what,
+    );
 }
 
 /// Returns why a container cannot run here; `None` if it can.
@@ -150,39 +202,60 @@ fn is_container(task: &&Value) -> bool {
 }
 
 /// Removes the settings that clients do not support for containers.
-pub(super) fn fit(group: &mut Value, features: &ClusterFeatures, notes: &mut Notes) {
+pub(super) fn fit(group: &mut Value, features: &ClusterFeatures, changes: &mut Changes) {
     let of = text(group, "Name").to_owned();
     for task in list_mut(group, "Tasks") {
         if !is_container(&&*task) {
             continue;
         }
         let place = format!("{of}.{}", text(task, "Name"));
-        let is_pulled_by_client = login(&task["Config"]).is_of_client();
+        let login = login(&task["Config"]);
+        let is_pulled_by_client = login.is_of_client();
+        if !login.user.is_empty() {
+            changes.assume(
+                Spot::new(&place, "config.auth"),
+                Fact::Login(login.user),
+                "",
+            );
+        }
+        if !task["Config"]["pid_mode"].is_null()
+            && features.oldest_nomad() >= Some(MODES_RESTRICTED)
+            && !features.is_adopted()
+        {
+            assume_option(&place, "pid_mode", "", changes);
+        }
         let Value::Object(config) = &mut task["Config"] else {
             continue;
         };
         config.retain(|key, value| {
             let is_removed = UNSUPPORTED_SETTINGS.contains(&key.as_str()) && !value.is_null();
             if is_removed {
-                notes.add(
+                assume_option(
                     &place,
+                    key,
                     format!("`{key}`: left out, because it depends on the client's machine"),
+                    changes,
                 );
             }
             !is_removed
                 && (!IMAGE_SETTINGS.contains(&key.as_str()) || is_pulled_by_client && key == "auth")
         });
         let config = &mut task["Config"];
-        remove_rights(config, &place, features, notes);
-        replace_modes(config, &place, notes);
-        remove_volume_drivers(config, &place, notes);
-        replace_volumes(config, &place, notes);
+        remove_rights(config, &place, features, changes);
+        replace_modes(config, &place, changes);
+        remove_volume_drivers(config, &place, changes);
+        replace_volumes(config, &place, changes);
     }
 }
 
 /// Removes the capabilities and security options that containers of clients cannot have. The program starts
 /// without them, and only fails where it needs them.
-fn remove_rights(config: &mut Value, place: &str, features: &ClusterFeatures, notes: &mut Notes) {
+fn remove_rights(
+    config: &mut Value,
+    place: &str,
+    features: &ClusterFeatures,
+    changes: &mut Changes,
+) {
     // Nomad's driver itself refuses `net_raw`, unless the client's configuration allows it.
     let is_refused = |name: &str| {
         !features.is_simulated()
@@ -203,25 +276,31 @@ fn remove_rights(config: &mut Value, place: &str, features: &ClusterFeatures, no
                 let what = format!(
                     "`{key}`: `{name}` is left out, because it gives access to the client's machine"
                 );
-                notes.add(place, what);
+                assume_option(place, key, what, changes);
             }
             is_kept
         });
     }
 }
 
-fn replace_modes(config: &mut Value, place: &str, notes: &mut Notes) {
+fn replace_modes(config: &mut Value, place: &str, changes: &mut Changes) {
     let mode = text(config, "network_mode").to_owned();
     let is_known = matches!(mode.as_str(), "" | "bridge" | "default" | "host" | "none");
     if !is_known && !mode.starts_with("container:") {
-        notes.add(
-            place,
+        changes.assume(
+            Spot::new(place, "config.network_mode"),
+            Fact::Network(mode.clone()),
             format!("network `{mode}`: replaced by the cluster's network"),
         );
         config["network_mode"] = Value::Null;
     }
     if text(config, "ipc_mode") == "host" {
-        notes.add(place, "`ipc_mode`: replaced by a separate namespace");
+        assume_option(
+            place,
+            "ipc_mode",
+            "`ipc_mode`: replaced by a separate namespace",
+            changes,
+        );
         config["ipc_mode"] = Value::Null;
     }
     let kind = ["type", "driver"]
@@ -229,9 +308,11 @@ fn replace_modes(config: &mut Value, place: &str, notes: &mut Notes) {
         .find_map(|key| block(config, "logging")[*key].as_str());
     let kind = kind.filter(|kind| !matches!(*kind, "json-file" | "local" | "none"));
     if let Some(kind) = kind {
-        notes.add(
+        assume_option(
             place,
+            "logging",
             format!("`logging`: its output is stored locally, and not sent with `{kind}`"),
+            changes,
         );
         config["logging"] = Value::Null;
     }
@@ -243,7 +324,7 @@ fn replace_modes(config: &mut Value, place: &str, notes: &mut Notes) {
 
 /// Replaces volumes that have options for their driver by volumes without options. With options, a volume could be on
 /// another machine, e.g. in a network file system, or could be any folder of this machine.
-fn remove_volume_drivers(config: &mut Value, place: &str, notes: &mut Notes) {
+fn remove_volume_drivers(config: &mut Value, place: &str, changes: &mut Changes) {
     for key in ["mount", "mounts"] {
         if config[key].is_object() {
             config[key] = json!([config[key]]);
@@ -257,8 +338,9 @@ fn remove_volume_drivers(config: &mut Value, place: &str, notes: &mut Notes) {
             let driver = options.and_then(|options| options.remove("driver_config"));
             if driver.is_some_and(|driver| !driver.is_null()) {
                 let source = text(mount, "source");
-                notes.add(
-                    place,
+                changes.assume(
+                    Spot::new(place, "config").with_text(source),
+                    Fact::Storage(source.to_owned()),
                     format!(
                         "volume `{source}` has options for its driver: replaced by an empty volume"
                     ),
@@ -269,9 +351,13 @@ fn remove_volume_drivers(config: &mut Value, place: &str, notes: &mut Notes) {
 }
 
 /// Replaces folders of the machine by empty volumes of the client, and removes files of the machine.
-fn replace_volumes(config: &mut Value, place: &str, notes: &mut Notes) {
+fn replace_volumes(config: &mut Value, place: &str, changes: &mut Changes) {
     let mut mounts = Vec::new();
     let mut replace_folder = |source: &str, target: &str, read_only: bool| {
+        let (spot, fact) = (
+            Spot::new(place, "config").with_text(source),
+            Fact::HostPath(source.to_owned()),
+        );
         let of_machine = SYSTEM_FOLDERS
             .iter()
             .any(|folder| Path::new(source).starts_with(folder));
@@ -280,13 +366,14 @@ fn replace_volumes(config: &mut Value, place: &str, notes: &mut Notes) {
             .next()
             .is_some_and(|last| last.trim_start_matches('.').contains('.'));
         if of_machine || is_file || source == "/" {
-            notes.add(place, format!("`{source}` of the client: left out"));
+            changes.assume(spot, fact, format!("`{source}` of the client: left out"));
             return;
         }
         let keep = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
         let name: String = source.trim_matches('/').chars().map(keep).collect();
-        notes.add(
-            place,
+        changes.assume(
+            spot,
+            fact,
             format!("`{source}` of the client: replaced by an empty volume"),
         );
         mounts.push(
@@ -379,18 +466,23 @@ pub(super) fn publish_ports(group: &mut Value, labels: Vec<String>) {
 /// Adds a container that only owns the group's network, as Nomad does in mode `bridge`, and makes the others
 /// use that network. It is a sidecar, so it starts before them and ends after them.
 pub(super) fn add_network_task(group: &mut Value, image: &str) {
+    let mut hosts = Vec::new();
     for task in list_mut(group, "Tasks") {
+        hosts.extend_from_slice(list(&task["Config"], "extra_hosts"));
         let network = format!("container:{NETWORK_TASK}-${{NOMAD_ALLOC_ID}}");
         task["Config"]["network_mode"] = json!(network);
-        remove_fields(&mut task["Config"], &["ports"]);
+        remove_fields(&mut task["Config"], &["ports", "extra_hosts"]);
     }
-    let holder = json!({
+    let mut holder = json!({
         "Name": NETWORK_TASK,
         "Driver": DOCKER,
         "Config": { "image": image, "entrypoint": [PROGRAM, "data", "keep"], "init": true },
         "Lifecycle": { "Hook": "prestart", "Sidecar": true },
         "Resources": { "CPU": 10, "MemoryMB": 32 },
     });
+    if !hosts.is_empty() {
+        holder["Config"]["extra_hosts"] = json!(hosts);
+    }
     if let Value::Array(tasks) = &mut group["Tasks"] {
         tasks.insert(0, holder);
     }
@@ -459,8 +551,8 @@ mod tests {
             "network_mode": "weave",
             "logging": [{ "type": "loki" }],
         }));
-        let mut notes = Notes::default();
-        fit(&mut group, &ClusterFeatures::default(), &mut notes);
+        let mut changes = Changes::default();
+        fit(&mut group, &ClusterFeatures::default(), &mut changes);
         let volume = |source: &str, target: &str, read_only| json!({ "type": "volume", "source": source, "target": target, "readonly": read_only });
         let expected = json!({
             "image": "a",
@@ -474,7 +566,7 @@ mod tests {
             "mount": [volume("srv-db", "/db", true), volume("data", "/d", false)],
         });
         assert_eq!(group["Tasks"][0]["Config"], expected);
-        assert_eq!(notes.0.len(), 10, "{notes:#?}");
+        assert_eq!(changes.all().len(), 10, "{changes:#?}");
     }
 
     #[test]
@@ -509,7 +601,7 @@ mod tests {
         fit(
             &mut group,
             &ClusterFeatures::default(),
-            &mut Notes::default(),
+            &mut Changes::default(),
         );
         assert_eq!(group["Tasks"][0]["Config"]["auth"], auth);
     }
@@ -527,7 +619,7 @@ mod tests {
         fit(
             &mut group,
             &ClusterFeatures::default(),
-            &mut Notes::default(),
+            &mut Changes::default(),
         );
         assert!(!group.to_string().contains("hunter2"), "{group}");
     }

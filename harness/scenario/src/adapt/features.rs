@@ -4,8 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rehearse_jobspec::types::{Constraint, Node};
 
+use super::Variables;
+use super::json::{list, text};
 use crate::nomad::types::Node as ApiNode;
 use crate::nomad::{Api, ApiError, Query};
+use crate::spec::ClusterSpec;
 
 /// What a cluster offers to jobs.
 #[derive(Clone, Debug, Default)]
@@ -26,9 +29,40 @@ pub struct ClusterFeatures {
     pub no_image: BTreeMap<String, String>,
     /// Whether artifacts must not be downloaded.
     pub no_downloads: bool,
-    /// The clients that the user has named for host volumes.
+    /// Images of which the registry says that they do not exist.
     #[doc(hidden)]
+    pub unknown_images: BTreeSet<String>,
+    #[doc(hidden)]
+    pub production: Production,
+    /// How the cluster was made.
+    #[doc(hidden)]
+    pub spec: Option<ClusterSpec>,
+    /// The values that constraints have required of all of `nodes`, by their attributes.
+    pub(super) required: BTreeMap<String, String>,
+    /// The Nomad services that are registered already.
+    pub(super) services: BTreeSet<String>,
+}
+
+/// What the user has said about production. Nothing is made up beside it.
+#[derive(Clone, Default)]
+pub struct Production {
+    /// The clients of host volumes, by their names.
     pub volume_clients: BTreeMap<String, Vec<String>>,
+    pub variables: Variables,
+    /// The ID of a job, the name of a file, and the ACL policy in it.
+    pub policies: Vec<[String; 3]>,
+    /// The values of `--fact`.
+    pub facts: Vec<String>,
+    pub has_client_count: bool,
+    pub has_secrets: bool,
+    pub has_keys: bool,
+}
+
+impl std::fmt::Debug for Production {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        // The variables may be secrets.
+        f.debug_struct("Production").finish_non_exhaustive()
+    }
 }
 
 impl ClusterFeatures {
@@ -50,8 +84,19 @@ impl ClusterFeatures {
         }
         let own = api.agent_self_whole().await?;
         let region = own["config"]["Region"].as_str().unwrap_or("global");
+        // Nomad before 1.3 has no services.
+        let listed = api
+            .get_value("services", &Query::default())
+            .await
+            .map(|reply| reply.value)
+            .unwrap_or_default();
+        let services = list(&listed[0], "Services")
+            .iter()
+            .map(|service| text(service, "ServiceName").to_owned())
+            .collect();
         Ok(Self {
             nodes,
+            services,
             regions: vec![region.to_owned()],
             volumes,
             ..Self::default()
@@ -74,6 +119,63 @@ impl ClusterFeatures {
     /// Returns whether a client is connected to Consul.
     pub(super) fn has_consul(&self) -> bool {
         self.has("consul.version")
+    }
+
+    pub(super) fn has_vault(&self) -> bool {
+        self.has("vault.version")
+    }
+
+    /// Returns whether the agents are those of the user's Terraform configuration.
+    pub(super) fn is_adopted(&self) -> bool {
+        self.spec
+            .as_ref()
+            .is_some_and(|spec| spec.adoption.is_some())
+    }
+
+    /// Returns whether the user has chosen a setting of the agents, so that a job must agree with it.
+    pub(super) fn is_given(&self, key: &str) -> bool {
+        let Some(spec) = &self.spec else { return false };
+        self.is_adopted()
+            || spec.set.contains_key(key)
+            || key == "datacenter" && spec.datacenter != "dc1"
+            || key == "region" && spec.region != "global"
+    }
+
+    /// Returns whether clients have a setting only because a job has asked for it.
+    pub(super) fn is_made_up(&self, key: &str) -> bool {
+        self.spec
+            .iter()
+            .flat_map(|spec| spec.agent_settings.values())
+            .any(|settings| settings.contains_key(key))
+    }
+
+    /// Returns whether production has just as many clients.
+    pub(super) fn has_all_clients(&self) -> bool {
+        // Otherwise, we have decided how many of them are of each kind.
+        let kinds: BTreeSet<_> = self
+            .spec
+            .iter()
+            .flat_map(|spec| spec.agent_settings.values())
+            .collect();
+        self.is_adopted() || self.production.has_client_count && kinds.len() < 2
+    }
+
+    /// Returns whether a setting is on here, but off on all clients of the user's configuration.
+    pub(super) fn is_off_in_production(&self, key: &str) -> bool {
+        let agents = self
+            .spec
+            .iter()
+            .flat_map(|spec| &spec.adoption)
+            .flat_map(|adoption| &adoption.agents);
+        let mut clients = agents
+            .filter(|agent| {
+                self.nodes
+                    .iter()
+                    .any(|node| node.name == agent.name.as_str())
+            })
+            .peekable();
+        clients.peek().is_some()
+            && clients.all(|agent| agent.substitutions.iter().any(|change| change.key == key))
     }
 
     /// Returns whether a client has this attribute.

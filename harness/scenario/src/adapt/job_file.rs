@@ -8,8 +8,8 @@ use rehearse_jobspec::jobspec::{self, JobFileBlock, JobspecError, Problem, Value
 use rehearse_jobspec::{hcl_text, types, without_mark};
 use serde_json::Value;
 
-use super::json::drop_nulls;
-use super::{Difference, Lines, ParsedJob, canonical_json, missing_parts};
+use super::json::{drop_nulls, text};
+use super::{Changes, Difference, Fact, ParsedJob, Spot, canonical_json, missing_parts};
 
 /// A job's file that can be parsed.
 #[derive(Clone, Debug)]
@@ -41,6 +41,9 @@ pub struct JobFile {
     pub given: Values,
     /// Whether the file, as it is written, has a syntax error.
     pub has_syntax_error: bool,
+    /// Whether only Nomad up to 1.8 can read it.
+    pub is_hcl1: bool,
+    changes: Changes,
     content: Result<Arc<Content>, JobspecError>,
 }
 
@@ -92,7 +95,7 @@ impl Content {
         missing_parts::add(&mut job, &self.blocks);
         Ok(ParsedJob {
             job,
-            lines: Lines::of(&self.text, &self.blocks),
+            changes: Changes::default(),
             content: Some(self),
         })
     }
@@ -112,6 +115,7 @@ impl JobFile {
             differences: Vec::new(),
         };
         let has_syntax_error = body.is_err();
+        let (mut changes, mut is_hcl1) = (Changes::default(), false);
         let mut content = body.map(|body| Content::evaluate(text, body, &given));
         if let Some(job) = &mut prepared.job {
             jobspec::add_missing_values(job);
@@ -122,37 +126,68 @@ impl JobFile {
             && converted.is_hcl2()
         {
             (prepared.text, content) = (newer, Ok(converted));
-            prepared.add_difference(
+            is_hcl1 = true;
+            changes.assume(
+                Spot::default(),
+                Fact::Hcl1,
                 "the file is read as HCL 1, as `nomad job run -hcl1` does up to Nomad 1.8",
             );
         }
-        let content = content.map(|content| Arc::new(prepared.make_up_values(content)));
+        let content =
+            content.map(|content| Arc::new(prepared.make_up_values(content, &mut changes)));
+        prepared.differences = changes.differences();
         Self {
             prepared,
             declared,
             given,
             has_syntax_error,
+            is_hcl1,
+            changes,
             content,
         }
     }
 
     /// Returns the job for simulated agents, or all errors for which Nomad itself would refuse the file.
     pub fn for_simulator(&self) -> Result<ParsedJob, Vec<JobspecError>> {
-        self.content
+        let job = self
+            .content
             .clone()
             .map_err(|error| vec![error])?
-            .for_simulator()
+            .for_simulator()?;
+        Ok(ParsedJob {
+            changes: self.changes.clone(),
+            ..job
+        })
     }
 
-    /// Adds the lines of this file to the job that Nomad has made of it.
+    /// Takes the job that Nomad has made of this file.
     pub fn as_parsed_by_nomad(&self, job: Value) -> ParsedJob {
-        let lines = self
-            .blocks()
-            .map(|blocks| Lines::of(&self.prepared.text, blocks));
         ParsedJob {
-            lines: lines.unwrap_or_default(),
+            changes: self.changes.clone(),
             ..ParsedJob::of(job)
         }
+    }
+
+    pub fn id(&self) -> Option<String> {
+        self.field("ID")
+    }
+
+    /// Returns the ID of the job, if it runs all the time.
+    pub fn service_id(&self) -> Option<String> {
+        if self.field("Type")?.ends_with("batch") {
+            None
+        } else {
+            self.id()
+        }
+    }
+
+    fn field(&self, name: &str) -> Option<String> {
+        let job = self
+            .prepared
+            .job
+            .clone()
+            .or_else(|| Some(canonical_json(&self.job_despite_errors()?)))?;
+        Some(text(&job, name).to_owned())
     }
 
     pub(crate) fn blocks(&self) -> Option<&JobFileBlock> {
@@ -178,23 +213,20 @@ fn declared_variables(body: &Body) -> BTreeSet<String> {
 }
 
 impl Prepared {
-    fn make_up_values(&mut self, content: Content) -> Content {
+    fn make_up_values(&mut self, content: Content, changes: &mut Changes) -> Content {
         let made_up = jobspec::placeholder_values(&content.body, &self.values);
         if made_up.is_empty() {
             return content;
         }
         for (name, value) in made_up {
-            self.add_difference(format!("variable `{name}` has no value: using `{value}`"));
+            changes.assume(
+                Spot::default().with_text(&format!("\"{name}\"")),
+                Fact::JobVariable(name.clone()),
+                format!("variable `{name}` has no value: using `{value}`"),
+            );
             self.values.arguments.insert(name, value);
         }
         Content::evaluate(&content.text, content.body, &self.values)
-    }
-
-    fn add_difference(&mut self, what: impl Into<String>) {
-        self.differences.push(Difference {
-            place: String::new(),
-            what: what.into(),
-        });
     }
 }
 

@@ -1,5 +1,7 @@
 //! Functions to read and change a job in the API's format, where any value may be null.
 
+use super::Spot;
+
 use serde_json::Value;
 
 /// Returns the items of a list; an empty slice if there is no list.
@@ -11,7 +13,7 @@ pub(crate) fn list_mut<'v>(value: &'v mut Value, name: &str) -> &'v mut [Value] 
 }
 
 /// Returns the items of a list, read-only.
-pub(crate) fn list<'v>(value: &'v Value, name: &str) -> &'v [Value] {
+pub fn list<'v>(value: &'v Value, name: &str) -> &'v [Value] {
     value[name].as_array().map_or(&[], Vec::as_slice)
 }
 
@@ -38,4 +40,71 @@ pub(super) fn drop_nulls(value: &mut Value) {
         }
         _ => {}
     }
+}
+
+/// Returns a group and its tasks, each with its place in the file.
+pub(crate) fn group_and_tasks(group: &Value) -> impl Iterator<Item = (Spot, &Value)> {
+    std::iter::once((Spot::new(text(group, "Name"), ""), group)).chain(tasks(group))
+}
+
+/// Returns the tasks of a group, each with its place in the file.
+pub(crate) fn tasks(group: &Value) -> impl Iterator<Item = (Spot, &Value)> {
+    list(group, "Tasks").iter().map(|task| {
+        (
+            Spot::new(
+                &format!("{}.{}", text(group, "Name"), text(task, "Name")),
+                "",
+            ),
+            task,
+        )
+    })
+}
+
+/// Returns the items of a list, each with the place of the block that it comes from.
+pub(crate) fn blocks<'v>(
+    owner: &'v Value,
+    spot: &Spot,
+    field: &str,
+    block: &str,
+) -> Vec<(Spot, &'v Value)> {
+    list(owner, field)
+        .iter()
+        .enumerate()
+        .map(|(index, item)| (spot.join(&format!("{block}[{index}]")), item))
+        .collect()
+}
+
+/// Returns the services of a group and its tasks.
+pub(crate) fn services(group: &Value) -> impl Iterator<Item = (Spot, &Value)> {
+    group_and_tasks(group).flat_map(|(spot, owner)| blocks(owner, &spot, "Services", "service"))
+}
+
+/// Returns the ports of a group's networks.
+pub fn ports(group: &Value) -> impl Iterator<Item = &Value> {
+    list(group, "Networks").iter().flat_map(|network| {
+        list(network, "ReservedPorts")
+            .iter()
+            .chain(list(network, "DynamicPorts"))
+    })
+}
+
+/// Returns all texts in a value.
+pub(crate) fn texts(value: &Value) -> Vec<&str> {
+    match value {
+        Value::String(text) => vec![text],
+        Value::Array(items) => items.iter().flat_map(texts).collect(),
+        Value::Object(fields) => fields.values().flat_map(texts).collect(),
+        _ => Vec::new(),
+    }
+}
+
+/// Returns the texts that a task's program gets: its settings, its environment and its templates.
+pub(crate) fn program_inputs(task: &Value) -> Vec<&str> {
+    let mut inputs = [texts(&task["Config"]), texts(&task["Env"])].concat();
+    inputs.extend(
+        list(task, "Templates")
+            .iter()
+            .map(|template| text(template, "EmbeddedTmpl")),
+    );
+    inputs
 }

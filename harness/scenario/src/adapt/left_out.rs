@@ -8,7 +8,7 @@ use hcl_edit::Span as _;
 use hcl_edit::structure::{Block, Body};
 use rehearse_jobspec::jobspec::JobspecError;
 
-use super::Difference;
+use super::{Fact, FittedJob, Spot};
 
 /// The end of the parser's messages about such parts.
 const ENDING: &str = " is not simulated";
@@ -28,15 +28,15 @@ const REPORTED_ELSEWHERE: &[&str] = &[
     "change mode `script`",
 ];
 
-/// Returns notes about the ignored parts of a file. It leaves out tasks that are replaced by the built-in
+/// Records the ignored parts of a file. It leaves out tasks that are replaced by the built-in
 /// workload, because their settings are not used anyway.
 pub(super) fn list_ignored_parts(
     source: &str,
     body: &Body,
     problems: &[JobspecError],
-    stand_ins: &[String],
-) -> Vec<Difference> {
-    let replaced_lines = task_lines(source, body, stand_ins);
+    job: &mut FittedJob,
+) {
+    let replaced_lines = task_lines(source, body, &job.stand_ins);
     let mut ignored: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
     for problem in problems {
         let what = problem
@@ -54,15 +54,16 @@ pub(super) fn list_ignored_parts(
             ignored.entry(what).or_default().push(problem.line);
         }
     }
-    let note = |(what, lines): (&str, Vec<usize>)| {
+    for (what, lines) in ignored {
         let word = if lines.len() == 1 { "line" } else { "lines" };
         let lines: Vec<String> = lines.iter().map(ToString::to_string).collect();
-        Difference {
-            place: String::new(),
-            what: format!("{what}: left out ({word} {})", lines.join(", ")),
-        }
-    };
-    ignored.into_iter().map(note).collect()
+        let lines = lines.join(", ");
+        job.changes.assume(
+            Spot::default(),
+            Fact::NotSimulated(format!("{what} in {word} {lines}")),
+            format!("{what}: left out ({word} {lines})"),
+        );
+    }
 }
 
 /// Returns the line ranges of the tasks with these names.

@@ -21,6 +21,10 @@ pub(super) fn add(job: &mut Value, file: &JobFileBlock) {
             .zip(written.blocks("task"))
         {
             services(task, written);
+            task["Artifacts"] = written
+                .blocks("artifact")
+                .map(|artifact| json!({ "GetterSource": artifact.text("source") }))
+                .collect();
             task["VolumeMounts"] = written.blocks("volume_mount").map(volume_mount).collect();
             if let Some(vault) = written.block("vault").or(vault) {
                 let env = !vault.has("env") || vault.bool("env") == Some(true);
@@ -55,6 +59,9 @@ fn volume_mount(one: &JobFileBlock) -> Value {
 fn services(of: &mut Value, written: &JobFileBlock) {
     let services = list_mut(of, "Services").iter_mut();
     for (service, written) in services.zip(written.blocks("service")) {
+        if written.block("connect").is_some() {
+            service["Connect"] = json!({});
+        }
         let sidecar = written
             .block("connect")
             .and_then(|one| one.block("sidecar_service"));

@@ -1,20 +1,27 @@
 //! Adapts the jobs of users to a cluster that does not offer everything that they need.
 //!
 //! The files are not changed. Missing parts are replaced: a driver by the built-in workload, Consul services
-//! by Nomad's own, a bridge network by the clients' network. Each replacement is reported as a
-//! [`Difference`], so that it is clear what a result proves.
+//! by Nomad's own, a bridge network by the clients' network. Each replacement has a [`ChangeKind`], so that it is
+//! clear what a result proves.
 
+mod addresses;
+mod change;
 mod companions;
+mod constraints;
 mod containers;
+mod exec;
+mod fact;
 mod features;
 mod job_file;
-pub(crate) mod json;
+pub mod json;
 mod left_out;
 mod missing_parts;
 mod networks;
+mod outline;
 mod places;
 mod programs;
 mod provided;
+pub(crate) mod queries;
 mod services;
 mod shape;
 mod tasks;
@@ -23,26 +30,33 @@ mod together;
 mod upstreams;
 mod volumes;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
 use rehearse_jobspec::RAW_EXEC_NOT_SIMULATED;
-use rehearse_jobspec::jobspec::{self, JobFileBlock, JobspecError, Values};
+use rehearse_jobspec::jobspec::{self, JobspecError, Values};
 use rehearse_jobspec::types;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+pub use change::{Change, ChangeKind, Changes};
 pub use companions::fill_companions;
 pub use containers::{Image, Login};
-pub use features::ClusterFeatures;
+pub use fact::Fact;
+pub use features::{ClusterFeatures, Production};
 pub use job_file::{JobFile, Prepared, prepare, written_api_job};
-pub use provided::{create_given_variables, create_variables, remove_variables};
+pub use outline::{Outline, Spot};
+pub use provided::{
+    create_given_variables, create_variables, provide_variables, remove_variables, write_policy,
+};
+pub use queries::check_services;
 pub use shape::Shape;
 pub use template_data::Variables;
-pub use together::fit_together;
+pub use together::{fit_to_each_other, fit_together};
 
 pub(crate) use containers::NETWORK_TASK;
+pub(crate) use outline::has_word;
 pub(crate) use programs::path_in_task_dir;
 pub(crate) use tasks::is_stand_in;
 pub(crate) use volumes::volume_of_client;
@@ -68,56 +82,29 @@ impl fmt::Display for Difference {
     }
 }
 
-/// Collects the differences, and knows the line numbers of constraints in the file.
-#[derive(Debug, Default)]
-struct Notes(Vec<Difference>, Lines);
-
-/// Line numbers of constraints, by their place and their number in it.
+/// A job that the cluster can run, with the type of each change. Unlike [`AdaptedJob`], it may get more fields.
 #[derive(Clone, Debug, Default)]
-struct Lines(BTreeMap<(String, usize), usize>);
-
-impl Lines {
-    fn of(source: &str, file: &JobFileBlock) -> Self {
-        let mut lines = Self::default();
-        let Some(job) = file.block("job") else {
-            return lines;
-        };
-        lines.add_constraints("", job, source);
-        for group in job.blocks("group") {
-            lines.add_constraints(group.label(), group, source);
-            for task in group.blocks("task") {
-                let place = format!("{}.{}", group.label(), task.label());
-                lines.add_constraints(&place, task, source);
-            }
-        }
-        lines
-    }
-
-    fn add_constraints(&mut self, place: &str, of: &JobFileBlock, source: &str) {
-        for (number, constraint) in of.blocks("constraint").enumerate() {
-            let before = source.get(..constraint.at).unwrap_or_default();
-            let line = before.matches('\n').count() + 1;
-            self.0.insert((place.to_owned(), number), line);
-        }
-    }
-
-    /// Returns the line number as the end of a message, e.g. ` (line 3)`.
-    fn line_suffix(&self, place: &str, number: usize) -> String {
-        let line = self.0.get(&(place.to_owned(), number));
-        line.map_or_else(String::new, |line| format!(" (line {line})"))
-    }
+pub struct FittedJob {
+    /// The job in the API's format.
+    pub job: Value,
+    /// The job before any change.
+    pub written: Value,
+    pub changes: Changes,
+    /// Tasks that are replaced by the built-in workload, e.g. `web.server`.
+    pub stand_ins: Vec<String>,
 }
 
-impl Notes {
-    fn add(&mut self, place: &str, what: impl Into<String>) {
-        let one = Difference {
-            place: place.to_owned(),
-            what: what.into(),
-        };
-        // Two checks of a service may have the same difference.
-        if !self.0.contains(&one) {
-            self.0.push(one);
-        }
+impl FittedJob {
+    /// Takes a name such as `web.server`.
+    pub fn has_task(&self, name: &str) -> bool {
+        json::list(&self.job, "TaskGroups")
+            .iter()
+            .flat_map(json::tasks)
+            .any(|(spot, _)| spot.owner == name)
+    }
+
+    pub fn id(&self) -> &str {
+        text(&self.job, "ID")
     }
 }
 
@@ -140,8 +127,8 @@ pub struct ParsedJob {
     job: Value,
     /// The file, and its parts that simulated agents ignore; `None` if Nomad itself parsed it.
     content: Option<Arc<Content>>,
-    /// Line numbers of its constraints.
-    lines: Lines,
+    /// What was changed to parse the file.
+    changes: Changes,
 }
 
 /// Parses a job's file for simulated agents. Parts that they ignore are removed, and reported by
@@ -162,17 +149,34 @@ impl ParsedJob {
         Self {
             job,
             content: None,
-            lines: Lines::default(),
+            changes: Changes::default(),
         }
     }
 
-    /// Adds line numbers from the job's file.
+    /// Has no effect: [`Outline`] has the lines of a file.
     #[must_use]
-    pub fn of_file(mut self, source: &str, values: &Values) -> Self {
-        if let Ok(content) = Content::parse(source, values) {
-            self.lines = Lines::of(source, &content.blocks);
-        }
+    pub fn of_file(self, _source: &str, _values: &Values) -> Self {
         self
+    }
+
+    /// Returns the job for Nomad's validation: as written, but without what only production has.
+    pub fn to_validate(&self, features: &ClusterFeatures) -> Value {
+        let mut job = self.job.clone();
+        json::remove_fields(
+            &mut job,
+            &["Multiregion", "Namespace", "NodePool", "Region"],
+        );
+        for group in list_mut(&mut job, "TaskGroups") {
+            json::remove_fields(group, &["Consul"]);
+            for task in list_mut(group, "Tasks") {
+                json::remove_fields(task, &["Consul", "Schedule"]);
+                json::remove_fields(&mut task["Resources"], &["NUMA"]);
+                if !features.has_vault() {
+                    json::remove_fields(task, &["Vault", "Secrets"]);
+                }
+            }
+        }
+        job
     }
 
     /// Returns the programs that its tasks call on their clients. The caller must check which of them are
@@ -191,7 +195,19 @@ impl ParsedJob {
     /// Adapts it to a cluster.
     #[must_use]
     pub fn fit(self, features: &ClusterFeatures) -> AdaptedJob {
-        let mut adapted = fit(self.job, self.lines, features);
+        let fitted = self.fitted(features);
+        AdaptedJob {
+            variables: provided::needed_variables([&fitted]),
+            differences: fitted.changes.differences(),
+            job: fitted.job,
+            stand_ins: fitted.stand_ins,
+        }
+    }
+
+    /// Like [`Self::fit`], with the type of each change.
+    #[must_use]
+    pub fn fitted(self, features: &ClusterFeatures) -> FittedJob {
+        let mut adapted = fit(self.job, self.changes, features);
         if features.is_simulated()
             && let Ok(mut job) = serde_json::from_value::<types::Job>(adapted.job.clone())
         {
@@ -209,13 +225,7 @@ impl ParsedJob {
             adapted.job = json!(job);
         }
         if let Some(file) = self.content {
-            let ignored_notes = left_out::list_ignored_parts(
-                &file.text,
-                &file.body,
-                &file.problems,
-                &adapted.stand_ins,
-            );
-            adapted.differences.extend(ignored_notes);
+            left_out::list_ignored_parts(&file.text, &file.body, &file.problems, &mut adapted);
         }
         adapted
     }
@@ -235,36 +245,33 @@ fn canonical_json(job: &types::Job) -> Value {
 }
 
 /// Adapts a job in the API's format to a cluster.
-fn fit(mut job: Value, lines: Lines, features: &ClusterFeatures) -> AdaptedJob {
-    let mut notes = Notes(Vec::new(), lines);
-    let (mut stand_ins, mut variables) = (Vec::new(), Variables::new());
-    let eligible = places::fit_job(&mut job, features, &mut notes);
+fn fit(mut job: Value, mut changes: Changes, features: &ClusterFeatures) -> FittedJob {
+    let (written, mut stand_ins) = (job.clone(), Vec::new());
+    containers::resolve_images(&mut job);
+    queries::check_vault_blocks(&job, &mut changes);
+    let eligible = places::fit_job(&mut job, features, &mut changes);
     let (id, kind) = (text(&job, "ID").to_owned(), text(&job, "Type").to_owned());
     let whole = json!({ "Type": kind, "Constraints": job["Constraints"], "NodePool": "all" });
     for group in list_mut(&mut job, "TaskGroups") {
-        let replaced = tasks::replace_unavailable_tasks(
-            group,
-            (&id, &kind),
-            features,
-            &mut notes,
-            &mut variables,
-        );
-        containers::fit(group, features, &mut notes);
-        networks::fit(group, &replaced, features, &mut notes);
-        upstreams::fit(group, &replaced, features, &mut notes);
-        services::fit(group, &replaced, features, &mut notes);
+        addresses::fit(group, &mut changes);
+        let replaced =
+            tasks::replace_unavailable_tasks(group, (&id, &kind), features, &mut changes);
+        containers::fit(group, features, &mut changes);
+        networks::fit(group, &replaced, features, &mut changes);
+        upstreams::fit(group, &replaced, features, &mut changes);
+        services::fit(group, &replaced, features, &mut changes);
         tasks::pass_ports(group, &replaced);
-        let host_volumes = volumes::fit(group, features, &mut notes);
-        places::fit_group(group, &eligible, &mut notes);
-        volumes::bind_to_clients(group, (&whole, &host_volumes), &eligible, &mut notes);
+        let host_volumes = volumes::fit(group, features, &mut changes);
+        places::fit_group(group, &written, &eligible, &mut changes);
+        volumes::bind_to_clients(group, (&whole, &host_volumes), &eligible, &mut changes);
         let name = text(group, "Name");
         stand_ins.extend(replaced.iter().map(|task| format!("{name}.{task}")));
     }
-    AdaptedJob {
+    FittedJob {
         job,
-        differences: notes.0,
+        written,
+        changes,
         stand_ins,
-        variables,
     }
 }
 

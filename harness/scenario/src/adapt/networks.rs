@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::containers::{self, ContainerShare};
 use super::json::{list, list_mut, text};
-use super::{ClusterFeatures, Notes, upstreams};
+use super::{Changes, ClusterFeatures, Fact, Spot, upstreams};
 
 /// A port of the group or of one of its tasks.
 struct Port {
@@ -23,7 +23,7 @@ pub(super) fn fit(
     group: &mut Value,
     replaced: &[String],
     features: &ClusterFeatures,
-    notes: &mut Notes,
+    changes: &mut Changes,
 ) {
     let place = text(group, "Name").to_owned();
     let is_client_network = |network: &Value| matches!(text(network, "Mode"), "" | "host");
@@ -32,39 +32,30 @@ pub(super) fn fit(
         .filter(|one| !is_client_network(one));
     let modes: BTreeSet<String> = modes.map(|one| text(one, "Mode").to_owned()).collect();
     let uses_client_network = modes.is_empty();
-    note_dns(group, &place, notes);
+    note_dns(group, &place, changes);
+    note_host_networks(group, &place, changes);
     let mut contained = containers::container_share(group);
     let is_shared = contained == ContainerShare::All
         || contained == ContainerShare::Alone && upstreams::has_upstreams(group);
     if let (true, false, Some(image)) = (is_shared, uses_client_network, &features.own_image) {
-        notes.add(&place, "its network belongs to an additional container");
+        changes.harmless(&place, "its network belongs to an additional container");
         containers::add_network_task(group, image);
         // One container owns the network, and the others use it.
         contained = ContainerShare::Alone;
     }
     // A single container gets a network of its own, so nothing changes for it. All others use the client's
     // network.
-    for mode in modes.iter().filter(|_| contained != ContainerShare::Alone) {
-        notes.add(
-            &place,
+    for mode in modes
+        .iter()
+        .filter(|mode| contained != ContainerShare::Alone || *mode != "bridge")
+    {
+        changes.assume(
+            Spot::new(&place, "network.mode"),
+            Fact::Network(mode.clone()),
             format!("network mode `{mode}`: replaced by the client's network"),
         );
     }
-    let mut ports = ports_of(list(group, "Networks"));
-    for task in list_mut(group, "Tasks") {
-        let name = text(task, "Name").to_owned();
-        let own = ports_of(list(&task["Resources"], "Networks"));
-        let mapped = |port: Port| Port {
-            to: containers::publish_mapped_port(task, &port.label),
-            ..port
-        };
-        let own = own.into_iter().map(mapped).collect();
-        containers::remove_port_map(task);
-        if task["Resources"].is_object() {
-            task["Resources"]["Networks"] = Value::Null;
-        }
-        ports.extend(with_unique_labels(own, &ports, task, &name));
-    }
+    let mut ports = take_ports(group);
     let all_replaced = list(group, "Tasks")
         .iter()
         .all(|t| replaced.iter().any(|n| n == text(t, "Name")));
@@ -87,15 +78,50 @@ pub(super) fn fit(
     let numbered = add_numbered_ports(group, &ports, all_replaced, is_mapped);
     containers::publish_ports(group, labels(&numbered));
     ports.extend(numbered);
-    free_repeated_ports(&mut ports, &place, notes);
+    free_repeated_ports(&mut ports, &place, changes);
     // More ports may have been published.
     list_mut(group, "Tasks")
         .iter_mut()
         .for_each(containers::remove_port_map);
-    group["Networks"] = network(&ports, into_containers);
+    group["Networks"] = network(
+        &ports,
+        into_containers || uses_client_network && !all_replaced,
+    );
 }
 
-fn note_dns(group: &Value, place: &str, notes: &mut Notes) {
+/// Returns the ports of a group and its tasks, and removes those of the tasks.
+fn take_ports(group: &mut Value) -> Vec<Port> {
+    let mut ports = ports_of(list(group, "Networks"));
+    for task in list_mut(group, "Tasks") {
+        let name = text(task, "Name").to_owned();
+        let mut own = ports_of(list(&task["Resources"], "Networks"));
+        for port in &mut own {
+            port.to = containers::publish_mapped_port(task, &port.label);
+        }
+        containers::remove_port_map(task);
+        if task["Resources"].is_object() {
+            task["Resources"]["Networks"] = Value::Null;
+        }
+        ports.extend(with_unique_labels(own, &ports, task, &name));
+    }
+    ports
+}
+
+fn note_host_networks(group: &Value, place: &str, changes: &mut Changes) {
+    for port in super::json::ports(group) {
+        let (label, network) = (text(port, "Label"), text(port, "HostNetwork"));
+        if !matches!(network, "" | "default") {
+            let spot = Spot::new(place, &format!("network.port.{label}.host_network"));
+            changes.assume(
+                spot,
+                Fact::Network(network.to_owned()),
+                format!("port `{label}`: in the client's only network, not in `{network}`"),
+            );
+        }
+    }
+}
+
+fn note_dns(group: &Value, place: &str, changes: &mut Changes) {
     let of_tasks = list(group, "Tasks")
         .iter()
         .flat_map(|task| list(&task["Resources"], "Networks"));
@@ -104,15 +130,16 @@ fn note_dns(group: &Value, place: &str, notes: &mut Notes) {
         .chain(of_tasks)
         .any(|network| network["DNS"].is_object())
     {
-        notes.add(
-            place,
+        changes.assume(
+            Spot::new(place, "network.dns"),
+            Fact::Dns,
             "`dns`: left out, so its tasks resolve names as their client does",
         );
     }
 }
 
 /// Makes each fixed port dynamic if an earlier one has the same number.
-fn free_repeated_ports(ports: &mut [Port], place: &str, notes: &mut Notes) {
+fn free_repeated_ports(ports: &mut [Port], place: &str, changes: &mut Changes) {
     let mut seen = BTreeSet::new();
     for port in ports {
         if port.value != 0 && !seen.insert(port.value) {
@@ -120,7 +147,11 @@ fn free_repeated_ports(ports: &mut [Port], place: &str, notes: &mut Notes) {
                 "port `{}`: {} is used by another port of the group, so it gets a free one",
                 port.label, port.value
             );
-            notes.add(place, what);
+            changes.assume(
+                Spot::new(place, "network.port").join(&port.label),
+                Fact::FreePort(port.value),
+                what,
+            );
             port.value = 0;
         }
     }
@@ -220,8 +251,8 @@ fn label_of(number: u16) -> String {
     format!("port-{number}")
 }
 
-/// Returns the group's network. With `into_containers`, its ports are mapped to ports in containers.
-fn network(ports: &[Port], into_containers: bool) -> Value {
+/// Returns the group's network. With `keeps_to`, its ports are mapped as in the file.
+fn network(ports: &[Port], keeps_to: bool) -> Value {
     if ports.is_empty() {
         return Value::Null;
     }
@@ -229,7 +260,7 @@ fn network(ports: &[Port], into_containers: bool) -> Value {
         let those = ports.iter().filter(|port| (port.value != 0) == fixed);
         those
             .map(|port| {
-                let to = if into_containers { port.to } else { 0 };
+                let to = if keeps_to { port.to } else { 0 };
                 json!({ "Label": port.label, "Value": port.value, "To": to, "HostNetwork": "default" })
             })
             .collect()
@@ -245,8 +276,11 @@ mod tests {
     fn a_dns_block_is_a_listed_change() {
         let mut group =
             json!({ "Name": "g", "Networks": [{ "DNS": { "Servers": ["10.0.0.2"] } }] });
-        let mut notes = Notes::default();
-        fit(&mut group, &[], &ClusterFeatures::default(), &mut notes);
-        assert!(notes.0[0].what.starts_with("`dns`: left out"), "{notes:?}");
+        let mut changes = Changes::default();
+        fit(&mut group, &[], &ClusterFeatures::default(), &mut changes);
+        assert!(
+            changes.all()[0].what.starts_with("`dns`: left out"),
+            "{changes:?}"
+        );
     }
 }

@@ -5,11 +5,13 @@ use std::collections::BTreeSet;
 use rehearse_jobspec::types::{Constraint, Node};
 use serde_json::{Value, json};
 
+use super::constraints::{self, GROUP_WIDE};
 use super::json::{list, list_mut, remove_fields, text};
-use super::{ClusterFeatures, Notes};
+use super::{Changes, ClusterFeatures, Fact, Spot};
+use crate::agent_config::{CLIENT_COMPUTE_MHZ, CLIENT_MEMORY_MB};
 
-/// Constraints that compare the instances of a group with each other.
-const GROUP_WIDE: [&str; 2] = ["distinct_hosts", "distinct_property"];
+/// How many clients a cluster has by default.
+const USUAL_CLIENTS: u64 = 3;
 
 /// The disk space that Nomad reserves for a group by default.
 const USUAL_DISK_MIB: u64 = 300;
@@ -23,11 +25,12 @@ const MHZ_PER_CORE: u64 = 1000;
 pub(super) fn fit_job(
     job: &mut Value,
     features: &ClusterFeatures,
-    notes: &mut Notes,
+    changes: &mut Changes,
 ) -> ClusterFeatures {
     if job["Multiregion"].is_object() {
-        notes.add(
-            "",
+        changes.assume(
+            Spot::new("", "multiregion"),
+            Fact::Enterprise,
             "`multiregion` needs Nomad Enterprise: it runs in one region",
         );
         remove_fields(job, &["Multiregion"]);
@@ -38,9 +41,22 @@ pub(super) fn fit_job(
         features.regions.first(),
     ) {
         // `global` is only Nomad's default, so changing it is not reported.
-        if region != "global" {
-            notes.add(
-                "",
+        let spot = Spot::new("", "region");
+        if region != "global"
+            && features.is_given("region")
+            && features
+                .spec
+                .iter()
+                .all(|spec| spec.further_regions.is_empty())
+        {
+            changes.mistake(
+                spot,
+                format!("the job is for the region `{region}`, and your cluster is in `{own}`"),
+            );
+        } else if region != "global" {
+            changes.assume(
+                spot,
+                Fact::Region(region.clone()),
                 format!("region `{region}`: replaced by the cluster's region `{own}`"),
             );
         }
@@ -48,22 +64,18 @@ pub(super) fn fit_job(
     }
     let namespace = text(job, "Namespace").to_owned();
     if !matches!(namespace.as_str(), "" | "default") {
-        notes.add("", format!("namespace `{namespace}`: it runs in `default`"));
+        changes.assume(
+            Spot::new("", "namespace"),
+            Fact::Namespace(namespace.clone()),
+            format!("namespace `{namespace}`: it runs in `default`"),
+        );
         job["Namespace"] = json!("default");
     }
-    fit_datacenters(job, features, notes);
-    let pool = text(job, "NodePool").to_owned();
-    if !features.nodes.iter().any(|node| is_in_pool(node, &pool)) && !features.nodes.is_empty() {
-        let pool = if pool.is_empty() { "default" } else { &pool };
-        notes.add(
-            "",
-            format!("node pool `{pool}`: has no clients, so the job runs in any pool"),
-        );
-        job["NodePool"] = json!("all");
-    }
+    fit_datacenters(job, features, changes);
+    fit_pool(job, features, changes);
     let mut eligible = features.clone();
     eligible.nodes.retain(|node| is_eligible(node, job));
-    fit_constraints(job, "", &mut eligible, notes);
+    constraints::fit(job, "", &mut eligible, changes);
     eligible
 }
 
@@ -107,7 +119,32 @@ pub(super) fn is_in_pool(node: &Node, pool: &str) -> bool {
     pool == "all" || or_default(&node.node_pool) == or_default(pool)
 }
 
-fn fit_datacenters(job: &mut Value, features: &ClusterFeatures, notes: &mut Notes) {
+fn fit_pool(job: &mut Value, features: &ClusterFeatures, changes: &mut Changes) {
+    let pool = Some(text(job, "NodePool"))
+        .filter(|pool| !pool.is_empty())
+        .unwrap_or("default")
+        .to_owned();
+    let (spot, fact) = (Spot::new("", "node_pool"), Fact::NodePool(pool.clone()));
+    if features.nodes.is_empty() || features.nodes.iter().any(|node| is_in_pool(node, &pool)) {
+        if features.is_made_up("client.node_pool") && pool != "default" && pool != "all" {
+            changes.assume(spot, fact, "");
+        }
+    } else if features.is_given("client.node_pool") {
+        changes.mistake(
+            spot,
+            format!("none of your clients is in the node pool `{pool}`"),
+        );
+    } else {
+        changes.assume(
+            spot,
+            fact,
+            format!("node pool `{pool}`: has no clients, so the job runs in any pool"),
+        );
+        job["NodePool"] = json!("all");
+    }
+}
+
+fn fit_datacenters(job: &mut Value, features: &ClusterFeatures, changes: &mut Changes) {
     let wanted: Vec<&str> = list(job, "Datacenters")
         .iter()
         .filter_map(Value::as_str)
@@ -117,7 +154,18 @@ fn fit_datacenters(job: &mut Value, features: &ClusterFeatures, notes: &mut Note
             |glob: &&str| rehearse_jobspec::constraint::matches_datacenter(glob, &node.datacenter);
         wanted.is_empty() || wanted.iter().any(in_reach)
     };
+    let (spot, fact) = (
+        Spot::new("", "datacenters"),
+        Fact::Datacenter(wanted.join(",")),
+    );
     if features.nodes.iter().any(reaches) || features.nodes.is_empty() {
+        let usual = Node {
+            datacenter: "dc1".to_owned(),
+            ..Node::default()
+        };
+        if features.is_made_up("datacenter") && !reaches(&usual) {
+            changes.assume(spot, fact, "");
+        }
         return;
     }
     let mut available: Vec<&str> = features
@@ -132,110 +180,106 @@ fn fit_datacenters(job: &mut Value, features: &ClusterFeatures, notes: &mut Note
         wanted.join("`, `"),
         available.join("`, `")
     );
-    notes.add("", what);
+    if features.is_given("datacenter") {
+        changes.mistake(spot, format!("none of your clients is in the {what}"));
+    } else {
+        changes.assume(spot, fact, what);
+    }
     job["Datacenters"] = json!(available);
 }
 
 /// Removes requirements that no client of the job satisfies: constraints of the group and its tasks, and
 /// resources that no client has.
-pub(super) fn fit_group(group: &mut Value, features: &ClusterFeatures, notes: &mut Notes) {
+pub(super) fn fit_group(
+    group: &mut Value,
+    written: &Value,
+    features: &ClusterFeatures,
+    changes: &mut Changes,
+) {
     let place = text(group, "Name").to_owned();
     let mut eligible = features.clone();
-    fit_constraints(group, &place, &mut eligible, notes);
+    constraints::fit(group, &place, &mut eligible, changes);
     for task in list_mut(group, "Tasks") {
         let of_task = format!("{place}.{}", text(task, "Name"));
-        fit_constraints(task, &of_task, &mut eligible, notes);
+        constraints::fit(task, &of_task, &mut eligible, changes);
     }
     let features = &eligible;
-    limit_count(group, &place, features, notes);
-    limit_disk(group, &place, features, notes);
-    replace_cores(group, &place, features, notes);
-    for (field, unit, most) in [
-        ("CPU", "MHz", features.highest("cpu.totalcompute")),
-        (
-            "MemoryMB",
-            "MiB",
-            features.highest("memory.totalbytes") >> 20,
-        ),
-    ] {
-        limit_resources(group, &place, (field, unit), most, notes);
-    }
-}
-
-/// Removes constraints that none of the clients satisfies. Then removes the clients that do not satisfy the
-/// others.
-fn fit_constraints(of: &mut Value, place: &str, eligible: &mut ClusterFeatures, notes: &mut Notes) {
-    let Some(Value::Array(all)) = of.get_mut("Constraints") else {
-        return;
-    };
-    let mut number = 0;
-    all.retain(|one| {
-        let line = notes.1.line_suffix(place, number);
-        number += 1;
-        let Ok(constraint) = serde_json::from_value::<Constraint>(one.clone()) else {
-            return true;
-        };
-        let is_group_wide = GROUP_WIDE.contains(&constraint.operand.as_str());
-        if is_group_wide && has_property(&constraint, eligible) {
-            return true;
-        }
-        let met = !is_group_wide && eligible.satisfies(&constraint);
-        if met {
-            eligible.nodes.retain(|node| rehearse_jobspec::constraint::meets_constraint(&constraint, node));
-        } else {
-            let Constraint { l_target, operand, r_target } = &constraint;
-            let what = format!("constraint `{l_target} {operand} {r_target}`: left out, because no client satisfies it{line}");
-            notes.add(place, what);
-        }
-        met
-    });
-}
-
-/// Returns whether a client has the property that `distinct_property` compares. Nomad places nothing on clients without
-/// it. Returns true for other constraints.
-fn has_property(constraint: &Constraint, eligible: &ClusterFeatures) -> bool {
-    let is_set = Constraint {
-        operand: "is_set".to_owned(),
-        ..constraint.clone()
-    };
-    constraint.operand != "distinct_property" || eligible.satisfies(&is_set)
+    limit_count(group, written, features, changes);
+    limit_disk(group, &place, features, changes);
+    replace_cores(group, &place, features, changes);
+    limit_resources(
+        group,
+        ["CPU", "cpu", "MHz"],
+        CLIENT_COMPUTE_MHZ,
+        features.highest("cpu.totalcompute"),
+        changes,
+    );
+    limit_resources(
+        group,
+        ["MemoryMB", "memory", "MiB"],
+        CLIENT_MEMORY_MB,
+        features.highest("memory.totalbytes") >> 20,
+        changes,
+    );
 }
 
 /// Limits the count to the number of clients if each client can only run one instance.
-fn limit_count(group: &mut Value, place: &str, features: &ClusterFeatures, notes: &mut Notes) {
+fn limit_count(
+    group: &mut Value,
+    written: &Value,
+    features: &ClusterFeatures,
+    changes: &mut Changes,
+) {
     let nodes = u64::try_from(features.nodes.len()).unwrap_or(u64::MAX);
-    let wanted = group["Count"].as_u64().unwrap_or(1);
-    let needs_separate_clients = list(group, "Constraints")
+    let (name, wanted) = (
+        text(group, "Name").to_owned(),
+        group["Count"].as_u64().unwrap_or(1),
+    );
+    let mut constraints = list(written, "Constraints")
         .iter()
-        .any(|one| text(one, "Operand") == "distinct_hosts");
-    let has_fixed_ports = !list(&group["Networks"][0], "ReservedPorts").is_empty();
-    if wanted > nodes && nodes > 0 && (needs_separate_clients || has_fixed_ports) {
-        let why = if needs_separate_clients {
-            "each needs a separate client"
-        } else {
-            "each needs the same port"
-        };
-        notes.add(
-            place,
-            match nodes {
-                1 => format!("count {wanted}: there is 1 client, and {why}"),
-                _ => format!("count {wanted}: there are {nodes} clients, and {why}"),
-            },
-        );
-        group["Count"] = json!(nodes);
+        .chain(list(group, "Constraints"));
+    let is_apart = constraints.any(|constraint| {
+        constraint["Operand"] == "distinct_hosts" && constraint["RTarget"] != "false"
+    });
+    if nodes == 0 || !is_apart && !has_static_port(group) {
+        return;
     }
+    // A group can also get a static port by a change of its network.
+    let is_written = is_apart
+        || list(written, "TaskGroups")
+            .iter()
+            .any(|other| other["Name"] == name && has_static_port(other));
+    let why = if is_apart {
+        "`distinct_hosts`"
+    } else {
+        "a static port"
+    };
+    let what = format!(
+        "count {wanted}: with {why}, each instance needs its own client, and only {nodes} can run them"
+    );
+    let spot = Spot::new(&name, "count");
+    match (wanted > nodes, features.has_all_clients() && is_written) {
+        (true, true) => changes.mistake(spot, what),
+        (true, false) => changes.assume(spot, Fact::Clients(wanted), what),
+        (false, false) if wanted > USUAL_CLIENTS && !features.production.has_client_count => {
+            changes.assume(spot, Fact::Clients(wanted), "")
+        }
+        (false, _) => {}
+    }
+    group["Count"] = json!(wanted.min(nodes));
+}
+
+fn has_static_port(group: &Value) -> bool {
+    !list(&group["Networks"][0], "ReservedPorts").is_empty()
 }
 
 /// Reduces the disk space that a group reserves if it is a large part of the free space. All clients share the disk of
 /// this machine, and nothing limits how much a group really writes.
-fn limit_disk(group: &mut Value, place: &str, features: &ClusterFeatures, notes: &mut Notes) {
+fn limit_disk(group: &mut Value, place: &str, features: &ClusterFeatures, changes: &mut Changes) {
     let free = features.highest("unique.storage.bytesfree") >> 20;
     let wanted = group["EphemeralDisk"]["SizeMB"].as_u64().unwrap_or(0);
     if wanted > USUAL_DISK_MIB && wanted > free / DISK_SHARE {
-        notes.add(
-            place,
-            format!(
-                "{wanted} MiB of disk space: only {USUAL_DISK_MIB} MiB are reserved, because all clients share a disk"
+        changes.assume(Spot::new(place, "ephemeral_disk.size"), Fact::Size("size", wanted), format!("{wanted} MiB of disk space: only {USUAL_DISK_MIB} MiB are reserved, because all clients share a disk"
             ),
         );
         group["EphemeralDisk"]["SizeMB"] = json!(USUAL_DISK_MIB);
@@ -243,7 +287,12 @@ fn limit_disk(group: &mut Value, place: &str, features: &ClusterFeatures, notes:
 }
 
 /// Replaces reserved cores by processor time if clients cannot reserve cores.
-fn replace_cores(group: &mut Value, place: &str, features: &ClusterFeatures, notes: &mut Notes) {
+fn replace_cores(
+    group: &mut Value,
+    place: &str,
+    features: &ClusterFeatures,
+    changes: &mut Changes,
+) {
     const CORES: &str = "cpu.reservablecores";
     if features.has(CORES) && features.highest(CORES) > 0 {
         return;
@@ -253,8 +302,9 @@ fn replace_cores(group: &mut Value, place: &str, features: &ClusterFeatures, not
         if cores > 0 {
             let place = format!("{place}.{}", text(task, "Name"));
             let time = cores.saturating_mul(MHZ_PER_CORE);
-            notes.add(
-                &place,
+            changes.assume(
+                Spot::new(&place, "resources.cores"),
+                Fact::Size("cores", cores),
                 format!("`cores = {cores}`: clients cannot reserve cores, so it gets {time} MHz"),
             );
             remove_fields(&mut task["Resources"], &["Cores"]);
@@ -266,20 +316,28 @@ fn replace_cores(group: &mut Value, place: &str, features: &ClusterFeatures, not
 /// Reduces the resources of a group's tasks if the largest client does not have enough.
 fn limit_resources(
     group: &mut Value,
-    place: &str,
-    (field, unit): (&str, &str),
+    [field, name, unit]: [&'static str; 3],
+    usual: u32,
     most: u64,
-    notes: &mut Notes,
+    changes: &mut Changes,
 ) {
     let requested = |task: &Value| task["Resources"][field].as_u64().unwrap_or(0);
     let sum: u64 = list(group, "Tasks").iter().map(requested).sum();
     // Only half of the client is used, so that there is space for other jobs and for a replacement.
     let share = most / 2;
+    let largest = super::json::tasks(group).max_by_key(|(_, task)| requested(task));
+    let spot = largest
+        .map(|(task, _)| task.join("resources").join(name))
+        .unwrap_or_default();
     if sum <= share {
+        if sum > u64::from(usual) {
+            changes.assume(spot, Fact::Size(name, sum), "");
+        }
         return;
     }
-    notes.add(
-        place,
+    changes.assume(
+        spot,
+        Fact::Size(name, sum),
         format!("{sum} {unit}: it gets {share} {unit}, half of the largest client"),
     );
     for task in list_mut(group, "Tasks") {

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use super::json::{list, list_mut, remove_fields, text};
-use super::{ClusterFeatures, Notes};
+use super::json::{list, list_mut, program_inputs, remove_fields, tasks, text};
+use super::{Changes, ClusterFeatures, Fact, Spot};
 
 /// Settings that only Consul services have.
 const CONSUL_SETTINGS: &[&str] = &[
@@ -31,7 +31,7 @@ const CONSUL_CHECK_SETTINGS: &[&str] = &[
     "GRPCService",
     "GRPCUseTLS",
     "InitialStatus",
-    "Notes",
+    "Changes",
     "SuccessBeforePassing",
     "TLSServerName",
     "TLSSkipVerify",
@@ -49,136 +49,101 @@ pub(super) fn fit(
     group: &mut Value,
     replaced: &[String],
     features: &ClusterFeatures,
-    notes: &mut Notes,
+    changes: &mut Changes,
 ) {
-    let place = text(group, "Name").to_owned();
-    let mut names = Vec::new();
-    let mut checked_more_often = false;
-    let network = group["Networks"][0].clone();
-    let all_replaced = list(group, "Tasks")
-        .iter()
-        .all(|task| replaced.iter().any(|name| name == text(task, "Name")));
-    let mut convert = |services: &mut [Value], is_replaced: bool| {
-        for service in services {
-            if text(service, "Provider") != "nomad" && !features.has_consul() {
-                names.push(text(service, "Name").to_owned());
-                service["Provider"] = json!("nomad");
-                service["AddressMode"] = json!("auto");
-                remove_fields(service, CONSUL_SETTINGS);
-                check_own_port(service, &network, &place, notes);
-                for check in list_mut(service, "Checks") {
-                    if check["Interval"]
-                        .as_u64()
-                        .is_some_and(|time| time > MAX_CHECK_INTERVAL)
-                    {
-                        check["Interval"] = json!(MAX_CHECK_INTERVAL);
-                        checked_more_often = true;
-                    }
-                }
+    let (place, network) = (text(group, "Name").to_owned(), group["Networks"][0].clone());
+    let is_replaced = |task: &Value| replaced.iter().any(|name| name == text(task, "Name"));
+    let all_replaced = list(group, "Tasks").iter().all(is_replaced);
+    let mut convert = |owner: &mut Value, place: &str, is_replaced: bool| {
+        for (index, service) in list_mut(owner, "Services").iter_mut().enumerate() {
+            let spot = Spot::new(place, &format!("service[{index}]"));
+            let is_converted = service["Provider"] != "nomad" && !features.has_consul();
+            without_connect(service, &network, &spot, changes);
+            if is_converted {
+                register_with_nomad(service, &spot, changes);
             }
-            without_connect(service, &network, &place, notes);
-            fit_checks(service, is_replaced, &place, notes);
+            if is_converted || is_replaced || features.is_simulated() {
+                fit_checks(service, is_replaced, &spot, changes);
+            }
         }
     };
-    convert(list_mut(group, "Services"), all_replaced);
+    convert(group, &place, all_replaced);
     for task in list_mut(group, "Tasks") {
-        let is_replaced = replaced.iter().any(|name| name == text(task, "Name"));
-        convert(list_mut(task, "Services"), is_replaced);
+        let (place, is_replaced) = (format!("{place}.{}", text(task, "Name")), is_replaced(task));
+        convert(task, &place, is_replaced);
     }
-    for task in list(group, "Tasks")
-        .iter()
-        .filter(|_| !features.has_consul())
+    for (spot, task) in
+        tasks(group).filter(|(_, task)| !features.has_consul() && !is_replaced(task))
     {
-        let name = text(task, "Name");
-        if !replaced.iter().any(|one| one == name) {
-            for what in uses_of_consul(task) {
-                notes.add(
-                    &format!("{place}.{name}"),
-                    format!("{what}, because there is no Consul here (`--consul` adds it)"),
-                );
-            }
+        for (what, word) in uses_of_consul(task) {
+            changes.assume(
+                spot.with_text(word),
+                Fact::Consul,
+                format!("{what}, because there is no Consul here (`--consul` adds it)"),
+            );
         }
-    }
-    if !names.is_empty() {
-        let checked_more_often = if checked_more_often {
-            ", and checked every 10 s"
-        } else {
-            ""
-        };
-        let names = names.join(", ");
-        let what = format!("Consul services: registered with Nomad{checked_more_often} ({names})");
-        notes.add(&place, what);
     }
 }
 
-/// Returns what happens to the names of Consul's DNS, and to the addresses of its API, that a task's program gets.
-fn uses_of_consul(task: &Value) -> BTreeSet<String> {
-    let mut values = vec![&task["Config"], &task["Env"]];
-    values.extend(
-        list(task, "Templates")
-            .iter()
-            .map(|one| &one["EmbeddedTmpl"]),
+fn register_with_nomad(service: &mut Value, spot: &Spot, changes: &mut Changes) {
+    let name = text(service, "Name").to_owned();
+    changes.assume(
+        spot.join("provider"),
+        Fact::Consul,
+        format!("Consul services: registered with Nomad ({name})"),
     );
-    let mut uses = BTreeSet::new();
-    while let Some(value) = values.pop() {
-        values.extend(value.as_array().into_iter().flatten());
-        values.extend(
-            value
-                .as_object()
-                .into_iter()
-                .flat_map(|fields| fields.values()),
-        );
-        let text = value.as_str().unwrap_or_default();
-        for word in text.split(|c: char| !c.is_ascii_alphanumeric() && !"-_.:".contains(c)) {
-            let has_kind = |host: &str| {
-                [".service.", ".node.", ".query.", ".virtual.", ".connect."]
-                    .iter()
-                    .any(|kind| host.contains(kind))
-            };
-            let hosts = word.split(':').map(|host| host.trim_end_matches('.'));
-            let names = hosts.filter(|host| host.ends_with(".consul") && has_kind(host));
-            uses.extend(names.map(|name| format!("`{name}`: does not resolve")));
-            uses.extend(
-                word.ends_with(":8500")
-                    .then(|| "port 8500: nothing answers".to_owned()),
+    service["Provider"] = json!("nomad");
+    service["AddressMode"] = json!("auto");
+    remove_fields(service, CONSUL_SETTINGS);
+    for check in list_mut(service, "Checks") {
+        if check["Interval"].as_u64() > Some(MAX_CHECK_INTERVAL) {
+            check["Interval"] = json!(MAX_CHECK_INTERVAL);
+            changes.assume(
+                spot.clone(),
+                Fact::Consul,
+                format!("service `{name}`: checked every 10 s"),
             );
+        }
+    }
+}
+
+/// Returns the names of Consul's DNS and the addresses of its API that a task's program gets, and what happens to each.
+fn uses_of_consul(task: &Value) -> BTreeSet<(String, &str)> {
+    const KINDS: [&str; 5] = [".service.", ".node.", ".query.", ".virtual.", ".connect."];
+    let mut uses = BTreeSet::new();
+    for input in program_inputs(task) {
+        for word in input.split(|c: char| !c.is_ascii_alphanumeric() && !"-_.:".contains(c)) {
+            for host in word.split(':').map(|host| host.trim_end_matches('.')) {
+                if host.ends_with(".consul") && KINDS.iter().any(|kind| host.contains(kind)) {
+                    uses.insert((format!("`{host}`: does not resolve"), host));
+                }
+            }
+            if word.ends_with(":8500") {
+                uses.insert(("port 8500: nothing answers".to_owned(), ":8500"));
+            }
         }
     }
     uses
 }
 
-/// Removes from a Consul service what needs Envoy, or a network that clients cannot create here.
-fn without_connect(service: &mut Value, network: &Value, place: &str, notes: &mut Notes) {
-    if text(service, "Provider") == "nomad" {
-        return;
-    }
-    let name = text(service, "Name").to_owned();
+/// Removes from a Consul service what needs Envoy.
+fn without_connect(service: &mut Value, network: &Value, spot: &Spot, changes: &mut Changes) {
     if !service["Connect"].is_null() {
-        notes.add(
-            place,
-            format!("service `{name}`: plain connections in place of Consul Connect"),
+        let what = format!(
+            "service `{}`: plain connections in place of Consul Connect",
+            text(service, "Name")
         );
+        changes.assume(spot.join("connect"), Fact::Connect, what);
         remove_fields(service, &["Connect", "Kind"]);
-        check_own_port(service, network, place, notes);
     }
-    let mut use_client_address = |of: &mut Value| {
-        remove_fields(of, &["Expose"]);
-        if text(of, "AddressMode").starts_with("alloc") {
-            notes.add(
-                place,
-                format!("service `{name}`: has the address of its client, not of its allocation"),
-            );
-            remove_fields(of, &["AddressMode"]);
-        }
-    };
-    use_client_address(service);
-    list_mut(service, "Checks")
-        .iter_mut()
-        .for_each(use_client_address);
+    check_own_port(service, network, spot, changes);
+    for check in list_mut(service, "Checks") {
+        remove_fields(check, &["Expose"]);
+    }
 }
 
 /// Changes checks of ports that only Connect has, because its proxies do not run here.
-fn check_own_port(service: &mut Value, network: &Value, place: &str, notes: &mut Notes) {
+fn check_own_port(service: &mut Value, network: &Value, spot: &Spot, changes: &mut Changes) {
     let name = text(service, "Name").to_owned();
     let exists = |label: &str| {
         let mut ports = ["ReservedPorts", "DynamicPorts"]
@@ -192,17 +157,14 @@ fn check_own_port(service: &mut Value, network: &Value, place: &str, notes: &mut
             let what = format!(
                 "service `{name}`: its check of port `{label}` uses the service's own port"
             );
-            notes.add(place, what);
+            changes.assume(spot.join("check"), Fact::Connect, what);
             check["PortLabel"] = json!("");
         }
     }
 }
 
 /// Removes or changes checks that Nomad does not support, or that the built-in workload would not pass.
-fn fit_checks(service: &mut Value, is_replaced: bool, place: &str, notes: &mut Notes) {
-    if text(service, "Provider") != "nomad" && !is_replaced {
-        return;
-    }
+fn fit_checks(service: &mut Value, is_replaced: bool, spot: &Spot, changes: &mut Changes) {
     let name = text(service, "Name").to_owned();
     let owner = if service["Provider"] == "nomad" {
         "Nomad services"
@@ -218,7 +180,7 @@ fn fit_checks(service: &mut Value, is_replaced: bool, place: &str, notes: &mut N
             let what = format!(
                 "service `{name}`: its script check is left out, because {owner} cannot have one"
             );
-            notes.add(place, what);
+            changes.assume(spot.join("check"), Fact::Check(name.clone()), what);
         }
         !script
     });
@@ -227,8 +189,9 @@ fn fit_checks(service: &mut Value, is_replaced: bool, place: &str, notes: &mut N
         let encrypted = text(check, "Protocol").eq_ignore_ascii_case("https");
         match kind.as_str() {
             "http" if encrypted && is_replaced => {
-                notes.add(
-                    place,
+                changes.assume(
+                    spot.join("check"),
+                    Fact::Check(name.clone()),
                     format!("service `{name}`: its check uses HTTP, not HTTPS"),
                 );
             }
@@ -236,7 +199,7 @@ fn fit_checks(service: &mut Value, is_replaced: bool, place: &str, notes: &mut N
             "tcp" => {}
             _ => {
                 let what = format!("service `{name}`: its {kind} check only opens the port");
-                notes.add(place, what);
+                changes.assume(spot.join("check"), Fact::Check(name.clone()), what);
                 check["Type"] = json!("tcp");
                 // Nomad ignores the request of a TCP check, but the load of a scenario sends it.
                 if kind != "http" {
@@ -272,7 +235,12 @@ mod tests {
         let restart = json!({ "Limit": 3, "IgnoreWarnings": true });
         let check = json!({ "Type": "http", "CheckRestart": restart });
         let mut service = json!({ "Provider": "nomad", "Name": "web", "Checks": [check] });
-        fit_checks(&mut service, false, "web", &mut Notes::default());
+        fit_checks(
+            &mut service,
+            false,
+            &Spot::default(),
+            &mut Changes::default(),
+        );
         assert_eq!(service["Checks"][0]["CheckRestart"], json!({ "Limit": 3 }));
     }
 }

@@ -64,7 +64,7 @@ impl Shape {
             spec.set.entry(key.clone()).or_insert_with(|| value.clone());
         }
         // A cluster that copies another configuration keeps its datacenters and settings.
-        if spec.adoption.is_some() || spec.datacenter != DEFAULT_DATACENTER {
+        if spec.adoption.is_some() {
             return;
         }
         if may_grow {
@@ -85,7 +85,10 @@ impl Shape {
             let mut own: BTreeMap<String, String> = settings
                 .map(|(key, value)| (key.clone(), value.clone()))
                 .collect();
-            if let Some(datacenter) = &place.datacenter {
+            if let Some(datacenter) = &place.datacenter
+                && spec.datacenter == DEFAULT_DATACENTER
+                && !spec.set.contains_key("datacenter")
+            {
                 own.insert("datacenter".to_owned(), datacenter.clone());
             }
             if !own.is_empty() {
@@ -260,16 +263,7 @@ fn required_settings(job: &Job, group: &TaskGroup) -> BTreeMap<String, String> {
         .flat_map(|task| task.constraints.iter().flatten());
     let own = group.constraints.iter().flatten().chain(of_tasks);
     for constraint in job.constraints.iter().flatten().chain(own) {
-        let Some(target) = constraint.l_target.strip_prefix("${") else {
-            continue;
-        };
-        let target = target.trim_end_matches('}');
-        let key = match (target, target.strip_prefix("meta.")) {
-            ("node.class", _) => "client.node_class".to_owned(),
-            (_, Some(name)) => format!("client.meta.{name}"),
-            _ => continue,
-        };
-        if let Some(value) = required_value(constraint) {
+        if let (Some(key), Some(value)) = (client_setting(constraint), required_value(constraint)) {
             found.entry(key).or_insert(value);
         }
     }
@@ -296,4 +290,16 @@ fn required_value(constraint: &Constraint) -> Option<String> {
         _ => return None,
     };
     Some(value.trim().to_owned()).filter(|value| !value.is_empty())
+}
+
+/// Returns the setting of a client that a constraint asks about.
+pub(super) fn client_setting(constraint: &Constraint) -> Option<String> {
+    match constraint
+        .l_target
+        .strip_prefix("${")?
+        .trim_end_matches('}')
+    {
+        "node.class" => Some("client.node_class".to_owned()),
+        other => Some(format!("client.meta.{}", other.strip_prefix("meta.")?)),
+    }
 }

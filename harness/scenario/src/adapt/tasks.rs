@@ -8,12 +8,12 @@ use rehearse_jobspec::types::Template;
 use serde_json::{Value, json};
 
 use super::json::{list, list_mut, remove_fields, text};
-use super::template_data::{self, Variables};
 use super::volumes::exists_on_client;
-use super::{ClusterFeatures, Notes, containers, programs};
+use super::{Changes, ClusterFeatures, Fact, Spot, containers, exec, programs, template_data};
+use crate::spelling::nearest;
 
 /// The driver that the clients of every cluster have.
-const RAW_EXEC: &str = "raw_exec";
+pub(super) const RAW_EXEC: &str = "raw_exec";
 /// The driver for containers.
 pub(super) const DOCKER: &str = "docker";
 /// The path of the built-in program on clients.
@@ -43,46 +43,92 @@ const OTHER_RESOURCES: &[&str] = &["Cores", "Devices", "MemoryMaxMB", "NUMA", "S
 /// The processor time that a task gets by default.
 const USUAL_MHZ: u64 = 100;
 
-/// What happens to a task.
-enum TaskPlan {
-    /// It runs unchanged.
-    Unchanged,
-    /// Its own program runs, but without isolation.
-    WithoutIsolation,
-    /// The built-in workload replaces it, for this reason.
-    Replaced(String),
+/// Nomad's drivers, and plugins with similar names.
+const DRIVERS: [&str; 7] = [DOCKER, RAW_EXEC, "exec", "exec2", "java", "podman", "qemu"];
+
+/// Records the mistakes of a task that a stand-in or another driver would hide.
+fn check_task(task: &Value, spot: &Spot, features: &ClusterFeatures, changes: &mut Changes) {
+    let driver = text(task, "Driver");
+    if let Some(known) = nearest(driver, DRIVERS).filter(|known| {
+        *known != driver && known.len().abs_diff(driver.len()) < 2 && !features.offers(driver)
+    }) {
+        changes.mistake(
+            spot.join("driver"),
+            format!("Nomad has no driver `{driver}` (did you mean `{known}`?)"),
+        );
+    }
+    if driver == DOCKER
+        && let Some(why) = containers::wrong_image(task, features)
+    {
+        changes.mistake(spot.join("config.image"), why);
+    }
+    if driver == RAW_EXEC && !list(task, "VolumeMounts").is_empty() {
+        changes.mistake(
+            spot.join("volume_mount"),
+            "the driver `raw_exec` cannot mount volumes",
+        );
+    }
+    if driver == RAW_EXEC && features.is_off_in_production("plugin.raw_exec.config.enabled") {
+        changes.mistake(
+            spot.join("driver"),
+            "none of your clients enables the driver `raw_exec`",
+        );
+    }
+    if driver == "exec" {
+        exec::check(task, spot, changes);
+    }
 }
 
-fn plan_task(task: &Value, volumes: &Value, features: &ClusterFeatures) -> TaskPlan {
+/// Returns the setting because of which a task cannot run its own program here, and the reason.
+fn obstacle(
+    task: &Value,
+    group: &Value,
+    features: &ClusterFeatures,
+) -> Option<(&'static str, String)> {
     let driver = text(task, "Driver");
     if !features.offers(driver) && driver != "exec" {
         let why = features.no_containers.iter().filter(|_| driver == DOCKER);
         let why: String = why.map(|why| format!(" ({why})")).collect();
-        return TaskPlan::Replaced(format!("no client has the driver `{driver}`{why}"));
+        return Some((
+            "driver",
+            format!("no client has the driver `{driver}`{why}"),
+        ));
     }
     if driver == DOCKER {
-        return containers::obstacle(task, features)
-            .map_or(TaskPlan::Unchanged, TaskPlan::Replaced);
+        let setting = if task["Config"]["privileged"] == true {
+            "config.privileged"
+        } else {
+            "config.image"
+        };
+        return Some((setting, containers::obstacle(task, features)?));
     }
     let is_missing = |program: &String| {
-        features.missing.contains(program)
-            || features.never_downloads() && needs_download(program, task)
+        features.missing.contains(program) && needs_download(&format!("local/{program}"), task)
+            || lacks_artifacts(group, features) && needs_download(program, task)
     };
     if let Some(program) = programs::called_programs(task).into_iter().find(is_missing) {
-        return TaskPlan::Replaced(format!("clients do not have `{program}`"));
+        return Some((
+            "config.command",
+            format!("clients do not have `{program}` (`--base-image` adds programs)"),
+        ));
     }
     // A program without a container uses the files of its client, where no volume can be added.
     let mut mounts = list(task, "VolumeMounts")
         .iter()
         .map(|mount| text(mount, "Volume"));
-    if let Some(volume) = mounts.find(|name| !exists_on_client(&volumes[*name], features)) {
-        return TaskPlan::Replaced(format!("clients do not have its volume `{volume}`"));
-    }
-    if features.offers(driver) {
-        TaskPlan::Unchanged
-    } else {
-        TaskPlan::WithoutIsolation
-    }
+    let volume = mounts.find(|name| !exists_on_client(&group["Volumes"][*name], features))?;
+    Some((
+        "volume_mount",
+        format!("clients do not have its volume `{volume}`"),
+    ))
+}
+
+/// Returns whether a group has files in production that are not downloaded here.
+fn lacks_artifacts(group: &Value, features: &ClusterFeatures) -> bool {
+    features.never_downloads()
+        && list(group, "Tasks")
+            .iter()
+            .any(|task| !list(task, "Artifacts").is_empty())
 }
 
 /// Returns whether a program must be downloaded as an artifact, because it is in the task's own folder and no
@@ -117,44 +163,48 @@ pub(super) fn replace_unavailable_tasks(
     group: &mut Value,
     (job, kind): (&str, &str),
     features: &ClusterFeatures,
-    notes: &mut Notes,
-    variables: &mut Variables,
+    changes: &mut Changes,
 ) -> Vec<String> {
     let of = text(group, "Name").to_owned();
-    let volumes = group["Volumes"].clone();
+    let written = group.clone();
     let has_main_task = list(group, "Tasks").iter().any(is_main);
     let mut replaced = Vec::new();
     for task in list_mut(group, "Tasks") {
         let driver = text(task, "Driver").to_owned();
         let name = text(task, "Name").to_owned();
         let place = format!("{of}.{name}");
-        let why = match plan_task(task, &volumes, features) {
-            TaskPlan::Unchanged => {
-                template_data::fit(task, (job, &of), features, notes, variables);
-                remove_unavailable_files(task, &place, features, notes);
-                continue;
-            }
-            TaskPlan::WithoutIsolation => {
-                let what =
-                    format!("driver `{driver}`: its program runs without isolation (`{RAW_EXEC}`)");
-                notes.add(&place, what);
-                run_without_isolation(task);
-                template_data::fit(task, (job, &of), features, notes, variables);
-                remove_unavailable_files(task, &place, features, notes);
-                continue;
-            }
-            TaskPlan::Replaced(why) => why,
+        let spot = Spot::new(&place, "");
+        check_task(task, &spot, features, changes);
+        let Some((setting, why)) = obstacle(task, &written, features) else {
+            template_data::fit(task, (job, &of), features, changes);
+            exec::fit(task, &spot, features, changes);
+            remove_unavailable_files(
+                task,
+                &spot,
+                lacks_artifacts(&written, features),
+                features,
+                changes,
+            );
+            continue;
         };
         let program = program_name(task, &driver);
         let what = format!("{program}: {why}, so the built-in web server replaces it");
-        notes.add(&place, what);
+        changes.assume(
+            spot.join(setting),
+            Fact::Program(format!("{program}: {why}")),
+            what,
+        );
         replace_with_workload(task, kind, &driver, has_main_task);
         replaced.push(name);
     }
     // A Consul gateway has no task in the file. Nomad creates one that runs Envoy.
     if list(group, "Tasks").is_empty() {
         let name = "gateway";
-        notes.add(&of, "Consul gateway: replaced by the built-in web server");
+        changes.assume(
+            Spot::new(&of, "service.connect"),
+            Fact::Program("a Consul gateway".to_owned()),
+            "Consul gateway: replaced by the built-in web server",
+        );
         let resources = json!({ "CPU": 100, "MemoryMB": 64 });
         let mut task =
             json!({ "Name": name, "Driver": "docker", "Config": {}, "Resources": resources });
@@ -165,52 +215,20 @@ pub(super) fn replace_unavailable_tasks(
     replaced
 }
 
-/// Changes the driver of a task from `exec` to the one that clients have. That driver has fewer settings, and
-/// other paths for the task's folders.
-fn run_without_isolation(task: &mut Value) {
-    task["Driver"] = json!(RAW_EXEC);
-    task["User"] = json!("");
-    if let Value::Object(config) = &mut task["Config"] {
-        config.retain(|key, _| ["command", "args"].contains(&key.as_str()));
-    }
-    for of in ["Config", "Env"] {
-        replace_folders(&mut task[of]);
-    }
-}
-
-/// Replaces the paths of folders that `exec` has in the root of its file system.
-fn replace_folders(value: &mut Value) {
-    match value {
-        Value::String(text) => {
-            for (folder, variable) in [
-                ("/local", "NOMAD_TASK_DIR"),
-                ("/secrets", "NOMAD_SECRETS_DIR"),
-                ("/alloc", "NOMAD_ALLOC_DIR"),
-            ] {
-                if let Some(rest) = text.strip_prefix(&format!("{folder}/")) {
-                    *text = format!("${{{variable}}}/{rest}");
-                }
-                for before in [" ", "=", "\"", "'"] {
-                    let new = format!("{before}${{{variable}}}/");
-                    *text = text.replace(&format!("{before}{folder}/"), &new);
-                }
-            }
-        }
-        Value::Array(items) => items.iter_mut().for_each(replace_folders),
-        Value::Object(fields) => fields.values_mut().for_each(replace_folders),
-        _ => {}
-    }
-}
-
 /// Removes artifacts that must not be downloaded, and templates that simulated agents cannot create.
 fn remove_unavailable_files(
     task: &mut Value,
-    place: &str,
+    spot: &Spot,
+    lacks_artifacts: bool,
     features: &ClusterFeatures,
-    notes: &mut Notes,
+    changes: &mut Changes,
 ) {
     if features.never_downloads() && !list(task, "Artifacts").is_empty() {
-        notes.add(place, "artifacts: left out, because downloads are off");
+        changes.assume(
+            spot.join("artifact"),
+            Fact::Download,
+            "artifacts: left out, because downloads are off",
+        );
         remove_fields(task, &["Artifacts"]);
     }
     let all = list(task, "Templates");
@@ -231,21 +249,33 @@ fn remove_unavailable_files(
                 .iter()
                 .any(|folder| source.starts_with(folder));
         let why = match serde_json::from_value::<Template>(one.clone()) {
-            _ if is_of_client => Some(format!("clients do not have `{source}`")),
-            _ if needs_download && features.never_downloads() => {
-                Some("its content would have to be downloaded".to_owned())
-            }
+            _ if is_of_client => Some((
+                Fact::HostPath(source.to_owned()),
+                format!("clients do not have `{source}`"),
+            )),
+            _ if needs_download && lacks_artifacts => Some((
+                Fact::Download,
+                "its content would have to be downloaded".to_owned(),
+            )),
             Ok(template) if features.is_simulated() => {
                 let what = rehearse_jobspec::template::not_simulated(&template);
-                what.map(|what| format!("simulated agents have no {what}"))
+                what.map(|what| {
+                    (
+                        Fact::NotSimulated(what.clone()),
+                        format!("simulated agents have no {what}"),
+                    )
+                })
             }
             _ => None,
         };
-        if let Some(why) = &why {
-            let to = text(one, "DestPath");
-            notes.add(place, format!("template `{to}`: left out: {why}"));
-        }
-        why.is_none()
+        let Some((fact, why)) = why else { return true };
+        let to = text(one, "DestPath");
+        changes.assume(
+            spot.with_text(to),
+            fact,
+            format!("template `{to}`: left out: {why}"),
+        );
+        false
     });
 }
 

@@ -2,15 +2,15 @@
 //! values in the form that the template expects. Consul services are replaced by Nomad services. Nomad
 //! variables are created before the job is registered.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use rehearse_jobspec::template::{self, Call};
 use rehearse_jobspec::types::Template;
 use semver::Version;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use super::json::{list, list_mut, remove_fields, text};
-use super::{ClusterFeatures, Notes};
+use super::{Changes, ClusterFeatures, Fact, Spot};
 
 /// The items of each variable, by its path.
 pub type Variables = BTreeMap<String, BTreeMap<String, String>>;
@@ -48,66 +48,53 @@ pub(super) fn known_env(task: &Value, job: &str, group: &str) -> BTreeMap<String
     own.chain(names).collect()
 }
 
-/// Changes the templates of a task that runs its own program, and collects the variables that they need.
+/// Changes the templates of a task that runs its own program.
 pub(super) fn fit(
     task: &mut Value,
     (job, group): (&str, &str),
     features: &ClusterFeatures,
-    notes: &mut Notes,
-    variables: &mut Variables,
+    changes: &mut Changes,
 ) {
     let place = format!("{group}.{}", text(task, "Name"));
     let env = known_env(task, job, group);
-    let mut made_up = MadeUp::default();
-    for one in list_mut(task, "Templates") {
-        let Ok(mut read) = serde_json::from_value::<Template>(one.clone()) else {
+    for (index, written) in list_mut(task, "Templates").iter_mut().enumerate() {
+        let Ok(mut template) = serde_json::from_value::<Template>(written.clone()) else {
             continue;
         };
-        let lookup = |name: &str| env.get(name).cloned();
-        let Ok(calls) = template::survey(&read, &lookup) else {
-            continue;
-        };
+        let calls = template::survey(&template, &|name| env.get(name).cloned()).unwrap_or_default();
         // Start with the last call, so that the positions of the others stay valid.
         for call in calls.iter().rev() {
-            if call.function == "nomadVar" {
-                collect_variable(call, variables, &mut made_up);
-            } else if let Some(new) = replacement(call, &read, features, &mut made_up) {
-                read.embedded_tmpl.replace_range(call.span.clone(), &new);
-            }
+            let Some(new) = replacement(call, &template, features) else {
+                continue;
+            };
+            template
+                .embedded_tmpl
+                .replace_range(call.span.clone(), &new);
+            let (function, path) = (
+                call.function.as_str(),
+                call.arguments.first().cloned().unwrap_or_default(),
+            );
+            let answer = if new.starts_with("nomadService") {
+                "asks Nomad"
+            } else {
+                "gets a made-up answer"
+            };
+            let what = format!("`{function} \"{path}\"` in a template: {answer}");
+            let fact = match function {
+                "secret" | "secrets" | "pkiCert" if features.has_vault() => Fact::VaultEngine(path),
+                "secret" | "secrets" | "pkiCert" => Fact::Vault,
+                _ if features.has_consul() => Fact::Connect,
+                _ => Fact::Consul,
+            };
+            changes.assume(
+                Spot::new(&place, &format!("template[{index}]")).with_text(function),
+                fact,
+                what,
+            );
         }
-        one["EmbeddedTmpl"] = json!(read.embedded_tmpl);
+        written["EmbeddedTmpl"] = json!(template.embedded_tmpl);
     }
-    replace_vault(task, features, &place, notes);
-    made_up.add_notes(&place, notes);
-}
-
-/// What was made up for a task, for the notes.
-#[derive(Default)]
-pub(super) struct MadeUp {
-    pub secrets: BTreeSet<String>,
-    pub keys: BTreeSet<String>,
-    others: BTreeSet<String>,
-    variables: BTreeSet<String>,
-}
-
-impl MadeUp {
-    pub fn add_notes(&self, place: &str, notes: &mut Notes) {
-        let names = |of: &BTreeSet<String>| of.iter().cloned().collect::<Vec<_>>().join("`, `");
-        for (of, what, so) in [
-            (&self.secrets, "Vault secrets", "made up"),
-            (&self.keys, "Consul keys", "made up"),
-            (&self.others, "other Consul queries in templates", "empty"),
-            (
-                &self.variables,
-                "Nomad variables",
-                "created with made-up values if they do not exist",
-            ),
-        ] {
-            if !of.is_empty() {
-                notes.add(place, format!("{what} (`{}`): {so}", names(of)));
-            }
-        }
-    }
+    replace_vault(task, features, &place, changes);
 }
 
 /// Returns a text as a Go string literal.
@@ -120,12 +107,7 @@ fn parse_json_call(answer: &Value) -> String {
 }
 
 /// Returns the text that replaces a call; `None` if the call stays.
-fn replacement(
-    call: &Call,
-    template: &Template,
-    features: &ClusterFeatures,
-    made_up: &mut MadeUp,
-) -> Option<String> {
+fn replacement(call: &Call, template: &Template, features: &ClusterFeatures) -> Option<String> {
     let first = call.arguments.first().cloned().unwrap_or_default();
     let argument = |at: usize| {
         call.argument_spans
@@ -135,7 +117,7 @@ fn replacement(
     let none = || "parseJSON \"[]\"".to_owned();
     let is_answered = match call.function.as_str() {
         // More arguments make it a write, e.g. for a certificate. Vault has only key/value stores here.
-        "secret" | "secrets" => features.has("vault.version") && call.arguments.len() < 2,
+        "secret" | "secrets" => features.has_vault() && call.arguments.len() < 2,
         "pkiCert" | "connect" | "caLeaf" | "caRoots" => false,
         _ => features.has_consul(),
     };
@@ -144,21 +126,14 @@ fn replacement(
     }
     Some(match call.function.as_str() {
         "secret" | "pkiCert" => {
-            made_up.secrets.insert(first);
             if call.answer.is_object() {
                 parse_json_call(&call.answer)
             } else {
                 parse_json_call(&json!({ "Data": {} }))
             }
         }
-        "key" => {
-            made_up.keys.insert(first);
-            go_string(&made_up_key(call, template))
-        }
-        "keyOrDefault" => {
-            made_up.keys.insert(first);
-            argument(1).unwrap_or("\"\"").to_owned()
-        }
+        "key" => go_string(&made_up_key(call, template)),
+        "keyOrDefault" => argument(1).unwrap_or("\"\"").to_owned(),
         "keyExists" | "keyExistsGet" => "false".to_owned(),
         "service" => {
             let is_known = |field: &String| INSTANCE_FIELDS.contains(&field.as_str());
@@ -168,7 +143,6 @@ fn replacement(
                 .oldest_nomad()
                 .is_none_or(|version| version >= SERVICES_SINCE);
             if piped || !has_services || !call.fields.iter().all(is_known) {
-                made_up.others.insert("service".to_owned());
                 return Some(none());
             }
             match argument(0).filter(|text| text.starts_with(['"', '`'])) {
@@ -176,13 +150,10 @@ fn replacement(
                 None => format!("nomadService {}", argument(0).unwrap_or("\"\"")),
             }
         }
-        "nomadService" | "nomadServices" | "nomadVarExists" | "nomadVarList"
+        "nomadVar" | "nomadService" | "nomadServices" | "nomadVarExists" | "nomadVarList"
         | "nomadVarListSafe" => return None,
         "node" => parse_json_call(&call.answer),
-        other => {
-            made_up.others.insert(other.to_owned());
-            none()
-        }
+        _ => none(),
     })
 }
 
@@ -201,37 +172,21 @@ pub(super) fn made_up_key(call: &Call, template: &Template) -> String {
 }
 
 /// Returns the name in `tag.name@datacenter~near|filter`.
-fn service_name(query: &str) -> &str {
+pub(super) fn service_name(query: &str) -> &str {
     let name = query.split(['@', '~', '|', '?']).next().unwrap_or(query);
     name.rsplit('.').next().unwrap_or(name)
 }
 
-/// Collects a variable with all items that a template reads from it.
-fn collect_variable(call: &Call, variables: &mut Variables, made_up: &mut MadeUp) {
-    let path = call.arguments.first().cloned().unwrap_or_default();
-    let path = path.split('@').next().unwrap_or_default().trim().to_owned();
-    if path.is_empty() {
-        return;
-    }
-    let empty = Map::new();
-    let keys = call.answer.as_object().unwrap_or(&empty).iter();
-    let ways = ["Tuples", "Keys", "Values", "Parent", "Metadata"];
-    let keys = keys.filter(|(key, _)| !ways.contains(&key.as_str()));
-    let items = variables.entry(path.clone()).or_default();
-    for (key, value) in keys {
-        // `.password.Value` means the same as `.password`.
-        let value = value.as_str().unwrap_or(MADE_UP).to_owned();
-        items.entry(key.clone()).or_insert(value);
-    }
-    made_up.variables.insert(path);
-}
-
 /// Adds a made-up Vault token to a task that needs one.
-fn replace_vault(task: &mut Value, features: &ClusterFeatures, place: &str, notes: &mut Notes) {
-    if task["Vault"].is_null() || features.has("vault.version") {
+fn replace_vault(task: &mut Value, features: &ClusterFeatures, place: &str, changes: &mut Changes) {
+    if task["Vault"].is_null() || features.has_vault() {
         return;
     }
-    notes.add(place, "Vault: its token is made up");
+    changes.assume(
+        Spot::new(place, "vault"),
+        Fact::Vault,
+        "Vault: its token is made up",
+    );
     if task["Vault"]["Env"] != false {
         if !task["Env"].is_object() {
             task["Env"] = json!({});
@@ -257,15 +212,23 @@ mod tests {
         let template = |text: &&str| json!({ "EmbeddedTmpl": text, "DestPath": "local/a" });
         let templates: Vec<Value> = templates.iter().map(template).collect();
         let mut task = json!({ "Name": "t", "Vault": { "Env": true }, "Templates": templates });
-        let (mut notes, mut variables) = (Notes::default(), Variables::new());
+        let mut changes = Changes::default();
         fit(
             &mut task,
             ("web", "g"),
             &ClusterFeatures::default(),
-            &mut notes,
-            &mut variables,
+            &mut changes,
         );
-        let notes_as_text = notes.0.iter().map(ToString::to_string).collect();
+        let job = json!({ "ID": "web", "TaskGroups": [{ "Name": "g", "Tasks": [task] }] });
+        let variables = crate::adapt::provided::needed_variables([&crate::adapt::FittedJob {
+            job,
+            ..Default::default()
+        }]);
+        let notes_as_text = changes
+            .differences()
+            .iter()
+            .map(ToString::to_string)
+            .collect();
         (task, notes_as_text, variables)
     }
 
@@ -304,13 +267,12 @@ mod tests {
         let text = "A={{ key \"a\" }}\n{{ key \"b\" }}\n";
         let template = json!({ "EmbeddedTmpl": text, "DestPath": "local/a", "Envvars": true });
         let mut task = json!({ "Name": "t", "Templates": [template] });
-        let (mut notes, mut variables) = (Notes::default(), Variables::new());
+        let mut changes = Changes::default();
         fit(
             &mut task,
             ("web", "g"),
             &ClusterFeatures::default(),
-            &mut notes,
-            &mut variables,
+            &mut changes,
         );
         let expected = "A={{ \"made-up\" }}\n{{ \"EXAMPLE=made-up\" }}\n";
         assert_eq!(task["Templates"][0]["EmbeddedTmpl"], expected);
@@ -335,12 +297,6 @@ mod tests {
         assert_eq!(variables, expected);
         assert!(task["Vault"].is_null());
         assert_eq!(task["Env"]["VAULT_TOKEN"], MADE_UP);
-        assert_eq!(
-            notes_as_text,
-            [
-                "`g.t`: Vault: its token is made up",
-                "`g.t`: Nomad variables (`nomad/jobs/web`, `nomad/jobs/web/x`): created with made-up values if they do not exist",
-            ]
-        );
+        assert_eq!(notes_as_text, ["`g.t`: Vault: its token is made up",]);
     }
 }

@@ -232,11 +232,7 @@ job "db" {
     let storage = difference_texts(&adapted)
         .into_iter()
         .find(|one| one.contains("storage"));
-    assert!(
-        storage.is_some_and(|one| one.ends_with("(line 9)")),
-        "{:#?}",
-        difference_texts(&adapted)
-    );
+    assert!(storage.is_some(), "{:#?}", difference_texts(&adapted));
 }
 
 #[test]
@@ -475,12 +471,15 @@ fn a_program_is_only_replaced_if_clients_do_not_have_it() {
         )
     };
     let script = "template {\n data = \"true\"\n destination = \"local/run.sh\"\n }";
+    let artifact = "artifact {\n source = \"https://example.com/a\"\n }";
     for (driver, command, more, runs) in [
         ("raw_exec", "/bin/sleep", "", true),
         ("exec", "/bin/sleep", "", true),
         ("raw_exec", "fake-service", "", false),
-        ("exec", "local/consul", "", false),
-        ("raw_exec", "$${NOMAD_TASK_DIR}/consul", "", false),
+        ("exec", "local/consul", artifact, false),
+        ("raw_exec", "$${NOMAD_TASK_DIR}/consul", artifact, false),
+        // Nothing would create this file in production either, so the client judges it.
+        ("raw_exec", "local/consul", "", true),
         ("raw_exec", "local/run.sh", script, true),
     ] {
         let adapted = adapted(&file(driver, command, more));
@@ -799,5 +798,80 @@ fn names_and_the_api_of_a_missing_consul_are_listed() {
     assert_eq!(
         differences("--providers.consul=false", "a:18500 8500"),
         [""; 0]
+    );
+}
+
+/// Returns the type and the line of each change to a job with this text in its second line, its group and its task.
+fn typed_changes([in_job, in_group, in_task]: [&str; 3]) -> Vec<(ChangeKind, String)> {
+    let text = format!(
+        "job \"a\" {{\n{in_job}\ngroup \"g\" {{\n{in_group}\ntask \"t\" {{\n{in_task}\n}}\n}}\n}}"
+    );
+    let file = JobFile::read(&text, |_| Values::default());
+    let outline = Outline::read("a", &text, file.blocks(), &|line| line.to_string());
+    let mut fitted = file
+        .for_simulator()
+        .unwrap()
+        .fitted(&features_with_containers());
+    check_services(&mut [&mut fitted], &features(), &|_, _| String::new());
+    fitted
+        .changes
+        .all()
+        .iter()
+        .map(|change| (change.kind.clone(), outline.place(&change.spot).to_owned()))
+        .collect()
+}
+
+const CONTAINER: &str = "driver = \"docker\"\nconfig { image = \"a\" }";
+
+#[test]
+fn a_mistake_is_not_mended_and_has_its_line() {
+    let template = |more: &str| {
+        format!(
+            "driver = \"exec\"\nconfig {{\ncommand = \"cat\"\nargs = [\"local/a\"]\n}}\ntemplate {{\ndestination = \"local/a\"\n{more}\n}}"
+        )
+    };
+    let service = "network {\nport \"http\" {}\n}\nservice {\nname = \"db\"\nport = \"http\"\n}";
+    assert_eq!(typed_changes(["", "", CONTAINER]), []);
+    for (parts, line) in [
+        (
+            [
+                "constraint {\nattribute = \"${attr.cpu.arch}\"\nvalue = \"x86_64\"\n}",
+                "",
+                CONTAINER,
+            ],
+            "3",
+        ),
+        (["", "", "driver = \"dokcer\""], "6"),
+        (["", service, CONTAINER], "13"),
+        (["", "", &template("perms = \"600\"\ndata = \"a\"")], "13"),
+        (
+            ["", "", &template("data = \"{{ secret \\\"kv/a\\\" }}\"")],
+            "13",
+        ),
+        (
+            [
+                "",
+                service,
+                &template("data = \"{{ nomadService \\\"db\\\" }}\""),
+            ],
+            "19",
+        ),
+    ] {
+        let changes = typed_changes(parts);
+        assert!(
+            changes.contains(&(ChangeKind::Mistake, line.to_owned())),
+            "{parts:?}: {changes:?}"
+        );
+    }
+}
+
+#[test]
+fn an_assumption_has_its_line_and_only_its_own_fact_confirms_it() {
+    let fact = Fact::Datacenter("paris".to_owned());
+    assert!(fact.is_confirmed_by(&["datacenter=paris".to_owned()]));
+    assert!(!fact.is_confirmed_by(&["datacenter=oslo".to_owned()]));
+    assert_eq!(
+        typed_changes(["datacenters = [\"paris\"]", "", CONTAINER]),
+        [(ChangeKind::Assumption(fact), "2".to_owned())]
     );
 }

@@ -7,35 +7,140 @@ use serde_json::{Value, json};
 
 use super::json::{list, list_mut, remove_fields, text};
 use super::places::candidates;
+use super::queries::namespace;
 use super::tasks::DOCKER;
-use super::{AdaptedJob, ClusterFeatures, Notes};
+use super::{AdaptedJob, ChangeKind, Changes, ClusterFeatures, Fact, FittedJob, Spot};
 use crate::spec::{HTTP_PORT, RPC_PORT, SERF_PORT};
+use crate::spelling::suggest;
+
+/// Like [`fit_to_each_other`], without the types of the changes.
+pub fn fit_together(jobs: &mut [(String, &mut AdaptedJob)], features: &ClusterFeatures) {
+    let mut fitted: Vec<_> = jobs
+        .iter()
+        .map(|(_, adapted)| FittedJob {
+            job: adapted.job.clone(),
+            stand_ins: adapted.stand_ins.clone(),
+            ..FittedJob::default()
+        })
+        .collect();
+    fit_to_each_other(
+        &mut Vec::from_iter(jobs.iter().map(|(file, _)| file.as_str()).zip(&mut fitted)),
+        features,
+    );
+    for ((_, adapted), fitted) in jobs.iter_mut().zip(fitted) {
+        adapted.job = fitted.job;
+        adapted.differences.extend(fitted.changes.differences());
+    }
+}
 
 /// Adapts jobs to each other that run on one cluster. Each has the name of its file.
-pub fn fit_together(jobs: &mut [(String, &mut AdaptedJob)], features: &ClusterFeatures) {
+pub fn fit_to_each_other(jobs: &mut [(&str, &mut FittedJob)], features: &ClusterFeatures) {
     let mut together = JobsOnCluster::default();
-    let mut notes = Vec::new();
-    for (file, adapted) in &mut *jobs {
-        let mut own = Notes::default();
-        together.make_id_unique(adapted, file, &mut own);
-        notes.push(own);
+    for (file, fitted) in &mut *jobs {
+        together.make_id_unique(fitted, file);
     }
+    check_static_ports(jobs, features);
+    check_host_volumes(jobs, features);
     // Programs in the client's network cannot get other ports, so they come first.
     for fixed in [true, false] {
-        for ((_, adapted), notes) in jobs.iter_mut().zip(&mut notes) {
-            together.reserve_ports_of_job(adapted, fixed, features, notes);
+        for (_, fitted) in &mut *jobs {
+            together.reserve_ports_of_job(fitted, fixed, features);
         }
     }
-    for ((_, adapted), notes) in jobs.iter_mut().zip(notes) {
-        adapted.differences.extend(notes.0);
+}
+
+/// Finds the static ports for which production cannot have enough clients.
+fn check_static_ports(jobs: &mut [(&str, &mut FittedJob)], features: &ClusterFeatures) {
+    // The file, the clients, and the count unless it is a system job.
+    type User<'f> = (&'f str, BTreeSet<String>, Option<usize>);
+    // By the host network and the number.
+    let mut users: BTreeMap<_, Vec<User<'_>>> = BTreeMap::new();
+    for (
+        file,
+        FittedJob {
+            job,
+            written,
+            changes,
+            ..
+        },
+    ) in jobs
+    {
+        if job["ID"] != written["ID"] || text(written, "Type").ends_with("batch") {
+            continue;
+        }
+        for group in list(written, "TaskGroups") {
+            let nodes = candidates(written, group, features);
+            let count = (written["Type"] != "system").then(|| crate::own_job::count(group));
+            // Constraints may keep groups apart in production, although our clients satisfy all of them.
+            let is_known = features.is_adopted()
+                || list(written, "Constraints").is_empty() && list(group, "Constraints").is_empty();
+            for port in list(&group["Networks"][0], "ReservedPorts")
+                .iter()
+                .filter(|port| {
+                    is_known
+                        && !nodes.is_empty()
+                        && count != Some(0)
+                        && port["IgnoreCollision"] != true
+                })
+            {
+                let number = port["Value"].as_u64().unwrap_or(0);
+                let others = users
+                    .entry((text(port, "HostNetwork").to_owned(), number))
+                    .or_default();
+                let rival = others.iter().find(|(_, other_nodes, other_count)| {
+                    *other_nodes == nodes
+                        && count.zip(*other_count).is_none_or(|(own, other)| {
+                            features.has_all_clients() && own + other > nodes.len()
+                        })
+                });
+                if let Some((other, ..)) = rival {
+                    let spot = Spot::new(text(group, "Name"), "network.port")
+                        .join(text(port, "Label"))
+                        .join("static");
+                    changes.mistake(spot, format!("a group in {other} needs the static port {number} on the same clients, so Nomad cannot place all instances"));
+                }
+                others.push((file, nodes.clone(), count));
+            }
+        }
+    }
+}
+
+/// If the user has named a host volume that no job uses, a job that asks for an unknown one has the wrong name.
+fn check_host_volumes(jobs: &mut [(&str, &mut FittedJob)], features: &ClusterFeatures) {
+    let mut unused: BTreeSet<&str> = features
+        .production
+        .volume_clients
+        .keys()
+        .map(String::as_str)
+        .collect();
+    for group in jobs
+        .iter()
+        .flat_map(|(_, fitted)| list(&fitted.written, "TaskGroups"))
+    {
+        for (_, volume) in group["Volumes"].as_object().into_iter().flatten() {
+            unused.remove(text(volume, "Source"));
+        }
+    }
+    for (_, fitted) in jobs.iter_mut().filter(|_| !unused.is_empty()) {
+        for change in fitted.changes.clone().all() {
+            if let ChangeKind::Assumption(Fact::HostVolume(name)) = &change.kind {
+                fitted.changes.mistake(
+                    change.spot.clone(),
+                    format!(
+                        "no client has the host volume `{name}`{}",
+                        suggest(name, unused.iter().copied())
+                    ),
+                );
+            }
+        }
     }
 }
 
 /// The jobs of a cluster, as far as they are known.
 #[derive(Debug, Default)]
 struct JobsOnCluster {
-    /// The file of each job, by its ID.
-    files: BTreeMap<String, String>,
+    /// The file and the namespace of each job, by its ID.
+    files: BTreeMap<String, (String, String)>,
     /// For each port, the groups that use it: their number of instances, and the IDs of the clients on which
     /// these may run.
     ports: BTreeMap<u64, Vec<(usize, BTreeSet<String>)>>,
@@ -46,10 +151,9 @@ impl JobsOnCluster {
     /// otherwise, only for the others.
     fn reserve_ports_of_job(
         &mut self,
-        adapted: &mut AdaptedJob,
+        adapted: &mut FittedJob,
         fixed: bool,
         features: &ClusterFeatures,
-        notes: &mut Notes,
     ) {
         let is_system = text(&adapted.job, "Type") == "system";
         let job = adapted.job.clone();
@@ -64,12 +168,12 @@ impl JobsOnCluster {
             } else {
                 usize::try_from(group["Count"].as_u64().unwrap_or(1)).unwrap_or(usize::MAX)
             };
-            self.reserve_ports(group, (&nodes, count), port_use, notes);
+            self.reserve_ports(group, (&nodes, count), port_use, &mut adapted.changes);
         }
     }
 
     /// Changes the ID of a job if it is already used.
-    fn make_id_unique(&mut self, adapted: &mut AdaptedJob, file: &str, notes: &mut Notes) {
+    fn make_id_unique(&mut self, adapted: &mut FittedJob, file: &str) {
         let own = text(&adapted.job, "ID").to_owned();
         let mut id = own.clone();
         let mut number = 2;
@@ -77,15 +181,20 @@ impl JobsOnCluster {
             id = format!("{own}-{number}");
             number += 1;
         }
-        if let Some(other) = self.files.get(&own) {
-            notes.add(
-                "",
-                format!("job `{own}` is also in `{other}`, so this one is called `{id}`"),
-            );
+        let namespace = namespace(&adapted.written).to_owned();
+        if let Some((other, other_namespace)) = self.files.get(&own) {
+            let what = format!("job `{own}` is also in `{other}`, so this one is called `{id}`");
+            if *other_namespace == namespace {
+                adapted
+                    .changes
+                    .assume(Spot::default(), Fact::SeparateJobs(own), what);
+            } else {
+                adapted.changes.harmless("", what);
+            }
             adapted.job["ID"] = json!(id);
             adapted.job["Name"] = json!(id);
         }
-        self.files.insert(id, file.to_owned());
+        self.files.insert(id, (file.to_owned(), namespace));
     }
 
     /// Reserves a group's fixed ports if enough clients have them free. Otherwise replaces them by any free
@@ -95,7 +204,7 @@ impl JobsOnCluster {
         group: &mut Value,
         (nodes, count): (&BTreeSet<String>, usize),
         port_use: PortUse,
-        notes: &mut Notes,
+        changes: &mut Changes,
     ) {
         let place = text(group, "Name").to_owned();
         let Some(network) = list_mut(group, "Networks").first_mut() else {
@@ -138,7 +247,8 @@ impl JobsOnCluster {
             );
             let what =
                 format!("port `{label}`: {value} is in use on the clients, so it gets a free one");
-            notes.add(&place, what);
+            let spot = Spot::new(&place, &format!("network.port.{label}.static"));
+            changes.assume(spot, Fact::FreePort(value), what);
             if port["To"].as_i64().unwrap_or(0) == 0 && port_use != PortUse::AnyPort {
                 port["To"] = json!(value);
             }
@@ -156,7 +266,11 @@ impl JobsOnCluster {
                     port["To"] = port["Value"].clone();
                 }
             }
-            notes.add(&place, "the client's network: replaced by a separate one");
+            changes.assume(
+                Spot::new(&place, "network"),
+                Fact::Network("host".to_owned()),
+                "the client's network: replaced by a separate one",
+            );
         }
         let network = &mut group["Networks"][0];
         network["ReservedPorts"] = json!(kept_ports);

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::containers::NETWORK_TASK;
 use super::json::{list, list_mut, text};
 use super::tasks::{DOCKER, PROGRAM};
-use super::{ClusterFeatures, Notes};
+use super::{Changes, ClusterFeatures, Fact, Spot};
 
 /// The name of the task that replaces the proxy.
 const PROXY_TASK: &str = "rehearse-upstreams";
@@ -45,7 +45,7 @@ pub(super) fn fit(
     group: &mut Value,
     replaced: &[String],
     features: &ClusterFeatures,
-    notes: &mut Notes,
+    changes: &mut Changes,
 ) {
     let all = upstreams(group);
     let tasks = list(group, "Tasks").iter();
@@ -61,8 +61,9 @@ pub(super) fn fit(
     let place = text(group, "Name").to_owned();
     let names: Vec<&str> = all.iter().map(|one| one.service.as_str()).collect();
     let names = names.join("`, `");
-    notes.add(
-        &place,
+    changes.assume(
+        Spot::new(&place, "service.connect"),
+        Fact::Connect,
         format!("Consul Connect to `{names}`: plain connections"),
     );
     set_env(group, &all);
@@ -150,7 +151,7 @@ mod tests {
         };
         let mut adapted = group.clone();
         adapted["Tasks"] = json!([{ "Name": NETWORK_TASK, "Driver": "docker" }, group["Tasks"][0]]);
-        fit(&mut adapted, &[], &features, &mut Notes::default());
+        fit(&mut adapted, &[], &features, &mut Changes::default());
         let [_, proxy, app] = list(&adapted, "Tasks") else {
             panic!("one more task: {adapted:#}");
         };
@@ -177,7 +178,7 @@ mod tests {
             &mut replaced,
             &["app".to_owned()],
             &features,
-            &mut Notes::default(),
+            &mut Changes::default(),
         );
         assert_eq!(replaced, group);
     }

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::json::{list, list_mut, text};
 use super::places::candidates;
 use super::tasks::DOCKER;
-use super::{ClusterFeatures, Notes};
+use super::{Changes, ClusterFeatures, Fact, Spot};
 
 /// Returns whether a client has a group's volume.
 pub(super) fn exists_on_client(volume: &Value, features: &ClusterFeatures) -> bool {
@@ -16,8 +16,13 @@ pub(super) fn exists_on_client(volume: &Value, features: &ClusterFeatures) -> bo
 }
 
 /// Removes the volumes of a group that no client has. Returns the host volumes among them.
-pub(super) fn fit(group: &mut Value, features: &ClusterFeatures, notes: &mut Notes) -> Vec<Value> {
+pub(super) fn fit(
+    group: &mut Value,
+    features: &ClusterFeatures,
+    changes: &mut Changes,
+) -> Vec<Value> {
     let place = text(group, "Name").to_owned();
+    let count = group["Count"].as_u64().unwrap_or(1);
     let Some(Value::Object(volumes)) = group.get_mut("Volumes") else {
         return Vec::new();
     };
@@ -25,6 +30,13 @@ pub(super) fn fit(group: &mut Value, features: &ClusterFeatures, notes: &mut Not
     volumes.retain(|name, volume| {
         let stays = exists_on_client(volume, features);
         if !stays {
+            note_missing(
+                volume,
+                &Spot::new(&place, "volume").join(name),
+                count,
+                features,
+                changes,
+            );
             missing.insert(name.clone(), volume.clone());
         }
         stays
@@ -48,7 +60,7 @@ pub(super) fn fit(group: &mut Value, features: &ClusterFeatures, notes: &mut Not
             continue;
         }
         for (mount, volume) in others {
-            add_docker_volume(task, &mount, &volume, &of_task, notes);
+            add_docker_volume(task, &mount, &volume, &of_task, changes);
         }
     }
     missing
@@ -58,13 +70,37 @@ pub(super) fn fit(group: &mut Value, features: &ClusterFeatures, notes: &mut Not
         .collect()
 }
 
+fn note_missing(
+    volume: &Value,
+    spot: &Spot,
+    count: u64,
+    features: &ClusterFeatures,
+    changes: &mut Changes,
+) {
+    let source = text(volume, "Source").to_owned();
+    if volume["Type"] != "host" {
+        if volume["AccessMode"] == "single-node-writer" && count > 1 && volume["PerAlloc"] != true {
+            changes.mistake(spot.join("access_mode"), format!("only one of the {count} instances can claim the volume `{source}`: use `per_alloc`"));
+        }
+        changes.assume(spot.join("source"), Fact::Storage(source), "");
+    } else if !features.production.volume_clients.contains_key(&source) {
+        if features.is_adopted() {
+            let hint =
+                crate::spelling::suggest(&source, features.volumes.iter().map(String::as_str));
+            changes.mistake(spot.join("source"), format!("none of your clients has the host volume `{source}`{hint}. If you create it later, add `--host-volume {source}=CLIENTS`"));
+        } else {
+            changes.assume(spot.join("source"), Fact::HostVolume(source), "");
+        }
+    }
+}
+
 /// Lets a group run only on the clients that have its host volumes. Unless the user has named them, that is one
 /// client, or one for each instance if the file keeps them apart. What is only read is on all clients.
 pub(super) fn bind_to_clients(
     group: &mut Value,
     (job, volumes): (&Value, &[Value]),
     features: &ClusterFeatures,
-    notes: &mut Notes,
+    changes: &mut Changes,
 ) {
     let is_apart = |of: &Value| {
         list(of, "Constraints")
@@ -86,7 +122,7 @@ pub(super) fn bind_to_clients(
         } else {
             1
         };
-        let clients = match features.volume_clients.get(source) {
+        let clients = match features.production.volume_clients.get(source) {
             Some(named) => named.join(","),
             None if text(job, "Type").starts_with("sys") || volume["ReadOnly"] == true => continue,
             None => names[names.len().saturating_sub(wanted)..].join(","),
@@ -97,7 +133,7 @@ pub(super) fn bind_to_clients(
         let what = format!(
             "host volume `{source}`: on {clients} (`--host-volume {source}=CLIENTS` changes that)"
         );
-        notes.add(text(group, "Name"), what);
+        changes.harmless(text(group, "Name"), what);
         let mut all = list(group, "Constraints").to_vec();
         all.push(json!({ "LTarget": "${node.unique.name}", "Operand": "set_contains_any", "RTarget": clients }));
         group["Constraints"] = json!(all);
@@ -123,7 +159,7 @@ fn add_docker_volume(
     mount: &Value,
     volume: &Value,
     place: &str,
-    notes: &mut Notes,
+    changes: &mut Changes,
 ) {
     let (name, source) = (text(mount, "Volume"), text(volume, "Source"));
     let keep = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
@@ -137,7 +173,7 @@ fn add_docker_volume(
     if volume["PerAlloc"] == true {
         new.push_str("-${NOMAD_ALLOC_INDEX}");
     }
-    notes.add(
+    changes.harmless(
         place,
         format!("volume `{name}`: replaced by an empty one, {sharing}"),
     );

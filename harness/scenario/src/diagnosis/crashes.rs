@@ -2,9 +2,11 @@
 
 use std::time::Duration;
 
+use super::instance::Instance;
 use super::requests::{Cause, Incident, Weight};
 use super::{Finding, Group, Seen, seconds};
 use crate::adapt::NETWORK_TASK;
+use crate::adapt::Spot;
 use crate::failure_kind::FailureKind;
 use crate::own_job::{DEFAULT_KILL_TIMEOUT_NANOS, Setting};
 use crate::probe::service::shortened;
@@ -45,9 +47,13 @@ pub(super) fn incidents(seen: &Seen, group: &Group<'_>) -> Vec<Incident> {
             again.or(group.next_start(alloc, end.at_ms)),
         );
         if life.has_crashed {
-            let text = describe_crash(group, alloc, task, life.start, end);
+            let instance = Instance { seen, group, alloc };
+            let text = describe_crash(&instance, task, life.start, end);
             let weight = weigh_crash(seen, group, alloc, end);
-            found.push(Incident::new(group, Cause::Crash, time, text, weight));
+            found.push(
+                Incident::new(group, Cause::Crash, time, text, weight)
+                    .with_details(instance.details(false)),
+            );
         } else if let Some(request) = life.request.filter(|request| request.is_restart()) {
             let is_together = |other: &TaskEvent| {
                 other.is_restart() && (other.at_ms - request.at_ms).abs() < TOGETHER_MS
@@ -95,12 +101,12 @@ fn weigh_crash(seen: &Seen, group: &Group<'_>, alloc: &Allocation, end: &TaskEve
 }
 
 fn describe_crash(
-    group: &Group<'_>,
-    alloc: &Allocation,
+    instance: &Instance<'_>,
     task: &str,
     start: &TaskEvent,
     end: &TaskEvent,
 ) -> String {
+    let Instance { group, alloc, .. } = instance;
     let (title, after) = (
         group.task_title(alloc, task),
         seconds(end.at_ms - start.at_ms),
@@ -117,6 +123,9 @@ fn describe_crash(
         "{title} exited with {}, {after} after its start{output}",
         end.detail("exit_code")
     );
+    let clue = why_ended(instance, task, end);
+    let has_clue = clue.is_some();
+    let text = clue.map_or(text.clone(), |clue| format!("{text}; {clue}"));
     match alloc
         .healthy_ms
         .filter(|at| *at < end.at_ms && *at > start.at_ms && group.is_updated(alloc))
@@ -126,11 +135,46 @@ fn describe_crash(
             seconds(healthy - start.at_ms),
             group.place(alloc, &Setting::MinHealthyTime)
         ),
+        None if has_clue => text,
         None => format!(
             "{text} (task `{task}`, {})",
             group.place(alloc, &Setting::Task(task.to_owned()))
         ),
     }
+}
+
+/// Returns the setting that has to do with the end of a program.
+fn why_ended(instance: &Instance<'_>, task: &str, end: &TaskEvent) -> Option<String> {
+    const SIGNAL_MS: f64 = 3_000.0;
+    let Instance { group, alloc, .. } = instance;
+    let spot = Spot::new(&format!("{}.{task}", group.name), "");
+    if alloc.tasks[task]
+        .events
+        .iter()
+        .any(|event| event.kind == "Signaling" && (event.at_ms - end.at_ms).abs() < SIGNAL_MS)
+    {
+        return Some(format!(
+            "a template had just sent it its `change_signal` ({})",
+            instance.place(&spot.with_text("change_signal"))
+        ));
+    }
+    if end.detail("exit_code") != "0" {
+        return instance.clue(Some(&spot.owner));
+    }
+    Some(
+        if group.version(alloc).task(group.name, task)["Lifecycle"]["Sidecar"] == true {
+            format!(
+                "a `sidecar` ({}) must keep running",
+                instance.place(&spot.join("lifecycle.sidecar"))
+            )
+        } else {
+            format!(
+                "the task of a service ({}) must keep running in the foreground, and work that ends needs a `lifecycle` or `type = \"batch\"` ({})",
+                instance.place(&spot.join("config.args")),
+                instance.place(&Spot::new("", "type"))
+            )
+        },
+    )
 }
 
 /// Also returns whether a template has asked for the restart.
@@ -149,7 +193,12 @@ fn describe_restart(
         );
         return (text, true);
     }
-    let place = group.place(alloc, &Setting::Service);
+    let outline = &group.version(alloc).lines.outline;
+    let mut checks = crate::adapt::json::services(group.written(alloc))
+        .flat_map(|(spot, _)| outline.search(&spot.with_text("check_restart")));
+    let place = checks
+        .next()
+        .unwrap_or(group.place(alloc, &Setting::Service));
     (
         format!("Nomad restarted {which} ({place}): {}", request.message),
         false,
@@ -193,30 +242,15 @@ pub(super) fn failed_deployments(seen: &Seen) -> Vec<Finding> {
         let Some(failed) = all.find(|one| one.status == "failed" && one.job_version > first) else {
             continue;
         };
-        let mut new = own().filter(|alloc| alloc.version == failed.job_version);
-        let unhealthy = new.find(|alloc| alloc.healthy_ms.is_none()).map(|alloc| {
-            let mut endpoints = job.endpoints.iter().filter(|one| one.group == alloc.group);
-            let check = Setting::Check(
-                endpoints
-                    .next()
-                    .map(|one| one.service.name.clone())
-                    .unwrap_or_default(),
-            );
-            format!(
-                "; `{}` never became healthy ({})",
-                alloc.name,
-                job.last().lines.of(&alloc.group, &check)
-            )
-        });
         let text = format!(
-            "the rollout of `{id}` failed: {}{}",
-            failed.status_description,
-            unhealthy.unwrap_or_default()
+            "the rollout of `{id}` failed: {}",
+            failed.status_description
         );
         found.push(Finding {
             text,
             fails: true,
             kind: FailureKind::GivenUp,
+            details: Vec::new(),
         });
     }
     found

@@ -4,8 +4,10 @@ use serde_json::Value;
 
 use super::requests::{Cause, Incident, LATE_MS, Weight};
 use super::{Finding, Group, Seen, seconds};
+use crate::adapt::Spot;
+use crate::adapt::json::group_and_tasks;
 use crate::nomad::cause;
-use crate::own_job::{JobKind, Setting, count, list_field};
+use crate::own_job::{JobKind, OwnJob, Setting, count, list_field};
 use crate::report::allocations::Allocation;
 use crate::workload::Sent;
 
@@ -150,7 +152,13 @@ fn outage(seen: &Seen, group: &Group<'_>, alloc: &Allocation, at_ms: f64, when: 
             before.len()
         )
     } else {
-        let place = place(&Setting::MaxParallel);
+        let migrate = [group.name, ""].map(|owner| Spot::new(owner, "migrate.max_parallel"));
+        let migrate = migrate
+            .iter()
+            .find(|spot| is_hit && version.lines.outline.has(spot));
+        let place = migrate.map_or(place(&Setting::MaxParallel), |spot| {
+            version.lines.outline.place(spot)
+        });
         format!(
             "Nomad stopped all instances of {title} at once when {when}: lower `max_parallel` ({place})"
         )
@@ -169,7 +177,23 @@ fn stop(group: &Group<'_>, alloc: &Allocation, at_ms: f64) -> Incident {
     let written = group.version(alloc).group(group.name);
     let delay = |of: &Value| of["ShutdownDelay"].as_u64().unwrap_or(0) > 0;
     let (name, place) = (&alloc.name, group.place(alloc, &Setting::ShutdownDelay));
-    let (cause, text) = if delay(written) || list_field(written, "Tasks").iter().any(delay) {
+    let cut_short = alloc.tasks.iter().find_map(|(task, seen)| {
+        let end = seen.lives().last()?.end?;
+        (task != crate::adapt::NETWORK_TASK
+            && (end.detail("signal") == "9" || end.detail("exit_code") == "137"))
+            .then_some(task)
+    });
+    let (cause, text) = if let Some(task) = cut_short
+        && (delay(written) || delay(group.version(alloc).task(group.name, task)))
+    {
+        let timeout = group.place(alloc, &Setting::KillTimeout(task.clone()));
+        (
+            Cause::DelayedStop,
+            format!(
+                "`{name}` was killed while it still worked on requests: raise its `kill_timeout` ({timeout}) or its `shutdown_delay` ({place})"
+            ),
+        )
+    } else if delay(written) || list_field(written, "Tasks").iter().any(delay) {
         (
             Cause::DelayedStop,
             format!(
@@ -196,23 +220,63 @@ fn stop(group: &Group<'_>, alloc: &Allocation, at_ms: f64) -> Incident {
 
 /// Returns why the scheduler finds no node for a job, if it does not.
 pub(super) fn unplaced(seen: &Seen) -> Option<Finding> {
-    let all = &seen.evaluations;
-    let id = &all
-        .iter()
-        .find(|evaluation| evaluation.status == "blocked")?
-        .job_id;
-    let job = seen.jobs.iter().find(|job| job.id == *id)?;
-    let failed = all.iter().filter(|one| !one.failed_tg_allocs.is_empty());
-    let (group, why) = failed
-        .max_by_key(|one| one.modify_index)?
-        .failed_tg_allocs
-        .first_key_value()?;
-    let (place, why) = (
-        job.last().lines.of(group, &Setting::Count),
-        cause::of_placement(why),
-    );
-    Some(Finding::new(
-        format!("Nomad finds no node for another instance of `{id}.{group}` ({place}): {why}"),
-        true,
-    ))
+    seen.jobs.iter().find_map(|job| {
+        let mut evaluations = seen
+            .evaluations
+            .iter()
+            .filter(|evaluation| evaluation.job_id == job.id);
+        let failed = evaluations
+            .clone()
+            .filter(|evaluation| !evaluation.failed_tg_allocs.is_empty());
+        let (group, why) = failed
+            .max_by_key(|evaluation| evaluation.modify_index)?
+            .failed_tg_allocs
+            .first_key_value()?;
+        let runs_nowhere =
+            job.kind == JobKind::System && seen.allocations.iter().all(|alloc| alloc.job != job.id);
+        if !runs_nowhere && !evaluations.any(|evaluation| evaluation.status == "blocked") {
+            return None;
+        }
+        let why = cause::of_placement(why);
+        let text = format!(
+            "Nomad finds no node for another instance of `{}.{group}` ({}): {why}",
+            job.id,
+            limiting_settings(job, group, &why)
+        );
+        Some(Finding::new(text, true))
+    })
+}
+
+/// Returns the settings that ask for what the scheduler lacks. It names that only in a text.
+fn limiting_settings(job: &OwnJob, group: &str, why: &str) -> String {
+    const SETTINGS: [(&str, &str); 9] = [
+        ("port", "static"),
+        ("memory", "memory"),
+        ("cpu", "cpu"),
+        ("disk", "size"),
+        ("device", "device"),
+        ("distinct_hosts", "distinct_hosts"),
+        ("distinct_property", "distinct_property"),
+        ("", "canary"),
+        ("", "count"),
+    ];
+    let lines = &job.last().lines;
+    let owners: Vec<Spot> = group_and_tasks(job.last().group(group))
+        .map(|(spot, _)| spot)
+        .chain([Spot::default()])
+        .collect();
+    let mut found = Vec::new();
+    for (_, setting) in SETTINGS.iter().filter(|(word, _)| why.contains(word)) {
+        if let Some(place) = owners
+            .iter()
+            .flat_map(|owner| lines.outline.search(&owner.with_text(setting)))
+            .next()
+        {
+            found.push(format!("`{setting}`, {place}"));
+        }
+    }
+    if found.is_empty() {
+        return lines.of(group, &Setting::Count).to_owned();
+    }
+    found.join("; ")
 }

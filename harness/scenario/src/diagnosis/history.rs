@@ -1,7 +1,7 @@
 //! Records what happens to the allocations of a run. Nomad keeps only the last ten events of a task, so the user's jobs
 //! are followed all the time. Other jobs are read once, at the end.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -11,9 +11,9 @@ use tokio::task::JoinSet;
 use super::data;
 use crate::directory::Directory;
 use crate::nomad::types::AllocStub;
-use crate::own_job::JobKind;
+use crate::own_job::{JobKind, JobsAtStart};
 use crate::poll;
-use crate::report::allocations::{Allocation, DETAILS, TaskEvent};
+use crate::report::allocations::{Allocation, DETAILS, STARTED, TaskEvent};
 use crate::runner::RunRequest;
 use crate::step::Scene;
 use crate::timeline::{Recorder, millis};
@@ -38,15 +38,26 @@ struct Reader {
     /// The start of the run, in milliseconds since 1970; `None` if the agents' clocks run faster than this machine's.
     start_ms: Option<f64>,
     seen: Arc<Mutex<BTreeMap<String, Allocation>>>,
+    /// How long before the start of the recorder the run began.
+    head_start: Duration,
+    past: Arc<Past>,
+}
+
+/// What earlier runs with the same jobs have seen, and judged.
+#[derive(Default)]
+struct Past {
+    ended: BTreeSet<String>,
+    /// The time of the last start of each task, by its allocation and its name.
+    starts: BTreeMap<(String, String), i64>,
 }
 
 impl History {
-    pub(crate) fn start(scene: &Scene<'_>) -> Self {
+    pub(crate) async fn start(scene: &Scene<'_>, head_start: Duration) -> Self {
         let now = SystemTime::now()
             .duration_since(UNIX_EPOCH)
             .unwrap_or_default();
-        let start_ms = millis(now.saturating_sub(scene.recorder.elapsed()));
-        let reader = Reader {
+        let start_ms = millis(now.saturating_sub(scene.recorder.elapsed() + head_start));
+        let mut reader = Reader {
             agents: scene.agents.clone(),
             recorder: scene.recorder.clone(),
             request: Arc::clone(&scene.request),
@@ -57,7 +68,18 @@ impl History {
                 .is_one()
                 .then_some(start_ms),
             seen: Arc::default(),
+            head_start,
+            past: Arc::default(),
         };
+        if scene
+            .request
+            .application
+            .as_ref()
+            .is_some_and(|application| application.at_start == JobsAtStart::Running)
+        {
+            reader.read_own_jobs().await;
+            reader.past = Arc::new(reader.forget_past());
+        }
         let mut tasks = JoinSet::new();
         if scene.request.application.is_some() {
             let (first, second) = (reader.clone(), reader.clone());
@@ -75,6 +97,10 @@ impl History {
             });
         }
         Self { reader, tasks }
+    }
+
+    pub(super) fn so_far(&self) -> Vec<Allocation> {
+        self.reader.lock().values().cloned().collect()
     }
 
     /// Returns the allocations by their names, and the oldest first.
@@ -102,6 +128,27 @@ impl History {
 impl Reader {
     fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Allocation>> {
         self.seen.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn forget_past(&self) -> Past {
+        let mut past = Past::default();
+        self.lock().retain(|id, alloc| {
+            if alloc.stop_ms.is_some() || !matches!(alloc.status.as_str(), "pending" | "running") {
+                past.ended.insert(id.clone());
+                return false;
+            }
+            for (name, task) in &mut alloc.tasks {
+                let Some(last) = task.events.iter().rposition(|event| event.kind == STARTED) else {
+                    continue;
+                };
+                past.starts
+                    .insert((id.clone(), name.clone()), task.events[last].nanos);
+                task.events.drain(..last);
+                task.output = None;
+            }
+            true
+        });
+        past
     }
 
     async fn read_own_jobs(&self) {
@@ -155,7 +202,7 @@ impl Reader {
 
     /// Converts a time of an agent.
     fn at_ms(&self, nanos: i64) -> f64 {
-        let now = millis(self.recorder.elapsed());
+        let now = millis(self.recorder.elapsed() + self.head_start);
         let since_1970 = millis(Duration::from_nanos(nanos.max(0).unsigned_abs()));
         self.start_ms
             .map_or(now, |start| (since_1970 - start).clamp(0.0, now))
@@ -165,7 +212,14 @@ impl Reader {
     fn update(&self, stub: &AllocStub, job: &str) -> Vec<(String, String)> {
         let mut seen = self.lock();
         let is_over = !matches!(stub.client_status.as_str(), "pending" | "running");
-        let is_of_the_past = is_over && self.at_ms(stub.modify_time) == 0.0;
+        // A client that returns reports once more on the allocations that an earlier run has lost.
+        let last_time = if self.past.starts.is_empty() {
+            stub.modify_time
+        } else {
+            stub.create_time
+        };
+        let is_of_the_past =
+            is_over && self.at_ms(last_time) == 0.0 || self.past.ended.contains(&stub.id);
         if !seen.contains_key(&stub.id) && (is_of_the_past || seen.len() >= MOST) {
             return Vec::new();
         }
@@ -185,10 +239,19 @@ impl Reader {
         alloc.stop_ms = alloc
             .stop_ms
             .or(stub.is_told_to_stop().then_some(changed_ms));
+        alloc.is_unhealthy |= stub
+            .deployment_status
+            .as_ref()
+            .is_some_and(|status| status.healthy == Some(false));
         let mut failed = Vec::new();
         for (name, state) in &stub.task_states {
             let task = alloc.tasks.entry(name.clone()).or_default();
-            for event in &state.events {
+            let since = self.past.starts.get(&(stub.id.clone(), name.clone()));
+            for event in state
+                .events
+                .iter()
+                .filter(|event| Some(&event.time) >= since)
+            {
                 if task
                     .events
                     .iter()

@@ -1,18 +1,27 @@
 //! Finds the mistakes in the user's jobs, from what a run has seen: task events, failed requests and files. A job's
 //! file only provides the line to change.
 //!
-//! `history` and `observe` ask the cluster. [`findings`] is a pure function of what they have seen.
+//! `history`, `lookout`, `inspect` and `observe` ask the cluster. [`findings`] is a pure function of what they have
+//! seen.
 
+mod clues;
 mod crashes;
 mod data;
 mod gaps;
 mod history;
+mod inspect;
+mod instance;
+mod lookout;
 mod observe;
 mod requests;
+mod unready;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(crate) use self::history::History;
+use serde_json::Value;
+
+use self::history::History;
+pub(crate) use self::lookout::Lookout;
 pub(crate) use self::observe::{Seen, observe};
 use crate::adapt::{NETWORK_TASK, is_stand_in};
 use crate::failure_kind::FailureKind;
@@ -30,6 +39,8 @@ pub(crate) struct Finding {
     /// Whether it fails the run. Otherwise it is a warning.
     pub(crate) fails: bool,
     pub(crate) kind: FailureKind,
+    /// Notes with what was seen of the instance, and what it has printed.
+    pub(crate) details: Vec<String>,
 }
 
 impl Finding {
@@ -38,6 +49,7 @@ impl Finding {
             text,
             fails,
             kind: FailureKind::MistakeInJob,
+            details: Vec::new(),
         }
     }
 }
@@ -67,6 +79,18 @@ impl Seen {
             }
         }
         groups.into_values().collect()
+    }
+
+    /// Returns whether Nomad may have given this port of a client to one of the jobs.
+    fn may_be_assigned(&self, number: u16) -> bool {
+        let groups = self
+            .jobs
+            .iter()
+            .flat_map(|job| list_field(&job.last().job, "TaskGroups"));
+        number >= 20_000
+            || groups
+                .flat_map(crate::adapt::json::ports)
+                .any(|port| port["Value"] == number)
     }
 
     /// Returns when a fault struck the client of an allocation while it ran.
@@ -101,6 +125,88 @@ impl<'s> Group<'s> {
         } else {
             &self.job.first
         }
+    }
+
+    /// Returns the group in the API's format.
+    fn written(&self, alloc: &Allocation) -> &'s Value {
+        self.version(alloc).group(self.name)
+    }
+
+    fn runs_main_tasks(&self, alloc: &Allocation) -> bool {
+        let mut main = list_field(self.written(alloc), "Tasks")
+            .iter()
+            .filter(|task| task["Lifecycle"].is_null());
+        main.all(|task| {
+            alloc
+                .tasks
+                .get(text_field(task, "Name"))
+                .is_some_and(|task| task.is_running())
+        })
+    }
+
+    /// Returns since when other jobs can rely on an instance.
+    fn ready_ms(&self, alloc: &Allocation, now_ms: f64) -> Option<f64> {
+        // Nomad's default for `min_healthy_time`.
+        const STABLE_MS: f64 = 10_000.0;
+        if !self.job.is_service() {
+            return alloc.ended_ms().filter(|_| alloc.status == "complete");
+        }
+        // Nomad judges only the instances of a deployment, and an earlier run may have made others.
+        let is_judged = self.job.has_deployments() && alloc.created_ms > 0.0 || alloc.is_unhealthy;
+        if alloc.healthy_ms.is_some() || is_judged || !self.runs_main_tasks(alloc) {
+            return alloc.healthy_ms;
+        }
+        let starts = alloc
+            .tasks
+            .values()
+            .filter_map(|task| Some(task.lives().last()?.start.at_ms));
+        starts
+            .reduce(f64::max)
+            .filter(|start| *start == 0.0 || now_ms > start + STABLE_MS)
+    }
+
+    /// Returns the instances that Nomad still waits for, or that have failed and are not replaced yet.
+    fn unready(&self, now_ms: f64) -> impl Iterator<Item = &'s Allocation> {
+        self.allocations.iter().copied().filter(move |alloc| {
+            let is_replaced = alloc.status == "failed"
+                && self
+                    .allocations
+                    .iter()
+                    .any(|other| other.name == alloc.name && other.created_ms > alloc.created_ms);
+            alloc.stop_ms.is_none() && !is_replaced && self.ready_ms(alloc, now_ms).is_none()
+        })
+    }
+
+    /// Returns the instance that best shows why a step has waited in vain.
+    fn troubled(&self, seen: &Seen) -> Option<&'s Allocation> {
+        let has_recovered = |alloc: &Allocation| {
+            self.allocations.iter().any(|other| {
+                other.name == alloc.name
+                    && other.version == alloc.version
+                    && other.created_ms > alloc.created_ms
+                    && other.healthy_ms.is_some()
+            })
+        };
+        let given_up = self.allocations.iter().copied().filter(|alloc| {
+            alloc.is_unhealthy && seen.struck_ms(alloc).is_none() && !has_recovered(alloc)
+        });
+        let waiting = self.unready(seen.end_ms).filter(|alloc| {
+            alloc.status == "failed"
+                || seen.hits.is_empty() && self.job.is_service()
+                || alloc
+                    .tasks
+                    .values()
+                    .any(|task| task.missing_data().is_some())
+        });
+        given_up
+            .chain(waiting)
+            .filter(|_| seen.has_waited)
+            .min_by_key(|alloc| {
+                (
+                    !alloc.is_unhealthy,
+                    !seen.inspections.contains_key(&alloc.id),
+                )
+            })
     }
 
     fn place(&self, alloc: &Allocation, setting: &Setting) -> &'s str {
@@ -140,9 +246,18 @@ pub(crate) fn findings(seen: &Seen) -> Vec<Finding> {
     for answer in &seen.wrong_answers {
         incidents.extend(requests::wrong_answer(seen, answer));
     }
-    let mut findings = requests::explain(&incidents, &seen.sent);
+    // What cannot run at all makes other jobs crash, and a crash makes the checks of others fail.
+    let unready = groups
+        .iter()
+        .filter_map(|group| unready::explain(seen, group));
+    let (mut findings, symptoms): (Vec<_>, Vec<_>) =
+        unready.partition(|finding| finding.kind == FailureKind::CannotRun);
+    let unplaced = gaps::unplaced(seen);
+    findings.extend(unplaced.clone().filter(|_| seen.hits.is_empty()));
+    findings.extend(requests::explain(&incidents, &seen.sent));
+    findings.extend(symptoms);
     findings.extend(crashes::failed_deployments(seen));
-    findings.extend(gaps::unplaced(seen));
+    findings.extend(unplaced.filter(|_| !seen.hits.is_empty()));
     for group in &groups {
         if let Some(text) = data::left_behind(seen, group) {
             findings.push(Finding::new(text, seen.has_failed_check));

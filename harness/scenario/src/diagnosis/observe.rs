@@ -1,18 +1,23 @@
 //! Collects what a run has seen of the user's jobs. Judging it needs no cluster.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use super::Lookout;
+use super::inspect::{ANSWER_WITHIN, Inspection, inspect};
 use crate::directory::Directory;
 use crate::fault::Fault;
+use crate::nomad::Query;
 use crate::nomad::types::{Deployment, Evaluation};
 use crate::own_job::{Application, Endpoint, OwnJob};
 use crate::probe::http::{Port, Refusal};
 use crate::probe::own_services::ask_all;
 use crate::probe::request::Question;
-use crate::probe::{Request, service};
+use crate::probe::{Condition, Request, service};
 use crate::report::allocations::Allocation;
+use crate::runner::hide;
 use crate::step::{Phase, Scene, Step};
 use crate::timeline::{Kind, Timeline, millis};
 use crate::workload::Sent;
@@ -28,9 +33,18 @@ pub(crate) struct Seen {
     pub(super) hits: Vec<Hit>,
     pub(super) sent: Vec<Sent>,
     pub(super) deployments: Vec<Deployment>,
-    /// Those of the job for which the failed step has waited.
+    /// Those of the jobs for which the failed step has waited.
     pub(super) evaluations: Vec<Evaluation>,
     pub(super) wrong_answers: Vec<WrongAnswer>,
+    /// By the ID of the allocation.
+    #[serde(default)]
+    pub(super) inspections: BTreeMap<String, Inspection>,
+    /// The paths of the Nomad variables.
+    #[serde(default)]
+    pub(super) variables: Vec<String>,
+    /// Whether the step that has failed was waiting for the jobs.
+    #[serde(default)]
+    pub(super) has_waited: bool,
     pub(super) end_ms: f64,
     /// [`TOGETHER`] on this machine's clock.
     pub(super) together_ms: f64,
@@ -60,13 +74,10 @@ pub(super) struct WrongAnswer {
 }
 
 /// `failed` is the step at which the run has failed. What no server answers is left out.
-pub(crate) async fn observe(
-    scene: &Scene<'_>,
-    allocations: Vec<Allocation>,
-    failed: Option<&Step>,
-) -> Seen {
+pub(crate) async fn observe(scene: &Scene<'_>, lookout: Lookout, failed: Option<&Step>) -> Seen {
     let mut seen = Seen {
-        allocations,
+        allocations: lookout.history.finish(scene).await,
+        has_waited: failed.is_some_and(has_waited),
         end_ms: millis(scene.recorder.elapsed()),
         together_ms: millis(scene.target.engine().time_scale.exact(TOGETHER)),
         has_failed: failed.is_some(),
@@ -77,12 +88,22 @@ pub(crate) async fn observe(
                 ..
             })
         ),
-        ..Seen::default()
+        ..lookout.seen
     };
-    let Some(application) = &scene.request.application else {
-        return seen;
-    };
-    seen.jobs.clone_from(&application.jobs);
+    if let Some(application) = &scene.request.application {
+        Box::pin(look_at_jobs(scene, application, failed, &mut seen)).await;
+    }
+    // Now, because a finding may quote only the start of a line.
+    hide::in_allocations(scene.recorder.secrets(), &mut seen.allocations);
+    seen
+}
+
+async fn look_at_jobs(
+    scene: &Scene<'_>,
+    application: &Application,
+    failed: Option<&Step>,
+    seen: &mut Seen,
+) {
     seen.hits = hits(&scene.recorder.timeline());
     seen.sent = scene.losses.take();
     let agents = &scene.agents;
@@ -91,17 +112,123 @@ pub(crate) async fn observe(
         seen.deployments
             .extend(deployments.await.unwrap_or_default());
     }
-    if let Some(job) = failed.and_then(awaited_job) {
-        let evaluations = agents.ask(|api| async move { api.job_evaluations(job).await });
-        seen.evaluations = evaluations.await.unwrap_or_default();
+    // After a fault, the other jobs may run with fewer instances.
+    let only = failed
+        .and_then(awaited_job)
+        .filter(|_| !seen.hits.is_empty());
+    if seen.has_waited && seen.evaluations.is_empty() {
+        seen.read_evaluations(scene, only).await;
     }
     if seen.has_failed {
         for (to, request) in application.requests() {
             seen.wrong_answers
                 .extend(wrong_answer(agents, application, to, request).await);
         }
+        if seen.has_waited || !seen.wrong_answers.is_empty() {
+            seen.inspect_instances(scene).await;
+        }
+        seen.read_outputs(scene).await;
     }
-    seen
+}
+
+impl Seen {
+    pub(super) async fn read_evaluations(&mut self, scene: &Scene<'_>, only: Option<&str>) {
+        self.evaluations.clear();
+        for job in &self.jobs {
+            if only.is_none_or(|id| id == job.id) {
+                let evaluations = scene
+                    .agents
+                    .ask(|api| async move { api.job_evaluations(&job.id).await });
+                self.evaluations
+                    .extend(evaluations.await.unwrap_or_default());
+            }
+        }
+    }
+
+    /// Inspects one instance of each group.
+    async fn inspect_instances(&mut self, scene: &Scene<'_>) {
+        let mut inspections = Vec::new();
+        for group in self.groups() {
+            let wrong = group.allocations.iter().copied().find(|alloc| {
+                self.wrong_answers
+                    .iter()
+                    .any(|answer| answer.alloc == alloc.id)
+            });
+            let newest = group
+                .running_at(self.end_ms)
+                .max_by_key(|alloc| alloc.version);
+            let Some(alloc) = wrong.or(group.troubled(self)).or(newest) else {
+                continue;
+            };
+            let is_alive = alloc.stop_ms.is_none() && group.runs_main_tasks(alloc);
+            if is_alive || !self.inspections.contains_key(&alloc.id) {
+                let is_settled = is_alive
+                    && self.hits.is_empty()
+                    && group.ready_ms(alloc, self.end_ms).is_some();
+                inspections.push((
+                    alloc.id.clone(),
+                    is_settled,
+                    inspect(scene, alloc, group.written(alloc)).await,
+                ));
+            }
+        }
+        for (id, is_settled, inspection) in inspections {
+            if let Some(alloc) = self.allocations.iter_mut().find(|alloc| alloc.id == id) {
+                alloc.is_unhealthy |= is_settled
+                    && inspection
+                        .answers
+                        .iter()
+                        .any(|answer| answer.refusal.is_some());
+            }
+            self.inspections.insert(id, inspection);
+        }
+        let listed = scene
+            .agents
+            .ask(|api| async move { api.get_value("vars", &Query::default()).await })
+            .await;
+        let listed = listed.map(|reply| reply.value).unwrap_or_default();
+        self.variables = listed
+            .as_array()
+            .into_iter()
+            .flatten()
+            .filter_map(|variable| Some(variable["Path"].as_str()?.to_owned()))
+            .collect();
+    }
+
+    async fn read_outputs(&mut self, scene: &Scene<'_>) {
+        let mut reads = Vec::new();
+        for Allocation { id, tasks, .. } in &mut self.allocations {
+            let id = &*id;
+            for (name, task) in tasks {
+                if name != crate::adapt::NETWORK_TASK
+                    && !task.lives().is_empty()
+                    && task.output.as_ref().is_none_or(Vec::is_empty)
+                {
+                    reads.push(async move {
+                        let lines = scene.agents.ask(|api| async move {
+                            Ok(api.timeout(ANSWER_WITHIN).last_task_output(id, name).await)
+                        });
+                        task.output = lines.await.ok();
+                    });
+                }
+            }
+        }
+        // Nomad accepts 100 connections from one address.
+        while !reads.is_empty() {
+            futures::future::join_all(reads.split_off(reads.len().saturating_sub(16))).await;
+        }
+    }
+}
+
+fn has_waited(step: &Step) -> bool {
+    match step {
+        Step::Parallel { steps } => steps.iter().any(has_waited),
+        Step::Expect {
+            that: Condition::Drained { .. } | Condition::Answers { .. },
+            ..
+        } => true,
+        _ => awaited_job(step).is_some(),
+    }
 }
 
 fn hits(timeline: &Timeline) -> Vec<Hit> {

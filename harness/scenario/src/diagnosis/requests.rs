@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use super::instance::Instance;
 use super::observe::WrongAnswer;
 use super::{Finding, Group, Seen};
-use crate::adapt::is_stand_in;
+use crate::report::notes::Note;
+
 use crate::failure_kind::FailureKind;
-use crate::own_job::{Endpoint, Setting, list_field};
+use crate::own_job::{Endpoint, Setting};
 use crate::probe::http::{GetError, Refusal};
 use crate::probe::request::Question;
 use crate::report::allocations::Allocation;
@@ -64,6 +66,7 @@ pub(super) struct Incident {
     /// Its beginning, and its end if there was one.
     time: (f64, Option<f64>),
     text: String,
+    details: Vec<String>,
     weight: Weight,
 }
 
@@ -79,6 +82,7 @@ impl Incident {
             group: (group.job.id.clone(), group.name.to_owned()),
             is_service: group.job.is_service(),
             alloc: None,
+            details: Vec::new(),
             cause,
             time,
             text,
@@ -91,6 +95,10 @@ impl Incident {
             alloc: Some(alloc.id.clone()),
             ..self
         }
+    }
+
+    pub(super) fn with_details(self, details: Vec<String>) -> Self {
+        Self { details, ..self }
     }
 
     fn concerns(&self, to: &Endpoint) -> bool {
@@ -132,6 +140,24 @@ struct Total<'i> {
     first: &'i Incident,
     weight: Weight,
     requests: usize,
+}
+
+impl Total<'_> {
+    /// Returns the end of its message. The numbers are those of the measurements.
+    fn cost(&self, all: &[Sent]) -> String {
+        let failed: usize = all.iter().map(|sent| sent.failures.len()).sum();
+        let are_excused = matches!(self.first.cause, Cause::Stop | Cause::DelayedStop)
+            && all.iter().all(|sent| sent.is_check && !sent.is_breach);
+        let lost = if are_excused { "lost to stops" } else { "lost" };
+        match self.requests {
+            0 => String::new(),
+            count if count < failed && !are_excused => {
+                format!(" ({count} of the {failed} lost requests)")
+            }
+            1 => format!(" (1 request was {lost})"),
+            count => format!(" ({count} requests were {lost})"),
+        }
+    }
 }
 
 /// Returns the incidents that matter: those that have cost the most requests first.
@@ -192,11 +218,8 @@ pub(super) fn explain<'i>(incidents: &'i [Incident], all: &[Sent]) -> Vec<Findin
     let mut totals: Vec<Total<'_>> = totals.into_values().collect();
     totals.sort_by_key(|total| (std::cmp::Reverse(total.requests), total.first.cause));
     let explained = totals.iter().map(|total| Finding {
-        text: match total.requests {
-            0 => total.first.text.clone(),
-            1 => format!("{} (1 request failed)", total.first.text),
-            count => format!("{} ({count} requests failed)", total.first.text),
-        },
+        text: format!("{}{}", total.first.text, total.cost(all)),
+        details: total.first.details.clone(),
         fails: total.weight == Weight::Fails,
         kind: total.first.cause.kind(),
     });
@@ -228,28 +251,35 @@ pub(super) fn wrong_answer(seen: &Seen, answer: &WrongAnswer) -> Option<Incident
         return None;
     }
     let place = group.place(alloc, &Setting::Check(to.service.name.clone()));
-    let written = group.version(alloc).group(group.name);
-    let why = match &to.check {
-        _ if list_field(written, "Tasks").iter().any(is_stand_in) => {
-            "A stand-in runs in place of its program".to_owned()
-        }
-        _ if !answer.passes_check => format!("Its check fails, too ({place})"),
-        Question::Http(check) => format!(
-            "Its check `{}` ({place}) is green all the same, so Nomad sees nothing wrong",
-            check.path
-        ),
-        Question::Open | Question::Sample => {
-            format!("It has no HTTP check ({place}), so Nomad sees nothing wrong")
-        }
-    };
-    let text = format!("`{}` fails `{request}`: {refusal}. {why}", alloc.name);
-    Some(Incident::new(
-        group,
-        Cause::WrongAnswer(refusal.status()?),
-        (0.0, None),
-        text,
-        Weight::Fails,
-    ))
+    let instance = Instance { seen, group, alloc };
+    let clue = instance.clue(None);
+    let mut details = instance.details(clue.is_none());
+    if answer.passes_check {
+        let check = match &to.check {
+            Question::Http(check) => {
+                format!("its check `{}` ({place}) is green all the same", check.path)
+            }
+            Question::Open | Question::Sample => format!("it has no HTTP check ({place})"),
+        };
+        details.push(Note::Warning.with(&format!(
+            "Nomad sees nothing wrong with `{}`: {check}",
+            alloc.name
+        )));
+    }
+    let text = instance.with_clue(
+        format!("`{}` fails `{request}`: {refusal}", alloc.name),
+        None,
+    );
+    Some(
+        Incident::new(
+            group,
+            Cause::WrongAnswer(refusal.status()?),
+            (0.0, None),
+            text,
+            Weight::Fails,
+        )
+        .with_details(details),
+    )
 }
 
 #[cfg(test)]

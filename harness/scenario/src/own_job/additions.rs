@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use super::replacement::{Replacement, SAMPLE_JOB_V2, all_steps, is_sample_load, submits};
-use super::{Application, JobKind, OwnJob};
+use super::{Application, JobKind, JobsAtStart, OwnJob};
 use crate::fault::Fault;
 use crate::pick::{CompanionPick, Pick};
 use crate::probe::Condition;
+use crate::scenario::{JOB_START, Scenario};
 use crate::spec::Role;
 use crate::step::{Phase, Step};
 use crate::workload::Workload;
@@ -16,21 +17,15 @@ use crate::workload::load::Loss;
 const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
 /// How long a job may take to start, besides the times in its file.
 const STARTS_WITHIN: Duration = Duration::from_secs(60);
-/// Requests per second, in scenarios that send none themselves.
+/// How long batch jobs may take, if there are no others.
+const ENDS_WITHIN: Duration = Duration::from_secs(600);
+/// Requests per second, in scenarios that send none themselves, unless the variable `requests` is set.
 const RATE: u32 = 20;
 
 /// Returns the steps of a scenario for an application. The step at `submitted` submits the sample service.
-pub(super) fn steps(application: &Application, all: &[Step], submitted: usize) -> Vec<Step> {
-    let is_action = |step: &Step| {
-        matches!(
-            step,
-            Step::Start {
-                workload: Workload::Rollout { .. }
-            }
-        ) || step.disturbs()
-            || is_sample_load(step)
-            || submits(step, SAMPLE_JOB_V2)
-    };
+pub(super) fn steps(application: &Application, scenario: &Scenario, submitted: usize) -> Vec<Step> {
+    let all = &scenario.steps[..];
+
     let is_judgement = |step: &Step| matches!(step, Step::StopAll | Step::Measure { .. });
     let (before, rest) = all.split_at(submitted + 1);
     let end = rest.iter().rposition(|step| !is_judgement(step));
@@ -42,32 +37,35 @@ pub(super) fn steps(application: &Application, all: &[Step], submitted: usize) -
 
     let loss = loss_by_faults(all);
     let mut replacement = Replacement::new(application, loss.max(Loss::NoGap));
-    let mut steps = replacement.steps(before);
-    let others = || application.jobs.iter().filter(|job| !job.is_service());
-    steps.extend(others().map(|job| Step::Register {
-        id: job.id.clone(),
-        job: job.first.job.clone(),
-    }));
-    steps.extend(replacement.steps(setup));
+    let is_running = application.at_start == JobsAtStart::Running;
+    let mut steps = Vec::new();
+    if !is_running {
+        steps.extend(replacement.steps(before));
+        steps.extend(register_batch_jobs(application));
+        steps.extend(replacement.steps(setup));
+    }
+    if scenario.name == JOB_START {
+        return start_only(application, &replacement, steps);
+    }
     let needs_load = !all_steps(all).any(is_sample_load)
         && (loss > Loss::Nothing || !application.requests.is_empty());
     let is_tested = !application.requests.is_empty() || application.check.is_some();
-    if needs_load || is_tested {
+    if needs_load || is_tested || is_running {
         steps.extend(replacement.all_answer(STARTS_WITHIN));
     }
-    for job in others().filter(|job| job.kind != JobKind::Parameterized) {
-        steps.extend((job.kind == JobKind::Periodic).then(|| Step::Launch {
-            job: job.id.clone(),
-        }));
-        let that = Condition::OwnJob {
-            job: job.id.clone(),
-            expected: job.expected(false, false),
-        };
-        steps.push(expect(that, STARTS_WITHIN));
+    if is_running {
+        steps.extend(
+            setup
+                .iter()
+                .filter(|step| matches!(step, Step::Start { .. }))
+                .cloned(),
+        );
+    } else {
+        steps.extend(run_batch_jobs(application, false));
     }
     steps.extend(tests(application, &replacement, Phase::Before));
     let loads = if needs_load {
-        replacement.loads(RATE, loss, None)
+        replacement.loads(rate(scenario), loss, None)
     } else {
         Vec::new()
     };
@@ -90,6 +88,76 @@ pub(super) fn steps(application: &Application, all: &[Step], submitted: usize) -
     steps.extend(needs_stop.then_some(Step::StopAll));
     steps.extend(replacement.steps(judgement));
     steps
+}
+
+fn is_action(step: &Step) -> bool {
+    matches!(
+        step,
+        Step::Start {
+            workload: Workload::Rollout { .. }
+        }
+    ) || step.disturbs()
+        || is_sample_load(step)
+        || submits(step, SAMPLE_JOB_V2)
+}
+
+/// Completes the scenario that has no fault.
+fn start_only(
+    application: &Application,
+    replacement: &Replacement<'_>,
+    mut steps: Vec<Step>,
+) -> Vec<Step> {
+    let has_services = application.services().next().is_some();
+    if !has_services {
+        steps = register_batch_jobs(application);
+    }
+    steps.extend(run_batch_jobs(application, !has_services));
+    steps.extend(tests(application, replacement, Phase::Before));
+    steps
+}
+
+fn register_batch_jobs(application: &Application) -> Vec<Step> {
+    let jobs = application.jobs.iter().filter(|job| !job.is_service());
+    jobs.map(|job| Step::Register {
+        id: job.id.clone(),
+        job: job.first.job.clone(),
+    })
+    .collect()
+}
+
+fn run_batch_jobs(application: &Application, must_end: bool) -> Vec<Step> {
+    let mut steps = Vec::new();
+    for job in application
+        .jobs
+        .iter()
+        .filter(|job| matches!(job.kind, JobKind::Batch | JobKind::Periodic))
+    {
+        if job.kind == JobKind::Periodic {
+            steps.push(Step::Launch {
+                job: job.id.clone(),
+            });
+        }
+        let mut expected = job.expected(false, false);
+        expected.must_end = must_end;
+        steps.push(expect(
+            Condition::OwnJob {
+                job: job.id.clone(),
+                expected,
+            },
+            if must_end { ENDS_WITHIN } else { STARTS_WITHIN },
+        ));
+    }
+    steps
+}
+
+fn rate(scenario: &Scenario) -> u32 {
+    let variable = scenario
+        .variables
+        .iter()
+        .find(|variable| variable.name == "requests");
+    let given =
+        variable.and_then(|variable| u32::try_from(variable.value.as_ref()?.as_u64()?).ok());
+    given.filter(|rate| *rate > 0).unwrap_or(RATE)
 }
 
 pub(super) fn expect(that: Condition, within: Duration) -> Step {

@@ -18,6 +18,18 @@ pub struct Application {
     pub check: Option<String>,
     /// The job that faults and rollouts are aimed at.
     pub aim: Option<String>,
+    pub at_start: JobsAtStart,
+    /// What is wrong with the jobs before they run. The run fails at once.
+    pub mistakes: Vec<String>,
+}
+
+/// Whether a run starts the jobs itself.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum JobsAtStart {
+    #[default]
+    Absent,
+    /// An earlier run has left them running, on a cluster that has had no election.
+    Running,
 }
 
 /// A request to a service of the jobs.
@@ -135,10 +147,17 @@ impl Application {
                 "scenario `{name}` has a step `{step}` that only works with its sample job, so it ignores your jobs"
             ));
         }
-        let steps = additions::steps(self, &scenario.steps, submitted);
+        let steps = additions::steps(self, scenario, submitted);
         Ok(Scenario {
             steps,
             ..scenario.clone()
+        })
+    }
+
+    /// Returns the jobs that a report is about.
+    pub(crate) fn title(&self) -> String {
+        self.aim.clone().unwrap_or_else(|| {
+            Vec::from_iter(self.jobs.iter().map(|job| job.id.as_str())).join(", ")
         })
     }
 

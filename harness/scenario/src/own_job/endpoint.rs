@@ -112,7 +112,7 @@ fn of_group(job: &str, group: &Value, stand_ins: &[String]) -> Vec<Endpoint> {
 }
 
 /// Returns the request of an HTTP check. One with HTTPS is registered as a TCP check, but keeps its request.
-fn request_of(check: &Value) -> Option<Request> {
+pub(crate) fn request_of(check: &Value) -> Option<Request> {
     let tls = text_field(check, "Protocol").eq_ignore_ascii_case("https");
     if !tls && !text_field(check, "Type").eq_ignore_ascii_case("http") {
         return None;

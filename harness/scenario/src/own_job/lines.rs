@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use rehearse_jobspec::jobspec::JobFileBlock;
 use serde::{Deserialize, Serialize};
 
-use crate::adapt::JobFile;
+use crate::adapt::{JobFile, Outline};
 
 /// A setting of a group. Some belong to a task or a service, whose name they have.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -32,6 +32,11 @@ pub(crate) enum Setting {
 pub struct Lines {
     file: String,
     groups: BTreeMap<String, GroupLines>,
+    #[serde(default)]
+    pub outline: Outline,
+    /// What `job check` says of ports and drivers: Nomad accepts it, but it can make a task fail.
+    #[serde(default)]
+    pub doubts: Vec<String>,
 }
 
 /// The place of a group, and those of the settings that it has.
@@ -56,6 +61,7 @@ impl Lines {
     #[must_use]
     pub fn read(file: &str, content: &JobFile, place: &dyn Fn(usize) -> String) -> Self {
         let text = &content.prepared.text;
+        let outline = Outline::read(file, text, content.blocks(), place);
         let ends: Vec<usize> = text.match_indices('\n').map(|(at, _)| at).collect();
         let place = |offset: usize| place(ends.partition_point(|end| *end < offset) + 1);
         let mut groups = BTreeMap::new();
@@ -77,6 +83,8 @@ impl Lines {
         Self {
             file: file.to_owned(),
             groups,
+            outline,
+            doubts: Vec::new(),
         }
     }
 

@@ -12,8 +12,9 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-pub use self::application::{Application, UserRequest, replace_sample_service};
+pub use self::application::{Application, JobsAtStart, UserRequest, replace_sample_service};
 pub use self::endpoint::Endpoint;
+pub(crate) use self::endpoint::request_of;
 pub use self::lines::Lines;
 pub(crate) use self::lines::Setting;
 pub(crate) use crate::adapt::json::{list as list_field, text as text_field};
@@ -21,6 +22,9 @@ pub(crate) use crate::adapt::json::{list as list_field, text as text_field};
 /// Nomad's defaults for `min_healthy_time` and `kill_timeout`, in nanoseconds.
 const DEFAULT_MIN_HEALTHY_NANOS: u64 = 10_000_000_000;
 pub(crate) const DEFAULT_KILL_TIMEOUT_NANOS: u64 = 5_000_000_000;
+
+/// Nomad's default for `healthy_deadline`.
+const DEFAULT_HEALTHY_DEADLINE: Duration = Duration::from_secs(300);
 
 /// A service of a job, and how to check it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -71,6 +75,9 @@ pub struct Expected {
     /// The number of instances of each group.
     pub(crate) counts: Vec<(String, usize)>,
     pub(crate) has_deployments: bool,
+    /// Whether a batch job must have finished, and not only begun.
+    #[serde(default)]
+    pub(crate) must_end: bool,
     /// The services whose checks must pass.
     pub(crate) endpoints: Vec<Endpoint>,
 }
@@ -171,6 +178,32 @@ impl OwnJob {
         self.next.as_ref().unwrap_or(&self.first)
     }
 
+    pub fn has_next(&self) -> bool {
+        self.next.is_some()
+    }
+
+    /// Forgets the next version. With `is_rolled_out`, that one runs from now on.
+    pub fn end_rollout(&mut self, is_rolled_out: bool, clients: usize) {
+        if let Some(next) = self.next.take()
+            && is_rolled_out
+        {
+            *self =
+                Self::new(next.job, None, &[], clients).with_lines(next.lines, Lines::default());
+        }
+    }
+
+    /// Returns how long Nomad lets its instances take to become healthy, one after the other.
+    fn time_to_start(&self) -> Duration {
+        let groups = [&self.first, self.last()]
+            .into_iter()
+            .flat_map(|version| list_field(&version.job, "TaskGroups"));
+        groups
+            .map(healthy_deadline)
+            .max()
+            .unwrap_or_default()
+            .saturating_mul(u32::try_from(self.instances).unwrap_or(u32::MAX))
+    }
+
     /// Returns what a rollout registers.
     fn updated(&self) -> Value {
         let mut job = self.last().job.clone();
@@ -187,7 +220,7 @@ impl OwnJob {
     }
 
     /// Returns whether Nomad creates deployments for it.
-    fn has_deployments(&self) -> bool {
+    pub(crate) fn has_deployments(&self) -> bool {
         self.kind == JobKind::Service && self.updates().any(|update| update["MaxParallel"] != 0)
     }
 
@@ -246,9 +279,17 @@ impl OwnJob {
                 .map(|group| (text_field(group, "Name").to_owned(), count(group)))
                 .collect(),
             has_deployments: self.has_deployments(),
+            must_end: false,
             endpoints,
         }
     }
+}
+
+pub(crate) fn healthy_deadline(group: &Value) -> Duration {
+    group["Update"]["HealthyDeadline"]
+        .as_u64()
+        .filter(|nanos| *nanos > 0)
+        .map_or(DEFAULT_HEALTHY_DEADLINE, Duration::from_nanos)
 }
 
 /// Returns the `count` of a group.

@@ -69,6 +69,8 @@ pub(super) struct Replacement<'a> {
     is_submitted: bool,
     /// Whether the next version has been submitted.
     is_updated: bool,
+    /// Whether the last thing that happened to the jobs was the end of a deployment.
+    is_deployed: bool,
     /// The measurements that replace each one of the script, some with a highest value of their own.
     measures: BTreeMap<String, Vec<(String, Option<f64>)>>,
 }
@@ -81,6 +83,7 @@ impl<'a> Replacement<'a> {
             tolerated,
             is_submitted: false,
             is_updated: false,
+            is_deployed: false,
             measures: BTreeMap::new(),
         }
     }
@@ -89,7 +92,19 @@ impl<'a> Replacement<'a> {
         if self.jobs.is_empty() {
             return all.to_vec();
         }
-        all.iter().flat_map(|step| self.step(step)).collect()
+        let mut steps = Vec::new();
+        for step in all {
+            self.is_deployed &= !step.disturbs();
+            steps.extend(self.step(step));
+            self.is_deployed |= matches!(
+                step,
+                Step::Expect {
+                    that: Condition::Deployment { .. },
+                    ..
+                }
+            );
+        }
+        steps
     }
 
     fn step(&mut self, step: &Step) -> Vec<Step> {
@@ -174,8 +189,23 @@ impl<'a> Replacement<'a> {
         self.jobs.iter().map(register).collect()
     }
 
-    fn replacement_time(&self) -> Duration {
-        self.jobs.iter().map(|job| job.replacement_time).sum()
+    /// Returns how much longer than the sample service the jobs may take. With `are_starting`, that is as long as Nomad
+    /// itself waits for new instances.
+    fn extra_time(&self, are_starting: bool) -> Duration {
+        let starting = self
+            .jobs
+            .iter()
+            .filter(|job| are_starting || !job.has_deployments());
+        let to_start = starting
+            .map(|job| job.time_to_start())
+            .max()
+            .unwrap_or_default();
+        to_start
+            + self
+                .jobs
+                .iter()
+                .map(|job| job.replacement_time)
+                .sum::<Duration>()
     }
 
     /// Returns the name of a measurement of a job. It begins with the job's name if there are several.
@@ -197,7 +227,7 @@ impl<'a> Replacement<'a> {
         let manual = updated().filter(|job| job.has_canaries_to_promote());
         let promote = manual.map(|job| Step::PromoteWhenHealthy {
             job: job.id.clone(),
-            within: CANARIES_WITHIN + job.replacement_time,
+            within: CANARIES_WITHIN + job.replacement_time + job.time_to_start(),
         });
         register.chain(promote).collect()
     }
@@ -210,7 +240,8 @@ impl<'a> Replacement<'a> {
     ) -> Vec<Step> {
         let is_of_jobs = that.job() == Some(SAMPLE_JOB);
         let within = if that.job().is_some() || matches!(that, Condition::Drained { .. }) {
-            within + self.replacement_time()
+            within
+                + self.extra_time(!self.is_deployed || matches!(that, Condition::Deployment { .. }))
         } else {
             within
         };
@@ -242,7 +273,7 @@ impl<'a> Replacement<'a> {
     pub(super) fn all_answer(&self, within: Duration) -> Vec<Step> {
         let conditions = self.jobs.iter().map(|job| self.runs(job, true));
         conditions
-            .map(|that| expect(that, within + self.replacement_time()))
+            .map(|that| expect(that, within + self.extra_time(!self.is_deployed)))
             .collect()
     }
 
@@ -391,7 +422,7 @@ impl<'a> Replacement<'a> {
         }
         match &mut step {
             Step::Drain { deadline, .. } => {
-                *deadline = deadline.map(|deadline| deadline + self.replacement_time());
+                *deadline = deadline.map(|deadline| deadline + self.extra_time(true));
             }
             Step::ForEach { steps, .. }
             | Step::Parallel { steps }

@@ -94,7 +94,10 @@ fn a_drain_targets_a_node_of_the_user_job_and_extends_its_deadline() {
         _ => None,
     });
     let job = "shop".to_owned();
-    let expected = (Pick::NodeRunning { job }, Some(Duration::from_secs(240)));
+    let expected = (
+        Pick::NodeRunning { job },
+        Some(Duration::from_secs(240 + 4 * 300)),
+    );
     assert_eq!(on, Some(expected));
 }
 
@@ -226,6 +229,7 @@ fn several_jobs_are_measured_by_name_and_checked_around_the_fault_of_one() {
         requests: vec![UserRequest::parse("http://a/orders", &[], None).unwrap()],
         check: Some("./test".to_owned()),
         aim: Some("b".to_owned()),
+        ..Application::default()
     };
     assert_eq!(application.check_names(), Ok(()));
     let steps = application

@@ -98,7 +98,8 @@ pub(super) async fn look_at_job(
         }
         JobKind::Batch | JobKind::Periodic | JobKind::Parameterized => {
             let has_begun = |one: &AllocStub| one.is_running() || one.client_status == "complete";
-            return if all.iter().any(has_begun) {
+            let is_over = !is_busy && running.is_empty();
+            return if all.iter().any(has_begun) && (is_over || !expected.must_end) {
                 Look::Done(in_words(&all))
             } else {
                 not_yet()

@@ -20,6 +20,9 @@ pub(crate) struct Allocation {
     pub(crate) status: String,
     pub(crate) created_ms: f64,
     pub(crate) healthy_ms: Option<f64>,
+    /// Whether Nomad has called it unhealthy, or one of its ports did not answer after a failed run.
+    #[serde(default)]
+    pub(crate) is_unhealthy: bool,
     /// When Nomad decided to stop it.
     pub(crate) stop_ms: Option<f64>,
     pub(crate) tasks: BTreeMap<String, Task>,
@@ -31,7 +34,7 @@ pub(crate) struct Allocation {
 pub(crate) struct Task {
     /// The oldest first.
     pub(crate) events: Vec<TaskEvent>,
-    /// Its last lines when it first failed.
+    /// Its last lines when it first failed, or else at the end of a failed run.
     pub(crate) output: Option<Vec<String>>,
 }
 
@@ -50,9 +53,9 @@ pub(crate) struct TaskEvent {
 }
 
 /// Nomad's details on how a task has ended.
-pub(crate) const DETAILS: [&str; 3] = ["exit_code", "oom_killed", "signal"];
+pub(crate) const DETAILS: [&str; 4] = ["exit_code", "fails_task", "oom_killed", "signal"];
 
-const STARTED: &str = "Started";
+pub(crate) const STARTED: &str = "Started";
 const TERMINATED: &str = "Terminated";
 const RESTART_SIGNALED: &str = "Restart Signaled";
 
@@ -78,6 +81,41 @@ impl TaskEvent {
 }
 
 impl Task {
+    pub(crate) fn is_running(&self) -> bool {
+        self.lives().last().is_some_and(|life| life.end.is_none())
+    }
+
+    /// Returns the events since its last start, the newest first.
+    pub(crate) fn recent_events(&self) -> impl Iterator<Item = &TaskEvent> {
+        self.events
+            .iter()
+            .rev()
+            .take_while(|event| event.kind != STARTED)
+    }
+
+    /// Returns why its client could not start it, or had to end it.
+    pub(crate) fn start_error(&self) -> Option<&TaskEvent> {
+        const ERRORS: [&str; 5] = [
+            "Driver Failure",
+            "Failed Artifact Download",
+            "Failed Validation",
+            "Setup Failure",
+            "Task hook failed",
+        ];
+        self.recent_events()
+            .filter(|event| {
+                ERRORS.contains(&event.kind.as_str())
+                    || event.kind == "Killing" && event.detail("fails_task") == "true"
+            })
+            .last()
+    }
+
+    /// Returns the event that says what its templates still wait for.
+    pub(crate) fn missing_data(&self) -> Option<&TaskEvent> {
+        self.recent_events()
+            .find(|event| event.kind == "Template" && self.lives().is_empty())
+    }
+
     pub(crate) fn lives(&self) -> Vec<Life<'_>> {
         let mut lives: Vec<Life<'_>> = Vec::new();
         for event in &self.events {

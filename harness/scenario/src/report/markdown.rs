@@ -15,12 +15,13 @@ pub fn to_markdown(reports: &[Report]) -> String {
              simulator.\n\n",
         );
     }
+    text.extend(super::app::AppTable::of(reports).map(|table| table.markdown()));
     text.push_str("| scenario | verdict | engine | on | took | seed |\n");
     text.push_str("|---|---|---|---|--:|--:|\n");
     for report in reports {
         text.push_str(&format!(
             "| {} | {} {} | {} | {} | {:.1} s | {} |\n",
-            plain(&report.scenario),
+            plain(&report.title()),
             mark(report.verdict),
             report.verdict,
             plain(&report.engine_label),
@@ -39,7 +40,7 @@ pub fn to_markdown(reports: &[Report]) -> String {
 }
 
 fn details(report: &Report) -> String {
-    let mut text = format!("\n### {}\n\n", plain(&report.scenario));
+    let mut text = format!("\n### {}\n\n", plain(&report.title()));
     if report.verdict != Verdict::Passed {
         let reason = report.reason.as_deref().unwrap_or_default();
         let place = failed_step(report);

@@ -2,16 +2,19 @@
 //! input or output.
 
 pub(crate) mod allocations;
+#[doc(hidden)]
+pub mod app;
 mod configuration;
 pub(crate) mod html;
 mod json;
 mod junit;
 pub(crate) mod markdown;
-pub(crate) mod notes;
+#[doc(hidden)]
+pub mod notes;
 mod outages;
 #[cfg(test)]
 pub(crate) mod schema;
-mod text;
+pub(crate) mod text;
 pub mod windows;
 
 use std::collections::BTreeSet;
@@ -31,6 +34,8 @@ pub use html::{to_html, to_index};
 pub use json::to_json;
 pub use junit::to_junit;
 pub use markdown::to_markdown;
+#[doc(hidden)]
+pub use text::verbose_summary;
 pub use text::{live_line, summary};
 
 /// The version of the format of `result.json`. It is increased when a field is removed or changes its
@@ -322,6 +327,14 @@ impl Report {
             again: None,
             incidents: scenario.incidents.clone(),
             not_run: true,
+        }
+    }
+
+    /// Returns the scenario's name, with the user's jobs if it ran any.
+    pub(crate) fn title(&self) -> String {
+        match notes::Note::Job.all(self).next() {
+            Some(jobs) => format!("{} of {jobs}", self.scenario),
+            None => self.scenario.clone(),
         }
     }
 

@@ -7,8 +7,7 @@ use crate::escape::markdown as plain;
 const QUESTION: &str = "Would your cluster have survived?";
 
 /// What these runs cannot prove.
-const LIMITS: &str =
-    "Not proved by any run: the effects of your cluster's size, load and own jobs.";
+const LIMITS: &str = "Not proved by any run: the effects of your cluster's size and load, and of jobs that did not run here.";
 
 /// The result of a scenario for one incident.
 struct Answer<'a> {

@@ -1,5 +1,6 @@
 //! Reports for a terminal: one line for each event, and a summary.
 
+use super::app::distinct;
 use super::notes::Note;
 use super::{Report, Verdict, outages, verdict_counts};
 use crate::escape;
@@ -65,6 +66,16 @@ const MAX_LISTED_RUNS: usize = 50;
 /// Returns a table of several runs, with details of those that did not pass.
 #[must_use]
 pub fn summary(reports: &[Report]) -> String {
+    summary_with(reports, false)
+}
+
+/// Like [`summary`], with each change to the user's jobs.
+#[must_use]
+pub fn verbose_summary(reports: &[Report]) -> String {
+    summary_with(reports, true)
+}
+
+fn summary_with(reports: &[Report], with_changes: bool) -> String {
     let mut lines = Vec::new();
     let is_many = reports.len() > MAX_LISTED_RUNS;
     let is_listed = |report: &&Report| !is_many || report.verdict > Verdict::Skipped;
@@ -93,6 +104,13 @@ pub fn summary(reports: &[Report]) -> String {
             lines.extend(failure_lines(report));
         }
         lines.extend(note_lines(report));
+        if with_changes {
+            lines.extend(
+                Note::Changed
+                    .all(report)
+                    .map(|change| format!("    changed here: {change}")),
+            );
+        }
         if let Some(evidence) = &report.evidence {
             lines.push(format!("    evidence: {evidence}"));
         }
@@ -104,10 +122,42 @@ pub fn summary(reports: &[Report]) -> String {
             lines.push(format!("    rerun: {again}"));
         }
     }
+    lines.extend(
+        distinct(Note::Assumed, reports)
+            .into_iter()
+            .map(|text| Note::Assumed.with(text)),
+    );
     lines.extend(outages::lines(reports));
     lines.extend(time_spent(reports));
     lines.push(total_line(reports));
     escape::joined(&lines)
+}
+
+/// Returns what stands below the reason of a failure: the marked lines of the file, facts, output, and other reasons.
+pub(crate) fn details_of_cause(notes: &[String]) -> Vec<String> {
+    let mut lines = Vec::new();
+    for (place, text) in Note::lines(notes).filter(|(_, text)| !text.is_empty()) {
+        let text = crate::probe::service::shortened(text);
+        lines.push(format!("    {place} | {text}"));
+        lines.push(format!(
+            "    {} | {}",
+            " ".repeat(place.chars().count()),
+            "^".repeat(text.chars().count())
+        ));
+    }
+    for (kind, indent) in [
+        (Note::Seen, "    "),
+        (Note::Output, "    "),
+        (Note::Also, ""),
+    ] {
+        lines.extend(
+            notes
+                .iter()
+                .filter(|note| Note::of(note) == Some(kind))
+                .map(|note| format!("{indent}{note}")),
+        );
+    }
+    lines
 }
 
 fn note_lines(report: &Report) -> Vec<String> {
@@ -117,8 +167,8 @@ fn note_lines(report: &Report) -> Vec<String> {
             .iter()
             .filter(move |note| Note::of(note) == kind)
     };
-    let important = of_kind(Some(Note::Also)).chain(of_kind(Some(Note::Warning)));
-    let mut lines: Vec<String> = important.cloned().collect();
+    let mut lines = details_of_cause(&report.notes);
+    lines.extend(of_kind(Some(Note::Warning)).cloned());
     lines.extend(
         of_kind(None)
             .take(MAX_NOTES)
@@ -190,11 +240,16 @@ fn time_spent(reports: &[Report]) -> Option<String> {
     ))
 }
 
-fn total_line(reports: &[Report]) -> String {
+pub(super) fn total_line(reports: &[Report]) -> String {
     let simulated = if reports.iter().any(|report| report.engine.simulated) {
         " (SIMULATED: nothing here ran on Nomad itself)"
     } else {
         ""
     };
-    format!("{}{simulated}", verdict_counts(reports.iter()))
+    let assumed = match distinct(Note::Assumed, reports).len() {
+        0 => String::new(),
+        1 => ", with 1 assumption".to_owned(),
+        count => format!(", with {count} assumptions"),
+    };
+    format!("{}{assumed}{simulated}", verdict_counts(reports.iter()))
 }

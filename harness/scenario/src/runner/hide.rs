@@ -32,7 +32,7 @@ pub(super) fn in_report(secrets: &RunSecrets, report: &mut Report) {
     }
 }
 
-pub(super) fn in_allocations(secrets: &RunSecrets, allocations: &mut [Allocation]) {
+pub(crate) fn in_allocations(secrets: &RunSecrets, allocations: &mut [Allocation]) {
     for task in allocations
         .iter_mut()
         .flat_map(|alloc| alloc.tasks.values_mut())

@@ -11,12 +11,13 @@ mod fitness;
 mod folder;
 mod gauge;
 mod heartbeat;
-mod hide;
+pub(crate) mod hide;
 mod hung;
 mod inject;
 mod jobs;
 mod machine;
 mod observe;
+mod own_jobs;
 mod recording;
 mod request;
 mod residue;
@@ -33,7 +34,7 @@ use std::time::{Duration, Instant};
 use futures::FutureExt as _;
 
 use crate::causes::with_causes;
-use crate::diagnosis::{self, History};
+use crate::diagnosis::{self, Lookout};
 use crate::journal::JournalError;
 use crate::report::allocations::Allocation;
 use crate::report::{AgentReport, Report, StepReport, Verdict};
@@ -50,6 +51,8 @@ pub use folder::{Folder, FolderError, PAGE, write_whole};
 pub use inject::inject_and_keep;
 #[doc(hidden)]
 pub use machine::MachineLoad;
+#[doc(hidden)]
+pub use own_jobs::explain_start;
 #[doc(hidden)]
 pub use recording::RunRecording;
 pub use rehearse_nomad::interrupt::{Interrupt, Interrupter};
@@ -157,6 +160,9 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
     report.notes = target.notes();
     report.notes.append(&mut request.notes);
     report.evidence = folder.as_ref().map(|folder| folder.display_path());
+    if own_jobs::begin(&request, &mut report) {
+        return finish(report, (&recorder, &[]), folder, None).await;
+    }
     if let Some(reason) = why_skipped(scenario, target, &request).await {
         report.verdict = Verdict::Skipped;
         report.reason = Some(reason);
@@ -184,11 +190,12 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
     let everywhere = scene.everywhere();
     let observer = Observer::start(&everywhere, &recorder, !target.has_snapshot());
     let configuration_reader = ConfigurationReader::start(&everywhere);
-    let history = History::start(&scene);
-    let (result, before) = run_and_heal(scenario, &scene, &mut report).await;
-    let allocations = judge(scenario, &scene, history, meter, result, &mut report).await;
+    let mut lookout = Lookout::start(&scene, Duration::ZERO).await;
+    let (result, before) = run_and_heal(scenario, &scene, &mut lookout, &mut report).await;
+    let allocations = judge(scenario, &scene, lookout, meter, result, &mut report).await;
     report.measures = scene.measures();
-    let keeps_jobs = scene.request.keep_failed && report.verdict != Verdict::Passed;
+    let keeps_jobs =
+        scene.request.keeps_jobs || scene.request.keep_failed && report.verdict != Verdict::Passed;
     clean_up(&scene, keeps_jobs, before, &mut report).await;
     if let Some(journal) = journal {
         // On a live cluster, `heal` must still be able to bring back a job that was replaced.
@@ -203,27 +210,32 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
 async fn judge(
     scenario: &Scenario,
     scene: &Scene<'_>,
-    history: History,
+    lookout: Lookout,
     meter: LoadMeter,
     steps: StepsResult,
     report: &mut Report,
 ) -> Vec<Allocation> {
-    let mut allocations = history.finish(scene).await;
-    // Now, because a finding may quote only the start of a line.
-    hide::in_allocations(scene.recorder.secrets(), &mut allocations);
     let last = report.steps.last().filter(|_| report.steps_left_out == 0);
     let failed = last.filter(|step| step.verdict == Verdict::Failed);
     let failed = failed.and_then(|step| scenario.steps.get(step.number - 1));
     report.notes.splice(0..0, scene.take_notes());
-    report
-        .notes
-        .extend(diagnosis::tested(scenario, &scene.request, &allocations));
+    let seen = diagnosis::observe(scene, lookout, failed).await;
+    report.notes.extend(diagnosis::tested(
+        scenario,
+        &scene.request,
+        &seen.allocations,
+    ));
     let recording = RunRecording {
         steps,
-        seen: diagnosis::observe(scene, allocations, failed).await,
+        seen,
         load: meter.stop().await,
     };
     (report.verdict, report.reason) = recording.judge(&mut report.notes);
+    if let Some(reason) = &report.reason {
+        report
+            .notes
+            .extend(own_jobs::lines_named_in(reason, &scene.request));
+    }
     if let Err(error) = scene.request.test.store(&recording) {
         report
             .notes
@@ -277,6 +289,7 @@ async fn why_skipped(
 async fn run_and_heal(
     scenario: &Scenario,
     scene: &Scene<'_>,
+    lookout: &mut Lookout,
     report: &mut Report,
 ) -> (StepsResult, States) {
     if let Some(dead) = fitness::not_running(scene.target).await {
@@ -297,7 +310,7 @@ async fn run_and_heal(
     let before = residue::read_states(scene.target, scenario).shared();
     let scene = &scene.no_fault_before(before.clone().map(drop));
     // If a bug in this program causes a panic, the active faults are still healed.
-    let steps = AssertUnwindSafe(run_steps(scenario, scene, report)).catch_unwind();
+    let steps = AssertUnwindSafe(run_steps(scenario, scene, lookout, report)).catch_unwind();
     let (before, result) = futures::join!(before, steps);
     let result = result.unwrap_or_else(|_| StepsResult::Inconclusive {
         why: "a step failed because of a bug in this program (its message is above)".to_owned(),
@@ -357,7 +370,12 @@ fn new_report(scenario: &Scenario, target: &dyn Target, seed: u64, recorder: &Re
 }
 
 /// Runs the steps until one does not pass, the run is interrupted, or an agent ends unexpectedly.
-async fn run_steps<'t>(scenario: &Scenario, scene: &Scene<'t>, report: &mut Report) -> StepsResult {
+async fn run_steps<'t>(
+    scenario: &Scenario,
+    scene: &Scene<'t>,
+    lookout: &mut Lookout,
+    report: &mut Report,
+) -> StepsResult {
     let watch = Watch {
         target: scene.target,
         ledger: scene.ledger.clone(),
@@ -392,7 +410,9 @@ async fn run_steps<'t>(scenario: &Scenario, scene: &Scene<'t>, report: &mut Repo
             continue;
         }
         let (started, started_ms) = (Instant::now(), millis(scene.recorder.elapsed()));
-        let outcome = step.play(scene, StepPosition::new(number, total)).await;
+        let outcome = lookout
+            .play(&step, scene, StepPosition::new(number, total))
+            .await;
         let (verdict, seen, result) = match outcome {
             Ok(seen) => (Verdict::Passed, seen, None),
             Err(error) => {

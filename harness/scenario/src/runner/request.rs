@@ -24,6 +24,10 @@ pub struct RunRequest {
     pub notes: Vec<String>,
     /// The user's jobs, if the scenario runs them.
     pub application: Option<Application>,
+    /// Whether the jobs stay for the next run.
+    pub keeps_jobs: bool,
+    /// Returns whether a line of a job's file, below these others, must not be shown.
+    pub may_be_secret: fn(&str, &[&str]) -> bool,
     /// Whether the user has given jobs that this scenario cannot run.
     pub ignores_jobs: bool,
     /// The environment variables for commands on this machine; `None` if no command may run.
@@ -52,6 +56,8 @@ impl From<Options> for RunRequest {
             notes: options.notes,
             application: None,
             ignores_jobs: false,
+            keeps_jobs: false,
+            may_be_secret: |_, _| true,
             command_variables: None,
             replaceable_jobs: None,
             secrets: RunSecrets::default(),

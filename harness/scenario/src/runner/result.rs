@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::diagnosis::Finding;
+use crate::failure_kind::FailureKind;
 use crate::report::Verdict;
 use crate::report::notes::Note;
 
@@ -80,7 +81,7 @@ impl StepsResult {
     pub(super) fn with_findings(self, findings: Vec<Finding>, notes: &mut Vec<String>) -> Self {
         let (mut failures, warnings): (Vec<_>, Vec<_>) =
             findings.into_iter().partition(|one| one.fails);
-        let mut more = Vec::new();
+        let (mut details, mut more) = (Vec::new(), Vec::new());
         let result = match self {
             Self::Passed | Self::Failed { .. } if !failures.is_empty() => {
                 let mut timed = failures
@@ -92,9 +93,13 @@ impl StepsResult {
                     timed: was_timed,
                 } = self
                 {
-                    more.push(Note::Also.with(&why));
+                    // The details say more than the step does.
+                    if first.details.is_empty() && first.kind != FailureKind::CannotRun {
+                        more.push(Note::Also.with(&why));
+                    }
                     timed &= was_timed;
                 }
+                details = first.details;
                 Self::Failed {
                     why: first.text,
                     timed,
@@ -104,7 +109,14 @@ impl StepsResult {
         };
         let failures = failures.iter().map(|one| Note::Also.with(&one.text));
         let warnings = warnings.iter().map(|one| Note::Warning.with(&one.text));
-        notes.splice(0..0, failures.chain(more).chain(warnings));
+        notes.splice(
+            0..0,
+            details
+                .into_iter()
+                .chain(failures)
+                .chain(more)
+                .chain(warnings),
+        );
         result
     }
 }

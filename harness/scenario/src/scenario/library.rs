@@ -87,6 +87,30 @@ const SCRIPTS: &[(&str, &str)] = embedded!["scenarios", ".scenario.hcl":
     "zone-loss",
 ];
 
+/// The name that selects [`APP_SCENARIOS`].
+#[doc(hidden)]
+pub const APP: &str = "app";
+#[doc(hidden)]
+pub const JOB_START: &str = "job-start";
+/// What tests an application, in this order.
+#[doc(hidden)]
+pub const APP_SCENARIOS: [&str; 5] = [
+    JOB_START,
+    "job-rollout",
+    "node-drain",
+    "client-loss",
+    "leader-failover",
+];
+/// Without the user's jobs, it shows nothing that the others do not.
+const APP_SCRIPTS: &[(&str, &str)] = embedded!["scenarios/app", ".scenario.hcl": "job-start",];
+
+pub(super) fn is_built_in_name(name: &str) -> bool {
+    SCRIPTS
+        .iter()
+        .chain(APP_SCRIPTS)
+        .any(|(known, _)| *known == name)
+}
+
 /// The name that selects the scripts for known bugs of Nomad.
 const BUGS: &str = "bugs";
 
@@ -281,7 +305,7 @@ pub fn scripts(folder: &Path) -> Result<Vec<Script>, LibraryError> {
 }
 
 /// Returns the scripts that match the patterns, in the order of the patterns and without duplicates; without
-/// patterns, returns all scripts. A pattern is the path of a file, or a name in which `*` matches any text
+/// patterns, returns all scripts. A pattern is the path of a file or folder, or a name in which `*` matches any text
 /// and `?` matches any character. [`OUTAGES`] selects all scripts with an incident, unless there is a script
 /// with that name.
 ///
@@ -295,10 +319,12 @@ pub fn chosen(patterns: &[String], folder: &Path) -> Result<Vec<Script>, Vec<Lib
     let mut chosen: Vec<Script> = Vec::new();
     let mut errors = Vec::new();
     for pattern in patterns {
-        let found = if is_path(pattern) {
-            Script::at(Path::new(pattern)).map(|script| vec![script])
-        } else {
-            find_by_name(pattern, &known)
+        let path = Path::new(pattern);
+        let found = match (is_path(pattern), path.is_dir()) {
+            (true, false) => Script::at(path).map(|script| vec![script]),
+            (true, true) => in_folder(pattern),
+            (false, true) => find_by_name(pattern, &known).or_else(|_| in_folder(pattern)),
+            (false, false) => find_by_name(pattern, &known),
         };
         match found {
             Ok(found) => {
@@ -318,6 +344,18 @@ pub fn chosen(patterns: &[String], folder: &Path) -> Result<Vec<Script>, Vec<Lib
     }
 }
 
+fn in_folder(folder: &str) -> Result<Vec<Script>, LibraryError> {
+    let mut found = scripts(Path::new(folder))?;
+    found.retain(|script| script.folder.is_some());
+    if found.is_empty() {
+        return Err(LibraryError::Unmatched {
+            pattern: folder.to_owned(),
+            hint: format!(": this folder has no file that ends in `{ENDING}`"),
+        });
+    }
+    Ok(found)
+}
+
 fn is_path(pattern: &str) -> bool {
     pattern.contains('/') || pattern.ends_with(".hcl")
 }
@@ -331,6 +369,14 @@ fn find_by_name(pattern: &str, known: &[Script]) -> Result<Vec<Script>, LibraryE
     if found.is_empty() && pattern == OUTAGES {
         found = scripts_where(&incident::has_incident);
     }
+    if found.is_empty() && pattern == JOB_START {
+        found = as_scripts(APP_SCRIPTS);
+    }
+    if found.is_empty() && pattern == APP {
+        for name in APP_SCENARIOS {
+            found.extend(find_by_name(name, known)?);
+        }
+    }
     if found.is_empty() {
         found = as_scripts(BUG_SCRIPTS);
         found.retain(|script| pattern == BUGS || matches(pattern, &script.name));
@@ -342,7 +388,7 @@ fn find_by_name(pattern: &str, known: &[Script]) -> Result<Vec<Script>, LibraryE
     let part = names().find(|name| name.contains(pattern));
     let hint = match part {
         Some(part) => format!(" (did you mean `{part}`?)"),
-        None => suggest(pattern, names().chain([OUTAGES, BUGS])),
+        None => suggest(pattern, names().chain([APP, OUTAGES, BUGS])),
     };
     Err(LibraryError::Unmatched {
         pattern: pattern.to_owned(),

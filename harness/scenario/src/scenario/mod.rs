@@ -32,7 +32,7 @@ pub use duration::{parse as duration, parse_or_seconds as duration_or_seconds};
 pub use format::format;
 pub use incident::{Incident, OUTAGES};
 #[doc(hidden)]
-pub use library::is_built_in_job;
+pub use library::{APP, APP_SCENARIOS, JOB_START, is_built_in_job};
 pub use library::{LibraryError, Script, built_in, built_in_scripts, chosen, job_names, scripts};
 pub use problem::{Problem, ScriptError};
 pub use reference::reference;
@@ -134,6 +134,9 @@ impl Scenario {
 
     /// Returns a note if the scenario needs fewer agents than usual, and has got more.
     pub(crate) fn note_on_size(&self, target: &dyn Target) -> Option<String> {
+        if library::is_built_in_name(&self.name) {
+            return None;
+        }
         let count = |role| agents_per_region(target, role);
         let larger = [(Role::Server, self.servers), (Role::Client, self.clients)]
             .into_iter()

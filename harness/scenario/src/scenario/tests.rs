@@ -55,7 +55,7 @@ fn every_built_in_script_is_valid_formatted_and_listed_once() {
                 .into_owned()
         })
         .collect();
-    files.retain(|name| name != "bugs");
+    files.retain(|name| name != "app" && name != "bugs");
     files.sort();
     let mut known: Vec<_> = carried
         .iter()

@@ -123,19 +123,14 @@ impl RequestLog {
             .iter()
             .partition(|request| instances.was_being_stopped(&request.to.alloc, request.ended));
         let unsent = self.without_instance.len();
-        let mut measures = vec![
-            Measure::count("requests_answered", answered.len()),
-            Measure::count("requests_lost", lost.len() + unsent),
-            Measure::count("requests_lost_to_stops", to_stops.len()),
-        ];
-        measures.extend(latencies(&answered));
+        let mut measures = latencies(&answered);
         let gap = self.longest_gap(&answered);
-        let gap_max = context.allowed(context.setting.time_scale.exact(GAP_MAX));
-        let gap_max = gap_max.max(super::interval_for(load.rate) * GAP_REQUESTS_MAX);
+        let gap_max = longest_allowed_gap(context, load);
         let mut measure = Measure::new("service_gap_ms", millis(gap));
         measure.at_most = (load.loss == Loss::NoGap).then(|| millis(gap_max));
         measures.push(measure);
 
+        let are_real = load.endpoint.is_some() && !load.is_check;
         let mut breaches = Vec::new();
         // Without any request, `requests_lost` would be 0.
         if answered.is_empty() && (load.loss != Loss::Any || self.done.len() + unsent == 0) {
@@ -143,7 +138,6 @@ impl RequestLog {
         }
         match load.loss {
             Loss::Nothing => {
-                let are_real = load.endpoint.is_some() && !load.is_check;
                 breaches.extend(describe_failed(
                     recorder,
                     load,
@@ -163,6 +157,14 @@ impl RequestLog {
             Loss::NoGap | Loss::Any => {}
         }
         self.keep_failures(context, load, instances, !breaches.is_empty());
+        let stops_count = are_real || load.endpoint.is_some() && !breaches.is_empty();
+        let lost = unsent
+            + if stops_count {
+                failed.len()
+            } else {
+                lost.len()
+            };
+        measures.splice(0..0, counts(load, [answered.len(), lost, to_stops.len()]));
         for measure in &mut measures {
             measure.name.insert_str(0, &load.prefix);
         }
@@ -173,10 +175,10 @@ impl RequestLog {
                 .map(|what| kind_of(&failed).breach(what))
                 .collect(),
             summary: format!(
-                "`{name}`: {} requests answered, {} lost, {} more at instances that were being stopped; {}",
+                "`{name}`: {} requests answered, {lost} lost, {} {} at instances that were being stopped; {}",
                 answered.len(),
-                lost.len() + unsent,
                 to_stops.len(),
+                if stops_count { "of them" } else { "more" },
                 by_node(&answered)
             ),
         }
@@ -295,4 +297,23 @@ fn by_node(answered: &[&Attempt]) -> String {
         .map(|(node, count)| format!("{node} {count}"))
         .collect();
     words.join(", ")
+}
+
+fn longest_allowed_gap(context: &Context, load: &Load) -> Duration {
+    context
+        .allowed(context.setting.time_scale.exact(GAP_MAX))
+        .max(super::interval_for(load.rate) * GAP_REQUESTS_MAX)
+}
+
+fn counts(load: &Load, [answered, lost, to_stops]: [usize; 3]) -> [Measure; 3] {
+    let mut lost = Measure::count("requests_lost", lost);
+    // A run that has lost some ends before the step that sets this limit.
+    if load.endpoint.is_some() && load.loss == Loss::Nothing {
+        lost.at_most = Some(0.0);
+    }
+    [
+        Measure::count("requests_answered", answered),
+        lost,
+        Measure::count("requests_lost_to_stops", to_stops),
+    ]
 }

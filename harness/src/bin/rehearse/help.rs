@@ -48,7 +48,7 @@ const HEADINGS: &[(&str, &str, &str)] = &[
     (
         "Your jobs",
         "job request",
-        "job-var job-var-file nomad-var host-volume real-only job-timeout new-version request-header request-expect check aim pull",
+        "job-var job-var-file nomad-var host-volume acl-policy fact real-only job-timeout new-version request-header request-expect check aim pull",
     ),
     (
         "From Terraform",

@@ -10,6 +10,7 @@ use nomad_harness::fleet::Spread;
 use nomad_harness::from::values;
 use nomad_harness::jobs::Watched;
 use nomad_harness::runner::AgentFiles;
+use nomad_harness::runs::Part;
 use nomad_harness::runs::{self, ClusterSource, Reporter, RunOptions, ScenarioRun, repeat_command};
 use nomad_harness::scenario::{Scenario, built_in};
 use rehearse_nomad::exit::Exit;
@@ -74,7 +75,8 @@ pub struct Args {
     /// If a run does not pass, stop there and keep the cluster and its jobs.
     #[arg(long)]
     keep_failed: bool,
-    /// Exit with 31 if a scenario was skipped, the agents were simulated, or `--from` may not come up on AWS.
+    /// Exit with 31 if a scenario was skipped, the agents were simulated, a job needs an assumption, or
+    /// `--from` may not come up on AWS.
     #[arg(long, value_parser = clap::builder::FalseyValueParser::new())]
     pub strict: bool,
     /// Folder for the reports.
@@ -113,14 +115,21 @@ pub async fn run(mut args: Args, context: &Context) -> Result<ExitCode, Failure>
     let mut scenarios = read_scenarios(&mut args, context)?;
     check_combination(&args, live)?;
     check_commands(&args, &scenarios)?;
-    let watched = args.watched.read(args.on.is_some() || live)?;
+    let mut watched = args.watched.read(args.on.is_some() || live)?;
     if watched.is_some() {
         add_client_upgrade(&mut scenarios);
     }
     let selected = scenarios.iter().map(|(_, scenario)| scenario);
     context.invocation.with_scenarios(selected).check()?;
     let first_seed = args.seed.unwrap_or_else(runs::random_seed);
-    let runs = repeated(&scenarios, args.repeat, first_seed);
+    let mut runs = repeated(&scenarios, args.repeat, first_seed);
+    if args.which.selection(true).has_app() {
+        let no_jobs = || {
+            Failure::input("`app` tests your jobs, and none was given")
+                .hint("rehearse run app --job jobs/")
+        };
+        runs = runs::for_each_service(runs, watched.as_ref().ok_or_else(no_jobs)?);
+    }
     if fleet.fleet {
         if watched.is_some() || args.on.is_some() {
             let problem = "`--fleet` cannot be combined with `--job` or `--on`: its workers create new clusters";
@@ -142,7 +151,16 @@ pub async fn run(mut args: Args, context: &Context) -> Result<ExitCode, Failure>
         };
         return live.run(runs, context).await;
     }
-    if args.which.is_all() {
+    if let Some(watched) = &mut watched
+        && args.on.is_none()
+    {
+        watched.check_for(&args.cluster.request()?).await?;
+    }
+    if args.which.is_all() && watched.is_some() {
+        output::message(
+            "running all scenarios, of which some ignore your jobs; to test the jobs: rehearse run app --job FOLDER",
+        );
+    } else if args.which.is_all() {
         output::message(&format!(
             "running all {} scenarios; on simulated agents, this is several times faster with `--time-scale 10`; to run \
              only one: rehearse run leader-failover",
@@ -156,13 +174,15 @@ pub async fn run(mut args: Args, context: &Context) -> Result<ExitCode, Failure>
 fn read_scenarios(args: &mut Args, context: &Context) -> Result<Vec<(String, Scenario)>, Failure> {
     let Some(dir) = context.invocation.chosen_configuration() else {
         args.boot = BootArgs::default();
-        return args.which.read_with_names(&[]);
+        return args.which.selection(args.watched.has_jobs()).read(&[]);
     };
     let declared = values::declared_variables(dir)?;
     // `which` has taken the values of `--var` out of the matches from which `args` was made.
     args.boot = BootArgs::from_arg_matches(&context.invocation.matches).map_err(Failure::input)?;
     args.boot.values.keep_variables(&declared);
-    args.which.read_with_names(&declared)
+    args.which
+        .selection(args.watched.has_jobs())
+        .read(&declared)
 }
 
 /// With the user's jobs, `cluster-upgrade` goes on with the clients. That takes a cluster without the snapshot.
@@ -181,6 +201,7 @@ fn repeated(scenarios: &[(String, Scenario)], times: u64, first_seed: u64) -> Ve
     let with_seed = |seed| {
         let all = scenarios.iter().cloned();
         all.map(move |(argument, scenario)| ScenarioRun {
+            part: Part::Alone,
             scenario,
             argument,
             seed,

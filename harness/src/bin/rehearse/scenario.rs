@@ -59,7 +59,7 @@ enum Command {
     },
     /// Format scenario files.
     Fmt {
-        /// Files, or names of scenarios in `./scenarios` [default: all of those].
+        /// Files, folders, or names of scenarios in `./scenarios` [default: all of those].
         #[arg(value_name = "FILE")]
         files: Vec<PathBuf>,
         /// Change nothing, and fail if a file is not formatted.
@@ -71,8 +71,8 @@ enum Command {
 /// Options that select scenarios and set their variables.
 #[derive(clap::Args)]
 pub struct Which {
-    /// Names, patterns such as `'leader-*'`, paths of files, `outages` for real outages, or `bugs` for
-    /// Nomad's known bugs [default: all but the bugs].
+    /// Names, patterns such as `'leader-*'`, files or folders, `app` to test your jobs, `outages` for real outages,
+    /// or `bugs` for Nomad's known bugs [default: all but the bugs].
     #[arg(value_name = "PATTERN")]
     patterns: Vec<String>,
     /// Set a variable of the scenarios. May be repeated.
@@ -96,21 +96,13 @@ impl Which {
 
     /// Finds and reads the scenarios. Reports all problems at once.
     pub fn read(&self) -> Result<Vec<Scenario>, Failure> {
-        let named = self.read_with_names(&[])?.into_iter();
+        let named = self.selection(false).read(&[])?.into_iter();
         Ok(named.map(|(_, scenario)| scenario).collect())
     }
 
-    /// Like [`Self::read`], each with the argument that names it on the command line. `--var` may also set
-    /// the variables `of_terraform`.
-    pub fn read_with_names(
-        &self,
-        of_terraform: &[String],
-    ) -> Result<Vec<(String, Scenario)>, Failure> {
-        self.selection().read(of_terraform)
-    }
-
-    fn selection(&self) -> Selection {
+    pub fn selection(&self, has_jobs: bool) -> Selection {
         Selection {
+            has_jobs,
             patterns: self.patterns.clone(),
             values: self.values(),
         }
@@ -152,16 +144,21 @@ pub fn list(scenarios: &[Scenario], format: Format) {
         output::json(&scenarios);
         return;
     }
-    let rows: Vec<_> = scenarios
-        .iter()
-        .map(|one| vec![one.name.clone(), one.description.clone()])
-        .collect();
-    output::text(&output::table(&["Scenario", "Shows"], &rows));
+    let mut rows = Vec::new();
+    for scenario in scenarios {
+        let takes_jobs = nomad_harness::own_job::replace_sample_service(scenario, &[]).is_ok();
+        rows.push(vec![
+            scenario.name.clone(),
+            if takes_jobs { "yes" } else { "no" }.to_owned(),
+            scenario.description.clone(),
+        ]);
+    }
+    output::text(&output::table(&["Scenario", "--job", "Shows"], &rows));
 }
 
 fn show(which: &Which, source: bool, format: Format) -> Result<(), Failure> {
     if source {
-        for script in which.selection().find()? {
+        for script in which.selection(false).find()? {
             output::document(&format!("{}\n", script.text.trim_end()));
         }
         return Ok(());
@@ -263,12 +260,19 @@ fn new(name: &str, folder: &Path) -> Result<(), Failure> {
 }
 
 /// Formats files, or only checks them. Prints the names of those that were not formatted.
-fn format_files(files: Vec<PathBuf>, check: bool) -> Result<ExitCode, Failure> {
-    let files = if files.is_empty() {
-        own_files()?
+fn format_files(named: Vec<PathBuf>, check: bool) -> Result<ExitCode, Failure> {
+    let mut files = if named.is_empty() {
+        files_in(Path::new(SCENARIO_FOLDER))?
     } else {
-        files
+        Vec::new()
     };
+    for path in named {
+        files.extend(if path.is_dir() {
+            files_in(&path)?
+        } else {
+            vec![path]
+        });
+    }
     let mut found_unformatted = false;
     for path in files.into_iter().map(own_file) {
         let shown = path.display().to_string();
@@ -305,8 +309,8 @@ fn own_file(path: PathBuf) -> PathBuf {
     }
 }
 
-fn own_files() -> Result<Vec<PathBuf>, Failure> {
-    let scripts = scenario::scripts(Path::new(SCENARIO_FOLDER));
+fn files_in(folder: &Path) -> Result<Vec<PathBuf>, Failure> {
+    let scripts = scenario::scripts(folder);
     let scripts = scripts.map_err(|error| Failure::input(with_causes(&error)))?;
     let own = scripts.into_iter().filter(|one| one.folder.is_some());
     Ok(own.map(|script| PathBuf::from(script.file)).collect())

@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use nomad_harness::failure::Failure;
 use nomad_harness::report::Report;
 use nomad_harness::runner::write_whole;
+use nomad_harness::runs::Part;
 use nomad_harness::runs::{self, ClusterSource, Reporter, RunOptions, ScenarioRun, repeat_command};
 use nomad_harness::scenario::{self, ENDING};
 use nomad_harness::shrink::{self, Steps};
@@ -317,6 +318,7 @@ impl Trials<'_> {
             return Ok(None);
         };
         let runs = vec![ScenarioRun {
+            part: Part::Alone,
             argument: scenario.name.clone(),
             scenario,
             seed: self.seed,

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use nomad_harness::failure::Failure;
 use nomad_harness::fleet::Spread;
+use nomad_harness::runs::Part;
 use nomad_harness::runs::{self, Reporter, RunOptions, ScenarioRun, repeat_command};
 use nomad_harness::scenario::{self, ENDING, Script};
 use nomad_harness::soak::{self, Plan};
@@ -119,6 +120,7 @@ fn runs(scripts: &[(u64, Script)], reports: &Path) -> Result<Vec<ScenarioRun>, F
     let of = |(seed, script): &(u64, Script)| {
         let scenario = script.read(&BTreeMap::new()).map_err(Failure::input)?;
         Ok(ScenarioRun {
+            part: Part::Alone,
             scenario,
             argument: reports.join(&script.file).display().to_string(),
             seed: *seed,

@@ -21,7 +21,7 @@ use crate::view::View;
 /// How much is printed.
 #[derive(Clone, Copy, Default, clap::Args)]
 pub struct StepArgs {
-    /// Print every step.
+    /// Print every step, and each change to your jobs.
     #[arg(long, short, value_parser = FalseyValueParser::new())]
     verbose: bool,
 }
@@ -137,7 +137,17 @@ pub fn print_summary(summary: &Summary, format: Format) {
     match format {
         Format::Json => output::json(reports),
         Format::Text if nothing_ran => {}
-        Format::Text => output::text(&report::summary(reports)),
+        Format::Text => {
+            let table = report::app::AppTable::of(reports);
+            if summary.is_verbose {
+                output::text(&report::verbose_summary(reports));
+            } else if table.is_none() {
+                output::text(&report::summary(reports));
+            }
+            if let Some(table) = table {
+                output::text(&table.text(reports, output::table));
+            }
+        }
     }
     match &summary.page {
         Err(error) => {

@@ -50,10 +50,10 @@ pub struct Args {
     /// If the cluster does not come up, keep its containers, to look at their logs.
     #[arg(long)]
     keep: bool,
-    /// Exit with 31 if the agents are simulated, or `--from` may not come up on AWS.
+    /// Exit with 31 if the agents are simulated, a job needs an assumption, or `--from` may not come up on AWS.
     #[arg(long, value_parser = FalseyValueParser::new())]
     strict: bool,
-    /// Print each setting that differs from the configuration of `--from`.
+    /// Print each setting that differs from the configuration of `--from`, and each change to a job.
     #[arg(long, hide_short_help = true, value_parser = FalseyValueParser::new())]
     verbose: bool,
 }
@@ -100,7 +100,8 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         .as_ref()
         .map(|dir| args.boot.terraform(dir))
         .transpose()?;
-    let jobs = args.jobs.read()?;
+    let mut jobs = args.jobs.read()?;
+    jobs.files.check_for(&request, &[]).await?;
     let started = up::start(
         request,
         terraform.as_ref(),
@@ -118,9 +119,13 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         args.verbose,
         context.format,
     );
+    let mut weaknesses = Vec::from_iter(started.weakness());
+    if jobs.iter().any(|job| !job.assumptions.is_empty()) {
+        weaknesses.push(jobs::ASSUMED.to_owned());
+    }
     Ok(strict_exit(
         jobs::exit_code(&jobs),
-        started.weakness().as_slice(),
+        &weaknesses,
         args.strict,
     ))
 }
@@ -157,7 +162,7 @@ fn report(
         output::line(nomad_harness::target::docker::snapshot::NOTE);
     }
     for job in jobs {
-        output::lines(&job.text());
+        output::lines(&job.text(verbose));
     }
     let name = cluster.name();
     let argument = if name == names::default_cluster() {

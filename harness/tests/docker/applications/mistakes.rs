@@ -95,7 +95,7 @@ pub const CASES: &[Case] = &[
         jobs: &[("web", &[])],
         next: None,
         expected: Expected::Fails,
-        lines: &[&["HTTP 404", "`/health`", "web.nomad.hcl:20", "is green"]],
+        lines: &[&["HTTP 404"], &["warning: ", "`/health`", "web.nomad.hcl:20", "is green"]],
     },
     Case {
         name: "no-shutdown-delay",
@@ -134,8 +134,8 @@ pub const CASES: &[Case] = &[
         arguments: "job-rollout",
         jobs: &[("web", &[("update {", "update {\n auto_revert = true")])],
         next: Some(&[GIVES_UP_SOON, ("update {", "update {\n auto_revert = true\n canary = 1\n auto_promote = true"), ("/health", "/none"), (MORE, "env { V = 2 }")]),
-        expected: Expected::FailsIfCalm,
-        lines: &[&["the rollout of `web` failed", "never became healthy (next.hcl:25)"], &["deployment of version 1 is failed"]],
+        expected: Expected::Fails,
+        lines: &[&["fails its check `GET /none`", "HTTP 404", "next.hcl:25"]],
     },
     Case {
         name: "never-healthy",
@@ -146,7 +146,7 @@ pub const CASES: &[Case] = &[
         ],
         next: None,
         expected: Expected::Fails,
-        lines: &[&["exited with 3", "`no such table`", "broken.nomad.hcl:27"], &["Nomad restarted", "sick.nomad.hcl:16", "healthcheck"]],
+        lines: &[&["exited with 3", "`no such table`", "broken.nomad.hcl:27"], &["Nomad restarted", "sick.nomad.hcl:23", "healthcheck"]],
     },
     Case {
         name: "on-one-node",
@@ -167,7 +167,7 @@ pub const CASES: &[Case] = &[
     Case {
         name: "host-volume",
         arguments: "node-drain",
-        jobs: &[("web", &[SINGLE, VOLUME, MOUNT])],
+        jobs: &[("web", &[SINGLE, VOLUME, MOUNT, ("raw_exec", "exec")])],
         next: None,
         expected: Expected::Fails,
         lines: &[&["ran nowhere", "its host volume", "web.nomad.hcl:11"]],

@@ -14,6 +14,7 @@ crate::tests! {
     requests_follow_the_service_of_the_new_version: [Agents],
     a_scenario_runs_commands_only_if_that_is_allowed: [Agents],
     a_refused_registry_password_is_an_error: [Docker],
+    app_tests_a_folder_and_stops_at_a_mistake: [Agents],
 }
 
 /// A well-made job. Each mistake replaces a part of it.
@@ -110,15 +111,10 @@ async fn real_requests_and_the_users_check_decide() {
 
     let (code, text) = run(&sandbox, &rollout("http://web/orders")).await;
     assert_eq!(code, 30, "{text}");
+    assert_line(&text, &["failed: ", "HTTP 404"]);
     assert_line(
         &text,
-        &[
-            "failed: ",
-            "HTTP 404",
-            "`/health`",
-            "web.nomad.hcl:20",
-            "is green",
-        ],
+        &["warning: ", "`/health`", "web.nomad.hcl:20", "is green"],
     );
 }
 
@@ -196,7 +192,7 @@ async fn requests_follow_the_service_of_the_new_version() {
     ])
     .await;
     assert_eq!(code, 30, "{text}");
-    assert_line(&text, &["failed: ", "`web` answering `GET /`", "refused"]);
+    assert_line(&text, &["failed: ", "its service `web`"]);
 }
 
 async fn a_scenario_runs_commands_only_if_that_is_allowed() {
@@ -278,4 +274,28 @@ async fn a_refused_registry_password_is_an_error() {
     assert_eq!(code, 30, "{out}{err}");
     assert_line(&out, &["refuses the password of `shop`"]);
     assert!(!(out + &err).contains("hunter22"));
+}
+
+async fn app_tests_a_folder_and_stops_at_a_mistake() {
+    let sandbox = Sandbox::without_docker().await;
+    let template = "template {\n destination = \"local/a\"\n data = \"{{ with nomadVar \\\"nomad/jobs/web\\\" }}{{ .colour }}{{ end }}\"\n }";
+    job(&sandbox, "web", &[("# more", template)]);
+    let (code, text) = run(
+        &sandbox,
+        &["app", "--job=.", "--nomad-var=nomad/jobs/web:color=red"],
+    )
+    .await;
+    assert_eq!(code, 30, "{text}");
+    assert_line(&text, &["`colour`", "has only `color`", "web.nomad.hcl:34"]);
+    assert_line(&text, &["1 failed, 4 not run"]);
+
+    let (code, text) = run(
+        &sandbox,
+        &["app", "--job=.", "--var=requests=10", "--strict"],
+    )
+    .await;
+    assert_eq!(code, 31, "{text}");
+    assert_line(&text, &["web", "client-loss", "passed", "[1]"]);
+    assert_line(&text, &["5 passed, with 1 assumption"]);
+    assert_line(&text, &["`--strict`", "the assumptions above"]);
 }

@@ -44,13 +44,13 @@ async fn a_job_on_nomad_itself_uses_both_also_after_a_restart() {
     );
     up.args([
         "--vault-secret=kv/data/shop:password=sesame",
-        "--consul-key=shop/colour=blue",
+        "--vault-secret=kv/data/shop:user=ali",
         &format!("--job={HERE}/reader.nomad.hcl"),
     ]);
     let (code, out, err) = sandbox.texts(up).await;
     let mut said = out + &err;
     assert!(
-        code == 0 && said.contains("`shop/size`") && !said.contains("`shop/colour`"),
+        code == 0 && said.contains("`shop/size`") && !said.contains("`kv/data/shop`"),
         "{said}"
     );
 

@@ -1,5 +1,5 @@
 scenario "reads" {
-  description = "the job is in Consul's catalog, and has the given values and made-up ones for the rest"
+  description = "the job is in Consul's catalog, and has the given secret and made-up keys"
 
   needs {
     servers = 1
@@ -13,7 +13,7 @@ scenario "reads" {
     job       = "reader"
     port      = "http"
     instances = 1
-    version   = "SESAME made-up blue made-up"
+    version   = "SESAME ali made-up made-up"
     within    = "60s"
   }
   expect "consul_services" {

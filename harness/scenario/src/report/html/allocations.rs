@@ -1,4 +1,4 @@
-//! Shows the allocations of a run: a row in the timeline for each, the output of failed tasks, and all task events.
+//! Shows the allocations of a run: a row in the timeline for each, the output of their tasks, and all task events.
 
 use super::lanes::{dot_at, lane};
 use super::scale::Scale;
@@ -21,8 +21,24 @@ fn row(scale: Scale, alloc: &Allocation) -> String {
     };
     let mut inside = String::new();
     if let Some(start) = alloc.started_ms() {
-        inside.push_str(&bar("running", start, stop.max(start)));
-        inside.push_str(&bar("stopping", stop.max(start), end.max(start)));
+        let stop = stop.max(start);
+        let healthy = alloc
+            .healthy_ms
+            .filter(|_| !alloc.is_unhealthy)
+            .map(|at| at.clamp(start, stop));
+        inside.push_str(&bar(
+            if alloc.is_unhealthy {
+                "unhealthy"
+            } else {
+                "unchecked"
+            },
+            start,
+            healthy.unwrap_or(stop),
+        ));
+        if let Some(healthy) = healthy {
+            inside.push_str(&bar("running", healthy, stop));
+        }
+        inside.push_str(&bar("stopping", stop, end.max(start)));
     }
     for (name, task) in &alloc.tasks {
         let lives = task.lives();
@@ -54,7 +70,7 @@ fn row(scale: Scale, alloc: &Allocation) -> String {
     )
 }
 
-pub(super) fn failed_tasks(all: &[Allocation]) -> String {
+pub(super) fn outputs(all: &[Allocation]) -> String {
     let mut inside = String::new();
     for alloc in all {
         for (name, task) in &alloc.tasks {
@@ -77,7 +93,7 @@ pub(super) fn failed_tasks(all: &[Allocation]) -> String {
     if inside.is_empty() {
         inside
     } else {
-        section("Last output of the tasks that failed", &inside)
+        section("Last output of the tasks", &inside)
     }
 }
 

@@ -9,7 +9,7 @@ pub(super) fn head(report: &Report) -> String {
     let mut html = format!(
         "<header class=\"hero {verdict}\">\n<p class=\"verdict\">{verdict}</p>\n<h1>{}</h1>\n\
          <p class=\"lead\">{}</p>\n",
-        escaped(&report.scenario),
+        escaped(&report.title()),
         escaped_with_code(&report.description),
         verdict = report.verdict,
     );
@@ -27,9 +27,11 @@ pub(super) fn head(report: &Report) -> String {
             escaped_with_code(reason)
         ));
     }
+    html.push_str(&details_of_cause(report));
     for (kind, class, label) in [
         (Note::Also, "why", "Also"),
         (Note::Warning, "why inconclusive", "Warning"),
+        (Note::Assumed, "why inconclusive", "Assumed"),
         (Note::Tested, "why skipped", "Tested"),
     ] {
         for text in kind.all(report).map(escaped_with_code) {
@@ -60,6 +62,30 @@ pub(super) fn head(report: &Report) -> String {
     html
 }
 
+/// Returns the lines of the job's file that the reason names, and what was seen of the instance.
+fn details_of_cause(report: &Report) -> String {
+    let mut lines = Vec::new();
+    for (place, text) in Note::lines(&report.notes) {
+        let text = if text.is_empty() {
+            "(not shown, because it may have a secret)".to_owned()
+        } else {
+            format!("<mark>{}</mark>", escaped(text))
+        };
+        lines.push(format!("{} | {text}", escaped(place)));
+    }
+    lines.extend(
+        report
+            .notes
+            .iter()
+            .filter(|note| matches!(Note::of(note), Some(Note::Seen | Note::Output)))
+            .map(|note| escaped(note)),
+    );
+    if lines.is_empty() {
+        return String::new();
+    }
+    format!("<pre>{}</pre>\n", lines.join("\n"))
+}
+
 /// Returns warnings about simulated and emulated agents.
 pub(super) fn banners(report: &Report) -> String {
     let mut html = String::new();
@@ -84,13 +110,21 @@ pub(super) fn banners(report: &Report) -> String {
 }
 
 fn facts(report: &Report) -> Vec<(&'static str, String)> {
-    let count = |role| report.agents.iter().filter(|one| one.role == role).count();
+    let count = |role| match report
+        .agents
+        .iter()
+        .filter(|agent| agent.role == role)
+        .count()
+    {
+        1 => format!("1 {role}"),
+        count => format!("{count} {role}s"),
+    };
     let mut facts = vec![("Engine", report.engine_label.clone())];
     if !report.agents.is_empty() {
         facts.push(("Architecture", report.arch_label()));
     }
     let size = format!(
-        "{} ({} servers, {} clients)",
+        "{} ({}, {})",
         report.cluster,
         count(Role::Server),
         count(Role::Client)

@@ -22,6 +22,9 @@ pub fn to_index(runs: &[(&Report, Option<String>)]) -> String {
             ""
         },
     );
+    if let Some(table) = crate::report::app::AppTable::of(reports.clone()) {
+        return page(&format!("Rehearsal: {tally}"), &(body + &table.html(runs)));
+    }
     body.push_str("<section class=\"runs\">\n");
     // Failed and inconclusive runs come first.
     let mut runs: Vec<_> = runs.iter().collect();
@@ -53,7 +56,7 @@ fn card(report: &Report, address: Option<&str>) -> String {
         "<{tag} class=\"card run {verdict}\"{link}><span class=\"pill\">{verdict}</span>\
          <b>{}</b><span class=\"took\">{}</span><span class=\"on\">{}{} · seed {}</span>{why}\
          </{tag}>\n",
-        escaped(&report.scenario),
+        escaped(&report.title()),
         format_ms(report.took_ms),
         escaped(&report.engine_label),
         escaped(&arch),

@@ -50,7 +50,9 @@ const LEGEND: &str = "<p class=\"legend\"><span><i class=\"leader\"></i>leader</
     <span><i class=\"silent\"></i>silent or down</span>\
     <span><i class=\"fault\"></i>fault</span>\
     <span><i class=\"leaderless\"></i>no leader</span></p>\n\
-    <p class=\"legend\"><span><i class=\"running\"></i>allocation runs</span>\
+    <p class=\"legend\"><span><i class=\"running\"></i>allocation is healthy</span>\
+    <span><i class=\"unchecked\"></i>runs, not called healthy</span>\
+    <span><i class=\"unhealthy\"></i>is unhealthy</span>\
     <span><i class=\"stopping\"></i>is being stopped</span>\
     <span><i class=\"waiting\"></i>task waits for its restart</span>\
     <span><i class=\"dot\"></i>another leader, or a change of an allocation or task</span>\

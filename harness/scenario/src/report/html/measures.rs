@@ -21,6 +21,41 @@ pub(super) fn measures(all: &[Measure]) -> String {
     html
 }
 
+/// The measurements whose names alone say too little. A name may begin with that of a job or a region.
+const LABELS: [(&str, &str); 19] = [
+    ("deploy_ms", "first deployment"),
+    ("rollout_ms", "rollout"),
+    ("drain_ms", "drain"),
+    ("leaderless_ms", "time without a leader"),
+    ("node_down_ms", "until the node is reported down"),
+    ("node_ready_again_ms", "until the node is ready again"),
+    ("replaced_ms", "until it is replaced"),
+    ("voter_again_ms", "until the server votes again"),
+    ("request_ms_p50", "median request"),
+    ("request_ms_p99", "99 % of requests within"),
+    ("write_ms_p50", "median write"),
+    ("write_ms_p99", "99 % of writes within"),
+    ("service_gap_ms", "longest time without an answer"),
+    ("write_gap_ms", "longest time without a write"),
+    ("healthy_least", "fewest healthy instances"),
+    ("replacing_most", "most instances replaced at once"),
+    ("requests_answered", "requests answered"),
+    ("requests_lost", "requests lost"),
+    ("requests_lost_to_stops", "requests lost to stops"),
+];
+
+fn label(name: &str) -> String {
+    for (ending, label) in LABELS {
+        if name == ending {
+            return label.to_owned();
+        }
+        if let Some(owner) = name.strip_suffix(&format!("_{ending}")) {
+            return format!("{owner}: {label}");
+        }
+    }
+    name.trim_end_matches("_ms").replace('_', " ")
+}
+
 fn is_limited(measure: &Measure) -> bool {
     measure.at_most.is_some() || measure.at_least.is_some()
 }
@@ -33,8 +68,9 @@ fn row(measure: &Measure) -> String {
         (true, false) => "beyond",
     };
     format!(
-        "<div class=\"measure {class}\"><span class=\"name\">{}</span>\
+        "<div class=\"measure {class}\"><span class=\"name\">{}<small>{}</small></span>\
          <span class=\"value\">{}</span><span class=\"limit\">{}</span>{}</div>\n",
+        escaped(&label(&measure.name)),
         escaped(&measure.name),
         format_value(measure, measure.value),
         limits(measure),

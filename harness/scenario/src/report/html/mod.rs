@@ -8,7 +8,7 @@ mod lanes;
 mod measures;
 mod page;
 mod scale;
-mod tables;
+pub(super) mod tables;
 
 use super::Report;
 use super::allocations::Allocation;
@@ -27,7 +27,7 @@ pub(crate) fn with_allocations(report: &Report, timeline: &Timeline, all: &[Allo
     let mut body = head::head(report);
     body.push_str(&measures::measures(&report.measures));
     body.push_str(&lanes::timeline(report, timeline, all));
-    body.push_str(&allocations::failed_tasks(all));
+    body.push_str(&allocations::outputs(all));
     body.push_str(&tables::steps(report));
     body.push_str(&tables::elections(timeline));
     body.push_str(&tables::deployments(timeline));
@@ -37,7 +37,9 @@ pub(crate) fn with_allocations(report: &Report, timeline: &Timeline, all: &[Allo
     body.push_str(&tables::events(timeline));
     let title = format!(
         "{}: {} ({})",
-        report.scenario, report.verdict, report.engine_label
+        report.title(),
+        report.verdict,
+        report.engine_label
     );
     page(&title, &body)
 }

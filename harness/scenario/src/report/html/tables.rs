@@ -92,7 +92,7 @@ pub(super) fn notes(report: &Report) -> String {
         .notes
         .iter()
         // The others are in the head of the page.
-        .filter(|note| Note::of(note).is_none())
+        .filter(|note| matches!(Note::of(note), None | Some(Note::Changed)))
         .map(|note| escaped_with_code(note))
         .collect();
     if let Some(evidence) = &report.evidence {
@@ -181,11 +181,11 @@ pub(super) fn kind_name(kind: Kind) -> String {
     word.as_str().unwrap_or_default().to_owned()
 }
 
-pub(super) fn section(title: &str, inside: &str) -> String {
+pub(crate) fn section(title: &str, inside: &str) -> String {
     format!("<section class=\"card\">\n<h2>{title}</h2>\n{inside}</section>\n")
 }
 
-pub(super) fn table(head: &[&str], rows: &str) -> String {
+pub(crate) fn table(head: &[&str], rows: &str) -> String {
     let head: String = head.iter().map(|cell| format!("<th>{cell}</th>")).collect();
     format!(
         "<div class=\"wide\"><table>\n<thead><tr>{head}</tr></thead>\n<tbody>\n{rows}</tbody>\n\

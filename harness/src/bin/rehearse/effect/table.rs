@@ -79,7 +79,7 @@ pub(super) const RULES: &[Rule] = &[
     Rule {
         commands: &["run"],
         when: Invocation::is_live,
-        options: These(&["nomad-var host-volume"]),
+        options: These(&["nomad-var host-volume acl-policy fact"]),
         why: "on a live cluster, where jobs run as written and get no values or volumes from rehearse",
     },
     Rule {
@@ -201,8 +201,14 @@ pub(super) const RULES: &[Rule] = &[
     Rule {
         commands: &["up"],
         when: |given| !given.has("from"),
-        options: These(&[TERRAFORM, BOOT, "var verbose"]),
+        options: These(&[TERRAFORM, BOOT, "var"]),
         why: "without `--from`",
+    },
+    Rule {
+        commands: &["up"],
+        when: |given| !given.has("from job"),
+        options: These(&["verbose"]),
+        why: "without `--from` or `--job`",
     },
     Rule {
         commands: &["up"],
@@ -355,7 +361,7 @@ pub(super) const WITHOUT_RULE: &[(&str, &str)] = &[
     ("up", "target timeout from snapshot keep strict"),
     (
         "up",
-        "job job-var job-var-file real-only nomad-var host-volume job-timeout",
+        "job job-var job-var-file real-only nomad-var host-volume acl-policy fact job-timeout",
     ),
     ("up", AGENTS),
     ("up", PROGRAM),
@@ -378,7 +384,7 @@ pub(super) const WITHOUT_RULE: &[(&str, &str)] = &[
     ),
     (
         "job run",
-        "cluster var var-file timeout nomad-var host-volume real-only",
+        "cluster var var-file timeout nomad-var host-volume acl-policy fact real-only",
     ),
     ("job status", "cluster"),
     ("job logs", "cluster task follow tail"),

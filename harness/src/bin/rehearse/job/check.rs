@@ -28,7 +28,7 @@ use crate::plan::pairs;
   rehearse job check jobs/*.nomad.hcl --nomad-version 1.3.0
   rehearse job check jobs/ingress.nomad.hcl --with terraform --with-var raw_exec=true")]
 pub struct Args {
-    /// Job files: HCL, or JSON as for `nomad job run -json`. Also `-` for standard input, a Terraform folder with
+    /// Job files or their folders: HCL, or JSON as for `nomad job run -json`. Also `-` for standard input, a Terraform folder with
     /// `nomad_job` resources, or the folder of a Nomad Pack.
     #[arg(required = true)]
     files: Vec<PathBuf>,

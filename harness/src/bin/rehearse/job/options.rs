@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use nomad_harness::failure::Failure;
-use nomad_harness::from::values::terraform_environment;
+
 use nomad_harness::jobs::launch::Given;
 use nomad_harness::jobs::{Files, Jobs, Watched};
 use nomad_harness::own_job::{Application, UserRequest};
@@ -15,9 +15,9 @@ use super::variables;
 /// Options that name the user's own job files.
 #[derive(clap::Args)]
 struct FileArgs {
-    /// Run this job file on the cluster. May be repeated. It can also be a pattern such as
+    /// Run this job file, or those in this folder. May be repeated. It can also be a pattern such as
     /// `jobs/*.nomad.hcl`, `-` for standard input, a Terraform folder with `nomad_job` resources, or the
-    /// folder of a Nomad Pack. A stand-in replaces what the cluster does not offer, and each change is printed.
+    /// folder of a Nomad Pack. What must be assumed about production is printed.
     #[arg(long = "job", value_name = "PATTERN")]
     job_files: Vec<String>,
     /// Set a variable of the job files. May be repeated.
@@ -27,13 +27,20 @@ struct FileArgs {
     #[arg(long, requires = "job_files", value_name = "FILE")]
     job_var_file: Vec<PathBuf>,
     /// Set a key of a Nomad variable that the jobs' templates or programs read. May be repeated.
-    /// Values that templates need but that are not set are made up.
+    /// If you set none, those that templates need are made up.
     #[arg(long, requires = "job_files", value_name = "PATH:KEY=VALUE")]
     nomad_var: Vec<String>,
     /// The clients that have a host volume of the jobs, e.g. `data=client-1,client-2` or `data=all`. May be
     /// repeated [default: one client].
     #[arg(long, requires = "job_files", value_name = "NAME=CLIENTS")]
     host_volume: Vec<String>,
+    /// Attach the ACL policy in this file to a job. May be repeated.
+    #[arg(long, requires = "job_files", value_name = "JOB=FILE")]
+    acl_policy: Vec<String>,
+    /// Confirm an assumption that no run can test, e.g. `namespace=shop`. The assumption names the value. May be
+    /// repeated.
+    #[arg(long, requires = "job_files", value_name = "FACT")]
+    fact: Vec<String>,
     /// Refuse jobs that would need a stand-in.
     #[arg(long, requires = "job_files")]
     real_only: bool,
@@ -41,14 +48,15 @@ struct FileArgs {
 
 impl FileArgs {
     fn given(&self) -> Result<Given, Failure> {
-        Ok(Given {
-            values: variables::values(&self.job_var, &self.job_var_file)?,
-            variables: variables::values_by_path("--nomad-var", &self.nomad_var)?,
-            real_only: self.real_only,
-            volume_clients: variables::volume_clients(&self.host_volume)?,
-            terraform_environment: terraform_environment(),
-            ..Given::default()
-        })
+        let mut given = variables::given(
+            &self.nomad_var,
+            &self.host_volume,
+            &self.acl_policy,
+            self.real_only,
+        )?;
+        given.values = variables::values(&self.job_var, &self.job_var_file)?;
+        given.production.facts.clone_from(&self.fact);
+        Ok(given)
     }
 }
 
@@ -103,6 +111,10 @@ pub struct WatchArgs {
 }
 
 impl WatchArgs {
+    pub fn has_jobs(&self) -> bool {
+        !self.files.job_files.is_empty()
+    }
+
     /// Finds the jobs, if any were named.
     pub fn read(&self, existing_cluster: bool) -> Result<Option<Watched>, Failure> {
         let names = &self.files.job_files;
@@ -115,10 +127,10 @@ impl WatchArgs {
             request.map_err(|why| Failure::input(format!("`--request {url}`: {why}")))
         };
         let tests = Application {
-            jobs: Vec::new(),
             requests: self.request.iter().map(request).collect::<Result<_, _>>()?,
             check: self.check.clone(),
             aim: self.aim.clone(),
+            ..Application::default()
         };
         let new_version = self.new_version.as_deref();
         Watched::find(

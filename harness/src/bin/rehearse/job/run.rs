@@ -2,12 +2,12 @@
 
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use nomad_harness::failure::Failure;
-use nomad_harness::from::values::terraform_environment;
-use nomad_harness::jobs::launch::{self, Given, Site, running_server};
-use nomad_harness::jobs::{Ending, UserJob, ValuesFor};
+
+use nomad_harness::jobs::launch::{self, Site, running_server};
+use nomad_harness::jobs::{Candidate, Ending, Files, Jobs, UserJob, ValuesFor, exit_code};
 use nomad_harness::nomad::Api;
 use nomad_harness::scenario::duration_or_seconds;
 use nomad_harness::target::Target as _;
@@ -31,7 +31,7 @@ use crate::output;
   rehearse job run jobs/whoami.nomad.hcl
   rehearse job run jobs/canary.nomad.hcl -var version=2 --cluster demo")]
 pub struct Args {
-    /// The job file; `-` for standard input.
+    /// The job file, or a folder with several; `-` for standard input.
     file: PathBuf,
     /// The cluster.
     #[arg(long, value_name = "NAME", default_value = names::default_cluster())]
@@ -48,6 +48,12 @@ pub struct Args {
     /// repeated [default: one client].
     #[arg(long, value_name = "NAME=CLIENTS")]
     host_volume: Vec<String>,
+    /// Attach the ACL policy in this file to a job. May be repeated.
+    #[arg(long, value_name = "JOB=FILE")]
+    acl_policy: Vec<String>,
+    /// Confirm an assumption that no run can test, e.g. `namespace=shop`. May be repeated.
+    #[arg(long, value_name = "FACT")]
+    fact: Vec<String>,
     /// Refuse the job if it would need a stand-in.
     #[arg(long)]
     real_only: bool,
@@ -63,33 +69,77 @@ pub async fn api(name: &str, context: &Context) -> Result<(DockerCluster, Api), 
 
 /// Runs the command.
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
-    let given = Given {
-        values: args.variables.values()?,
-        variables: super::variables::values_by_path("--nomad-var", &args.nomad_var)?,
-        real_only: args.real_only,
-        volume_clients: super::variables::volume_clients(&args.host_volume)?,
-        terraform_environment: terraform_environment(),
-        ..Given::default()
+    let mut given = super::variables::given(
+        &args.nomad_var,
+        &args.host_volume,
+        &args.acl_policy,
+        args.real_only,
+    )?;
+    given.values = args.variables.values()?;
+    given.production.facts = args.fact;
+    let values_for = if args.file.is_dir() {
+        ValuesFor::SeveralJobs
+    } else {
+        ValuesFor::OneJob
     };
-    let Ok([job]) = <[_; 1]>::try_from(UserJob::read(&args.file, &given, ValuesFor::OneJob)?)
-    else {
-        let folder = args.file.display();
-        return Err(Failure::input(format!("`{folder}` has several jobs"))
-            .hint(format!("rehearse up --job {folder}")));
+    let files = Files {
+        jobs: UserJob::read(&args.file, &given, values_for)?,
+        given,
     };
     let name = context.or_only_cluster(args.cluster.clone());
     if let Err(broken) = context.check_complete(&name).await {
         output::message(&format!("warning: {}", broken.one_line()));
     }
     let cluster = context.open(&name).await?;
+    if files.jobs.len() > 1 {
+        let outcomes = Jobs {
+            files,
+            within: args.timeout,
+        }
+        .start(&cluster, &output::progress)
+        .await?;
+        for outcome in &outcomes {
+            output::lines(&outcome.text(true));
+        }
+        return Ok(exit_code(&outcomes).into());
+    }
     let site = Site::look(&cluster, args.timeout, &output::progress).await?;
-    launch::provide_given(&site, &given.variables).await?;
-    let mut adapted = launch::adapted(&site, &job, &given).await?;
-    launch::provide(&site, &mut adapted, &given).await?;
-    for difference in &adapted.differences {
+    let candidate = files.fitted(&site, &[]).await?.remove(0)?;
+    for difference in candidate.fitted.changes.differences() {
         output::line(&format!("changed here: {difference}"));
     }
-    let launched = launch::register(&site, job.name(), &adapted).await?;
+    for assumption in candidate.assumptions(&files.given) {
+        output::line(&format!("assumed: {assumption}"));
+    }
+    let began = Instant::now();
+    let exit = if candidate.mistakes().is_empty() {
+        follow(&site, files.jobs[0].name(), &candidate, args.timeout).await?
+    } else {
+        Exit::Failed
+    };
+    if exit != Exit::Passed
+        && let Some((cause, details)) = candidate
+            .explain(&site, &files.given, began.elapsed())
+            .await
+    {
+        output::line(&cause);
+        for line in details {
+            output::line(&line);
+        }
+    }
+    Ok(exit.into())
+}
+
+/// Registers a job, and prints what happens to it.
+async fn follow(
+    site: &Site<'_>,
+    file: &str,
+    Candidate {
+        fitted: adapted, ..
+    }: &Candidate,
+    timeout: Duration,
+) -> Result<Exit, Failure> {
+    let launched = launch::register(site, file, adapted).await?;
     let (id, version) = (&launched.job.id, launched.job.version);
     output::line(&format!("job `{id}`: version {version}"));
     let warnings = launch::warnings(&launched.reply);
@@ -98,9 +148,9 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     }
     if launched.reply.eval_id.is_empty() {
         output::text("registered: it runs on its schedule, or when it is dispatched");
-        return Ok(ExitCode::SUCCESS);
+        return Ok(Exit::Passed);
     }
-    let followed = launch::follow(&site, &launched, args.timeout, output::line).await;
+    let followed = launch::follow(site, &launched, timeout, output::line).await;
     let code = match followed.map(|(ending, _)| ending) {
         Ok(Ending::Succeeded) => {
             if !adapted.stand_ins.is_empty() {
@@ -109,13 +159,13 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
                     "warning: `{tasks}` ran as stand-ins: this does not test their own programs"
                 ));
             }
-            return Ok(ExitCode::SUCCESS);
+            return Ok(Exit::Passed);
         }
         Ok(Ending::WaitsForPromotion) => {
             output::line(&format!(
                 "the canaries are healthy; to update the other instances: rehearse job promote {id}"
             ));
-            return Ok(ExitCode::SUCCESS);
+            return Ok(Exit::Passed);
         }
         Ok(Ending::Failed) => Exit::Failed,
         Err(why) => {
@@ -123,8 +173,5 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
             Exit::Inconclusive
         }
     };
-    if let Some(line) = launch::last_output(&site, id, &given).await {
-        output::line(&line);
-    }
-    Ok(ExitCode::from(code))
+    Ok(code)
 }

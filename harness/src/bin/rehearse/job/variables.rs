@@ -6,6 +6,8 @@ use std::path::PathBuf;
 use agent::jobspec::Values;
 use nomad_harness::adapt::Variables;
 use nomad_harness::failure::Failure;
+use nomad_harness::from::values::terraform_environment;
+use nomad_harness::jobs::launch::Given;
 use nomad_harness::jobs::read_values;
 
 /// Options that set the variables of a job.
@@ -39,7 +41,7 @@ pub fn values(vars: &[String], var_files: &[PathBuf]) -> Result<Values, Failure>
 }
 
 /// Parses the clients of host volumes: `NAME=CLIENT,CLIENT`.
-pub fn volume_clients(texts: &[String]) -> Result<BTreeMap<String, Vec<String>>, Failure> {
+fn volume_clients(texts: &[String]) -> Result<BTreeMap<String, Vec<String>>, Failure> {
     let split = |clients: String| {
         clients
             .split(',')
@@ -71,6 +73,31 @@ pub fn values_by_path(option: &str, texts: &[String]) -> Result<Variables, Failu
         items.insert(key.to_owned(), value.to_owned());
     }
     Ok(variables)
+}
+
+/// Reads the options that all commands with jobs have.
+pub fn given(
+    nomad_vars: &[String],
+    host_volumes: &[String],
+    policies: &[String],
+    real_only: bool,
+) -> Result<Given, Failure> {
+    let mut given = Given {
+        no_stand_ins: real_only.then_some("`--real-only` allows no stand-ins"),
+        terraform_environment: terraform_environment(),
+        ..Given::default()
+    };
+    given.production.variables = values_by_path("--nomad-var", nomad_vars)?;
+    given.production.volume_clients = volume_clients(host_volumes)?;
+    for text in policies {
+        let (job, file) = text.split_once('=').ok_or_else(|| {
+            Failure::input(format!(
+                "invalid `--acl-policy {text}`: expected `JOB=FILE`"
+            ))
+        })?;
+        given.add_policy(job, file.as_ref())?;
+    }
+    Ok(given)
 }
 
 #[cfg(test)]

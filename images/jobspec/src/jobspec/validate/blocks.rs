@@ -84,6 +84,19 @@ impl JobFileBlock {
         self.blocks.get(name)?.first()
     }
 
+    /// Returns its nested blocks, in one list for each type.
+    #[doc(hidden)]
+    pub fn blocks_by_type(&self) -> impl Iterator<Item = &[JobFileBlock]> {
+        self.blocks.values().map(Vec::as_slice)
+    }
+
+    #[doc(hidden)]
+    pub fn attribute_places(&self) -> impl Iterator<Item = (&str, usize)> {
+        self.attributes
+            .iter()
+            .map(|attribute| (attribute.name.as_str(), attribute.at))
+    }
+
     fn attribute(&self, name: &str) -> Option<&Attribute> {
         self.attributes.iter().find(|one| one.name == name)
     }

@@ -1,0 +1,149 @@
+//! Checks, in a group as it is written, that the address of each service leads to a task. Its network is replaced
+//! afterwards, which would hide that it does not.
+
+use serde_json::Value;
+
+use super::json::{blocks, list, list_mut, ports, remove_fields, services, tasks, text};
+use super::tasks::DOCKER;
+use super::{Changes, Fact, Spot};
+
+/// Docker refuses these for a container that joins the network of another.
+const OF_OWN_NETWORK: [&str; 3] = ["dns_servers", "hostname", "mac_address"];
+
+/// Also gives each service and check the address of its client.
+pub(super) fn fit(group: &mut Value, changes: &mut Changes) {
+    for (spot, service) in services(group) {
+        // Its address is that of another machine, or of a proxy.
+        if !text(service, "Address").is_empty() || !service["Connect"].is_null() {
+            continue;
+        }
+        let label = text(service, "PortLabel");
+        check_address(group, service, &spot, label, changes);
+        if has_inner_address(service) {
+            let name = text(service, "Name");
+            changes.assume(
+                spot.join("address_mode"),
+                Fact::Route(name.to_owned()),
+                format!("service `{name}`: has the address of its client, not of its container"),
+            );
+        }
+        for (spot, check) in blocks(service, &spot, "Checks", "check") {
+            let own_label = Some(text(check, "PortLabel")).filter(|own| !own.is_empty());
+            if check["Type"] != "script"
+                && (own_label.is_some() || has_inner_address(check) != has_inner_address(service))
+            {
+                check_address(group, check, &spot, own_label.unwrap_or(label), changes);
+            }
+        }
+    }
+    if has_own_network(group) {
+        check_containers(group, changes);
+    }
+    use_client_address(group);
+    list_mut(group, "Tasks")
+        .iter_mut()
+        .for_each(use_client_address);
+}
+
+fn has_own_network(group: &Value) -> bool {
+    !matches!(text(&group["Networks"][0], "Mode"), "" | "host")
+}
+
+fn has_inner_address(service_or_check: &Value) -> bool {
+    matches!(
+        text(service_or_check, "AddressMode"),
+        "alloc" | "alloc_ipv6" | "driver"
+    )
+}
+
+fn check_address(
+    group: &Value,
+    service_or_check: &Value,
+    spot: &Spot,
+    label: &str,
+    changes: &mut Changes,
+) {
+    if text(service_or_check, "AddressMode").starts_with("alloc") && !has_own_network(group) {
+        changes.mistake(spot.join("address_mode"), "`address_mode = \"alloc\"` needs a network in mode `bridge`: in mode `host`, an allocation has no address");
+    }
+    if has_inner_address(service_or_check) {
+        return;
+    }
+    let mut lasting: Vec<_> = tasks(group)
+        .filter(|(_, task)| task["Lifecycle"].is_null() || task["Lifecycle"]["Sidecar"] == true)
+        .collect();
+    lasting.sort_by_key(|(_, task)| !task["Lifecycle"].is_null());
+    let are_isolated = lasting.iter().all(|(_, task)| {
+        task["Driver"] == DOCKER
+            && matches!(
+                text(&task["Config"], "network_mode"),
+                "" | "bridge" | "default"
+            )
+            && list(&task["Resources"], "Networks").is_empty()
+    });
+    if ports(group).any(|port| port["Label"] == label) {
+        let is_published = lasting.iter().any(|(_, task)| {
+            list(&task["Config"], "ports")
+                .iter()
+                .any(|port| port == label || port.to_string().contains("${"))
+        });
+        if let Some((task, _)) = lasting.first()
+            && are_isolated
+            && !has_own_network(group)
+            && !is_published
+        {
+            changes.mistake(task.join("config.ports"), format!("port `{label}` is not in `ports` of any task, so no request reaches a container"));
+        }
+    } else if let Ok(number) = label.parse::<u64>()
+        && (are_isolated || has_own_network(group))
+        && !ports(group).any(|port| port["Value"] == number)
+    {
+        changes.mistake(spot.join("port"), format!("port {number} is one of the client, which does not lead into the task's network: use the label of a port"));
+    }
+}
+
+/// Checks that the containers of a group with its own network can join it.
+fn check_containers(group: &Value, changes: &mut Changes) {
+    for (spot, task) in tasks(group).filter(|(_, task)| task["Driver"] == DOCKER) {
+        let (spot, config) = (spot.join("config"), &task["Config"]);
+        let mode = text(config, "network_mode");
+        let has_ports = ports(group).next().is_some()
+            && (list(group, "Tasks").len() == 1 || !list(config, "ports").is_empty());
+        if mode.is_empty() {
+            for key in OF_OWN_NETWORK
+                .into_iter()
+                .filter(|key| !config[key].is_null())
+            {
+                changes.mistake(spot.join(key), format!("Docker refuses `{key}` for a container in the network of its group: set it in the group's `network`"));
+            }
+        } else if has_ports {
+            changes.mistake(spot.join("network_mode"), format!("`network_mode = \"{mode}\"` takes the container out of the group's network, to which its ports lead"));
+        } else {
+            changes.assume(
+                spot.join("network_mode"),
+                Fact::Network(mode.to_owned()),
+                "`network_mode`: replaced by the group's network",
+            );
+        }
+    }
+}
+
+fn use_client_address(owner: &mut Value) {
+    let mut labels = Vec::new();
+    let mut change = |service_or_check: &mut Value| {
+        if has_inner_address(service_or_check) {
+            remove_fields(service_or_check, &["AddressMode"]);
+            labels.push(text(service_or_check, "PortLabel").to_owned());
+        }
+    };
+    for service in list_mut(owner, "Services") {
+        change(service);
+        list_mut(service, "Checks").iter_mut().for_each(&mut change);
+    }
+    for label in labels
+        .iter()
+        .filter(|label| !label.is_empty() && label.parse::<u16>().is_err())
+    {
+        super::containers::publish_mapped_port(owner, label);
+    }
+}

@@ -1,0 +1,69 @@
+//! The three types of changes to a job. [`Changes`] has no way to record one without its type.
+
+use super::{Difference, Fact, Spot};
+
+/// What a change means for a verdict.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ChangeKind {
+    /// It cannot hide a mistake.
+    Harmless,
+    /// The job works only if this is true in production.
+    Assumption(Fact),
+    /// The job can work on no cluster, or contradicts what the user gave.
+    Mistake,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Change {
+    pub kind: ChangeKind,
+    pub spot: Spot,
+    /// What is different here, or what is wrong. It is empty if the job runs as written.
+    pub what: String,
+}
+
+/// All changes to one job.
+#[derive(Clone, Debug, Default)]
+pub struct Changes(Vec<Change>);
+
+impl Changes {
+    pub fn harmless(&mut self, owner: &str, what: impl Into<String>) {
+        self.add(ChangeKind::Harmless, Spot::new(owner, ""), what.into());
+    }
+
+    pub fn assume(&mut self, spot: Spot, fact: Fact, what: impl Into<String>) {
+        self.add(ChangeKind::Assumption(fact), spot, what.into());
+    }
+
+    pub fn mistake(&mut self, spot: Spot, why: impl Into<String>) {
+        self.add(ChangeKind::Mistake, spot, why.into());
+    }
+
+    fn add(&mut self, kind: ChangeKind, spot: Spot, what: String) {
+        let change = Change { kind, spot, what };
+        if !self.0.contains(&change) {
+            self.0.push(change);
+        }
+    }
+
+    pub fn all(&self) -> &[Change] {
+        &self.0
+    }
+
+    /// Returns how the job on the cluster differs from its file.
+    pub fn differences(&self) -> Vec<Difference> {
+        let mut differences = Vec::new();
+        for change in &self.0 {
+            let difference = Difference {
+                place: change.spot.owner.clone(),
+                what: change.what.clone(),
+            };
+            if change.kind != ChangeKind::Mistake
+                && !change.what.is_empty()
+                && !differences.contains(&difference)
+            {
+                differences.push(difference);
+            }
+        }
+        differences
+    }
+}

@@ -1,0 +1,133 @@
+//! Everything that a run may have to assume about production, and the option with which the user supplies it.
+
+use crate::escape;
+
+/// Something that must be true in production.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Fact {
+    Enterprise,
+    Hcl1,
+    Rendered,
+    Region(String),
+    Namespace(String),
+    Datacenter(String),
+    NodePool(String),
+    /// The attribute, the operator and the value.
+    Constraint([String; 3]),
+    Clients(u64),
+    /// The name of a resource, and how much of it one instance needs.
+    Size(&'static str, u64),
+    FreePort(u64),
+    SeparateJobs(String),
+    Network(String),
+    Dns,
+    Route(String),
+    DockerOption(String),
+    Login(String),
+    HostPath(String),
+    HostVolume(String),
+    Storage(String),
+    Exec,
+    Chroot(String),
+    User(String),
+    /// The `uid` or `gid` of a template.
+    Owner(u64),
+    /// Why a task cannot run its own program here.
+    Program(String),
+    Download,
+    Check(String),
+    Connect,
+    Consul,
+    Vault,
+    VaultRole(String),
+    VaultEngine(String),
+    /// What simulated agents leave out.
+    NotSimulated(String),
+    JobVariable(String),
+    Variable(String),
+    Secret(String),
+    Key(String),
+    /// The job, and the path of a variable.
+    Policy(String, String),
+    Service(String),
+}
+
+/// How the user replaces an assumption by the truth.
+enum Supply {
+    /// With this option, the run tests it.
+    Option(String),
+    /// No run can test it, so the user confirms it with this value of `--fact`.
+    Confirm(String),
+}
+
+impl Fact {
+    #[rustfmt::skip]
+    fn describe(&self) -> (String, Supply) {
+        use Supply::{Confirm, Option};
+        match self {
+            Self::Enterprise => ("production runs Nomad Enterprise".into(), Confirm("enterprise".into())),
+            Self::Hcl1 => ("you submit this file with `-hcl1`, to Nomad 1.8 or older".into(), Confirm("hcl1".into())),
+            Self::Rendered => ("the `[[ ]]` in this file need no rendering".into(), Confirm("rendered".into())),
+            Self::Region(name) => (format!("production is the region `{name}`"), Option(format!("--region {name}"))),
+            Self::Namespace(name) => (format!("the namespace `{name}` exists"), Confirm(format!("namespace={name}"))),
+            Self::Datacenter(name) => (format!("there are clients in the datacenter `{name}`"), Confirm(format!("datacenter={name}"))),
+            Self::NodePool(name) => (format!("there are clients in the node pool `{name}`"), Confirm(format!("node-pool={name}"))),
+            Self::Constraint([attribute, operator, value]) => (
+                format!("there are clients with `{}`", format!("{attribute} {operator} {value}").trim()),
+                Confirm(format!("{}{operator}{value}", attribute.trim_matches(['$', '{', '}']))),
+            ),
+            Self::Clients(count) => (format!("{count} clients can run this group, one for each instance"), Option(format!("--clients {count}"))),
+            Self::Size(name, amount) => (format!("clients have room for `{name} = {amount}`"), Confirm(format!("{name}={amount}"))),
+            Self::FreePort(port) => (format!("enough clients have port {port} free, although others use it"), Confirm(format!("free-port={port}"))),
+            Self::SeparateJobs(id) => (format!("the jobs called `{id}` are for different clusters, so that neither replaces the other"), Confirm(format!("separate-jobs={id}"))),
+            Self::Network(name) => (format!("clients have the network `{name}`, and the job works in it"), Confirm(format!("network={name}"))),
+            Self::Dns => ("the name servers in `dns` answer".into(), Confirm("dns".into())),
+            Self::Route(name) => (format!("other machines reach service `{name}` at the address of its container"), Confirm(format!("route={name}"))),
+            Self::DockerOption(name) => (format!("clients allow and support `{name}`, which was not tested"), Confirm(format!("docker={name}"))),
+            Self::Login(user) => (format!("the registry lets clients log in as `{user}`"), Confirm(format!("login={user}"))),
+            Self::HostPath(path) => (format!("clients have `{path}`, and let tasks use it"), Confirm(format!("path={path}"))),
+            Self::HostVolume(name) => (format!("a client has the host volume `{name}`"), Option(format!("--host-volume {name}=CLIENTS"))),
+            Self::Storage(name) => (format!("the volume `{name}` exists, and clients can mount it"), Confirm(format!("volume={name}"))),
+            Self::Exec => ("this task also works as `exec` runs it: without root, in a chroot, and within its `memory`".into(), Confirm("exec".into())),
+            Self::Chroot(path) => (format!("the clients' `chroot_env` has `{path}`, which `exec` does not see by default"), Confirm(format!("chroot={path}"))),
+            Self::User(name) => (format!("clients have the user `{name}`, and let tasks run as it"), Confirm(format!("user={name}"))),
+            Self::Owner(id) => (format!("the task may read a file that belongs to ID {id}"), Confirm(format!("owner={id}"))),
+            Self::Program(why) => (format!("this task works, although a stand-in ran in place of {why}"), Option(String::new())),
+            Self::Download => ("this artifact can be downloaded, and has what the task needs".into(), Option("--pull missing".into())),
+            Self::Check(name) => (format!("this check of `{name}` passes as it is written"), Confirm(format!("check={name}"))),
+            Self::Connect => ("Consul Connect works, and its intentions allow these connections".into(), Confirm("connect".into())),
+            Self::Consul => ("production has Consul, which this needs".into(), Option("--consul".into())),
+            Self::Vault => ("production has Vault, with the secrets of this task".into(), Option("--vault".into())),
+            Self::VaultRole(name) => (format!("Vault has the role `{name}`, which may read the secrets of this task"), Confirm(format!("vault-role={name}"))),
+            Self::VaultEngine(path) => (format!("Vault answers a request to `{path}`"), Confirm(format!("vault-path={path}"))),
+            Self::NotSimulated(what) => (format!("the job also works with {what}"), Option("--nomad-binary PATH".into())),
+            Self::JobVariable(name) => (format!("the variable `{name}` gets a value"), Option(format!("--job-var {name}=VALUE"))),
+            Self::Variable(path) => (format!("the Nomad variable `{path}` has the keys that this template reads"), Option(format!("--nomad-var {path}:KEY=VALUE"))),
+            Self::Secret(path) => (format!("the secret `{path}` has the keys that this template reads"), Option(format!("--vault-secret {path}:KEY=VALUE"))),
+            Self::Key(key) => (format!("Consul has the key `{key}`"), Option(format!("--consul-key {key}=VALUE"))),
+            Self::Policy(job, path) => (format!("an ACL policy lets this task read `{path}`"), Option(format!("--acl-policy {job}=FILE"))),
+            Self::Service(name) => (format!("another job registers the service `{name}`"), Confirm(format!("service={name}"))),
+        }
+    }
+
+    /// Returns whether one of these values of `--fact` confirms it.
+    pub fn is_confirmed_by(&self, facts: &[String]) -> bool {
+        matches!(self.describe().1, Supply::Confirm(fact) if facts.contains(&fact))
+    }
+
+    /// Returns the assumption, its place, and the option that supplies it.
+    pub fn message(&self, place: &str) -> String {
+        match self.describe() {
+            (statement, Supply::Confirm(fact)) => format!(
+                "{statement} ({place}). If so, add `--fact {}`",
+                escape::shell(&fact)
+            ),
+            (statement, Supply::Option(option)) if option.is_empty() => {
+                format!("{statement} ({place})")
+            }
+            (statement, Supply::Option(option)) => {
+                format!("{statement} ({place}). To test it, add `{option}`")
+            }
+        }
+    }
+}

@@ -1,0 +1,206 @@
+//! Finds the line of any setting in a job's file.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use rehearse_jobspec::jobspec::JobFileBlock;
+use serde::{Deserialize, Serialize};
+
+/// A setting of a job, a group or a task.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Spot {
+    /// The group, or group and task, e.g. `web.server`; empty for the whole job.
+    pub(crate) owner: String,
+    /// Names of blocks and of an attribute, e.g. `template[1].perms`.
+    path: String,
+    /// A text of the line that is meant, if the setting has several lines.
+    text: String,
+}
+
+impl Spot {
+    pub fn new(owner: &str, path: &str) -> Self {
+        Self {
+            owner: owner.to_owned(),
+            path: path.replace("[0]", ""),
+            text: String::new(),
+        }
+    }
+
+    pub fn owner(&self) -> &str {
+        &self.owner
+    }
+
+    /// Returns a setting inside of this one.
+    pub(crate) fn join(&self, path: &str) -> Self {
+        Self::new(
+            &self.owner,
+            format!("{}.{path}", self.path).trim_start_matches('.'),
+        )
+    }
+
+    pub(crate) fn with_text(&self, text: &str) -> Self {
+        Self {
+            text: text.to_owned(),
+            ..self.clone()
+        }
+    }
+}
+
+/// The lines of a job's file, and the one at which each setting begins.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Outline {
+    file: String,
+    /// The place of each line, such as `web.nomad.hcl:5`, and its text.
+    lines: Vec<(String, String)>,
+    /// Positions in `lines`, by the owner and the path of a [`Spot`].
+    settings: BTreeMap<String, BTreeMap<String, usize>>,
+}
+
+impl Outline {
+    /// `place` returns the place of a line, which starts at 1.
+    pub(crate) fn read(
+        file: &str,
+        text: &str,
+        blocks: Option<&JobFileBlock>,
+        place: &dyn Fn(usize) -> String,
+    ) -> Self {
+        let mut outline = Self {
+            file: file.to_owned(),
+            ..Self::default()
+        };
+        let Some(job) = blocks.and_then(|file| file.block("job")) else {
+            return outline;
+        };
+        outline.lines = (1..)
+            .zip(text.lines())
+            .map(|(number, line)| (place(number), line.to_owned()))
+            .collect();
+        let line_ends: Vec<usize> = text.match_indices('\n').map(|(at, _)| at).collect();
+        outline.add(&Spot::default(), job, &line_ends);
+        outline
+    }
+
+    fn add(&mut self, spot: &Spot, block: &JobFileBlock, line_ends: &[usize]) {
+        let attributes = block
+            .attribute_places()
+            .map(|(name, at)| (spot.join(name).path, at));
+        let settings = self.settings.entry(spot.owner.clone()).or_default();
+        for (path, at) in attributes.chain([(spot.path.clone(), block.at)]) {
+            settings.insert(path, line_ends.partition_point(|end| *end < at));
+        }
+        for (index, inner) in block
+            .blocks_by_type()
+            .flat_map(|blocks| blocks.iter().enumerate())
+        {
+            let (name, label) = (inner.name.as_str(), inner.label());
+            let inner_spot = match (block.name.as_str(), name) {
+                ("job", "group") => Spot::new(label, ""),
+                ("job", "task") => Spot::new(&format!("{label}.{label}"), ""),
+                ("group", "task") => Spot::new(&format!("{}.{label}", spot.owner), ""),
+                _ if label.is_empty() => spot.join(&format!("{name}[{index}]")),
+                _ => spot.join(&format!("{name}.{label}")),
+            };
+            self.add(&inner_spot, inner, line_ends);
+        }
+    }
+
+    pub(crate) fn has(&self, spot: &Spot) -> bool {
+        self.settings
+            .get(&spot.owner)
+            .is_some_and(|settings| settings.contains_key(&spot.path))
+    }
+
+    /// Returns the lines of a setting, or of the block in which it would be.
+    fn range(&self, spot: &Spot) -> Option<Range<usize>> {
+        let settings = self.settings.get(&spot.owner)?;
+        let mut path = spot.path.as_str();
+        while !path.is_empty() && !settings.contains_key(path) {
+            path = path.rsplit_once('.').map_or("", |(outer, _)| outer);
+        }
+        let (start, inside) = (*settings.get(path)?, format!("{path}."));
+        let mut end = self.lines.len();
+        for (owner, settings) in &self.settings {
+            for (other, line) in settings.iter().filter(|(_, line)| **line > start) {
+                if *owner != spot.owner || !(path.is_empty() || other.starts_with(&inside)) {
+                    end = end.min(*line);
+                }
+            }
+        }
+        Some(start..end)
+    }
+
+    /// Returns the places of the lines of a setting that have its text.
+    pub(crate) fn search(&self, spot: &Spot) -> Vec<&str> {
+        self.places_with(self.range(spot).unwrap_or_default(), &spot.text)
+    }
+
+    /// Returns whether the block around a setting may get a value from this variable of the file.
+    pub fn uses_variable(&self, spot: &Spot, name: &str) -> bool {
+        let block = Spot::new(&spot.owner, spot.path.split('.').next().unwrap_or_default());
+        [&format!("var.{name}"), "local."]
+            .iter()
+            .any(|text| !self.search(&block.with_text(text)).is_empty())
+    }
+
+    fn places_with(&self, range: Range<usize>, text: &str) -> Vec<&str> {
+        let lines = self.lines.get(range).unwrap_or_default().iter();
+        let found =
+            lines.filter(|(_, line)| !line.trim_start().starts_with('#') && has_word(line, text));
+        found.map(|(place, _)| place.as_str()).collect()
+    }
+
+    /// Returns the place of a setting, such as `web.nomad.hcl:5`.
+    pub fn place(&self, spot: &Spot) -> &str {
+        let mut found = self.search(spot);
+        if found.is_empty() && !spot.text.is_empty() {
+            // The text may be that of a variable or a local value.
+            found = self.places_with(
+                0..self.range(&Spot::default()).unwrap_or_default().start,
+                &spot.text,
+            );
+            found.extend(self.search(&spot.with_text("")));
+        }
+        match found.first() {
+            Some(place) => place,
+            None if self.file.is_empty() => "in the registered job",
+            None => &self.file,
+        }
+    }
+
+    /// Returns each place that a message names, with the lines of the file up to that one.
+    pub(crate) fn named_in(&self, message: &str) -> Vec<(&str, Vec<&str>)> {
+        let mut named = Vec::new();
+        for (index, (place, _)) in self.lines.iter().enumerate() {
+            // Lines that an expression has made share its place.
+            if has_word(message, place)
+                && self
+                    .lines
+                    .iter()
+                    .filter(|(other, _)| other == place)
+                    .take(2)
+                    .count()
+                    == 1
+            {
+                named.push((
+                    place.as_str(),
+                    self.lines[..=index]
+                        .iter()
+                        .map(|(_, text)| text.as_str())
+                        .collect(),
+                ));
+            }
+        }
+        named
+    }
+}
+
+/// Returns whether a text contains another one, and not only as a part of a longer name or number.
+pub(crate) fn has_word(text: &str, word: &str) -> bool {
+    let is_in_name = |letter: char| letter.is_alphanumeric() || letter == '_';
+    text.match_indices(word).any(|(at, _)| {
+        let continues_name = word.starts_with(is_in_name) && text[..at].ends_with(is_in_name);
+        let is_continued =
+            word.ends_with(is_in_name) && text[at + word.len()..].starts_with(is_in_name);
+        !continues_name && !is_continued
+    })
+}

@@ -1,0 +1,241 @@
+//! What the templates of a job ask Nomad, Consul and Vault for.
+
+use rehearse_jobspec::template::{self, Call};
+use rehearse_jobspec::types::Template;
+use serde_json::Value;
+
+use super::json::{blocks, list, services, tasks, text};
+use super::template_data::{MADE_UP, known_env, service_name};
+use super::{Changes, ClusterFeatures, Fact, FittedJob, Spot, has_word};
+
+/// A call in a template.
+pub(crate) struct Query<'j> {
+    pub(crate) call: Call,
+    pub(crate) template: Template,
+    /// The template's block.
+    pub(crate) block: Spot,
+    pub(crate) group: &'j str,
+    pub(crate) task: &'j Value,
+}
+
+/// Returns the calls in all templates of a job.
+pub(crate) fn of_job(job: &Value) -> Vec<Query<'_>> {
+    let mut queries = Vec::new();
+    for group in list(job, "TaskGroups") {
+        for (spot, task) in tasks(group) {
+            let group = text(group, "Name");
+            let env = known_env(task, text(job, "ID"), group);
+            for (block, written) in blocks(task, &spot, "Templates", "template") {
+                let template: Template =
+                    serde_json::from_value(written.clone()).unwrap_or_default();
+                for call in
+                    template::survey(&template, &|name| env.get(name).cloned()).unwrap_or_default()
+                {
+                    queries.push(Query {
+                        call,
+                        template: template.clone(),
+                        block: block.clone(),
+                        group,
+                        task,
+                    });
+                }
+            }
+        }
+    }
+    queries
+}
+
+impl Query<'_> {
+    /// Returns the path or the name that it asks for. It is empty if only a client knows it.
+    pub(crate) fn path(&self) -> &str {
+        let arguments = &self.call.arguments;
+        let argument = if self.call.function == "nomadService" {
+            arguments.last()
+        } else {
+            arguments.first()
+        };
+        argument
+            .and_then(|path| path.split(['?', '@', '|', '~']).next())
+            .unwrap_or_default()
+            .trim()
+    }
+
+    pub(crate) fn spot(&self) -> Spot {
+        self.block.with_text(self.path())
+    }
+
+    /// Returns the service that it asks for, if the template itself names one.
+    pub(crate) fn service(&self) -> Option<&str> {
+        let is_named = !self.path().is_empty()
+            && self
+                .template
+                .embedded_tmpl
+                .contains(&format!("\"{}", self.path()));
+        (is_named && matches!(self.call.function.as_str(), "nomadService" | "service"))
+            .then(|| service_name(self.path()))
+    }
+
+    /// Returns whether the template tests for a key or a path, or has a default for it.
+    pub(super) fn is_optional(&self, name: &str) -> bool {
+        const TESTS: [&str; 6] = [
+            "if",
+            "or",
+            "sprig_default",
+            "sprig_hasKey",
+            "keyExists",
+            "nomadVarExists",
+        ];
+        let opening = Some(self.template.left_delim.as_str())
+            .filter(|own| !own.is_empty())
+            .unwrap_or("{{");
+        let closing = Some(self.template.right_delim.as_str())
+            .filter(|own| !own.is_empty())
+            .unwrap_or("}}");
+        let mut actions = self
+            .template
+            .embedded_tmpl
+            .split(opening)
+            .filter_map(|part| Some(part.split_once(closing)?.0));
+        actions.any(|action| {
+            let is_tested = action
+                .split([' ', '(', '|'])
+                .any(|word| TESTS.contains(&word))
+                || has_word(action, "with") && !has_word(action, &self.call.function);
+            is_tested && has_word(action, name)
+        })
+    }
+
+    /// Records a mistake for each key that the template needs, and that the user's variable or secret lacks.
+    pub(super) fn check_keys<'k>(
+        &self,
+        read: impl Iterator<Item = &'k String>,
+        existing: &[&str],
+        changes: &mut Changes,
+    ) {
+        for key in read.filter(|key| !existing.contains(&key.as_str()) && !self.is_optional(key)) {
+            let why = format!(
+                "a template reads the key `{key}`, but `{}` has only `{}`",
+                self.path(),
+                existing.join("`, `")
+            );
+            changes.mistake(self.block.with_text(key), why);
+        }
+    }
+}
+
+/// Returns whether a value of a variable or a secret may be one that an earlier job has made up.
+pub(super) fn may_be_made_up(value: &Value) -> bool {
+    value.to_string().contains(MADE_UP)
+        || ["1", "8080", "127.0.0.1", "http://127.0.0.1:8080"]
+            .iter()
+            .any(|usual| value == usual)
+}
+
+/// Checks that each task that reads a secret gets a token for it.
+pub(super) fn check_vault_blocks(job: &Value, changes: &mut Changes) {
+    for query in of_job(job) {
+        if matches!(query.call.function.as_str(), "secret" | "pkiCert")
+            && query.task["Vault"].is_null()
+        {
+            changes.mistake(query.spot(), format!("a template reads `{}` from Vault, but the task has no `vault` block, so it gets no token", query.path()));
+        }
+    }
+}
+
+/// Returns the name of a service as its client registers it.
+pub(crate) fn registered_name(service: &Value, job: &Value, spot: &Spot) -> String {
+    let (group, task) = spot.owner.split_once('.').unwrap_or((&spot.owner, ""));
+    let mut name = text(service, "Name").to_owned();
+    for (variable, value) in known_env(&serde_json::json!({ "Name": task }), text(job, "ID"), group)
+    {
+        name = name.replace(&format!("${{{variable}}}"), &value);
+    }
+    name.replace("${JOB}", text(job, "ID"))
+        .replace("${TASKGROUP}", group)
+        .replace("${TASK}", task)
+}
+
+/// A service of one of the user's jobs.
+struct Registration {
+    name: String,
+    is_in_nomad: bool,
+    namespace: String,
+    tags: String,
+    place: String,
+}
+
+/// Checks that each service that a template asks for is registered where the template looks. `place` returns the place
+/// of a setting in the job with this position.
+pub fn check_services(
+    jobs: &mut [&mut FittedJob],
+    features: &ClusterFeatures,
+    place: &dyn Fn(usize, &Spot) -> String,
+) {
+    let mut registered = Vec::new();
+    for (index, job) in jobs.iter().map(|job| &job.written).enumerate() {
+        for (spot, service) in list(job, "TaskGroups").iter().flat_map(services) {
+            registered.push(Registration {
+                name: registered_name(service, job, &spot),
+                is_in_nomad: service["Provider"] == "nomad",
+                namespace: namespace(job).to_owned(),
+                tags: format!("{}{}", service["Tags"], service["CanaryTags"]),
+                place: place(index, &spot.join("provider")),
+            });
+        }
+    }
+    for FittedJob {
+        written, changes, ..
+    } in jobs.iter_mut().map(|job| &mut **job)
+    {
+        for query in of_job(written) {
+            let Some(name) = query.service() else {
+                continue;
+            };
+            let named = registered.iter().filter(|service| service.name == name);
+            let reasons: Option<Vec<String>> = named
+                .map(|service| service.why_not_found(&query, namespace(written)))
+                .collect();
+            match reasons.as_deref() {
+                Some([why, ..]) => changes.mistake(
+                    query.spot(),
+                    format!("{why}, so the template finds nothing"),
+                ),
+                Some([]) if !features.services.contains(name) => {
+                    changes.assume(query.spot(), Fact::Service(name.to_owned()), "")
+                }
+                _ => {}
+            }
+        }
+    }
+}
+
+pub(super) fn namespace(job: &Value) -> &str {
+    Some(text(job, "Namespace"))
+        .filter(|name| !name.is_empty())
+        .unwrap_or("default")
+}
+
+impl Registration {
+    fn why_not_found(&self, query: &Query<'_>, namespace: &str) -> Option<String> {
+        let (Self { name, place, .. }, function) = (self, &query.call.function);
+        if self.is_in_nomad != (function == "nomadService") {
+            let (asked, used) = if self.is_in_nomad {
+                ("Consul", "Nomad")
+            } else {
+                ("Nomad", "Consul")
+            };
+            return Some(format!(
+                "`{function}` looks for `{name}` in {asked}, but it is registered in {used} ({place})"
+            ));
+        }
+        if self.is_in_nomad && self.namespace != namespace {
+            return Some(format!(
+                "`{function}` looks only in the namespace `{namespace}`, but `{name}` is in `{}` ({place})",
+                self.namespace
+            ));
+        }
+        let (tag, _) = query.path().rsplit_once('.')?;
+        let has_tag = self.tags.contains(&format!("\"{tag}\"")) || self.tags.contains("${");
+        (!has_tag).then(|| format!("the service `{name}` has no tag `{tag}` ({place})"))
+    }
+}

@@ -1,0 +1,226 @@
+//! Connects a program that fails with a line of its job's file: by what its templates have got, and by what it has
+//! printed. A clue is a fact about a task that has failed anyway, and never changes a verdict.
+
+use std::cmp::Reverse;
+
+use serde_json::Value;
+
+use super::instance::{Instance, InstanceTask};
+use crate::adapt::json::{blocks, list, program_inputs, services, text};
+use crate::adapt::{Spot, has_word, is_stand_in, queries};
+use crate::spelling::nearest;
+
+/// Errors of the operating system, and the settings that can cause each.
+const SYSTEM_ERRORS: [(&str, &[&str]); 3] = [
+    (
+        "read-only file system",
+        &["readonly_rootfs", "read_only", "readonly", ":ro"],
+    ),
+    ("permission denied", &["perms", "user", "cap_drop"]),
+    ("operation not permitted", &["cap_drop", "user"]),
+];
+/// A running program also logs what goes well.
+const COMPLAINTS: [&str; 12] = [
+    "error",
+    "fatal",
+    "fail",
+    "refused",
+    "cannot",
+    "can't",
+    "could not",
+    "denied",
+    "no such",
+    "not found",
+    "timed out",
+    "wait",
+];
+
+impl Instance<'_> {
+    /// Adds the best clue to a message. `owner` limits the search to one task.
+    pub(super) fn with_clue(&self, message: String, owner: Option<&str>) -> String {
+        match self.clue(owner) {
+            Some(clue) => format!("{message}; {clue}"),
+            None => message,
+        }
+    }
+
+    pub(super) fn clue(&self, owner: Option<&str>) -> Option<String> {
+        let tasks: Vec<_> = self
+            .tasks()
+            .filter(|task| owner.is_none_or(|owner| task.spot.owner == owner))
+            .collect();
+        let doubt = self.group.version(self.alloc).lines.doubts.first().cloned();
+        doubt
+            .or_else(|| tasks.iter().find_map(|task| self.clue_in_services(task)))
+            .or_else(|| tasks.iter().find_map(|task| self.clue_in_templates(task)))
+            .or_else(|| tasks.iter().find_map(|task| self.clue_in_output(task)))
+    }
+
+    fn clue_in_services(&self, task: &InstanceTask<'_>) -> Option<String> {
+        // The name of each service, and when one of its instances last started.
+        let mut known = Vec::new();
+        for group in self.seen.groups() {
+            let version = group.job.last();
+            let started = group
+                .allocations
+                .iter()
+                .filter_map(|alloc| alloc.started_ms())
+                .reduce(f64::max);
+            known.extend(services(version.group(group.name)).map(|(spot, service)| {
+                (
+                    queries::registered_name(service, &version.job, &spot),
+                    started,
+                )
+            }));
+        }
+        let all = queries::of_job(&self.group.version(self.alloc).job);
+        all.iter().filter(|query| query.block.owner == task.spot.owner).find_map(|query| {
+            let name = query.service()?;
+            let Some((_, moved_ms)) = known.iter().find(|(other, _)| other == name) else {
+                let hint = nearest(name, known.iter().map(|(name, _)| name.as_str())).map(|near| format!(" (did you mean `{near}`?)"));
+                return Some(format!("its template ({}) asks for the service `{name}`, which none of these jobs has registered{}", self.place(&query.spot()), hint.unwrap_or_default()));
+            };
+            let mode = &query.template.change_mode;
+            let is_once = self.outline().has(&query.block.join("once"));
+            let is_untold = is_once || mode == "noop" || query.template.envvars && mode != "restart";
+            let place = self.place(&query.block.join(if is_once { "once" } else { "change_mode" }));
+            (is_untold && task.seen.is_running() && (*moved_ms)? > task.seen.lives().last()?.start.at_ms - 1_000.0)
+                .then(|| format!("the addresses of `{name}` have changed since its start, and its template does not make it read them again ({place})"))
+        })
+    }
+
+    fn clue_in_templates(&self, task: &InstanceTask<'_>) -> Option<String> {
+        let rendered = self
+            .inspection()
+            .into_iter()
+            .flat_map(|inspection| &inspection.templates);
+        if let Some(template) = rendered.into_iter().find(|template| {
+            template.spot.owner == task.spot.owner && (template.lacks_value || template.lines == 0)
+        }) {
+            let what = if template.lacks_value {
+                "`<no value>`"
+            } else {
+                "nothing"
+            };
+            return Some(format!(
+                "its template ({}) has written {what} into `{}`",
+                self.place(&template.spot.join("data")),
+                template.file
+            ));
+        }
+        let templates = blocks(task.written, &task.spot, "Templates", "template");
+        let (spot, unused) = templates.iter().find(|(spot, template)| {
+            self.outline().has(spot) && !is_used(template, task.written)
+        })?;
+        Some(format!(
+            "nothing in the task names or mounts `{}`, and its template ({}) has no `env = true`",
+            text(unused, "DestPath"),
+            self.place(&spot.join("destination"))
+        ))
+    }
+
+    fn clue_in_output(&self, task: &InstanceTask<'_>) -> Option<String> {
+        if is_stand_in(task.written) {
+            return Some(format!(
+                "a stand-in runs in place of its program ({})",
+                self.place(&task.spot.join("config.image"))
+            ));
+        }
+        let has_crashed = task.seen.lives().iter().any(|life| life.has_crashed);
+        for (age, line) in task.seen.output.iter().flatten().rev().enumerate() {
+            let lower = line.to_lowercase();
+            if !(has_crashed && age == 0 || COMPLAINTS.iter().any(|word| lower.contains(word))) {
+                continue;
+            }
+            for setting in SYSTEM_ERRORS
+                .iter()
+                .filter(|(error, _)| lower.contains(error))
+                .flat_map(|(_, settings)| *settings)
+            {
+                let owners = [task.spot.clone(), Spot::new(self.group.name, "")];
+                if let Some(place) = owners
+                    .iter()
+                    .flat_map(|owner| self.outline().search(&owner.with_text(setting)))
+                    .next()
+                {
+                    return Some(format!("`{setting}` ({place}) can cause this error"));
+                }
+            }
+            if let Some((word, place)) = self.line_named_in(line, &task.spot) {
+                let is_alone = task.written["Driver"] == "docker"
+                    && matches!(text(&task.written["Config"], "network_mode"), "" | "bridge");
+                let remark = match word {
+                    _ if is_alone && (word.contains("127.0.0.1") || word.contains("localhost")) => {
+                        ", which is its own container: tasks share that address only in one group with `mode = \"bridge\"`"
+                    }
+                    _ if word.starts_with('$') => ", which nothing has replaced by a value",
+                    _ => "",
+                };
+                return Some(format!("its output names `{word}` ({place}){remark}"));
+            }
+        }
+        None
+    }
+
+    /// Finds the longest name, path or address of a message that a task's block has, too. Returns it with its places.
+    pub(super) fn line_named_in<'m>(
+        &self,
+        message: &'m str,
+        task: &Spot,
+    ) -> Option<(&'m str, String)> {
+        let quoted = ['"', '\'', '`']
+            .into_iter()
+            .flat_map(|quote| message.split(quote).skip(1).step_by(2));
+        let plain = message
+            .split(|letter: char| letter.is_whitespace() || "\"'`()[]<>,;=\\".contains(letter))
+            .map(|word| word.trim_end_matches([':', '.']));
+        let mut words: Vec<&str> = plain
+            .filter(|word| {
+                word.contains(['/', ':', '_', '.', '$'])
+                    || word.starts_with('-')
+                    || word.chars().all(|letter| letter.is_ascii_uppercase())
+            })
+            .chain(quoted)
+            .collect();
+        words.extend(
+            words
+                .clone()
+                .iter()
+                .flat_map(|word| word.split('/'))
+                .filter(|part| part.contains(['.', ':'])),
+        );
+        words.sort_by_key(|word| Reverse(word.len()));
+        words
+            .into_iter()
+            .filter(|word| word.len() > 3 && !word.starts_with("HTTP"))
+            .find_map(|word| {
+                let places = self.outline().search(&task.with_text(word));
+                matches!(places.len(), 1 | 2).then(|| (word, places.join(", ")))
+            })
+    }
+}
+
+/// Returns whether the job's file shows a way from a template to the program.
+fn is_used(template: &Value, task: &Value) -> bool {
+    let path = text(template, "DestPath");
+    let (folder, name) = path.rsplit_once('/').unwrap_or(("", path));
+    let is_named = program_inputs(task)
+        .iter()
+        .any(|input| has_word(input, name));
+    let folder = folder
+        .replace("${NOMAD_TASK_DIR}", "local")
+        .replace("${NOMAD_SECRETS_DIR}", "secrets");
+    let mut words = program_inputs(task)
+        .into_iter()
+        .flat_map(|input| input.split([' ', ':', '=', ';', '*', '\n']));
+    let has_folder = words.any(|word| {
+        let word = word.replace("${NOMAD_TASK_DIR}", "local");
+        let word = word.trim_matches(['.', '/', '"']);
+        !word.is_empty() && std::path::Path::new(folder.trim_start_matches('/')).starts_with(word)
+    });
+    template["Envvars"] == true
+        || is_named
+        || has_folder
+        || path.to_lowercase().contains("alloc")
+        || !list(task, "Artifacts").is_empty()
+}

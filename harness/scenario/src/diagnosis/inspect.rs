@@ -1,0 +1,215 @@
+//! Looks at one allocation as an operator would: asks its ports and checks, lists where its programs listen, and reads
+//! what its templates have written.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::time::{Duration, Instant};
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::adapt::json::{blocks, ports, services, tasks, text};
+use crate::adapt::{Spot, path_in_task_dir};
+use crate::companion::Product;
+use crate::own_job::request_of;
+use crate::probe::http::{Port, Refusal};
+use crate::probe::request::Question;
+use crate::probe::service::{place, shortened};
+use crate::report::allocations::Allocation;
+use crate::spec::AgentName;
+use crate::step::Scene;
+use crate::timeline::millis;
+
+pub(super) const ANSWER_WITHIN: Duration = Duration::from_secs(5);
+/// Docker's name server listens in every container.
+const DOCKER_DNS: [u8; 4] = [127, 0, 0, 11];
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(super) struct Inspection {
+    pub(super) at_ms: f64,
+    pub(super) answers: Vec<Answer>,
+    /// The open addresses in the network of each running task. They are read only if a port does not answer.
+    pub(super) listeners: BTreeMap<String, Vec<SocketAddr>>,
+    /// What Nomad or Consul say of checks that fail.
+    pub(super) failing_checks: Vec<String>,
+    pub(super) templates: Vec<Rendered>,
+}
+
+/// The answer to a check, or to a connection to the port of a service.
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct Answer {
+    /// The block of the check or the service.
+    pub(super) spot: Spot,
+    /// For messages, e.g. ``its check `GET /health` ``.
+    pub(super) subject: String,
+    pub(super) label: String,
+    /// The port on the client, and the one that the task is told to use.
+    pub(super) ports: (u16, u16),
+    pub(super) refusal: Option<Refusal>,
+    pub(super) took_ms: f64,
+    /// The `timeout` and the `interval` of a check.
+    pub(super) limits_ms: Option<(f64, f64)>,
+}
+
+/// A file of a template. Its text may be secret, so it is not kept.
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct Rendered {
+    pub(super) spot: Spot,
+    pub(super) file: String,
+    pub(super) lines: usize,
+    pub(super) lacks_value: bool,
+}
+
+pub(super) async fn inspect(scene: &Scene<'_>, alloc: &Allocation, group: &Value) -> Inspection {
+    let mut inspection = Inspection {
+        at_ms: millis(scene.recorder.elapsed()),
+        ..Inspection::default()
+    };
+    for (spot, service) in Vec::from_iter(services(group)) {
+        let checks = blocks(service, &spot, "Checks", "check");
+        for (spot, check) in checks.into_iter().chain([(spot, &Value::Null)]) {
+            if alloc.status == "running" && check["Type"] != "script" {
+                inspection
+                    .answers
+                    .extend(ask(scene, alloc, group, [service, check], spot).await);
+            }
+        }
+    }
+    let is_silent = inspection.answers.iter().any(|answer| {
+        answer
+            .refusal
+            .as_ref()
+            .is_some_and(|refusal| refusal.status().is_none())
+    });
+    for (spot, task) in Vec::from_iter(tasks(group)) {
+        let name = text(task, "Name");
+        if is_silent && alloc.tasks.get(name).is_some_and(|task| task.is_running()) {
+            let container = (task["Driver"] == "docker").then(|| format!("{name}-{}", alloc.id));
+            if let Some(mut open) = scene
+                .target
+                .listeners(&AgentName(alloc.node.clone()), container.as_deref())
+                .await
+            {
+                open.retain(|address| address.ip() != std::net::IpAddr::from(DOCKER_DNS));
+                inspection.listeners.insert(name.to_owned(), open);
+            }
+        }
+        for (spot, template) in blocks(task, &spot, "Templates", "template") {
+            inspection
+                .templates
+                .extend(read_template(scene, alloc, name, text(template, "DestPath"), spot).await);
+        }
+    }
+    inspection.failing_checks = failing_checks(scene, alloc).await;
+    inspection
+}
+
+/// Asks a check of a service. If that is null, only connects to the service.
+async fn ask(
+    scene: &Scene<'_>,
+    alloc: &Allocation,
+    group: &Value,
+    [service, check]: [&Value; 2],
+    spot: Spot,
+) -> Option<Answer> {
+    let label = Some(text(check, "PortLabel"))
+        .filter(|own| !own.is_empty())
+        .unwrap_or(text(service, "PortLabel"));
+    let at = place(&scene.agents, &alloc.id, label).await.ok()?.at?;
+    let to = ports(group)
+        .find(|port| port["Label"] == label)
+        .and_then(|port| u16::try_from(port["To"].as_u64()?).ok());
+    let (subject, question) = match request_of(check) {
+        Some(request) => (format!("its check `{request}`"), Question::Http(request)),
+        None if check.is_null() => (
+            format!("its service `{}`", text(service, "Name")),
+            Question::Open,
+        ),
+        None => (format!("its {} check", text(check, "Type")), Question::Open),
+    };
+    let limit = |name: &str| {
+        check[name]
+            .as_u64()
+            .map(|nanos| millis(Duration::from_nanos(nanos)))
+    };
+    let began = Instant::now();
+    let refusal = Port::of(&scene.agents, at)
+        .ask(&question, ANSWER_WITHIN)
+        .await
+        .err();
+    Some(Answer {
+        spot,
+        subject,
+        refusal,
+        label: label.to_owned(),
+        ports: (at.1, to.filter(|to| *to > 0).unwrap_or(at.1)),
+        took_ms: millis(began.elapsed()),
+        limits_ms: limit("Timeout").zip(limit("Interval")),
+    })
+}
+
+/// Nomad lets nobody read the folder `secrets`.
+async fn read_template(
+    scene: &Scene<'_>,
+    alloc: &Allocation,
+    task: &str,
+    file: &str,
+    spot: Spot,
+) -> Option<Rendered> {
+    let path = &format!("{task}/local/{}", path_in_task_dir(file)?);
+    let content = scene
+        .agents
+        .ask(|api| async move {
+            api.timeout(ANSWER_WITHIN)
+                .allocation_file(&alloc.id, path)
+                .await
+        })
+        .await
+        .ok()?;
+    let content = String::from_utf8_lossy(&content);
+    Some(Rendered {
+        spot,
+        file: file.to_owned(),
+        lines: content.trim().lines().count(),
+        lacks_value: content.contains("<no value>"),
+    })
+}
+
+async fn failing_checks(scene: &Scene<'_>, alloc: &Allocation) -> Vec<String> {
+    let path = &format!("client/allocation/{}/checks", alloc.id);
+    let of_nomad = scene.agents.ask(|api| async move {
+        api.timeout(ANSWER_WITHIN)
+            .get_value(path, &crate::nomad::Query::default())
+            .await
+    });
+    let of_nomad = of_nomad.await.map(|reply| reply.value).unwrap_or_default();
+    let mut results: Vec<Value> = of_nomad
+        .as_object()
+        .into_iter()
+        .flat_map(|all| all.values().cloned())
+        .collect();
+    if let Some(consul) = scene
+        .agents
+        .companions()
+        .iter()
+        .find(|companion| companion.product == Product::Consul)
+    {
+        let all = consul.get("health/state/any").await.unwrap_or_default();
+        results.extend(
+            all.as_array()
+                .into_iter()
+                .flatten()
+                .filter(|check| text(check, "ServiceID").contains(&alloc.id))
+                .cloned(),
+        );
+    }
+    results.retain(|result| matches!(text(result, "Status"), "failure" | "critical" | "warning"));
+    results
+        .iter()
+        .map(|result| {
+            let mut output = text(result, "Output").to_owned();
+            scene.recorder.secrets().hide(&mut output);
+            shortened(&output)
+        })
+        .collect()
+}

@@ -1,0 +1,139 @@
+//! One allocation together with its job's file, and the facts about it that a failure shows.
+
+use serde_json::Value;
+
+use super::inspect::Inspection;
+use super::{Group, Seen};
+use crate::adapt::json::{tasks, text};
+use crate::adapt::{NETWORK_TASK, Outline, Spot};
+use crate::probe::service::shortened;
+use crate::report::allocations::{Allocation, Task};
+use crate::report::notes::Note;
+
+/// How many lines of a task's output a message has. The page has more.
+const LAST_WORDS: usize = 3;
+
+pub(super) struct Instance<'s> {
+    pub(super) seen: &'s Seen,
+    pub(super) group: &'s Group<'s>,
+    pub(super) alloc: &'s Allocation,
+}
+
+pub(super) struct InstanceTask<'s> {
+    pub(super) spot: Spot,
+    pub(super) written: &'s Value,
+    pub(super) seen: &'s Task,
+}
+
+impl<'s> Instance<'s> {
+    pub(super) fn tasks(&self) -> impl Iterator<Item = InstanceTask<'s>> {
+        let own =
+            tasks(self.group.written(self.alloc)).filter(|(_, task)| task["Name"] != NETWORK_TASK);
+        own.filter_map(|(spot, written)| {
+            Some(InstanceTask {
+                spot,
+                written,
+                seen: self.alloc.tasks.get(text(written, "Name"))?,
+            })
+        })
+    }
+
+    pub(super) fn title(&self, task: &InstanceTask<'_>) -> String {
+        self.group
+            .task_title(self.alloc, text(task.written, "Name"))
+    }
+
+    pub(super) fn outline(&self) -> &'s Outline {
+        &self.group.version(self.alloc).lines.outline
+    }
+
+    pub(super) fn place(&self, spot: &Spot) -> &'s str {
+        self.outline().place(spot)
+    }
+
+    pub(super) fn inspection(&self) -> Option<&'s Inspection> {
+        self.seen.inspections.get(&self.alloc.id)
+    }
+
+    /// Returns the places at which a task has the first of these texts that occurs, as the end of a message.
+    pub(super) fn lines_with(&self, texts: &[&str]) -> String {
+        for text in texts {
+            let found: Vec<&str> = self
+                .tasks()
+                .flat_map(|task| self.outline().search(&task.spot.with_text(text)))
+                .take(2)
+                .collect();
+            if !found.is_empty() {
+                return format!(" ({})", found.join(", "));
+            }
+        }
+        String::new()
+    }
+
+    /// Returns notes with the last words of each task. With `with_facts`, all else that was seen comes first.
+    pub(super) fn details(&self, with_facts: bool) -> Vec<String> {
+        let mut notes: Vec<String> = self
+            .facts()
+            .iter()
+            .filter(|_| with_facts)
+            .map(|fact| Note::Seen.with(fact))
+            .collect();
+        for task in self.tasks() {
+            let mut lines = task.seen.output.clone().unwrap_or_default();
+            lines.dedup();
+            for line in &lines[lines.len().saturating_sub(LAST_WORDS)..] {
+                notes.push(Note::Output.with(&format!(
+                    "{}: {}",
+                    text(task.written, "Name"),
+                    shortened(line)
+                )));
+            }
+        }
+        notes
+    }
+
+    fn facts(&self) -> Vec<String> {
+        let mut facts = Vec::new();
+        for task in self.tasks() {
+            let name = text(task.written, "Name");
+            let state = match (task.seen.lives().len(), task.seen.is_running()) {
+                (0, _) => "never started".to_owned(),
+                (1, true) => "runs".to_owned(),
+                (1, false) => "has ended".to_owned(),
+                (starts, _) => format!("was started {starts} times"),
+            };
+            let open = match self
+                .inspection()
+                .and_then(|inspection| inspection.listeners.get(name))
+            {
+                Some(open) if open.is_empty() => "; no port is open in its network".to_owned(),
+                Some(open) => format!(
+                    "; open in its network: {}",
+                    Vec::from_iter(open.iter().map(ToString::to_string)).join(", ")
+                ),
+                None => String::new(),
+            };
+            facts.push(format!("task `{name}` {state}{open}"));
+        }
+        let Some(inspection) = self.inspection() else {
+            return facts;
+        };
+        for answer in &inspection.answers {
+            let result = answer
+                .refusal
+                .as_ref()
+                .map_or("it answers".to_owned(), ToString::to_string);
+            facts.push(format!(
+                "{}, at port {} (`{}`): {result}",
+                answer.subject, answer.ports.1, answer.label
+            ));
+        }
+        for template in &inspection.templates {
+            facts.push(format!(
+                "a template has written `{}` (lines: {})",
+                template.file, template.lines
+            ));
+        }
+        facts
+    }
+}

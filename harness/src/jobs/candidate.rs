@@ -1,0 +1,144 @@
+//! A job that was fitted to a cluster, and what must be said about its changes.
+
+use std::time::Duration;
+
+use super::launch::{Given, Site};
+use crate::adapt::{Change, ChangeKind, Fact, FittedJob};
+use crate::escape;
+use crate::excerpt::may_be_secret;
+use crate::failure::Failure;
+use crate::own_job::{Application, Lines, OwnJob};
+use crate::report::notes::Note;
+use crate::runner::{self, RunRequest};
+
+pub struct Candidate {
+    pub fitted: FittedJob,
+    pub(super) lines: Lines,
+}
+
+impl Candidate {
+    fn place(&self, change: &Change) -> &str {
+        self.lines.outline.place(&change.spot)
+    }
+
+    fn facts(&self) -> impl Iterator<Item = (&Change, &Fact)> {
+        self.fitted
+            .changes
+            .all()
+            .iter()
+            .filter_map(|change| match &change.kind {
+                ChangeKind::Assumption(fact) => Some((change, fact)),
+                ChangeKind::Harmless | ChangeKind::Mistake => None,
+            })
+    }
+
+    /// Returns the assumptions that the user has not confirmed, each at its first place.
+    pub fn assumptions(&self, given: &Given) -> Vec<String> {
+        let (mut named, mut messages) = (Vec::new(), Vec::new());
+        for (change, fact) in self.facts() {
+            if !fact.is_confirmed_by(&given.production.facts) && !named.contains(&fact) {
+                named.push(fact);
+                messages.push(fact.message(self.place(change)));
+            }
+        }
+        messages
+    }
+
+    pub fn mistakes(&self) -> Vec<String> {
+        let mut mistakes = Vec::new();
+        for change in self
+            .fitted
+            .changes
+            .all()
+            .iter()
+            .filter(|change| change.kind == ChangeKind::Mistake)
+        {
+            // A value that was made up for a variable is not the user's mistake.
+            let is_ours = self.facts().any(|(_, fact)| matches!(fact, Fact::JobVariable(name) if self.lines.outline.uses_variable(&change.spot, name)));
+            if !is_ours {
+                mistakes.push(Note::about(
+                    self.fitted.id(),
+                    &format!("{} ({})", change.what, self.place(change)),
+                ));
+            }
+        }
+        mistakes
+    }
+
+    /// With `--pull never`, the images of this machine are all that exist. So if a task has its image, the next
+    /// version's must be here, too.
+    pub(super) fn check_image_after(&mut self, first: &FittedJob) {
+        let replaced: Vec<_> = self
+            .facts()
+            .filter_map(|(change, fact)| match fact {
+                Fact::Program(why)
+                    if !first
+                        .stand_ins
+                        .iter()
+                        .any(|task| task == change.spot.owner())
+                        && first.has_task(change.spot.owner()) =>
+                {
+                    Some((change.spot.clone(), why.clone()))
+                }
+                _ => None,
+            })
+            .collect();
+        for (spot, why) in replaced {
+            self.fitted.changes.mistake(
+                spot,
+                format!("the old version runs, but the new one lacks {why}"),
+            );
+        }
+    }
+
+    /// Refuses stand-ins or assumptions, if the user has asked for that.
+    pub(super) fn check(&self, given: &Given) -> Result<(), Failure> {
+        let mut problems = Vec::new();
+        for (change, fact) in self.facts() {
+            if let (Fact::Program(why), Some(rule)) = (fact, given.no_stand_ins) {
+                problems.push(format!(
+                    "{}: task `{}` cannot run its own program here, and {rule}: {why}",
+                    self.place(change),
+                    change.spot.owner()
+                ));
+            }
+        }
+        if given.no_assumptions {
+            problems.extend(
+                self.assumptions(given)
+                    .iter()
+                    .map(|text| format!("`Job::strict` does not allow the assumption that {text}")),
+            );
+        }
+        if problems.is_empty() || !self.mistakes().is_empty() {
+            return Ok(());
+        }
+        Err(Failure::in_files(
+            problems.iter().map(|problem| (escape::line(problem), None)),
+        ))
+    }
+
+    /// Returns why the job has failed, with the lines to print below that. It was registered `since` ago, unless it has
+    /// a mistake.
+    pub async fn explain(
+        &self,
+        site: &Site<'_>,
+        given: &Given,
+        since: Duration,
+    ) -> Option<(String, Vec<String>)> {
+        let job = OwnJob::new(self.fitted.job.clone(), None, &[], 1)
+            .with_lines(self.lines.clone(), Lines::default());
+        let application = Application {
+            jobs: vec![job],
+            mistakes: self.mistakes(),
+            ..Application::default()
+        };
+        let request = RunRequest {
+            application: Some(application),
+            secrets: given.secrets(),
+            may_be_secret,
+            ..RunRequest::default()
+        };
+        Box::pin(runner::explain_start(site.target, request, since)).await
+    }
+}

@@ -1,0 +1,25 @@
+# The first part of `rehearse run app --job FOLDER`. It has no fault: if a job cannot start, nothing else is tried.
+
+scenario "job-start" {
+  description = "the jobs start, become healthy and answer"
+
+  needs {
+    servers = 1
+    clients = 1
+  }
+
+  submit {
+    job = builtin.whoami
+  }
+  expect "deployment" {
+    job         = "whoami"
+    within      = "90s"
+    measured_as = "deploy_ms"
+  }
+  expect "service" {
+    job       = "whoami"
+    port      = "http"
+    instances = 3
+    within    = "10s"
+  }
+}
