@@ -100,7 +100,7 @@ pub(super) async fn ensure_image(
         tools: None,
     };
     // Two processes that make the same image at the same time would disturb each other.
-    let _lock = lock(context).await;
+    let _lock = lock(context, "images.lock").await;
     if !is_there(context, &known.name).await? {
         load(context, archive).await?;
         if let Some(origin) = origin {
@@ -114,11 +114,11 @@ pub(super) async fn ensure_image(
 /// How long to wait for another process that makes an image. After that, this process makes its own.
 const MAKING_MAX: Duration = Duration::from_secs(600);
 
-/// Waits until no other process makes images with this cache. Returns `None` if locking is not
+/// Waits until no other process holds the lock file `name` in this cache. Returns `None` if locking is not
 /// possible.
-async fn lock(context: &EngineContext<'_>) -> Option<File> {
+pub(super) async fn lock(context: &EngineContext<'_>, name: &str) -> Option<File> {
     std::fs::create_dir_all(&context.environment.cache_root).ok()?;
-    let file = File::create(context.environment.cache_root.join("images.lock")).ok()?;
+    let file = File::create(context.environment.cache_root.join(name)).ok()?;
     let is_ours = files::lock_within(&file, MAKING_MAX, || {}).await.ok()?;
     is_ours.then_some(file)
 }

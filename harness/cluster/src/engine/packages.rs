@@ -57,6 +57,8 @@ impl Supply<'_> {
         let script = [BEFORE, script, AFTER].concat();
         let hash = hex::encode(&Sha256::digest(format!("{} {script}", found.id))[..8]);
         let name = format!("localhost/rehearse/machine:{hash}-{arch}");
+        // This takes minutes, so other images do not wait for it.
+        let _lock = images::lock(&context, &format!("machine-{hash}.lock")).await;
         if self.docker.image(&name).await?.is_some() {
             return Ok(name);
         }

@@ -10,7 +10,7 @@ use super::{
 use crate::docker::DockerEngine;
 use crate::docker::archive::{Content, ImageRecipe};
 use crate::environment::Environment;
-use crate::progress::Progress;
+use crate::progress::{Event, Progress};
 use crate::spec::Arch;
 
 /// Folders that every distribution has, and that scripts write to.
@@ -225,7 +225,15 @@ impl Supply<'_> {
         assembly::add_program(&mut recipe, "/rehearse/real/nomad", &path, &elf).ok()?;
         userland::add_program_to("/rehearse/real", &mut recipe, &context, "curl");
         assembly::set_origin(&mut recipe, "workbench", &[&path]);
-        Some(images::ensure_image(&context, recipe).await.ok()?.name)
+        match images::ensure_image(&context, recipe).await {
+            Ok(image) => Some(image.name),
+            Err(error) => {
+                self.progress.report(Event::Note(format!(
+                    "the scripts' requests to Nomad get made-up answers: {error}"
+                )));
+                None
+            }
+        }
     }
 }
 
