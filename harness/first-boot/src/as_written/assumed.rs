@@ -9,7 +9,7 @@ const NAMES_MAX: usize = 8;
 
 /// The kinds that the shims note: what is assumed of one and of several, and whether `--real-packages` tests it.
 #[rustfmt::skip]
-const KINDS: [(&str, &str, &str, bool); 11] = [
+const KINDS: [(&str, &str, &str, bool); 12] = [
     ("package", "package exists and installs", "packages exist and install", true),
     ("repository", "repository has the right release and key", "repositories have the right releases and keys", true),
     ("download", "download exists", "downloads exist", true),
@@ -19,6 +19,7 @@ const KINDS: [(&str, &str, &str, bool); 11] = [
     ("unit", "setting of Nomad's unit does no harm", "settings of Nomad's unit do no harm", false),
     ("permission", "action is allowed", "actions are allowed", false),
     ("request", "request to a started agent succeeds", "requests to started agents succeed", false),
+    ("refusal", "request that fails here succeeds in the whole cluster", "requests that fail here succeed in the whole cluster", false),
     ("timing", "request comes after the cluster has a leader", "requests come after the cluster has a leader", false),
     ("call", "imitated command succeeds", "imitated commands succeed", false),
 ];

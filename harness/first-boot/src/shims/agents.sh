@@ -355,8 +355,11 @@ ask_agent() {
       done
       return
       ;;
-    # With a made-up authority, the real program fails.
-    'nomad tls '*) if [ -x $dir/real/nomad ] && $dir/real/nomad "$@" 2> /dev/null; then exit; else return; fi ;;
+    'nomad tls '* | 'consul tls '*)
+      [ $me != nomad ] || run_real_tls "$@"
+      assume call "$me $1 $2"
+      return
+      ;;
     *' tls '* | *' keygen '* | *' generate '* | *' validate '* | *' fmt '* | "$me -"*) return ;;
   esac
   address=$(option -address "$@")

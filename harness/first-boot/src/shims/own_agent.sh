@@ -59,8 +59,10 @@ send_request() (
   NOMAD_ADDR=$(echo "$NOMAD_ADDR" | sed -E "$own")
   for word in "$@"; do
     shift
-    case $me:$word in
-      nomad:run) set -- "$@" run -detach && continue ;; # No client would take the job.
+    case $word:$called_as in
+      run:'nomad job run '* | run:'nomad run '*) set -- "$@" run -detach && continue ;; # No client would take the job.
+    esac
+    case $word in
       *:4646*) word=$(printf '%s\n' "$word" | sed -E "$own") ;;
     esac
     set -- "$@" "$word"
@@ -68,6 +70,15 @@ send_request() (
   [ $me = nomad ] || set -- --dump-header $reply/headers "$@" --retry 0
   /usr/bin/timeout 20 "$dir/real/$me" "$@" < $reply/input > $reply/output 2> $reply/errors
 )
+
+is_only_server() {
+  [ "$(wc -l < $dir/servers)" = 1 ]
+}
+
+# is_same_version: whether the real program has the minor version that the script has installed, if that is known.
+is_same_version() {
+  $dir/real/nomad version | grep -qF "v$(cut -d . -f 1-2 $dir/nomad-version 2> /dev/null)"
+}
 
 # kind_of_reply CODE: prints what has happened to a request that ended with this exit code.
 kind_of_reply() {
@@ -78,8 +89,15 @@ kind_of_reply() {
     *'HTTP response to HTTPS'* | curl:35:*) echo no-handshake ;;
     curl:5[568]:* | curl:60:* | curl:77:* | *x509:* | *' tls: '*) echo certificate ;;
     *'code: 403'* | *HTTP/*' 403'*) echo denied ;;
-    *'code: 400'* | *HTTP/*' 400'* | *'Error getting job struct'*) echo invalid ;;
-    *) echo other ;;
+    *'code: 400'* | *HTTP/*' 400'* | *'Error getting job struct'* | *'Usage: nomad'*) echo invalid ;;
+    # Another machine may store it.
+    *'code: 404'* | *HTTP/*' 404'* | *'not found'* | *'matched no'* | *'nonexistent node pool'*) echo unsure ;;
+    *'nonexistent namespace'*) if is_only_server; then echo invalid; else echo unsure; fi ;;
+    # This server has just started, and has no network, no licence, no Consul and no Vault.
+    nomad:124:* | *keyring* | *'dial '* | *'path to region'* | *Enterprise* | *quota* | *Consul* | *Vault*) echo unsure ;;
+    # It lacks the limits of the machine's `server` block.
+    nomad:* | *HTTP/*' '[45]0[05]*) if grep -qrs job_max_ $dir/at-start; then echo unsure; else echo invalid; fi ;;
+    *) echo unsure ;;
   esac
 }
 
@@ -94,8 +112,8 @@ is_about_stored_data() {
 
 # would_fail_on_aws KIND WORDS...: whether nothing that is missing or made up here can have caused this kind of reply.
 would_fail_on_aws() {
-  case $1 in no-listener | needs-https | no-handshake) return 0 ;; accepted | other) return 1 ;; esac
-  for word in "$@" $reply/input "$NOMAD_TOKEN" "$NOMAD_CACERT" "$NOMAD_CLIENT_CERT"; do
+  case $1 in no-listener | needs-https | no-handshake) return 0 ;; accepted | unsure) return 1 ;; esac
+  for word in "$@" $reply/input "$(env | grep -E '^NOMAD_(TOKEN|NAMESPACE|VAR_)')" "$NOMAD_CACERT" "$NOMAD_CLIENT_CERT"; do
     case $word in *stand-in*) return 1 ;; esac
     [ ! -f "${word#*[@=]}" ] || ! grep -q stand-in "${word#*[@=]}" || return 1
   done
@@ -111,12 +129,16 @@ would_fail_on_aws() {
   fi
   [ ! -e $agent_dir/lacks-data ] && grep -q " $(cat $dir/address)$" $dir/servers || return 1
   if [ "$1" = invalid ]; then
-    is_about_stored_data && $dir/real/nomad version | grep -qF "v$(cut -d . -f 1-2 $dir/nomad-version 2> /dev/null)"
-  elif [ "$(wc -l < $dir/servers)" != 1 ]; then
+    is_about_stored_data && is_same_version
+  elif ! is_only_server; then
     # Another server may have created the token, or a policy for requests without one.
     case $called_as in *-[Tt]oken* | *Bearer*) return 1 ;; esac
     [ -z "$NOMAD_TOKEN" ] && ! grep -qs anonymous $dir/parts/*
   fi
+}
+
+error_of_reply() {
+  cat $reply/errors $reply/output | grep . | head -n 2 | tr -d '\t' | paste -sd ' ' -
 }
 
 explain_reply() {
@@ -126,7 +148,7 @@ explain_reply() {
     no-handshake) echo 'the request uses `https://`, but Nomad has no `tls.http`, or wants a certificate' ;;
     certificate) echo "a certificate is missing or wrong: $(head -n 1 $reply/errors)" ;;
     denied) echo 'ACLs are on, and the request has no token that allows it' ;;
-    *) echo "Nomad refuses the request: $(cat $reply/errors $reply/output | head -n 2 | paste -sd ' ' -)" ;;
+    *) echo "Nomad refuses the request: $(error_of_reply)" ;;
   esac
 }
 
@@ -166,10 +188,26 @@ ask_own_agent() {
   else
     : > $dir/last-refusal
     is_about_stored_data || return 0
-    [ $outcome = accepted ] || { : > $agent_dir/lacks-data && return 0; }
+    if [ $outcome != accepted ]; then
+      # Later errors may only follow from this one.
+      [ -e $agent_dir/lacks-data ] || assume refusal "$request ($(error_of_reply | cut -c -160))"
+      : > $agent_dir/lacks-data
+      return 0
+    fi
     assume timing "$request"
   fi
   cat $reply/output
   sed "s/$private/$(cat $dir/address)/g" $reply/errors >&2
   exit $status
+}
+
+# run_real_tls WORDS...: ends this script with the result of the real `nomad tls`. Returns if there is no real program,
+# or if it fails for a reason that AWS may not have, such as a made-up authority.
+run_real_tls() {
+  [ -x $dir/real/nomad ] || return 0
+  if { errors=$($dir/real/nomad "$@" 2>&1 >&3); } 3>&1; then exit 0; fi
+  case "$* $errors" in *stand-in* | *PEM-encoded* | *x509:* | *asn1:*) return 0 ;; esac
+  [ -e $dir/absent ] && is_same_version || return 0
+  printf '%s\n' "$errors" | head -n 1 | tee -a $dir/refused >&2
+  exit 1
 }

@@ -118,6 +118,7 @@ async fn record(case @ (name, edits, _): &Case, expected: i32) {
     }
     let (exit, printed, mut recording) = recordings::record(&sandbox, command).await;
     remove_system_files(&mut recording);
+    remove_private_keys(&mut recording);
     recordings::keep(&format!("boots/{name}"), &recording);
     assert_verdict(case, expected, judge(case, recording));
     assert_verdict(case, expected, (exit, printed));
@@ -125,6 +126,16 @@ async fn record(case @ (name, edits, _): &Case, expected: i32) {
         sandbox.run_ok(&["down", name]).await;
     }
     sandbox.assert_nothing_left(name).await;
+}
+
+/// Some scripts make keys. They protect nothing, but scanners for secrets would report them.
+fn remove_private_keys(value: &mut Value) {
+    match value {
+        Value::String(text) if text.contains("PRIVATE KEY-----") => *text = "a key".to_owned(),
+        Value::Array(items) => items.iter_mut().for_each(remove_private_keys),
+        Value::Object(fields) => fields.values_mut().for_each(remove_private_keys),
+        _ => {}
+    }
 }
 
 /// Most of a disk is the folders and links of the image, which differ from one computer to the next.
