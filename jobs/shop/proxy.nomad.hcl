@@ -24,6 +24,14 @@ job "proxy" {
       provider = "nomad"
       port     = "http"
 
+      # Traefik listens before it has read its routes from Nomad. `/ping` is one of them, so the check waits for that.
+      tags = [
+        "traefik.enable=true",
+        "traefik.http.routers.ping.rule=Path(`/ping`)",
+        "traefik.http.routers.ping.entrypoints=traefik",
+        "traefik.http.routers.ping.service=ping@internal",
+      ]
+
       check {
         type     = "http"
         port     = "admin"
@@ -55,7 +63,7 @@ job "proxy" {
           "--global.sendanonymoususage=false",
           "--entrypoints.web.address=:${NOMAD_PORT_http}",
           "--entrypoints.traefik.address=:${NOMAD_PORT_admin}",
-          "--ping=true",
+          "--ping.manualrouting=true",
           "--providers.nomad.exposedbydefault=false",
           "--providers.nomad.refreshinterval=2s",
           "--providers.nomad.stale=true",
