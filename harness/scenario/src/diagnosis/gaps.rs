@@ -72,22 +72,26 @@ pub(super) fn incidents(seen: &Seen, group: &Group<'_>) -> Vec<Incident> {
             found.push(stop(group, alloc, at));
         }
         if let Some(at) = alloc.started_ms() {
-            let text = format!(
-                "`{}` got requests before it was ready. Nomad lists a service ({}) as soon as its task starts, whatever its check says: let the proxy check or retry",
-                alloc.name,
-                group.place(alloc, &Setting::Service)
-            );
-            let incident = Incident::new(
-                group,
-                Cause::Start,
-                (at, alloc.healthy_ms.or(Some(at + LATE_MS))),
-                text,
-                Weight::None,
-            );
-            found.push(incident.of(alloc));
+            found.extend(start(group, alloc, at));
         }
     }
     found
+}
+
+/// Returns the ways in which a start can lose requests: those from a proxy, and those that are sent directly.
+fn start(group: &Group<'_>, alloc: &Allocation, at_ms: f64) -> [Incident; 2] {
+    let (name, place) = (&alloc.name, group.place(alloc, &Setting::Service));
+    let time = (at_ms, alloc.healthy_ms.or(Some(at_ms + LATE_MS)));
+    let from_proxy = format!(
+        "`{name}` got requests before it was ready. Nomad lists a service ({place}) as soon as its task starts, whatever its check says: let the proxy check or retry"
+    );
+    let direct = format!(
+        "`{name}` looked healthy before it was ready: give its service ({place}) a `check` that passes only when requests do"
+    );
+    [
+        Incident::new(group, Cause::Start, time, from_proxy, Weight::None).of(alloc),
+        Incident::new(group, Cause::EarlyCheck, time, direct, Weight::None).of(alloc),
+    ]
 }
 
 /// Returns the times in which Nomad relied on a new instance that did not answer yet.

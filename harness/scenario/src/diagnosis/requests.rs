@@ -30,6 +30,8 @@ pub(super) enum Cause {
     /// An instance passes its check, but answers with this status.
     WrongAnswer(u16),
     Stop,
+    /// A new instance passes its check before it can serve requests.
+    EarlyCheck,
     Start,
     /// A stop after a `shutdown_delay`.
     DelayedStop,
@@ -38,7 +40,7 @@ pub(super) enum Cause {
 impl Cause {
     fn kind(self) -> FailureKind {
         match self {
-            Self::Start | Self::DelayedStop => FailureKind::TooLate,
+            Self::EarlyCheck | Self::Start | Self::DelayedStop => FailureKind::TooLate,
             Self::WrongAnswer(_) => FailureKind::WrongAnswer,
             Self::Crash | Self::Restart | Self::Outage | Self::Stop => FailureKind::MistakeInJob,
         }
@@ -109,7 +111,7 @@ impl Incident {
     fn explains(&self, sent: &Sent, failure: &Failure) -> bool {
         let (from, to) = self.time;
         // An instance that is healthy has started.
-        let late = if self.cause == Cause::Start {
+        let late = if matches!(self.cause, Cause::EarlyCheck | Cause::Start) {
             0.0
         } else {
             LATE_MS
@@ -125,9 +127,11 @@ impl Incident {
             (Cause::WrongAnswer(wrong), _) => status == Some(wrong),
             (Cause::Crash | Cause::Restart | Cause::Outage, true) => status.is_none(),
             (Cause::Crash | Cause::Restart | Cause::Outage, false) => status.is_some() || is_late,
-            (Cause::Start, _) if from < sent.began_ms => false,
+            (Cause::EarlyCheck | Cause::Start, _) if from < sent.began_ms => false,
+            // Only a proxy sends requests to an instance that has not passed its check.
+            (Cause::Start, true) | (Cause::EarlyCheck, false) => false,
             // What a proxy answers before it knows its routes.
-            (Cause::Start, true) => is_own && matches!(status, Some(404 | 503)),
+            (Cause::EarlyCheck, true) => is_own && matches!(status, Some(404 | 503)),
             (Cause::Stop | Cause::DelayedStop, true) => is_own && status.is_none(),
             // What a proxy answers if it cannot reach an instance.
             (_, false) => matches!(status, Some(502..=504)) || is_late,

@@ -157,9 +157,17 @@ async fn pass_checks(
     });
     let problems: Vec<String> = join_all(checks).await.into_iter().flatten().collect();
     match (problems.is_empty(), endpoints.is_empty()) {
-        (true, true) => Look::Done(format!("{} instances run", running.len())),
-        (true, false) => Look::Done(format!("{} instances answer", running.len())),
+        (true, true) => Look::Done(instances_that("run", running.len())),
+        (true, false) => Look::Done(instances_that("answer", running.len())),
         (false, _) => Look::NotYet(problems.join("; ")),
+    }
+}
+
+fn instances_that(verb: &str, count: usize) -> String {
+    if count == 1 {
+        format!("1 instance {verb}s")
+    } else {
+        format!("{count} instances {verb}")
     }
 }
 
@@ -194,7 +202,7 @@ pub(super) async fn look_at_answers(
     match refused.find_map(|(alloc, refusal)| Some((alloc, refusal.as_ref()?))) {
         Some((alloc, refusal)) => Look::NotYet(format!("`{}`: {refusal}", alloc.name)),
         None if answers.is_empty() => Look::NotYet("no instance is running".to_owned()),
-        None => Look::Done(format!("{} instances answer", answers.len())),
+        None => Look::Done(instances_that("answer", answers.len())),
     }
 }
 

@@ -120,9 +120,15 @@ fn a_request_to_an_instance_that_is_not_ready_is_explained() {
         assert_eq!(verdict, expected, "{text}");
         assert_line(
             &text,
-            &["got requests before it was ready", "good.nomad.hcl:14"],
+            &["looked healthy before it was ready", "good.nomad.hcl:14"],
         );
     }
+    recording["seen"]["sent"][0]["to"]["group"] = json!("proxy");
+    let (_, text) = judge(&recording, MachineLoad::calm());
+    assert_line(
+        &text,
+        &["let the proxy check or retry", "good.nomad.hcl:14"],
+    );
 }
 
 async fn record(case: &Case) {
