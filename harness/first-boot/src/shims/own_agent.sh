@@ -31,11 +31,14 @@ start_own_agent() (
     'advertise { http = "127.0.0.1", rpc = "127.0.0.1", serf = "127.0.0.1" }' > $agent_dir/alone.hcl
   ln -sf $dir/real/nomad $agent_dir/own-agent
   : > $agent_dir/log
+  # From Nomad 1.4 on, the first leader makes a key. Until then, it refuses variables.
+  ready='initialized keyring'
+  if [ -e $agent_dir/data ] || $dir/real/nomad version | grep -q ' v1\.[0-3]\.'; then ready='leadership acquired'; fi
   env -i $agent_dir/own-agent agent -server -bootstrap-expect=1 -data-dir=$agent_dir/data -config=$agent_dir/config \
     -config=$agent_dir/alone.hcl >> $agent_dir/log 2>&1 &
   echo $! > $agent_dir/pid
   for _ in $(seq 300); do
-    ! grep -q 'leadership acquired' $agent_dir/log || return 0
+    ! grep -q "$ready" $agent_dir/log || return 0
     kill -0 $! || break
     sleep 0.1
   done
@@ -91,7 +94,7 @@ kind_of_reply() {
     *'code: 403'* | *HTTP/*' 403'*) echo denied ;;
     *'code: 400'* | *HTTP/*' 400'* | *'Error getting job struct'* | *'Usage: nomad'*) echo invalid ;;
     # Another machine may store it.
-    *'code: 404'* | *HTTP/*' 404'* | *'not found'* | *'matched no'* | *'nonexistent node pool'*) echo unsure ;;
+    *'code: 404'* | *HTTP/*' 404'* | *'not found'* | *'matched no'* | *'nonexistent node pool'*) echo not-found ;;
     *'nonexistent namespace'*) if is_only_server; then echo invalid; else echo unsure; fi ;;
     # This server has just started, and has no network, no licence, no Consul and no Vault.
     nomad:124:* | *keyring* | *'dial '* | *'path to region'* | *Enterprise* | *quota* | *Consul* | *Vault*) echo unsure ;;
@@ -112,7 +115,7 @@ is_about_stored_data() {
 
 # would_fail_on_aws KIND WORDS...: whether nothing that is missing or made up here can have caused this kind of reply.
 would_fail_on_aws() {
-  case $1 in no-listener | needs-https | no-handshake) return 0 ;; accepted | unsure) return 1 ;; esac
+  case $1 in no-listener | needs-https | no-handshake) return 0 ;; accepted | not-found | unsure) return 1 ;; esac
   for word in "$@" $reply/input "$(env | grep -E '^NOMAD_(TOKEN|NAMESPACE|VAR_)')" "$NOMAD_CACERT" "$NOMAD_CLIENT_CERT"; do
     case $word in *stand-in*) return 1 ;; esac
     [ ! -f "${word#*[@=]}" ] || ! grep -q stand-in "${word#*[@=]}" || return 1
@@ -169,6 +172,16 @@ refuse_if_early() {
   exit 1
 }
 
+# is_first_look: whether the script asks for the first time about something that does not exist. It then usually creates
+# it. If it asks again, it waits for another machine.
+is_first_look() {
+  case $outcome:$called_as in
+    'not-found:nomad namespace '* | 'not-found:nomad acl '*' info '* | not-found:*/v1/namespace/* | not-found:*/v1/acl/policy/*) ;;
+    *) return 1 ;;
+  esac
+  ! grep -qsxF -- "$called_as" $agent_dir/looked-for && printf '%s\n' "$called_as" >> $agent_dir/looked-for
+}
+
 # ask_own_agent NAME WORDS...: ends this script with the real answer to a request. Returns if that would say nothing
 # about the real cluster.
 ask_own_agent() {
@@ -188,7 +201,7 @@ ask_own_agent() {
   else
     : > $dir/last-refusal
     is_about_stored_data || return 0
-    if [ $outcome != accepted ]; then
+    if [ $outcome != accepted ] && ! is_first_look; then
       # Later errors may only follow from this one.
       [ -e $agent_dir/lacks-data ] || assume refusal "$request ($(error_of_reply | cut -c -160))"
       : > $agent_dir/lacks-data

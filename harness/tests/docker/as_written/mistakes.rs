@@ -29,7 +29,7 @@ pub const OF_SCRIPTS: &[Case] = &[
     ("unzip-asks", &[(SERVER, START, RELEASE), (SERVER, START, "rm nomad; unzip a.zip\n@")], &["replace LICENSE.txt", "server.sh:17"]),
     ("asks-before-start", &[(SERVER, START, "nomad acl bootstrap\n@")], &["before it starts Nomad", "server.sh:14"]),
     ("acls-are-off", &[(SERVER, STARTED, "@nomad acl bootstrap\n")], &["ACL support disabled", "server.sh:15"]),
-    ("invalid-namespace", &[(SERVER, STARTED, "@nomad namespace apply 'my team'\n")], &["invalid name \"my team\"", "server.sh:15"]),
+    ("invalid-namespace", &[(SERVER, STARTED, "@nomad var put a b=c\nif ! nomad namespace status 'my team'; then\nnomad namespace apply 'my team'\nfi\n")], &["invalid name \"my team\"", "server.sh:17"]),
     ("no-authority", &[(SERVER, START, "nomad tls cert create -server\n@")], &["Error reading CA", "server.sh:14"]),
     ("does-not-wait", &[(SERVER, DATA, ACLS), (SERVER, START, OWN_UNIT), (SERVER, STARTED, "@nomad acl bootstrap\n")], &["does not listen yet", "server.sh:17"]),
     ("token-not-exported", &[(SERVER, DATA, ACLS), (SERVER, STARTED, BOOTSTRAP), (SERVER, "export NOMAD", "NOMAD"), (SERVER, "set -e", "")], &["no token that allows it", "server.sh:19"]),
