@@ -141,7 +141,8 @@ would_fail_on_aws() {
 }
 
 error_of_reply() {
-  cat $reply/errors $reply/output | grep . | head -n 2 | tr -d '\t' | paste -sd ' ' -
+  # `curl -sf` prints nothing.
+  { grep -h . $reply/errors $reply/output || grep -s '^HTTP/' $reply/headers; } | head -n 2 | tr -d '\t\r' | paste -sd ' ' -
 }
 
 explain_reply() {
