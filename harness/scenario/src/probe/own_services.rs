@@ -163,7 +163,7 @@ async fn pass_checks(
     }
 }
 
-fn instances_that(verb: &str, count: usize) -> String {
+pub(super) fn instances_that(verb: &str, count: usize) -> String {
     if count == 1 {
         format!("1 instance {verb}s")
     } else {

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 
+use super::own_services::instances_that;
 use super::{Condition, deployment, http};
 use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
@@ -61,7 +62,7 @@ pub async fn look(
     let healthy = counted.len();
     let wrong: Vec<_> = counted.into_iter().filter_map(Result::err).collect();
     if healthy == instances && wrong.is_empty() {
-        return Look::Done(format!("{instances} instances answer"));
+        return Look::Done(instances_that("answer", instances));
     }
     let mut seen = format!("{healthy} healthy instances of {instances}");
     if !wrong.is_empty() {
