@@ -48,6 +48,14 @@ fi
 if [ -e /rehearse/absent ] && [ ! -e /rehearse/real-packages ] && [ $run = 1 ]; then
   for name in jq unzip; do [ ! -f /usr/bin/$name ] || /bin/cp /usr/bin/$name /rehearse/real/; done
   for name in $(cat /rehearse/absent); do PATH=/usr/bin:/bin rm -f /rehearse/shims/$name /usr/bin/$name /usr/sbin/$name; done
+  # It also has only one login user, and scripts must create the folder for the resolver's settings.
+  for name in $(grep -owE 'admin|ec2-user|ubuntu' /rehearse/absent); do
+    PATH=/usr/bin:/bin sed -i "/^$name:/d" /etc/passwd /etc/group
+    PATH=/usr/bin:/bin rm -rf "/home/${name:?}"
+  done
+  ! grep -qw yum /rehearse/absent || rmdir /etc/systemd/resolved.conf.d 2> /dev/null
+  mkdir -p /var/lib/cloud/instance
+  grep -qsx VERSION_ID=2 /rehearse/os-release || mkdir -p /etc/ssh/sshd_config.d
   [ ! -e /rehearse/os-release ] || cat /rehearse/os-release > /etc/os-release
 fi
 # Each attached volume gets an empty device for each of its names. Docker empties /dev at each start.

@@ -262,7 +262,7 @@ pub(crate) fn written_scripts(user_data: &str) -> Vec<String> {
 pub(crate) fn asks_nomad(script: &str) -> bool {
     static REQUEST: LazyLock<Regex> = LazyLock::new(|| {
         let commands = "acl|agent-info|job|namespace|node|operator|run|server|status|tls|var";
-        Regex::new(&format!(r"(?m)^[^#\n]*(:4646|\bnomad +({commands})\b)"))
+        Regex::new(&format!(r"(?m)^[^#\n]*([:/]4646|\bnomad +({commands})\b)"))
             .expect("a valid pattern")
     });
     REQUEST.is_match(script)

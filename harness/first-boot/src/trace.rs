@@ -16,7 +16,7 @@ static TRACE_LINE: LazyLock<Regex> = LazyLock::new(|| {
 
 /// The messages that bash prints when it stops at a line before executing it. The trace does not contain that line.
 static REJECTED: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"(?i)^\S*?(?<part>[^/\s]+): (?:line )?(?<line>\d+): .*?(?:unbound variable|parameter null or not set|parameter not set|(?<grammar>bad substitution|bad interpreter|readonly variable|illegal option.*|syntax error(?: near|: un|: [\x22re]).*|unexpected EOF.*|here-document at line (?<start>\d+) delimited.*)|syntax error.*)$")
+    Regex::new(r"(?i)^\S*?(?<part>[^/\s]+): (?:line )?(?<line>\d+): .*?(?:(?<unset>unbound variable|parameter not set)|parameter null or not set|(?<grammar>bad substitution|bad interpreter|readonly variable|illegal option.*|syntax error(?: near|: un|: [\x22re]).*|unexpected EOF.*|here-document at line (?<start>\d+) delimited.*)|syntax error.*)$")
         .expect("a valid pattern")
 });
 
@@ -84,6 +84,11 @@ pub(super) fn breaks_grammar(output: &[String]) -> bool {
     })
 }
 
+/// Returns whether `set -u` has ended the script.
+pub(super) fn lacks_variable(output: &[String]) -> bool {
+    rejection(output).is_some_and(|found| found.name("unset").is_some())
+}
+
 /// A command after which the trace has no lines, or none with numbers.
 static ENDS_TRACE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\bPS4=|\bset \+(?:[a-z]*x|o xtrace)").expect("a valid pattern"));
@@ -122,6 +127,12 @@ pub(super) fn failures(records: &str) -> Vec<Failure> {
 pub(super) fn last_failure(failures: &[Failure], part: &str) -> Option<usize> {
     let failure = failures.iter().rfind(|failure| failure.part == part)?;
     Some(failure.line)
+}
+
+/// Returns the commands in a trace, the last one first.
+pub(super) fn last_commands(trace: &str) -> impl Iterator<Item = &str> {
+    let lines = trace.lines().rev();
+    lines.filter_map(|line| Some(TRACE_LINE.captures(line)?.name("words")?.as_str()))
 }
 
 /// Returns whether a line of the output belongs to the trace.

@@ -1,31 +1,58 @@
 //! User data that fails after it has started Nomad, for example when it bootstraps the ACLs.
+//!
+//! No service runs beside the script here, so it may fail although it works on AWS. A failure is fatal only if its
+//! cause is known. Otherwise, the verdict is "cannot tell".
+
+use std::sync::LazyLock;
+
+use regex::Regex;
+use rehearse_plan::aws::Step;
 
 use super::Problem;
-use super::agent::Agent;
+use super::agent::{Agent, last_words, silent_failure};
 use super::doubts::Stop;
 use super::late::COPIES;
-use crate::End;
 use crate::agent::{is_of_package, is_read};
+use crate::disk::{is_in, parent};
+use crate::missing::{self, FileError};
 use crate::scripts::asks_nomad;
+use crate::{End, Kind, trace};
 
 /// The exit code of a shell that does not find a program.
 const NOT_FOUND: i64 = 127;
+/// The exit code of a script that has waited too long.
+const KILLED: i64 = 137;
+
+/// How many commands may lie between a refused call and the end that it causes.
+const REACTION_MAX: usize = 20;
+/// Commands with which a script reads an answer, waits, and gives up.
+static REACTS: LazyLock<Regex> = LazyLock::new(|| {
+    let programs = "awk|cut|date|echo|exit|export|for|grep|head|journalctl|jq|log|logger|printf|return|sed|sleep|tee|tr";
+    let comparison = r"(?:'?\[+'?|test) (?:-[nz]|.* (?:'?!?=+'?|-eq|-ne|-[gl][et])) ";
+    Regex::new(&format!(
+        r"^(?:(?:{programs})\b|{comparison}|\w+=|\(\(|systemctl status)"
+    ))
+    .expect("a valid pattern")
+});
+/// Programs that send requests, or run commands that are not in the trace.
+const MAY_BE_REFUSED: [&str; 10] = [
+    "bash",
+    "cloud-init",
+    "curl",
+    "ec2-metadata",
+    "ec2metadata",
+    "nomad",
+    "sh",
+    "sudo",
+    "timeout",
+    "wget",
+];
 
 impl Agent {
-    /// Returns such a failure if it is certain to happen on AWS, too.
-    pub(super) fn fails_after_start(&self) -> Option<Problem> {
-        let boot = &self.boot;
-        if boot.system.is_none() || boot.skipped_part().is_some() || self.outside.is_some() {
-            return None;
-        }
-        if self.refused_request().is_some() && !self.was_answered_with_own_settings() {
-            return None;
-        }
-        let (number, line, why) = self.ignored_refusal().or_else(|| self.certain_stop())?;
-        let (name, place) = (&self.machine.name, self.lines.at(number, line));
-        Some(Problem::Fatal(format!(
-            "the user data of `{name}` starts Nomad, and then fails at `{line}`  {place}\n  note: {why}"
-        )))
+    /// Returns a failure that leaves some of the script's work undone.
+    pub(super) fn failure_after_start(&self) -> Option<Problem> {
+        let problems = [self.ignored_refusal(), self.stop()].into_iter().flatten();
+        problems.min_by_key(|problem| !problem.is_fatal())
     }
 
     /// Returns what was not tested because of a failure that is not certain, or that the script may expect.
@@ -57,65 +84,189 @@ impl Agent {
             }
         }
         // Options of the command line count as a file, which has no copy.
-        let has_all_files = self.boot.ran.agent_files().iter().all(|(path, _)| {
+        self.boot.ran.agent_files().iter().all(|(path, _)| {
             path.ends_with(".hcl") && disk.get(&format!("{COPIES}{path}")).is_some()
-        });
-        has_all_files && self.boot.other_source().is_none()
+        })
     }
 
     /// Without `set -e`, a script goes on after a request that it needs.
-    fn ignored_refusal(&self) -> Option<(usize, &str, String)> {
+    fn ignored_refusal(&self) -> Option<Problem> {
         let why = self.refused_request()?;
-        let mut failures = self.boot.ran.first.went_on.iter();
-        let failure = failures
-            .rfind(|failure| asks_nomad(&failure.text) && changes_something(&failure.text))?;
-        Some((failure.line, &failure.text, why.to_owned()))
+        for failure in self.boot.ran.first.went_on.iter().rev() {
+            let place = self.place_in_step(failure.line, &failure.text);
+            if asks_nomad(&failure.text)
+                && !place.is_some_and(|(step, line)| step.only_prints(line..=line))
+            {
+                let text = self.fails_at(failure.line, &failure.text);
+                let doubt = self.doubt_about_machine().or(self.doubt_about_answers());
+                return Some(Problem::new(format!("{text}\n  note: {why}"), doubt));
+            }
+        }
+        None
     }
 
-    fn certain_stop(&self) -> Option<(usize, &str, String)> {
-        let (boot, run) = (&self.boot, &self.boot.ran.first);
-        let (number, line) = run.line.as_ref()?;
-        let has_ended = matches!(run.end, End::Exited(_));
-        if has_ended && !changes_something(line) && !self.has_work_after(*number) {
+    fn stop(&self) -> Option<Problem> {
+        let run = &self.boot.ran.first;
+        let Some((number, command)) = &run.line else {
+            if self.boot.ran.is_well() {
+                return None;
+            }
+            return Some(Problem::Unknown(format!(
+                "the user data of `{}` starts Nomad, but fails here  {}{}",
+                self.machine.name,
+                self.machine.user_data.site,
+                last_words(run, "")
+            )));
+        };
+        if let End::Exited(_) = run.end
+            && let Some((step, line)) = self.place_in_step(*number, command)
+            && step.only_prints(line..=usize::MAX)
+        {
             return None;
         }
-        let last_refusal = boot.ran.disk.noted("last-refusal");
-        let why = if !last_refusal.is_empty() {
-            last_refusal.to_owned()
-        } else if boot.cause_of_stop() == Stop::Refusal {
-            boot.failed_calls().last()?.message.to_owned()
-        } else if run.end == End::Exited(NOT_FOUND) && boot.other_source().is_none() {
-            format!("`{}` is not on the machine", run.lacking.first()?)
-        } else {
-            return None;
+        let refusal = self.refusal_before_stop(command);
+        let doubt = match (self.boot.cause_of_stop(), refusal) {
+            (Stop::Grammar, _) => None,
+            (Stop::Refusal, Some(_)) => self.doubt_about_machine(),
+            (_, Some(_)) => self.doubt_about_machine().or(self.doubt_about_answers()),
+            (_, None) => self
+                .doubt_about_machine()
+                .or(self.doubt_about_command(command)),
         };
-        Some((*number, line, why))
+        let why = match refusal {
+            Some(refusal) => format!("\n  note: {refusal}"),
+            None => last_words(run, command),
+        };
+        Some(Problem::new(self.fails_at(*number, command) + &why, doubt))
     }
 
-    fn has_work_after(&self, number: usize) -> bool {
-        // The line may start a script of `write_files`. Those come last here.
-        self.lines.texts().skip(number).any(changes_something)
+    /// Returns why the last call was refused, unless the script has gone on to something else.
+    fn refusal_before_stop(&self, command: &str) -> Option<&str> {
+        let (boot, run) = (&self.boot, &self.boot.ran.first);
+        let message = run.said.last().map_or("", String::as_str);
+        if missing::file_error(message, command).is_some() || trace::lacks_variable(&run.said) {
+            return None;
+        }
+        let mut commands =
+            trace::last_commands(boot.ran.disk.noted("failed.trace")).take(REACTION_MAX);
+        let last = commands.find(|command| !REACTS.is_match(command));
+        let program = last
+            .and_then(|last| last.split(' ').next())
+            .unwrap_or_default();
+        let failed_call = boot
+            .failed_calls()
+            .last()
+            .filter(|_| boot.cause_of_stop() == Stop::Refusal);
+        let is_cause = MAY_BE_REFUSED.contains(&program)
+            || program.contains('/')
+            || asks_nomad(command)
+            || failed_call
+                .as_ref()
+                .is_some_and(|call| call.command.split(' ').next() == Some(program));
+        match boot.ran.disk.noted("last-refusal") {
+            _ if !is_cause => None,
+            "" => failed_call.map(|call| call.message),
+            refusal => Some(refusal),
+        }
+    }
+
+    fn fails_at(&self, number: usize, command: &str) -> String {
+        let (name, place) = (&self.machine.name, self.lines.at(number, command));
+        format!("the user data of `{name}` starts Nomad, but fails at `{command}`  {place}")
+    }
+
+    /// Returns the script that has this line of the user data, and the line's number in it.
+    fn place_in_step(&self, number: usize, command: &str) -> Option<(&Step, usize)> {
+        for step in &self.boot.steps {
+            for (index, text) in step.text.lines().enumerate() {
+                if step.lines.get(index) == Some(&number) && text.trim() == command {
+                    return Some((step, index + 1));
+                }
+            }
+        }
+        None
+    }
+
+    fn doubt_about_machine(&self) -> Option<String> {
+        let skipped = self.boot.skipped_part();
+        skipped.or(self.boot.own_image()).or(self.outside.clone())
+    }
+
+    fn doubt_about_answers(&self) -> Option<String> {
+        if self.refused_request().is_some() && !self.was_answered_with_own_settings() {
+            return Some("a server with all your settings".to_owned());
+        }
+        self.boot.other_source()
+    }
+
+    fn doubt_about_command(&self, command: &str) -> Option<String> {
+        let (boot, run) = (&self.boot, &self.boot.ran.first);
+        if run.end == End::Exited(NOT_FOUND) && !run.lacking.is_empty() {
+            return boot.other_source();
+        }
+        if trace::lacks_variable(&run.said) || silent_failure(run, command).is_some() {
+            return boot.imitation_to_blame();
+        }
+        let message = run.said.last().map_or("", String::as_str);
+        match (missing::file_error(message, command), &run.end) {
+            (_, End::Exited(KILLED) | End::OverTime(_)) => Some("what it waits for".to_owned()),
+            (Some(FileError::Missing(name)), _)
+                if !boot.is_really_missing(&name) || self.may_create(&name) =>
+            {
+                Some(format!("`{name}`"))
+            }
+            (Some(FileError::Missing(_)), _) => boot.other_source(),
+            (Some(FileError::Other), _) => boot.imitation_to_blame(),
+            (None, _) => boot
+                .imitation_to_blame()
+                .or(Some("a machine with running services".to_owned())),
+        }
+    }
+
+    /// Returns whether a service, or a program that is imitated here, may create this file on AWS.
+    fn may_create(&self, path: &str) -> bool {
+        let (data, log) = (self.path("data_dir"), self.path("log_file"));
+        let mut folders = vec![
+            "/run",
+            "/var/lib",
+            "/var/log",
+            "/var/run",
+            "/opt/alloc_mounts",
+            "/opt/consul",
+        ];
+        folders.extend(data.as_deref());
+        folders.extend(log.as_deref().map(parent));
+        let name = path.rsplit('/').next().unwrap_or(path);
+        let is_named = self.boot.ran.calls.iter().any(|call| {
+            matches!(call.kind, Kind::Agent | Kind::Cloud | Kind::Machine)
+                && call.words.iter().any(|word| word.ends_with(name))
+        });
+        is_named || is_in(path, &folders)
     }
 }
 
-/// Many scripts end with commands that only print the state of the cluster. It works without them.
-fn changes_something(line: &str) -> bool {
-    const WORDS: [&str; 12] = [
-        "POST",
-        "PUT",
-        "apply",
-        "bootstrap",
-        "cp",
-        "create",
-        "install",
-        "join",
-        "put",
-        "restart",
-        "run",
-        "start",
-    ];
-    let command = line.split('#').next().unwrap_or_default();
-    let mut words = command.split(|c: char| !c.is_ascii_alphabetic());
-    let only_prints = command.trim_start().starts_with("echo ") && !command.contains('|');
-    !only_prints && words.any(|word| WORDS.contains(&word))
+#[cfg(test)]
+mod tests {
+    use super::REACTS;
+
+    #[test]
+    fn a_script_reacts_to_an_answer_until_it_looks_at_something_else() {
+        for command in [
+            "sleep 2",
+            "'[' -z '' ']'",
+            "[[ 3 -ge 3 ]]",
+            "TOKEN=",
+            "exit 1",
+        ] {
+            assert!(REACTS.is_match(command), "{command}");
+        }
+        for command in [
+            "true",
+            "'[' -S /run/a.sock ']'",
+            "ss -ltn",
+            "logrotate -d a",
+        ] {
+            assert!(!REACTS.is_match(command), "{command}");
+        }
+    }
 }

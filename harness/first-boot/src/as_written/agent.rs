@@ -100,11 +100,28 @@ pub(super) fn start_of(
     ))
 }
 
-/// Returns a line about why a command has ended a script. The last line of the output is often only a consequence.
-fn last_words(run: &Run, command: &str) -> String {
+/// Explains the ways in which the shell ends a script without a message.
+pub(super) fn silent_failure(run: &Run, command: &str) -> Option<&'static str> {
     const BROKEN_PIPE: i64 = 141;
-    if run.end == End::Exited(BROKEN_PIPE) {
-        return "\n  note: a program writes to a pipe that the next one has closed, which `pipefail` counts as a failure".to_owned();
+    let command = command.replace(' ', "");
+    match run.end {
+        End::Exited(BROKEN_PIPE) => Some(
+            "a program writes to a pipe that the next one has closed, which `pipefail` counts as a failure",
+        ),
+        End::Exited(1) if command.starts_with("((") && command.ends_with("++))") => {
+            Some("its value is 0, which `set -e` counts as a failure")
+        }
+        End::Exited(1) if command.starts_with("read-") && command.contains("d''") => {
+            Some("`read` reaches the end of its input, which `set -e` counts as a failure")
+        }
+        _ => None,
+    }
+}
+
+/// Returns a line about why a command has ended a script. The last line of the output is often only a consequence.
+pub(super) fn last_words(run: &Run, command: &str) -> String {
+    if let Some(why) = silent_failure(run, command) {
+        return format!("\n  note: {why}");
     }
     let cause = run.said.iter().rfind(|line| {
         line.contains("at conffile prompt")

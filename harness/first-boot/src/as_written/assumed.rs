@@ -3,13 +3,16 @@
 use std::collections::BTreeSet;
 
 use super::FirstBoot;
+use super::agent::Agent;
 
 /// How many names of a kind are listed.
 const NAMES_MAX: usize = 8;
+/// How many characters of a name are printed.
+const NAME_CHARS_MAX: usize = 200;
 
-/// The kinds that the shims note: what is assumed of one and of several, and whether `--real-packages` tests it.
+/// The kinds of assumptions: what is assumed of one and of several, and whether `--real-packages` tests it.
 #[rustfmt::skip]
-const KINDS: [(&str, &str, &str, bool); 12] = [
+const KINDS: [(&str, &str, &str, bool); 15] = [
     ("package", "package exists and installs", "packages exist and install", true),
     ("repository", "repository has the right release and key", "repositories have the right releases and keys", true),
     ("download", "download exists", "downloads exist", true),
@@ -17,6 +20,9 @@ const KINDS: [(&str, &str, &str, bool); 12] = [
     ("program", "program is on the machine", "programs are on the machine", true),
     ("key", "key of cloud-config works", "keys of cloud-config work", false),
     ("unit", "setting of Nomad's unit does no harm", "settings of Nomad's unit do no harm", false),
+    ("service", "other service exists and starts", "other services exist and start", false),
+    ("failure", "command that fails here is not needed", "commands that fail here are not needed", false),
+    ("user", "user exists, and may do what runs as that user", "users exist, and may do what runs as them", false),
     ("permission", "action is allowed", "actions are allowed", false),
     ("request", "request to a started agent succeeds", "requests to started agents succeed", false),
     ("refusal", "request that fails here succeeds in the whole cluster", "requests that fail here succeed in the whole cluster", false),
@@ -26,9 +32,6 @@ const KINDS: [(&str, &str, &str, bool); 12] = [
 
 impl FirstBoot {
     pub(super) fn assumed(&self, kind: &str) -> Vec<String> {
-        if kind == "key" {
-            return self.unread_keys().map(str::to_owned).collect();
-        }
         let notes = self
             .ran
             .disk
@@ -42,6 +45,23 @@ impl FirstBoot {
     }
 }
 
+impl Agent {
+    fn assumed(&self, kind: &str) -> Vec<String> {
+        let mut names = self.boot.assumed(kind);
+        match kind {
+            "key" => names.extend(self.boot.unread_keys().map(str::to_owned)),
+            "unit" => names.extend(self.start.unchecked.clone()),
+            "failure" => {
+                for failure in &self.boot.ran.first.went_on {
+                    names.push(self.lines.at(failure.line, &failure.text).to_string());
+                }
+            }
+            _ => {}
+        }
+        names
+    }
+}
+
 impl super::AsWritten {
     /// Returns a sentence for each kind of assumption.
     pub(super) fn assumptions(&self) -> Vec<String> {
@@ -49,9 +69,10 @@ impl super::AsWritten {
         for (kind, singular, plural, is_testable) in KINDS {
             let mut names = BTreeSet::new();
             for agent in self.agents.values() {
-                names.extend(agent.boot.assumed(kind));
-                if kind == "unit" {
-                    names.extend(agent.start.unchecked.clone());
+                for name in agent.assumed(kind) {
+                    // A secret that was cut would not be recognized.
+                    let name = self.secrets.hide(name.trim());
+                    names.insert(String::from_iter(name.chars().take(NAME_CHARS_MAX)));
                 }
             }
             let count = names.len();
@@ -68,9 +89,9 @@ impl super::AsWritten {
             } else {
                 ""
             };
-            sentences.push(rehearse_nomad::escape::line(
-                &self.secrets.hide(&format!("{count} {what}: {list}{hint}")),
-            ));
+            sentences.push(rehearse_nomad::escape::line(&format!(
+                "{count} {what}: {list}{hint}"
+            )));
         }
         sentences
     }

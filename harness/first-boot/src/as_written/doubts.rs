@@ -6,7 +6,7 @@ use rehearse_plan::aws::Setting;
 
 use super::agent::Agent;
 use super::{FirstBoot, System, start};
-use crate::disk::is_in;
+use crate::disk::{is_in, parent};
 use crate::recording::FailedStart;
 use crate::shims::{REPLACED, WRAPPED};
 use crate::{Call, End, Kind};
@@ -59,7 +59,7 @@ const RUNS_MORE: [&str; 7] = [
     "snap",
     "write_files (",
 ];
-const OF_ACCOUNTS: [&str; 4] = ["groups", "system_info", "user", "users"];
+pub(super) const OF_ACCOUNTS: [&str; 4] = ["groups", "system_info", "user", "users"];
 const OF_PACKAGES: [&str; 3] = ["apt", "ca_certs", "yum_repos"];
 
 /// Why a script has stopped. That decides which doubts can excuse it.
@@ -262,7 +262,7 @@ impl FirstBoot {
     }
 
     /// No public image has anything of Nomad.
-    fn is_really_missing(&self, name: &str) -> bool {
+    pub(super) fn is_really_missing(&self, name: &str) -> bool {
         if self.is_real() && self.system.is_some_and(System::is_complete) {
             return !is_in(
                 name,
@@ -277,15 +277,25 @@ impl FirstBoot {
                 ],
             );
         }
-        name.contains("nomad")
-            // Words of bash, in a script for `sh`.
-            || name == "source" && self.system.is_some_and(System::has_dash)
-            || self
-                .ran
-                .disk
-                .noted("absent")
-                .split(' ')
-                .any(|absent| absent == name)
+        // Programs are absent, and users with their groups and homes.
+        let disk = &self.ran.disk;
+        let first_part = match name.strip_prefix("/home/") {
+            Some(path) => path.split('/').next(),
+            None => name.split(':').next(),
+        };
+        for absent in disk.noted("absent").split_whitespace() {
+            if first_part == Some(absent) && disk.id("/etc/passwd", absent).is_none() {
+                return true;
+            }
+        }
+        if let Some((before, _)) = name.split_once("nomad") {
+            // For `/etc/nginx/sites-available/nomad`, only the folder may be missing.
+            let folder = parent(before);
+            let is_of_package = is_in(folder, &["/etc", "/home", "/usr/share", "/var"]);
+            return !is_of_package || disk.get(folder).is_some();
+        }
+        // It is a word of bash, in a script for `sh`.
+        name == "source" && self.system.is_some_and(System::has_dash)
     }
 }
 

@@ -27,10 +27,6 @@ impl Lines {
         }
     }
 
-    pub fn texts(&self) -> impl Iterator<Item = &str> {
-        self.lines.iter().map(|(text, _)| text.as_str())
-    }
-
     /// Returns the place of a line that ran. Values with several lines may have moved it.
     pub fn at(&self, number: usize, text: &str) -> Site {
         let same = self

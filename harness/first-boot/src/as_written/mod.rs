@@ -27,7 +27,7 @@ use rehearse_cluster::backend::as_written::{Access, FilesError};
 use rehearse_cluster::backend::companions::CompanionError;
 use rehearse_cluster::backend::{Record, UpError};
 use rehearse_nomad::spec::AgentName;
-use rehearse_plan::aws::{AwsCluster, Machine, Places, Secrets, parts};
+use rehearse_plan::aws::{AwsCluster, Machine, Places, Secrets, Step, parts};
 use rehearse_plan::lint;
 use rehearse_terraform::Configuration;
 use rehearse_terraform::source::Site;
@@ -48,6 +48,7 @@ pub(crate) struct FirstBoot {
     /// Whether it ran on an imitation of the machine's own image.
     pub has_guessed_image: bool,
     pub region: String,
+    pub steps: Vec<Step>,
     /// The keys of its `#cloud-config` that the quick boot does not read.
     pub unread_keys: Vec<String>,
     pub unread_part: Option<String>,
@@ -137,7 +138,7 @@ impl AsWritten {
                 Ok(agent) => {
                     problems.extend(agent.read_only_data());
                     problems.extend(agent.closed_by_firewall(aws));
-                    problems.extend(agent.fails_after_start());
+                    problems.extend(agent.failure_after_start().filter(Problem::is_fatal));
                     agents.insert(AgentName(machine.name.to_string()), agent);
                 }
                 Err(problem) => problems.push(problem),
@@ -230,6 +231,12 @@ impl AsWritten {
         self.started.get().is_some()
     }
 
+    /// Returns why the verdict is "cannot tell", even if the agents form a cluster.
+    pub(crate) fn doubt_after_start(&self) -> Option<Problem> {
+        let problem = self.agents.values().find_map(Agent::failure_after_start)?;
+        Some(problem.hiding(&self.secrets))
+    }
+
     /// Records what the boot has shown.
     pub fn cover(&self, coverage: &mut Coverage, access: &Access) {
         let Some((record, forced)) = self.started.get() else {
@@ -245,6 +252,9 @@ impl AsWritten {
             "the user data and the start of {0} of {0} agents, as written{how}",
             self.agents.len()
         )];
+        if coverage.problem.is_none() {
+            coverage.problem = self.doubt_after_start().map(|problem| problem.to_string());
+        }
         coverage.not_tested.clear();
         coverage.assumed = self.assumptions();
         coverage.forced.clone_from(forced);

@@ -3,6 +3,7 @@
 use rehearse_plan::aws::{Fact, Machine, steps};
 use rehearse_terraform::Configuration;
 
+use super::doubts::OF_ACCOUNTS;
 use crate::Subject;
 use crate::scripts::unread_keys;
 
@@ -97,15 +98,22 @@ impl System {
         matches!(self.family, Family::Debian(_))
     }
 
+    /// Returns the login users of the other systems. On Ubuntu, `admin` is a group.
+    fn users_of_others(self) -> &'static str {
+        match self.family {
+            Family::Ubuntu(_) => "ec2-user",
+            Family::Debian(_) => "ec2-user ubuntu",
+            Family::Amazon2 | Family::Amazon2023 => "admin ubuntu",
+        }
+    }
+
     /// Returns the machine with shims that refuse what this system refuses.
     pub fn apply(self, subject: &Subject) -> Subject {
         // `packages` of cloud-init is imitated with `apt-get`, and its repositories are not read.
         let has_packages = steps(&subject.user_data)
             .iter()
             .any(|step| step.name == "packages");
-        let has_sources = unread_keys(&subject.user_data)
-            .iter()
-            .any(|key| ["apt", "apt_sources", "yum_repos"].contains(&key.as_str()));
+        let has_sources = has_key(subject, &["apt", "apt_sources", "yum_repos"]);
         let amazon = |version| {
             format!("NAME=\"Amazon Linux\"\nID=amzn\nID_LIKE=fedora\nVERSION_ID={version}\n")
         };
@@ -127,11 +135,14 @@ impl System {
             Family::Amazon2 => ("apt apt-get dpkg", Some(amazon(2))),
             Family::Amazon2023 => ("apt apt-get dpkg amazon-linux-extras", Some(amazon(2023))),
         };
-        let absent = if has_packages {
+        let mut absent = if has_packages {
             absent.replace("apt-get ", "")
         } else {
             absent.to_owned()
         };
+        if !has_key(subject, &OF_ACCOUNTS) {
+            absent = format!("{absent} {}", self.users_of_others());
+        }
         let facts = [
             ("absent", Some(absent)),
             ("os-release", release),
@@ -152,4 +163,9 @@ impl System {
         );
         subject
     }
+}
+
+fn has_key(subject: &Subject, keys: &[&str]) -> bool {
+    let unread = unread_keys(&subject.user_data);
+    unread.iter().any(|key| keys.contains(&key.as_str()))
 }

@@ -166,6 +166,7 @@ fn first_boot(results: &BootResults, address: &str, subject: &Subject) -> Option
         system: results.systems.get(address).copied(),
         has_guessed_image: run.guess.is_some(),
         region: subject.region.clone(),
+        steps: rehearse_plan::aws::steps(&subject.user_data),
         unread_keys: crate::scripts::unread_keys(&subject.user_data),
         early_owner: crate::scripts::notes(&subject.user_data).into_iter().next(),
         unread_part: crate::scripts::unread_part(&subject.user_data),

@@ -195,8 +195,10 @@ impl<'a> Draft<'a> {
         results.recording = recording;
         let booted = agents::summarize(&mut self.aws, self.options.dir, &results, BTreeMap::new());
         let machines = self.finish(booted, spec)?.1.map_err(FromError::Boot)?;
-        match &results.recording.failed_start {
-            Some(start) => Err(FromError::Boot(machines.judge(start))),
+        let failed_start = results.recording.failed_start.as_ref();
+        let problem = failed_start.map(|start| machines.judge(start));
+        match problem.or_else(|| machines.doubt_after_start()) {
+            Some(problem) => Err(FromError::Boot(problem)),
             None => Ok(()),
         }
     }

@@ -154,7 +154,7 @@ agent_command() {
       ;;
     *' operator raft list-peers'*)
       echo 'Node  ID  Address  State  Voter  RaftProtocol'
-      sed 's/\(.*\) \(.*\)/\1  id  \2:4647  follower  true  3/; 2s/follower/leader/' $dir/servers
+      sed 's/\(.*\) \(.*\)/\1  id  \2:4647  follower  true  3/; 1s/follower/leader/' $dir/servers
       ;;
   esac
 }
@@ -342,7 +342,7 @@ reach_agent() {
   [ -e $dir/absent ] && [ ! -e $dir/started-by ] && [ ! -e $dir/services/nomad ] || return 0
   for name in $dir/services/*; do ! grep -qs nomad "$etc/systemd/system/${name##*/}.service" || return 0; done
   echo "$me: cannot connect to port 4646: connection refused" >&2
-  echo 'it asks Nomad before it starts Nomad' | tee $dir/last-refusal >> $dir/refused
+  note_refusal 'it asks Nomad before it starts Nomad'
   return 1
 }
 
@@ -355,12 +355,13 @@ ask_agent() {
       done
       return
       ;;
-    'nomad tls '* | 'consul tls '*)
-      [ $me != nomad ] || run_real_tls "$@"
+    'nomad tls '* | 'consul tls '* | 'nomad job validate '*)
+      [ "$me $1" != 'nomad tls' ] || run_real_tls "$@"
       assume call "$me $1 $2"
       return
       ;;
-    *' tls '* | *' keygen '* | *' generate '* | *' validate '* | *' fmt '* | "$me -"*) return ;;
+    "$me validate "* | "$me fmt "*) assume call "$me $1" && return ;;
+    "$me keygen "* | 'nomad operator keygen '* | *' gossip keyring generate '* | "$me -"*) return ;;
   esac
   address=$(option -address "$@")
   if [ $me = nomad ] && [ -n "$1" ] && [ "$(site_of "${address:-${NOMAD_ADDR:-localhost}}")" = machine ]; then

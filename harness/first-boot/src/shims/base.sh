@@ -58,11 +58,19 @@ run() {
   exec "$@"
 }
 
+# need_user NAME: refuses the login user of another system.
+need_user() {
+  case $1 in admin | ec2-user | ubuntu) ;; *) return 0 ;; esac
+  grep -qsw "$1" $dir/absent && ! grep -q "^$1:" $etc/passwd || return 0
+  refuse 1 "$me: user '$1' does not exist" "this system has no user \`$1\`"
+}
+
 # become USER LOGIN: sets HOME to the home folder of a user, and changes to that folder if LOGIN is `yes`. Sets `shell`
 # to the user's shell.
 become() {
+  need_user "$1"
   export REHEARSE_USER="$1"
-  [ "$1" = root ] || echo "$1" >> $dir/became
+  [ "$1" = root ] || { echo "$1" >> $dir/became && assume user "$1"; }
   shell=$(command -v bash || echo sh)
   home=$(sed -n "s/^$1:[^:]*:[^:]*:[^:]*:[^:]*:\([^:]*\):.*/\1/p" $etc/passwd 2> /dev/null)
   [ -d "$home" ] || return 0
@@ -70,10 +78,15 @@ become() {
   [ $2 = no ] || cd "$home"
 }
 
+# note_refusal REASON: notes why a call fails, as it would on AWS.
+note_refusal() {
+  printf '%s\n' "$1" | tee $dir/last-refusal >> $dir/refused
+}
+
 # refuse CODE MESSAGE REASON: fails as the real program would.
 refuse() {
   echo "$2" >&2
-  echo "$3" | tee $dir/last-refusal >> $dir/refused
+  note_refusal "$3"
   note_failure "$2"
   exit "$1"
 }

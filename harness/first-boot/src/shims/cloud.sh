@@ -7,12 +7,13 @@ metadata() {
   path=${1#*://*/}
   path=$dir/metadata/${path#*/}
   path=${path%/}
+  : > $dir/last-refusal
   case $path in */api/token) text=stand-in-token && return ;; esac
   if [ -e $dir/tokens-required ] && [ $token = no ]; then
     text='401 - Unauthorized' code=401
     # Only machines with Xen send a text.
     ! grep -qs ens5 $dir/interface || text=''
-    echo 'the metadata service needs a token, by `http_tokens` or by default of this image' >> $dir/refused
+    note_refusal 'the metadata service needs a token, by `http_tokens` or by default of this image'
   elif [ -d "$path" ]; then
     text=$(cd "$path" && for item in *; do if [ -d "$item" ]; then echo "$item/"; else echo "$item"; fi; done)
   elif [ -f "$path" ]; then
@@ -20,8 +21,8 @@ metadata() {
   else
     text='404 - Not Found' code=404
     case $path in
-      */tags/*) echo 'the metadata has a tag only if the machine has it, and `instance_metadata_tags = "enabled"`' >> $dir/refused ;;
-      */public-ipv4) echo 'the machine has no public address' >> $dir/refused ;;
+      */tags/*) note_refusal 'the metadata has a tag only if the machine has it, and `instance_metadata_tags = "enabled"`' ;;
+      */public-ipv4) note_refusal 'the machine has no public address' ;;
       *) echo "$1" >> $dir/unanswered ;;
     esac
   fi

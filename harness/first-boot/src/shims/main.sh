@@ -119,12 +119,12 @@ case $me in
     esac
     case "$1" in
       start | restart | reload-or-restart)
-        add_services services "$@"
+        start_services "$@"
         case $all in *' vault'*) write_vault_files ;; esac
         ;;
       enable | reenable)
         add_services enabled "$@"
-        case $all in *' --now '*) add_services services "$@" ;; esac
+        case $all in *' --now '*) start_services "$@" ;; esac
         ;;
       disable | mask)
         remove_services enabled "$@"
@@ -265,7 +265,12 @@ case $me in
     log_call account "$@"
     discard_input
     ;;
-  usermod | gpasswd | passwd | groupmod) log_call account "$@" && assume call $me ;;
+  usermod | gpasswd | passwd | groupmod)
+    log_call account "$@"
+    for last in "$@"; do :; done
+    [ $me != usermod ] || need_user "$last"
+    assume call $me
+    ;;
   lsb_release)
     . $etc/os-release 2> /dev/null
     labels=yes
@@ -295,6 +300,8 @@ case $me in
     ;;
   sleep)
     log_call wait "$@"
+    # No shim sees such a request.
+    ! grep -qs '/dev/tcp/.*/4646' $dir/parts/* || (me=nomad && own_agent_runs)
     echo "$*" >> $dir/waits
     waits=$(wc -l < $dir/waits)
     if [ -e $dir/started-is-enough ] && [ -e $dir/services/nomad ] && [ ! -s $dir/last-refusal ]; then
@@ -514,7 +521,8 @@ case $me in
         ;;
       *' status '*)
         if [ -e $dir/absent ] && [ ! -e /var/lib/cloud/instance/boot-finished ] && [ "$2" = --wait ]; then
-          echo 'it waits for cloud-init, which waits for it' | tee $dir/waits-in-vain >> $dir/refused
+          note_refusal 'it waits for cloud-init, which waits for it'
+          cat $dir/last-refusal > $dir/waits-in-vain
           echo 1h > $dir/endless
           kill -9 -1
         fi
@@ -591,7 +599,13 @@ case $me in
   git)
     assume program git
     log_call download "$@"
-    case " $* " in *' clone '*) git_clone "$@" ;; esac
+    case " $* " in
+      *' clone '*) git_clone "$@" ;;
+      ' config --global '*)
+        [ -n "$HOME$GIT_CONFIG_GLOBAL" ] || [ ! -e $dir/absent ] || refuse 128 'fatal: $HOME not set' 'cloud-init does not set `HOME`'
+        ;;
+      *) assume call "git $1" ;;
+    esac
     ;;
   run-nomad | run-consul | run-vault) run_module "$@" ;;
   hashi-up) hashi_up "$@" ;;

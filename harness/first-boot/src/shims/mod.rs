@@ -95,6 +95,7 @@ pub(super) const REPLACED: &[&str] = &[
     "ec2metadata",
     "nc",
     "logger",
+    "logrotate",
     "crontab",
     "ip",
     "lsblk",

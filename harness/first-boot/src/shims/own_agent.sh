@@ -83,23 +83,47 @@ is_same_version() {
   $dir/real/nomad version | grep -qF "v$(cut -d . -f 1-2 $dir/nomad-version 2> /dev/null)"
 }
 
+has_setting() {
+  grep -qrsE "^[^#/]*\b$1\b" $dir/at-start
+}
+
+may_be_enterprise() {
+  has_setting license_path || grep -qsiE 'nomad-enterprise|(\+|%2b)ent|NOMAD_LICENSE' $dir/log $dir/parts/*
+}
+
+unsure_if() {
+  "$@" && echo unsure
+}
+
 # kind_of_reply CODE: prints what has happened to a request that ended with this exit code.
 kind_of_reply() {
-  case $me:$1:$(cat $reply/errors $reply/headers $reply/output 2> /dev/null) in
+  # Nomad quotes the user's names, which may contain any word.
+  case $me:$1:$(cat $reply/errors $reply/headers $reply/output 2> /dev/null | sed 's/"[^"]*"//g') in
     nomad:0:* | curl:0:*HTTP/*' 200'*) echo accepted ;;
     curl:7:* | *'connection refused'*) echo no-listener ;;
     *'HTTP/1.0 400'* | *'HTTP request to an HTTPS'*) echo needs-https ;;
     *'HTTP response to HTTPS'* | curl:35:*) echo no-handshake ;;
     curl:5[568]:* | curl:60:* | curl:77:* | *x509:* | *' tls: '*) echo certificate ;;
     *'code: 403'* | *HTTP/*' 403'*) echo denied ;;
-    *'code: 400'* | *HTTP/*' 400'* | *'Error getting job struct'* | *'Usage: nomad'*) echo invalid ;;
+    *'Usage: nomad'* | *'flag provided but not defined'*) unsure_if may_be_enterprise || echo misused ;;
+    *HTTP/*' 404'*[Cc]ontent-[Ll]'ength: 0'*) unsure_if may_be_enterprise || echo no-endpoint ;;
+    *'not running in client mode'*) unsure_if has_setting client || echo no-client ;;
+    *'Error getting job struct'*) echo invalid ;;
+    # This server lacks the machine's licence, its `vault` block, and the limits in its `server` block.
+    *'requires Nomad Enterprise'* | *'Enterprise only endpoint'* | *' unlicensed'* | *'using non-existent quota'*)
+      unsure_if may_be_enterprise || echo invalid
+      ;;
+    *'not enabled but used in the job'* | *'Vault not enabled and'*) unsure_if has_setting vault || echo invalid ;;
+    *'priority must be between'*) unsure_if has_setting job_max_priority || echo invalid ;;
+    *'than configured job_max_count'*) unsure_if has_setting job_max_count || echo invalid ;;
     # Another machine may store it.
-    *'code: 404'* | *HTTP/*' 404'* | *'not found'* | *'matched no'* | *'nonexistent node pool'*) echo not-found ;;
-    *'nonexistent namespace'*) if is_only_server; then echo invalid; else echo unsure; fi ;;
-    # This server has just started, and has no network, no licence, no Consul and no Vault.
-    nomad:124:* | *keyring* | *'dial '* | *'path to region'* | *Enterprise* | *quota* | *Consul* | *Vault*) echo unsure ;;
-    # It lacks the limits of the machine's `server` block.
-    nomad:* | *HTTP/*' '[45]0[05]*) if grep -qrs job_max_ $dir/at-start; then echo unsure; else echo invalid; fi ;;
+    *'nonexistent namespace'* | *'cannot find policy'*) if is_only_server; then echo invalid; else echo unsure; fi ;;
+    *'nonexistent node pool'*) echo not-found ;;
+    # This server has just started, and has no network.
+    nomad:124:* | *'keyring has not been'* | *'keyring is not ready'* | *': dial tcp'* | *'No path to region'*) echo unsure ;;
+    *'code: 400'* | *HTTP/*' 400'* | *' error occurred:'* | *' errors occurred:'*) echo invalid ;;
+    *'code: 404'* | *HTTP/*' 404'* | *'not found'* | *'matched no'*) echo not-found ;;
+    nomad:* | *HTTP/*' '[45]0[05]*) echo invalid ;;
     *) echo unsure ;;
   esac
 }
@@ -108,18 +132,20 @@ kind_of_reply() {
 is_about_stored_data() {
   case $called_as in
     'nomad acl '* | 'nomad namespace '* | 'nomad var '* | 'nomad node pool apply'* | 'nomad job run '* | 'nomad run '*) ;;
-    */v1/acl/* | */v1/namespace* | */v1/var*) ;;
+    'nomad operator '*' set-config'* | 'nomad operator snapshot save '* | 'nomad quota '* | 'nomad sentinel '*) ;;
+    */v1/acl/* | */v1/namespace* | */v1/var* | */v1/operator/scheduler/*) ;;
     *) return 1 ;;
   esac
 }
 
 # would_fail_on_aws KIND WORDS...: whether nothing that is missing or made up here can have caused this kind of reply.
 would_fail_on_aws() {
-  case $1 in no-listener | needs-https | no-handshake) return 0 ;; accepted | not-found | unsure) return 1 ;; esac
+  case $1 in no-listener | needs-https | no-handshake | no-client) return 0 ;; accepted | not-found | unsure) return 1 ;; esac
   for word in "$@" $reply/input "$(env | grep -E '^NOMAD_(TOKEN|NAMESPACE|VAR_)')" "$NOMAD_CACERT" "$NOMAD_CLIENT_CERT"; do
     case $word in *stand-in*) return 1 ;; esac
     [ ! -f "${word#*[@=]}" ] || ! grep -q stand-in "${word#*[@=]}" || return 1
   done
+  case $1 in misused | no-endpoint) is_same_version && return 0 || return 1 ;; esac
   if [ "$1" = certificate ]; then
     case $(cat $reply/errors) in
       *"valid for 127.0.0.1, not $private"* | *'contain any IP SANs'*) return 0 ;;
@@ -151,6 +177,9 @@ explain_reply() {
     needs-https) echo 'Nomad has `tls.http`, so its address begins with `https://`' ;;
     no-handshake) echo 'the request uses `https://`, but Nomad has no `tls.http`, or wants a certificate' ;;
     certificate) echo "a certificate is missing or wrong: $(head -n 1 $reply/errors)" ;;
+    misused) grep -h -m 1 -E '^(flag|invalid) ' $reply/errors || echo 'Nomad has no such command' ;;
+    no-endpoint) echo "Nomad's API has no path $request" ;;
+    no-client) echo '`-self` needs an agent that is a client' ;;
     denied) echo 'ACLs are on, and the request has no token that allows it' ;;
     *) echo "Nomad refuses the request: $(error_of_reply)" ;;
   esac
@@ -204,7 +233,7 @@ ask_own_agent() {
     is_about_stored_data || return 0
     if [ $outcome != accepted ] && ! is_first_look; then
       # Later errors may only follow from this one.
-      [ -e $agent_dir/lacks-data ] || assume refusal "$request ($(error_of_reply | cut -c -160))"
+      [ -e $agent_dir/lacks-data ] || assume refusal "$request ($(error_of_reply))"
       : > $agent_dir/lacks-data
       return 0
     fi
@@ -221,7 +250,9 @@ run_real_tls() {
   [ -x $dir/real/nomad ] || return 0
   if { errors=$($dir/real/nomad "$@" 2>&1 >&3); } 3>&1; then exit 0; fi
   case "$* $errors" in *stand-in* | *PEM-encoded* | *x509:* | *asn1:*) return 0 ;; esac
-  [ -e $dir/absent ] && is_same_version || return 0
-  printf '%s\n' "$errors" | head -n 1 | tee -a $dir/refused >&2
+  [ -e $dir/real-packages ] || { [ -e $dir/absent ] && is_same_version; } || return 0
+  # Unlike with `refuse`, a program that did not run here may excuse this: it could bring the authority.
+  note_refusal "$(printf '%s\n' "$errors" | head -n 1)"
+  cat $dir/last-refusal >&2
   exit 1
 }

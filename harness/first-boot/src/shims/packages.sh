@@ -136,6 +136,17 @@ add_services() {
   for word in "$@"; do case $word in -*) ;; *) word=${word##*/} && : > "$folder/${word%.service}" ;; esac; done
 }
 
+# start_services COMMAND WORDS...: records services as running. Only the starts of Nomad and Consul are tested later.
+start_services() {
+  add_services services "$@"
+  shift
+  for word in "$@"; do
+    name=${word%.service}
+    case $name in -* | nomad | consul) continue ;; esac
+    grep -qs '^ *ExecStart.*nomad  *agent' "$etc/systemd/system/$name.service" || assume service "$name"
+  done
+}
+
 # start_installed WORDS...: starts and enables the services of new packages, as Debian and Ubuntu do, except HashiCorp's.
 start_installed() {
   for word in "$@"; do
@@ -189,7 +200,10 @@ compare_versions() {
 add_folders() {
   case $1 in
     dnsmasq*) mkdir -p /etc/dnsmasq.d ;;
-    nginx*) mkdir -p /etc/nginx/conf.d /etc/nginx/sites-enabled /var/www/html ;;
+    nginx*)
+      mkdir -p /etc/nginx/conf.d /etc/nginx/sites-enabled /var/www/html
+      case $me in apt*) mkdir -p /etc/nginx/sites-available && : >> /etc/nginx/sites-enabled/default ;; esac
+      ;;
     apache2 | httpd) mkdir -p /var/www/html ;;
     supervisorctl) mkdir -p /etc/supervisor/conf.d /var/log/supervisor && program supervisord /usr/bin ;;
     iptables-persistent) mkdir -p /etc/iptables ;;

@@ -74,7 +74,7 @@ if [ -e $dir/real-packages ]; then
         exit $code
       fi
       ;;
-    'nomad tls '* | 'nomad fmt '* | 'nomad -autocomplete'* | 'consul tls '*) real "$@" ;;
+    'nomad fmt '* | 'nomad -autocomplete'* | 'consul tls '*) real "$@" ;;
     'systemctl '* | 'service '*)
       for file in /usr/local/bin/nomad /usr/bin/nomad /opt/nomad/bin/nomad /opt/nomad/nomad; do adopt $file; done
       ;;

@@ -7,7 +7,9 @@ use nomad_harness::terraform::aws::AwsCluster;
 use nomad_harness::terraform::{self, Inputs};
 use serde_json::Value;
 
-use super::mistakes::{Case, DEBIAN, DOUBTFUL, HEALTHY, LIVE, OF_FILES, OF_JOINING, OF_SCRIPTS};
+use super::mistakes::{
+    Case, DEBIAN, DOUBTFUL, HEALTHY, LIVE, OF_FILES, OF_JOINING, OF_SCRIPTS, UNFINISHED,
+};
 use super::{SIMULATED, configuration, nomad, up};
 use crate::needs::{Need, Test};
 use crate::{Sandbox, recordings};
@@ -31,6 +33,7 @@ pub(crate) fn tests() -> Vec<Test> {
         (OF_FILES, 20),
         (OF_JOINING, 20),
         (DOUBTFUL, 31),
+        (UNFINISHED, 31),
     ] {
         for case @ (name, edits, _) in cases {
             let judge_stored = move || {
@@ -108,6 +111,7 @@ async fn record(case @ (name, edits, _): &Case, expected: i32) {
         "up",
         name,
         "--as-written",
+        "--strict",
         "--engine=binary",
         &nomad(),
         "--timeout=20s",
@@ -122,7 +126,7 @@ async fn record(case @ (name, edits, _): &Case, expected: i32) {
     recordings::keep(&format!("boots/{name}"), &recording);
     assert_verdict(case, expected, judge(case, recording));
     assert_verdict(case, expected, (exit, printed));
-    if exit == 0 {
+    if exit == 0 || UNFINISHED.contains(case) {
         sandbox.run_ok(&["down", name]).await;
     }
     sandbox.assert_nothing_left(name).await;

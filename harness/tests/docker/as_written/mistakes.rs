@@ -31,6 +31,17 @@ pub const OF_SCRIPTS: &[Case] = &[
     ("acls-are-off", &[(SERVER, STARTED, "@nomad acl bootstrap\n")], &["ACL support disabled", "server.sh:15"]),
     ("invalid-namespace", &[(SERVER, STARTED, "@nomad var put a b=c\nif ! nomad namespace status 'my team'; then\nnomad namespace apply 'my team'\nfi\n")], &["invalid name \"my team\"", "server.sh:17"]),
     ("no-authority", &[(SERVER, START, "nomad tls cert create -server\n@")], &["Error reading CA", "server.sh:14"]),
+    ("no-authority-after-start", &[(SERVER, STARTED, "@nomad tls cert create -server\n")], &["Error reading CA", "server.sh:15"]),
+    ("name-like-an-error", &[(SERVER, STARTED, "@nomad namespace apply 'Vault not found'\n")], &["invalid name", "server.sh:15"]),
+    ("refused-silently", &[(SERVER, STARTED, "@curl -sf -d '{}' localhost:4646/v1/namespace/a%20b\n")], &["HTTP/1.1 400", "server.sh:15"]),
+    ("unknown-option", &[(CLIENT, STARTED, "@nomad node eligibility -self -disabled\n")], &["not defined: -disabled", "client.sh:15"]),
+    ("no-folder-after-start", &[(SERVER, STARTED, "@echo a > /opt/nomad/jobs/a.hcl\n")], &["No such file", "server.sh:15"]),
+    ("no-home-after-start", &[(SERVER, STARTED, "@set -u\necho a >> $HOME/.bashrc\n")], &["HOME: unbound variable", "server.sh:16"]),
+    ("unknown-endpoint", &[(SERVER, STARTED, "@until curl -sf localhost:4646/v1/health; do\nsleep 1\ndone\n")], &["has no path /v1/health", "server.sh:16"]),
+    ("server-has-no-node", &[(SERVER, STARTED, "@nomad node eligibility -self -disable\n")], &["is a client", "server.sh:15"]),
+    ("counts-from-zero", &[(SERVER, STARTED, "@((tries++))\nnomad namespace apply a\n")], &["its value is 0", "server.sh:15"]),
+    ("metadata-after-start", &[(SERVER, STARTED, "@ID=$(curl -sf 169.254.169.254/latest/meta-data/instance-id)\nhostname $ID\n")], &["needs a token", "server.sh:15"]),
+    ("user-of-other-system", &[(SERVER, START, "chown ec2-user:ec2-user /srv\n@")], &["invalid user", "server.sh:14"]),
     ("does-not-wait", &[(SERVER, DATA, ACLS), (SERVER, START, OWN_UNIT), (SERVER, STARTED, "@nomad acl bootstrap\n")], &["does not listen yet", "server.sh:17"]),
     ("token-not-exported", &[(SERVER, DATA, ACLS), (SERVER, STARTED, BOOTSTRAP), (SERVER, "export NOMAD", "NOMAD"), (SERVER, "set -e", "")], &["no token that allows it", "server.sh:19"]),
     ("waits-at-localhost", &[(SERVER, DATA, PRIVATE), (SERVER, STARTED, "@until curl -s localhost:4646/v1/status/leader; do sleep 2; done\n")], &["does not listen on this address", "server.sh:16"]),
@@ -126,6 +137,14 @@ pub const DOUBTFUL: &[Case] = &[
     ("other-interface", &[(CLIENT, ENABLED, "@  network_interface = \"wg0\"\n")], &["what `client.network_interface` names is missing"]),
 ];
 
+/// The agents form a cluster, but a script stops for a reason that AWS may not have.
+#[rustfmt::skip]
+pub const UNFINISHED: &[Case] = &[
+    ("reads-data-of-agent", &[(SERVER, STARTED, "@cp /opt/nomad/data/server/node-id /root\n")], &["node-id` is missing here", "server.sh:15"]),
+    ("folder-of-package", &[(SERVER, STARTED, "@apt-get install -y monit\necho a > /etc/monit/conf.d/nomad\n")], &["is missing here", "server.sh:16"]),
+    ("waits-for-other-service", &[(SERVER, STARTED, "@nomad acl bootstrap || echo off\nuntil [ -S /run/a.sock ]; do sleep 1; done\nnomad namespace apply a\n")], &["what it waits for", "server.sh:16"]),
+];
+
 const UNPRIVILEGED: &str =
     "sed -i s/=root/=nomad/ /lib/systemd/system/nomad.service\nchown nomad /opt/nomad\n@";
 
@@ -134,6 +153,7 @@ pub const HEALTHY: &[Case] = &[
     ("healthy", &[], &[]),
     ("real-healthy", &[DEBIAN, ON_SERVER, ON_CLIENT], &[]),
     ("only-prints-state", &[(SERVER, DATA, PRIVATE), (SERVER, STARTED, "@nomad server members\n")], &[]),
+    ("waits-for-port", &[(SERVER, STARTED, "@until (: > /dev/tcp/127.0.0.1/4646); do sleep 1; done\nnomad namespace apply a\n")], &[]),
     ("waits-for-variable", &[(SERVER, STARTED, "@until nomad var get ready; do sleep 1; done\nnomad namespace apply a\n"), (CLIENT, STARTED, "@nomad var put ready a=b\n")], &[]),
     ("bootstraps-acls", &[(SERVER, START, OWN_UNIT), (SERVER, DATA, ACLS), (SERVER, STARTED, BOOTSTRAP), (CLIENT, DATA, ACLS), (CLIENT, STARTED, "@NOMAD_TOKEN=of-the-server nomad node status -self\n")], &[]),
     ("other-ending", &[(SERVER, "nomad.d/nomad.hcl", "nomad.d/a.conf"), (SERVER, START, "sed -i '/^ExecStart/s,$,/a.conf,' /lib/systemd/system/nomad.service\n@")], &[]),

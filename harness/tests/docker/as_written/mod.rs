@@ -122,14 +122,17 @@ async fn harmless_firewalls_and_late_changes_are_listed_as_not_tested() {
         (
             CLIENT,
             "--now nomad",
-            "@\nsed -i s/127.0.0.1/${server}/ /etc/nomad.d/nomad.hcl\nsystemctl restart nomad",
+            "@\nsed -i s/127.0.0.1/${server}/ /etc/nomad.d/nomad.hcl\nsystemctl restart nomad chrony\nset +e\ncp /a /b\ntrue",
         ),
     ];
     let (code, text) = up(&sandbox, "harmless", &edits, &[SIMULATED, "--as-written"]).await;
-    assert!(
-        text.contains("assumed: 1 package exists and installs: nomad=1.11.3-1 (`--real-packages`"),
-        "{text}"
-    );
+    for assumption in [
+        "1 package exists and installs: nomad=1.11.3-1 (`--real-packages`",
+        "1 other service exists and starts: chrony",
+        "1 command that fails here is not needed: client.sh:18",
+    ] {
+        assert!(text.contains(&format!("assumed: {assumption}")), "{text}");
+    }
     let (_, gaps) = text.split_once("not tested: ").expect(&text);
     assert!(
         code == 0

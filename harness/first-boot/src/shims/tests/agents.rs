@@ -20,6 +20,7 @@ fn agent_commands_print_the_requested_format() {
         ),
         ("nomad operator api /v1/status/leader", "\"10.0.0.7:4647\""),
         ("nomad server members | grep -c alive", "1\n"),
+        ("nomad operator raft list-peers | grep -c leader", "1\n"),
         (
             "aws ssm get-parameter --name /n --output=text",
             "stand-in for /n\n",

@@ -6,6 +6,7 @@ pub mod cloud_config;
 pub(super) mod downloads;
 pub(super) mod made_up;
 pub(super) mod mime;
+mod only_prints;
 pub mod parts;
 pub(super) mod placeholders;
 pub(super) mod places;
