@@ -54,7 +54,7 @@ if [ -e /rehearse/absent ] && [ ! -e /rehearse/real-packages ] && [ $run = 1 ]; 
     PATH=/usr/bin:/bin rm -rf "/home/${name:?}"
   done
   ! grep -qw yum /rehearse/absent || rmdir /etc/systemd/resolved.conf.d 2> /dev/null
-  mkdir -p /var/lib/cloud/instance
+  mkdir -p /run/lock /var/lib/cloud/instance
   grep -qsx VERSION_ID=2 /rehearse/os-release || mkdir -p /etc/ssh/sshd_config.d
   [ ! -e /rehearse/os-release ] || cat /rehearse/os-release > /etc/os-release
 fi

@@ -27,7 +27,8 @@ const KILLED: i64 = 137;
 const REACTION_MAX: usize = 20;
 /// Commands with which a script reads an answer, waits, and gives up.
 static REACTS: LazyLock<Regex> = LazyLock::new(|| {
-    let programs = "awk|cut|date|echo|exit|export|for|grep|head|journalctl|jq|log|logger|printf|return|sed|sleep|tee|tr";
+    let programs = "awk|cut|date|die|echo|error|exit|export|fail|fatal|for|grep|head|info|journalctl|jq|local|log|\
+        logger|printf|return|sed|sleep|tee|tr|warn";
     let comparison = r"(?:'?\[+'?|test) (?:-[nz]|.* (?:'?!?=+'?|-eq|-ne|-[gl][et])) ";
     Regex::new(&format!(
         r"^(?:(?:{programs})\b|{comparison}|\w+=|\(\(|systemctl status)"
@@ -95,7 +96,9 @@ impl Agent {
         for failure in self.boot.ran.first.went_on.iter().rev() {
             let place = self.place_in_step(failure.line, &failure.text);
             if asks_nomad(&failure.text)
-                && !place.is_some_and(|(step, line)| step.only_prints(line..=line))
+                && !place.is_some_and(|(step, line)| {
+                    step.only_prints(line..=line) || reads_exit_code(step, line)
+                })
             {
                 let text = self.fails_at(failure.line, &failure.text);
                 let doubt = self.doubt_about_machine().or(self.doubt_about_answers());
@@ -204,7 +207,12 @@ impl Agent {
         if run.end == End::Exited(NOT_FOUND) && !run.lacking.is_empty() {
             return boot.other_source();
         }
-        if trace::lacks_variable(&run.said) || silent_failure(run, command).is_some() {
+        let is_silent = silent_failure(run, command).is_some();
+        if is_silent && run.end == End::Exited(1) {
+            return None;
+        }
+        // An imitation may close a pipe early, or give an answer that sets no variable.
+        if is_silent || trace::lacks_variable(&run.said) {
             return boot.imitation_to_blame();
         }
         let message = run.said.last().map_or("", String::as_str);
@@ -243,6 +251,15 @@ impl Agent {
         });
         is_named || is_in(path, &folders)
     }
+}
+
+/// Returns whether the script looks at how the command in this line has ended, so that it may expect a failure.
+fn reads_exit_code(step: &Step, line: usize) -> bool {
+    let rest = step.text.lines().skip(line - 1).map(str::trim);
+    let ends =
+        rest.filter(|text| !text.is_empty() && !text.starts_with('#') && !text.ends_with('\\'));
+    ends.take(2)
+        .any(|text| text.contains("$?") || text.contains("PIPESTATUS"))
 }
 
 #[cfg(test)]

@@ -54,8 +54,27 @@ is_mounted() {
 
 # run WORDS...: runs the command that was passed to a wrapper like `sudo`.
 run() {
+  # dash does not pass on the functions that bash has exported. `ulimit` is our own.
+  if [ $me != sudo ] && grep -asz ^BASH_FUNC_ /proc/$$/environ | grep -qzv ^BASH_FUNC_ulimit; then
+    functions=$(mktemp)
+    grep -az ^BASH_FUNC_ /proc/$$/environ > "$functions"
+    set -- bash -c 'while read -rd "" function; do set -- "$function" "$@"; done < "$0"; exec env "$@"' "$functions" "$@"
+  fi
   PATH=$path
   exec "$@"
+}
+
+# reset_environment KEPT: removes the script's variables, as `sudo` does on a public image. Those stay that KEPT names,
+# or that a file of the system may set again.
+reset_environment() {
+  [ -e $dir/absent ] && ! grep -qrsE '^[^#]*(!env_reset|env_keep.*\*)' $etc/sudoers* || return 0
+  files="$etc/environment $etc/sudoers*"
+  [ $starts_shell = no ] || files="$files $etc/profile* $etc/bash* $HOME/.bash* $HOME/.profile"
+  for name in $(env | grep -oE '^[A-Z][A-Za-z0-9_]*=' | tr -d =); do
+    case $name in HOME | LANG | LC_* | LOGNAME | PATH | PS4 | PWD | REHEARSE_* | SHELL | TERM | TZ | USER) continue ;; esac
+    case $1 in *"$name"*) continue ;; esac
+    grep -qrsw "$name" $files || unset "$name"
+  done
 }
 
 # need_user NAME: refuses the login user of another system.

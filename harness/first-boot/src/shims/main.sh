@@ -13,12 +13,13 @@ case $me in mkfs | mkfs.* | mkswap | mount | pvcreate | parted | sfdisk | sgdisk
 
 case $me in
   sudo | doas)
-    user=root login=no keep_env=no starts_shell=no
+    user=root login=no keep_env=no starts_shell=no kept=''
     while [ $# -gt 0 ]; do
       case $1 in
         -i | -i[a-zA-Z]* | --login) login=yes starts_shell=yes ;;
         -s | --shell) starts_shell=yes ;;
-        -E | --preserve-env) keep_env=yes ;;
+        -E* | -[HnPS]*E* | --preserve-env) keep_env=yes ;;
+        *=*) kept="$kept $1" ;;
       esac
       case $1 in
         --user=*) user=${1#*=} && shift ;;
@@ -33,6 +34,7 @@ case $me in
     before=$HOME
     become "$user" $login
     [ $keep_env = no ] || [ -z "$before" ] || export HOME="$before"
+    [ $keep_env = yes ] || reset_environment "$kept"
     if [ $# -gt 0 ]; then run "$@"; fi
     # Without a command, the shell reads its input.
     [ $starts_shell = no ] || run "$shell"
@@ -296,7 +298,7 @@ case $me in
     least=2
     # The real Nomad needs real time.
     if (me=nomad && own_agent_runs); then least=10; fi
-    PATH=$path exec /usr/bin/timeout $options $((($seconds) / 60 + least)) "$@"
+    run /usr/bin/timeout $options $((($seconds) / 60 + least)) "$@"
     ;;
   sleep)
     log_call wait "$@"

@@ -100,6 +100,7 @@ kind_of_reply() {
   # Nomad quotes the user's names, which may contain any word.
   case $me:$1:$(cat $reply/errors $reply/headers $reply/output 2> /dev/null | sed 's/"[^"]*"//g') in
     nomad:0:* | curl:0:*HTTP/*' 200'*) echo accepted ;;
+    nomad:1:'+ Job: '*) echo new-job ;;
     curl:7:* | *'connection refused'*) echo no-listener ;;
     *'HTTP/1.0 400'* | *'HTTP request to an HTTPS'*) echo needs-https ;;
     *'HTTP response to HTTPS'* | curl:35:*) echo no-handshake ;;
@@ -134,13 +135,14 @@ is_about_stored_data() {
     'nomad acl '* | 'nomad namespace '* | 'nomad var '* | 'nomad node pool apply'* | 'nomad job run '* | 'nomad run '*) ;;
     'nomad operator '*' set-config'* | 'nomad operator snapshot save '* | 'nomad quota '* | 'nomad sentinel '*) ;;
     */v1/acl/* | */v1/namespace* | */v1/var* | */v1/operator/scheduler/*) ;;
+    'nomad agent-info') is_only_server && grep -q " $(cat $dir/address)$" $dir/servers ;;
     *) return 1 ;;
   esac
 }
 
 # would_fail_on_aws KIND WORDS...: whether nothing that is missing or made up here can have caused this kind of reply.
 would_fail_on_aws() {
-  case $1 in no-listener | needs-https | no-handshake | no-client) return 0 ;; accepted | not-found | unsure) return 1 ;; esac
+  case $1 in no-listener | needs-https | no-handshake | no-client | new-job) return 0 ;; accepted | not-found | unsure) return 1 ;; esac
   for word in "$@" $reply/input "$(env | grep -E '^NOMAD_(TOKEN|NAMESPACE|VAR_)')" "$NOMAD_CACERT" "$NOMAD_CLIENT_CERT"; do
     case $word in *stand-in*) return 1 ;; esac
     [ ! -f "${word#*[@=]}" ] || ! grep -q stand-in "${word#*[@=]}" || return 1
@@ -180,6 +182,7 @@ explain_reply() {
     misused) grep -h -m 1 -E '^(flag|invalid) ' $reply/errors || echo 'Nomad has no such command' ;;
     no-endpoint) echo "Nomad's API has no path $request" ;;
     no-client) echo '`-self` needs an agent that is a client' ;;
+    new-job) echo 'the plan of a new job ends with 1' ;;
     denied) echo 'ACLs are on, and the request has no token that allows it' ;;
     *) echo "Nomad refuses the request: $(error_of_reply)" ;;
   esac

@@ -41,6 +41,7 @@ const NAMES: &[&str] = &[
     "aws",
     "sleep",
     "sudo",
+    "timeout",
     "su",
     "newgrp",
     "sg",

@@ -170,3 +170,28 @@ fn commands_of_other_users_run_in_their_home_folder() {
         assert_eq!(output, expected, "{script}");
     }
 }
+
+#[test]
+fn sudo_passes_on_only_the_variables_that_it_is_told_to() {
+    for (command, expected) in [
+        ("sudo", "\n"),
+        ("sudo -E", "a\n"),
+        ("sudo -HEu root", "a\n"),
+        ("sudo --preserve-env=TOKEN", "a\n"),
+        ("sudo TOKEN=b", "b\n"),
+        (
+            "mkdir ../etc; echo TOKEN=a > ../etc/environment; sudo",
+            "a\n",
+        ),
+    ] {
+        let script =
+            format!(": > ../rehearse/absent; export TOKEN=a; {command} sh -c 'echo $TOKEN'");
+        assert_eq!(with_shims(&script), expected, "{command}");
+    }
+}
+
+#[test]
+fn exported_functions_reach_the_command_of_a_wrapper() {
+    let script = "bash -c 'f() { echo a; }; export -f f; timeout 600 bash -c f; nice bash -c f'";
+    assert_eq!(with_shims(script), "a\na\n");
+}

@@ -15,8 +15,8 @@ const READERS: &[&str] = &[
 /// Subcommands that change nothing.
 #[rustfmt::skip]
 const QUESTIONS: &[&str] = &[
-    "agent-info", "get", "get-config", "info", "is-active", "is-enabled", "list", "list-peers", "members", "ps", "self",
-    "status", "version",
+    "agent-info", "get", "get-config", "info", "is-active", "is-enabled", "list", "list-peers", "members", "plan", "ps",
+    "self", "status", "version",
 ];
 /// How the long options of `curl` begin that make it send something.
 const SENDS: [&str; 5] = ["--data", "--form", "--json", "--request", "--upload"];
