@@ -48,12 +48,17 @@ fi
 if [ -e /rehearse/absent ] && [ ! -e /rehearse/real-packages ] && [ $run = 1 ]; then
   for name in jq unzip; do [ ! -f /usr/bin/$name ] || /bin/cp /usr/bin/$name /rehearse/real/; done
   for name in $(cat /rehearse/absent); do PATH=/usr/bin:/bin rm -f /rehearse/shims/$name /usr/bin/$name /usr/sbin/$name; done
-  # It also has only one login user, and scripts must create the folder for the resolver's settings.
+  # It also has only one login user, and other folders.
   for name in $(grep -owE 'admin|ec2-user|ubuntu' /rehearse/absent); do
     PATH=/usr/bin:/bin sed -i "/^$name:/d" /etc/passwd /etc/group
     PATH=/usr/bin:/bin rm -rf "/home/${name:?}"
   done
-  ! grep -qw yum /rehearse/absent || rmdir /etc/systemd/resolved.conf.d 2> /dev/null
+  # Without that file, the system is Ubuntu, which has a group `admin`.
+  [ -e /rehearse/os-release ] || grep -q ^admin: /etc/group || echo admin:x:110: >> /etc/group
+  if grep -qw yum /rehearse/absent; then
+    rmdir /etc/systemd/resolved.conf.d 2> /dev/null
+    grep -q ^operator: /etc/group || printf '%s\n' operator:x:37: staff:x:50: users:x:100: >> /etc/group
+  fi
   mkdir -p /run/lock /var/lib/cloud/instance
   grep -qsx VERSION_ID=2 /rehearse/os-release || mkdir -p /etc/ssh/sshd_config.d
   [ ! -e /rehearse/os-release ] || cat /rehearse/os-release > /etc/os-release
@@ -145,6 +150,10 @@ for part in /rehearse/parts/*; do
   [ $failed != 0 ] || : > /rehearse/trace
 done
 wait_for_background
+for process in /proc/[0-9]*; do
+  case $process in /proc/1 | /proc/$$) continue ;; esac
+  case $(readlink $process/exe) in */*sh) printf 'background\tyes\n' >> /rehearse/assumed ;; esac
+done
 # Logs changed kernel settings like calls of `sysctl`.
 [ ! -d /rehearse/kernel ] || find /rehearse/kernel -type f -newer /rehearse/kernel.read | sort | while read -r path; do
   key=$(echo "${path#/rehearse/kernel/}" | tr / .)

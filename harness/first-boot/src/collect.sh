@@ -19,7 +19,8 @@ collect_disk() {
   {
     ls -d /etc/passwd /etc/group /etc/hosts /etc/hostname /etc/environment /rehearse/services/* /rehearse/enabled/*
     for name in log failed.trace absent refused unanswered became started-by at-start assumed failed-calls waits-in-vain \
-      nomad-version prepared prepared.log real-packages cloud-init-errors out-of-reach refused-requests last-refusal; do
+      nomad-version prepared prepared.log real-packages cloud-init-errors out-of-reach refused-requests refused-changes \
+      last-refusal; do
       find /rehearse/$name
     done
     find / -xdev -mindepth 1 \( "$@" \) -prune \

@@ -46,8 +46,10 @@ static FILE_ERROR: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 static OF_ANY_MACHINE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"exists|Is a directory|omitting directory|are the same file|-e expression|--help'")
-        .expect("a valid pattern")
+    Regex::new(
+        r"nomad.* exists|Is a directory|omitting directory|are the same file|-e expression|--help'",
+    )
+    .expect("a valid pattern")
 });
 
 /// Returns what a message says, if it comes from the shell or from such a program in this command.
@@ -89,8 +91,11 @@ mod tests {
         let missing = FileError::Missing("/srv/a/b".to_owned());
         assert_eq!(file_error(message, "mkdir $DIR"), Some(missing));
         assert_eq!(file_error(message, "pgrep nomad"), None);
-        let message = "/usr/bin/ln: failed to create symbolic link '/a': File exists";
-        assert_eq!(file_error(message, "ln -s /b /a"), Some(FileError::Other));
+        let message = "/usr/bin/ln: failed to create symbolic link '/nomad': File exists";
+        assert_eq!(
+            file_error(message, "ln -s /b /nomad"),
+            Some(FileError::Other)
+        );
         let message =
             "/rehearse/parts/00.bash: line 9: /dev/tcp/localhost/4646: Connection refused";
         assert_eq!(file_error(message, ": > /dev/tcp/localhost/4646"), None);

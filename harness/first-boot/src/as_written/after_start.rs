@@ -52,7 +52,9 @@ const MAY_BE_REFUSED: [&str; 10] = [
 impl Agent {
     /// Returns a failure that leaves some of the script's work undone.
     pub(super) fn failure_after_start(&self) -> Option<Problem> {
-        let problems = [self.ignored_refusal(), self.stop()].into_iter().flatten();
+        let problems = [self.ignored_refusal(), self.stop(), self.refused_change()]
+            .into_iter()
+            .flatten();
         problems.min_by_key(|problem| !problem.is_fatal())
     }
 
@@ -106,6 +108,20 @@ impl Agent {
             }
         }
         None
+    }
+
+    /// In a function or a pipeline, a request can fail unnoticed. The script may also expect that.
+    fn refused_change(&self) -> Option<Problem> {
+        let disk = &self.boot.ran.disk;
+        let name = disk.names("/rehearse/refused-changes").pop()?;
+        let (why, request) = disk
+            .noted(&format!("refused-changes/{name}"))
+            .split_once('\n')?;
+        Some(Problem::Unknown(format!(
+            "the user data of `{}` goes on after a request that fails here  {}\n  note: {why}",
+            self.machine.name,
+            self.lines.like(request)
+        )))
     }
 
     fn stop(&self) -> Option<Problem> {
@@ -175,7 +191,11 @@ impl Agent {
 
     fn fails_at(&self, number: usize, command: &str) -> String {
         let (name, place) = (&self.machine.name, self.lines.at(number, command));
-        format!("the user data of `{name}` starts Nomad, but fails at `{command}`  {place}")
+        let command = match command {
+            "" => "its end".to_owned(),
+            command => format!("`{command}`"),
+        };
+        format!("the user data of `{name}` starts Nomad, but fails at {command}  {place}")
     }
 
     /// Returns the script that has this line of the user data, and the line's number in it.

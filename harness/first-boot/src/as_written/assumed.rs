@@ -53,7 +53,8 @@ impl Agent {
             "unit" => names.extend(self.start.unchecked.clone()),
             "failure" => {
                 for failure in &self.boot.ran.first.went_on {
-                    names.push(self.lines.at(failure.line, &failure.text).to_string());
+                    let place = self.lines.at(failure.line, &failure.text);
+                    names.push(format!("{place} (`{}`)", failure.text));
                 }
             }
             _ => {}

@@ -289,6 +289,13 @@ impl FirstBoot {
             }
         }
         if let Some((before, _)) = name.split_once("nomad") {
+            let packages = self.assumed("package");
+            let mut packages = packages
+                .iter()
+                .filter_map(|package| package.split('=').next());
+            if packages.any(|package| package.starts_with("nomad-") && name.contains(package)) {
+                return false;
+            }
             // For `/etc/nginx/sites-available/nomad`, only the folder may be missing.
             let folder = parent(before);
             let is_of_package = is_in(folder, &["/etc", "/home", "/usr/share", "/var"]);

@@ -98,10 +98,10 @@ impl System {
         matches!(self.family, Family::Debian(_))
     }
 
-    /// Returns the login users of the other systems. On Ubuntu, `admin` is a group.
+    /// Returns the login users of the other systems.
     fn users_of_others(self) -> &'static str {
         match self.family {
-            Family::Ubuntu(_) => "ec2-user",
+            Family::Ubuntu(_) => "admin ec2-user",
             Family::Debian(_) => "ec2-user ubuntu",
             Family::Amazon2 | Family::Amazon2023 => "admin ubuntu",
         }

@@ -20,7 +20,7 @@ start_own_agent() (
   umask 0
   [ ! -s $agent_dir/pid ] || kill -9 "$(cat $agent_dir/pid)"
   rm -rf $agent_dir/config $agent_dir/refused-call
-  mkdir -p $agent_dir/config
+  mkdir -p $agent_dir/config $dir/refused-changes
   for file in $dir/at-start/*/*/* $dir/at-start/*/*/config/*; do
     case $file in *.json) return 1 ;; *.hcl) ;; *) continue ;; esac
     ! grep -q '^\s*/\*' "$file" || return 1
@@ -135,6 +135,7 @@ is_about_stored_data() {
     'nomad acl '* | 'nomad namespace '* | 'nomad var '* | 'nomad node pool apply'* | 'nomad job run '* | 'nomad run '*) ;;
     'nomad operator '*' set-config'* | 'nomad operator snapshot save '* | 'nomad quota '* | 'nomad sentinel '*) ;;
     */v1/acl/* | */v1/namespace* | */v1/var* | */v1/operator/scheduler/*) ;;
+    */v1/jobs*) is_change ;;
     'nomad agent-info') is_only_server && grep -q " $(cat $dir/address)$" $dir/servers ;;
     *) return 1 ;;
   esac
@@ -215,6 +216,16 @@ is_first_look() {
   ! grep -qsxF -- "$called_as" $agent_dir/looked-for && printf '%s\n' "$called_as" >> $agent_dir/looked-for
 }
 
+# is_change: whether the request stores something. Scripts often try a bootstrap that may be unnecessary.
+is_change() {
+  case "$outcome:$called_as " in
+    invalid:*acl[\ /]bootstrap*) return 1 ;;
+    *:nomad*' apply '* | *:nomad*' bootstrap '* | *:nomad*' create '* | *:nomad*' put '* | *:nomad*' run '*) ;;
+    *:nomad*' set-config '* | *:curl*POST* | *:curl*PUT* | *:curl*' -d '* | *:curl*' --data'*) ;;
+    *) return 1 ;;
+  esac
+}
+
 # ask_own_agent NAME WORDS...: ends this script with the real answer to a request. Returns if that would say nothing
 # about the real cluster.
 ask_own_agent() {
@@ -226,11 +237,15 @@ ask_own_agent() {
   case " $* " in *[\ @]'- '* | */dev/stdin*) cat ;; esac > $reply/input
   send_request "$@" || status=$?
   outcome=$(kind_of_reply $status)
+  # Only the last attempt of a request counts.
+  attempt=$dir/refused-changes/$(printf %s "$called_as" | md5sum | cut -c -32)
+  rm -f "$attempt"
   if would_fail_on_aws $outcome "$@"; then
     why=$(explain_reply $outcome | sed "s/$private/the private address/g")
     printf '%s\n' "$why" >> $dir/refused-requests
     printf '%s\n' "$why" > $dir/last-refusal
     printf %s "$called_as" > $agent_dir/refused-call
+    ! is_change || printf '%s\n%s' "$why" "$called_as" > "$attempt"
   else
     : > $dir/last-refusal
     is_about_stored_data || return 0

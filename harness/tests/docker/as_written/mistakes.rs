@@ -139,10 +139,11 @@ pub const DOUBTFUL: &[Case] = &[
     ("other-interface", &[(CLIENT, ENABLED, "@  network_interface = \"wg0\"\n")], &["what `client.network_interface` names is missing"]),
 ];
 
-/// The agents form a cluster, but a script stops for a reason that AWS may not have.
+/// The agents form a cluster, but a script leaves work undone, which may be different on AWS.
 #[rustfmt::skip]
 pub const UNFINISHED: &[Case] = &[
     ("reads-data-of-agent", &[(SERVER, STARTED, "@cp /opt/nomad/data/server/node-id /root\n")], &["node-id` is missing here", "server.sh:15"]),
+    ("refusal-in-pipeline", &[(SERVER, STARTED, "@nomad namespace apply 'a b' | tee /var/log/a\nnomad namespace apply c\n")], &["goes on after a request", "invalid name", "server.sh:15"]),
     ("folder-of-package", &[(SERVER, STARTED, "@apt-get install -y monit\necho a > /etc/monit/conf.d/nomad\n")], &["is missing here", "server.sh:16"]),
     ("waits-for-other-service", &[(SERVER, STARTED, "@nomad acl bootstrap || echo off\nuntil [ -S /run/a.sock ]; do sleep 1; done\nnomad namespace apply a\n")], &["what it waits for", "server.sh:16"]),
 ];

@@ -107,7 +107,12 @@ async fn a_boot_that_is_not_known_to_work_is_never_called_ready() {
 
 async fn harmless_firewalls_and_late_changes_are_listed_as_not_tested() {
     let sandbox = Sandbox::new().await;
+    // It is longer than an assumption may be.
+    let token = "s3cret".repeat(40);
+    let variable = format!("variable \"token\" {{\nsensitive = true\ndefault = \"{token}\"\n}}\n@");
     let edits = [
+        (MAIN, "provider", variable.as_str()),
+        (MAIN, ".private_ip", "@, token = var.token"),
         (
             MAIN,
             "provider",
@@ -122,21 +127,26 @@ async fn harmless_firewalls_and_late_changes_are_listed_as_not_tested() {
         (
             CLIENT,
             "--now nomad",
-            "@\nsed -i s/127.0.0.1/${server}/ /etc/nomad.d/nomad.hcl\nsystemctl restart nomad chrony\nset +e\ncp /a /b\ntrue",
+            "@\nsed -i s/127.0.0.1/${server}/ /etc/nomad.d/nomad.hcl\nsystemctl restart nomad chrony\nset +e\ncp /a /${token}\n(tail -f /dev/null; true) &",
         ),
     ];
     let (code, text) = up(&sandbox, "harmless", &edits, &[SIMULATED, "--as-written"]).await;
     for assumption in [
         "1 package exists and installs: nomad=1.11.3-1 (`--real-packages`",
         "1 other service exists and starts: chrony",
-        "1 command that fails here is not needed: client.sh:18",
+        "1 command that fails here is not needed: ",
     ] {
         assert!(text.contains(&format!("assumed: {assumption}")), "{text}");
     }
+    assert!(
+        text.contains("client.sh:18 (`cp /a /") && !text.contains("s3cret"),
+        "{text}"
+    );
     let (_, gaps) = text.split_once("not tested: ").expect(&text);
     assert!(
         code == 0
             && gaps.contains("firewalls")
+            && gaps.contains("in the background")
             && gaps.contains("network ACLs")
             && gaps.contains("log.hcl")
             && !gaps.contains("nomad.hcl"),
