@@ -146,13 +146,15 @@ for part in /rehearse/parts/*; do
     # Scripts often log through another process, which may still have their last lines.
     wait_for_background
     echo '+rehearse::failed' >&2
+  elif [ $code != 0 ]; then
+    echo yes > /rehearse/later-failure
   fi
   [ $failed != 0 ] || : > /rehearse/trace
 done
 wait_for_background
 for process in /proc/[0-9]*; do
   case $process in /proc/1 | /proc/$$) continue ;; esac
-  case $(readlink $process/exe) in */*sh) printf 'background\tyes\n' >> /rehearse/assumed ;; esac
+  case $(readlink $process/exe) in */*sh) echo yes > /rehearse/in-background ;; esac
 done
 # Logs changed kernel settings like calls of `sysctl`.
 [ ! -d /rehearse/kernel ] || find /rehearse/kernel -type f -newer /rehearse/kernel.read | sort | while read -r path; do

@@ -311,7 +311,7 @@ impl Agent {
         let mut gaps = Vec::new();
         gaps.extend(self.boot.skipped_part().or(self.boot.own_image()));
         gaps.extend(self.gap_after_start());
-        if !self.boot.assumed("background").is_empty() {
+        if !self.boot.ran.disk.noted("in-background").is_empty() {
             gaps.push("what the user data goes on to do in the background".to_owned());
         }
         let data = &self.machine.user_data;

@@ -21,7 +21,7 @@ log_call() {
   case $kind in
     # A loop may be killed while it waits for the same answer again.
     agent) [ "$called_as" = "$(cat $dir/agent/refused-call 2> /dev/null)" ] || : > $dir/last-refusal ;;
-    cloud | download) : > $dir/last-refusal ;;
+    account | cloud | download | install | start | unpack) : > $dir/last-refusal ;;
   esac
   case $kind in agent | service) ;; *) [ ! -s $dir/is-starting ] || : > $dir/is-starting ;; esac
   slow_down $kind

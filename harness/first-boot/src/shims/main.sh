@@ -306,6 +306,8 @@ case $me in
     ! grep -qs '/dev/tcp/.*/4646' $dir/parts/* || (me=nomad && own_agent_runs)
     echo "$*" >> $dir/waits
     waits=$(wc -l < $dir/waits)
+    # A refusal explains a long wait only if the loop gets it again. No usual number of retries ends here.
+    [ "$waits" != 53 ] || : > $dir/last-refusal
     if [ -e $dir/started-is-enough ] && [ -e $dir/services/nomad ] && [ ! -s $dir/last-refusal ]; then
       # The agent has its configuration, and nothing else will happen.
       [ "$waits" -lt 60 ] || kill -9 -1

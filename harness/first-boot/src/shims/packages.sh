@@ -139,6 +139,7 @@ add_services() {
 # start_services COMMAND WORDS...: records services as running. Only the starts of Nomad and Consul are tested later.
 start_services() {
   add_services services "$@"
+  : > $dir/last-refusal
   shift
   for word in "$@"; do
     name=${word%.service}

@@ -136,6 +136,7 @@ pub const DOUBTFUL: &[Case] = &[
     // That version needs no `/opt/alloc_mounts`, which its user could not create.
     ("older-version", &[(SERVER, "1.11.3", "1.6.3"), (CLIENT, "1.11.3", "1.6.3"), (CLIENT, "/nomad/data", "/nomad"), (CLIENT, START, UNPRIVILEGED)], &["your version of Nomad is missing"]),
     ("real-other-host", &[DEBIAN, ON_SERVER, ON_CLIENT, (SERVER, "packages.example/gpg", "keys.example/gpg")], &["--allow-host keys.example"]),
+    ("waits-after-refusal", &[(SERVER, START, "curl -sf 169.254.169.254/latest/meta-data/ami-id || true\nuntil [ -S /run/a.sock ]; do sleep 1; done\n@")], &["what it waits for is missing"]),
     ("other-interface", &[(CLIENT, ENABLED, "@  network_interface = \"wg0\"\n")], &["what `client.network_interface` names is missing"]),
 ];
 
@@ -144,10 +145,12 @@ pub const DOUBTFUL: &[Case] = &[
 pub const UNFINISHED: &[Case] = &[
     ("reads-data-of-agent", &[(SERVER, STARTED, "@cp /opt/nomad/data/server/node-id /root\n")], &["node-id` is missing here", "server.sh:15"]),
     ("refusal-in-pipeline", &[(SERVER, STARTED, "@nomad namespace apply 'a b' | tee /var/log/a\nnomad namespace apply c\n")], &["goes on after a request", "invalid name", "server.sh:15"]),
+    ("second-part-fails", &[(MAIN, "file(\"server.sh\")", TWO_PARTS), (SERVER, STARTED, "@ls /none\n")], &["a part of it fails"]),
     ("folder-of-package", &[(SERVER, STARTED, "@apt-get install -y monit\necho a > /etc/monit/conf.d/nomad\n")], &["is missing here", "server.sh:16"]),
     ("waits-for-other-service", &[(SERVER, STARTED, "@nomad acl bootstrap || echo off\nuntil [ -S /run/a.sock ]; do sleep 1; done\nnomad namespace apply a\n")], &["what it waits for", "server.sh:16"]),
 ];
 
+const TWO_PARTS: &str = r#""MIME-Version: 1.0\nContent-Type: multipart/mixed; boundary=B\n\n--B\n\n${@}--B\n\n#!/bin/sh\ncp /a /b\n--B--\n""#;
 const UNPRIVILEGED: &str =
     "sed -i s/=root/=nomad/ /lib/systemd/system/nomad.service\nchown nomad /opt/nomad\n@";
 
