@@ -25,6 +25,8 @@ pub mod escape;
 pub mod exit;
 #[doc(hidden)]
 pub mod files;
+#[doc(hidden)]
+pub mod finding;
 mod former_names;
 #[doc(hidden)]
 pub mod interrupt;

@@ -1,0 +1,235 @@
+//! What a run or a boot has found. Verdicts and reports decide by the fields, and never read a text.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+/// What a finding means.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Kind {
+    /// Why the run has not passed.
+    Cause,
+    /// A mistake that fails a run. The first one becomes its cause.
+    Problem,
+    /// Why it is not known whether the machines would come up.
+    Doubt,
+    /// A mistake that does not fail this run.
+    Warning,
+    /// Something that must be true in production, and that `--strict` does not take for granted.
+    Assumed,
+    /// How a job differs from its file.
+    Changed,
+    /// How much of the user's application took part.
+    Tested,
+    /// The services got no requests of the user, and need none in this run.
+    NoRequests,
+    /// The services speak HTTP, and nothing has tested their real answers.
+    OnlyChecks,
+    NotTested,
+    /// Something that a boot cannot know here. `--strict` accepts it.
+    BootAssumed,
+    BootNotTested,
+    /// The value that a setting had before `--from` changed it.
+    Original,
+    /// The jobs that the run is about.
+    Jobs,
+    /// The line at a place of the cause. The text is empty if it may be secret.
+    Line,
+    /// A fact about the instance that has failed.
+    Seen,
+    /// One of its last lines.
+    Output,
+    /// Anything else, and the kinds of later versions.
+    #[serde(other)]
+    Note,
+}
+
+impl Kind {
+    /// Returns a finding of this kind.
+    pub fn with(self, text: impl Into<String>) -> Finding {
+        Finding {
+            kind: self,
+            subjects: Vec::new(),
+            places: Vec::new(),
+            text: text.into(),
+            remedy: None,
+        }
+    }
+
+    /// Returns what is printed before a text of this kind.
+    pub fn prefix(self) -> &'static str {
+        match self {
+            Self::Problem => "also: ",
+            Self::Doubt | Self::Warning => "warning: ",
+            Self::Assumed => "assumed: ",
+            Self::Changed => "changed: ",
+            Self::Tested => "tested: ",
+            Self::NotTested => "not tested: ",
+            Self::BootAssumed => "the boot assumed: ",
+            Self::BootNotTested => "the boot did not test: ",
+            Self::Original => "before `--from` changed them, ",
+            Self::Jobs => "jobs: ",
+            Self::Line => "line: ",
+            Self::Seen => "seen: ",
+            Self::Output => "output: ",
+            Self::Cause | Self::NoRequests | Self::OnlyChecks | Self::Note => "",
+        }
+    }
+
+    /// Returns whether it shares a note with the finding before it.
+    fn continues(self, previous: Self) -> bool {
+        match self {
+            Self::NoRequests | Self::OnlyChecks => previous == Self::Tested,
+            Self::BootAssumed | Self::BootNotTested | Self::Original => previous == self,
+            _ => false,
+        }
+    }
+}
+
+/// What a finding is about.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Subject {
+    Job(String),
+    /// An agent, or a resource of Terraform.
+    Machine(String),
+    /// A setting of an agent, with the user's value if it has one.
+    Setting {
+        key: String,
+        value: Option<Value>,
+    },
+}
+
+/// A place in the user's files.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Place {
+    pub file: String,
+    /// It starts at 1.
+    #[serde(skip_serializing_if = "Option::is_none", default)]
+    pub line: Option<usize>,
+}
+
+impl Place {
+    /// Is printed as the place of a job that has no file.
+    pub const NO_FILE: &str = "in the registered job";
+
+    /// Reads `FILE:LINE` or `FILE`.
+    pub fn parse(place: &str) -> Option<Self> {
+        let (file, line) = place
+            .rsplit_once(':')
+            .and_then(|(file, line)| Some((file, Some(line.parse().ok()?))))
+            .unwrap_or((place, None));
+        (!file.is_empty() && file != Self::NO_FILE).then(|| Self {
+            file: file.to_owned(),
+            line,
+        })
+    }
+}
+
+impl fmt::Display for Place {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.line {
+            Some(line) => write!(f, "{}:{line}", self.file),
+            None => f.write_str(&self.file),
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Finding {
+    pub kind: Kind,
+    #[serde(skip_serializing_if = "Vec::is_empty", default)]
+    pub subjects: Vec<Subject>,
+    /// In the order in which the text names them.
+    #[serde(skip_serializing_if = "Vec::is_empty", default)]
+    pub places: Vec<Place>,
+    /// The whole message for people, with the places and the remedy.
+    pub text: String,
+    /// What the user can do about it.
+    #[serde(skip_serializing_if = "Option::is_none", default)]
+    pub remedy: Option<String>,
+}
+
+impl Finding {
+    #[must_use]
+    pub fn about(mut self, subject: Subject) -> Self {
+        self.subjects.push(subject);
+        self
+    }
+
+    /// Makes it one about this job, and begins the text with the job's name.
+    #[must_use]
+    pub fn of_job(self, job: &str) -> Self {
+        self.after(format_args!("job `{job}`: "))
+            .about(Subject::Job(job.to_owned()))
+    }
+
+    /// Adds a place that the text names, as `FILE:LINE` or `FILE`.
+    #[must_use]
+    pub fn at(mut self, place: impl ToString) -> Self {
+        let place = Place::parse(&place.to_string());
+        let new = place.filter(|place| !self.places.contains(place));
+        self.places.extend(new);
+        self
+    }
+
+    #[must_use]
+    pub fn at_all(self, places: impl IntoIterator<Item = impl ToString>) -> Self {
+        places.into_iter().fold(self, Self::at)
+    }
+
+    /// Adds a place, and ends the text with it.
+    #[must_use]
+    pub fn naming(self, place: &str) -> Self {
+        self.followed_by(format_args!(" ({place})")).at(place)
+    }
+
+    /// Sets the remedy, and adds it to the text after a separator such as `: `.
+    #[must_use]
+    pub fn with_remedy(mut self, separator: &str, remedy: impl fmt::Display) -> Self {
+        self.remedy = Some(remedy.to_string());
+        self.followed_by(format_args!("{separator}{remedy}"))
+    }
+
+    /// Puts words before the text.
+    #[must_use]
+    pub fn after(mut self, beginning: impl fmt::Display) -> Self {
+        self.text.insert_str(0, &beginning.to_string());
+        self
+    }
+
+    #[must_use]
+    pub fn followed_by(mut self, end: impl fmt::Display) -> Self {
+        self.text += &end.to_string();
+        self
+    }
+}
+
+/// Shows it with the word for its kind.
+impl fmt::Display for Finding {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.kind.prefix())?;
+        if let (Kind::Line, [place]) = (self.kind, self.places.as_slice()) {
+            write!(f, "{place} | ")?;
+        }
+        f.write_str(&self.text)
+    }
+}
+
+/// Writes findings as the `notes` of a report. The cause is left out, because it is the report's `reason`.
+pub fn to_notes<'f>(findings: impl IntoIterator<Item = &'f Finding>) -> Vec<String> {
+    let (mut notes, mut previous) = (Vec::<String>::new(), Kind::Note);
+    for finding in findings {
+        match notes.last_mut() {
+            _ if finding.kind == Kind::Cause => {}
+            Some(note) if finding.kind.continues(previous) => {
+                *note += &format!("; {}", finding.text)
+            }
+            _ => notes.push(finding.to_string()),
+        }
+        previous = finding.kind;
+    }
+    notes
+}
