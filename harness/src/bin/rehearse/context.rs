@@ -17,19 +17,20 @@ use nomad_harness::target::docker::{
 };
 use rehearse_nomad::secrets::RunSecrets;
 
-use crate::cluster_args::ClusterArgs;
+use crate::command_line::settings;
+use crate::leftovers;
 use crate::live::Where;
-use crate::names::{self, ParsedNames, Selection};
-use crate::output::Format;
-use crate::terminal::Terminal;
-use crate::{leftovers, settings};
+use crate::options::cluster::ClusterArgs;
+use crate::options::names::{self, ParsedNames, Selection};
+use crate::print::output::Format;
+use crate::print::terminal::Terminal;
 
 /// Data that every command gets.
 pub struct Context {
     pub environment: Environment,
     pub format: Format,
     pub settings: settings::Settings,
-    pub invocation: crate::effect::Invocation,
+    pub invocation: crate::command_line::effect::Invocation,
     pub cluster_typed: ClusterTyped,
     /// The options of this command that are needed to repeat a run.
     pub repeat_options: String,
@@ -99,7 +100,7 @@ impl Context {
 
     /// Returns the secrets in the options of the command.
     pub fn secrets(&self) -> RunSecrets {
-        crate::repeat::secrets(&self.invocation)
+        crate::command_line::repeat::secrets(&self.invocation)
     }
 
     pub fn root(&self) -> StateRoot {
@@ -240,7 +241,7 @@ impl Context {
             });
         }
         let mut request = cluster.checked_request()?;
-        request.runtime = crate::engines::runtime(target)?;
+        request.runtime = crate::options::engines::runtime(target)?;
         Ok(ClusterSource::New {
             engine: self.host().connect(&request).await?,
             new: Box::new(NewClusters::like(request)),

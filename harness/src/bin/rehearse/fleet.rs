@@ -7,11 +7,12 @@ use nomad_harness::failure::Failure;
 use nomad_harness::fleet::{Fleet, FleetOptions, Share, Spread};
 use nomad_harness::runs::{Reporter, ScenarioRun};
 
-use super::output::{self, Format};
-use super::terminal::{self, StepArgs, Terminal};
-use super::{repeat, signals};
+use crate::command_line::effect::Invocation;
+use crate::command_line::repeat;
 use crate::context::{self, Context};
-use crate::effect::Invocation;
+use crate::print::output::{self, Format};
+use crate::print::terminal::{self, StepArgs, Terminal};
+use crate::signals;
 
 /// The heading of these options in the help.
 pub const HEADING: &str = "Fleet";

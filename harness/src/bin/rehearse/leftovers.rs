@@ -8,7 +8,7 @@ use nomad_harness::step::journal::{Change, changes_of_dead_runs};
 use nomad_harness::target::Target;
 use nomad_harness::target::docker::Folder;
 
-use super::output;
+use crate::print::output;
 
 /// Warns about faults and jobs that killed runs left on a cluster, and names the command that undoes them.
 pub fn warn(folder: &Folder) {

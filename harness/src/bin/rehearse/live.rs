@@ -19,10 +19,10 @@ use nomad_harness::terraform::workspace;
 use rehearse_live::attach::Keys;
 use serde_json::{Value, json};
 
-use super::output::{self, Format};
-use super::signals;
-use super::terminal::{self, StepArgs, Terminal};
 use crate::context::Context;
+use crate::print::output::{self, Format};
+use crate::print::terminal::{self, StepArgs, Terminal};
+use crate::signals;
 
 /// Where a cluster runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

@@ -1,76 +1,31 @@
 //! The command `rehearse`. Only this binary prints, reads the command line and ends the process.
 #![deny(clippy::print_stdout, clippy::print_stderr)] // they panic when a pipe is closed
 
-mod cluster_args;
-mod companion_args;
-mod compare;
-mod completions;
-mod config;
-mod conformance;
+mod command_line;
+mod commands;
 mod context;
-mod doctor;
-#[cfg(test)]
-mod documented;
-mod down;
-mod drift;
-mod effect;
-mod engines;
-mod env;
-mod examples;
-mod exec;
 mod fleet;
-mod from;
-mod heal;
-mod help;
-mod inject;
-mod job;
 mod leftovers;
-mod lever;
-mod lint;
 mod live;
-mod logs;
-mod ls;
-mod man;
-mod matrix;
-mod names;
-mod output;
-mod paint;
-mod pki;
-mod plan;
-mod repeat;
-mod report;
-mod run;
-mod scenario;
-mod settings;
-mod shrink;
+mod options;
+mod print;
 mod signals;
-mod soak;
-mod start;
-mod status;
-mod stop;
-mod sweep;
-mod terminal;
-mod top;
-mod tour;
-mod ui;
-mod up;
-mod upgrade_args;
-mod user_data;
-mod values;
-mod view;
 
 use std::ffi::OsString;
 use std::process::ExitCode;
 
-use clap::{FromArgMatches as _, Parser, Subcommand};
+use clap::{FromArgMatches as _, Parser};
 use nomad_harness::environment::Environment;
 use nomad_harness::failure::Failure;
 use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
 
+use command_line::{effect, repeat, settings};
+use commands::{Command, dispatch};
 use context::{ClusterTyped, Context};
-use output::Format;
+use options::engines;
+use print::output::{self, Format};
 
 /// Test how a HashiCorp Nomad cluster handles failures, on local Docker, before you deploy it to
 /// AWS.
@@ -93,42 +48,6 @@ struct Cli {
     quiet: bool,
     #[command(subcommand)]
     command: Command,
-}
-
-#[derive(Subcommand)]
-enum Command {
-    Tour(tour::Args),
-    Up(up::Args),
-    Run(Box<run::Args>),
-    Soak(soak::Args),
-    Compare(compare::Args),
-    Report(report::Args),
-    Scenario(scenario::Args),
-    Job(job::Args),
-    Conformance(conformance::Args),
-    Status(status::Args),
-    Top(top::Args),
-    Ui(ui::Args),
-    Env(env::Args),
-    Logs(logs::Args),
-    Exec(exec::Args),
-    Stop(stop::Args),
-    Start(start::Args),
-    Down(down::Args),
-    Ls(ls::Args),
-    Sweep(sweep::Args),
-    Doctor(doctor::Args),
-    Plan(plan::Args),
-    Lint(lint::Args),
-    Lever(lever::Args),
-    Inject(inject::Args),
-    Heal(heal::Args),
-
-    Matrix(matrix::Args),
-    Config(config::Args),
-    Pki(pki::Args),
-    Completions(completions::Args),
-    Man(man::Args),
 }
 
 /// Prints the log messages of libraries that `RUST_LOG` selects, e.g. `debug` or `hyper=info`.
@@ -222,42 +141,6 @@ fn with_two_dashes(args: impl IntoIterator<Item = OsString>) -> impl Iterator<It
             _ => arg,
         }
     })
-}
-
-async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failure> {
-    match command {
-        Command::Tour(args) => tour::run(args, context).await,
-        Command::Up(args) => up::run(args, context).await,
-        Command::Run(args) => run::run(*args, context).await,
-        Command::Soak(args) => soak::run(args, context).await,
-        Command::Compare(args) => compare::run(&args, context).await,
-        Command::Report(args) => report::run(args).await,
-        Command::Scenario(args) => scenario::run(args, context),
-        Command::Job(args) => job::run(args, context).await,
-        Command::Conformance(args) => conformance::run(args, context).await,
-        Command::Status(args) => status::run(args, context).await,
-        Command::Top(args) => top::run(args, context).await,
-        Command::Ui(args) => ui::run(args, context).await,
-        Command::Env(args) => env::run(args, context).await,
-        Command::Logs(args) => logs::run(args, context).await,
-        Command::Exec(args) => exec::run(args, context).await,
-        Command::Stop(args) => stop::run(args, context).await,
-        Command::Start(args) => start::run(args, context).await,
-        Command::Down(args) => down::run(args, context).await,
-        Command::Ls(args) => ls::run(args, context).await,
-        Command::Sweep(args) => sweep::run(args, context).await,
-        Command::Doctor(args) => doctor::run(args, context).await,
-        Command::Plan(args) => plan::run(&args, context).await,
-        Command::Lint(args) => lint::run(&args, context),
-        Command::Lever(args) => lever::run(args, context).await,
-        Command::Inject(args) => inject::run(args, context).await,
-        Command::Heal(args) => heal::run(args, context).await,
-        Command::Matrix(args) => matrix::run(&args, context).await,
-        Command::Config(args) => config::run(&args, context),
-        Command::Pki(args) => pki::run(&args, context),
-        Command::Completions(args) => completions::run(&args, context),
-        Command::Man(args) => man::run(&args),
-    }
 }
 
 #[cfg(test)]

@@ -1,0 +1,208 @@
+//! Refuses a typed option that would have no effect. A value from `rehearse.hcl` or the environment is not refused,
+//! because it may be meant for other commands.
+
+mod table;
+#[cfg(test)]
+mod tests;
+
+use std::ffi::OsStr;
+use std::path::Path;
+
+use clap::parser::ValueSource;
+use clap::{Arg, ArgMatches, Command, CommandFactory as _};
+use nomad_harness::failure::Failure;
+use nomad_harness::runs;
+use nomad_harness::scenario::Scenario;
+
+use self::table::RULES;
+use crate::command_line::settings::Settings;
+
+/// A situation in which options have no effect.
+struct Rule {
+    commands: &'static [&'static str],
+    when: fn(&Invocation) -> bool,
+    options: Options,
+    /// The end of the sentence "`--option` has no effect".
+    why: &'static str,
+}
+
+/// Names of options, separated by blanks.
+enum Options {
+    These(&'static [&'static str]),
+    AllExcept(&'static str),
+}
+
+impl Options {
+    fn contains(&self, option: &str) -> bool {
+        match self {
+            Self::These(lists) => lists.iter().any(|list| is_in(list, option)),
+            Self::AllExcept(list) => !is_in(list, option) && !is_in("format quiet", option),
+        }
+    }
+}
+
+fn is_in(list: &str, word: &str) -> bool {
+    list.split(' ').any(|listed| listed == word)
+}
+
+/// Returns the name of an option without its dashes, or the ID of a positional argument.
+fn name_of(arg: &Arg) -> &str {
+    arg.get_long().unwrap_or(arg.get_id().as_str())
+}
+
+/// A command with the values of its options.
+#[derive(Clone)]
+pub struct Invocation {
+    /// For example `job run`.
+    name: String,
+    /// Its arguments, including the global ones, with their built-in defaults.
+    args: Vec<Arg>,
+    pub matches: ArgMatches,
+    has_from_in_block: bool,
+    /// Empty until `run` has read them.
+    scenarios: Vec<Scenario>,
+}
+
+impl Invocation {
+    pub fn new(mut matches: &ArgMatches, settings: &Settings) -> Self {
+        let mut command: &Command = &crate::Cli::command();
+        let mut args: Vec<Arg> = command.get_arguments().cloned().collect();
+        let mut path = Vec::new();
+        while let Some((name, below)) = matches.subcommand() {
+            command = command.find_subcommand(name).expect("it was parsed");
+            // Only global options reach a subcommand.
+            args.retain(Arg::is_global_set);
+            args.extend(command.get_arguments().cloned());
+            path.push(name);
+            matches = below;
+        }
+        Self {
+            name: path.join(" "),
+            args,
+            matches: matches.clone(),
+            has_from_in_block: settings.is_set_in_block(&path, "from"),
+            scenarios: Vec::new(),
+        }
+    }
+
+    pub fn with_scenarios<'s>(&self, scenarios: impl IntoIterator<Item = &'s Scenario>) -> Self {
+        Self {
+            scenarios: scenarios.into_iter().cloned().collect(),
+            ..self.clone()
+        }
+    }
+
+    /// Fails with one line for each typed option that has no effect.
+    pub fn check(&self) -> Result<(), Failure> {
+        // The command of a fleet's worker was not typed: it also has the values of `rehearse.hcl`.
+        if self.has("share") {
+            return Ok(());
+        }
+        let mut problems = Vec::new();
+        for arg in self.args.iter().filter(|arg| self.is_typed(name_of(arg))) {
+            if let Some(why) = self.why_without_effect(name_of(arg)) {
+                problems.push((format!("{} has no effect {why}", self.describe(arg)), None));
+            }
+        }
+        if problems.is_empty() {
+            return Ok(());
+        }
+        Err(Failure::in_files(problems))
+    }
+
+    fn describe(&self, arg: &Arg) -> String {
+        match arg.get_long() {
+            Some("format") if self.is_json() => "`--format json`".to_owned(),
+            Some(long) => format!("`--{long}`"),
+            None => format!("the argument {}", name_of(arg).to_uppercase()),
+        }
+    }
+
+    /// Returns the options that must not be typed when this command is repeated.
+    pub fn without_effect(&self) -> Vec<&str> {
+        let names = self.args.iter().map(name_of);
+        names
+            .filter(|name| self.why_without_effect(name).is_some())
+            .collect()
+    }
+
+    fn why_without_effect(&self, option: &str) -> Option<&'static str> {
+        let rule = RULES.iter().find(|rule| {
+            rule.commands.contains(&self.name.as_str())
+                && rule.options.contains(option)
+                && (rule.when)(self)
+        })?;
+        Some(rule.why)
+    }
+
+    /// Returns the configuration that was chosen for `run`. One that is set for all commands was not.
+    pub fn chosen_configuration(&self) -> Option<&Path> {
+        let is_elsewhere =
+            self.has("on fleet list") || self.is_live() || self.is("target", "process");
+        let is_chosen = self.is_typed("from") || (self.has_from_in_block && !is_elsewhere);
+        self.value("from")
+            .filter(|_| is_chosen && !self.has("share"))
+            .map(Path::new)
+    }
+
+    fn id(&self, option: &str) -> Option<&str> {
+        let arg = self.args.iter().find(|arg| name_of(arg) == option)?;
+        Some(arg.get_id().as_str())
+    }
+
+    pub fn is_typed(&self, option: &str) -> bool {
+        self.id(option).and_then(|id| self.matches.value_source(id))
+            == Some(ValueSource::CommandLine)
+    }
+
+    fn value(&self, option: &str) -> Option<&OsStr> {
+        self.matches.get_raw(self.id(option)?)?.next()
+    }
+
+    /// Returns whether one of these options is switched on or has a value, wherever that comes from.
+    fn has(&self, options: &str) -> bool {
+        let mut ids = options.split(' ').filter_map(|option| self.id(option));
+        ids.any(|id| match self.matches.try_get_one::<bool>(id) {
+            Ok(flag) => flag == Some(&true),
+            Err(_) => self.matches.contains_id(id),
+        })
+    }
+
+    /// Returns whether an option has one of these values.
+    fn is(&self, option: &str, values: &str) -> bool {
+        self.value(option)
+            .and_then(OsStr::to_str)
+            .is_some_and(|value| is_in(values, value))
+    }
+
+    fn is_json(&self) -> bool {
+        self.is("format", "json")
+    }
+
+    fn is_live(&self) -> bool {
+        self.has("target") && !self.is("target", "docker process")
+    }
+
+    fn uses_image(&self) -> bool {
+        self.is("engine", "image") || (self.is("engine", "auto") && self.has("image"))
+    }
+
+    fn reads_terraform_output(&self) -> bool {
+        let mut paths = ["dir", "from", "with"]
+            .into_iter()
+            .filter_map(|option| self.value(option));
+        paths.any(|path| nomad_harness::from::values::is_terraform_output(Path::new(path)))
+    }
+
+    /// Returns whether the scenarios are known, and none has this property.
+    fn no_scenario(&self, property: impl Fn(&Scenario) -> bool) -> bool {
+        !self.scenarios.is_empty() && !self.scenarios.iter().any(property)
+    }
+
+    /// Returns whether a scenario runs on a cluster of `--from`.
+    pub fn boots_for(&self, scenario: &Scenario) -> bool {
+        self.chosen_configuration().is_some()
+            && !self.has("on fleet")
+            && runs::runs_on_configuration(scenario, self.has("snapshot"))
+    }
+}

@@ -1,0 +1,9 @@
+//! The command line as a whole: its defaults, its checks and its help.
+
+#[cfg(test)]
+mod documented;
+pub mod effect;
+mod examples;
+pub mod help;
+pub mod repeat;
+pub mod settings;

@@ -1,0 +1,543 @@
+//! Options from the project's `rehearse.hcl` and from the environment. The command line wins over the environment,
+//! the environment over the file, and the file over built-in defaults.
+//!
+//! All values are checked by the definition of the command line (`clap`), so options and their types are defined only
+//! once.
+
+mod file;
+
+use std::path::{Path, PathBuf};
+
+use clap::{Arg, ArgAction, Command, CommandFactory as _, Parser as _};
+use nomad_harness::failure::Failure;
+use nomad_harness::grammar::nearest;
+use nomad_harness::settings::SettingsError;
+use nomad_harness::settings::{self, CLUSTER, PREFIX, Setting, key_of, variable};
+
+use crate::Cli;
+use crate::command_line::help;
+use crate::options::cluster::ClusterArgs;
+use crate::options::names;
+
+/// The file's name.
+pub const FILE: &str = "rehearse.hcl";
+/// Variable that names the file. If it is empty, no file is read.
+const NAMED: &str = "REHEARSE_CONFIG";
+
+/// The content of the project's file.
+#[derive(Clone, Debug, Default)]
+pub struct Settings {
+    /// The path of the file, if there is one.
+    pub file: Option<PathBuf>,
+    entries: Vec<Setting>,
+}
+
+/// Where a value comes from.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Origin {
+    /// An environment variable.
+    Environment(String),
+    /// A position in the file: name, line and column.
+    File(String),
+    /// The built-in default.
+    Default,
+}
+
+impl std::fmt::Display for Origin {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Environment(name) => write!(f, "${name}"),
+            Self::File(place) => f.write_str(place),
+            Self::Default => f.write_str("default"),
+        }
+    }
+}
+
+/// Reads the project's file. Returns the definition of the command line, with defaults from the file and the
+/// environment, and the content of the file. Errors in the file are returned separately, so that `--help` works
+/// anyway.
+pub fn command_line(folder: &Path) -> (Command, Result<Settings, Failure>) {
+    let found = find(folder).and_then(|found| {
+        found
+            .map(|path| file::text(&path).map(|text| (path, text)))
+            .transpose()
+    });
+    let text = match &found {
+        Ok(Some((_, text))) => text.as_str(),
+        _ => "",
+    };
+    let variable = std::env::var(cluster_names().0).ok();
+    let cluster = variable.filter(|name| !name.is_empty());
+    if let Some(name) = cluster.or_else(|| settings::top_level_text(text, CLUSTER)) {
+        names::set_default_cluster(name);
+    }
+    let command = help::command();
+    let settings = found.map_err(Failure::input).and_then(|found| match found {
+        None => Ok(Settings::default()),
+        Some((path, text)) => {
+            let file = path.display().to_string();
+            let entries = settings::read_with_positions(&file, &text, &command, &refused)
+                .map_err(|problems| Failure::of_problems(&problems, |_| Some(&text)))?;
+            Ok(Settings {
+                file: Some(path),
+                entries,
+            })
+        }
+    });
+    let entries = settings.as_ref().map_or(&[][..], |s| s.entries.as_slice());
+    (with_defaults(command, entries, &[]), settings)
+}
+
+/// Options whose values can be checked one by one. Others, such as `agent_arch`, depend on each other.
+const CHECKED_ALONE: [&str; 4] = ["servers", "clients", "region", "datacenter"];
+
+/// Returns what is wrong if no cluster can be created with the value of an entry.
+fn refused(entry: &Setting) -> Option<String> {
+    // For `pki`, `region` is only a part of certificate names.
+    let is_pki = entry.path.first().is_some_and(|command| command == "pki");
+    if is_pki || !CHECKED_ALONE.contains(&entry.key.as_str()) {
+        return None;
+    }
+    // A fixed architecture, because this machine may have one that is not supported.
+    let args = ["rehearse", "--arch=amd64"].map(str::to_owned).into_iter();
+    let values = entry.values.iter();
+    let args = args.chain(values.map(|value| format!("--{}={value}", entry.key)));
+    // A parse error was already reported by the definition of the command line.
+    let parsed = ClusterOptions::try_parse_from(args).ok()?;
+    Some(parsed.cluster.checked_request().err()?.one_line())
+}
+
+/// A command line with only the options of a cluster.
+#[derive(clap::Parser)]
+struct ClusterOptions {
+    #[command(flatten)]
+    cluster: ClusterArgs,
+}
+
+/// Known variables that do not set an option. They are for this program, for the one in containers, and for tests.
+const OTHERS: &[&str] = &[
+    NAMED,
+    agent::TIME_SCALE,
+    agent::docker::ENGINE_VERSION,
+    "REHEARSE_AGENT",
+    agent::version::ANNOUNCED,
+    agent::version::FOLLOWED,
+    nomad_harness::cluster::KEEP_CLUSTER,
+    "REHEARSE_PLANT",
+    "REHEARSE_RELEASE_KEY_ADDRESS",
+    "REHEARSE_REQUIRE",
+    "REHEARSE_REQUIRE_DOCKER",
+    "REHEARSE_REQUIRE_EMULATION",
+    "REHEARSE_REQUIRE_MOTO",
+    "REHEARSE_TERRAFORM_PLUGINS",
+    "REHEARSE_TEST_JOB",
+    "REHEARSE_TEST_LOAD",
+    "REHEARSE_TEST_PROFILE",
+    "REHEARSE_TEST_RECORDING",
+    "REHEARSE_TEST_UPDATE",
+    "REHEARSE_UPDATE_DOCS",
+];
+
+/// Returns a warning for each unknown variable whose name is similar to a known one. Others with the same prefix may
+/// belong to the user's scripts.
+pub fn misspelt(command: &Command, names: impl Iterator<Item = String>) -> Vec<String> {
+    let mut known = vec![cluster_names().0];
+    known.extend(OTHERS.iter().map(ToString::to_string));
+    variables_of(command, &mut known);
+    let unknown = names.filter(|name| name.starts_with(PREFIX) && !known.contains(name));
+    let warnings = unknown.filter_map(|name| {
+        // Compared without the prefix, which would make all names similar.
+        let names = known.iter().filter_map(|known| known.strip_prefix(PREFIX));
+        let near = nearest(name.strip_prefix(PREFIX)?, names)?;
+        Some(format!(
+            "ignoring the unknown variable {name} (did you mean {PREFIX}{near}?)"
+        ))
+    });
+    warnings.collect()
+}
+
+fn variables_of(command: &Command, found: &mut Vec<String>) {
+    found.extend(command.get_arguments().filter_map(variable));
+    command
+        .get_subcommands()
+        .for_each(|sub| variables_of(sub, found));
+}
+
+/// Searches the file in the folder and its parents.
+fn find(folder: &Path) -> Result<Option<PathBuf>, SettingsError> {
+    if let Some(named) = std::env::var_os(NAMED) {
+        return Ok((!named.is_empty()).then(|| PathBuf::from(named)));
+    }
+    let found = folder
+        .ancestors()
+        .map(|above| above.join(FILE))
+        .find(|path| path.is_file());
+    found.map(file::trusted).transpose()
+}
+
+/// Makes the options of a command and its subcommands use the environment, and the values of the file as defaults.
+fn with_defaults(command: Command, entries: &[Setting], path: &[String]) -> Command {
+    let names: Vec<String> = command
+        .get_subcommands()
+        .map(|sub| sub.get_name().to_owned())
+        .collect();
+    let command = command.mut_args(|arg| with_default(arg, entries, path));
+    names.into_iter().fold(command, |command, name| {
+        let below = [path, std::slice::from_ref(&name)].concat();
+        command.mut_subcommand(name, |sub| with_defaults(sub, entries, &below))
+    })
+}
+
+/// Leaks a text, because `clap` takes only static ones unless its feature `string` is on. This happens only once or
+/// twice in a process.
+fn leak(text: String) -> &'static str {
+    Box::leak(text.into_boxed_str())
+}
+
+fn with_default(arg: Arg, entries: &[Setting], path: &[String]) -> Arg {
+    let Some(name) = variable(&arg) else {
+        return arg;
+    };
+    // Hidden in the help, because the names follow a rule: see docs/configuration.md.
+    let arg = arg.env(leak(name)).hide_env(true);
+    match innermost(entries, path, &key_of(&arg).unwrap_or_default()) {
+        Some(setting) if matches!(arg.get_action(), ArgAction::Append) => {
+            arg.default_values(setting.values.iter().cloned().map(leak))
+        }
+        Some(setting) => arg.default_value(leak(setting.values.concat())),
+        None => arg,
+    }
+}
+
+/// Returns the entry that applies to an option of a command: the one in the innermost block.
+fn innermost<'a>(entries: &'a [Setting], path: &[String], key: &str) -> Option<&'a Setting> {
+    entries
+        .iter()
+        .filter(|setting| setting.key == key && path.starts_with(&setting.path))
+        .max_by_key(|setting| setting.path.len())
+}
+
+/// Returns whether a command has the option `--cluster`.
+fn has_cluster(command: &Command) -> bool {
+    let mut arguments = command.get_arguments();
+    arguments.any(|arg| arg.get_long() == Some(CLUSTER))
+}
+
+/// Returns the environment variable and the key in the file that name the cluster.
+fn cluster_names() -> (String, String) {
+    let variable = PREFIX.to_owned() + &CLUSTER.to_uppercase();
+    (variable, CLUSTER.to_owned())
+}
+
+/// A value that an option has before the command line is read.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Shown {
+    /// The command, e.g. `job run`. Empty for all.
+    pub command: String,
+    /// The option, as written in the file.
+    pub key: String,
+    /// Its value.
+    pub value: String,
+    /// Where the value is set.
+    pub origin: Origin,
+}
+
+impl Settings {
+    /// Returns whether the block of this command sets an option.
+    pub fn is_set_in_block(&self, path: &[&str], key: &str) -> bool {
+        self.entries
+            .iter()
+            .any(|entry| entry.key == key && entry.path == path)
+    }
+
+    /// Returns the value of every option, and where it is set. Options without a value are left out.
+    pub fn shown(&self, environment: &dyn Fn(&str) -> Option<String>) -> Vec<Shown> {
+        let mut shown = Vec::new();
+        self.show(&Cli::command(), &[], environment, &mut shown);
+        shown
+    }
+
+    fn show(
+        &self,
+        command: &Command,
+        path: &[String],
+        environment: &dyn Fn(&str) -> Option<String>,
+        shown: &mut Vec<Shown>,
+    ) {
+        for arg in command.get_arguments() {
+            // Commands that take the cluster as an argument also have `--cluster`, so do not list it twice.
+            if arg.is_positional() && names::is_cluster(arg) && has_cluster(command) {
+                continue;
+            }
+            let named = variable(arg).zip(key_of(arg));
+            // Without the option `--cluster`, only the top of the file applies.
+            let (path_in_file, named) = match named {
+                None if names::is_cluster(arg) => (&[][..], Some(cluster_names())),
+                named => (path, named),
+            };
+            let Some((variable, key)) = named else {
+                continue;
+            };
+            let defaults = arg.get_default_values().iter();
+            let mut default: Vec<_> = defaults.map(|value| value.to_string_lossy()).collect();
+            if default.is_empty() && names::is_cluster(arg) {
+                default.push(names::default_cluster().into());
+            }
+            let (value, origin) = if let Some(value) = environment(&variable) {
+                (value, Origin::Environment(variable))
+            } else if let Some(setting) = innermost(&self.entries, path_in_file, &key) {
+                (
+                    setting.values.join(", "),
+                    Origin::File(setting.place.clone()),
+                )
+            } else if default.is_empty() {
+                continue;
+            } else {
+                (default.join(", "), Origin::Default)
+            };
+            shown.push(Shown {
+                command: path.join(" "),
+                key,
+                value,
+                origin,
+            });
+        }
+        for sub in command.get_subcommands() {
+            let below = [path, &[sub.get_name().to_owned()]].concat();
+            self.show(sub, &below, environment, shown);
+        }
+    }
+}
+
+/// Like [`command_line`], for the text of a file. The variables of the test's process have no effect.
+#[cfg(test)]
+pub fn without_environment(text: &str) -> (Command, Settings) {
+    fn unset(command: Command) -> Command {
+        command.mut_args(|arg| arg.env(None)).mut_subcommands(unset)
+    }
+    let entries = settings::read(FILE, text, &Cli::command(), &refused).unwrap();
+    let command = unset(with_defaults(Cli::command(), &entries, &[]));
+    (
+        command,
+        Settings {
+            file: None,
+            entries,
+        },
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use clap::FromArgMatches as _;
+
+    fn parse(text: &str) -> Settings {
+        let entries = settings::read(FILE, text, &Cli::command(), &refused).unwrap();
+        Settings {
+            file: None,
+            entries,
+        }
+    }
+
+    /// Returns the values of an option after a command line was parsed with the defaults from a file.
+    fn value(text: &str, line: &[&str], option: &str) -> Vec<String> {
+        let command = with_defaults(Cli::command(), &parse(text).entries, &[]);
+        let line = std::iter::once("rehearse").chain(line.iter().copied());
+        let matches = command.try_get_matches_from(line).unwrap();
+        assert!(Cli::from_arg_matches(&matches).is_ok());
+        let mut command = &matches;
+        while let Some((_, below)) = command.subcommand() {
+            command = below;
+        }
+        let raw = command.get_raw(option).into_iter().flatten();
+        raw.map(|value| value.to_string_lossy().into_owned())
+            .collect()
+    }
+
+    #[test]
+    fn a_renamed_option_takes_its_old_key_and_no_key_of_another_option() {
+        for (words, old, new, given) in [
+            ("job run a.hcl", "within", "timeout", "7"),
+            ("plan a --run", "limit", "timeout", "7"),
+            ("plan a --run", "base_image", "boot_image", "x"),
+            ("lint a", "jobs", "job", "7"),
+        ] {
+            let line: Vec<&str> = words.split(' ').collect();
+            let set = |key: &str| format!("{key} = \"{given}\"\n");
+            let blocks = &line[..if line[0] == "job" { 2 } else { 1 }];
+            let nested = |inner, block| format!("{block} {{\n{inner}}}\n");
+            let in_block = |text: String| blocks.iter().rev().fold(text, nested);
+            for text in [set(old), in_block(set(old)), in_block(set(new))] {
+                assert_eq!(value(&text, &line, new), [given], "{text}");
+            }
+            assert_eq!(value(&set(new), &line, new), value("", &line, new), "{new}");
+            for name in [old, new] {
+                let option = format!("--{}={given}", name.replace('_', "-"));
+                assert_eq!(value("", &[&line[..], &[&option]].concat(), new), [given]);
+            }
+            let both = in_block(set(old) + &set(new));
+            assert!(settings::read(FILE, &both, &Cli::command(), &refused).is_err());
+        }
+    }
+
+    #[test]
+    fn a_new_name_outside_of_its_block_names_the_block() {
+        let error = settings::read(FILE, "job_timeout = 5\n", &Cli::command(), &refused);
+        let expected = "rehearse.hcl:1:1: `job_timeout` works only in the block `up`";
+        assert_eq!(error.unwrap_err().to_string(), expected);
+        assert_eq!(
+            value("up {\n  job_timeout = 5\n}\n", &["up"], "job_timeout"),
+            ["5"]
+        );
+    }
+
+    #[test]
+    fn a_misspelt_variable_gives_a_warning() {
+        let names = [
+            "REHEARSE_ENGINE",
+            "REHEARSE_ENGIN",
+            "REHEARSE_NOMAD_BINRY",
+            "REHEARSE_CLUSTER",
+            "REHEARSE_TIME_SCALE",
+            "REHEARSE_OF_ANOTHER_TOOL_ALTOGETHER",
+            "HOME",
+        ];
+        let warnings = misspelt(&Cli::command(), names.into_iter().map(str::to_owned));
+        assert_eq!(
+            warnings,
+            [
+                "ignoring the unknown variable REHEARSE_ENGIN (did you mean REHEARSE_ENGINE?)",
+                "ignoring the unknown variable REHEARSE_NOMAD_BINRY (did you mean REHEARSE_NOMAD_BINARY?)",
+            ]
+        );
+    }
+
+    #[test]
+    fn invalid_cluster_options_are_reported_with_their_positions() {
+        let text = "servers = 2\nup {\n  clients = 9999\n  nonsense = 1\n  datacenter = \"a b\"\n  region = \"east,-\"\n}\npki {\n  region = \"-\"\n}\n";
+        let read = |text: &str| settings::read(FILE, text, &Cli::command(), &refused);
+        let problems = read(text).unwrap_err().0;
+        let heads = [
+            "rehearse.hcl:1:1: ",
+            "rehearse.hcl:3:3: ",
+            "rehearse.hcl:4:3: unknown option `nonsense`: ",
+            "rehearse.hcl:5:3: ",
+            "rehearse.hcl:6:3: ",
+        ];
+        assert_eq!(problems.len(), heads.len(), "{problems:#?}");
+        for (line, head) in problems.iter().zip(heads) {
+            assert!(line.starts_with(head), "{line}\n{head}");
+        }
+        let fine = "servers = 5\nclients = 0\nregion = \"east,west\"\ntimeout = 9\n";
+        assert_eq!(read(fine).unwrap().len(), 4);
+    }
+
+    #[test]
+    fn a_flag_wins_over_the_file_and_the_innermost_entry_over_others() {
+        let text = "timeout = 9\n\nup {\n  timeout = 8\n  keep    = true\n  set     = [\"a.b=1\", \"c.d=2\"]\n}\n";
+        assert_eq!(value(text, &["run", "x"], "timeout"), ["9"]);
+        assert_eq!(value(text, &["up"], "timeout"), ["8"]);
+        assert_eq!(value(text, &["up", "--timeout", "7"], "timeout"), ["7"]);
+        assert_eq!(value(text, &["up"], "keep"), ["true"]);
+        assert_eq!(value(text, &["up"], "set"), ["a.b=1", "c.d=2"]);
+        assert_eq!(value(text, &["up", "--set", "e=3"], "set"), ["e=3"]);
+    }
+
+    #[test]
+    fn the_environment_wins_over_the_file_and_origins_are_shown() {
+        let settings = parse("engine = \"simulator\"\n\nup {\n  servers = 5\n}\n");
+        let environment = |name: &str| (name == "REHEARSE_SERVERS").then(|| "1".to_owned());
+        let shown = settings.shown(&environment);
+        let of = |command: &str, key: &str| {
+            let setting = shown
+                .iter()
+                .find(|setting| setting.command == command && setting.key == key);
+            setting.map(|setting| (setting.value.as_str(), setting.origin.to_string()))
+        };
+        let place = "rehearse.hcl:1:1".to_owned();
+        assert_eq!(of("up", "engine"), Some(("simulator", place)));
+        let variable = "$REHEARSE_SERVERS".to_owned();
+        assert_eq!(of("up", "servers"), Some(("1", variable)));
+        assert_eq!(of("up", "region"), Some(("global", "default".to_owned())));
+        assert_eq!(of("up", "image"), None);
+        // Commands that take the cluster as an argument.
+        for command in [
+            "up", "down", "status", "top", "logs", "exec", "env", "start", "stop",
+        ] {
+            let cluster = of(command, CLUSTER).expect(command);
+            assert_eq!(cluster.1, "default", "{command}");
+        }
+        assert_eq!(of("up", "plant"), None);
+    }
+
+    #[test]
+    fn the_cluster_is_shown_for_each_command_that_takes_one() {
+        let settings =
+            parse("cluster = \"mine\"\n\njob {\n  run {\n    cluster = \"other\"\n  }\n}\n");
+        let shown = settings.shown(&|_| None);
+        let of = |command: &str| {
+            let mut all = shown.iter().filter(|setting| setting.key == CLUSTER);
+            all.find(|setting| setting.command == command)
+                .map(|setting| setting.value.as_str())
+        };
+        let with_mine = [
+            "up", "down", "status", "top", "logs", "exec", "env", "start", "stop", "job stop",
+        ];
+        for command in with_mine {
+            assert_eq!(of(command), Some("mine"), "{command}");
+        }
+        assert_eq!(of("job run"), Some("other"));
+        assert_eq!(of("ls"), None);
+        let shown = settings.shown(&|name| (name == "REHEARSE_CLUSTER").then(|| "env".to_owned()));
+        let of_env = shown
+            .iter()
+            .filter(|setting| setting.key == CLUSTER && setting.value == "env");
+        assert_eq!(
+            of_env.count(),
+            shown
+                .iter()
+                .filter(|setting| setting.key == CLUSTER)
+                .count()
+        );
+    }
+
+    #[test]
+    fn the_file_cannot_make_a_run_use_an_existing_cluster() {
+        for line in [&["run"][..], &["soak", "--for", "1m"], &["conformance"]] {
+            let set = value("cluster = \"mine\"\n", line, "on");
+            assert!(set.is_empty(), "{line:?}: {set:?}");
+            let cli = Cli::command();
+            let command = cli.find_subcommand(line[0]).unwrap();
+            let variables: Vec<_> = command.get_arguments().filter_map(variable).collect();
+            assert!(!variables.contains(&"REHEARSE_CLUSTER".to_owned()));
+            for option in ["--on", "--cluster"] {
+                let typed = [line, &[option, "mine"]].concat();
+                assert_eq!(value("", &typed, "on"), ["mine"]);
+            }
+        }
+    }
+
+    #[test]
+    fn variables_of_options_do_not_collide_with_other_variables() {
+        fn variables(command: &Command, found: &mut Vec<String>) {
+            found.extend(command.get_arguments().filter_map(variable));
+            command
+                .get_subcommands()
+                .for_each(|sub| variables(sub, found));
+        }
+        let mut found = Vec::new();
+        variables(&Cli::command(), &mut found);
+        assert!(found.contains(&"REHEARSE_NOMAD_VERSION".to_owned()));
+        for own in [
+            NAMED,
+            "REHEARSE_AGENT",
+            "REHEARSE_PLANT",
+            "REHEARSE_REQUIRE_DOCKER",
+            // Confirmations must be typed: they change live clusters, or end all containers.
+            "REHEARSE_YES",
+            "REHEARSE_RESTART_ENGINE_WITH",
+        ] {
+            assert!(!found.iter().any(|name| name == own), "{own}");
+        }
+    }
+}

@@ -1,0 +1,113 @@
+//! `rehearse compare`.
+
+mod drift;
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use nomad_harness::causes::with_causes;
+use nomad_harness::failure::Failure;
+use nomad_harness::parity::{self, Gate, Side, SideError, Tolerances};
+use nomad_harness::runner;
+
+use crate::context::Context;
+use crate::options::values::ValueArgs;
+use crate::print::output::{self, Format};
+
+/// Compare runs: verdicts, order of events, measurements, and the agents' configuration.
+///
+/// Use it for two versions of Nomad, two architectures, or Docker and AWS. All are compared with
+/// the first. If a scenario ran several times, its median counts. A difference that may be chance
+/// is shown, but is not drift. Exit code: 0 without drift, 40 with drift, 31 if no run could be
+/// compared.
+#[derive(clap::Args)]
+pub struct Args {
+    /// Folders of runs, or files `result.json` or `results.json`. With `--with`: the name of a
+    /// running cluster.
+    #[arg(value_name = "DIR|FILE", required = true, num_args = 1..)]
+    sides: Vec<PathBuf>,
+    /// Compare the configuration of a running cluster with a Terraform configuration for AWS.
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["tolerance", "slack", "gate"])]
+    with: Option<PathBuf>,
+    #[command(flatten)]
+    values: ValueArgs,
+    /// For CI: what must agree. A scenario that is missing, skipped or inconclusive on a side then
+    /// gives exit code 31.
+    #[arg(long, value_name = "WHAT")]
+    gate: Option<GateArg>,
+    /// How much a measurement may differ: `leaderless_ms=1.5` (times), `requests_lost=exact` or
+    /// `*_p99=free`. May be repeated; the last match counts.
+    #[arg(long, value_name = "NAME=TIMES")]
+    tolerance: Vec<String>,
+    /// Ignore differences between times up to this, e.g. `1s`.
+    #[arg(long, value_name = "TIME", value_parser = nomad_harness::scenario::duration)]
+    slack: Option<std::time::Duration>,
+    /// Also list what was not compared, and the times that follow from the agents' timers.
+    #[arg(long)]
+    details: bool,
+    /// Also write the comparison as an HTML page.
+    #[arg(long, value_name = "FILE")]
+    html: Option<PathBuf>,
+}
+
+#[derive(Clone, Copy, clap::ValueEnum)]
+enum GateArg {
+    /// Only the verdicts. Other drift is shown, but does not change the exit code.
+    Verdicts,
+    /// Also the order of events, the measurements and the configuration.
+    All,
+}
+
+/// Runs the command.
+pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
+    if let Some(dir) = &args.with {
+        let [name] = args.sides.as_slice() else {
+            return Err(
+                Failure::input("`--with` takes the name of one cluster").hint("rehearse ls")
+            );
+        };
+        let (name, html) = (name.to_string_lossy(), args.html.as_deref());
+        return drift::run(&name, dir, &args.values, html, context).await;
+    }
+    if args.sides.len() < 2 {
+        let hint = "rehearse compare target/rehearsals/A target/rehearsals/B    # or: compare NAME --with DIR";
+        return Err(Failure::input("`compare` needs at least two results").hint(hint));
+    }
+    let mut problems = Vec::new();
+    let mut tolerances = Tolerances::default();
+    if let Some(slack) = args.slack {
+        tolerances.set_slack(slack.as_secs_f64() * 1_000.0);
+    }
+    for text in &args.tolerance {
+        problems.extend(tolerances.add(text).err().map(|error| error.to_string()));
+    }
+    let mut sides = Vec::new();
+    for path in &args.sides {
+        match Side::read(path) {
+            Ok(side) => sides.push(side),
+            // Without the cause, which would repeat the line and column.
+            Err(error @ SideError::Json { .. }) => problems.push(error.to_string()),
+            Err(error) => problems.push(with_causes(&error)),
+        }
+    }
+    if !problems.is_empty() {
+        let hint = "rehearse compare target/rehearsals/A target/rehearsals/B";
+        return Err(Failure::input(problems.join("\nerror: ")).hint(hint));
+    }
+    let mut comparison = parity::compare(&sides, &tolerances);
+    let exit_code = match args.gate {
+        Some(GateArg::Verdicts) => comparison.apply_gate(Gate::Verdicts),
+        Some(GateArg::All) => comparison.apply_gate(Gate::All),
+        None => comparison.exit_code(),
+    };
+    match context.format {
+        Format::Json => output::json(&comparison),
+        Format::Text if args.details => output::text(&parity::to_detailed_text(&comparison)),
+        Format::Text => output::text(&parity::to_text(&comparison)),
+    }
+    if let Some(path) = &args.html {
+        runner::write_whole(path, &parity::to_html(&comparison)).map_err(Failure::environment)?;
+    }
+    output::add_to_build_summary(&parity::to_markdown(&comparison));
+    Ok(ExitCode::from(exit_code))
+}

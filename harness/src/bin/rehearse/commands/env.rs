@@ -1,0 +1,111 @@
+//! `rehearse env`.
+
+use std::process::ExitCode;
+
+use clap::ValueEnum;
+use nomad_harness::failure::Failure;
+use nomad_harness::jobs::launch::running_server;
+use nomad_harness::runs::nomad_variables;
+use nomad_harness::target::Target as _;
+
+use crate::context::Context;
+use crate::options::names;
+use crate::print::output::{self, Format};
+
+/// Print the environment variables with which `nomad`, `curl`, Terraform and `rehearse` itself use
+/// the cluster.
+///
+/// In sh, bash and zsh: `eval "$(rehearse env)"`. In fish: `rehearse env --shell fish | source`. In
+/// PowerShell: `rehearse env --shell powershell | Invoke-Expression`.
+#[derive(clap::Args)]
+pub struct Args {
+    /// The cluster, and the agent to use [default: a running server].
+    #[arg(value_name = names::CLUSTER_AND_AGENTS)]
+    names: Vec<String>,
+    #[command(flatten)]
+    by_option: names::ByOption,
+    /// Your shell.
+    #[arg(long, value_enum, default_value_t = Shell::Sh)]
+    shell: Shell,
+}
+
+/// A shell, which decides how variables are set.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Shell {
+    /// sh, bash and zsh.
+    #[value(aliases = ["bash", "zsh"])]
+    Sh,
+    /// fish.
+    Fish,
+    /// PowerShell.
+    Powershell,
+}
+
+/// Runs the command.
+pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+    let selected = context.selection(&args.names, args.by_option.cluster.as_ref())?;
+    let cluster = context.open_any(selected.cluster).await?;
+    let agent = match selected.agents.as_slice() {
+        [] => running_server(&cluster).await,
+        [wanted] => {
+            let names = cluster.named(std::slice::from_ref(wanted))?;
+            let agent = cluster.agents().iter().find(|agent| agent.name == names[0]);
+            agent.expect("`named` returns only known agents").clone()
+        }
+        _ => return Err(Failure::input("`env` takes only one agent")),
+    };
+    let mut variables = nomad_variables(&cluster, &agent);
+    // Makes this cluster the default for other `rehearse` commands in this shell.
+    variables.insert("REHEARSE_CLUSTER", cluster.name().to_owned());
+    match context.format {
+        Format::Json => output::json(&variables),
+        Format::Text => {
+            let lines = variables
+                .iter()
+                .map(|(key, value)| args.shell.line(key, value));
+            // A shell evaluates this, so it must not be escaped or coloured.
+            output::bytes((lines.collect::<Vec<_>>().join("\n") + "\n").as_bytes());
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+impl Shell {
+    fn line(self, key: &str, value: &str) -> String {
+        match self {
+            Self::Sh => format!("export {key}='{}'", value.replace('\'', r"'\''")),
+            Self::Fish => {
+                let value = value.replace('\\', r"\\").replace('\'', r"\'");
+                format!("set -gx {key} '{value}';")
+            }
+            Self::Powershell => format!("$env:{key} = '{}'", value.replace('\'', "''")),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn bash_and_zsh_are_accepted_as_names_for_sh() {
+        for name in ["sh", "bash", "zsh"] {
+            let shell = Shell::from_str(name, false).expect(name);
+            assert_eq!(shell.line("K", "v"), "export K='v'", "{name}");
+        }
+    }
+
+    #[test]
+    fn quotes_in_values_are_escaped() {
+        let path = r"/home/o'neil/a\b";
+        assert_eq!(Shell::Sh.line("K", path), r"export K='/home/o'\''neil/a\b'");
+        assert_eq!(
+            Shell::Fish.line("K", path),
+            r"set -gx K '/home/o\'neil/a\\b';"
+        );
+        assert_eq!(
+            Shell::Powershell.line("K", path),
+            r"$env:K = '/home/o''neil/a\b'"
+        );
+    }
+}

@@ -1,0 +1,102 @@
+//! `rehearse heal`.
+
+use std::process::ExitCode;
+
+use nomad_harness::failure::Failure;
+use nomad_harness::live::{self, Healed, Survey};
+use nomad_harness::runner::{self, UndoScope};
+use rehearse_nomad::exit::Exit;
+
+use crate::context::Context;
+use crate::live::{AttachArgs, Listing, Where};
+use crate::options::names;
+use crate::print::output::{self, Format};
+
+/// Undo the faults of `inject`, and what a killed run left on a cluster.
+///
+/// Every fault is written to the cluster's heal journal before it is injected. This undoes all
+/// entries that are left, the newest first. Running it twice is harmless. On AWS, a terminated
+/// machine cannot be healed: `terraform apply` creates a new one, and `--forget` removes the entry.
+#[derive(clap::Args)]
+pub struct Args {
+    /// The cluster on this machine.
+    #[arg(default_value = names::default_cluster())]
+    name: String,
+    #[command(flatten)]
+    by_option: names::ByOption,
+    /// Where the cluster runs.
+    #[arg(long, value_enum, default_value_t = Where::Docker)]
+    target: Where,
+    #[command(flatten)]
+    attach: AttachArgs,
+    /// Remove the entries of machines that no longer exist, and of jobs that Nomad does not take back.
+    #[arg(long, requires = "yes")]
+    forget: bool,
+}
+
+/// Runs the command.
+pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+    let attach = &args.attach;
+    let outcome = match args.target {
+        Where::Aws | Where::Nomad if !attach.yes => {
+            dry_run(&args, context).await?.print(context.format);
+            return Ok(ExitCode::SUCCESS);
+        }
+        Where::Aws => live::heal_on_aws(&attach.discover(context).await?, args.forget).await?,
+        Where::Nomad => live::heal_by_address(&attach.operator(context), args.forget).await?,
+        Where::Docker | Where::Process => heal_local(&args, context).await?,
+    };
+    report(context.format, &outcome);
+    for note in &outcome.notes {
+        output::message(note);
+    }
+    Ok(if outcome.left.is_empty() {
+        Exit::Passed
+    } else {
+        Exit::Inconclusive
+    }
+    .into())
+}
+
+async fn dry_run(args: &Args, context: &Context) -> Result<Listing, Failure> {
+    if args.target == Where::Aws {
+        let attached = args.attach.discover(context).await?;
+        let would = live::to_undo(&attached.folder, Some(&attached.machines()?))?;
+        return Ok(Listing::of_machines(&attached).would(would));
+    }
+    let survey = Survey::of_address(&args.attach.operator(context)).await?;
+    Ok(Listing::of_address(&survey).would(live::to_undo(&survey.folder, None)?))
+}
+
+/// Heals a cluster on this machine.
+async fn heal_local(args: &Args, context: &Context) -> Result<Healed, Failure> {
+    if args.attach.attach.is_some() || args.forget {
+        return Err(Failure::input(
+            "`--attach` and `--forget` need `--target aws`",
+        ));
+    }
+    let name = context.cluster_name(&args.name, args.by_option.cluster.as_ref())?;
+    let cluster = context.open_complete(&name).await?;
+    // The lock fails if a scenario is running: its faults must stay.
+    let _lock = context.root().lock(&name)?;
+    let mut outcome = Healed::default();
+    outcome.add_undone(runner::undo_remaining_changes(&cluster, UndoScope::All).await?);
+    Ok(outcome)
+}
+
+fn report(format: Format, Healed { healed, left, .. }: &Healed) {
+    match format {
+        Format::Json => output::json(&serde_json::json!({ "healed": healed, "left": left })),
+        Format::Text => {
+            for line in healed {
+                output::line(&format!("healed   {line}"));
+            }
+            for line in left {
+                output::line(&format!("left     {line}"));
+            }
+            if healed.is_empty() && left.is_empty() {
+                output::text("no faults to undo: the heal journal is empty");
+            }
+        }
+    }
+}

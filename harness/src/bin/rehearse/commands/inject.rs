@@ -1,0 +1,100 @@
+//! `rehearse inject`.
+
+use std::process::ExitCode;
+
+use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser as _};
+use nomad_harness::failure::Failure;
+use nomad_harness::fault::{ALL_FAULTS, Fault};
+use nomad_harness::pick::{CompanionPick, Pick};
+use nomad_harness::runner;
+use nomad_harness::spec::Role;
+use nomad_harness::target::Target as _;
+use rehearse_nomad::exit::Exit;
+
+use crate::context::Context;
+use crate::options::names;
+use crate::print::lists;
+use crate::print::output::{self, Format};
+
+/// Break agents of a running cluster. `heal` undoes it.
+///
+/// The fault stays until `rehearse heal`, or until the next `run --on`. Exit code 31 if it had no
+/// effect that could be seen.
+#[derive(clap::Args)]
+pub struct Args {
+    /// The fault, e.g. `kill`, `pause` or `isolate`.
+    #[arg(value_parser = faults(), hide_possible_values = true)]
+    fault: Fault,
+    /// Names of agents, or one of: leader, follower, followers, minority, majority, servers,
+    /// clients, everyone, consul-leader.
+    #[arg(required = true)]
+    agents: Vec<String>,
+    #[command(flatten)]
+    by_option: names::ByOption,
+}
+
+fn faults() -> impl clap::builder::TypedValueParser<Value = Fault> {
+    let names = PossibleValuesParser::new(
+        ALL_FAULTS
+            .iter()
+            .map(|fault| PossibleValue::new(fault.name())),
+    );
+    names.map(|name| Fault::named(&name).expect("it is one of the names"))
+}
+
+fn group(word: &str) -> Option<Pick> {
+    Some(match word {
+        "leader" => Pick::Leader,
+        "follower" => Pick::Follower,
+        "followers" => Pick::Followers,
+        "minority" => Pick::Minority,
+        "majority" => Pick::Majority,
+        "servers" => Pick::All(Role::Server),
+        "clients" => Pick::All(Role::Client),
+        "consul-leader" => CompanionPick::Leader.into(),
+        "everyone" => Pick::Everyone,
+        _ => return None,
+    })
+}
+
+/// Runs the command.
+pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+    let Args {
+        fault,
+        mut agents,
+        by_option,
+    } = args;
+    let name = context.cluster_name_from(None, by_option.cluster.as_ref())?;
+    let cluster = context.open_complete(&name).await?;
+    // A scenario that is running would blame the cluster for this fault.
+    let _lock = context.root().lock(&name)?;
+    agents.sort();
+    agents.dedup();
+    let on = match group(&agents[0]).filter(|_| agents.len() == 1) {
+        Some(group) => group,
+        None => Pick::Named(cluster.named_with_companions(&agents)?),
+    };
+    nomad_harness::runs::check_fault(&cluster, fault).await?;
+    let undo = format!("rehearse heal {name}");
+    let picked = match runner::inject_and_keep(&cluster, fault, &on).await {
+        Ok(picked) => picked,
+        Err(error) => {
+            output::failure(&Failure::environment(error).hint(undo));
+            return Ok(Exit::Inconclusive.into());
+        }
+    };
+    let engine = cluster.engine();
+    match context.format {
+        Format::Json => output::json(
+            &serde_json::json!({ "fault": fault, "agents": picked, "simulated": engine.simulated }),
+        ),
+        Format::Text => {
+            let (agents, engine) = (lists::agents(&picked), engine.label());
+            output::line(&format!(
+                "injected `{fault}` into {agents} of cluster `{name}` ({engine})"
+            ));
+            output::progress(&format!("  to undo it: {undo}"));
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}

@@ -1,0 +1,171 @@
+//! `rehearse job check`.
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use nomad_harness::advisories;
+use nomad_harness::causes::with_causes;
+use nomad_harness::escape;
+use nomad_harness::excerpt::Excerpts;
+use nomad_harness::failure::Failure;
+use nomad_harness::from::values::{terraform_environment, unreadable};
+use nomad_harness::job_check::{self, About, CheckOptions, Checked, JobText, Severity};
+use nomad_harness::terraform::aws::AwsCluster;
+use nomad_harness::terraform::{self, Inputs};
+use rehearse_nomad::exit::Exit;
+use semver::Version;
+
+use crate::context::Context;
+use crate::options::values::pairs;
+use crate::print::output::{self, Format};
+
+/// Find mistakes in job files: syntax, fields, versions, drivers, ports.
+///
+/// Names the oldest Nomad version that accepts each file. Exit code 2 if Nomad would refuse any of
+/// them.
+#[derive(clap::Args)]
+#[command(after_help = "Example:
+  rehearse job check jobs/*.nomad.hcl --nomad-version 1.3.0
+  rehearse job check jobs/ingress.nomad.hcl --with terraform --with-var raw_exec=true")]
+pub struct Args {
+    /// Job files or their folders: HCL, or JSON as for `nomad job run -json`. Also `-` for standard input, a Terraform folder with
+    /// `nomad_job` resources, or the folder of a Nomad Pack.
+    #[arg(required = true)]
+    files: Vec<PathBuf>,
+    /// The Nomad version that you will use.
+    #[arg(long, value_name = "VERSION", value_parser = nomad_harness::engine::parse_version)]
+    nomad_version: Option<Version>,
+    /// Drivers that your nodes offer, separated by commas.
+    #[arg(long, value_name = "DRIVERS", value_delimiter = ',')]
+    drivers: Option<Vec<String>>,
+    /// Also check against this Terraform configuration: do its security groups open the job's
+    /// ports?
+    #[arg(long, value_name = "DIR")]
+    with: Option<PathBuf>,
+    /// Set a variable of that configuration. May be repeated.
+    #[arg(long, value_name = "NAME=VALUE", requires = "with")]
+    with_var: Vec<String>,
+    /// File with values of its variables. May be repeated.
+    #[arg(long, value_name = "FILE", requires = "with")]
+    with_var_file: Vec<PathBuf>,
+    #[command(flatten)]
+    variables: crate::options::job_variables::VariableArgs,
+}
+
+/// Runs the command.
+pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
+    let aws = args
+        .with
+        .as_deref()
+        .map(|dir| read_aws(dir, args))
+        .transpose()?;
+    let options = CheckOptions {
+        version: args.nomad_version.clone(),
+        drivers: args.drivers.clone(),
+        aws: aws.as_ref(),
+        ..CheckOptions::default()
+    };
+    let values = args.variables.values()?;
+    // These warnings are about the version, so they are printed once, not for each file. For a version that is
+    // not known, each result has a note instead.
+    let versions = args.nomad_version.iter();
+    let known = versions.filter(|version| advisories::newer_than_known(version).is_none());
+    for caution in known.flat_map(advisories::cautions) {
+        output::message(&format!("warning: {caution}"));
+    }
+    let mut checked = Vec::new();
+    let mut shown = Vec::new();
+    let mut unread = Vec::new();
+    for file in &args.files {
+        match JobText::read_all(file, &values, &terraform_environment()) {
+            Ok(jobs) => {
+                for job in jobs {
+                    let values = job.values.as_ref().unwrap_or(&values);
+                    let mut outcome = job_check::check_with(&job.name, &job.text, &options, values);
+                    shown.push(format!(
+                        "{}{}",
+                        findings(&mut outcome, &job),
+                        result(&outcome)
+                    ));
+                    checked.push(outcome);
+                }
+            }
+            Err(error) => unread.push((with_causes(&error), None)),
+        }
+    }
+    if !unread.is_empty() {
+        return Err(Failure::in_files(unread));
+    }
+    match context.format {
+        Format::Json => output::json(&checked),
+        Format::Text => shown.iter().for_each(|line| output::text(line)),
+    }
+    let refused = checked.iter().any(Checked::is_refused);
+    Ok(if refused {
+        Exit::WrongInput.into()
+    } else {
+        ExitCode::SUCCESS
+    })
+}
+
+fn read_aws(dir: &Path, args: &Args) -> Result<AwsCluster, Failure> {
+    let inputs = Inputs {
+        var_files: args.with_var_file.clone(),
+        vars: pairs(&args.with_var)?,
+        environment: terraform_environment(),
+        missing_is_unknown: true,
+        ..Inputs::default()
+    };
+    let configuration =
+        terraform::read(dir, &inputs).map_err(|error| unreadable(&error, "--with-var"))?;
+    Ok(AwsCluster::of(&configuration, dir))
+}
+
+/// Moves the findings to where their lines were written. Returns a line for each, and an excerpt for each error.
+fn findings(checked: &mut Checked, job: &JobText) -> String {
+    let mut excerpts = Excerpts::default();
+    let lines = checked.findings.iter_mut().flat_map(|finding| {
+        let before = finding
+            .place
+            .filter(|_| finding.severity == Severity::Error);
+        job.relocate(finding);
+        // The number of the line would be another one.
+        let place = before.filter(|place| finding.place.is_some_and(|now| now.line == place.line));
+        let excerpt = place.and_then(|place| excerpts.of_text(&job.text, place.line, place.column));
+        [Some(escape::line(&finding.to_string())), excerpt]
+    });
+    lines.flatten().map(|line| line + "\n").collect()
+}
+
+/// Returns the last line for a file.
+fn result(checked: &Checked) -> String {
+    let Some(job) = checked.job.as_deref() else {
+        let mut errors = checked
+            .findings
+            .iter()
+            .filter(|finding| finding.severity == Severity::Error);
+        return escape::line(
+            &if errors.all(|finding| finding.about == About::Rehearsal) {
+                format!("not checked: {}", checked.file)
+            } else {
+                format!("refused: {}: not a valid job file", checked.file)
+            },
+        );
+    };
+    let verdict = if checked.is_refused() {
+        "refused"
+    } else {
+        "ok"
+    };
+    let until = match &checked.until {
+        Some(last) => format!("to {last}"),
+        None => "or later".to_owned(),
+    };
+    let summary = format!(
+        "{verdict}: {}: job `{job}`, Nomad {} {until}, drivers: {}",
+        checked.file,
+        checked.from,
+        checked.drivers.join(", ")
+    );
+    escape::line(&summary)
+}

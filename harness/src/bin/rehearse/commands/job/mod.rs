@@ -1,0 +1,45 @@
+//! `rehearse job`.
+
+mod check;
+mod logs;
+mod promote;
+mod run;
+mod status;
+
+use std::process::ExitCode;
+
+use clap::Subcommand;
+use nomad_harness::failure::Failure;
+
+use crate::context::Context;
+
+/// Check job files, run them on a cluster, and watch them.
+///
+/// Replaces `nomad job` if you do not have that command.
+#[derive(clap::Args)]
+pub struct Args {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Subcommand)]
+enum Command {
+    Check(check::Args),
+    Run(run::Args),
+    Status(status::Args),
+    Logs(logs::Args),
+    Promote(promote::Args),
+    Stop(status::StopArgs),
+}
+
+/// Runs a subcommand.
+pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+    match args.command {
+        Command::Check(args) => check::run(&args, context),
+        Command::Run(args) => run::run(args, context).await,
+        Command::Status(args) => status::run(args, context).await,
+        Command::Logs(args) => logs::run(args, context).await,
+        Command::Promote(args) => promote::run(args, context).await,
+        Command::Stop(args) => status::stop(args, context).await,
+    }
+}

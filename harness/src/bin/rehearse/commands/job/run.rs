@@ -1,0 +1,177 @@
+//! `rehearse job run`.
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::time::{Duration, Instant};
+
+use nomad_harness::failure::Failure;
+
+use nomad_harness::jobs::launch::{self, JobCluster, running_server};
+use nomad_harness::jobs::{Candidate, Ending, Files, Jobs, UserJob, ValuesFor, exit_code};
+use nomad_harness::nomad::Api;
+use nomad_harness::scenario::duration_or_seconds;
+use nomad_harness::target::Target as _;
+use nomad_harness::target::docker::DockerCluster;
+use rehearse_nomad::exit::Exit;
+
+use crate::context::Context;
+use crate::options::names;
+use crate::print::output;
+
+/// Run a job, and show what happens to it.
+///
+/// Ends when the deployment has ended; without a deployment, when every allocation runs or has
+/// finished. If the same job is already registered, Nomad starts nothing, and the existing
+/// allocations decide. Exit code 30 if the deployment or an allocation fails, or cannot be placed.
+///
+/// If the cluster does not offer what the job needs, e.g. the `docker` driver or Consul, a stand-in
+/// takes its place, and each difference is printed. The file is not changed.
+#[derive(clap::Args)]
+#[command(after_help = "Example:
+  rehearse job run jobs/whoami.nomad.hcl
+  rehearse job run jobs/canary.nomad.hcl -var version=2 --cluster demo")]
+pub struct Args {
+    /// The job file, or a folder with several; `-` for standard input.
+    file: PathBuf,
+    /// The cluster.
+    #[arg(long, value_name = "NAME", default_value = names::default_cluster())]
+    cluster: String,
+    #[command(flatten)]
+    variables: crate::options::job_variables::VariableArgs,
+    /// How long to wait, e.g. `90s` or `5m`.
+    #[arg(long, alias = "within", value_name = "TIME", default_value = "120s", value_parser = duration_or_seconds)]
+    timeout: Duration,
+    /// Set a key of a Nomad variable that the job's templates or programs read. May be repeated.
+    #[arg(long, value_name = "PATH:KEY=VALUE")]
+    nomad_var: Vec<String>,
+    /// The clients that have a host volume of the job, e.g. `data=client-1,client-2` or `data=all`. May be
+    /// repeated [default: one client].
+    #[arg(long, value_name = "NAME=CLIENTS")]
+    host_volume: Vec<String>,
+    /// Attach the ACL policy in this file to a job. May be repeated.
+    #[arg(long, value_name = "JOB=FILE")]
+    acl_policy: Vec<String>,
+    /// Confirm an assumption that no run can test, e.g. `namespace=shop`. May be repeated.
+    #[arg(long, value_name = "FACT")]
+    fact: Vec<String>,
+    /// Refuse the job if it would need a stand-in.
+    #[arg(long)]
+    real_only: bool,
+}
+
+/// Opens a cluster, and returns the API of a running server.
+pub async fn api(name: &str, context: &Context) -> Result<(DockerCluster, Api), Failure> {
+    let cluster = context.open_any(name.to_owned()).await?;
+    let server = running_server(&cluster).await;
+    let api = cluster.api(&server.name);
+    Ok((cluster, api))
+}
+
+/// Runs the command.
+pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+    let mut given = crate::options::job_variables::given(
+        &args.nomad_var,
+        &args.host_volume,
+        &args.acl_policy,
+        args.real_only,
+    )?;
+    given.values = args.variables.values()?;
+    given.production.facts = args.fact;
+    let values_for = if args.file.is_dir() {
+        ValuesFor::SeveralJobs
+    } else {
+        ValuesFor::OneJob
+    };
+    let files = Files {
+        jobs: UserJob::read(&args.file, &given, values_for)?,
+        given,
+    };
+    let name = context.or_only_cluster(args.cluster.clone());
+    if let Err(broken) = context.check_complete(&name).await {
+        output::message(&format!("warning: {}", broken.one_line()));
+    }
+    let cluster = context.open(&name).await?;
+    if files.jobs.len() > 1 {
+        let outcomes = Jobs {
+            files,
+            within: args.timeout,
+        }
+        .start(&cluster, &output::progress)
+        .await?;
+        for outcome in &outcomes {
+            output::lines(&outcome.text(true));
+        }
+        return Ok(exit_code(&outcomes).into());
+    }
+    let site = JobCluster::look(&cluster, args.timeout, &output::progress).await?;
+    let candidate = files.fitted(&site, &[]).await?.remove(0)?;
+    for difference in candidate.fitted.changes.differences() {
+        output::line(&format!("changed here: {difference}"));
+    }
+    for assumption in candidate.assumptions(&files.given) {
+        output::line(&format!("assumed: {assumption}"));
+    }
+    let began = Instant::now();
+    let exit = if candidate.mistakes().is_empty() {
+        follow(&site, files.jobs[0].name(), &candidate, args.timeout).await?
+    } else {
+        Exit::Failed
+    };
+    if exit != Exit::Passed
+        && let Some((cause, details)) = candidate
+            .explain(&site, &files.given, began.elapsed())
+            .await
+    {
+        output::line(&cause);
+        for line in details {
+            output::line(&line);
+        }
+    }
+    Ok(exit.into())
+}
+
+/// Registers a job, and prints what happens to it.
+async fn follow(
+    site: &JobCluster<'_>,
+    file: &str,
+    Candidate {
+        fitted: adapted, ..
+    }: &Candidate,
+    timeout: Duration,
+) -> Result<Exit, Failure> {
+    let launched = launch::register(site, file, adapted).await?;
+    let (id, version) = (&launched.job.id, launched.job.version);
+    output::line(&format!("job `{id}`: version {version}"));
+    let warnings = launch::warnings(&launched.reply);
+    if !warnings.is_empty() {
+        output::text(&format!("warning: {}", warnings.join("\n  ")));
+    }
+    if launched.reply.eval_id.is_empty() {
+        output::text("registered: it runs on its schedule, or when it is dispatched");
+        return Ok(Exit::Passed);
+    }
+    let followed = launch::follow(site, &launched, timeout, output::line).await;
+    let code = match followed.map(|(ending, _)| ending) {
+        Ok(Ending::Succeeded) => {
+            if !adapted.stand_ins.is_empty() {
+                let tasks = adapted.stand_ins.join("`, `");
+                output::line(&format!(
+                    "warning: `{tasks}` ran as stand-ins: this does not test their own programs"
+                ));
+            }
+            return Ok(Exit::Passed);
+        }
+        Ok(Ending::WaitsForPromotion) => {
+            output::line(&format!(
+                "the canaries are healthy; to update the other instances: rehearse job promote {id}"
+            ));
+            return Ok(Exit::Passed);
+        }
+        Ok(Ending::Failed) => Exit::Failed,
+        Err(why) => {
+            output::line(&why);
+            Exit::Inconclusive
+        }
+    };
+    Ok(code)
+}

@@ -1,0 +1,167 @@
+//! `rehearse job status` and `rehearse job stop`.
+
+use std::process::ExitCode;
+
+use nomad_harness::escape;
+use nomad_harness::failure::Failure;
+use nomad_harness::jobs::PURGE_WITHIN;
+use nomad_harness::nomad::types::{AllocStub, Deployment, Job};
+use nomad_harness::nomad::{Api, ApiError, Query, cause};
+use serde::Serialize;
+
+use super::run::api;
+use crate::context::Context;
+use crate::options::names;
+use crate::print::lists::{JobStub, jobs_table};
+use crate::print::output::{self, Format};
+
+/// List the jobs, or show one with its version, deployment and allocations.
+#[derive(clap::Args)]
+#[command(after_help = "Example:
+  rehearse job status whoami")]
+pub struct Args {
+    /// The job [default: list all].
+    job: Option<String>,
+    /// The cluster.
+    #[arg(long, value_name = "NAME", default_value = names::default_cluster())]
+    cluster: String,
+}
+
+/// Stop a job; with `--purge`, also remove it.
+#[derive(clap::Args)]
+#[command(after_help = "Example:
+  rehearse job stop whoami --purge")]
+pub struct StopArgs {
+    /// The job.
+    job: String,
+    /// The cluster.
+    #[arg(long, value_name = "NAME", default_value = names::default_cluster())]
+    cluster: String,
+    /// Remove the job and its old versions.
+    #[arg(long)]
+    purge: bool,
+}
+
+/// What is printed. The field names are part of the JSON output.
+#[derive(Serialize)]
+struct Shown {
+    job: Job,
+    deployment: Option<Deployment>,
+    allocations: Vec<AllocStub>,
+}
+
+/// Runs the command.
+pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+    let (_cluster, api) = api(&args.cluster, context).await?;
+    let Some(name) = args.job else {
+        return list(&api, context.format).await;
+    };
+    let job = api.job(&name).await.map_err(|e| failed(&name, e))?;
+    let shown = Shown {
+        deployment: api
+            .latest_deployment(&job.id)
+            .await
+            .map_err(Failure::environment)?,
+        allocations: api
+            .job_allocations(&job.id)
+            .await
+            .map_err(Failure::environment)?,
+        job,
+    };
+    match context.format {
+        Format::Json => output::json(&shown),
+        Format::Text => output::text(&shown.text()),
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn list(api: &Api, format: Format) -> Result<ExitCode, Failure> {
+    let jobs = api.get::<Vec<JobStub>>("jobs", &Query::default()).await;
+    let jobs = jobs.map_err(Failure::environment)?.value;
+    match format {
+        Format::Json => output::json(&jobs),
+        Format::Text if jobs.is_empty() => output::text("no jobs"),
+        Format::Text => output::text(&jobs_table(&jobs)),
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Runs `rehearse job stop`.
+pub async fn stop(args: StopArgs, context: &Context) -> Result<ExitCode, Failure> {
+    let (_cluster, api) = api(&args.cluster, context).await?;
+    let job = api.job_whole(&args.job).await;
+    let job = job.map_err(|error| failed(&args.job, error))?;
+    let stopped = if args.purge {
+        api.purge_job(&args.job, PURGE_WITHIN).await
+    } else {
+        api.stop_job(&args.job, false).await.map(drop)
+    };
+    stopped.map_err(Failure::environment)?;
+    if args.purge {
+        let taken = nomad_harness::adapt::remove_variables(&api, &job).await;
+        taken.map_err(Failure::environment)?;
+    }
+    output::line(&format!("job `{}`: stopped", args.job));
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Returns the error for a job that cannot be read.
+pub fn failed(job: &str, error: ApiError) -> Failure {
+    match error.status() {
+        Some(404) => {
+            let problem = escape::line(&format!("no job `{job}`"));
+            Failure::input(problem).hint("rehearse status")
+        }
+        _ => Failure::environment(error),
+    }
+}
+
+impl Shown {
+    fn text(&self) -> String {
+        let Job {
+            id,
+            job_type,
+            version,
+            status,
+            ..
+        } = &self.job;
+        let mut lines = vec![escape::line(&format!(
+            "job `{id}`: {job_type}, version {version}, {status}"
+        ))];
+        if let Some(deployment) = &self.deployment {
+            lines.push(escape::line(&format!(
+                "deployment of version {}: {}",
+                deployment.job_version, deployment.status_description
+            )));
+        }
+        let mut allocations: Vec<_> = self.allocations.iter().collect();
+        allocations.sort_by_key(|alloc| (&alloc.name, alloc.create_index));
+        let rows: Vec<Vec<String>> = allocations.into_iter().map(cells).collect();
+        if !rows.is_empty() {
+            let head = ["Allocation", "ID", "Version", "Node", "Wanted", "State"];
+            lines.push(String::new());
+            lines.push(output::table(&head, &rows));
+        }
+        let wanted = self
+            .allocations
+            .iter()
+            .filter(|alloc| !alloc.is_told_to_stop());
+        let reasons = cause::lines(wanted);
+        if !reasons.is_empty() {
+            lines.push(String::new());
+            lines.extend(reasons.iter().map(|line| escape::line(line)));
+        }
+        lines.join("\n")
+    }
+}
+
+fn cells(alloc: &AllocStub) -> Vec<String> {
+    vec![
+        alloc.name.clone(),
+        alloc.id.get(..8).unwrap_or(&alloc.id).to_owned(),
+        alloc.job_version.to_string(),
+        alloc.node_name.clone(),
+        alloc.desired_status.clone(),
+        alloc.client_status.clone(),
+    ]
+}

@@ -1,0 +1,157 @@
+//! `rehearse lever`.
+
+use std::process::ExitCode;
+
+use clap::ValueEnum;
+use nomad_harness::failure::Failure;
+use nomad_harness::spec::AgentName;
+use nomad_harness::target::aws::{LeverError, Machines};
+
+use crate::context::Context;
+use crate::live::{AttachArgs, Listing, Where};
+use crate::print::output::{self, Format};
+
+/// Stop, kill or isolate one machine of a live AWS cluster.
+///
+/// Without `--yes`, only shows the machine and whether the action is allowed. `rehearse heal` undoes
+/// the action.
+#[derive(clap::Args)]
+pub struct Args {
+    /// What to do.
+    #[arg(value_enum)]
+    lever: Action,
+    /// The agent, e.g. `server-2`.
+    agent: String,
+    /// Where the cluster runs.
+    #[arg(long, value_enum)]
+    target: Where,
+    #[command(flatten)]
+    attach: AttachArgs,
+}
+
+/// The actions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Action {
+    /// Stop the machine (EC2).
+    Stop,
+    /// Start the machine, or its Nomad service if the machine already runs.
+    Start,
+    /// Reboot the machine (EC2).
+    Reboot,
+    /// Delete the machine (EC2); only `terraform apply` creates a new one.
+    Terminate,
+    /// Kill the agent's process until `start` (Systems Manager or ssh).
+    Kill,
+    /// Freeze the agent's process (Systems Manager or ssh).
+    Pause,
+    /// Undo `pause` (Systems Manager or ssh).
+    Resume,
+    /// Cut the network between this agent and all others (Systems Manager or ssh).
+    Isolate,
+    /// Undo `isolate` (Systems Manager or ssh).
+    Rejoin,
+}
+
+impl Action {
+    /// Returns whether the action makes a fault that only a script can make and undo. It is refused unless
+    /// scripts reach every machine. Actions that undo a fault are always tried.
+    fn needs_scripts(self) -> bool {
+        matches!(self, Self::Kill | Self::Pause | Self::Isolate)
+    }
+}
+
+/// Runs the command.
+pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+    if args.target != Where::Aws {
+        return Err(Failure::input(
+            "`lever` works only on AWS: on this machine, use `stop` or a scenario",
+        )
+        .hint("rehearse stop NAME server-2"));
+    }
+    let attached = args.attach.discover(context).await?;
+    let agent = AgentName(args.agent);
+    let Some(machine) = attached.attachment.agent(&agent) else {
+        let known: Vec<&str> = attached
+            .attachment
+            .agents
+            .iter()
+            .map(|machine| machine.name.as_str())
+            .collect();
+        let known = known.join(", ");
+        return Err(Failure::input(format!(
+            "no agent `{agent}` (expected one of {known})"
+        )));
+    };
+    let possible = args.lever.to_possible_value();
+    let verb = possible
+        .as_ref()
+        .map_or("", |value| value.get_name())
+        .to_owned();
+    let without_scripts = attached.without_scripts();
+    let has_scripts = without_scripts.is_none();
+    let unavailable = without_scripts.filter(|_| args.lever.needs_scripts());
+    attached.save_names(!args.attach.yes)?;
+    if !args.attach.yes {
+        let machine = format!("`{agent}` (`{}`)", machine.instance_id);
+        let would = match &unavailable {
+            None => format!("{verb} {machine}"),
+            Some(_) => format!("refuse to {verb} {machine}: it needs Systems Manager or ssh"),
+        };
+        Listing::of_machines(&attached)
+            .would(vec![would])
+            .print(context.format);
+        return Ok(ExitCode::SUCCESS);
+    }
+    if let Some(why) = unavailable {
+        return Err(
+            Failure::input(format!("`{verb}` is not possible: {why}")).hint(
+                "aws ssm describe-instance-information    # lists the machines that it reaches",
+            ),
+        );
+    }
+    let machines = attached.machines()?;
+    let details = act(args.lever, &machines, &agent, has_scripts).await?;
+    let line = format!("{verb}: `{agent}` (`{}`){details}", machine.instance_id);
+    match context.format {
+        Format::Json => output::json(&serde_json::json!({ "done": line })),
+        Format::Text => output::line(&line),
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Performs the action. Returns details for the message. Without scripts, `start` can only start the machine,
+/// not its Nomad service.
+async fn act(
+    action: Action,
+    machines: &Machines,
+    agent: &AgentName,
+    has_scripts: bool,
+) -> Result<String, LeverError> {
+    match action {
+        Action::Stop => machines.stop(agent).await?,
+        Action::Start => {
+            let machine = if has_scripts {
+                machines.start_all(agent).await?
+            } else {
+                machines.start(agent).await?
+            };
+            let ip = machine
+                .public_ip
+                .map_or("none".to_owned(), |ip| ip.to_string());
+            return Ok(format!(", public address {ip}"));
+        }
+        Action::Reboot => machines.reboot(agent).await?,
+        Action::Terminate => machines.terminate(agent).await?,
+        Action::Kill => machines.kill(agent).await?,
+        Action::Pause => machines.pause(agent).await?,
+        Action::Resume => machines.resume(agent).await?,
+        Action::Isolate => {
+            let others = machines.attachment().agents.iter();
+            let others = others.filter(|other| other.name != *agent);
+            let peers: Vec<_> = others.map(|other| other.private_ip).collect();
+            machines.isolate(agent, &peers).await?;
+        }
+        Action::Rejoin => machines.rejoin(agent).await?,
+    }
+    Ok(String::new())
+}

@@ -1,0 +1,136 @@
+//! `rehearse lint`.
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use clap::ValueEnum;
+use nomad_harness::failure::Failure;
+use nomad_harness::from::values::report_missing;
+use nomad_harness::lint::{self, Finding, JobFile, Severity};
+use rehearse_nomad::exit::Exit;
+
+use crate::context::Context;
+use crate::options::values::SourceArgs;
+use crate::print::output::{self, Format};
+use crate::print::terminal::Terminal;
+
+/// Find mistakes in a Terraform configuration for AWS and in its jobs.
+///
+/// To accept a finding, put this comment on its line or the line above: `# rehearse:ignore RULE
+/// reason`. Exit code 40 if there are errors; see `--fail-on`.
+#[derive(clap::Args)]
+pub struct Args {
+    #[command(flatten)]
+    source: SourceArgs,
+    /// Also check these job files, or those in this folder. May be repeated. Job files in DIR and
+    /// below (`*.nomad.hcl`, `*.nomad`, and jobs in `*.json`) are always checked.
+    #[arg(long, alias = "jobs", value_name = "PATH")]
+    job: Vec<PathBuf>,
+    /// Print SARIF 2.1.0, which GitHub and others show beside the code.
+    #[arg(long, conflicts_with = "rules")]
+    sarif: bool,
+    /// Also list values that are unknown and could not be checked.
+    #[arg(long)]
+    notes: bool,
+    /// Only list the rules.
+    #[arg(long)]
+    rules: bool,
+    /// The lowest severity that gives exit code 40.
+    #[arg(long, value_enum, default_value_t = FailOn::Error)]
+    fail_on: FailOn,
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+enum FailOn {
+    /// Errors.
+    Error,
+    /// Errors and warnings.
+    Warning,
+}
+
+/// Runs the command.
+pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
+    if args.rules {
+        list(context.format);
+        return Ok(ExitCode::SUCCESS);
+    }
+    // Missing values are allowed: only rules that depend on them are skipped.
+    let (configuration, cluster) = args.source.read(true)?;
+    if args.source.dir.is_dir() {
+        report_missing(&configuration, &args.source.dir, &Terminal::DETAILED);
+    }
+    let findings = lint::check(&configuration, &cluster, &jobs(args)?);
+    match context.format {
+        _ if args.sarif => output::json(&lint::sarif(&findings)),
+        Format::Json => output::json(&findings),
+        Format::Text if args.notes => output::lines(lint::text(&findings).trim_end()),
+        Format::Text => show(&findings),
+    }
+    let least = match args.fail_on {
+        FailOn::Error => Severity::Error,
+        FailOn::Warning => Severity::Warning,
+    };
+    let fails = findings.iter().any(|finding| finding.severity <= least);
+    Ok(if fails {
+        Exit::Findings.into()
+    } else {
+        ExitCode::SUCCESS
+    })
+}
+
+/// The rules whose findings only report an unknown value.
+const UNKNOWN_VALUE: [&str; 2] = ["variable-without-value", "not-evaluated"];
+
+/// Prints the findings. Unknown values are only counted.
+fn show(findings: &[Finding]) {
+    let (unknown, others): (Vec<_>, Vec<_>) = findings
+        .iter()
+        .cloned()
+        .partition(|finding| UNKNOWN_VALUE.contains(&finding.rule));
+    let mut text = lint::text(&others);
+    match unknown.len() {
+        0 => {}
+        1 => text.push_str("1 value is unknown and was not checked: --notes shows it"),
+        count => text.push_str(&format!(
+            "{count} values are unknown and were not checked: --notes shows them"
+        )),
+    }
+    output::lines(text.trim_end());
+}
+
+fn jobs(args: &Args) -> Result<Vec<JobFile>, Failure> {
+    let dir = Some(&args.source.dir).filter(|dir| dir.is_dir());
+    let mut jobs: Vec<JobFile> = Vec::new();
+    for path in dir.into_iter().chain(&args.job) {
+        for job in JobFile::find(path).map_err(Failure::input)? {
+            if !jobs.iter().any(|known| known.path == job.path) {
+                jobs.push(job);
+            }
+        }
+    }
+    Ok(jobs)
+}
+
+fn list(format: Format) {
+    let rules: Vec<_> = lint::rules().collect();
+    if format == Format::Json {
+        let rules: Vec<_> = rules
+            .iter()
+            .map(|rule| serde_json::json!({ "rule": rule.id, "severity": rule.severity, "why": rule.why, "mend": rule.mend }))
+            .collect();
+        output::json(&rules);
+        return;
+    }
+    let rows: Vec<Vec<String>> = rules
+        .iter()
+        .map(|rule| {
+            let severity = match rule.severity {
+                Severity::Error => "error",
+                Severity::Warning => "warning",
+                Severity::Note => "note",
+            };
+            vec![rule.id.to_owned(), severity.to_owned(), rule.why.to_owned()]
+        })
+        .collect();
+    output::text(&output::table(&["Rule", "Severity", "Why"], &rows));
+}

@@ -1,0 +1,218 @@
+//! `rehearse matrix`.
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use clap::ValueEnum;
+use nomad_harness::failure::Failure;
+use nomad_harness::grammar::suggest;
+use nomad_harness::matrix::{self, Cell, CellPlan, Occasion};
+use nomad_harness::report::Verdict;
+use nomad_harness::runs::{self, SCENARIO_FOLDER, Selection};
+use nomad_harness::terraform::source::read_text;
+use nomad_harness::{escape, scenario};
+use serde_json::json;
+
+use crate::context::Context;
+use crate::print::output::{self, Format};
+use crate::signals;
+
+/// Run your scenarios on several architectures and versions of Nomad.
+///
+/// `matrix.hcl` names the combinations, which are called cells. Without a command, they are listed.
+#[derive(clap::Args)]
+#[command(args_conflicts_with_subcommands = true)]
+pub struct Args {
+    #[command(subcommand)]
+    command: Option<Command>,
+    /// The file that defines the cells [default: ci/matrix.hcl, or else matrix.hcl].
+    #[arg(long, global = true)]
+    file: Option<PathBuf>,
+    /// Only those that run for every change, or every night.
+    #[arg(long, global = true, value_enum)]
+    when: Option<When>,
+    /// Print one line of JSON, for the matrix of a GitHub workflow.
+    #[arg(long)]
+    github: bool,
+    /// Print a child pipeline for GitLab.
+    #[arg(long)]
+    gitlab: bool,
+}
+
+#[derive(clap::Subcommand)]
+enum Command {
+    /// Run the cells on this machine, one after the other.
+    ///
+    /// Exit code: 0 if all passed, 30 if a scenario failed, 31 if one was inconclusive, was skipped or needed an
+    /// assumption.
+    Run(RunArgs),
+    /// Merge the reports of cells that ran elsewhere. A missing cell is a failure.
+    Merge(ReportArgs),
+}
+
+#[derive(clap::Args)]
+struct RunArgs {
+    /// The cells to run [default: all].
+    #[arg(value_name = "CELL")]
+    cells: Vec<String>,
+    /// Seed for random choices [default: random, the same for all cells].
+    #[arg(long)]
+    seed: Option<u64>,
+    #[command(flatten)]
+    folder: ReportArgs,
+    /// Further options of `rehearse run`.
+    #[arg(last = true, value_name = "OPTION")]
+    options: Vec<String>,
+}
+
+#[derive(clap::Args)]
+struct ReportArgs {
+    /// Folder for the reports. Each cell has a folder in it.
+    #[arg(long, value_name = "DIR", default_value = "target/rehearsals")]
+    report: PathBuf,
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+enum When {
+    Change,
+    Nightly,
+}
+
+pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
+    let released = Some(Path::new("ci/matrix.hcl")).filter(|path| path.exists());
+    let file = args
+        .file
+        .as_deref()
+        .or(released)
+        .unwrap_or(Path::new("matrix.hcl"));
+    let mut plans = read(file)?;
+    let mut options = format!("--file={}", escape::shell(&file.to_string_lossy()));
+    if let Some(when) = args.when {
+        let (word, occasion) = match when {
+            When::Change => ("change", Occasion::Change),
+            When::Nightly => ("nightly", Occasion::Nightly),
+        };
+        plans.retain(|plan| plan.cell.when.contains(&occasion));
+        options += &format!(" --when={word}");
+    }
+    let cells: Vec<&Cell> = plans.iter().map(|plan| &plan.cell).collect();
+    match &args.command {
+        Some(_) if plans.is_empty() => {
+            return Err(Failure::input("no cell matches `--when`").hint("rehearse matrix"));
+        }
+        Some(Command::Run(args)) => return run_cells(args, plans, context).await,
+        Some(Command::Merge(ReportArgs { report })) => {
+            runs::prepare_folder(report)?;
+            return finish(&plans, report, Verdict::Failed, context);
+        }
+        None if args.gitlab => output::json(&matrix::gitlab::pipeline(&plans, &options)),
+        None if args.github => output::text(&json!({ "include": cells }).to_string()),
+        None if context.format == Format::Json => output::json(&cells),
+        None => output::text(&table(&cells)),
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn read(file: &Path) -> Result<Vec<CellPlan>, Failure> {
+    let name = file.display().to_string();
+    let text = read_text(file).map_err(|error| {
+Failure::input(format!("cannot read `{name}`: {error}")).hint(
+r#"printf 'cells "nomad" {\n  archs = ["amd64"]\n  versions = ["1.11.3"]\n  scenarios = ["job-rollout"]\n}\n' >>matrix.hcl"#)
+})?;
+    let scenarios: Vec<String> = Selection::default()
+        .find()?
+        .into_iter()
+        .map(|script| script.name)
+        .collect();
+    let selects_scenarios =
+        |word: &str| scenario::chosen(&[word.to_owned()], Path::new(SCENARIO_FOLDER)).is_ok();
+    matrix::read_plans(&name, &text, &scenarios, selects_scenarios).map_err(Failure::input)
+}
+
+async fn run_cells(
+    args: &RunArgs,
+    mut plans: Vec<CellPlan>,
+    context: &Context,
+) -> Result<ExitCode, Failure> {
+    let names = plans.iter().map(|plan| plan.cell.name.as_str());
+    if let Some(unknown) = args
+        .cells
+        .iter()
+        .find(|cell| names.clone().all(|name| name != *cell))
+    {
+        let problem = format!("there is no cell `{unknown}`{}", suggest(unknown, names));
+        return Err(Failure::input(escape::line(&problem)).hint("rehearse matrix"));
+    }
+    for option in &args.options {
+        matrix::run::check_typed_option(option).map_err(Failure::input)?;
+    }
+    plans.retain(|plan| args.cells.is_empty() || args.cells.contains(&plan.cell.name));
+    let reports = &args.folder.report;
+    runs::prepare_folder(reports)?;
+    for plan in &mut plans {
+        plan.options.extend_from_slice(&args.options);
+        plan.forget_results(reports)?;
+    }
+    let (seed, interrupt) = (
+        args.seed.unwrap_or_else(runs::random_seed),
+        signals::interrupt(),
+    );
+    for plan in plans.iter().take_while(|_| !interrupt.is_raised()) {
+        output::progress(&format!("cell `{}`", plan.cell.name));
+        plan.run(reports, seed, &interrupt, &|line| {
+            output::progress(&format!("  {line}"))
+        })
+        .await?;
+    }
+    finish(&plans, reports, Verdict::Inconclusive, context)
+}
+
+fn finish(
+    plans: &[CellPlan],
+    reports: &Path,
+    if_missing: Verdict,
+    context: &Context,
+) -> Result<ExitCode, Failure> {
+    let matrix = matrix::merge::merge(plans, reports, if_missing)?;
+    match context.format {
+        Format::Json => output::json(&matrix),
+        Format::Text => output::text(&matrix.text(output::table)),
+    }
+    output::progress(&format!("page: {}", reports.join("index.html").display()));
+    output::add_to_build_summary(&matrix.markdown());
+    Ok(matrix.verdict.exit_code().into())
+}
+
+fn table(cells: &[&Cell]) -> String {
+    let rows: Vec<Vec<String>> = cells
+        .iter()
+        .map(|cell| {
+            let version = cell
+                .version
+                .as_ref()
+                .map_or("-".to_owned(), ToString::to_string);
+            let arch = if cell.emulated {
+                format!("{} (emulated)", cell.arch)
+            } else {
+                cell.arch.to_string()
+            };
+            vec![
+                cell.name.clone(),
+                arch,
+                cell.engine.clone(),
+                version,
+                cell.runner.clone(),
+                cell.scenarios.join(" "),
+            ]
+        })
+        .collect();
+    let head = [
+        "Cell",
+        "Architecture",
+        "Engine",
+        "Nomad",
+        "Runner",
+        "Scenarios",
+    ];
+    output::table(&head, &rows)
+}

@@ -1,0 +1,169 @@
+//! `rehearse plan`.
+
+mod user_data;
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::time::Duration;
+
+use nomad_harness::boot::BootOptions;
+use nomad_harness::failure::Failure;
+use nomad_harness::from::user_data::prepare;
+use nomad_harness::from::values::read_terraform_output;
+use nomad_harness::lint::{self, Severity};
+use nomad_harness::scenario::duration_or_seconds;
+use nomad_harness::terraform::Configuration;
+use nomad_harness::terraform::aws::AwsCluster;
+
+use crate::context::Context;
+use crate::options::values::SourceArgs;
+use crate::print::output::{self, Format};
+use rehearse_nomad::exit::Exit;
+
+/// Show what a Terraform configuration would create on AWS. Needs no Terraform, account or network.
+///
+/// Shows the machines with their roles, user data, tags and open ports, each with file and line.
+/// Values that only AWS knows are listed, never guessed.
+#[derive(clap::Args)]
+pub struct Args {
+    #[command(flatten)]
+    source: SourceArgs,
+    /// Also list each attribute that AWS chooses.
+    #[arg(long)]
+    all: bool,
+    /// Print only the user data of this machine, named by name or address.
+    #[arg(long, value_name = "MACHINE")]
+    user_data: Option<String>,
+    /// Compare with the JSON of a Terraform plan, state or test. Exit code 40 if machines or user
+    /// data differ.
+    #[arg(long, value_name = "FILE", conflicts_with = "user_data")]
+    against: Option<PathBuf>,
+    /// Run the user data of every machine in a container without network. Shows the files it
+    /// writes, what it would install and start, and whether a second run does harm. Exit code 30 if
+    /// a script fails, or if none could run.
+    #[arg(long, conflicts_with_all = ["user_data", "against"])]
+    run: bool,
+    /// Image in which the user data runs [default: one made from this machine's shell and common
+    /// programs].
+    #[arg(long, alias = "base-image", requires = "run", value_name = "REFERENCE")]
+    boot_image: Option<String>,
+    /// Time limit for each script, e.g. `30s`.
+    #[arg(long, alias = "limit", requires = "run", default_value = "90s", value_name = "TIME", value_parser = duration_or_seconds)]
+    timeout: Duration,
+    /// Run the user data only once, as cloud-init does. Otherwise it runs twice, and must succeed both
+    /// times.
+    #[arg(long, requires = "run")]
+    once: bool,
+}
+
+/// Runs the command.
+pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
+    if args.run {
+        let source = &args.source;
+        let (values, host) = (source.values.values()?, context.host());
+        let (configuration, mut cluster, notes) =
+            values.read_counted(&source.dir, false, host.printer)?;
+        report_version(&configuration, &cluster);
+        for line in notes {
+            output::message(&format!("note: {line}"));
+        }
+        values.prepare_user_data(&source.dir, &mut cluster)?;
+        let docker = context.docker().await?;
+        let options = BootOptions {
+            limit: args.timeout,
+            again: !args.once,
+            ..prepare(
+                args.boot_image.as_deref(),
+                docker.as_ref(),
+                context.pull,
+                &host,
+            )
+            .await?
+        };
+        return user_data::run(&cluster, &source.dir, docker.as_ref(), &options, context).await;
+    }
+    let (configuration, cluster) = args.source.read(false)?;
+    report_version(&configuration, &cluster);
+    if let Some(other) = &args.against {
+        return against(&cluster, other, context.format);
+    }
+    if let Some(wanted) = &args.user_data {
+        return print_user_data(&cluster, wanted);
+    }
+    match context.format {
+        Format::Json => output::json(&cluster),
+        Format::Text => output::lines(cluster.to_text(args.all).trim_end()),
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Says if the installed version of Nomad is unknown, or does not read the settings that are shown.
+fn report_version(configuration: &Configuration, cluster: &AwsCluster) {
+    for finding in lint::check_version(configuration, cluster) {
+        let kind = match finding.severity {
+            Severity::Note => "note",
+            Severity::Warning | Severity::Error => "warning",
+        };
+        output::message(&format!("{kind}: {}: {}", finding.site, finding.message));
+    }
+}
+
+/// Compares the configuration with Terraform's output. If they differ, the output is old, or this program reads the
+/// configuration wrongly.
+fn against(cluster: &AwsCluster, other: &Path, format: Format) -> Result<ExitCode, Failure> {
+    let configuration = read_terraform_output(other)?;
+    let comparison = cluster.against(&AwsCluster::of(&configuration, other));
+    match format {
+        Format::Json => output::json(&comparison),
+        Format::Text => {
+            for difference in &comparison.differences {
+                output::line(&format!("drift: {difference}"));
+            }
+            for value in &comparison.not_compared {
+                output::line(&format!("not compared: {value}"));
+            }
+            let in_part = match comparison.alike_in_part {
+                0 => String::new(),
+                number => format!(", {number} equal in everything that was compared"),
+            };
+            output::line(&format!(
+                "{} machines equal{in_part}, {} differences, {} values not compared",
+                comparison.alike,
+                comparison.differences.len(),
+                comparison.not_compared.len()
+            ));
+        }
+    }
+    Ok(if comparison.differences.is_empty() {
+        ExitCode::SUCCESS
+    } else {
+        Exit::Findings.into()
+    })
+}
+
+fn print_user_data(cluster: &AwsCluster, wanted: &str) -> Result<ExitCode, Failure> {
+    let machine = cluster.machines.iter().find(|machine| {
+        machine.name.known().map_or("", String::as_str) == wanted || machine.address == wanted
+    });
+    let Some(machine) = machine else {
+        let names: Vec<String> = cluster
+            .machines
+            .iter()
+            .map(|machine| format!("`{}`", machine.name))
+            .collect();
+        return Err(Failure::input(format!(
+            "no machine `{wanted}` (expected one of {})",
+            names.join(", ")
+        )));
+    };
+    match &machine.user_data.text {
+        Some(text) => {
+            output::document(text);
+            Ok(ExitCode::SUCCESS)
+        }
+        None => Err(Failure::input(format!(
+            "`{wanted}` has no user data, or it is only known after `terraform apply` ({})",
+            machine.user_data.site
+        ))),
+    }
+}

@@ -1,0 +1,52 @@
+//! `rehearse plan --run`.
+
+use std::path::Path;
+use std::process::ExitCode;
+
+use nomad_harness::boot::machines::boot_machines;
+use nomad_harness::boot::{self, BootOptions, Booted};
+use nomad_harness::docker::DockerEngine;
+use nomad_harness::failure::Failure;
+use nomad_harness::from::user_data::unless_interrupted;
+use nomad_harness::terraform::aws::AwsCluster;
+use rehearse_nomad::exit::Exit;
+
+use crate::context::Context;
+use crate::print::output::{self, Format};
+
+/// Runs the user data of every machine of the configuration in `dir`, and prints the results.
+pub async fn run(
+    cluster: &AwsCluster,
+    dir: &Path,
+    docker: &dyn DockerEngine,
+    options: &BootOptions,
+    context: &Context,
+) -> Result<ExitCode, Failure> {
+    let runs = boot_machines(cluster, dir, docker, options, |booted: &Booted| {
+        if context.format == Format::Text {
+            output::lines(&boot::render(booted));
+        }
+    });
+    let outcome = unless_interrupted(docker, &options.run, &context.host(), runs).await??;
+    match context.format {
+        Format::Json => output::json(&outcome),
+        Format::Text => {
+            for reason in &outcome.not_run {
+                output::line(&format!("not run: {reason}"));
+            }
+            if let Some(line) = &outcome.made_up_note {
+                output::line(line);
+            }
+            output::line(&format!(
+                "{} run in `{}`, without network: downloads and secrets are made up",
+                outcome.booted.len(),
+                outcome.image
+            ));
+        }
+    }
+    Ok(if outcome.fails {
+        Exit::Failed.into()
+    } else {
+        ExitCode::SUCCESS
+    })
+}

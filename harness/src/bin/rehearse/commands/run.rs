@@ -1,0 +1,415 @@
+//! `rehearse run`.
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use clap::FromArgMatches as _;
+use nomad_harness::escape;
+use nomad_harness::failure::Failure;
+use nomad_harness::fleet::Spread;
+use nomad_harness::from::values;
+use nomad_harness::jobs::Watched;
+use nomad_harness::runner::AgentFiles;
+use nomad_harness::runs::Part;
+use nomad_harness::runs::{self, ClusterSource, Reporter, RunOptions, ScenarioRun, repeat_command};
+use nomad_harness::scenario::{Scenario, built_in};
+use rehearse_nomad::exit::Exit;
+
+use crate::command_line::repeat;
+use crate::context::Context;
+use crate::fleet::{self, FleetArgs};
+use crate::live::{AttachArgs, LiveRun, Where};
+use crate::options::cluster::ClusterArgs;
+use crate::options::from::BootArgs;
+use crate::options::jobs::WatchArgs;
+use crate::options::scenarios::Which;
+use crate::options::upgrade::{UpgradeArgs, check_region, read_snapshot};
+use crate::print::terminal::{StepArgs, Terminal};
+use crate::print::{lists, output};
+use crate::signals;
+
+/// Run scenarios, on new clusters or on yours.
+///
+/// Every run writes a folder with the page `report.html`, `result.json` and `timeline.json`, and
+/// the agents' logs if it did not pass. `index.html`, `results.json`, `junit.xml` and `summary.md`
+/// cover all runs. Exit code: 0 if all that ran passed, 30 if one failed, 31 if there is no clear
+/// result or all were skipped.
+#[derive(clap::Args)]
+pub struct Args {
+    #[command(flatten)]
+    which: Which,
+    /// Only list the scenarios.
+    #[arg(long, hide_short_help = true)]
+    list: bool,
+    /// Where the cluster runs. With `aws` and `nomad`, it is a dry run without `--yes` [default:
+    /// docker; process if there is no Docker engine].
+    #[arg(long, value_enum)]
+    target: Option<Where>,
+    #[command(flatten)]
+    attach: AttachArgs,
+    /// On a live cluster, allow the run to replace this existing job. It is registered again afterwards. May be
+    /// repeated.
+    #[arg(long, value_name = "ID")]
+    replace_job: Vec<String>,
+    /// Run on this cluster, and keep it [default: new clusters, removed afterwards]. If a job of
+    /// yours has the same ID as a scenario's job, it is replaced during the run and registered
+    /// again after it.
+    #[arg(long, visible_alias = "cluster", value_name = "NAME")]
+    on: Option<String>,
+    /// Use up to N clusters at the same time; fewer if this machine is too small.
+    #[arg(long, value_name = "N", default_value_t = 1, conflicts_with = "on", value_parser = clap::value_parser!(u16).range(1..))]
+    jobs: u16,
+    /// Seed for random choices; the same seed repeats them [default: random, printed].
+    #[arg(long)]
+    seed: Option<u64>,
+    /// Run each scenario this many times, each time with the next seed.
+    #[arg(long, value_name = "TIMES", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..))]
+    repeat: u64,
+    /// Allow scenarios to restart the Docker engine with this command, e.g. `sudo systemctl restart
+    /// docker`. This ends ALL containers on it. Without it, such scenarios are skipped.
+    #[arg(long, value_name = "COMMAND")]
+    restart_engine_with: Option<String>,
+    /// Allow the `check` steps of scenario files to run commands on this machine.
+    #[arg(long)]
+    allow_commands: bool,
+    /// If a run does not pass, stop there and keep the cluster and its jobs.
+    #[arg(long)]
+    keep_failed: bool,
+    /// Exit with 31 if a scenario was skipped, the agents were simulated, a job needs an assumption or a `--request`, or
+    /// `--from` may not come up on AWS.
+    #[arg(long, value_parser = clap::builder::FalseyValueParser::new())]
+    pub strict: bool,
+    /// Folder for the reports.
+    #[arg(long, value_name = "DIR", default_value = "target/rehearsals")]
+    report: PathBuf,
+    #[command(flatten)]
+    steps: StepArgs,
+    #[command(flatten)]
+    watched: WatchArgs,
+    #[command(flatten)]
+    cluster: ClusterArgs,
+    /// Run on the agents of this Terraform configuration. It is booted as by `up --from`, and removed
+    /// afterwards. `cluster-upgrade` only checks the agents' files.
+    #[arg(long, value_name = "DIR")]
+    from: Option<PathBuf>,
+    #[command(flatten)]
+    boot: BootArgs,
+    #[command(flatten)]
+    upgrade: UpgradeArgs,
+    #[command(flatten)]
+    fleet: FleetArgs,
+}
+
+/// Runs the command.
+pub async fn run(mut args: Args, context: &Context) -> Result<ExitCode, Failure> {
+    let live = args.target.is_some_and(Where::is_live);
+    let fleet = args.fleet.clone();
+    let dry_run = args.list || ((live || fleet.fleet) && !args.attach.yes);
+    if !dry_run {
+        runs::prepare_folder(&args.report)?;
+    }
+    if args.list {
+        lists::print_scenarios(&args.which.read()?, context.format);
+        return Ok(ExitCode::SUCCESS);
+    }
+    let mut scenarios = read_scenarios(&mut args, context)?;
+    check_combination(&args, live)?;
+    check_commands(&args, &scenarios)?;
+    let mut watched = args.watched.read(args.on.is_some() || live)?;
+    if watched.is_some() {
+        add_client_upgrade(&mut scenarios);
+    }
+    let selected = scenarios.iter().map(|(_, scenario)| scenario);
+    context.invocation.with_scenarios(selected).check()?;
+    let first_seed = args.seed.unwrap_or_else(runs::random_seed);
+    let mut runs = repeated(&scenarios, args.repeat, first_seed);
+    if args.which.selection(true).has_app() {
+        let Some(watched) = &watched else {
+            return Err(Failure::input("`app` tests your jobs, and none was given")
+                .hint("rehearse run app --job jobs/"));
+        };
+        runs = runs::for_each_service(runs, watched);
+    }
+    if fleet.fleet {
+        if watched.is_some() || args.on.is_some() {
+            let problem = "`--fleet` cannot be combined with `--job` or `--on`: its workers create new clusters";
+            return Err(Failure::input(problem));
+        }
+        return spread(&args, runs, first_seed, context).await;
+    }
+    let runs = fleet.part_of(runs);
+    if let Some(target) = args.target.filter(|target| target.is_live()) {
+        let live = LiveRun {
+            target,
+            attach: &args.attach,
+            watched: watched.as_ref(),
+            replaceable: &args.replace_job,
+            allow_commands: args.allow_commands,
+            reports: &args.report,
+            keep_failed: args.keep_failed,
+            steps: args.steps,
+        };
+        return live.run(runs, context).await;
+    }
+    if let Some(watched) = &mut watched
+        && args.on.is_none()
+    {
+        watched.check_for(&args.cluster.request()?).await?;
+    }
+    if args.which.is_all() && watched.is_some() {
+        output::message(
+            "running all scenarios, of which some ignore your jobs; to test the jobs: rehearse run app --job FOLDER",
+        );
+    } else if args.which.is_all() {
+        output::message(&format!(
+            "running all {} scenarios; on simulated agents, this is several times faster with `--time-scale 10`; to run \
+             only one: rehearse run leader-failover",
+            scenarios.len()
+        ));
+    }
+    run_here(&args, runs, watched.as_ref(), context).await
+}
+
+/// Reads the scenarios. Each `--var` goes to the scenarios and to the configuration that declare it.
+fn read_scenarios(args: &mut Args, context: &Context) -> Result<Vec<(String, Scenario)>, Failure> {
+    let Some(dir) = context.invocation.chosen_configuration() else {
+        args.boot = BootArgs::default();
+        return args.which.selection(args.watched.has_jobs()).read(&[]);
+    };
+    let declared = values::declared_variables(dir)?;
+    // `which` has taken the values of `--var` out of the matches from which `args` was made.
+    args.boot = BootArgs::from_arg_matches(&context.invocation.matches).map_err(Failure::input)?;
+    args.boot.values.keep_variables(&declared);
+    args.which
+        .selection(args.watched.has_jobs())
+        .read(&declared)
+}
+
+/// With the user's jobs, `cluster-upgrade` goes on with the clients. That takes a cluster without the snapshot.
+fn add_client_upgrade(scenarios: &mut Vec<(String, Scenario)>) {
+    let has = |name| scenarios.iter().any(|(_, scenario)| scenario.name == name);
+    if has("cluster-upgrade") && !has("client-upgrade") {
+        let found = built_in()
+            .into_iter()
+            .find(|scenario| scenario.name == "client-upgrade");
+        scenarios.extend(found.map(|scenario| (scenario.name.clone(), scenario)));
+    }
+}
+
+/// Returns so many runs of each scenario, each time with the next seed.
+fn repeated(scenarios: &[(String, Scenario)], times: u64, first_seed: u64) -> Vec<ScenarioRun> {
+    let mut runs = Vec::new();
+    for repetition in 0..times {
+        for (argument, scenario) in scenarios {
+            runs.push(ScenarioRun {
+                part: Part::Alone,
+                scenario: scenario.clone(),
+                argument: argument.clone(),
+                seed: first_seed.wrapping_add(repetition),
+            });
+        }
+    }
+    runs
+}
+
+/// Refuses options that cannot be combined. `live` is whether the cluster is on AWS.
+fn check_combination(args: &Args, live: bool) -> Result<(), Failure> {
+    if live && (args.on.is_some() || args.jobs > 1 || args.fleet.fleet) {
+        return Err(Failure::input(
+            "`--target aws` cannot be combined with `--on`, `--jobs` or `--fleet`: it uses the attached cluster",
+        ));
+    }
+    if args.upgrade.snapshot.is_some() && (live || args.fleet.fleet) {
+        return Err(Failure::input(
+            "`--snapshot` stays on this machine: leave out `--target aws` and `--fleet`",
+        ));
+    }
+    if !live && (args.attach.attach.is_some() || (args.attach.yes && !args.fleet.fleet)) {
+        return Err(Failure::input("`--attach` and `--yes` need `--target aws`"));
+    }
+    if args.restart_engine_with.is_some() && (live || args.jobs > 1) {
+        return Err(Failure::input(
+            "`--restart-engine-with` cannot be combined with `--jobs`, because it would stop the other clusters, or \
+             with `--target aws`",
+        ));
+    }
+    Ok(())
+}
+
+/// Refuses scenarios that would run a command on this machine, unless the user allows that.
+fn check_commands(args: &Args, scenarios: &[(String, Scenario)]) -> Result<(), Failure> {
+    let mut all = scenarios.iter();
+    match all.find_map(|(file, scenario)| Some((file, scenario.first_command()?))) {
+        Some((file, command)) if !args.allow_commands => {
+            let problem = format!("`{file}` would run a command on this machine: {command}");
+            Err(Failure::input(escape::line(&problem))
+                .hint("--allow-commands    # if you trust the file"))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Distributes the runs over the user's own Nomad cluster.
+async fn spread(
+    args: &Args,
+    runs: Vec<ScenarioRun>,
+    first_seed: u64,
+    context: &Context,
+) -> Result<ExitCode, Failure> {
+    if let Some(file) = runs
+        .iter()
+        .find(|run| run.seed == first_seed && !run.is_built_in())
+    {
+        let problem = format!(
+            "`--fleet` runs only built-in scenarios, and `{}` is a file",
+            file.argument
+        );
+        return Err(Failure::input(escape::line(&problem)).hint("rehearse scenario list"));
+    }
+    let mut command = fleet::command(
+        "run",
+        context,
+        [("--seed", first_seed), ("--repeat", args.repeat)],
+    );
+    let scenarios = runs.len() / usize::try_from(args.repeat).unwrap_or(1).max(1);
+    command.extend(runs.iter().take(scenarios).map(|run| run.argument.clone()));
+    let spread = Spread {
+        command,
+        runs,
+        reports: &args.report,
+        repeat_command: &|run| repeat_command(&run.argument, run.seed, &context.repeat_options),
+    };
+    args.fleet
+        .run(&spread, args.attach.yes, |_| {}, context)
+        .await
+}
+
+/// Runs the scenarios on clusters on this machine.
+async fn run_here(
+    args: &Args,
+    runs: Vec<ScenarioRun>,
+    watched: Option<&Watched>,
+    context: &Context,
+) -> Result<ExitCode, Failure> {
+    let terminal = Terminal {
+        mixed: args.jobs > 1,
+        ..Terminal::new(context.format, args.steps)
+    };
+    let reporter = Reporter::open(&args.report, &runs, context.secrets(), terminal);
+    let interrupt = signals::interrupt();
+    let mut prepared = match prepare(args, &runs, context).await {
+        Ok(prepared) => prepared,
+        Err(failure) if failure.code() == Exit::Interrupted => {
+            let not_run = runs.into_iter().map(|run| run.scenario.name).collect();
+            return args.fleet.finish(reporter, Ok(not_run), context);
+        }
+        Err(failure) => return args.fleet.finish(reporter, Err(failure), context),
+    };
+    if let ClusterSource::New { new, .. } = &mut prepared.clusters {
+        new.snapshot_settings.extend(
+            prepared
+                .agent_files
+                .iter()
+                .flat_map(AgentFiles::settings_for_jobs),
+        );
+    }
+    let options = RunOptions {
+        is_trial: false,
+        test: &context.test,
+        agent_files: &prepared.agent_files,
+        environment: &context.environment,
+        repeat_options: Some(&|scenario| {
+            repeat::options(&context.invocation.with_scenarios([scenario]))
+        }),
+        clusters: &prepared.clusters,
+        reporter: &reporter,
+        reports: &args.report,
+        keep_failed: args.keep_failed,
+        interrupt,
+        jobs: usize::from(args.jobs),
+        restart_engine_with: args.restart_engine_with.as_deref(),
+        until: None,
+        watched,
+        allow_commands: args.allow_commands,
+    };
+    let outcome = runs::run_all(&options, runs).await;
+    args.fleet.finish(reporter, outcome, context)
+}
+
+/// What runs on this machine need.
+struct Prepared {
+    clusters: ClusterSource,
+    agent_files: Vec<AgentFiles>,
+}
+
+async fn prepare(
+    args: &Args,
+    runs: &[ScenarioRun],
+    context: &Context,
+) -> Result<Prepared, Failure> {
+    let snapshot = args
+        .upgrade
+        .snapshot
+        .as_deref()
+        .map(read_snapshot)
+        .transpose()?;
+    let checks_files = runs
+        .iter()
+        .any(|run| runs::checks_agent_files(&run.scenario));
+    let mut agent_files = Vec::new();
+    if checks_files {
+        agent_files = args.upgrade.agent_files()?;
+    }
+    let boots = runs
+        .iter()
+        .any(|run| context.invocation.boots_for(&run.scenario));
+    let target = args.target.or(boots.then_some(Where::Docker));
+    let mut clusters = context
+        .cluster_source(args.on.clone(), &args.cluster, target)
+        .await?;
+    let (mut written, host) = (Vec::new(), context.host());
+    if let ClusterSource::New { new, .. } = &mut clusters {
+        match &args.from {
+            Some(dir) if boots => {
+                written = new
+                    .boot(&args.boot.terraform(dir)?, args.keep_failed, &host)
+                    .await?
+            }
+            Some(dir)
+                if runs
+                    .iter()
+                    .any(|run| runs::runs_on_configuration(&run.scenario, snapshot.is_some())) =>
+            {
+                let dir = escape::shell(&dir.to_string_lossy());
+                output::message(&format!(
+                    "warning: the scenarios run on the default cluster; to run them on your configuration, add `--from {dir}`"
+                ));
+            }
+            _ => {}
+        }
+        if let Some(snapshot) = &snapshot {
+            check_region(&new.request, snapshot, context)?;
+        }
+        new.snapshot = snapshot;
+    }
+    if let Some(dir) = args.from.as_ref().filter(|_| checks_files) {
+        if !boots {
+            let terraform = args.boot.terraform(dir)?;
+            written = terraform
+                .agent_files(args.cluster.request()?, &host)
+                .await?;
+        }
+        if written.is_empty() {
+            let problem = format!(
+                "the user data of `{}` writes no files for an agent here",
+                dir.display()
+            );
+            return Err(Failure::input(problem).hint("--agent-config PATH"));
+        }
+        agent_files.extend(written);
+    }
+    Ok(Prepared {
+        clusters,
+        agent_files,
+    })
+}

@@ -1,0 +1,269 @@
+//! `rehearse scenario`.
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use clap::Subcommand;
+use nomad_harness::causes::with_causes;
+use nomad_harness::escape;
+use nomad_harness::failure::Failure;
+use nomad_harness::runs::SCENARIO_FOLDER;
+use nomad_harness::scenario::{self, Scenario};
+use nomad_harness::step::Step;
+use rehearse_nomad::exit::Exit;
+
+use crate::context::Context;
+use crate::options::scenarios::Which;
+use crate::print::lists;
+use crate::print::output::{self, Format};
+
+/// The content of a new scenario file.
+const TEMPLATE: &str = include_str!("template.scenario.hcl");
+
+/// Write and check scenarios.
+///
+/// A scenario is a script in HCL; `docs/writing-scenarios.md` explains the language. Name a
+/// built-in scenario, one in `./scenarios`, or the path of a file.
+#[derive(clap::Args)]
+pub struct Args {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Subcommand)]
+enum Command {
+    /// Find mistakes in scenarios, without running them.
+    Check {
+        #[command(flatten)]
+        which: Which,
+    },
+    /// List the scenarios.
+    List,
+    /// Describe what scenarios do, step by step.
+    Show {
+        #[command(flatten)]
+        which: Which,
+        /// Print the script instead.
+        #[arg(long)]
+        source: bool,
+    },
+    /// Write a new scenario file, with an example to change.
+    New {
+        /// Its name: lower-case letters, digits and dashes.
+        name: String,
+        /// Folder for the file.
+        #[arg(long, value_name = "DIR", default_value = SCENARIO_FOLDER)]
+        folder: PathBuf,
+    },
+    /// Format scenario files.
+    Fmt {
+        /// Files, folders, or names of scenarios in `./scenarios` [default: all of those].
+        #[arg(value_name = "FILE")]
+        files: Vec<PathBuf>,
+        /// Change nothing, and fail if a file is not formatted.
+        #[arg(long)]
+        check: bool,
+    },
+}
+
+pub fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+    match args.command {
+        Command::Check { which } => {
+            let scenarios = which.read()?;
+            for why in scenarios.iter().filter_map(Scenario::not_simulated) {
+                output::message(&format!("note: {why}"));
+            }
+            match context.format {
+                Format::Json => output::json(&scenarios),
+                Format::Text if scenarios.len() == 1 => output::text("1 scenario is valid"),
+                Format::Text => output::line(&format!("{} scenarios are valid", scenarios.len())),
+            }
+        }
+        Command::List => lists::print_scenarios(&Which::default().read()?, context.format),
+        Command::Show { which, source } => show(&which, source, context.format)?,
+        Command::New { name, folder } => new(&name, &folder)?,
+        Command::Fmt { files, check } => return format_files(files, check),
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn show(which: &Which, source: bool, format: Format) -> Result<(), Failure> {
+    if source {
+        for script in which.selection(false).find()? {
+            output::document(&format!("{}\n", script.text.trim_end()));
+        }
+        return Ok(());
+    }
+    let scenarios = which.read()?;
+    match format {
+        Format::Json => output::json(&scenarios),
+        Format::Text => {
+            let texts: Vec<_> = scenarios.iter().map(description).collect();
+            output::text(&texts.join("\n\n"));
+        }
+    }
+    Ok(())
+}
+
+/// Returns what a scenario needs and does.
+fn description(scenario: &Scenario) -> String {
+    let mut lines = vec![
+        format!("{}: {}", scenario.name, scenario.description),
+        format!(
+            "needs {} servers, {} clients{}{}{}{}",
+            scenario.servers,
+            scenario.clients,
+            match scenario.regions.as_slice() {
+                [] => String::new(),
+                regions => format!(" in each of the regions `{}`", regions.join("`, `")),
+            },
+            scenario
+                .needs()
+                .iter()
+                .map(|capability| format!(", `{}`", capability.word()))
+                .collect::<String>(),
+            scenario
+                .nomad
+                .as_ref()
+                .map_or_else(String::new, |wanted| format!(", Nomad {wanted}")),
+            scenario
+                .max_time_scale
+                .map_or_else(String::new, |most| format!(", time scale {most} at most")),
+        ),
+    ];
+    for variable in &scenario.variables {
+        let value = variable.value.as_ref();
+        lines.push(format!(
+            "variable {} = {} ({}){}{}",
+            variable.name,
+            value.map_or_else(String::new, ToString::to_string),
+            variable.of,
+            if variable.description.is_empty() {
+                ""
+            } else {
+                ": "
+            },
+            variable.description
+        ));
+    }
+    steps(&scenario.steps, "", &mut lines);
+    escape::joined(&lines)
+}
+
+/// Adds a line for each step. `prefix` is the number of the enclosing step, e.g. `2.`.
+fn steps(all: &[Step], prefix: &str, lines: &mut Vec<String>) {
+    for (number, step) in all.iter().enumerate() {
+        let number = format!("{prefix}{}", number + 1);
+        let indent = "  ".repeat(prefix.matches('.').count() + 1);
+        let text = match step {
+            Step::Parallel { .. } => "at the same time:".to_owned(),
+            Step::ForEach { agents, .. } => format!("for each of {agents}:"),
+            Step::InRegion { region, .. } => format!("in region `{region}`:"),
+            _ => step.to_string(),
+        };
+        lines.push(format!("{indent}{number}. {text}"));
+        steps(step.inner(), &format!("{number}."), lines);
+    }
+}
+
+fn new(name: &str, folder: &Path) -> Result<(), Failure> {
+    let is_legal = name
+        .chars()
+        .all(|c| matches!(c, 'a'..='z' | '0'..='9' | '-'));
+    if name.is_empty() || !is_legal {
+        return Err(Failure::input(format!(
+            "invalid scenario name `{name}`: use lower-case letters, digits and dashes"
+        )));
+    }
+    let path = folder.join(format!("{name}{}", scenario::ENDING));
+    if path.exists() {
+        let shown = path.display();
+        return Err(Failure::input(format!("`{shown}` already exists")));
+    }
+    let written = std::fs::create_dir_all(folder)
+        .and_then(|()| std::fs::write(&path, TEMPLATE.replace("NAME", name)));
+    written.map_err(|error| {
+        Failure::environment(format!("cannot write `{}`: {error}", path.display()))
+    })?;
+    output::text(&format!(
+        "{}\nrehearse scenario check {name}\nrehearse run {name}",
+        path.display()
+    ));
+    Ok(())
+}
+
+/// Formats files, or only checks them. Prints the names of those that were not formatted.
+fn format_files(named: Vec<PathBuf>, check: bool) -> Result<ExitCode, Failure> {
+    let mut files = if named.is_empty() {
+        files_in(Path::new(SCENARIO_FOLDER))?
+    } else {
+        Vec::new()
+    };
+    for path in named {
+        files.extend(if path.is_dir() {
+            files_in(&path)?
+        } else {
+            vec![path]
+        });
+    }
+    let mut found_unformatted = false;
+    for path in files.into_iter().map(own_file) {
+        let shown = path.display().to_string();
+        let text = nomad_harness::terraform::source::read_text(&path)
+            .map_err(|error| Failure::input(format!("`{shown}`: {error}")))?;
+        let formatted = scenario::format(&shown, &text)
+            .map_err(|error| Failure::of_problems(&error.problems, |_| Some(&text)))?;
+        if formatted == text {
+            continue;
+        }
+        found_unformatted = true;
+        output::line(&shown);
+        if !check {
+            let written = nomad_harness::files::replace(&path, &formatted);
+            written.map_err(|error| {
+                Failure::environment(format!("cannot write `{shown}`: {error}"))
+            })?;
+        }
+    }
+    Ok(if check && found_unformatted {
+        Exit::WrongInput.into()
+    } else {
+        ExitCode::SUCCESS
+    })
+}
+
+/// Returns the path of a scenario that is named without its folder and ending, as for other commands.
+fn own_file(path: PathBuf) -> PathBuf {
+    let own = Path::new(SCENARIO_FOLDER).join(format!("{}{}", path.display(), scenario::ENDING));
+    if !path.exists() && own.exists() {
+        own
+    } else {
+        path
+    }
+}
+
+fn files_in(folder: &Path) -> Result<Vec<PathBuf>, Failure> {
+    let scripts = scenario::scripts(folder);
+    let scripts = scripts.map_err(|error| Failure::input(with_causes(&error)))?;
+    let own = scripts.into_iter().filter(|script| script.folder.is_some());
+    Ok(own.map(|script| PathBuf::from(script.file)).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_scenario_is_valid_and_formatted() {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        new("mine", folder.path()).expect("it can be written");
+        let path = folder.path().join("mine.scenario.hcl");
+        let script = scenario::Script::at(&path).expect("it was written");
+        let scenario = script.read(&Default::default()).expect("it is valid");
+        assert_eq!(scenario.name, "mine");
+        let formatted = scenario::format("x", &script.text).expect("it is HCL");
+        assert_eq!(formatted, script.text);
+        assert!(new("mine", folder.path()).is_err(), "it already exists");
+        assert!(new("My Own", folder.path()).is_err());
+    }
+}

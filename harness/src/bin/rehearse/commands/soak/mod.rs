@@ -1,0 +1,232 @@
+//! `rehearse soak`.
+
+mod shrink;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::time::Duration;
+
+use nomad_harness::failure::Failure;
+use nomad_harness::fleet::Spread;
+use nomad_harness::runs::Part;
+use nomad_harness::runs::{self, Reporter, RunOptions, ScenarioRun, repeat_command};
+use nomad_harness::scenario::{self, ENDING, Script};
+use nomad_harness::soak::{self, Plan};
+use nomad_harness::{escape, grammar, runner};
+
+use crate::context::Context;
+use crate::fleet::{self, FleetArgs};
+use crate::options::cluster::ClusterArgs;
+use crate::options::engines::TargetArgs;
+use crate::print::output;
+use crate::print::terminal::{StepArgs, Terminal};
+use crate::signals;
+
+/// Inject random faults into a busy cluster, and check that Nomad keeps its guarantees.
+///
+/// No acknowledged write is lost; no term has two leaders; there is a leader as long as a majority
+/// of the servers runs; after each fault, the cluster recovers. The seed determines the faults. They
+/// are saved beside the report as a scenario that `rehearse run` can repeat.
+#[derive(clap::Args)]
+pub struct Args {
+    /// How long to inject faults, e.g. `30m`. The last fault is still healed and checked.
+    #[arg(long = "for", value_name = "TIME", value_parser = scenario::duration, required_unless_present = "shrink")]
+    lasting: Option<Duration>,
+    /// Seed for the faults and all random choices [default: random, printed].
+    #[arg(long)]
+    seed: Option<u64>,
+    /// Repeat the soak this many times, each time with the next seed.
+    #[arg(long, value_name = "TIMES", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..))]
+    seeds: u64,
+    /// Leave out this fault. May be repeated.
+    #[arg(long, value_name = "FAULT")]
+    without: Vec<String>,
+    /// Only print the scenario with the faults.
+    #[arg(long)]
+    print: bool,
+    /// Shorten a failed soak: remove steps as long as it still fails, and save the rest as a scenario.
+    /// Takes the folder of the run, or the file of a scenario.
+    #[arg(long, value_name = "RESULT")]
+    shrink: Option<PathBuf>,
+    /// Run on this cluster, and keep it [default: a new cluster, removed afterwards].
+    #[arg(long, visible_alias = "cluster", value_name = "NAME")]
+    on: Option<String>,
+    /// Keep the cluster if the soak does not pass.
+    #[arg(long)]
+    keep_failed: bool,
+    /// Folder for the report.
+    #[arg(long, value_name = "DIR", default_value = "target/rehearsals")]
+    report: PathBuf,
+    #[command(flatten)]
+    steps: StepArgs,
+    #[command(flatten)]
+    target: TargetArgs,
+    #[command(flatten)]
+    cluster: ClusterArgs,
+    #[command(flatten)]
+    fleet: FleetArgs,
+    /// With `--fleet`: really submit the job.
+    #[arg(long, help_heading = fleet::HEADING)]
+    yes: bool,
+}
+
+/// Runs the command.
+pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+    if let Some(result) = &args.shrink {
+        let clusters = context
+            .cluster_source(args.on, &args.cluster, args.target.target)
+            .await?;
+        return shrink::run(result, &clusters, &args.report, context).await;
+    }
+    let first = args.seed.unwrap_or_else(runs::random_seed);
+    let seeds = (0..args.seeds).map(|repetition| first.wrapping_add(repetition));
+    if args.print {
+        for seed in seeds {
+            output::text(schedule(&args, seed)?.text.trim_end());
+        }
+        return Ok(ExitCode::SUCCESS);
+    }
+    let scripts = seeds.map(|seed| Ok((seed, schedule(&args, seed)?)));
+    let scripts: Vec<(u64, Script)> = scripts.collect::<Result<_, Failure>>()?;
+    let runs = runs(&scripts, &args.report)?;
+    if args.fleet.fleet {
+        if args.yes {
+            save_schedules(&scripts, &runs, &args.report)?;
+        }
+        return spread(&args, runs, first, context).await;
+    }
+    let runs = args.fleet.part_of(runs);
+    save_schedules(&scripts, &runs, &args.report)?;
+    let reporter = Reporter::open(
+        &args.report,
+        &runs,
+        context.secrets(),
+        Terminal::new(context.format, args.steps),
+    );
+    for run in &runs {
+        let again = repeat_command(&run.argument, run.seed, &context.repeat_options);
+        reporter.message(&format!(
+            "schedule: {} (to repeat it: {again})",
+            run.argument
+        ));
+    }
+    let fleet = args.fleet.clone();
+    let outcome = run_here(args, runs, &reporter, context).await;
+    shrink::offer(&reporter);
+    fleet.finish(reporter, outcome, context)
+}
+
+/// Returns a run for each generated scenario. Their files are written beside the reports.
+fn runs(scripts: &[(u64, Script)], reports: &Path) -> Result<Vec<ScenarioRun>, Failure> {
+    let mut runs = Vec::new();
+    for (seed, script) in scripts {
+        runs.push(ScenarioRun {
+            part: Part::Alone,
+            scenario: script.read(&BTreeMap::new()).map_err(Failure::input)?,
+            argument: reports.join(&script.file).display().to_string(),
+            seed: *seed,
+        });
+    }
+    Ok(runs)
+}
+
+/// Writes the schedules of these runs to the report folder, where `--shrink` and `rehearse run` read them.
+fn save_schedules(
+    scripts: &[(u64, Script)],
+    runs: &[ScenarioRun],
+    reports: &Path,
+) -> Result<(), Failure> {
+    runs::prepare_folder(reports)?;
+    for (seed, script) in scripts {
+        if runs.iter().any(|run| run.seed == *seed) {
+            let file = reports.join(&script.file);
+            runner::write_whole(&file, &script.text).map_err(Failure::environment)?;
+        }
+    }
+    Ok(())
+}
+
+/// Distributes the soaks over the user's own Nomad cluster.
+async fn spread(
+    args: &Args,
+    runs: Vec<ScenarioRun>,
+    first: u64,
+    context: &Context,
+) -> Result<ExitCode, Failure> {
+    let spread = Spread {
+        command: fleet::command(
+            "soak",
+            context,
+            [("--seed", first), ("--seeds", args.seeds)],
+        ),
+        runs,
+        reports: &args.report,
+        repeat_command: &|run| fleet::soak_command(run.seed, &context.worker_options),
+    };
+    args.fleet
+        .run(&spread, args.yes, shrink::offer, context)
+        .await
+}
+
+/// Runs the soaks on a cluster on this machine.
+async fn run_here(
+    args: Args,
+    runs: Vec<ScenarioRun>,
+    reporter: &Reporter,
+    context: &Context,
+) -> Result<Vec<String>, Failure> {
+    let clusters = context
+        .cluster_source(args.on, &args.cluster, args.target.target)
+        .await?;
+    let options = RunOptions {
+        is_trial: false,
+        test: &context.test,
+        environment: &context.environment,
+        repeat_options: Some(&|_| context.repeat_options.clone()),
+        clusters: &clusters,
+        reporter,
+        reports: &args.report,
+        keep_failed: args.keep_failed,
+        interrupt: signals::interrupt(),
+        jobs: 1,
+        restart_engine_with: None,
+        until: args.lasting,
+        watched: None,
+        allow_commands: false,
+        agent_files: &[],
+    };
+    runs::run_all(&options, runs).await
+}
+
+/// Generates the scenario with the faults for a seed.
+fn schedule(args: &Args, seed: u64) -> Result<Script, Failure> {
+    let known = soak::faults();
+    let unknown: Vec<String> = args
+        .without
+        .iter()
+        .filter(|name| !known.contains(name.as_str()))
+        .map(|name| {
+            let hint = grammar::suggest(name, known.iter().copied());
+            format!("unknown fault `{name}`{hint}")
+        })
+        .collect();
+    if !unknown.is_empty() {
+        return Err(Failure::input(escape::joined(&unknown)));
+    }
+    let plan = Plan {
+        seed,
+        lasting: args.lasting.unwrap_or_default(),
+        without: args.without.iter().cloned().collect::<BTreeSet<_>>(),
+    };
+    let text = soak::script(&plan).ok_or_else(|| {
+        Failure::input("all faults are excluded: remove one of the `--without` options")
+    })?;
+    let name = soak::name(seed);
+    Ok(Script {
+        file: format!("{name}{ENDING}"),
+        name,
+        text,
+        folder: None,
+    })
+}

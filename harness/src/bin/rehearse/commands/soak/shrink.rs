@@ -1,0 +1,422 @@
+//! `rehearse soak --shrink`: finds the shortest scenario that still fails.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use hcl_edit::Decorate as _;
+use nomad_harness::failure::Failure;
+use nomad_harness::report::Report;
+use nomad_harness::runner::{Interrupt, write_whole};
+use nomad_harness::runs::Part;
+use nomad_harness::runs::{self, ClusterSource, Reporter, RunOptions, ScenarioRun, repeat_command};
+use nomad_harness::scenario::{self, ENDING};
+use nomad_harness::shrink::{self, Steps};
+use rehearse_nomad::exit::Exit;
+
+use crate::context::Context;
+use crate::print::output::{self, Format};
+use crate::print::terminal::{StepArgs, Terminal};
+use crate::signals;
+
+/// How often the whole scenario is run first, to see whether it always fails.
+const FIRST_RUNS: u32 = 3;
+/// If the scenario fails only sometimes: how often a part must pass before it counts as passing.
+const RARE_RUNS: u32 = 6;
+/// The folder for the reports of the runs. It is removed after each run.
+const TRIALS: &str = ".shrink";
+
+/// The failed scenario.
+struct Failing {
+    file: PathBuf,
+    text: String,
+    seed: u64,
+}
+
+/// Prints how to shrink the first soak that failed.
+pub fn offer(reporter: &Reporter) {
+    if let Some(failed) = reporter.first_failed() {
+        reporter.message(&format!(
+            "hint: rehearse soak --shrink {failed}    # finds the steps that cause it"
+        ));
+    }
+}
+
+/// Returns the path of the new scenario: `NAME-small.scenario.hcl` in the report folder.
+fn small_file(file: &str, reports: &Path) -> PathBuf {
+    let name = file.trim_end_matches(ENDING);
+    let small = PathBuf::from(format!("{name}-small{ENDING}"));
+    reports.join(small.file_name().unwrap_or_default())
+}
+
+/// Removes steps from a failed scenario as long as it still fails, and writes the rest as a new scenario.
+pub async fn run(
+    result: &Path,
+    clusters: &ClusterSource,
+    reports: &Path,
+    context: &Context,
+) -> Result<ExitCode, Failure> {
+    let failing = find_scenario(result)?;
+    let file = failing.file.display().to_string();
+    let folder = failing.file.parent();
+    scenario::read(&file, &failing.text, folder, &BTreeMap::new()).map_err(Failure::input)?;
+    let steps = Steps::of(&file, &failing.text).map_err(Failure::input)?;
+    let all: Vec<usize> = (0..steps.count()).collect();
+    let mut trials = Trials {
+        steps: &steps,
+        seed: failing.seed,
+        files: folder,
+        clusters,
+        folder: reports.join(TRIALS),
+        interrupt: signals::interrupt(),
+        context,
+        tries: 1,
+        known: BTreeMap::new(),
+        smallest: all.clone(),
+        failing: 0,
+        runs: 0,
+        steps_run: 0,
+        error: None,
+    };
+    // Print only the result of each run, not its progress.
+    output::set_quiet();
+    output::message(&format!("running `{file}` {FIRST_RUNS} times"));
+    let (mut failed, mut first) = (0, None);
+    for _ in 0..FIRST_RUNS {
+        if let Some(failure) = trials.run(&all).await? {
+            failed += 1;
+            first.get_or_insert((failure, trials.steps_run));
+        }
+    }
+    let Some((expected, steps_run)) = first else {
+        output::text(&format!(
+            "no failure in {FIRST_RUNS} runs: nothing to shrink"
+        ));
+        return Ok(Exit::Inconclusive.into());
+    };
+    output::message(&format!("failed in {failed} of {FIRST_RUNS} runs"));
+    if failed < FIRST_RUNS {
+        trials.tries = RARE_RUNS;
+    }
+    trials.failing = steps_run.saturating_sub(1);
+    let mut kept = all;
+    for guess in steps.first_guesses(trials.failing) {
+        if trials.fails(&guess, &expected).await {
+            kept = guess;
+            break;
+        }
+    }
+    let kept = shrink::minimize(kept, async |kept| trials.fails(kept, &expected).await).await;
+    let kept = steps.valid_steps(&kept).unwrap_or(kept);
+    if let Some(error) = trials.error.take() {
+        if trials.smallest.len() < steps.count() {
+            output::message(
+                "this is the smallest scenario so far; `rehearse soak --shrink FILE` goes on with it",
+            );
+            save_small(
+                &failing,
+                &steps,
+                &trials.smallest,
+                trials.runs,
+                reports,
+                context,
+            )?;
+        }
+        return Err(error);
+    }
+    save_small(&failing, &steps, &kept, trials.runs, reports, context)
+}
+
+/// Writes the new scenario, and prints it.
+fn save_small(
+    failing: &Failing,
+    steps: &Steps,
+    kept: &[usize],
+    runs: u32,
+    reports: &Path,
+    context: &Context,
+) -> Result<ExitCode, Failure> {
+    let small = small_file(&failing.file.display().to_string(), reports);
+    let text = named_after(&small, &steps.script_with(kept));
+    write_whole(&small, &text).map_err(Failure::environment)?;
+    let command = repeat_command(
+        &small.display().to_string(),
+        failing.seed,
+        &context.repeat_options,
+    );
+    let (left, all) = (kept.len(), steps.count());
+    match context.format {
+        Format::Json => output::json(&serde_json::json!({
+            "scenario": small, "steps": left, "of": all, "runs": runs, "again": command,
+        })),
+        Format::Text => {
+            output::lines(text.trim_end());
+            output::line(&format!(
+                "{left} of {all} steps remain after {runs} runs: {}",
+                small.display()
+            ));
+            output::line(&format!("rerun: {command}"));
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Gives a scenario the name of its file, which `run` requires, and removes what describes the long one.
+fn named_after(file: &Path, text: &str) -> String {
+    let file = file.file_name().unwrap_or_default().to_string_lossy();
+    let name = file.trim_end_matches(ENDING);
+    let Ok(mut body) = agent::hcl_text::parse_body(text) else {
+        return text.to_owned();
+    };
+    for block in body.get_blocks_mut("scenario") {
+        block.labels = vec![name.into()];
+        block.decor_mut().set_prefix("");
+        if let Some(mut description) = block.body.get_attribute_mut("description") {
+            *description.value_mut() = "the steps of a longer scenario that make it fail".into();
+        }
+    }
+    body.to_string()
+}
+
+/// Finds the scenario that belongs to a result: the folder of a run, its `result.json`, or the file of a scenario. The
+/// schedule of a soak is in the report folder; the runs of a fleet are one folder deeper.
+fn find_scenario(result: &Path) -> Result<Failing, Failure> {
+    if result.to_string_lossy().ends_with(ENDING) {
+        let text = read_text(result)?;
+        return Ok(Failing {
+            file: result.to_owned(),
+            text,
+            seed: runs::random_seed(),
+        });
+    }
+    let json = if result.is_dir() {
+        result.join("result.json")
+    } else {
+        result.to_owned()
+    };
+    let report: Report = serde_json::from_str(&read_text(&json)?).map_err(|error| {
+        Failure::input(format!("`{}` is not a report: {error}", json.display()))
+    })?;
+    let name = format!("{}{ENDING}", report.scenario);
+    let file = json
+        .ancestors()
+        .map(|above| above.join(&name))
+        .find(|file| file.is_file());
+    let (file, text) = if let Some(file) = file {
+        let text = read_text(&file)?;
+        (file, text)
+    } else if let Some(script) = scenario::built_in_scripts()
+        .into_iter()
+        .find(|script| script.name == report.scenario)
+    {
+        (PathBuf::from(&script.file), script.text)
+    } else {
+        let problem = format!(
+            "cannot find the scenario of `{}`: expected `{name}` beside it",
+            json.display()
+        );
+        return Err(Failure::input(problem).hint("rehearse soak --shrink FILE.scenario.hcl"));
+    };
+    Ok(Failing {
+        file,
+        text,
+        seed: report.seed,
+    })
+}
+
+fn read_text(path: &Path) -> Result<String, Failure> {
+    std::fs::read_to_string(path)
+        .map_err(|error| Failure::input(format!("cannot read `{}`: {error}", path.display())))
+}
+
+/// Runs parts of a scenario.
+struct Trials<'t> {
+    steps: &'t Steps,
+    seed: u64,
+    /// The folder of the scenario, which may use files there.
+    files: Option<&'t Path>,
+    clusters: &'t ClusterSource,
+    /// The temporary folder for the reports.
+    folder: PathBuf,
+    interrupt: Interrupt,
+    context: &'t Context,
+    /// How often a part must pass before it counts as passing.
+    tries: u32,
+    /// Whether a part without its faults passes. Each is run only once.
+    known: BTreeMap<Vec<usize>, bool>,
+    /// The last part that failed.
+    smallest: Vec<usize>,
+    /// The step that fails.
+    failing: usize,
+    /// Number of runs so far.
+    runs: u32,
+    /// How many steps the last run executed.
+    steps_run: usize,
+    /// An error that prevents further runs.
+    error: Option<Failure>,
+}
+
+impl Trials<'_> {
+    /// Returns whether a part fails like the whole scenario, and because of its faults: without them, it must pass.
+    async fn fails(&mut self, kept: &[usize], expected: &str) -> bool {
+        let Some(kept) = self.steps.valid_steps(kept) else {
+            return false;
+        };
+        if kept == self.smallest {
+            return true;
+        }
+        let without = self.steps.without_faults(&kept);
+        if self.error.is_some()
+            || !kept.contains(&self.failing)
+            || without.len() == kept.len()
+            || self.known.get(&without) == Some(&false)
+        {
+            return false;
+        }
+        for _ in 0..self.tries {
+            match self.run(&kept).await {
+                Ok(Some(failure)) if failure == expected => {
+                    let passes =
+                        self.passes(without).await && self.fails_again(&kept, expected).await;
+                    if passes {
+                        self.smallest = kept;
+                    }
+                    return passes;
+                }
+                Ok(Some(_)) => {
+                    output::message("that part fails in another way, so it does not count")
+                }
+                Ok(None) => {}
+                Err(error) => {
+                    self.error = Some(error);
+                    return false;
+                }
+            }
+        }
+        false
+    }
+
+    /// Returns whether a part also fails a second time, if the whole scenario always fails. Otherwise a step that makes a
+    /// rare failure a certain one, e.g. a pause between two faults, could be removed because a run without it failed by
+    /// chance.
+    async fn fails_again(&mut self, kept: &[usize], expected: &str) -> bool {
+        if self.tries > 1 {
+            return true;
+        }
+        match self.run(kept).await {
+            Ok(failure) => failure.as_deref() == Some(expected),
+            // After an interrupt, a part that has failed once is the best result.
+            Err(error) => {
+                self.error = Some(error);
+                true
+            }
+        }
+    }
+
+    async fn passes(&mut self, kept: Vec<usize>) -> bool {
+        if let Some(passes) = self.known.get(&kept) {
+            return *passes;
+        }
+        let passes = match self.run(&kept).await {
+            Ok(failure) => failure.is_none(),
+            Err(error) => {
+                self.error = Some(error);
+                false
+            }
+        };
+        if !passes && self.error.is_none() {
+            output::message("that part fails even without its faults, so a longer one is tried");
+        }
+        self.known.insert(kept, passes);
+        passes
+    }
+
+    /// Runs a part. Returns the failure, if it failed.
+    async fn run(&mut self, kept: &[usize]) -> Result<Option<String>, Failure> {
+        let text = self.steps.script_with(kept);
+        // Some parts are invalid, e.g. a check of a workload that was not started. They do not count as failing.
+        let Ok(scenario) = scenario::read("part", &text, self.files, &BTreeMap::new()) else {
+            return Ok(None);
+        };
+        let runs = vec![ScenarioRun {
+            part: Part::Alone,
+            argument: scenario.name.clone(),
+            scenario,
+            seed: self.seed,
+        }];
+        let reporter = Reporter::open(
+            &self.folder,
+            &runs,
+            self.context.secrets(),
+            Terminal::new(Format::Json, StepArgs::default()),
+        );
+        let interrupt = &self.interrupt;
+        let options = RunOptions {
+            is_trial: true,
+            test: &self.context.test,
+            environment: &self.context.environment,
+            repeat_options: Some(&|_| self.context.repeat_options.clone()),
+            clusters: self.clusters,
+            reporter: &reporter,
+            reports: &self.folder,
+            keep_failed: false,
+            interrupt: interrupt.clone(),
+            jobs: 1,
+            restart_engine_with: None,
+            until: None,
+            watched: None,
+            allow_commands: false,
+            agent_files: &[],
+        };
+        let outcome = runs::run_all(&options, runs).await;
+        drop(std::fs::remove_dir_all(&self.folder));
+        outcome?;
+        if interrupt.is_raised() {
+            return Err(Failure::interrupted());
+        }
+        self.runs += 1;
+        let report = reporter.first();
+        self.steps_run = report.as_ref().map_or(0, |report| report.steps.len());
+        let failure = report.as_ref().and_then(shrink::failure_signature);
+        let outcome = match (&failure, report) {
+            (Some(_), _) => "failed".to_owned(),
+            (None, Some(report)) => report.verdict.to_string(),
+            (None, None) => "not run".to_owned(),
+        };
+        output::message(&format!("{} steps: {outcome}", kept.len()));
+        Ok(failure)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_small_scenario_has_the_name_of_its_file() {
+        let text = "# Made from seed 7.\n\nscenario \"soak-7\" {\n}\n";
+        let named = named_after(Path::new("reports/soak-7-small.scenario.hcl"), text);
+        assert!(named.contains("scenario \"soak-7-small\" {"), "{named}");
+    }
+
+    #[test]
+    fn the_schedule_of_a_soak_is_found_where_a_fleet_ran_it_and_where_it_ran_here() {
+        let reports = tempfile::tempdir().unwrap();
+        let text = scenario::built_in_scripts().swap_remove(0).text;
+        let scenario = scenario::read("a", &text, None, &BTreeMap::new()).unwrap();
+        let mut report = Report::not_started(&scenario, 7, "", None);
+        report.scenario = "soak-7".to_owned();
+        let schedule = reports.path().join("soak-7.scenario.hcl");
+        write_whole(&schedule, &text).unwrap();
+        for folder in [
+            "soak-7-3fa2c1",
+            "rehearse-soak-1-9-1766395200/soak-7-3fa2c1",
+        ] {
+            let folder = reports.path().join(folder);
+            let json = nomad_harness::report::to_json(&report);
+            write_whole(&folder.join("result.json"), &json).unwrap();
+            let found = find_scenario(&folder).unwrap_or_else(|_| panic!("{}", folder.display()));
+            assert_eq!((found.file, found.seed), (schedule.clone(), 7));
+        }
+    }
+}

@@ -1,0 +1,113 @@
+//! `rehearse start`.
+
+use std::process::ExitCode;
+use std::time::{Duration, Instant};
+
+use nomad_harness::failure::Failure;
+use nomad_harness::runner::UndoScope;
+use nomad_harness::scenario::duration_or_seconds;
+use nomad_harness::spec::AgentName;
+use nomad_harness::target::docker::DockerCluster;
+use nomad_harness::target::{AgentState, Target as _};
+
+use crate::context::Context;
+use crate::leftovers;
+use crate::options::names;
+use crate::print::lists;
+use crate::print::output::{self, Format};
+use crate::print::view::View;
+
+/// Default time limit for a cluster with this machine's architecture to be ready.
+const TIMEOUT: Duration = Duration::from_secs(120);
+
+/// Start a stopped cluster, or some of its agents, with the same addresses and data.
+///
+/// Running agents keep running. Faults that a killed run left on them are undone, as by `rehearse
+/// heal`.
+#[derive(clap::Args)]
+pub struct Args {
+    /// The cluster, and its agents [default: all].
+    #[arg(value_name = names::CLUSTER_AND_AGENTS)]
+    names: Vec<String>,
+    #[command(flatten)]
+    by_option: names::ByOption,
+    /// Also start one more client.
+    #[arg(long)]
+    add_client: bool,
+    /// How long to wait until the whole cluster is ready, e.g. `90s` or `5m` [default: 120s, longer
+    /// for emulated agents].
+    #[arg(long, value_name = "TIME", value_parser = duration_or_seconds)]
+    timeout: Option<Duration>,
+}
+
+/// Runs the command. Waits until the cluster is ready, unless only some agents are started.
+pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+    let start = Instant::now();
+    let selected = context.selection(&args.names, args.by_option.cluster.as_ref())?;
+    let mut cluster = context.open_complete(&selected.cluster).await?;
+    let agents = cluster.named_with_companions(&selected.agents)?;
+    // The lock fails if a scenario is running: its faults must stay.
+    let _lock = context.root().lock_if_possible(&selected.cluster)?;
+    let (running, mut started) = by_state(&cluster, agents.clone()).await?;
+    leftovers::undo(&cluster, UndoScope::ToStart(&agents)).await?;
+    let silent = cluster.start_agents(&agents).await?;
+    if args.add_client {
+        started.push(cluster.add_client().await.map_err(Failure::environment)?);
+        cluster = context.open_complete(&selected.cluster).await?;
+    }
+    if selected.agents.is_empty() {
+        leftovers::undo(&cluster, UndoScope::All).await?;
+        let view = View::new();
+        let timeout = args
+            .timeout
+            .unwrap_or_else(|| cluster.engine_info().slowness.allowed(TIMEOUT));
+        cluster.wait_ready(timeout, view.progress()).await?;
+    } else {
+        leftovers::warn(cluster.folder());
+    }
+    match context.format {
+        Format::Json => output::json(&serde_json::json!({
+            "started": started,
+            "ran_already": running,
+            "no_answer_yet": silent,
+            "after_ms": start.elapsed().as_millis(),
+        })),
+        Format::Text => {
+            if !started.is_empty() {
+                output::line(&format!(
+                    "started {} of cluster `{}` in {:.1} s",
+                    lists::agents(&started),
+                    selected.cluster,
+                    start.elapsed().as_secs_f64()
+                ));
+            }
+            if !running.is_empty() {
+                let (agents, name) = (lists::agents(&running), &selected.cluster);
+                output::line(&format!("already running in cluster `{name}`: {agents}"));
+            }
+            for agent in &silent {
+                output::line(&format!(
+                    "  {} is running but does not answer yet: rehearse logs {} {agent}",
+                    cluster.called(agent),
+                    selected.cluster
+                ));
+            }
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Returns the running agents, and the others.
+async fn by_state(
+    cluster: &DockerCluster,
+    agents: Vec<AgentName>,
+) -> Result<(Vec<AgentName>, Vec<AgentName>), Failure> {
+    let (mut running, mut others) = (Vec::new(), Vec::new());
+    for agent in agents {
+        match cluster.state(&agent).await.map_err(Failure::environment)? {
+            AgentState::Running => running.push(agent),
+            _ => others.push(agent),
+        }
+    }
+    Ok((running, others))
+}

@@ -1,0 +1,426 @@
+//! `rehearse status`: shows what `nomad server members` and `nomad node status` would show, and more.
+
+use std::collections::BTreeMap;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use nomad_harness::companion::{Companion, Product};
+use nomad_harness::failure::Failure;
+use nomad_harness::nomad::types::{AutopilotHealth, Members, NodeStub, RaftConfiguration};
+use nomad_harness::nomad::{Api, ApiError, Query};
+use nomad_harness::spec::Role;
+use nomad_harness::target::docker::DockerCluster;
+use nomad_harness::target::{AgentState, Target as _};
+use serde::Serialize;
+
+use crate::context::Context;
+use crate::options::names;
+use crate::print::lists::{JobStub, jobs_table};
+use crate::print::output::{self, Format};
+
+/// How long a request may take. Nomad delays some replies by 5 s while there is no leader.
+const ANSWER_MAX: Duration = Duration::from_secs(7);
+
+/// Show a cluster: agents, servers, nodes, jobs.
+#[derive(clap::Args)]
+pub struct Args {
+    /// The cluster.
+    #[arg(default_value = names::default_cluster())]
+    name: String,
+    #[command(flatten)]
+    by_option: names::ByOption,
+}
+
+/// What is printed. The field names are part of the JSON output.
+#[derive(Serialize)]
+struct Status {
+    name: String,
+    engine: nomad_harness::target::EngineInfo,
+    agents: Vec<AgentRow>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    companions: Vec<CompanionRow>,
+    /// The state as a server of the (first) region reports it. `None` if no server answers.
+    nomad: Option<Nomad>,
+    /// The same for each further region.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    regions: BTreeMap<String, Option<Nomad>>,
+}
+
+#[derive(Serialize)]
+struct AgentRow {
+    #[serde(flatten)]
+    info: nomad_harness::target::AgentInfo,
+    process: AgentState,
+}
+
+#[derive(Serialize)]
+struct CompanionRow {
+    #[serde(flatten)]
+    info: Companion,
+    process: AgentState,
+    /// For example `leader` or `sealed`.
+    state: &'static str,
+}
+
+impl CompanionRow {
+    fn cells(&self) -> Vec<String> {
+        vec![
+            self.info.name.to_string(),
+            process_text(&self.process),
+            self.info.version.to_string(),
+            self.state.to_owned(),
+            self.info.api_addr(),
+        ]
+    }
+}
+
+async fn companions(cluster: &DockerCluster) -> Result<Vec<CompanionRow>, Failure> {
+    let rows = cluster.companions().into_iter().map(|info| async {
+        let process = cluster
+            .state(&info.name)
+            .await
+            .map_err(Failure::environment)?;
+        let state = match process {
+            AgentState::Running => state_of(&info).await.unwrap_or("no answer"),
+            _ => "",
+        };
+        Ok(CompanionRow {
+            info,
+            process,
+            state,
+        })
+    });
+    futures::future::try_join_all(rows).await
+}
+
+async fn state_of(companion: &Companion) -> Result<&'static str, ApiError> {
+    Ok(match companion.product {
+        Product::Vault if companion.get("sys/seal-status").await?["sealed"] == true => "sealed",
+        Product::Vault => "unsealed",
+        Product::Consul => match companion
+            .get("status/leader")
+            .await?
+            .as_str()
+            .and_then(|at| at.split_once(':'))
+        {
+            None => "no leader",
+            Some((address, _)) if address == companion.address.to_string() => "leader",
+            Some(_) if companion.is_server => "follower",
+            Some(_) => "client",
+        },
+    })
+}
+
+/// The state of a region, as one server reports it.
+#[derive(Serialize)]
+struct Nomad {
+    /// The server that was asked.
+    asked: String,
+    /// The error, if some requests failed.
+    trouble: Option<String>,
+    leader: Option<String>,
+    members: Members,
+    raft: Option<RaftConfiguration>,
+    autopilot: Option<AutopilotHealth>,
+    nodes: Vec<NodeStub>,
+    jobs: Vec<JobStub>,
+}
+
+/// Runs the command. Succeeds even if the cluster has problems, which are printed.
+pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+    let name = context.cluster_name(&args.name, args.by_option.cluster.as_ref())?;
+    let name = context.or_only_cluster(name);
+    let broken = context.check_complete(&name).await.err();
+    let cluster = match (context.open(&name).await, broken.is_some()) {
+        (Err(_), true) => return Err(broken.expect("there is an error")),
+        (opened, _) => opened?,
+    };
+    let mut agents = Vec::new();
+    for info in cluster.agents() {
+        let process = cluster
+            .state(&info.name)
+            .await
+            .map_err(Failure::environment)?;
+        agents.push(AgentRow {
+            info: info.clone(),
+            process,
+        });
+    }
+    let mut regions = BTreeMap::new();
+    for region in &cluster.record().spec.further_regions {
+        let state = query_region(&cluster, &agents, Some(region)).await;
+        regions.insert(region.clone(), state);
+    }
+    let status = Status {
+        name,
+        engine: cluster.engine().clone(),
+        companions: companions(&cluster).await?,
+        nomad: query_region(&cluster, &agents, None).await,
+        regions,
+        agents,
+    };
+    match context.format {
+        Format::Json => output::json(&status),
+        Format::Text => output::text(&status.text()),
+    }
+    if let Some(broken) = broken {
+        output::failure(&broken);
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Asks the running servers of a region, one after the other, until one knows a leader and answers all requests.
+/// Otherwise returns the first answer. A server that has just started may refuse the token because it does not have
+/// it yet.
+async fn query_region(
+    cluster: &DockerCluster,
+    agents: &[AgentRow],
+    region: Option<&str>,
+) -> Option<Nomad> {
+    let servers = agents.iter().filter(|agent| {
+        agent.info.role == Role::Server
+            && agent.info.region.as_deref() == region
+            && agent.process == AgentState::Running
+    });
+    let mut first = None;
+    for server in servers {
+        let api = cluster.api(&server.info.name).stale().timeout(ANSWER_MAX);
+        match query(server.info.name.as_str(), &api).await {
+            Ok(nomad) if nomad.leader.is_some() && nomad.trouble.is_none() => return Some(nomad),
+            Ok(nomad) => first = first.or(Some(nomad)),
+            Err(_) => {}
+        }
+    }
+    first
+}
+
+async fn query(name: &str, api: &Api) -> Result<Nomad, ApiError> {
+    let query = Query::default();
+    let jobs = api.get::<Vec<JobStub>>("jobs", &query);
+    let (leader, members, raft, autopilot, nodes, jobs) = futures::join!(
+        api.leader(),
+        api.members(),
+        api.raft_configuration(),
+        api.autopilot_health(),
+        api.nodes(),
+        jobs
+    );
+    // A server without a leader or without the token still answers some requests.
+    let mut trouble = None;
+    if let Err(error) = &nodes {
+        trouble = Some(error.to_string());
+    }
+    let leader = match (leader, &members) {
+        (Err(error), Err(_)) => return Err(error),
+        (leader, _) => leader.ok().flatten(),
+    };
+    Ok(Nomad {
+        asked: name.to_owned(),
+        trouble,
+        leader,
+        members: members.unwrap_or_default(),
+        raft: raft.ok(),
+        autopilot: autopilot.ok(),
+        nodes: nodes.unwrap_or_default(),
+        jobs: jobs.map(|reply| reply.value).unwrap_or_default(),
+    })
+}
+
+impl Status {
+    fn text(&self) -> String {
+        let head = format!("cluster `{}`: {}", self.name, self.engine.label());
+        let mut parts = vec![output::sentence(&head)];
+        let rows: Vec<Vec<String>> = self.agents.iter().map(AgentRow::cells).collect();
+        parts.push(output::table(
+            &["Agent", "Process", "Arch", "Address", "API"],
+            &rows,
+        ));
+        let rows: Vec<Vec<String>> = self.companions.iter().map(CompanionRow::cells).collect();
+        if !rows.is_empty() {
+            parts.push(output::table(
+                &["Beside Nomad", "Process", "Version", "State", "API"],
+                &rows,
+            ));
+        }
+        if self
+            .agents
+            .iter()
+            .any(|row| matches!(row.process, AgentState::Exited { code: 1, .. }))
+        {
+            parts.push(
+                "exited (1): Nomad's exit code after `rehearse stop`, and after an error"
+                    .to_owned(),
+            );
+        }
+        match &self.nomad {
+            None => parts.push("no server answers".to_owned()),
+            Some(nomad) => parts.extend(nomad.text(&self.agents)),
+        }
+        for (region, nomad) in &self.regions {
+            match nomad {
+                None => parts.push(format!("no server of region `{region}` answers")),
+                Some(nomad) => parts.extend(nomad.text(&self.agents)),
+            }
+        }
+        parts.join("\n\n")
+    }
+}
+
+fn process_text(process: &AgentState) -> String {
+    match process {
+        AgentState::Running => "running".to_owned(),
+        AgentState::Paused => "paused".to_owned(),
+        AgentState::Exited {
+            oom_killed: true, ..
+        } => "out of memory".to_owned(),
+        AgentState::Exited { code, .. } => format!("exited ({code})"),
+        AgentState::Gone => "gone".to_owned(),
+    }
+}
+
+impl AgentRow {
+    fn cells(&self) -> Vec<String> {
+        vec![
+            self.info.name.to_string(),
+            process_text(&self.process),
+            self.info.platform(),
+            self.info.address.to_string(),
+            self.info.api_addr.clone(),
+        ]
+    }
+}
+
+impl Nomad {
+    fn text(&self, agents: &[AgentRow]) -> Vec<String> {
+        let mut parts = vec![output::sentence(&self.summary())];
+        if let Some(trouble) = &self.trouble {
+            let text = format!("some information is missing: {trouble}");
+            parts.push(output::sentence(&text));
+        }
+        let rows: Vec<Vec<String>> = self.members.own().map(|m| self.member(m)).collect();
+        let head = [
+            "Server",
+            "Gossip",
+            "Raft",
+            "Healthy",
+            "Build",
+            "Datacenter",
+            "Region",
+        ];
+        parts.push(output::table(&head, &rows));
+        let rows: Vec<Vec<String>> = self
+            .nodes
+            .iter()
+            .map(|node| node_cells(node, agents))
+            .collect();
+        if !rows.is_empty() {
+            let head = [
+                "Node",
+                "ID",
+                "Status",
+                "Eligibility",
+                "Drain",
+                "Drivers",
+                "Datacenter",
+            ];
+            parts.push(output::table(&head, &rows));
+        }
+        if !self.jobs.is_empty() {
+            parts.push(jobs_table(&self.jobs));
+        }
+        parts
+    }
+
+    fn summary(&self) -> String {
+        let leader = match &self.leader {
+            None => "no leader".to_owned(),
+            Some(address) => {
+                let host = address.split(':').next().unwrap_or(address);
+                let member = self.members.members.iter().find(|m| m.addr == host);
+                format!("leader {}", member.map_or(address, |member| &member.name))
+            }
+        };
+        let voters = self.raft.as_ref().map_or(0, |raft| {
+            raft.servers.iter().filter(|server| server.voter).count()
+        });
+        let autopilot = match &self.autopilot {
+            Some(health) if health.healthy => match health.failure_tolerance {
+                1 => "healthy, tolerates 1 failure".to_owned(),
+                n => format!("healthy, tolerates {n} failures"),
+            },
+            Some(_) => "not healthy".to_owned(),
+            None => "unknown".to_owned(),
+        };
+        let plural = if voters == 1 { "" } else { "s" };
+        format!(
+            "{leader}; {voters} voter{plural}; autopilot: {autopilot} (reported by {})",
+            self.asked
+        )
+    }
+
+    fn member(&self, member: &nomad_harness::nomad::types::Member) -> Vec<String> {
+        let tag = |key: &str| member.tags.get(key).cloned().unwrap_or_default();
+        let raft = self.raft.as_ref().and_then(|raft| {
+            raft.servers
+                .iter()
+                .find(|server| server.address.split(':').next() == Some(member.addr.as_str()))
+        });
+        let role = match raft {
+            None => "not a peer",
+            Some(peer) if peer.leader => "leader",
+            Some(peer) if peer.voter => "follower",
+            Some(_) => "non-voter",
+        };
+        let healthy = self.autopilot.as_ref().and_then(|health| {
+            health
+                .servers
+                .iter()
+                .find(|server| server.name == member.name)
+        });
+        vec![
+            member.name.clone(),
+            member.status.clone(),
+            role.to_owned(),
+            healthy
+                .map_or("unknown", |s| if s.healthy { "yes" } else { "no" })
+                .to_owned(),
+            tag("build"),
+            tag("dc"),
+            tag("region"),
+        ]
+    }
+}
+
+fn node_cells(node: &NodeStub, agents: &[AgentRow]) -> Vec<String> {
+    // Nomad notices a stopped agent only when its heartbeats have been missing for some time.
+    let agent = agents
+        .iter()
+        .find(|agent| agent.info.name.as_str() == node.name);
+    let is_stopped = agent.is_some_and(|agent| agent.process != AgentState::Running);
+    let status = if is_stopped && node.status == "ready" {
+        "ready (agent is not running)".to_owned()
+    } else {
+        node.status.clone()
+    };
+    let drivers: Vec<String> = node
+        .drivers
+        .iter()
+        .filter(|(_, driver)| driver.detected)
+        .map(|(name, driver)| {
+            if driver.healthy {
+                name.clone()
+            } else {
+                format!("{name} (unhealthy)")
+            }
+        })
+        .collect();
+    vec![
+        node.name.clone(),
+        node.id.chars().take(8).collect(),
+        status,
+        node.scheduling_eligibility.clone(),
+        node.drain.to_string(),
+        drivers.join(", "),
+        node.datacenter.clone(),
+    ]
+}

@@ -1,0 +1,233 @@
+//! `rehearse up`.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::time::{Duration, Instant};
+
+use clap::builder::FalseyValueParser;
+use nomad_harness::boot::from_terraform::Coverage;
+use nomad_harness::failure::Failure;
+use nomad_harness::jobs::{self, Outcome};
+use nomad_harness::runs::differences;
+use nomad_harness::spec::{Adoption, Role};
+use nomad_harness::target::docker::{ClusterRequest, DockerCluster};
+use nomad_harness::target::{AgentInfo, EngineInfo, Target as _};
+use nomad_harness::up;
+use serde::Serialize;
+
+use crate::context::Context;
+use crate::options::cluster::ClusterArgs;
+use crate::options::engines::{self, TargetArgs};
+use crate::options::from::BootArgs;
+use crate::options::jobs::JobArgs;
+use crate::options::names;
+use crate::options::upgrade::{check_region, read_snapshot};
+use crate::print::output::{self, Format};
+use crate::print::terminal::strict_exit;
+
+/// Start a secured cluster, and wait until it is ready.
+#[derive(clap::Args)]
+pub struct Args {
+    /// The cluster's name.
+    #[arg(default_value = names::default_cluster())]
+    name: String,
+    #[command(flatten)]
+    target: TargetArgs,
+    #[command(flatten)]
+    cluster: ClusterArgs,
+    /// Boot the machines of a Terraform configuration for AWS, and tell whether they form a cluster.
+    /// If they do, start a secured cluster with their settings.
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["servers", "clients", "server_arch", "client_arch", "agent_arch", "region", "datacenter"])]
+    from: Option<PathBuf>,
+    /// Start only servers, with the state in this file of `nomad operator snapshot save`. None of its tasks runs.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["from", "clients", "consul", "consul_binary", "consul_version", "vault", "vault_binary", "vault_version"])]
+    snapshot: Option<PathBuf>,
+    #[command(flatten)]
+    boot: BootArgs,
+    #[command(flatten)]
+    jobs: JobArgs,
+    /// If the cluster does not come up, keep its containers, to look at their logs.
+    #[arg(long)]
+    keep: bool,
+    /// Exit with 31 if the agents are simulated, a job needs an assumption, or `--from` may not come up on AWS.
+    #[arg(long, value_parser = FalseyValueParser::new())]
+    strict: bool,
+    /// Print each setting that differs from the configuration of `--from`, and each change to a job.
+    #[arg(long, hide_short_help = true, value_parser = FalseyValueParser::new())]
+    verbose: bool,
+}
+
+impl Args {
+    fn request(&self, context: &Context) -> Result<ClusterRequest, Failure> {
+        let mut request = self.cluster.request()?;
+        request.spec.name.clone_from(&self.name);
+        request.runtime = engines::runtime(self.target.target)?;
+        request.options.keep = self.keep;
+        if let Some(path) = &self.snapshot {
+            let snapshot = read_snapshot(path)?;
+            check_region(&request, &snapshot, context)?;
+            request.restore(snapshot);
+        }
+        Ok(request)
+    }
+}
+
+/// What `--format json` prints.
+#[derive(Serialize)]
+struct Up<'a> {
+    name: &'a str,
+    engine: &'a EngineInfo,
+    ready_after_ms: u128,
+    subnet: String,
+    agents: &'a [AgentInfo],
+    folder: String,
+    env: BTreeMap<&'static str, String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    adoption: Option<&'a Adoption>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    coverage: Option<&'a Coverage>,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    jobs: &'a [Outcome],
+}
+
+/// Runs the command.
+pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+    let start = Instant::now();
+    let request = args.request(context)?;
+    let terraform = args
+        .from
+        .as_ref()
+        .map(|dir| args.boot.terraform(dir))
+        .transpose()?;
+    let mut jobs = args.jobs.read()?;
+    jobs.files.check_for(&request, &[]).await?;
+    let started = up::start(
+        request,
+        terraform.as_ref(),
+        Some(&jobs.files),
+        &context.host(),
+    )
+    .await?;
+    let ready_after = start.elapsed();
+    let jobs = jobs.start(&started.cluster, &output::progress).await?;
+    report(
+        &started.cluster,
+        ready_after,
+        &jobs,
+        started.coverage.as_ref(),
+        args.verbose,
+        context.format,
+    );
+    let mut weaknesses = Vec::from_iter(started.weakness());
+    if jobs.iter().any(|job| !job.assumptions.is_empty()) {
+        weaknesses.push(jobs::ASSUMED.to_owned());
+    }
+    Ok(strict_exit(
+        jobs::exit_code(&jobs),
+        &weaknesses,
+        args.strict,
+    ))
+}
+
+fn report(
+    cluster: &DockerCluster,
+    after: Duration,
+    jobs: &[Outcome],
+    coverage: Option<&Coverage>,
+    verbose: bool,
+    format: Format,
+) {
+    let variables = nomad_harness::runs::nomad_variables(cluster, &cluster.agents()[0]);
+    if format == Format::Json {
+        output::json(&Up {
+            name: cluster.name(),
+            engine: cluster.engine(),
+            ready_after_ms: after.as_millis(),
+            subnet: cluster.record().subnet.to_string(),
+            agents: cluster.agents(),
+            folder: cluster.folder().path().display().to_string(),
+            env: variables,
+            adoption: cluster.record().spec.adoption.as_ref(),
+            coverage,
+            jobs,
+        });
+        return;
+    }
+    let from = cluster.record().spec.adoption.as_ref().zip(coverage);
+    if let Some((adoption, coverage)) = from {
+        output::lines(&differences::text(adoption, coverage, verbose));
+    }
+    if cluster.has_snapshot() {
+        output::line(nomad_harness::target::docker::snapshot::NOTE);
+    }
+    for job in jobs {
+        output::lines(&job.text(verbose));
+    }
+    let name = cluster.name();
+    let argument = if name == names::default_cluster() {
+        String::new()
+    } else {
+        format!(" {name}")
+    };
+    let after = format!("after {:.1} s", after.as_secs_f64());
+    let state = match coverage {
+        Some(coverage) if coverage.own_agents == 0 => {
+            format!("started {after}, but without your configuration")
+        }
+        Some(coverage) if coverage.problem.is_some() => {
+            format!("started {after}, but may not come up on AWS")
+        }
+        _ => format!("is ready {after}"),
+    };
+    output::text(&format!(
+        "cluster `{name}` {state}: {}, {}, {}{}\n  \
+         eval \"$(rehearse env{argument})\"    # then nomad, curl and Terraform use it\n  \
+         rehearse status{argument}\n  \
+         rehearse down{argument}",
+        counted(cluster, Role::Server),
+        counted(cluster, Role::Client),
+        regions(cluster),
+        cluster.engine().label()
+            + &cluster
+                .companions_label()
+                .map(|label| format!(", {label}"))
+                .unwrap_or_default(),
+    ));
+    if let Some(coverage) = coverage {
+        output::lines(&differences::tested(coverage));
+    }
+}
+
+/// Lists the regions, if there are several.
+fn regions(cluster: &DockerCluster) -> String {
+    match cluster.regions().as_slice() {
+        [_] => String::new(),
+        several => format!("regions {}, ", several.join(", ")),
+    }
+}
+
+/// Returns the number of agents of a role and their platform, e.g. `3 servers on s390x (emulated)`.
+fn counted(cluster: &DockerCluster, role: Role) -> String {
+    let mut platforms: BTreeMap<String, usize> = BTreeMap::new();
+    for agent in cluster.agents().iter().filter(|agent| agent.role == role) {
+        *platforms.entry(agent.platform()).or_default() += 1;
+    }
+    if platforms.is_empty() {
+        let adoption = cluster.record().spec.adoption.iter();
+        let mut agents = adoption.flat_map(|adoption| &adoption.agents);
+        return if role == Role::Client && agents.any(|agent| agent.is_client) {
+            "each is also a client".to_owned()
+        } else {
+            format!("no {role}s")
+        };
+    }
+    let mut texts = Vec::new();
+    for (platform, count) in platforms {
+        texts.push(match count {
+            1 => format!("1 {role} on {platform}"),
+            _ => format!("{count} {role}s on {platform}"),
+        });
+    }
+    texts.join(", ")
+}

@@ -1,0 +1,120 @@
+//! Chooses where clusters run on this machine: in containers, or as plain processes.
+
+use std::sync::Arc;
+
+use clap::ArgMatches;
+use clap::parser::ValueSource;
+use nomad_harness::docker::{self, DockerEngine};
+use nomad_harness::failure::Failure;
+use nomad_harness::process::{self, Processes, Runtime};
+use nomad_harness::target::docker::FolderError;
+
+use crate::context::Context;
+use crate::live::Where;
+use crate::print::output;
+
+/// The option that chooses where a new cluster runs.
+#[derive(clap::Args)]
+pub struct TargetArgs {
+    /// Where the cluster runs: in containers, or as processes of this machine [default: docker; process if
+    /// there is no Docker engine]
+    // `aws` is accepted, because `rehearse.hcl` may set it for other commands.
+    #[arg(
+        long,
+        value_enum,
+        hide_possible_values = true,
+        value_name = "docker|process"
+    )]
+    pub target: Option<Where>,
+}
+
+/// Commands that create clusters, only on this machine.
+const LOCAL: [&str; 4] = ["up", "soak", "conformance", "tour"];
+
+/// Refuses `--target aws` if it was typed for a command that does not support it. In `rehearse.hcl` it is allowed,
+/// because it may be for other commands.
+pub fn check_typed(matches: &ArgMatches) -> Result<(), Failure> {
+    let Some((name, matches)) = matches
+        .subcommand()
+        .filter(|(name, _)| LOCAL.contains(name))
+    else {
+        return Ok(());
+    };
+    let typed = matches.value_source("target") == Some(ValueSource::CommandLine);
+    if !typed
+        || !matches
+            .get_one("target")
+            .copied()
+            .is_some_and(Where::is_live)
+    {
+        return Ok(());
+    }
+    let problem =
+        format!("`{name}` starts clusters on this machine: `--target` takes `docker` or `process`");
+    Err(Failure::input(problem)
+        .hint("rehearse run --target aws --attach FILE    # a cluster that Terraform made"))
+}
+
+impl TargetArgs {
+    /// Returns the option as arguments for another command. Empty if it was not given.
+    pub fn arguments(&self) -> Vec<String> {
+        let value = match self.target {
+            Some(Where::Docker) => "docker",
+            Some(Where::Process) => "process",
+            Some(Where::Aws | Where::Nomad) | None => return Vec::new(),
+        };
+        vec!["--target".to_owned(), value.to_owned()]
+    }
+}
+
+/// Returns where the user wants new clusters to run.
+pub fn runtime(target: Option<Where>) -> Result<Option<Runtime>, Failure> {
+    match target {
+        Some(Where::Process) if !Processes::is_supported() => {
+            Err(Failure::input("`--target process` needs Linux").hint("rehearse up    # on Docker"))
+        }
+        Some(Where::Process) => Ok(Some(Runtime::Processes)),
+        Some(Where::Docker) => Ok(Some(Runtime::Docker)),
+        Some(Where::Aws | Where::Nomad) | None => Ok(None),
+    }
+}
+
+impl Context {
+    /// Returns the engine of an existing cluster.
+    pub async fn engine_of(&self, name: &str) -> Result<Arc<dyn DockerEngine>, Failure> {
+        match self.root().cluster(name).read() {
+            Ok(record) if record.docker == process::ID => Ok(self.processes()),
+            Err(FolderError::Absent { .. }) => {
+                // The folder may be missing although processes of the cluster are still running.
+                let processes = Arc::new(Processes::new(&self.environment));
+                let of_cluster = [(docker::labels::CLUSTER, Some(name))];
+                if processes.containers(&of_cluster).await?.is_empty() {
+                    Ok(self.docker().await?)
+                } else {
+                    Ok(processes)
+                }
+            }
+            _ => Ok(self.docker().await?),
+        }
+    }
+
+    /// Returns all engines on this machine. A missing Docker engine is an error only if the environment names one.
+    pub async fn engines(&self) -> Result<Vec<Arc<dyn DockerEngine>>, Failure> {
+        let mut engines = Vec::new();
+        match docker::connect(&self.environment).await {
+            Ok(docker) => engines.push(Arc::new(docker) as Arc<dyn DockerEngine>),
+            Err(error) if docker::is_named(&self.environment) || !Processes::is_supported() => {
+                return Err(error.into());
+            }
+            Err(error) => output::message(&format!("note: skipping clusters on Docker: {error}")),
+        }
+        if Processes::is_supported() {
+            engines.push(self.processes());
+        }
+        Ok(engines)
+    }
+
+    fn processes(&self) -> Arc<dyn DockerEngine> {
+        Arc::new(Processes::new(&self.environment))
+    }
+}

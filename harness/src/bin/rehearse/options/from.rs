@@ -1,0 +1,67 @@
+//! `--from` of `up` and `run`.
+
+use std::path::Path;
+
+use clap::builder::FalseyValueParser;
+use nomad_harness::engine::gateway::AllowedHost;
+use nomad_harness::failure::Failure;
+use nomad_harness::from::{BootSettings, Terraform};
+
+use crate::options::values::ValueArgs;
+
+/// The options that go with `--from`.
+#[derive(Default, clap::Args)]
+pub struct BootArgs {
+    /// Use the cluster that the configuration itself starts, with its own TLS and ACL settings.
+    #[arg(long, value_parser = FalseyValueParser::new())]
+    as_written: bool,
+    /// Run the user data on the machines' own distributions, with real cloud-init, packages and downloads.
+    #[arg(long, value_parser = FalseyValueParser::new())]
+    real_packages: bool,
+    /// Let the user data of `--real-packages` download from this host, or from a mirror in its place. May be repeated.
+    #[arg(long, value_name = "HOST[=URL]")]
+    allow_host: Vec<AllowedHost>,
+    /// Start the secured cluster even if the configuration does not boot as it is written.
+    #[arg(long, conflicts_with = "as_written", hide_short_help = true, value_parser = FalseyValueParser::new())]
+    allow_failed_boot: bool,
+    /// Image in which the machines' user data runs [default: one made from this machine's shell and
+    /// common programs].
+    #[arg(long, value_name = "REFERENCE")]
+    boot_image: Option<String>,
+    /// Leave out this machine, e.g. a bastion, by its name or address. May be repeated.
+    #[arg(long, value_name = "MACHINE")]
+    leave_out: Vec<String>,
+    /// Start the machines of this region, if the configuration has servers in several [default: the
+    /// authoritative region, or the one with most servers].
+    #[arg(long, value_name = "NAME")]
+    only_region: Option<String>,
+    /// Open all ports between agents, even those that the security groups close.
+    #[arg(long, value_parser = FalseyValueParser::new())]
+    open_ports: bool,
+    /// Let the agents find each other by fixed addresses, whatever their configuration says, instead
+    /// of simulating the AWS API for them.
+    #[arg(long, value_parser = FalseyValueParser::new())]
+    static_join: bool,
+    #[command(flatten)]
+    pub values: ValueArgs,
+}
+
+impl BootArgs {
+    pub fn terraform(&self, dir: &Path) -> Result<Terraform, Failure> {
+        Ok(Terraform::with(
+            dir,
+            BootSettings {
+                values: self.values.values()?,
+                as_written: self.as_written,
+                allow_failed_boot: self.allow_failed_boot,
+                boot_image: self.boot_image.clone(),
+                real_packages: self.real_packages,
+                allow_host: self.allow_host.clone(),
+                leave_out: self.leave_out.clone(),
+                only_region: self.only_region.clone(),
+                open_ports: self.open_ports,
+                static_join: self.static_join,
+            },
+        ))
+    }
+}

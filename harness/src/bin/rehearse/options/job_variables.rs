@@ -1,0 +1,119 @@
+//! Options that set the variables of a job, as for `nomad job run`.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use agent::jobspec::Values;
+use nomad_harness::adapt::Variables;
+use nomad_harness::failure::Failure;
+use nomad_harness::from::values::terraform_environment;
+use nomad_harness::jobs::launch::JobInputs;
+use nomad_harness::jobs::read_values;
+
+/// Options that set the variables of a job.
+#[derive(clap::Args)]
+pub struct VariableArgs {
+    /// Set a variable of the job. May be repeated. Overrides `--var-file`, which overrides
+    /// `NOMAD_VAR_NAME` in the environment.
+    #[arg(long = "var", value_name = "NAME=VALUE")]
+    vars: Vec<String>,
+    /// File with values of the job's variables. May be repeated; the last one wins.
+    #[arg(long, value_name = "FILE")]
+    var_file: Vec<PathBuf>,
+}
+
+impl VariableArgs {
+    /// Collects the values from options, files and the environment.
+    pub fn values(&self) -> Result<Values, Failure> {
+        values(&self.vars, &self.var_file)
+    }
+}
+
+/// Collects values from `NAME=VALUE` texts, files and the environment.
+pub fn values(vars: &[String], var_files: &[PathBuf]) -> Result<Values, Failure> {
+    let arguments = vars.iter().map(|text| match text.split_once('=') {
+        Some((name, value)) => Ok((name.trim().to_owned(), value.to_owned())),
+        None => Err(Failure::input(format!(
+            "`{text}` is not of the form `NAME=VALUE`"
+        ))),
+    });
+    read_values(arguments.collect::<Result<_, _>>()?, var_files)
+}
+
+/// Parses the clients of host volumes: `NAME=CLIENT,CLIENT`.
+fn volume_clients(texts: &[String]) -> Result<BTreeMap<String, Vec<String>>, Failure> {
+    let mut volumes = BTreeMap::new();
+    for (name, list) in crate::options::values::pairs(texts)? {
+        let clients = list.split(',').map(|client| client.trim().to_owned());
+        volumes.insert(name, clients.collect());
+    }
+    Ok(volumes)
+}
+
+/// Parses values of Nomad variables or of secrets: `PATH:KEY=VALUE`.
+pub fn values_by_path(option: &str, texts: &[String]) -> Result<Variables, Failure> {
+    let mut variables = Variables::new();
+    for text in texts {
+        let parts = text.split_once(':').and_then(|(path, rest)| {
+            let (key, value) = rest.split_once('=')?;
+            (!path.is_empty() && !key.is_empty()).then_some((path, key, value))
+        });
+        // Do not print the text: it may contain a secret.
+        let (path, key, value) = parts.ok_or_else(|| {
+            let path = text.split([':', '=']).next().unwrap_or_default();
+            Failure::input(format!(
+                "invalid `{option} {path}...`: expected `PATH:KEY=VALUE`"
+            ))
+        })?;
+        let items = variables.entry(path.to_owned()).or_default();
+        items.insert(key.to_owned(), value.to_owned());
+    }
+    Ok(variables)
+}
+
+/// Reads the options that all commands with jobs have.
+pub fn given(
+    nomad_vars: &[String],
+    host_volumes: &[String],
+    policies: &[String],
+    real_only: bool,
+) -> Result<JobInputs, Failure> {
+    let mut given = JobInputs {
+        no_stand_ins: real_only.then_some("`--real-only` allows no stand-ins"),
+        terraform_environment: terraform_environment(),
+        ..JobInputs::default()
+    };
+    given.production.variables = values_by_path("--nomad-var", nomad_vars)?;
+    given.production.volume_clients = volume_clients(host_volumes)?;
+    for text in policies {
+        let (job, file) = text.split_once('=').ok_or_else(|| {
+            Failure::input(format!(
+                "invalid `--acl-policy {text}`: expected `JOB=FILE`"
+            ))
+        })?;
+        given.add_policy(job, file.as_ref())?;
+    }
+    Ok(given)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_nomad_variable_has_a_path_and_keys() {
+        let texts = ["nomad/jobs/web:user=u", "nomad/jobs/web:password=a:b=c"].map(str::to_owned);
+        let read = values_by_path("--nomad-var", &texts).expect("both are right");
+        assert_eq!(read["nomad/jobs/web"]["password"], "a:b=c");
+        for wrong in ["nomad/jobs/web=hunter2", ":a=hunter2", "a:=hunter2"] {
+            let error = format!(
+                "{:?}",
+                values_by_path("--nomad-var", &[wrong.to_owned()]).expect_err(wrong)
+            );
+            assert!(
+                error.contains("PATH:KEY=VALUE") && !error.contains("hunter2"),
+                "{error}"
+            );
+        }
+    }
+}

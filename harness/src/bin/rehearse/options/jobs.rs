@@ -1,0 +1,147 @@
+//! The options that name the user's own jobs, for `up` and `run`.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use nomad_harness::failure::Failure;
+
+use nomad_harness::jobs::launch::JobInputs;
+use nomad_harness::jobs::{Files, Jobs, Watched};
+use nomad_harness::own_job::{Application, UserRequest};
+use nomad_harness::scenario::duration_or_seconds;
+
+use crate::options::job_variables;
+
+/// Options that name the user's own job files.
+#[derive(clap::Args)]
+struct FileArgs {
+    /// Run this job file, or those in this folder. May be repeated. It can also be a pattern such as
+    /// `jobs/*.nomad.hcl`, `-` for standard input, a Terraform folder with `nomad_job` resources, or the
+    /// folder of a Nomad Pack. What must be assumed about production is printed.
+    #[arg(long = "job", value_name = "PATTERN")]
+    job_files: Vec<String>,
+    /// Set a variable of the job files. May be repeated.
+    #[arg(long, requires = "job_files", value_name = "NAME=VALUE")]
+    job_var: Vec<String>,
+    /// File with values of the job files' variables. May be repeated.
+    #[arg(long, requires = "job_files", value_name = "FILE")]
+    job_var_file: Vec<PathBuf>,
+    /// Set a key of a Nomad variable that the jobs' templates or programs read. May be repeated.
+    /// If you set none, those that templates need are made up.
+    #[arg(long, requires = "job_files", value_name = "PATH:KEY=VALUE")]
+    nomad_var: Vec<String>,
+    /// The clients that have a host volume of the jobs, e.g. `data=client-1,client-2` or `data=all`. May be
+    /// repeated [default: one client].
+    #[arg(long, requires = "job_files", value_name = "NAME=CLIENTS")]
+    host_volume: Vec<String>,
+    /// Attach the ACL policy in this file to a job. May be repeated.
+    #[arg(long, requires = "job_files", value_name = "JOB=FILE")]
+    acl_policy: Vec<String>,
+    /// Confirm an assumption that no run can test, e.g. `namespace=shop`. The assumption names the value. May be
+    /// repeated.
+    #[arg(long, requires = "job_files", value_name = "FACT")]
+    fact: Vec<String>,
+    /// Refuse jobs that would need a stand-in.
+    #[arg(long, requires = "job_files")]
+    real_only: bool,
+}
+
+impl FileArgs {
+    fn given(&self) -> Result<JobInputs, Failure> {
+        let mut given = job_variables::given(
+            &self.nomad_var,
+            &self.host_volume,
+            &self.acl_policy,
+            self.real_only,
+        )?;
+        given.values = job_variables::values(&self.job_var, &self.job_var_file)?;
+        given.production.facts.clone_from(&self.fact);
+        Ok(given)
+    }
+}
+
+/// Options for the user's own jobs.
+#[derive(clap::Args)]
+pub struct JobArgs {
+    #[command(flatten)]
+    files: FileArgs,
+    /// How long to wait for each job, e.g. `90s` or `5m`, in addition to the time for which it must be
+    /// healthy according to its file.
+    #[arg(long, alias = "job-within", requires = "job_files", value_name = "TIME", default_value = "120s", value_parser = duration_or_seconds)]
+    job_timeout: Duration,
+}
+
+impl JobArgs {
+    /// Finds and reads the files.
+    pub fn read(&self) -> Result<Jobs, Failure> {
+        let files = Files::find(&self.files.job_files, self.files.given()?)?;
+        Ok(Jobs {
+            files,
+            within: self.job_timeout,
+        })
+    }
+}
+
+/// Options for jobs that scenarios watch.
+#[derive(clap::Args)]
+pub struct WatchArgs {
+    #[command(flatten)]
+    files: FileArgs,
+    /// The next version of the job, for scenarios that update it [default: the same job with another
+    /// `meta`].
+    #[arg(long, requires = "job_files", value_name = "FILE")]
+    new_version: Option<PathBuf>,
+    /// Send this request during the fault, e.g. `http://web/orders`. The host is a service of your jobs, which may be
+    /// your proxy. A status of 400 or more is a failure. May be repeated [default: the jobs' health checks].
+    #[arg(long, requires = "job_files", value_name = "URL")]
+    request: Vec<String>,
+    /// A header of these requests, e.g. `Host: shop.test`. May be repeated.
+    #[arg(long, requires = "request", value_name = "NAME: VALUE")]
+    request_header: Vec<String>,
+    /// A text that each answer to these requests must contain.
+    #[arg(long, requires = "request", value_name = "TEXT")]
+    request_expect: Option<String>,
+    /// Run your own test before the fault and after the healing. It gets `NOMAD_*`, `REHEARSE_SERVICE_NAME` with the
+    /// address of each service, and `REHEARSE_PHASE` (`before` or `after`). The run fails unless it exits with 0.
+    #[arg(long, requires = "job_files", value_name = "COMMAND", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    check: Option<String>,
+    /// The job whose node gets the fault, or that is rolled out [default: the node of the first job; a rollout of all].
+    #[arg(long, requires = "job_files", value_name = "JOB")]
+    aim: Option<String>,
+}
+
+impl WatchArgs {
+    pub fn has_jobs(&self) -> bool {
+        !self.files.job_files.is_empty()
+    }
+
+    /// Finds the jobs, if any were named.
+    pub fn read(&self, existing_cluster: bool) -> Result<Option<Watched>, Failure> {
+        let names = &self.files.job_files;
+        if names.is_empty() {
+            return Ok(None);
+        }
+        let mut requests = Vec::new();
+        for url in &self.request {
+            let request =
+                UserRequest::parse(url, &self.request_header, self.request_expect.as_deref())
+                    .map_err(|why| Failure::input(format!("`--request {url}`: {why}")))?;
+            requests.push(request);
+        }
+        let tests = Application {
+            requests,
+            check: self.check.clone(),
+            aim: self.aim.clone(),
+            ..Application::default()
+        };
+        let new_version = self.new_version.as_deref();
+        Watched::find(
+            names,
+            self.files.given()?,
+            new_version,
+            tests,
+            existing_cluster,
+        )
+        .map(Some)
+    }
+}

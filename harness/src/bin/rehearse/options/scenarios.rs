@@ -1,0 +1,66 @@
+//! The arguments that name scenarios.
+
+use std::collections::BTreeMap;
+
+use nomad_harness::failure::Failure;
+use nomad_harness::runs::Selection;
+use nomad_harness::scenario::Scenario;
+use nomad_harness::terraform::VariableOption;
+
+use super::values::variable;
+
+/// Options that select scenarios and set their variables.
+#[derive(Default, clap::Args)]
+pub struct Which {
+    /// Names, patterns such as `'leader-*'`, files or folders, `app` to test your jobs, `outages` for real outages,
+    /// or `bugs` for Nomad's known bugs [default: all but the bugs].
+    #[arg(value_name = "PATTERN")]
+    patterns: Vec<String>,
+    /// Set a variable of the scenarios. May be repeated.
+    #[arg(long = "var", value_name = "NAME=VALUE", value_parser = variable)]
+    vars: Vec<VariableOption>,
+}
+
+impl Which {
+    fn values(&self) -> BTreeMap<String, String> {
+        let pairs = self.vars.iter().filter_map(|option| match option {
+            VariableOption::Var(name, value) => Some((name.clone(), value.clone())),
+            VariableOption::File(_) => None,
+        });
+        pairs.collect()
+    }
+
+    /// Returns whether all scenarios are selected, because none was named.
+    pub fn is_all(&self) -> bool {
+        self.patterns.is_empty()
+    }
+
+    /// Finds and reads the scenarios. Reports all problems at once.
+    pub fn read(&self) -> Result<Vec<Scenario>, Failure> {
+        let named = self.selection(false).read(&[])?.into_iter();
+        Ok(named.map(|(_, scenario)| scenario).collect())
+    }
+
+    pub fn selection(&self, has_jobs: bool) -> Selection {
+        Selection {
+            has_jobs,
+            patterns: self.patterns.clone(),
+            values: self.values(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_value_for_an_unknown_variable_is_refused() {
+        let which = Which {
+            patterns: vec!["leader-failover".to_owned()],
+            vars: vec![VariableOption::Var("writs".to_owned(), "1".to_owned())],
+        };
+        assert!(which.read().is_err());
+        assert!(variable("writes").is_err());
+    }
+}

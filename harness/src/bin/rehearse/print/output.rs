@@ -1,0 +1,400 @@
+//! Prints data on standard output, as text or JSON, and messages on standard error.
+//!
+//! Text that comes from users' files, clusters or AWS is escaped. [`line()`], [`message`] and [`table`] escape it
+//! themselves, line breaks included. Callers of [`text`] must pass each line through `escape::line` first, so that a
+//! name with a line break cannot start a new line.
+
+use std::fs::File;
+use std::io::{ErrorKind, IsTerminal as _, Write as _};
+use std::os::fd::AsFd as _;
+use std::process::ExitCode;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{LazyLock, OnceLock};
+use std::time::Duration;
+
+use clap::ValueEnum;
+use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
+use nomad_harness::escape;
+use nomad_harness::failure::Failure;
+use serde::Serialize;
+
+use crate::print::paint;
+
+/// Output format.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Format {
+    /// For people.
+    Text,
+    /// For programs.
+    Json,
+}
+
+/// The first error while writing to standard output.
+static WRITE_ERROR: OnceLock<std::io::Error> = OnceLock::new();
+
+/// Returns the first error while writing to standard output, e.g. a full disk.
+pub fn write_error() -> Option<&'static std::io::Error> {
+    WRITE_ERROR.get()
+}
+
+/// Prints lines of text. A closed pipe, as after `| head`, is not an error.
+pub fn text(text: &str) {
+    print(&paint::out(escape::lines(text)));
+}
+
+/// Prints one line. Line breaks in the text are escaped.
+pub fn line(text: &str) {
+    print(&paint::out(escape::line(text)));
+}
+
+fn print(text: &str) {
+    let mut out = std::io::stdout().lock();
+    keep_error(writeln!(out, "{text}").and_then(|()| out.flush()));
+}
+
+/// Prints the content of a file or log. It is printed unchanged into a file or pipe, and escaped if a terminal or the
+/// log of a CI build shows it. Returns false if the pipe was closed.
+pub fn document(text: &str) -> bool {
+    if is_shown_to_people() {
+        bytes(escape::lines(text).as_bytes())
+    } else {
+        bytes(text.as_bytes())
+    }
+}
+
+/// Returns whether standard output is a terminal or, in a CI build, the pipe to its log.
+fn is_shown_to_people() -> bool {
+    let out = std::io::stdout();
+    out.is_terminal() || (std::env::var_os("CI").is_some() && !is_file(&out))
+}
+
+fn is_file(out: &std::io::Stdout) -> bool {
+    let file = out.as_fd().try_clone_to_owned().map(File::from);
+    file.and_then(|file| file.metadata())
+        .is_ok_and(|data| data.is_file())
+}
+
+/// Keeps the first write error. Closed pipes do not count.
+fn keep_error(printed: std::io::Result<()>) {
+    if let Err(error) = printed
+        && error.kind() != ErrorKind::BrokenPipe
+    {
+        let _already_set = WRITE_ERROR.set(error);
+    }
+}
+
+/// Prints one line on standard error. Write errors are ignored: `eprintln!` would panic when the pipe is closed,
+/// and leave a cluster running.
+pub fn message(line: &str) {
+    print_message(&paint::err(escape::line(line)));
+}
+
+fn print_message(text: &str) {
+    let _ignored = LIVE_LINES.suspend(|| writeln!(std::io::stderr().lock(), "{text}"));
+}
+
+/// The lines that change at the bottom of a terminal. Messages are printed above them.
+static LIVE_LINES: LazyLock<MultiProgress> = LazyLock::new(MultiProgress::new);
+
+/// How often the spinner of a live line moves.
+const TICK: Duration = Duration::from_millis(100);
+
+/// Adds a line that changes, and disappears when it is dropped. Returns `None` with `--quiet`, or if standard error is
+/// not a terminal.
+pub fn live_line() -> Option<ProgressBar> {
+    if is_quiet() || LIVE_LINES.is_hidden() {
+        return None;
+    }
+    let style = ProgressStyle::with_template("{spinner} {wide_msg}");
+    let line = LIVE_LINES.add(ProgressBar::new_spinner());
+    line.set_style(style.expect("the template is a constant"));
+    line.enable_steady_tick(TICK);
+    Some(line)
+}
+
+/// Whether `--quiet` was given.
+static QUIET: AtomicBool = AtomicBool::new(false);
+
+/// Makes [`progress`] print nothing from now on.
+pub fn set_quiet() {
+    QUIET.store(true, Ordering::Relaxed);
+}
+
+/// Returns whether only results, warnings and errors are printed.
+pub fn is_quiet() -> bool {
+    QUIET.load(Ordering::Relaxed)
+}
+
+/// Like [`message`], but prints nothing with `--quiet`.
+pub fn progress(line: &str) {
+    if !is_quiet() {
+        message(line);
+    }
+}
+
+/// Like [`message`], for several lines.
+pub fn messages(lines: &str) {
+    print_message(&paint::err(escape::lines(lines)));
+}
+
+/// Prints an error with its causes and its hint, and returns its exit code.
+pub fn failure(failure: &Failure) -> ExitCode {
+    messages(failure.text().trim_end());
+    failure.code().into()
+}
+
+/// Prints bytes unchanged. Returns false if the pipe was closed.
+pub fn bytes(bytes: &[u8]) -> bool {
+    let mut out = std::io::stdout().lock();
+    let printed = out.write_all(bytes).and_then(|()| out.flush());
+    let is_open = printed.is_ok();
+    keep_error(printed);
+    is_open
+}
+
+/// Prints a value as JSON.
+pub fn json(value: &impl Serialize) {
+    let json = serde_json::to_string_pretty(value).expect("plain data can be serialized");
+    print(&escape::json(&json));
+}
+
+/// Variable that names the summary file in a GitHub workflow.
+const STEP_SUMMARY: &str = "GITHUB_STEP_SUMMARY";
+
+/// Adds Markdown to the summary of the GitHub workflow, if this runs in one.
+pub fn add_to_build_summary(text: &str) {
+    let Some(path) = std::env::var_os(STEP_SUMMARY).filter(|path| !path.is_empty()) else {
+        return;
+    };
+    let file = std::fs::OpenOptions::new()
+        .append(true)
+        .create(true)
+        .open(&path);
+    if let Err(error) = file.and_then(|mut file| file.write_all(text.as_bytes())) {
+        message(&format!(
+            "warning: cannot write the file in `{STEP_SUMMARY}`: {error}"
+        ));
+    }
+}
+
+/// Returns the width of the terminal, or `None` if standard output is a file or a pipe: lines are not
+/// wrapped there.
+pub fn terminal_columns() -> Option<usize> {
+    if !std::io::stdout().is_terminal() {
+        return None;
+    }
+    let (columns, _) = crossterm::terminal::size().ok()?;
+    Some(usize::from(columns)).filter(|columns| *columns > 0)
+}
+
+/// Wraps a sentence to the width of the terminal.
+pub fn sentence(text: &str) -> String {
+    let text = escape::line(text);
+    match terminal_columns() {
+        Some(columns) => wrap(&text, columns).join("\n"),
+        None => text,
+    }
+}
+
+/// Prints lines. On a terminal, long lines are wrapped and indented.
+pub fn lines(lines: &str) {
+    match terminal_columns() {
+        Some(columns) => text(&wrap_indented(lines, columns)),
+        None => text(lines),
+    }
+}
+
+/// Additional indentation of wrapped lines.
+const INDENT: usize = 4;
+/// If a line has a second column that begins before this position, its wrapped lines are aligned with it.
+const SECOND_COLUMN_MAX: usize = 20;
+
+/// Wraps lines at spaces. Longer words stay whole, so that a path can still be clicked on.
+fn wrap_indented(text: &str, columns: usize) -> String {
+    let mut wrapped = Vec::new();
+    for line in text.lines() {
+        let blanks = line.len() - line.trim_start().len();
+        let label = line[blanks..]
+            .find("  ")
+            .map_or(line.len(), |end| blanks + end);
+        let second = line.len() - line[label..].trim_start().len();
+        let indent = if second <= SECOND_COLUMN_MAX {
+            second
+        } else {
+            blanks + INDENT
+        };
+        let indent = " ".repeat(indent.min(columns / 2));
+        let mut rest = line.to_owned();
+        while let Some((end, beyond)) = rest.char_indices().nth(columns) {
+            let begin = rest.len() - rest.trim_start().len();
+            let fits = rest.get(begin..end + beyond.len_utf8());
+            let last = fits.and_then(|fits| fits.rfind(' '));
+            let Some(at) = last.or_else(|| rest[begin..].find(' ')) else {
+                break;
+            };
+            let (line, more) = rest.split_at(begin + at);
+            wrapped.push(line.trim_end().to_owned());
+            rest = format!("{indent}{}", more.trim_start());
+        }
+        wrapped.push(rest);
+    }
+    wrapped.join("\n")
+}
+
+/// Wraps text into lines of at most `columns` characters. Words that are longer are split.
+pub fn wrap(text: &str, columns: usize) -> Vec<String> {
+    let mut lines = vec![String::new()];
+    for word in text.split_whitespace() {
+        let mut word: Vec<char> = word.chars().collect();
+        loop {
+            let line = lines.last_mut().expect("there is always a line");
+            let used = line.chars().count();
+            let gap = usize::from(used > 0);
+            if used + gap + word.len() <= columns {
+                line.extend(std::iter::repeat_n(' ', gap).chain(word));
+                break;
+            }
+            if used > 0 {
+                lines.push(String::new());
+                continue;
+            }
+            line.extend(word.drain(..columns));
+            lines.push(String::new());
+        }
+    }
+    lines
+}
+
+/// Formats rows as a table with a header. On a terminal, cells are wrapped if the table is too wide.
+pub fn table(head: &[&str], rows: &[Vec<String>]) -> String {
+    table_within(terminal_columns(), head, rows)
+}
+
+/// Blanks between columns.
+const GAP: usize = 2;
+/// Like [`table`], at most `max_width` characters wide if possible.
+pub fn table_within(max_width: Option<usize>, head: &[&str], rows: &[Vec<String>]) -> String {
+    let escaped = rows
+        .iter()
+        .map(|row| row.iter().map(|cell| escape::line(cell)).collect());
+    let rows: Vec<Vec<String>> = escaped.collect();
+    let (mut widths, mut min_widths) = (Vec::new(), Vec::new());
+    for (column, title) in head.iter().enumerate() {
+        let cells = rows.iter().filter_map(|row| row.get(column));
+        let cells = cells.map(String::as_str).chain([*title]);
+        widths.push(longest(cells.clone()));
+        min_widths.push(longest(cells.flat_map(str::split_whitespace)));
+    }
+    if let Some(max_width) = max_width {
+        narrow(&mut widths, &min_widths, max_width);
+    }
+    let mut lines = format_row(head.iter().copied(), &widths);
+    for row in rows {
+        lines.extend(format_row(row.iter().map(String::as_str), &widths));
+    }
+    lines.join("\n")
+}
+
+fn longest<'a>(texts: impl Iterator<Item = &'a str>) -> usize {
+    texts.map(|text| text.chars().count()).max().unwrap_or(0)
+}
+
+/// Narrows the widest columns until the table fits. Words stay whole, because an address that is split cannot be
+/// copied.
+fn narrow(widths: &mut [usize], min_widths: &[usize], max_width: usize) {
+    let gaps = GAP * widths.len().saturating_sub(1);
+    loop {
+        let excess = (widths.iter().sum::<usize>() + gaps).saturating_sub(max_width);
+        let columns = widths.iter_mut().zip(min_widths);
+        let shrinkable = columns.filter(|(width, min_width)| **width > **min_width);
+        let widest = shrinkable.max_by_key(|(width, _)| **width);
+        let (1.., Some((width, min_width))) = (excess, widest) else {
+            return;
+        };
+        *width = width.saturating_sub(excess).max(*min_width);
+    }
+}
+
+/// Returns the lines of a row.
+fn format_row<'c>(cells: impl Iterator<Item = &'c str>, widths: &[usize]) -> Vec<String> {
+    let cells: Vec<Vec<String>> = cells
+        .zip(widths)
+        .map(|(cell, width)| {
+            if cell.chars().count() > *width {
+                wrap(cell, *width)
+            } else {
+                vec![cell.to_owned()]
+            }
+        })
+        .collect();
+    let height = cells.iter().map(Vec::len).max().unwrap_or(0);
+    let mut lines = Vec::new();
+    for index in 0..height {
+        let padded: Vec<String> = cells
+            .iter()
+            .zip(widths)
+            .map(|(cell, width)| format!("{:<width$}", cell.get(index).map_or("", String::as_str)))
+            .collect();
+        lines.push(padded.join(&" ".repeat(GAP)).trim_end().to_owned());
+    }
+    lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn columns_are_as_wide_as_their_widest_cell() {
+        let rows = vec![
+            vec!["server-1".to_owned(), "alive".to_owned()],
+            vec!["s".to_owned(), String::new()],
+        ];
+        assert_eq!(
+            table(&["Name", "Status"], &rows),
+            "Name      Status\nserver-1  alive\ns"
+        );
+    }
+
+    #[test]
+    fn a_wide_table_is_wrapped_to_the_terminal_without_losing_text() {
+        let long = "a leader is killed and another one has to be found within fifteen seconds";
+        let rows = vec![
+            vec!["leader-failover".to_owned(), long.to_owned()],
+            vec!["short".to_owned(), "nothing".to_owned()],
+        ];
+        let head = ["Scenario", "Shows"];
+        assert_eq!(
+            table_within(Some(60), &head, &rows),
+            "Scenario         Shows\n\
+             leader-failover  a leader is killed and another one has to\n                 \
+             be found within fifteen seconds\n\
+             short            nothing"
+        );
+        assert_eq!(table_within(None, &head, &rows).lines().count(), 3);
+        // Words are not split, even if the table is then too wide.
+        assert!(table_within(Some(5), &head, &rows).contains("leader-failover"));
+    }
+
+    #[test]
+    fn wrapped_lines_are_indented_or_aligned_with_the_second_column() {
+        let text = "  image   ami-1 of eu-west-1  main.tf:3\nmodules/cluster/machines.tf:17 says so\n\nend";
+        assert_eq!(
+            wrap_indented(text, 24),
+            "  image   ami-1 of\n          eu-west-1\n          main.tf:3\n\
+             modules/cluster/machines.tf:17\n    says so\n\nend"
+        );
+        assert_eq!(wrap_indented(text, 80), text);
+        assert_eq!(wrap_indented("abcd ef", 7), "abcd ef");
+        assert_eq!(wrap_indented("abcd ef", 6), "abcd\n   ef");
+        // A character of several bytes at the end of a line.
+        assert_eq!(wrap_indented("abc däf ghi", 5), "abc\n  däf\n  ghi");
+    }
+
+    #[test]
+    fn wrapping_keeps_all_text_and_splits_long_words() {
+        assert_eq!(wrap("a bb ccc", 4), ["a bb", "ccc"]);
+        assert_eq!(wrap("abcdefgh ij", 3), ["abc", "def", "gh", "ij"]);
+        assert_eq!(wrap("", 3), [""]);
+    }
+}

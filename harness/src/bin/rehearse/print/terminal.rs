@@ -1,0 +1,188 @@
+//! Prints what happens during runs, and their summary. A terminal gets one live line for each running scenario, and
+//! keeps only faults and failures. A log gets the same, and all steps if one does not pass.
+
+use std::process::ExitCode;
+use std::sync::{Mutex, PoisonError};
+
+use clap::builder::FalseyValueParser;
+use indicatif::ProgressBar;
+use nomad_harness::failure::Failure;
+use nomad_harness::progress::Progress;
+use nomad_harness::runs::{Printer, Reporter, Summary, refused_by_strict};
+use nomad_harness::target::Target;
+use nomad_harness::timeline::{Kind, Listener};
+use nomad_harness::{causes, escape, report};
+use rehearse_nomad::exit::Exit;
+
+use crate::context::Context;
+use crate::print::output::{self, Format};
+use crate::print::view::View;
+
+/// How much is printed.
+#[derive(Clone, Copy, Default, clap::Args)]
+pub struct StepArgs {
+    /// Print every step, and each change to your jobs.
+    #[arg(long, short, value_parser = FalseyValueParser::new())]
+    verbose: bool,
+}
+
+/// Prints runs.
+pub struct Terminal {
+    pub format: Format,
+    /// Whether several runs print at the same time, so that each line must begin with its scenario.
+    pub mixed: bool,
+    pub steps: StepArgs,
+}
+
+impl Terminal {
+    /// For the start of a single cluster.
+    pub const DETAILED: Self = Self {
+        format: Format::Text,
+        mixed: false,
+        steps: StepArgs { verbose: true },
+    };
+
+    /// Returns the printer for runs that follow each other.
+    pub fn new(format: Format, steps: StepArgs) -> Self {
+        Self {
+            format,
+            mixed: false,
+            steps,
+        }
+    }
+}
+
+impl Printer for Terminal {
+    fn message(&self, line: &str) {
+        output::message(line);
+    }
+
+    fn progress(&self, line: &str) {
+        output::progress(line);
+    }
+
+    fn is_verbose(&self) -> bool {
+        self.steps.verbose
+    }
+
+    fn view(&self) -> Box<dyn AsRef<Progress>> {
+        Box::new(View::with_details(self.steps.verbose))
+    }
+
+    fn listener(&self, scenario: &str, cluster: &dyn Target) -> Option<Listener> {
+        if self.format != Format::Text {
+            return None;
+        }
+        let (engine, agents) = (cluster.engine().clone(), cluster.agents().to_vec());
+        let live = (!self.steps.verbose).then(output::live_line).flatten();
+        let prefix = if self.mixed || live.is_some() {
+            escape::line(&format!("{scenario:<20} "))
+        } else {
+            String::new()
+        };
+        // The lines that a log gets only if a step does not pass; `None` if all lines are printed.
+        let held_back = Mutex::new((!self.steps.verbose).then(Vec::new));
+        Some(Box::new(move |event| {
+            let Some(line) = report::live_line(&engine, &agents, event) else {
+                return;
+            };
+            let line = format!("{prefix}{line}");
+            match &live {
+                Some(live) => show_on_terminal(live, event.kind, line),
+                None => log(
+                    &mut held_back.lock().unwrap_or_else(PoisonError::into_inner),
+                    event.kind,
+                    line,
+                ),
+            }
+        }))
+    }
+}
+
+fn is_detail(kind: Kind) -> bool {
+    matches!(
+        kind,
+        Kind::StepStarted | Kind::StepPassed | Kind::LeaderSeen | Kind::Workload | Kind::Note
+    )
+}
+
+fn show_on_terminal(live: &ProgressBar, kind: Kind, line: String) {
+    match kind {
+        Kind::RunStarted | Kind::StepStarted => live.set_message(line),
+        Kind::RunEnded => {
+            live.finish_and_clear();
+            output::progress(&line);
+        }
+        _ if is_detail(kind) => {}
+        _ => output::progress(&line),
+    }
+}
+
+fn log(held_back: &mut Option<Vec<String>>, kind: Kind, line: String) {
+    if matches!(kind, Kind::StepFailed | Kind::StepCut) {
+        for earlier in held_back.take().unwrap_or_default() {
+            output::progress(&earlier);
+        }
+    }
+    match held_back {
+        Some(lines) if is_detail(kind) => lines.push(line),
+        _ => output::progress(&line),
+    }
+}
+
+/// Prints the results of all runs.
+pub fn print_summary(summary: &Summary, format: Format) {
+    let reports = &summary.reports;
+    let nothing_ran = reports.iter().all(|report| report.not_run);
+    match format {
+        Format::Json => output::json(reports),
+        Format::Text if nothing_ran => {}
+        Format::Text => {
+            let table = report::app::AppTable::of(reports);
+            if summary.is_verbose {
+                output::text(&report::verbose_summary(reports));
+            } else if table.is_none() {
+                output::text(&report::summary(reports));
+            }
+            if let Some(table) = table {
+                output::text(&table.text(reports, output::table));
+            }
+        }
+    }
+    match &summary.page {
+        Err(error) => {
+            output::message(&format!("error: {}", causes::with_causes(error)));
+            output::message("  hint: rehearse run --report DIR");
+        }
+        Ok(_) if nothing_ran => {}
+        Ok(page) => output::progress(&format!("page: {}", page.display())),
+    }
+    output::add_to_build_summary(&report::to_markdown(reports));
+}
+
+/// Writes the last reports, prints their summary, and returns the exit code.
+pub fn finish(
+    reporter: Reporter,
+    outcome: Result<Vec<String>, Failure>,
+    context: &Context,
+) -> Result<ExitCode, Failure> {
+    let summary = reporter.finish(&outcome);
+    print_summary(&summary, context.format);
+    outcome?;
+    Ok(strict_exit(
+        summary.exit,
+        &summary.weaknesses(),
+        context.strict,
+    ))
+}
+
+/// Returns the exit code, and says why if `--strict` has changed it.
+pub fn strict_exit(exit: Exit, weaknesses: &[String], is_strict: bool) -> ExitCode {
+    match refused_by_strict(exit, weaknesses) {
+        Some(failure) if is_strict => {
+            output::failure(&failure);
+            failure.code().into()
+        }
+        _ => exit.into(),
+    }
+}

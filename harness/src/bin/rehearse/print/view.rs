@@ -1,0 +1,144 @@
+//! Shows progress on standard error: one changing line on a terminal, plain lines elsewhere.
+
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+
+use indicatif::{HumanBytes, ProgressBar};
+use nomad_harness::escape;
+use nomad_harness::progress::{Event, Progress};
+
+use crate::print::output;
+
+/// Shows progress until it is dropped.
+pub struct View {
+    bar: Option<ProgressBar>,
+    progress: Progress,
+}
+
+impl View {
+    /// Starts to show progress.
+    pub fn new() -> Self {
+        Self::with_details(true)
+    }
+
+    /// Without details, a log does not get each condition that a new cluster has met.
+    pub fn with_details(has_details: bool) -> Self {
+        if let Some(bar) = output::live_line() {
+            let shown = bar.clone();
+            let waiting = Mutex::new(BTreeMap::new());
+            let progress = Progress::new(move |event| changing(&shown, &waiting, event));
+            return Self {
+                bar: Some(bar),
+                progress,
+            };
+        }
+        let download = Mutex::new(0);
+        Self {
+            bar: None,
+            progress: Progress::new(move |event| {
+                if has_details || !matches!(event, Event::Met { .. }) {
+                    plain(&download, &event);
+                }
+            }),
+        }
+    }
+
+    /// Returns the receiver of progress events.
+    pub fn progress(&self) -> &Progress {
+        &self.progress
+    }
+}
+
+impl AsRef<Progress> for View {
+    fn as_ref(&self) -> &Progress {
+        &self.progress
+    }
+}
+
+impl Drop for View {
+    fn drop(&mut self) {
+        if let Some(bar) = &self.bar {
+            bar.finish_and_clear();
+        }
+    }
+}
+
+fn changing(bar: &ProgressBar, waiting: &Mutex<BTreeMap<String, String>>, event: Event) {
+    let mut waiting = waiting.lock().expect("no panic while it is locked");
+    match event {
+        Event::Engine {
+            label,
+            arch,
+            reason,
+        } => bar.println(escape::line(&format!(
+            "engine: {label} for {arch}: {reason}"
+        ))),
+        Event::Note(note) => bar.println(escape::line(&format!("note: {note}"))),
+        Event::Download { received, total } => bar.set_message(download_text(received, total)),
+        Event::Image { name, bytes } => bar.set_message(image_text(&name, bytes)),
+        Event::Started { agent } => bar.set_message(format!("started {agent}")),
+        Event::Waiting { condition, seen } => {
+            waiting.insert(condition, seen);
+        }
+        Event::Met { condition, .. } => {
+            waiting.remove(&condition);
+        }
+        Event::TearingDown { cluster } => {
+            waiting.clear();
+            bar.set_message(format!("removing {cluster}"));
+        }
+    }
+    if let Some((condition, seen)) = waiting.first_key_value() {
+        let more = match waiting.len() - 1 {
+            0 => String::new(),
+            more => format!(" (+{more})"),
+        };
+        bar.set_message(escape::line(&format!("waiting: {condition}: {seen}{more}")));
+    }
+}
+
+fn plain(download: &Mutex<u64>, event: &Event) {
+    match event {
+        Event::Engine {
+            label,
+            arch,
+            reason,
+        } => output::progress(&format!("engine: {label} for {arch}: {reason}")),
+        Event::Note(note) => output::progress(&format!("note: {note}")),
+        Event::Download { received, total } => {
+            // One line for each 10 %, so that logs stay short.
+            let tenth = total.map_or(0, |total| received * 10 / total.max(1));
+            let mut printed = download.lock().expect("no panic while it is locked");
+            if tenth > *printed {
+                *printed = tenth;
+                output::progress(&download_text(*received, *total));
+            }
+        }
+        Event::Image { name, bytes } => output::progress(&image_text(name, *bytes)),
+        Event::Met { condition, after } => {
+            output::progress(&format!("{:>5.1} s  {condition}", after.as_secs_f64()));
+        }
+        Event::TearingDown { cluster } => {
+            output::progress(&format!("removing cluster `{cluster}`"))
+        }
+        Event::Started { .. } | Event::Waiting { .. } => {}
+    }
+}
+
+fn download_text(received: u64, total: Option<u64>) -> String {
+    match total {
+        Some(total) => format!(
+            "download: {} of {}",
+            HumanBytes(received),
+            HumanBytes(total)
+        ),
+        None => format!("download: {}", HumanBytes(received)),
+    }
+}
+
+fn image_text(name: &str, bytes: Option<u64>) -> String {
+    match bytes {
+        Some(bytes) => format!("making image {name} ({})", HumanBytes(bytes)),
+        None => format!("pulling image {name}"),
+    }
+}
