@@ -29,6 +29,8 @@ ROOT = Path(__file__).resolve().parent.parent
 OUTPUT = ROOT / "harness/tests/public_api/released"
 FORMAT = 57
 KEYWORDS = {"type", "ref", "move", "match", "loop", "in", "override", "final", "static", "where", "as"}
+# The names that exist only with the feature `testcontainers`.
+OPTIONAL = {"dev_agent", "testcontainers", "AsyncRunner", "ContainerAsync", "GenericImage", "ImageExt", "WaitFor"}
 
 # rustdoc names an item of another crate by the module that defines it, which is often private. These patterns give the
 # public path. Items of other crates cannot be named in the test, so the compiler infers them.
@@ -394,10 +396,24 @@ class Checks:
             elif member.kind == "assoc_const":
                 self.constant(member.name, writer, path, member.inner["type"])
 
+    def is_sealed(self) -> bool:
+        """Returns whether users can only call the methods of a trait, because they cannot name one that it needs."""
+        try:
+            self.writer.bounds(self.item.inner["bounds"])
+        except Unnameable:
+            return True
+        return False
+
     def trait(self) -> None:
         members = self.item.visible(self.item.inner["items"])
         if self.item.inner["generics"]["params"] or any(member.kind != "function" for member in members):
             self.left_out.append(self.path)
+            return
+        if self.is_sealed():
+            for block in self.item.children(self.item.inner["implementations"]):
+                writer = Writer(self.writer.api, self.item.crate, self.writer.type(block.inner["for"]))
+                for method in members:
+                    self.add(method.name, call, writer, f"<{writer.this} as {self.path}>::{method.name}", method)
             return
         required = [method for method in members if not method.inner["has_body"]]
         self.add("Required", implementation, self.writer, self.path, required)
@@ -433,7 +449,7 @@ def new_checks(api: Api, earlier: str) -> dict[str, list[str]]:
     imports = re.findall(r"^use ::(.*)::\{(.*)\};$", earlier, re.MULTILINE)
     imported = {(module, name) for module, names in imports for name in names.split(", ")}
     for module, names in sorted(api.modules.items()):
-        for group in (names - {"dev_agent"}, names & {"dev_agent"}):
+        for group in (names - OPTIONAL, names & OPTIONAL):
             if new := [f"{name} as _" for name in sorted(group) if (module, f"{name} as _") not in imported]:
                 lines.setdefault(module.split("::")[0], []).append(f"use ::{module}::{{{', '.join(new)}}};")
     for key in sorted(api.paths.keys() & api.defined.keys(), key=api.path):
@@ -443,6 +459,10 @@ def new_checks(api: Api, earlier: str) -> dict[str, list[str]]:
             if f"\n{check}\n" not in earlier:
                 lines.setdefault(key[1], []).append(check)
     return lines
+
+
+def is_optional(code: str) -> bool:
+    return not code.startswith("//") and not OPTIONAL.isdisjoint(re.findall(r"\w+", code))
 
 
 def main() -> None:
@@ -457,7 +477,7 @@ def main() -> None:
     text = header = "// Written by ci/public_api.py. Do not edit.\n"
     for name, written in sorted(new_checks(api, earlier).items()):
         optional = '#[cfg(feature = "testcontainers")]\n'
-        body = "".join(optional * ("dev_agent" in line and line[0] != "/") + f"{line}\n" for line in written)
+        body = "".join(optional * is_optional(line) + f"{line}\n" for line in written)
         text += f"mod of_{name} {{\nuse crate::any;\n{body}}}\n"
     output.write_text(text)
     modules = sorted(file.stem for file in OUTPUT.glob("*.rs") if file.stem != "mod")

@@ -11,3 +11,4 @@ mod of_rehearse_plan;
 mod of_rehearse_scenario;
 mod of_rehearse_terraform;
 mod since_80a7fefd;
+mod since_c44f6623;
