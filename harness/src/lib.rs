@@ -84,7 +84,7 @@ pub use {
     rehearse_first_boot as boot,
     rehearse_live::aws,
     rehearse_nomad::{
-        advisories, agent_config, causes, environment, escape, files, slowness, spent, tls,
+        advisories, agent_config, causes, environment, escape, files, finding, slowness, spent, tls,
     },
     rehearse_plan::{job_check, lint},
     rehearse_scenario::{adapt, adapt as stand_in, grammar, own_job, parity, shrink, soak},

@@ -199,7 +199,9 @@ async fn on_a_cluster(scenario: &Scenario, engine: EngineRequest, as_processes: 
     let cluster = cluster.unwrap_or_else(|error| panic!("{error}"));
     let mut request = runner::RunRequest::from(options);
     request.test.load = Some(runner::MachineLoad::calm());
-    let report = runner::run_with(scenario, cluster.target(), request).await;
+    let report = runner::run_with(scenario, cluster.target(), request)
+        .await
+        .report;
     cluster.tear_down().await.unwrap();
     report
 }

@@ -9,7 +9,7 @@ use crate::cluster::folder_for_test;
 use crate::jobs::Watched;
 use crate::own_job::{Application, UserRequest};
 use crate::report::{self, Report, Verdict};
-use crate::runner::{AgentFiles, Interrupt};
+use crate::runner::AgentFiles;
 use crate::runs::Part;
 use crate::runs::{
     self, ClusterSource, NewClusters, Reporter, RunOptions, ScenarioRun, Selection, secrets,
@@ -33,7 +33,7 @@ pub struct Rehearsal {
 }
 
 /// What was read from the user's files, before a cluster is started.
-struct Plan {
+struct RehearsalInputs {
     run: ScenarioRun,
     watched: Option<Watched>,
     agent_files: Vec<AgentFiles>,
@@ -121,16 +121,16 @@ impl Rehearsal {
     /// Unless the scenario has passed: also if it was skipped or inconclusive, or could not run your jobs. The error has
     /// the cause, the measurements, and the folder with the logs.
     pub async fn run(&self) -> Result<Report, Failure> {
-        let mut plan = self.read()?;
+        let mut inputs = self.read()?;
         let test = TestHost::new(self.builder.clone().unwrap_or_default().into_setup()?);
         let request = &test.setup.request;
-        if let Some(watched) = &mut plan.watched {
+        if let Some(watched) = &mut inputs.watched {
             watched.check_for(request).await?;
         }
         let mut new = Box::new(NewClusters::like(request.clone()));
         if let Some(terraform) = &self.terraform {
             refuse_own_agents(request)?;
-            plan.agent_files =
+            inputs.agent_files =
                 Box::pin(new.boot(terraform, request.options.keep, &test.host())).await?;
         }
         let weak_boot = new.weak_boot();
@@ -138,7 +138,7 @@ impl Rehearsal {
             engine: test.setup.connect().await?,
             new,
         };
-        let report = self.play(plan, &clusters, &test).await?;
+        let report = self.play(inputs, &clusters, &test).await?;
         match weak_boot {
             Some(why) => Err(Failure::not_passed(Exit::Inconclusive, why)),
             None => Ok(report),
@@ -155,8 +155,8 @@ impl Rehearsal {
                 "`cluster` and `terraform` describe a new cluster: use `run` instead of `run_on`",
             ));
         }
-        let (mut plan, test) = (self.read()?, TestHost::new(cluster.setup().clone()));
-        if let Some(watched) = &mut plan.watched {
+        let (mut inputs, test) = (self.read()?, TestHost::new(cluster.setup().clone()));
+        if let Some(watched) = &mut inputs.watched {
             watched.check_for(&test.setup.request).await?;
             cluster
                 .changes()
@@ -170,12 +170,12 @@ impl Rehearsal {
         };
         // This stays if the run ends in any other way than with a restored cluster.
         let was_disturbed = std::mem::replace(&mut cluster.changes().is_disturbed, true);
-        let report = self.play(plan, &clusters, &test).await?;
+        let report = self.play(inputs, &clusters, &test).await?;
         cluster.changes().is_disturbed = was_disturbed || !report.cluster_fit;
         Ok(report)
     }
 
-    fn read(&self) -> Result<Plan, Failure> {
+    fn read(&self) -> Result<RehearsalInputs, Failure> {
         let Ok([(argument, scenario)]) = <[_; 1]>::try_from(self.selection.read(&[])?) else {
             return Err(Failure::input(format!(
                 "`{}` names several scenarios, and a rehearsal runs one",
@@ -189,7 +189,7 @@ impl Rehearsal {
             return Err(Failure::input(escape::line(&problem)));
         }
         let seed = self.seed.unwrap_or_else(runs::random_seed);
-        Ok(Plan {
+        Ok(RehearsalInputs {
             run: ScenarioRun {
                 part: Part::Alone,
                 scenario,
@@ -230,43 +230,33 @@ impl Rehearsal {
 
     async fn play(
         &self,
-        plan: Plan,
+        inputs: RehearsalInputs,
         clusters: &ClusterSource,
         test: &TestHost,
     ) -> Result<Report, Failure> {
-        let folder = folder_for_test(&plan.run.scenario.name);
+        let folder = folder_for_test(&inputs.run.scenario.name);
         let mut secrets = secrets::of_cluster(&test.setup.request);
-        if let Some(watched) = &plan.watched {
+        if let Some(watched) = &inputs.watched {
             secrets.add_all(&watched.files.given.secrets());
         }
         secrets::add_named(&mut secrets, &self.selection.values);
         if let Some(terraform) = &self.terraform {
             terraform.add_secrets(&mut secrets);
         }
-        let runs = vec![plan.run];
+        let runs = vec![inputs.run];
         let reporter = Reporter::open(&folder, &runs, secrets, test.clone());
         let options = RunOptions {
-            is_trial: false,
-            environment: &test.setup.environment,
-            repeat_options: None,
-            clusters,
-            reporter: &reporter,
-            reports: &folder,
             keep_failed: test.setup.request.options.keep,
-            interrupt: Interrupt::never(),
-            jobs: 1,
-            restart_engine_with: None,
-            until: None,
-            watched: plan.watched.as_ref(),
+            watched: inputs.watched.as_ref(),
             allow_commands: self.allows_commands,
-            agent_files: &plan.agent_files,
-            test: &test.inputs,
+            agent_files: &inputs.agent_files,
+            ..RunOptions::new(&test.host(), clusters, &reporter)
         };
         let outcome = Box::pin(runs::run_all(&options, runs)).await;
         let mut reports = reporter.finish(&outcome).reports;
         outcome?;
-        let summary = report::summary(&reports);
-        let report = reports.remove(0);
+        let summary = report::terminal_summary(&reports, false);
+        let report = reports.remove(0).report;
         if report.verdict != self.expected {
             let text = format!(
                 "the verdict of `{}` is {}, not {}\n{summary}",

@@ -14,7 +14,7 @@ use crate::jobs::PURGE_WITHIN;
 use crate::nomad::types::{AllocStub, Job};
 use crate::nomad::{Api, ApiError, Stream};
 use crate::poll;
-use crate::report::{self, Report, Verdict};
+use crate::report::{self, FullReport, Verdict};
 use crate::runner::{Interrupt, PAGE, write_whole};
 use crate::runs::{Reporter, ScenarioRun};
 use crate::timeline::Timeline;
@@ -258,14 +258,14 @@ impl Collector<'_> {
     }
 
     /// Returns the number of the run that a report is about. Returns `None` if the run already has a report.
-    fn number(&self, report: &Report) -> Option<usize> {
+    fn number(&self, report: &FullReport) -> Option<usize> {
         self.left.iter().copied().find(|&number| {
             let run = &self.spread.runs[number];
             run.seed == report.seed && run.scenario.name == report.scenario
         })
     }
 
-    fn add(&mut self, report: Report) {
+    fn add(&mut self, report: FullReport) {
         let Some(number) = self.number(&report) else {
             return;
         };
@@ -294,7 +294,7 @@ impl Collector<'_> {
             let Ok(json) = self.file(worker, &format!("{remote}/result.json")).await else {
                 continue;
             };
-            let Ok(report) = serde_json::from_slice::<Report>(&json) else {
+            let Ok(report) = serde_json::from_slice::<FullReport>(&json) else {
                 continue;
             };
             if let Some(number) = self.number(&report) {
@@ -319,9 +319,9 @@ impl Collector<'_> {
         &self,
         worker: &AllocStub,
         remote: &str,
-        mut report: Report,
+        mut report: FullReport,
         run: &ScenarioRun,
-    ) -> Result<Option<Report>, Failure> {
+    ) -> Result<Option<FullReport>, Failure> {
         let folder = self
             .folder
             .join(Path::new(remote).file_name().unwrap_or_default());
@@ -344,7 +344,7 @@ impl Collector<'_> {
         }
         report.evidence = Some(format!("{}/", folder.display()));
         report.again = Some((self.spread.repeat_command)(run));
-        write(&folder, PAGE, &report::to_html(&report, &timeline))?;
+        write(&folder, PAGE, &report::run_page(&report, &timeline))?;
         // Written last: a folder with this file is complete.
         write(&folder, "result.json", &report::to_json(&report))?;
         Ok(Some(report))

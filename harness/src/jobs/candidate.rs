@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use super::launch::{JobCluster, JobInputs};
-use crate::adapt::{Change, ChangeKind, Fact, FittedJob};
+use crate::adapt::{ChangeKind, Fact, FittedJob, JobChange};
 use crate::escape;
 use crate::excerpt::may_be_secret;
 use crate::failure::Failure;
+use crate::finding::{Finding, Kind};
 use crate::own_job::{Application, Lines, OwnJob};
-use crate::report::notes::Note;
 use crate::runner::{self, RunRequest};
 
 pub struct Candidate {
@@ -17,11 +17,11 @@ pub struct Candidate {
 }
 
 impl Candidate {
-    fn place(&self, change: &Change) -> &str {
+    fn place(&self, change: &JobChange) -> &str {
         self.lines.outline.place(&change.spot)
     }
 
-    fn facts(&self) -> impl Iterator<Item = (&Change, &Fact)> {
+    fn facts(&self) -> impl Iterator<Item = (&JobChange, &Fact)> {
         self.fitted
             .changes
             .all()
@@ -33,19 +33,19 @@ impl Candidate {
     }
 
     /// Returns the assumptions that the user has not confirmed, each at its first place.
-    pub fn assumptions(&self, given: &JobInputs) -> Vec<String> {
-        let (mut named, mut messages) = (Vec::new(), Vec::new());
+    pub fn assumptions(&self, given: &JobInputs) -> Vec<Finding> {
+        let (mut named, mut findings) = (Vec::new(), Vec::new());
         for (change, fact) in self.facts() {
             if !fact.is_confirmed_by(&given.production.facts) && !named.contains(&fact) {
                 named.push(fact);
-                messages.push(fact.message(self.place(change)));
+                findings.push(fact.finding(self.place(change)));
             }
         }
-        messages
+        findings
     }
 
     /// A value that was made up for a variable is not the user's mistake.
-    fn is_about_made_up_value(&self, mistake: &Change) -> bool {
+    fn is_about_made_up_value(&self, mistake: &JobChange) -> bool {
         self.facts().any(|(_, fact)| match fact {
             Fact::JobVariable(name, value) => {
                 mistake.quotes(value) && self.lines.outline.uses_variable(&mistake.spot, name)
@@ -54,7 +54,7 @@ impl Candidate {
         })
     }
 
-    pub fn mistakes(&self) -> Vec<String> {
+    pub fn mistakes(&self) -> Vec<Finding> {
         let mut mistakes = Vec::new();
         for change in self
             .fitted
@@ -64,13 +64,23 @@ impl Candidate {
             .filter(|change| change.kind == ChangeKind::Mistake)
         {
             if !self.is_about_made_up_value(change) {
-                mistakes.push(Note::about(
-                    self.fitted.id(),
-                    &format!("{} ({})", change.what, self.place(change)),
-                ));
+                let mistake = Kind::Problem.with(&change.what).at_all(&change.other_place);
+                mistakes.push(mistake.naming(self.place(change)).of_job(self.fitted.id()));
             }
         }
         mistakes
+    }
+
+    /// Returns all that a report must say about the job, except for its mistakes.
+    pub(super) fn findings(&self, given: &JobInputs) -> impl Iterator<Item = Finding> {
+        let mut findings = self.lines.doubts.clone();
+        findings.extend(self.assumptions(given));
+        for difference in self.fitted.changes.differences() {
+            findings.push(Kind::Changed.with(difference.to_string()));
+        }
+        findings
+            .into_iter()
+            .map(|finding| finding.of_job(self.fitted.id()))
     }
 
     /// With `--pull never`, the images of this machine are all that exist. So if a task has its image, the next
@@ -112,11 +122,11 @@ impl Candidate {
             }
         }
         if given.no_assumptions {
-            problems.extend(
-                self.assumptions(given)
-                    .iter()
-                    .map(|text| format!("`Job::strict` does not allow the assumption that {text}")),
-            );
+            for Finding { text, .. } in self.assumptions(given) {
+                problems.push(format!(
+                    "`Job::strict` does not allow the assumption that {text}"
+                ));
+            }
         }
         if problems.is_empty() || !self.mistakes().is_empty() {
             return Ok(());

@@ -5,7 +5,8 @@ use agent::jobspec::Values;
 
 use crate::adapt::{self, Fact, FittedJob, Image};
 use crate::docker::Login;
-use crate::report::notes::Note;
+use crate::finding::Kind;
+use crate::runner::RunRequest;
 use crate::spec::Pull;
 use crate::step::Step;
 use crate::target::Target as _;
@@ -75,13 +76,9 @@ pub(super) async fn check_job(cluster: &DockerCluster, images: &[Image], job: &m
     }
 }
 
-/// Checks the jobs that a scenario submits itself. Returns the mistakes, and adds a note for each assumption.
-pub(crate) async fn check_steps(
-    cluster: &DockerCluster,
-    steps: &[Step],
-    notes: &mut Vec<String>,
-) -> Vec<String> {
-    let (mut open, mut mistakes) = (Vec::from_iter(steps), Vec::new());
+/// Checks the jobs that a scenario submits itself.
+pub(crate) async fn check_steps(cluster: &DockerCluster, steps: &[Step], request: &mut RunRequest) {
+    let mut open = Vec::from_iter(steps);
     while let Some(step) = open.pop() {
         match step {
             Step::With { inner, .. } => open.push(inner),
@@ -91,15 +88,13 @@ pub(crate) async fn check_steps(
                     .unwrap_or_default();
                 for image in &images {
                     match mismatch(cluster, image).await {
-                        Some(Mismatch::Mistake(why)) => mistakes.push(Note::about(name, &why)),
+                        Some(Mismatch::Mistake(why)) => {
+                            request.mistakes.push(Kind::Problem.with(why).of_job(name))
+                        }
                         Some(Mismatch::Assumption(fact)) => {
-                            notes.push(Note::Assumed.with(&Note::about(
-                                name,
-                                &format!(
-                                    "{}. To test it, pull the image with `--platform`",
-                                    fact.statement()
-                                ),
-                            )))
+                            let assumed = Kind::Assumed.with(fact.statement()).of_job(name);
+                            let remedy = "To test it, pull the image with `--platform`";
+                            request.findings.push(assumed.with_remedy(". ", remedy));
                         }
                         None => {}
                     }
@@ -108,5 +103,4 @@ pub(crate) async fn check_steps(
             other => open.extend(other.inner()),
         }
     }
-    mistakes
 }

@@ -115,7 +115,8 @@ impl Jobs {
         outcome.job = adapted.job["ID"].as_str().map(str::to_owned);
         outcome.stand_ins.clone_from(&adapted.stand_ins);
         outcome.differences = adapted.changes.differences();
-        outcome.assumptions = candidate.assumptions(given);
+        let assumptions = candidate.assumptions(given).into_iter();
+        outcome.assumptions = assumptions.map(|assumed| assumed.text).collect();
         if !candidate.mistakes().is_empty() {
             outcome.explain(candidate.explain(site, given, Duration::ZERO).await);
             return Ok(());

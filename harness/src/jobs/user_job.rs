@@ -11,6 +11,7 @@ use crate::adapt::JobFile;
 use crate::advisories;
 use crate::excerpt::Excerpts;
 use crate::failure::Failure;
+use crate::finding::{Finding, Kind};
 use crate::job_check::{self, About, CheckOptions, JobText, Severity, unrendered};
 use crate::own_job::Lines;
 
@@ -64,7 +65,7 @@ impl UserJob {
         &self,
         version: &Version,
         reads_hcl1: bool,
-    ) -> Result<Vec<String>, Failure> {
+    ) -> Result<Vec<Finding>, Failure> {
         // What only Nomad Enterprise accepts is an assumption.
         let version = Version {
             build: "ent".parse().unwrap_or_default(),
@@ -103,7 +104,8 @@ impl UserJob {
                     ));
                 }
                 (Severity::Warning, About::Port | About::Driver, Some(place)) => {
-                    doubts.push(format!("{message} ({file}:{})", place.line))
+                    let place = format!("{file}:{}", place.line);
+                    doubts.push(Kind::Warning.with(message).naming(&place));
                 }
                 _ => {}
             }

@@ -8,9 +8,9 @@ use super::files::Files;
 use super::launch::{JobCluster, JobInputs};
 use super::{UserJob, ValuesFor};
 use crate::failure::Failure;
+use crate::finding::{Finding, Kind};
 use crate::nomad::{Api, ApiError};
 use crate::own_job::{Application, Lines, OwnJob};
-use crate::report::notes::Note;
 use crate::runner::RunRequest;
 use crate::scenario::Scenario;
 use crate::spec::Pull;
@@ -36,24 +36,22 @@ pub struct Watched {
 pub struct WithJobs {
     pub scenario: Scenario,
     pub request: RunRequest,
-    /// For the report.
-    pub notes: Vec<String>,
 }
 
 impl WithJobs {
-    /// Puts the jobs into a scenario. `notes` are about them, and count only if the scenario runs them.
+    /// Puts the jobs into a scenario. `findings` are about them, and count only if the scenario runs them.
     pub(crate) fn of(
         scenario: &Scenario,
         application: Option<Application>,
-        notes: Vec<String>,
+        findings: Vec<Finding>,
     ) -> Self {
         let mut with_jobs = Self {
             scenario: scenario.clone(),
             request: RunRequest {
                 may_be_secret: crate::excerpt::may_be_secret,
+                findings,
                 ..RunRequest::default()
             },
-            notes,
         };
         match application
             .as_ref()
@@ -65,7 +63,7 @@ impl WithJobs {
             }
             Some(Err(why)) => {
                 with_jobs.request.ignores_jobs = true;
-                with_jobs.notes = vec![why];
+                with_jobs.request.findings = vec![Kind::Note.with(why)];
             }
             None => {}
         }
@@ -216,12 +214,12 @@ impl Watched {
         ids
     }
 
-    /// Adapts the jobs and their next versions to a cluster. Also returns the notes about their changes.
+    /// Adapts the jobs and their next versions to a cluster. Also returns the findings about their changes.
     pub(crate) async fn application(
         &self,
         cluster: &DockerCluster,
         progress: &(dyn Fn(&str) + Sync),
-    ) -> Result<(Application, Vec<String>), Failure> {
+    ) -> Result<(Application, Vec<Finding>), Failure> {
         let site = JobCluster::look(cluster, TIMEOUT, progress).await?;
         let mut first = self
             .files
@@ -238,28 +236,12 @@ impl Watched {
                 new.check_image_after(&old.fitted);
             }
         }
-        let (mut tests, mut notes) = (self.tests.clone(), Vec::new());
+        let (mut tests, mut findings) = (self.tests.clone(), Vec::new());
         for candidate in first.iter().chain(&next) {
             tests.mistakes.extend(candidate.mistakes());
-            let changes = candidate
-                .fitted
-                .changes
-                .differences()
-                .iter()
-                .map(ToString::to_string)
-                .collect();
-            for (kind, texts) in [
-                (Note::Warning, candidate.lines.doubts.clone()),
-                (Note::Assumed, candidate.assumptions(&self.files.given)),
-                (Note::Changed, changes),
-            ] {
-                for note in texts
-                    .iter()
-                    .map(|text| kind.with(&Note::about(candidate.fitted.id(), text)))
-                {
-                    if !notes.contains(&note) {
-                        notes.push(note);
-                    }
+            for finding in candidate.findings(&self.files.given) {
+                if !findings.contains(&finding) {
+                    findings.push(finding);
                 }
             }
         }
@@ -277,7 +259,7 @@ impl Watched {
         for (file, candidate) in self.next_versions.iter().zip(next) {
             versions.add_next(file.name(), candidate.fitted.job, candidate.lines)?;
         }
-        Ok((versions.into_application(&tests, cluster)?, notes))
+        Ok((versions.into_application(&tests, cluster)?, findings))
     }
 }
 

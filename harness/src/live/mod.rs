@@ -15,6 +15,7 @@ pub use self::plan::Plan;
 use crate::causes::with_causes;
 use crate::failure::Failure;
 use crate::fault::Fault;
+use crate::finding::Kind;
 use crate::jobs::{Watched, WrittenJobs};
 use crate::nomad::Api;
 use crate::own_job::Application;
@@ -168,7 +169,7 @@ impl<'a> Session<'a> {
             keep_failed: reporting.keep_failed,
             interrupt: reporting.interrupt.clone(),
             listener: reporter.printer().listener(&run.scenario.name, target),
-            notes: plan.notes,
+            findings: Vec::from_iter(plan.notes.iter().map(|note| Kind::Note.with(note))),
             ..plan.request
         };
         let report = match plan.skipped {

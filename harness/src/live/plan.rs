@@ -60,8 +60,8 @@ impl Session<'_> {
         let WithJobs {
             mut scenario,
             mut request,
-            mut notes,
         } = WithJobs::of(&run.scenario, application, Vec::new());
+        let mut notes = crate::finding::to_notes(&request.findings);
         request.replaceable_jobs = Some(self.request.replaceable.to_vec());
         let nomad = self.cluster.nomad();
         let variables = nomad.variables();

@@ -7,10 +7,10 @@ use serde::de::DeserializeOwned;
 use super::CellPlan;
 use super::run::{RECEIPT, Receipt};
 use crate::failure::Failure;
+use crate::finding::Kind;
 use crate::parity::Side;
 use crate::report::matrix::{CellReport, MatrixReport};
-use crate::report::notes::Note;
-use crate::report::{self, Report, Verdict};
+use crate::report::{self, FullReport, Report, Verdict};
 use crate::runner;
 use crate::scenario::Scenario;
 use crate::timeline::Recorder;
@@ -44,7 +44,7 @@ pub fn merge(
     let runs = matrix.all_runs();
     for (name, text) in [
         ("results.json", report::to_json(&runs)),
-        ("junit.xml", report::to_junit(&runs)),
+        ("junit.xml", report::junit_suite(&runs)),
         ("summary.md", matrix.markdown()),
         ("index.html", matrix.html()),
     ] {
@@ -53,7 +53,7 @@ pub fn merge(
     Ok(matrix)
 }
 
-fn add_to_comparison(run: &mut Report, side: &mut Side) {
+fn add_to_comparison(run: &mut FullReport, side: &mut Side) {
     let Some(folder) = &run.evidence else { return };
     match Side::read(Path::new(folder)) {
         Ok(stored) => {
@@ -82,7 +82,7 @@ fn read_json<T: DeserializeOwned>(path: &Path) -> Result<T, String> {
 
 impl CellPlan {
     /// Returns its runs, or why there is no report.
-    fn read_runs(&self, folder: &Path) -> Result<Vec<Report>, String> {
+    fn read_runs(&self, folder: &Path) -> Result<Vec<FullReport>, String> {
         let receipt: Receipt = read_json(&folder.join(RECEIPT))?;
         if receipt.scenarios != self.cell.scenarios {
             return Err("its report is that of other scenarios".to_owned());
@@ -91,7 +91,7 @@ impl CellPlan {
             .error
             .as_deref()
             .unwrap_or("the command ended early");
-        let mut runs: Vec<Report> = match read_json(&folder.join("results.json")) {
+        let mut runs: Vec<FullReport> = match read_json(&folder.join("results.json")) {
             Err(_) if !receipt.has_passed => return Ok(self.not_run(Verdict::Inconclusive, error)),
             runs => runs?,
         };
@@ -124,7 +124,7 @@ impl CellPlan {
     }
 
     /// Returns why a run that has not failed does not count for this cell.
-    fn why_not_enough(&self, run: &Report) -> Option<String> {
+    fn why_not_enough(&self, run: &FullReport) -> Option<String> {
         let cell = &self.cell;
         if run.not_run {
             return run.reason.clone();
@@ -147,14 +147,12 @@ impl CellPlan {
                 run.arch_label()
             ));
         }
-        let assumption = Note::Assumed
-            .all(run)
-            .next()
-            .map(|text| Note::Assumed.with(text));
-        assumption.or(report::notes::lacks_requests(run).map(str::to_owned))
+        let assumption = run.all(Kind::Assumed).next().map(ToString::to_string);
+        let only_checks = run.all(Kind::OnlyChecks).next();
+        assumption.or(only_checks.map(|_| crate::runs::ONLY_CHECKS.to_owned()))
     }
 
-    fn not_run(&self, verdict: Verdict, why: &str) -> Vec<Report> {
+    fn not_run(&self, verdict: Verdict, why: &str) -> Vec<FullReport> {
         let now = Recorder::new(None).started_at();
         let scenarios = self.cell.scenarios.iter();
         scenarios
@@ -162,6 +160,7 @@ impl CellPlan {
                 verdict,
                 ..Report::not_started(&Scenario::new(name, ""), 0, &now, Some(why))
             })
+            .map(FullReport::from)
             .collect()
     }
 }

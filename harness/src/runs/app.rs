@@ -7,6 +7,7 @@ use serde_json::json;
 
 use super::ScenarioRun;
 use crate::directory::Directory;
+use crate::finding::Finding;
 use crate::jobs::Watched;
 use crate::nomad::types::AllocStub;
 use crate::own_job::{Application, JobsAtStart};
@@ -95,17 +96,17 @@ fn app_position(run: &ScenarioRun) -> Option<usize> {
 #[derive(Clone)]
 pub(super) struct RunningJobs {
     pub(super) application: Application,
-    pub(super) notes: Vec<String>,
+    pub(super) findings: Vec<Finding>,
     pub(super) rolled_out: BTreeSet<String>,
     /// The jobs and groups that were on several nodes at the start.
     spread: BTreeSet<(String, String)>,
 }
 
 impl RunningJobs {
-    pub(super) fn new((application, notes): (Application, Vec<String>)) -> Self {
+    pub(super) fn new((application, findings): (Application, Vec<Finding>)) -> Self {
         Self {
             application,
-            notes,
+            findings,
             rolled_out: BTreeSet::new(),
             spread: BTreeSet::new(),
         }

@@ -7,6 +7,7 @@ use super::{NewClusters, Printer, differences};
 use crate::boot::as_written::AsWritten;
 use crate::boot::from_terraform::Coverage;
 use crate::failure::Failure;
+use crate::finding::{Finding, Kind};
 use crate::from::{Source, Terraform};
 use crate::host::Host;
 use crate::progress::Progress;
@@ -95,14 +96,14 @@ impl BootedConfiguration {
     }
 
     /// Returns what a report must say about the boot, because the cluster's folder is removed.
-    pub(super) fn notes(&self, cluster: &DockerCluster) -> Vec<String> {
+    pub(super) fn findings(&self, cluster: &DockerCluster) -> Vec<Finding> {
         let Some(adoption) = &cluster.record().spec.adoption else {
-            return vec!["these servers do not have the settings of `--from`".to_owned()];
+            return vec![Kind::Note.with("these servers do not have the settings of `--from`")];
         };
         let coverage = self.coverage.clone().with_engine(cluster.record());
-        let mut notes = Vec::new();
+        let mut findings = Vec::new();
         if let Some(problem) = coverage.problem.as_deref().or(coverage.weakness()) {
-            notes.push(format!("warning: {problem}"));
+            findings.push(Kind::Warning.with(problem));
         }
         let changes = adoption
             .agents
@@ -110,16 +111,16 @@ impl BootedConfiguration {
             .flat_map(|agent| &agent.substitutions);
         let keys: BTreeSet<&str> = changes.map(|change| change.key.as_str()).collect();
         if !keys.is_empty() {
-            notes.push(format!("changed here: {}", Vec::from_iter(keys).join(", ")));
+            findings.push(
+                Kind::Note.with(format!("changed here: {}", Vec::from_iter(keys).join(", "))),
+            );
         }
-        for (verb, list) in [
-            ("assumed", &coverage.assumed),
-            ("did not test", &coverage.not_tested),
+        for (kind, list) in [
+            (Kind::BootAssumed, &coverage.assumed),
+            (Kind::BootNotTested, &coverage.not_tested),
         ] {
-            if !list.is_empty() {
-                notes.push(format!("the boot {verb}: {}", list.join("; ")));
-            }
+            findings.extend(list.iter().map(|text| kind.with(text)));
         }
-        notes
+        findings
     }
 }

@@ -28,7 +28,7 @@ use crate::escape;
 use crate::failure::Failure;
 use crate::fault::Fault;
 use crate::progress::Progress;
-use crate::report::{self, Report, Verdict};
+use crate::report::{self, FullReport, Report, Verdict};
 use crate::runner::Folder;
 use crate::scenario::{self, Scenario};
 use crate::target::docker::DockerCluster;
@@ -211,9 +211,14 @@ pub(crate) fn passed(report: &Report) -> bool {
 
 /// Returns the exit code of several runs. If runs are missing, success becomes inconclusive; if reports could not be
 /// written, success becomes a problem of this machine.
-fn exit_code(reports: &[Report], complete: bool, written: bool) -> Exit {
+fn exit_code(reports: &[FullReport], complete: bool, written: bool) -> Exit {
+    let reports = reports.iter().map(|full| &full.report);
     code(report::combined_verdict(reports), complete, written)
 }
+
+/// Why a run has not tested the user's services, although their health checks have passed.
+pub const ONLY_CHECKS: &str =
+    "a health check can pass while real requests fail: add `--request URL` or `--check COMMAND`";
 
 /// Returns the error of `--strict` for a result that has passed, but has not tested everything.
 pub fn refused_by_strict(exit: Exit, weaknesses: &[String]) -> Option<Failure> {

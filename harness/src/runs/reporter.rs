@@ -14,19 +14,19 @@ use rehearse_nomad::secrets::RunSecrets;
 use super::{Printer, ScenarioRun};
 use crate::escape;
 use crate::failure::Failure;
-use crate::report::notes::Note;
-use crate::report::{self, Report, Verdict};
+use crate::finding::Kind;
+use crate::report::{self, FullReport, Report, Verdict};
 use crate::runner::{self, PAGE};
 use crate::timeline::Recorder;
 
 /// Returns the text of a file about all runs.
-type Text = fn(&Reporter, &[Report]) -> String;
+type Text = fn(&Reporter, &[FullReport]) -> String;
 
 /// The files about all runs of a command. The first one shows that the others are ours, so it is removed last.
 pub const FILES: &[(&str, Text)] = &[
     ("results.json", |_, reports| report::to_json(reports)),
-    ("junit.xml", |_, reports| report::to_junit(reports)),
-    ("summary.md", |_, reports| report::to_markdown(reports)),
+    ("junit.xml", |_, reports| report::junit_suite(reports)),
+    ("summary.md", |_, reports| report::markdown_summary(reports)),
     ("index.html", Reporter::index),
 ];
 
@@ -46,14 +46,14 @@ pub fn clear(folder: &Path) -> Result<(), Failure> {
 
 /// Collects the reports, and writes them.
 pub struct Reporter {
-    folder: PathBuf,
+    pub(super) folder: PathBuf,
     printer: Box<dyn Printer>,
     planned: Vec<ScenarioRun>,
     secrets: RunSecrets,
     /// When the command started, as RFC 3339.
     started_at: String,
     /// The reports so far, by the number of the run.
-    reports: Mutex<BTreeMap<usize, Report>>,
+    reports: Mutex<BTreeMap<usize, FullReport>>,
     /// When the files were last written, and how long that took.
     written: Mutex<Option<(Instant, Duration)>>,
     /// Why the boot of `--from` proves too little.
@@ -63,7 +63,7 @@ pub struct Reporter {
 /// The results of all runs.
 pub struct Summary {
     /// One for every planned run.
-    pub reports: Vec<Report>,
+    pub reports: Vec<FullReport>,
     /// The summary page, or why the files could not be written.
     pub page: Result<PathBuf, runner::FolderError>,
     pub exit: Exit,
@@ -75,17 +75,18 @@ pub struct Summary {
 }
 
 impl Summary {
+    pub fn has(&self, kind: Kind) -> bool {
+        !report::distinct(kind, &self.reports).is_empty()
+    }
+
     /// Returns why these runs did not test everything on real Nomad.
     pub fn weaknesses(&self) -> Vec<String> {
         let mut weaknesses = Vec::from_iter(self.weak_boot.map(str::to_owned));
         if self.reports.iter().any(|report| report.engine.simulated) {
             weaknesses.push("the agents were simulated".to_owned());
         }
-        if !report::app::distinct(Note::Assumed, &self.reports).is_empty() {
+        if self.has(Kind::Assumed) {
             weaknesses.push(crate::jobs::ASSUMED.to_owned());
-        }
-        if let Some(why) = self.reports.iter().find_map(report::notes::lacks_requests) {
-            weaknesses.push(why.to_owned());
         }
         let skipped = self
             .reports
@@ -139,7 +140,7 @@ impl Reporter {
     }
 
     /// Adds the report of a run.
-    pub fn add(&self, number: usize, report: Report) {
+    pub fn add(&self, number: usize, report: FullReport) {
         if report.evidence.is_none() {
             self.message("this report could not be written to a folder:");
             let json = escape::json(&report::to_json(&report));
@@ -151,7 +152,7 @@ impl Reporter {
 
     /// Returns the report of the first run that has ended.
     pub fn first(&self) -> Option<Report> {
-        self.lock().values().next().cloned()
+        Some(self.lock().values().next()?.report.clone())
     }
 
     /// Returns the folder of the first run that failed.
@@ -178,13 +179,15 @@ impl Reporter {
     }
 
     /// Returns a report for every planned run. `failure` is the reason for those that did not run.
-    fn all_reports(&self, failure: Option<&str>) -> Vec<Report> {
+    fn all_reports(&self, failure: Option<&str>) -> Vec<FullReport> {
         let finished = self.lock();
         let mut reports = Vec::new();
         for (number, run) in self.planned.iter().enumerate() {
             reports.push(match finished.get(&number) {
                 Some(report) => report.clone(),
-                None => Report::not_started(&run.scenario, run.seed, &self.started_at, failure),
+                None => {
+                    Report::not_started(&run.scenario, run.seed, &self.started_at, failure).into()
+                }
             });
         }
         reports
@@ -222,7 +225,7 @@ impl Reporter {
         }
     }
 
-    fn write(&self, reports: &[Report]) -> Result<(), runner::FolderError> {
+    fn write(&self, reports: &[FullReport]) -> Result<(), runner::FolderError> {
         for (name, text) in FILES {
             runner::write_whole(&self.folder.join(name), &text(self, reports))?;
         }
@@ -230,22 +233,22 @@ impl Reporter {
     }
 
     /// Returns the summary page.
-    fn index(&self, reports: &[Report]) -> String {
+    fn index(&self, reports: &[FullReport]) -> String {
         let runs: Vec<_> = reports
             .iter()
             .map(|report| (report, self.page_of(report)))
             .collect();
-        report::to_index(&runs)
+        report::index_page(&runs)
     }
 
     /// Returns the link from the summary page to the page of a run, if that is below the same folder.
-    fn page_of(&self, report: &Report) -> Option<String> {
+    fn page_of(&self, report: &FullReport) -> Option<String> {
         let folder = Path::new(report.evidence.as_ref()?);
         let inside = folder.strip_prefix(&self.folder).ok()?;
         (!inside.as_os_str().is_empty()).then(|| inside.join(PAGE).display().to_string())
     }
 
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<usize, Report>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<usize, FullReport>> {
         self.reports.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

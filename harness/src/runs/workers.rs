@@ -14,6 +14,8 @@ use crate::docker::DockerEngine;
 use crate::docker::probe::EngineReport;
 use crate::environment::Environment;
 use crate::failure::Failure;
+use crate::finding::{Finding, Kind};
+use crate::host::Host;
 use crate::jobs::{Watched, WithJobs};
 use crate::process;
 use crate::runner::{self, Folder, Interrupt, RunRequest};
@@ -51,7 +53,6 @@ pub struct RunOptions<'o> {
     pub repeat_options: Option<&'o dyn Fn(&Scenario) -> String>,
     pub clusters: &'o ClusterSource,
     pub reporter: &'o Reporter,
-    pub reports: &'o std::path::Path,
     /// Keep the cluster and its jobs if a run does not pass.
     pub keep_failed: bool,
     /// Whether only the verdict matters, so that nobody waits for a new cluster to recover.
@@ -72,11 +73,32 @@ pub struct RunOptions<'o> {
     pub test: &'o runner::TestInputs,
 }
 
-impl RunOptions<'_> {
+impl<'o> RunOptions<'o> {
+    /// Returns the options for runs that follow each other, without jobs or commands of the user.
+    pub fn new(host: &Host<'o>, clusters: &'o ClusterSource, reporter: &'o Reporter) -> Self {
+        Self {
+            environment: host.environment,
+            test: host.test,
+            clusters,
+            reporter,
+            repeat_options: None,
+            keep_failed: false,
+            is_trial: false,
+            interrupt: Interrupt::never(),
+            jobs: 1,
+            restart_engine_with: None,
+            until: None,
+            watched: None,
+            allow_commands: false,
+            agent_files: &[],
+        }
+    }
+
     fn folder_for(&self, run: &ScenarioRun) -> Result<Folder, Failure> {
+        let reports = &self.reporter.folder;
         match self.repeat_options {
-            Some(options) => run.folder(self.reports, &options(&run.scenario)),
-            None => Folder::create(self.reports, &run.scenario.name).map_err(Failure::environment),
+            Some(options) => run.folder(reports, &options(&run.scenario)),
+            None => Folder::create(reports, &run.scenario.name).map_err(Failure::environment),
         }
     }
 }
@@ -277,9 +299,9 @@ async fn run_one(
         }
         Err(NoCluster::Failed(failure)) => return Err(failure),
     };
-    let mut notes = notes_on_cluster(options, cluster, &size, &run).await;
+    let mut findings = findings_on_cluster(options, cluster, &size, &run).await;
     let with_jobs = Box::pin(with_jobs(options, &run, cluster, &mut jobs)).await?;
-    notes.extend(with_jobs.notes);
+    findings.extend(with_jobs.request.findings);
     let request = RunRequest {
         seed: run.seed,
         folder: Some(folder),
@@ -293,7 +315,7 @@ async fn run_one(
         keeps_jobs: shares_jobs,
         is_last_on_cluster: options.is_trial
             && matches!(options.clusters, ClusterSource::New { .. }),
-        notes,
+        findings,
         ..with_jobs.request
     };
     let report = runner::run_with(&with_jobs.scenario, cluster, request).await;
@@ -331,21 +353,22 @@ async fn give_up_cluster(
     slot.remove().await
 }
 
-async fn notes_on_cluster(
+async fn findings_on_cluster(
     options: &RunOptions<'_>,
     cluster: &DockerCluster,
     size: &Size,
     run: &ScenarioRun,
-) -> Vec<String> {
+) -> Vec<Finding> {
     let mut notes = ignored_settings::warnings(cluster).await;
     notes.extend(options.clusters.notes_on(size, run));
+    let mut findings = Vec::from_iter(notes.iter().map(|note| Kind::Note.with(note)));
     if let ClusterSource::New { new, .. } = options.clusters
         && let Some(from) = &new.from
     {
         from.describe(cluster, options.reporter.printer());
-        notes.extend(from.notes(cluster));
+        findings.extend(from.findings(cluster));
     }
-    notes
+    findings
 }
 
 /// Puts the user's jobs into a scenario, if there are any, and allows the commands that the user has allowed.
@@ -368,25 +391,21 @@ async fn with_jobs(
     let mut with_jobs = match jobs.clone() {
         Some(mut jobs) => {
             part.apply(&mut jobs.application, &jobs.rolled_out, cluster);
-            WithJobs::of(scenario, Some(jobs.application), jobs.notes)
+            WithJobs::of(scenario, Some(jobs.application), jobs.findings)
         }
         None => WithJobs::of(scenario, None, Vec::new()),
     };
     if with_jobs.request.application.is_none()
         && options.watched.is_some_and(|watched| watched.must_run)
     {
-        let why: String = with_jobs
-            .notes
-            .iter()
-            .map(|note| format!(": {note}"))
-            .collect();
+        let findings = with_jobs.request.findings.iter();
+        let why: String = findings.map(|finding| format!(": {finding}")).collect();
         return Err(Failure::input(format!(
             "scenario `{}` would not run your jobs{why}",
             scenario.name
         )));
     }
-    with_jobs.request.mistakes =
-        crate::jobs::image_arch::check_steps(cluster, &scenario.steps, &mut with_jobs.notes).await;
+    crate::jobs::image_arch::check_steps(cluster, &scenario.steps, &mut with_jobs.request).await;
     with_jobs.request.test = options.test.clone();
     with_jobs.request.agent_files = options.agent_files.to_vec();
     if let Some(next) = cluster.next_version() {

@@ -368,7 +368,9 @@ async fn verdict(
     let options = runner::Options::with_seed(1);
     let mut request = runner::RunRequest::from(options);
     request.test.load = Some(runner::MachineLoad::calm());
-    let report = runner::run_with(scenario, cluster.target(), request).await;
+    let report = runner::run_with(scenario, cluster.target(), request)
+        .await
+        .report;
     cluster.tear_down().await.unwrap();
     let summary = nomad_harness::report::summary(std::slice::from_ref(&report));
     (report.verdict, summary)

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use async_trait::async_trait;
+use rehearse_nomad::finding::{Finding, Kind, to_notes};
 use semver::Version;
 use tokio::time::Instant;
 
@@ -216,25 +217,29 @@ impl Target for DockerCluster {
     }
 
     fn notes(&self) -> Vec<String> {
-        let mut notes = Vec::new();
+        to_notes(&self.findings())
+    }
+
+    fn findings(&self) -> Vec<Finding> {
+        let mut findings = Vec::new();
         if let Some(adoption) = &self.record.spec.adoption {
             if self.as_written.is_some() {
-                notes.push(format!(
+                findings.push(Kind::Note.with(format!(
                     "the agents run with the files that the user data of {} wrote",
                     adoption.source
-                ));
+                )));
             } else {
-                notes.push(adoption.note());
-                notes.extend(crate::agent_config::originals::note(&adoption.agents));
+                findings.push(Kind::Note.with(adoption.note()));
+                findings.extend(crate::agent_config::originals::findings(&adoption.agents));
             }
         }
         if let Some(label) = self.companions_label() {
-            notes.push(format!("with real {label}"));
+            findings.push(Kind::Note.with(format!("with real {label}")));
         }
         if self.has_snapshot() {
-            notes.push(super::snapshot::NOTE.to_owned());
+            findings.push(Kind::Note.with(super::snapshot::NOTE));
         }
-        notes
+        findings
     }
 
     /// The harness has no way into a Consul with the user's files.

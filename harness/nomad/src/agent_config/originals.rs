@@ -1,25 +1,17 @@
-//! Writes and reads the note of a report that has the original values of the settings that `--from` has changed.
-//! A live cluster is compared with these values.
+//! The original values of the settings that `--from` has changed. A live cluster is compared with these values.
 
 use std::collections::BTreeMap;
 
 use serde_json::Value;
 
 use super::reported::is_reported;
+use crate::finding::{Finding, Kind, Subject};
 use crate::spec::{Adopted, Role};
 
-const BEGINNING: &str = "before `--from` changed them, ";
-const NOT_SET: &str = "not set";
-const ALL_AGENTS: &str = "all agents";
-
-fn all_of(role: Role) -> String {
-    format!("all {role}s")
-}
-
-/// Returns the note; `None` if no setting that reports contain was changed.
+/// Returns a finding for each original value of a setting that reports contain.
 #[must_use]
-pub fn note(agents: &[Adopted]) -> Option<String> {
-    let mut changed: BTreeMap<(&str, &str), Vec<&str>> = BTreeMap::new();
+pub fn findings(agents: &[Adopted]) -> Vec<Finding> {
+    let mut changed: BTreeMap<_, Vec<&str>> = BTreeMap::new();
     for agent in agents {
         for change in agent
             .substitutions
@@ -31,26 +23,30 @@ pub fn note(agents: &[Adopted]) -> Option<String> {
                 || change.key.starts_with("client.options.")
                 || change.ours.as_deref() == Some("true")
             {
-                let original = change.theirs.as_deref().unwrap_or(NOT_SET);
                 changed
-                    .entry((&change.key, original))
+                    .entry((change.key.clone(), change.theirs.as_deref()))
                     .or_default()
                     .push(agent.name.as_str());
             }
         }
     }
-    let entries: Vec<String> = changed
-        .iter()
-        .map(|((key, original), names)| {
-            format!("{key} was {original} on {}", describe(names, agents))
-        })
-        .collect();
-    (!entries.is_empty()).then(|| format!("{BEGINNING}{}", entries.join("; ")))
+    let mut findings = Vec::new();
+    for ((key, original), names) in changed {
+        let (shown, on) = (original.unwrap_or("not set"), describe(&names, agents));
+        let mut finding = Kind::Original.with(format!("{key} was {shown} on {on}"));
+        if let Ok(value) = original.map(serde_json::from_str).transpose() {
+            finding.subjects.push(Subject::Setting { key, value });
+        }
+        let names = names.into_iter().map(str::to_owned);
+        finding.subjects.extend(names.map(Subject::Machine));
+        findings.push(finding);
+    }
+    findings
 }
 
 fn describe(names: &[&str], agents: &[Adopted]) -> String {
     if names.len() == agents.len() {
-        return ALL_AGENTS.to_owned();
+        return "all agents".to_owned();
     }
     for role in [Role::Server, Role::Client] {
         let of_role = agents.iter().filter(|agent| agent.role == role);
@@ -58,7 +54,7 @@ fn describe(names: &[&str], agents: &[Adopted]) -> String {
             .map(|agent| agent.name.as_str())
             .eq(names.iter().copied())
         {
-            return all_of(role);
+            return format!("all {role}s");
         }
     }
     names.join(", ")
@@ -66,22 +62,14 @@ fn describe(names: &[&str], agents: &[Adopted]) -> String {
 
 /// Returns an agent's changed keys with their original values. `None` stands for a key that was not set.
 #[must_use]
-pub fn read<'a>(notes: &'a [String], agent: &str, role: Role) -> Vec<(&'a str, Option<Value>)> {
-    let lists = notes.iter().filter_map(|note| note.strip_prefix(BEGINNING));
-    let entries = lists.flat_map(|list| list.split("; "));
-    entries
-        .filter_map(|entry| read_entry(entry, agent, role))
-        .collect()
-}
-
-fn read_entry<'a>(entry: &'a str, agent: &str, role: Role) -> Option<(&'a str, Option<Value>)> {
-    let (key, rest) = entry.split_once(" was ")?;
-    let (original, names) = rest.rsplit_once(" on ")?;
-    let original = match original {
-        NOT_SET => None,
-        json => Some(serde_json::from_str(json).ok()?),
-    };
-    let applies =
-        names == ALL_AGENTS || names == all_of(role) || names.split(", ").any(|name| name == agent);
-    applies.then_some((key, original))
+pub fn of_agent<'f>(findings: &'f [Finding], agent: &str) -> Vec<(&'f str, Option<Value>)> {
+    let mut originals = Vec::new();
+    for finding in findings.iter().filter(|found| found.kind == Kind::Original) {
+        if let [Subject::Setting { key, value }, agents @ ..] = finding.subjects.as_slice()
+            && agents.contains(&Subject::Machine(agent.to_owned()))
+        {
+            originals.push((key.as_str(), value.clone()));
+        }
+    }
+    originals
 }

@@ -15,6 +15,7 @@ use semver::Version;
 use serde::{Deserialize, Serialize};
 
 use crate::companion::Companion;
+use crate::finding::{Finding, Kind};
 use crate::spec::{AgentName, Arch, Role};
 use crate::tls::Pair;
 
@@ -244,6 +245,11 @@ pub trait Target: Send + Sync {
     /// Returns notes for all reports, e.g. differences from the cluster that it imitates.
     fn notes(&self) -> Vec<String> {
         Vec::new()
+    }
+    /// Returns these notes as data.
+    #[doc(hidden)]
+    fn findings(&self) -> Vec<Finding> {
+        Vec::from_iter(self.notes().iter().map(|note| Kind::Note.with(note)))
     }
     /// Returns a folder on this machine's disk to which the agents write, if it is known.
     fn disk(&self) -> Option<&Path> {

@@ -14,14 +14,16 @@ pub enum ChangeKind {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Change {
+pub struct JobChange {
     pub kind: ChangeKind,
     pub spot: Spot,
     /// What is different here, or what is wrong. It is empty if the job runs as written.
     pub what: String,
+    /// A place in another job that `what` names.
+    pub other_place: Option<String>,
 }
 
-impl Change {
+impl JobChange {
     /// Returns whether it quotes a value, which is written as in HCL.
     pub fn quotes(&self, value: &str) -> bool {
         let value = value.trim_matches(['[', ']', '"']);
@@ -31,29 +33,44 @@ impl Change {
 
 /// All changes to one job.
 #[derive(Clone, Debug, Default)]
-pub struct Changes(Vec<Change>);
+pub struct Changes(Vec<JobChange>);
 
 impl Changes {
     pub fn harmless(&mut self, owner: &str, what: impl Into<String>) {
-        self.add(ChangeKind::Harmless, Spot::new(owner, ""), what.into());
+        self.add(
+            ChangeKind::Harmless,
+            Spot::new(owner, ""),
+            what.into(),
+            None,
+        );
     }
 
     pub fn assume(&mut self, spot: Spot, fact: Fact, what: impl Into<String>) {
-        self.add(ChangeKind::Assumption(fact), spot, what.into());
+        self.add(ChangeKind::Assumption(fact), spot, what.into(), None);
     }
 
     pub fn mistake(&mut self, spot: Spot, why: impl Into<String>) {
-        self.add(ChangeKind::Mistake, spot, why.into());
+        self.add(ChangeKind::Mistake, spot, why.into(), None);
     }
 
-    fn add(&mut self, kind: ChangeKind, spot: Spot, what: String) {
-        let change = Change { kind, spot, what };
+    /// Adds a mistake that could also be mended at a place in another job.
+    pub(super) fn conflict(&mut self, spot: Spot, other_place: &str, why: String) {
+        self.add(ChangeKind::Mistake, spot, why, Some(other_place.to_owned()));
+    }
+
+    fn add(&mut self, kind: ChangeKind, spot: Spot, what: String, other_place: Option<String>) {
+        let change = JobChange {
+            kind,
+            spot,
+            what,
+            other_place,
+        };
         if !self.0.contains(&change) {
             self.0.push(change);
         }
     }
 
-    pub fn all(&self) -> &[Change] {
+    pub fn all(&self) -> &[JobChange] {
         &self.0
     }
 

@@ -1,6 +1,7 @@
 //! Everything that a run may have to assume about production, and the option with which the user supplies it.
 
 use crate::escape;
+use crate::finding::{Finding, Kind};
 
 /// Something that must be true in production.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -125,18 +126,14 @@ impl Fact {
     }
 
     /// Returns the assumption, its place, and the option that supplies it.
-    pub fn message(&self, place: &str) -> String {
-        match self.describe() {
-            (statement, Supply::Confirm(fact)) => format!(
-                "{statement} ({place}). If so, add `--fact {}`",
-                escape::shell(&fact)
-            ),
-            (statement, Supply::Option(option)) if option.is_empty() => {
-                format!("{statement} ({place})")
-            }
-            (statement, Supply::Option(option)) => {
-                format!("{statement} ({place}). To test it, add `{option}`")
-            }
-        }
+    pub fn finding(&self, place: &str) -> Finding {
+        let (statement, supply) = self.describe();
+        let finding = Kind::Assumed.with(statement).naming(place);
+        let remedy = match supply {
+            Supply::Confirm(fact) => format!("If so, add `--fact {}`", escape::shell(&fact)),
+            Supply::Option(option) if option.is_empty() => return finding,
+            Supply::Option(option) => format!("To test it, add `{option}`"),
+        };
+        finding.with_remedy(". ", remedy)
     }
 }

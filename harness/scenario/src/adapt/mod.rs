@@ -40,7 +40,7 @@ use rehearse_jobspec::types;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-pub use change::{Change, ChangeKind, Changes};
+pub use change::{ChangeKind, Changes, JobChange};
 pub use companions::fill_companions;
 pub use containers::{Image, Login};
 pub use fact::Fact;

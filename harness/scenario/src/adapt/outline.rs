@@ -6,6 +6,8 @@ use std::ops::Range;
 use rehearse_jobspec::jobspec::JobFileBlock;
 use serde::{Deserialize, Serialize};
 
+use crate::finding::Place;
+
 /// A setting of a job, a group or a task.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Spot {
@@ -144,8 +146,10 @@ impl Outline {
 
     fn places_with(&self, range: Range<usize>, text: &str) -> Vec<&str> {
         let lines = self.lines.get(range).unwrap_or_default().iter();
-        let found =
-            lines.filter(|(_, line)| !line.trim_start().starts_with('#') && has_word(line, text));
+        let found = lines.filter(|(_, line)| {
+            let code = without_comment(line);
+            !code.trim().is_empty() && has_word(code, text)
+        });
         found.map(|(place, _)| place.as_str()).collect()
     }
 
@@ -162,36 +166,34 @@ impl Outline {
         }
         match found.first() {
             Some(place) => place,
-            None if self.file.is_empty() => "in the registered job",
+            None if self.file.is_empty() => Place::NO_FILE,
             None => &self.file,
         }
     }
 
-    /// Returns each place that a message names, with the lines of the file up to that one.
-    pub(crate) fn named_in(&self, message: &str) -> Vec<(&str, Vec<&str>)> {
-        let mut named = Vec::new();
-        for (index, (place, _)) in self.lines.iter().enumerate() {
-            // Lines that an expression has made share its place.
-            if has_word(message, place)
-                && self
-                    .lines
-                    .iter()
-                    .filter(|(other, _)| other == place)
-                    .take(2)
-                    .count()
-                    == 1
-            {
-                named.push((
-                    place.as_str(),
-                    self.lines[..=index]
-                        .iter()
-                        .map(|(_, text)| text.as_str())
-                        .collect(),
-                ));
-            }
-        }
-        named
+    /// Returns the lines of the file up to the one at this place.
+    pub(crate) fn up_to(&self, place: &Place) -> Option<Vec<&str>> {
+        let place = place.to_string();
+        let first = self.lines.iter().position(|(at, _)| *at == place)?;
+        let last = self.lines.iter().rposition(|(at, _)| *at == place)?;
+        let lines = self.lines[..=first].iter().map(|(_, text)| text.as_str());
+        // Lines that an expression has made share its place.
+        (first == last).then(|| lines.collect())
     }
+}
+
+/// A comment must follow a blank, because the line may be one of a template, with a URL.
+fn without_comment(line: &str) -> &str {
+    let (mut is_quoted, mut previous) = (false, ' ');
+    for (at, letter) in line.char_indices() {
+        is_quoted ^= letter == '"' && previous != '\\';
+        let is_mark = letter == '#' || line[at..].starts_with("//");
+        if is_mark && !is_quoted && previous.is_whitespace() {
+            return &line[..at];
+        }
+        previous = letter;
+    }
+    line
 }
 
 /// Returns whether a text contains another one, and not only as a part of a longer name or number.

@@ -211,12 +211,13 @@ pub fn check_services(
                 continue;
             };
             let named = registered.iter().filter(|service| service.name == name);
-            let reasons: Option<Vec<String>> = named
-                .map(|service| service.why_not_found(&query, namespace(written)))
+            let reasons: Option<Vec<_>> = named
+                .map(|service| Some((service, service.why_not_found(&query, namespace(written))?)))
                 .collect();
             match reasons.as_deref() {
-                Some([why, ..]) => changes.mistake(
+                Some([(service, why), ..]) => changes.conflict(
                     query.spot(),
+                    &service.place,
                     format!("{why}, so the template finds nothing"),
                 ),
                 Some([]) if !features.services.contains(name) => {

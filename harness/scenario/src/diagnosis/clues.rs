@@ -6,6 +6,7 @@ use std::cmp::Reverse;
 use serde_json::Value;
 
 use super::instance::{Instance, InstanceTask};
+use super::{Finding, problem};
 use crate::adapt::json::{blocks, list, program_inputs, services, text};
 use crate::adapt::{Spot, has_word, is_stand_in, queries};
 use crate::spelling::nearest;
@@ -36,15 +37,8 @@ const COMPLAINTS: [&str; 12] = [
 ];
 
 impl Instance<'_> {
-    /// Adds the best clue to a message. `owner` limits the search to one task.
-    pub(super) fn with_clue(&self, message: String, owner: Option<&str>) -> String {
-        match self.clue(owner) {
-            Some(clue) => format!("{message}; {clue}"),
-            None => message,
-        }
-    }
-
-    pub(super) fn clue(&self, owner: Option<&str>) -> Option<String> {
+    /// Returns the best clue. `owner` limits the search to one task.
+    pub(super) fn clue(&self, owner: Option<&str>) -> Option<Finding> {
         let tasks: Vec<_> = self
             .tasks()
             .filter(|task| owner.is_none_or(|owner| task.spot.owner == owner))
@@ -56,7 +50,7 @@ impl Instance<'_> {
             .or_else(|| tasks.iter().find_map(|task| self.clue_in_output(task)))
     }
 
-    fn clue_in_services(&self, task: &InstanceTask<'_>) -> Option<String> {
+    fn clue_in_services(&self, task: &InstanceTask<'_>) -> Option<Finding> {
         // The name of each service, and when one of its instances last started.
         let mut known = Vec::new();
         for group in self.seen.groups() {
@@ -78,23 +72,26 @@ impl Instance<'_> {
             let name = query.service()?;
             let Some((_, moved_ms)) = known.iter().find(|(other, _)| other == name) else {
                 let hint = nearest(name, known.iter().map(|(name, _)| name.as_str())).map(|near| format!(" (did you mean `{near}`?)"));
-                return Some(format!("its template ({}) asks for the service `{name}`, which none of these jobs has registered{}", self.place(&query.spot()), hint.unwrap_or_default()));
+                let place = self.place(&query.spot());
+                let text = format!("its template ({place}) asks for the service `{name}`, which none of these jobs has registered");
+                return Some(problem(text + &hint.unwrap_or_default()).at(place));
             };
             let has_moved = task.seen.is_running() && (*moved_ms)? > task.seen.lives().last()?.start.at_ms - 1_000.0;
             let mode = &query.template.change_mode;
             if let Some(mount) = mount_of_file(task.written, &query.template.dest_path).filter(|_| has_moved && mode != "restart") {
                 let place = self.place(&task.spot.join("config").with_text(mount));
-                return Some(format!("the addresses of `{name}` have changed, but a file that is mounted alone keeps its old content: mount its folder ({place})"));
+                let text = format!("the addresses of `{name}` have changed, but a file that is mounted alone keeps its old content");
+                return Some(problem(text).with_remedy(": ", "mount its folder").naming(place));
             }
             let is_once = self.outline().has(&query.block.join("once"));
             let is_untold = is_once || mode == "noop" || query.template.envvars && mode != "restart";
             let place = self.place(&query.block.join(if is_once { "once" } else { "change_mode" }));
-            (is_untold && has_moved)
-                .then(|| format!("the addresses of `{name}` have changed since its start, and its template does not make it read them again ({place})"))
+            let text = format!("the addresses of `{name}` have changed since its start, and its template does not make it read them again");
+            (is_untold && has_moved).then(|| problem(text).naming(place))
         })
     }
 
-    fn clue_in_templates(&self, task: &InstanceTask<'_>) -> Option<String> {
+    fn clue_in_templates(&self, task: &InstanceTask<'_>) -> Option<Finding> {
         let rendered = self
             .inspection()
             .into_iter()
@@ -107,29 +104,26 @@ impl Instance<'_> {
             } else {
                 "nothing"
             };
-            return Some(format!(
-                "its template ({}) has written {what} into `{}`",
-                self.place(&template.spot.join("data")),
-                template.file
-            ));
+            let (file, place) = (&template.file, self.place(&template.spot.join("data")));
+            let text = format!("its template ({place}) has written {what} into `{file}`");
+            return Some(problem(text).at(place));
         }
         let templates = blocks(task.written, &task.spot, "Templates", "template");
         let (spot, unused) = templates.iter().find(|(spot, template)| {
             self.outline().has(spot) && !is_used(template, task.written)
         })?;
-        Some(format!(
-            "nothing in the task names or mounts `{}`, and its template ({}) has no `env = true`",
-            text(unused, "DestPath"),
-            self.place(&spot.join("destination"))
-        ))
+        let place = self.place(&spot.join("destination"));
+        let text = format!(
+            "nothing in the task names or mounts `{}`, and its template ({place}) has no `env = true`",
+            text(unused, "DestPath")
+        );
+        Some(problem(text).at(place))
     }
 
-    fn clue_in_output(&self, task: &InstanceTask<'_>) -> Option<String> {
+    fn clue_in_output(&self, task: &InstanceTask<'_>) -> Option<Finding> {
         if is_stand_in(task.written) {
-            return Some(format!(
-                "a stand-in runs in place of its program ({})",
-                self.place(&task.spot.join("config.image"))
-            ));
+            let place = self.place(&task.spot.join("config.image"));
+            return Some(problem("a stand-in runs in place of its program").naming(place));
         }
         let has_crashed = task.seen.lives().iter().any(|life| life.has_crashed);
         for (age, line) in task.seen.output.iter().flatten().rev().enumerate() {
@@ -148,10 +142,11 @@ impl Instance<'_> {
                     .flat_map(|owner| self.outline().search(&owner.with_text(setting)))
                     .next()
                 {
-                    return Some(format!("`{setting}` ({place}) can cause this error"));
+                    let text = format!("`{setting}` ({place}) can cause this error");
+                    return Some(problem(text).at(place));
                 }
             }
-            if let Some((word, place)) = self.line_named_in(line, &task.spot) {
+            if let Some((word, places)) = self.line_named_in(line, &task.spot) {
                 let is_alone = task.written["Driver"] == "docker"
                     && matches!(text(&task.written["Config"], "network_mode"), "" | "bridge");
                 let remark = match word {
@@ -161,7 +156,8 @@ impl Instance<'_> {
                     _ if word.starts_with('$') => ", which nothing has replaced by a value",
                     _ => "",
                 };
-                return Some(format!("its output names `{word}` ({place}){remark}"));
+                let text = format!("its output names `{word}` ({}){remark}", places.join(", "));
+                return Some(problem(text).at_all(places));
             }
         }
         None
@@ -172,7 +168,7 @@ impl Instance<'_> {
         &self,
         message: &'m str,
         task: &Spot,
-    ) -> Option<(&'m str, String)> {
+    ) -> Option<(&'m str, Vec<&str>)> {
         let quoted = ['"', '\'', '`']
             .into_iter()
             .flat_map(|quote| message.split(quote).skip(1).step_by(2));
@@ -200,7 +196,7 @@ impl Instance<'_> {
             .filter(|word| word.len() > 3 && !word.starts_with("HTTP"))
             .find_map(|word| {
                 let places = self.outline().search(&task.with_text(word));
-                matches!(places.len(), 1 | 2).then(|| (word, places.join(", ")))
+                matches!(places.len(), 1 | 2).then_some((word, places))
             })
     }
 }

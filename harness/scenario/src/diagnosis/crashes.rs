@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::instance::Instance;
 use super::requests::{Cause, Incident, Weight};
-use super::{Finding, Group, Seen, seconds};
+use super::{Diagnosis, Finding, Group, Seen, problem, seconds, with_clue};
 use crate::adapt::NETWORK_TASK;
 use crate::adapt::Spot;
 use crate::failure_kind::FailureKind;
@@ -48,10 +48,10 @@ pub(super) fn incidents(seen: &Seen, group: &Group<'_>) -> Vec<Incident> {
         );
         if life.has_crashed {
             let instance = Instance { seen, group, alloc };
-            let text = describe_crash(&instance, task, life.start, end);
+            let crash = describe_crash(&instance, task, life.start, end);
             let weight = weigh_crash(seen, group, alloc, end);
             found.push(
-                Incident::new(group, Cause::Crash, time, text, weight)
+                Incident::new(group, Cause::Crash, time, crash, weight)
                     .with_details(instance.details(false)),
             );
         } else if let Some(request) = life.request.filter(|request| request.is_restart()) {
@@ -67,13 +67,13 @@ pub(super) fn incidents(seen: &Seen, group: &Group<'_>) -> Vec<Incident> {
             } else {
                 group.task_title(alloc, task)
             };
-            let (text, is_template) = describe_restart(group, alloc, task, request, &which);
+            let (restart, is_template) = describe_restart(group, alloc, task, request, &which);
             let weight = if is_all || !is_template {
                 Weight::Warns
             } else {
                 Weight::None
             };
-            found.push(Incident::new(group, Cause::Restart, time, text, weight));
+            found.push(Incident::new(group, Cause::Restart, time, restart, weight));
         }
     }
     found
@@ -105,7 +105,7 @@ fn describe_crash(
     task: &str,
     start: &TaskEvent,
     end: &TaskEvent,
-) -> String {
+) -> Finding {
     let Instance { group, alloc, .. } = instance;
     let (title, after) = (
         group.task_title(alloc, task),
@@ -113,9 +113,10 @@ fn describe_crash(
     );
     if end.detail("oom_killed") == "true" {
         let place = group.place(alloc, &Setting::Memory(task.to_owned()));
-        return format!(
-            "{title} was killed {after} after its start, because it needed more than its `memory` ({place})"
+        let text = format!(
+            "{title} was killed {after} after its start, because it needed more than its `memory`"
         );
+        return problem(text).naming(place);
     }
     let last = alloc.tasks[task].output.iter().flatten().last();
     let output = last.map_or(String::new(), |line| format!(": `{}`", shortened(line)));
@@ -125,26 +126,30 @@ fn describe_crash(
     );
     let clue = why_ended(instance, task, end);
     let has_clue = clue.is_some();
-    let text = clue.map_or(text.clone(), |clue| format!("{text}; {clue}"));
+    let crash = with_clue(problem(text), clue);
     match alloc
         .healthy_ms
         .filter(|at| *at < end.at_ms && *at > start.at_ms && group.is_updated(alloc))
     {
-        Some(healthy) => format!(
-            "{text}. Nomad had called it healthy after {} (`min_healthy_time`, {}), so it did not revert",
-            seconds(healthy - start.at_ms),
-            group.place(alloc, &Setting::MinHealthyTime)
-        ),
-        None if has_clue => text,
-        None => format!(
-            "{text} (task `{task}`, {})",
-            group.place(alloc, &Setting::Task(task.to_owned()))
-        ),
+        Some(healthy) => {
+            let place = group.place(alloc, &Setting::MinHealthyTime);
+            crash.at(place).followed_by(format!(
+                ". Nomad had called it healthy after {} (`min_healthy_time`, {place}), so it did not revert",
+                seconds(healthy - start.at_ms),
+            ))
+        }
+        None if has_clue => crash,
+        None => {
+            let place = group.place(alloc, &Setting::Task(task.to_owned()));
+            crash
+                .at(place)
+                .followed_by(format!(" (task `{task}`, {place})"))
+        }
     }
 }
 
 /// Returns the setting that has to do with the end of a program.
-fn why_ended(instance: &Instance<'_>, task: &str, end: &TaskEvent) -> Option<String> {
+fn why_ended(instance: &Instance<'_>, task: &str, end: &TaskEvent) -> Option<Finding> {
     const SIGNAL_MS: f64 = 3_000.0;
     let Instance { group, alloc, .. } = instance;
     let spot = Spot::new(&format!("{}.{task}", group.name), "");
@@ -153,28 +158,21 @@ fn why_ended(instance: &Instance<'_>, task: &str, end: &TaskEvent) -> Option<Str
         .iter()
         .any(|event| event.kind == "Signaling" && (event.at_ms - end.at_ms).abs() < SIGNAL_MS)
     {
-        return Some(format!(
-            "a template had just sent it its `change_signal` ({})",
-            instance.place(&spot.with_text("change_signal"))
-        ));
+        let place = instance.place(&spot.with_text("change_signal"));
+        return Some(problem("a template had just sent it its `change_signal`").naming(place));
     }
     if end.detail("exit_code") != "0" {
         return instance.clue(Some(&spot.owner));
     }
-    Some(
-        if group.version(alloc).task(group.name, task)["Lifecycle"]["Sidecar"] == true {
-            format!(
-                "a `sidecar` ({}) must keep running",
-                instance.place(&spot.join("lifecycle.sidecar"))
-            )
-        } else {
-            format!(
-                "the task of a service ({}) must keep running in the foreground, and work that ends needs a `lifecycle` or `type = \"batch\"` ({})",
-                instance.place(&spot.join("config.args")),
-                instance.place(&Spot::new("", "type"))
-            )
-        },
-    )
+    if group.version(alloc).task(group.name, task)["Lifecycle"]["Sidecar"] == true {
+        let place = instance.place(&spot.join("lifecycle.sidecar"));
+        return Some(problem(format!("a `sidecar` ({place}) must keep running")).at(place));
+    }
+    let place = instance.place(&spot.join("config.args"));
+    let text = format!("the task of a service ({place}) must keep running in the foreground");
+    let remedy = "work that ends needs a `lifecycle` or `type = \"batch\"`";
+    let ended = problem(text).at(place).with_remedy(", and ", remedy);
+    Some(ended.naming(instance.place(&Spot::new("", "type"))))
 }
 
 /// Also returns whether a template has asked for the restart.
@@ -184,14 +182,13 @@ fn describe_restart(
     task: &str,
     request: &TaskEvent,
     which: &str,
-) -> (String, bool) {
+) -> (Finding, bool) {
     // Nomad tells the reason only as a text.
     if request.message.starts_with("Template") {
         let place = group.place(alloc, &Setting::Template(task.to_owned()));
-        let text = format!(
-            "a template ({place}) changed and restarted {which}: reload with `change_mode = \"signal\"`, or give it a long `splay`"
-        );
-        return (text, true);
+        let text = format!("a template ({place}) changed and restarted {which}");
+        let remedy = "reload with `change_mode = \"signal\"`, or give it a long `splay`";
+        return (problem(text).at(place).with_remedy(": ", remedy), true);
     }
     let outline = &group.version(alloc).lines.outline;
     let mut checks = crate::adapt::json::services(group.written(alloc))
@@ -199,14 +196,12 @@ fn describe_restart(
     let place = checks
         .next()
         .unwrap_or(group.place(alloc, &Setting::Service));
-    (
-        format!("Nomad restarted {which} ({place}): {}", request.message),
-        false,
-    )
+    let text = format!("Nomad restarted {which} ({place}): {}", request.message);
+    (problem(text).at(place), false)
 }
 
 /// Returns a warning if a task has ignored its signal to end.
-pub(super) fn killed_at_timeout(seen: &Seen, group: &Group<'_>) -> Option<Finding> {
+pub(super) fn killed_at_timeout(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
     lives(seen, group).into_iter().find_map(|(alloc, task, life)| {
         let end = life.request.and(life.end)?;
         let written = group.version(alloc).task(group.name, task);
@@ -215,19 +210,20 @@ pub(super) fn killed_at_timeout(seen: &Seen, group: &Group<'_>) -> Option<Findin
         if !was_killed || signal == Some("SIGKILL") || end.detail("oom_killed") == "true" {
             return None;
         }
+        let place = group.place(alloc, &Setting::KillTimeout(task.to_owned()));
         let text = format!(
-            "{} did not end on {}, so Nomad killed it after {:?} (`kill_timeout`, {}), with whatever it was doing: let the program end on that signal, or set `kill_signal`",
+            "{} did not end on {}, so Nomad killed it after {:?} (`kill_timeout`, {place}), with whatever it was doing",
             group.task_title(alloc, task),
             signal.unwrap_or("its signal to stop"),
             Duration::from_nanos(written["KillTimeout"].as_u64().unwrap_or(DEFAULT_KILL_TIMEOUT_NANOS)),
-            group.place(alloc, &Setting::KillTimeout(task.to_owned()))
         );
-        Some(Finding::new(text, false))
+        let remedy = "let the program end on that signal, or set `kill_signal`";
+        Some(Diagnosis::new(&group.job.id, problem(text).at(place).with_remedy(": ", remedy), false))
     })
 }
 
 /// Returns the rollouts that have failed. After `auto_revert`, the job's last deployment is a successful one.
-pub(super) fn failed_deployments(seen: &Seen) -> Vec<Finding> {
+pub(super) fn failed_deployments(seen: &Seen) -> Vec<Diagnosis> {
     let mut found = Vec::new();
     for job in &seen.jobs {
         let id = &job.id;
@@ -246,11 +242,9 @@ pub(super) fn failed_deployments(seen: &Seen) -> Vec<Finding> {
             "the rollout of `{id}` failed: {}",
             failed.status_description
         );
-        found.push(Finding {
-            text,
-            fails: true,
+        found.push(Diagnosis {
             kind: FailureKind::GivenUp,
-            details: Vec::new(),
+            ..Diagnosis::new(id, problem(text), true)
         });
     }
     found

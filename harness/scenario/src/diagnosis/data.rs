@@ -3,7 +3,7 @@
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::{Group, Seen};
+use super::{Finding, Group, Seen, problem};
 use crate::adapt::{path_in_task_dir, volume_of_client};
 use crate::nomad::{Api, ApiError, Query, segment};
 use crate::own_job::{Setting, list_field, text_field};
@@ -77,7 +77,7 @@ pub(super) async fn written_files(
 }
 
 /// Describes the first allocation of a group whose replacement did not get its data.
-pub(super) fn left_behind(seen: &Seen, group: &Group<'_>) -> Option<String> {
+pub(super) fn left_behind(seen: &Seen, group: &Group<'_>) -> Option<Finding> {
     group.allocations.iter().find_map(|old| {
         let mut later = group
             .allocations
@@ -90,20 +90,21 @@ pub(super) fn left_behind(seen: &Seen, group: &Group<'_>) -> Option<String> {
         let has_moved = disk["Migrate"] == true && !is_lost || disk["Sticky"] == true && is_same_node;
         if !old.files.is_empty() && !has_moved {
             let place = group.place(new, &Setting::EphemeralDisk);
-            let advice = if is_lost {
-                format!("they were only on `{}`: keep them in a database, or on shared storage ({place})", old.node)
-            } else {
-                format!("use a volume, or add `ephemeral_disk {{ migrate = true }}` to its group ({place})")
-            };
             let files = old.files.join("`, `");
-            return Some(format!("data was lost: `{name}` had written `{files}`, and its replacement started without them: {advice}"));
+            let mut text = format!("data was lost: `{name}` had written `{files}`, and its replacement started without them");
+            let remedy = if is_lost {
+                text += &format!(": they were only on `{}`", old.node);
+                "keep them in a database, or on shared storage"
+            } else {
+                "use a volume, or add `ephemeral_disk { migrate = true }` to its group"
+            };
+            return Some(problem(text).with_remedy(": ", remedy).naming(place));
         }
         let volume = list_field(written, "Tasks").iter().find_map(volume_of_client).filter(|_| !is_same_node)?;
-        Some(format!(
-            "data may be lost: `{name}` moved from `{}` to `{}`, but what it had written to `{volume}` stayed behind ({})",
-            old.node,
-            new.node,
-            group.place(new, &Setting::HostVolume)
-        ))
+        let text = format!(
+            "data may be lost: `{name}` moved from `{}` to `{}`, but what it had written to `{volume}` stayed behind",
+            old.node, new.node
+        );
+        Some(problem(text).naming(group.place(new, &Setting::HostVolume)))
     })
 }

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::requests::{Cause, Incident, LATE_MS, Weight};
-use super::{Finding, Group, Seen, seconds};
+use super::{Diagnosis, Finding, Group, Seen, problem, seconds};
 use crate::adapt::Spot;
 use crate::adapt::json::group_and_tasks;
 use crate::nomad::cause;
@@ -82,12 +82,15 @@ pub(super) fn incidents(seen: &Seen, group: &Group<'_>) -> Vec<Incident> {
 fn start(group: &Group<'_>, alloc: &Allocation, at_ms: f64) -> [Incident; 2] {
     let (name, place) = (&alloc.name, group.place(alloc, &Setting::Service));
     let time = (at_ms, alloc.healthy_ms.or(Some(at_ms + LATE_MS)));
-    let from_proxy = format!(
-        "`{name}` got requests before it was ready. Nomad lists a service ({place}) as soon as its task starts, whatever its check says: let the proxy check or retry"
+    let text = format!(
+        "`{name}` got requests before it was ready. Nomad lists a service ({place}) as soon as its task starts, whatever its check says"
     );
-    let direct = format!(
-        "`{name}` looked healthy before it was ready: give its service ({place}) a `check` that passes only when requests do"
-    );
+    let from_proxy = problem(text)
+        .at(place)
+        .with_remedy(": ", "let the proxy check or retry");
+    let text = format!("`{name}` looked healthy before it was ready");
+    let remedy = format!("give its service ({place}) a `check` that passes only when requests do");
+    let direct = problem(text).at(place).with_remedy(": ", remedy);
     [
         Incident::new(group, Cause::Start, time, from_proxy, Weight::None).of(alloc),
         Incident::new(group, Cause::EarlyCheck, time, direct, Weight::None).of(alloc),
@@ -105,18 +108,18 @@ pub(super) fn healthy_too_early(seen: &Seen, group: &Group<'_>, sent: &Sent) -> 
             && ready > healthy + seen.together_ms
         {
             let text = format!(
-                "`{}` first answered {} after its start, but Nomad had called it healthy after {}, and stopped the next one: give its service a `check`, with `health_check = \"checks\"` ({})",
+                "`{}` first answered {} after its start, but Nomad had called it healthy after {}, and stopped the next one",
                 alloc.name,
                 seconds(ready - started),
                 seconds(healthy - started),
-                group.place(alloc, &Setting::HealthCheck)
             );
-            let time = (healthy, Some(ready));
+            let remedy = "give its service a `check`, with `health_check = \"checks\"`";
+            let place = group.place(alloc, &Setting::HealthCheck);
             incidents.push(Incident::new(
                 group,
                 Cause::Outage,
-                time,
-                text,
+                (healthy, Some(ready)),
+                problem(text).with_remedy(": ", remedy).naming(place),
                 Weight::None,
             ));
         }
@@ -133,32 +136,34 @@ fn outage(seen: &Seen, group: &Group<'_>, alloc: &Allocation, at_ms: f64, when: 
         .allocations
         .iter()
         .any(|other| other.node != alloc.node && other.created_ms > at_ms - seen.together_ms);
-    let text = if is_hit && !has_moved && version.lines.has(group.name, &Setting::HostVolume) {
+    let finding = if is_hit && !has_moved && version.lines.has(group.name, &Setting::HostVolume) {
         let place = group.place(alloc, &Setting::HostVolume);
-        format!(
-            "{title} ran nowhere when {when}, because only that client has its host volume ({place})"
-        )
+        let text = format!(
+            "{title} ran nowhere when {when}, because only that client has its host volume"
+        );
+        problem(text).naming(place)
     } else if count(version.group(group.name)) == 1 && group.job.kind == JobKind::Service {
         let place = group.place(alloc, &Setting::Count);
         let or = if is_hit { "" } else { ", or use a `canary`" };
-        format!(
-            "{title} has one instance (`count`, {place}), so none answered when {when}: run two or more{or}"
-        )
+        let text =
+            format!("{title} has one instance (`count`, {place}), so none answered when {when}");
+        let remedy = format!("run two or more{or}");
+        problem(text).at(place).with_remedy(": ", remedy)
     } else if is_hit && before.iter().all(|other| other.node == alloc.node) {
-        let advice = if version.lines.has(group.name, &Setting::Affinity) {
-            let place = group.place(alloc, &Setting::Affinity);
+        let mut place = group.place(alloc, &Setting::Affinity);
+        let remedy = if version.lines.has(group.name, &Setting::Affinity) {
             format!("replace the `affinity` ({place}) by a `spread`")
         } else if version.lines.has(group.name, &Setting::Constraint) {
-            let place = group.place(alloc, &Setting::Constraint);
+            place = group.place(alloc, &Setting::Constraint);
             format!("replace the `constraint` ({place}) by a `spread`")
         } else {
-            let place = group.place(alloc, &Setting::Affinity);
             format!("add a `spread` to the group ({place})")
         };
-        format!(
-            "all {} instances of {title} were on one node, so none answered when {when}: {advice}",
+        let text = format!(
+            "all {} instances of {title} were on one node, so none answered when {when}",
             before.len()
-        )
+        );
+        problem(text).at(place).with_remedy(": ", remedy)
     } else {
         let migrate = [group.name, ""].map(|owner| Spot::new(owner, "migrate.max_parallel"));
         let migrate = migrate
@@ -168,9 +173,10 @@ fn outage(seen: &Seen, group: &Group<'_>, alloc: &Allocation, at_ms: f64, when: 
             Some(spot) => version.lines.outline.place(spot),
             None => group.place(alloc, &Setting::MaxParallel),
         };
-        format!(
-            "Nomad stopped all instances of {title} at once when {when}: lower `max_parallel` ({place})"
-        )
+        let text = format!("Nomad stopped all instances of {title} at once when {when}");
+        problem(text)
+            .with_remedy(": ", "lower `max_parallel`")
+            .naming(place)
     };
     let end = group.next_start(alloc, at_ms);
     let is_cause = seen.has_failed && is_hit && !has_moved;
@@ -179,7 +185,7 @@ fn outage(seen: &Seen, group: &Group<'_>, alloc: &Allocation, at_ms: f64, when: 
     } else {
         Weight::None
     };
-    Incident::new(group, Cause::Outage, (at_ms, end), text, weight)
+    Incident::new(group, Cause::Outage, (at_ms, end), finding, weight)
 }
 
 fn has_shutdown_delay(group_or_task: &Value) -> bool {
@@ -196,56 +202,46 @@ fn stop(group: &Group<'_>, alloc: &Allocation, at_ms: f64) -> Incident {
             && (end.detail("signal") == "9" || end.detail("exit_code") == "137"))
             .then_some(task)
     });
-    let (cause, text) = if let Some(task) = cut_short
+    let mut cause = Cause::DelayedStop;
+    let finding = if let Some(task) = cut_short
         && (has_shutdown_delay(written)
             || has_shutdown_delay(group.version(alloc).task(group.name, task)))
     {
-        let advice = if group.version(alloc).task(group.name, task)["KillSignal"] == "SIGKILL" {
+        let killed = problem(format!(
+            "`{name}` was killed while it still worked on requests"
+        ));
+        if group.version(alloc).task(group.name, task)["KillSignal"] == "SIGKILL" {
             let signal = Spot::new(&format!("{}.{task}", group.name), "kill_signal");
-            format!(
-                "give it a `kill_signal` that it can handle ({})",
-                group.version(alloc).lines.outline.place(&signal)
-            )
+            killed
+                .with_remedy(": ", "give it a `kill_signal` that it can handle")
+                .naming(group.version(alloc).lines.outline.place(&signal))
         } else {
             let timeout = group.place(alloc, &Setting::KillTimeout(task.clone()));
-            format!("raise its `kill_timeout` ({timeout}) or its `shutdown_delay` ({place})")
-        };
-        (
-            Cause::DelayedStop,
-            format!("`{name}` was killed while it still worked on requests: {advice}"),
-        )
+            let remedy = format!("raise its `kill_timeout` ({timeout}) or its `shutdown_delay`");
+            killed.at(timeout).with_remedy(": ", remedy).naming(place)
+        }
     } else if has_shutdown_delay(written)
         || tasks.iter().any(has_shutdown_delay)
             && tasks
                 .iter()
                 .all(|task| has_shutdown_delay(task) || list_field(task, "Services").is_empty())
     {
-        (
-            Cause::DelayedStop,
-            format!(
-                "`{name}` still got requests when it ended: raise its `shutdown_delay` ({place})"
-            ),
-        )
+        problem(format!("`{name}` still got requests when it ended"))
+            .with_remedy(": ", "raise its `shutdown_delay`")
+            .naming(place)
     } else {
-        (
-            Cause::Stop,
-            format!(
-                "`{name}` ended while it still got requests, as it will in every deployment: add `shutdown_delay = \"10s\"` to its group ({place})"
-            ),
-        )
+        cause = Cause::Stop;
+        let text =
+            format!("`{name}` ended while it still got requests, as it will in every deployment");
+        let remedy = "add `shutdown_delay = \"10s\"` to its group";
+        problem(text).with_remedy(": ", remedy).naming(place)
     };
-    Incident::new(
-        group,
-        cause,
-        (at_ms, alloc.ended_ms().or(Some(at_ms))),
-        text,
-        Weight::None,
-    )
-    .of(alloc)
+    let time = (at_ms, alloc.ended_ms().or(Some(at_ms)));
+    Incident::new(group, cause, time, finding, Weight::None).of(alloc)
 }
 
 /// Returns why the scheduler finds no node for a job, if it does not.
-pub(super) fn unplaced(seen: &Seen) -> Option<Finding> {
+pub(super) fn unplaced(seen: &Seen) -> Option<Diagnosis> {
     seen.jobs.iter().find_map(|job| {
         let mut evaluations = seen
             .evaluations
@@ -264,17 +260,19 @@ pub(super) fn unplaced(seen: &Seen) -> Option<Finding> {
             return None;
         }
         let why = cause::of_placement(why);
-        let text = format!(
-            "Nomad finds no node for another instance of `{}.{group}` ({}): {why}",
-            job.id,
-            limiting_settings(job, group, &why)
+        let start = format!(
+            "Nomad finds no node for another instance of `{}.{group}` (",
+            job.id
         );
-        Some(Finding::new(text, true))
+        let finding = limiting_settings(job, group, &why)
+            .after(start)
+            .followed_by(format!("): {why}"));
+        Some(Diagnosis::new(&job.id, finding, true))
     })
 }
 
 /// Returns the settings that ask for what the scheduler lacks. It names that only in a text.
-fn limiting_settings(job: &OwnJob, group: &str, why: &str) -> String {
+fn limiting_settings(job: &OwnJob, group: &str, why: &str) -> Finding {
     const SETTINGS: [(&str, &str); 9] = [
         ("port", "static"),
         ("memory", "memory"),
@@ -291,7 +289,7 @@ fn limiting_settings(job: &OwnJob, group: &str, why: &str) -> String {
         .map(|(spot, _)| spot)
         .chain([Spot::default()])
         .collect();
-    let mut found = Vec::new();
+    let (mut found, mut places) = (Vec::new(), Vec::new());
     for (_, setting) in SETTINGS.iter().filter(|(word, _)| why.contains(word)) {
         if let Some(place) = owners
             .iter()
@@ -299,10 +297,12 @@ fn limiting_settings(job: &OwnJob, group: &str, why: &str) -> String {
             .next()
         {
             found.push(format!("`{setting}`, {place}"));
+            places.push(place);
         }
     }
     if found.is_empty() {
-        return lines.of(group, &Setting::Count).to_owned();
+        let place = lines.of(group, &Setting::Count);
+        return problem(place).at(place);
     }
-    found.join("; ")
+    problem(found.join("; ")).at_all(places)
 }

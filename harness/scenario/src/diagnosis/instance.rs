@@ -6,9 +6,9 @@ use super::inspect::Inspection;
 use super::{Group, Seen};
 use crate::adapt::json::{tasks, text};
 use crate::adapt::{NETWORK_TASK, Outline, Spot};
+use crate::finding::{Finding, Kind};
 use crate::probe::service::shortened;
 use crate::report::allocations::{Allocation, Task};
-use crate::report::notes::Note;
 
 /// How many lines of a task's output a message has. The page has more.
 const LAST_WORDS: usize = 3;
@@ -55,8 +55,8 @@ impl<'s> Instance<'s> {
         self.seen.inspections.get(&self.alloc.id)
     }
 
-    /// Returns the places at which a task has the first of these texts that occurs, as the end of a message.
-    pub(super) fn lines_with(&self, texts: &[&str]) -> String {
+    /// Ends a finding with the places at which a task has the first of these texts that occurs.
+    pub(super) fn naming_lines(&self, finding: Finding, texts: &[&str]) -> Finding {
         for text in texts {
             let found: Vec<&str> = self
                 .tasks()
@@ -64,32 +64,33 @@ impl<'s> Instance<'s> {
                 .take(2)
                 .collect();
             if !found.is_empty() {
-                return format!(" ({})", found.join(", "));
+                let end = format!(" ({})", found.join(", "));
+                return finding.followed_by(end).at_all(found);
             }
         }
-        String::new()
+        finding
     }
 
-    /// Returns notes with the last words of each task. With `with_facts`, all else that was seen comes first.
-    pub(super) fn details(&self, with_facts: bool) -> Vec<String> {
-        let mut notes: Vec<String> = self
+    /// Returns the last words of each task. With `with_facts`, all else that was seen comes first.
+    pub(super) fn details(&self, with_facts: bool) -> Vec<Finding> {
+        let mut details: Vec<_> = self
             .facts()
             .iter()
             .filter(|_| with_facts)
-            .map(|fact| Note::Seen.with(fact))
+            .map(|fact| Kind::Seen.with(fact))
             .collect();
         for task in self.tasks() {
             let mut lines = task.seen.output.clone().unwrap_or_default();
             lines.dedup();
             for line in &lines[lines.len().saturating_sub(LAST_WORDS)..] {
-                notes.push(Note::Output.with(&format!(
+                details.push(Kind::Output.with(format!(
                     "{}: {}",
                     text(task.written, "Name"),
                     shortened(line)
                 )));
             }
         }
-        notes
+        details
     }
 
     fn facts(&self) -> Vec<String> {

@@ -1,7 +1,7 @@
 //! Finds the mistakes in the user's jobs, from what a run has seen: task events, failed requests and files. A job's
 //! file only provides the line to change.
 //!
-//! `history`, `lookout`, `inspect` and `observe` ask the cluster. [`findings`] is a pure function of what they have
+//! `history`, `lookout`, `inspect` and `observe` ask the cluster. [`diagnose`] is a pure function of what they have
 //! seen.
 
 mod clues;
@@ -25,33 +25,47 @@ pub(crate) use self::lookout::Lookout;
 pub(crate) use self::observe::{Seen, observe};
 use crate::adapt::{NETWORK_TASK, is_stand_in};
 use crate::failure_kind::FailureKind;
+use crate::finding::{Finding, Kind, Subject};
 use crate::own_job::{OwnJob, Setting, Version, list_field, text_field};
 use crate::report::allocations::Allocation;
-use crate::report::notes::{Note, ONLY_CHECKS};
 use crate::runner::RunRequest;
 use crate::scenario::Scenario;
 use crate::step::Step;
 
-/// A mistake, with its cause and its place.
+/// A problem or a warning, with what supports it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Finding {
-    pub(crate) text: String,
-    /// Whether it fails the run. Otherwise it is a warning.
-    pub(crate) fails: bool,
+pub(crate) struct Diagnosis {
+    pub(crate) finding: Finding,
     pub(crate) kind: FailureKind,
-    /// Notes with what was seen of the instance, and what it has printed.
-    pub(crate) details: Vec<String>,
+    /// What was seen of the instance, and what it has printed.
+    pub(crate) details: Vec<Finding>,
 }
 
-impl Finding {
-    fn new(text: String, fails: bool) -> Self {
+impl Diagnosis {
+    fn new(job: &str, mut finding: Finding, fails: bool) -> Self {
+        finding.kind = if fails { Kind::Problem } else { Kind::Warning };
         Self {
-            text,
-            fails,
+            finding: finding.about(Subject::Job(job.to_owned())),
             kind: FailureKind::MistakeInJob,
             details: Vec::new(),
         }
     }
+
+    pub(crate) fn fails(&self) -> bool {
+        self.finding.kind == Kind::Problem
+    }
+}
+
+fn problem(text: impl Into<String>) -> Finding {
+    Kind::Problem.with(text)
+}
+
+/// Continues a finding with a clue, if there is one.
+fn with_clue(mut finding: Finding, clue: Option<Finding>) -> Finding {
+    let Some(clue) = clue else { return finding };
+    finding.text += &format!("; {}", clue.text);
+    finding.remedy = finding.remedy.or(clue.remedy);
+    finding.at_all(clue.places)
 }
 
 /// A group of a job, and its allocations.
@@ -243,7 +257,7 @@ fn seconds(ms: f64) -> String {
 }
 
 /// Returns the mistakes, the most important first.
-pub(crate) fn findings(seen: &Seen) -> Vec<Finding> {
+pub(crate) fn diagnose(seen: &Seen) -> Vec<Diagnosis> {
     let groups = seen.groups();
     let mut incidents = Vec::new();
     for group in &groups {
@@ -269,24 +283,26 @@ pub(crate) fn findings(seen: &Seen) -> Vec<Finding> {
     findings.extend(crashes::failed_deployments(seen));
     findings.extend(unplaced.filter(|_| !seen.hits.is_empty()));
     for group in &groups {
-        if let Some(text) = data::left_behind(seen, group) {
-            findings.push(Finding::new(text, seen.has_failed_check));
+        if let Some(loss) = data::left_behind(seen, group) {
+            findings.push(Diagnosis::new(&group.job.id, loss, seen.has_failed_check));
         }
         findings.extend(crashes::killed_at_timeout(seen, group));
     }
     findings
 }
 
-/// Returns the note that says how much of the user's application a run has tested.
+/// Returns how much of the user's application a run has tested.
 pub(crate) fn tested(
     scenario: &Scenario,
     request: &RunRequest,
     allocations: &[Allocation],
-) -> Option<String> {
+) -> Vec<Finding> {
     if request.ignores_jobs {
-        return Some(Note::Tested.with("your jobs did not run"));
+        return vec![Kind::Tested.with("your jobs did not run")];
     }
-    let application = request.application.as_ref()?;
+    let Some(application) = &request.application else {
+        return Vec::new();
+    };
     let started = allocations.iter().flat_map(|alloc| {
         let tasks = alloc
             .tasks
@@ -321,11 +337,14 @@ pub(crate) fn tested(
         Step::Load(load) => Some(load.is_check),
         _ => None,
     });
-    text.push_str(match loads.min() {
-        Some(false) => "",
-        Some(true) if application.check.is_none() && has_http => ONLY_CHECKS,
-        Some(true) => "; only health checks were asked",
-        None => "; no requests were sent",
-    });
-    Some(Note::Tested.with(&text))
+    let requests = match loads.min() {
+        Some(false) => return vec![Kind::Tested.with(text)],
+        Some(true) if application.check.is_none() && has_http => Kind::OnlyChecks
+            .with("only health checks were asked")
+            .with_remedy(" (", "add `--request URL`")
+            .followed_by(")"),
+        Some(true) => Kind::NoRequests.with("only health checks were asked"),
+        None => Kind::NoRequests.with("no requests were sent"),
+    };
+    vec![Kind::Tested.with(text), requests]
 }

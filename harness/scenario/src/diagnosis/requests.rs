@@ -4,12 +4,11 @@ use std::collections::BTreeMap;
 
 use super::instance::Instance;
 use super::observe::WrongAnswer;
-use super::{Finding, Group, Seen};
-use crate::plural::counted;
-use crate::report::notes::Note;
-
+use super::{Diagnosis, Group, Seen, problem, with_clue};
 use crate::failure_kind::FailureKind;
+use crate::finding::{Finding, Kind, Subject};
 use crate::own_job::{Endpoint, Setting};
+use crate::plural::counted;
 use crate::probe::http::{GetError, Refusal};
 use crate::probe::request::Question;
 use crate::report::allocations::Allocation;
@@ -68,8 +67,8 @@ pub(super) struct Incident {
     cause: Cause,
     /// Its beginning, and its end if there was one.
     time: (f64, Option<f64>),
-    text: String,
-    details: Vec<String>,
+    finding: Finding,
+    details: Vec<Finding>,
     weight: Weight,
 }
 
@@ -78,7 +77,7 @@ impl Incident {
         group: &Group<'_>,
         cause: Cause,
         time: (f64, Option<f64>),
-        text: String,
+        finding: Finding,
         weight: Weight,
     ) -> Self {
         Self {
@@ -88,7 +87,7 @@ impl Incident {
             details: Vec::new(),
             cause,
             time,
-            text,
+            finding,
             weight,
         }
     }
@@ -100,7 +99,7 @@ impl Incident {
         }
     }
 
-    pub(super) fn with_details(self, details: Vec<String>) -> Self {
+    pub(super) fn with_details(self, details: Vec<Finding>) -> Self {
         Self { details, ..self }
     }
 
@@ -166,7 +165,7 @@ impl Total<'_> {
 }
 
 /// Returns the incidents that matter: those that have cost the most requests first.
-pub(super) fn explain<'i>(incidents: &'i [Incident], all: &[Sent]) -> Vec<Finding> {
+pub(super) fn explain<'i>(incidents: &'i [Incident], all: &[Sent]) -> Vec<Diagnosis> {
     let mut totals: BTreeMap<_, Total<'_>> = BTreeMap::new();
     let mut add = |first: &'i Incident, weight: Weight, requests: usize| {
         let new = Total {
@@ -221,16 +220,19 @@ pub(super) fn explain<'i>(incidents: &'i [Incident], all: &[Sent]) -> Vec<Findin
                 "{} to `{name}` failed during the fault, but some instance answered all the time",
                 counted(unexplained, "request")
             );
-            findings.push(Finding::new(text, false));
+            findings.push(Diagnosis::new(&sent.to.service.job, problem(text), false));
         }
     }
     let mut totals: Vec<Total<'_>> = totals.into_values().collect();
     totals.sort_by_key(|total| (std::cmp::Reverse(total.requests), total.first.cause));
-    let explained = totals.iter().map(|total| Finding {
-        text: format!("{}{}", total.first.text, total.cost(all)),
-        details: total.first.details.clone(),
-        fails: total.weight == Weight::Fails,
-        kind: total.first.cause.kind(),
+    let explained = totals.iter().map(|total| {
+        let first = total.first.clone();
+        let finding = first.finding.followed_by(total.cost(all));
+        Diagnosis {
+            details: first.details,
+            kind: first.cause.kind(),
+            ..Diagnosis::new(&first.group.0, finding, total.weight == Weight::Fails)
+        }
     });
     explained.chain(findings).collect()
 }
@@ -270,21 +272,17 @@ pub(super) fn wrong_answer(seen: &Seen, answer: &WrongAnswer) -> Option<Incident
             }
             Question::Open | Question::Sample => format!("it has no HTTP check ({place})"),
         };
-        details.push(Note::Warning.with(&format!(
-            "Nomad sees nothing wrong with `{}`: {check}",
-            alloc.name
-        )));
+        let text = format!("Nomad sees nothing wrong with `{}`: {check}", alloc.name);
+        let job = Subject::Job(group.job.id.clone());
+        details.push(Kind::Warning.with(text).about(job).at(place));
     }
-    let text = instance.with_clue(
-        format!("`{}` fails `{request}`: {refusal}", alloc.name),
-        None,
-    );
+    let text = format!("`{}` fails `{request}`: {refusal}", alloc.name);
     Some(
         Incident::new(
             group,
             Cause::WrongAnswer(refusal.status()?),
             (0.0, None),
-            text,
+            with_clue(problem(text), clue),
             Weight::Fails,
         )
         .with_details(details),
@@ -333,7 +331,7 @@ mod tests {
                 &group,
                 Cause::Restart,
                 (0.0, None),
-                String::new(),
+                problem(""),
                 Weight::None,
             );
             assert_eq!(explain(&[restart], &sent).len(), findings, "{kind}");

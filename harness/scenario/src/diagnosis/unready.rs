@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::inspect::{Answer, Inspection};
 use super::instance::Instance;
-use super::{Finding, Group, Seen, seconds};
+use super::{Diagnosis, Finding, Group, Seen, problem, seconds, with_clue};
 use crate::adapt::json::{blocks, services, text};
 use crate::adapt::{Spot, has_word, queries};
 use crate::failure_kind::FailureKind;
@@ -21,10 +21,10 @@ const AGENT_PORTS: [u16; 13] = [
 ];
 
 /// Explains the instance of a group that has been in trouble for the longest time.
-pub(super) fn explain(seen: &Seen, group: &Group<'_>) -> Option<Finding> {
+pub(super) fn explain(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
     let alloc = group.troubled(seen)?;
     let instance = Instance { seen, group, alloc };
-    let (text, kind) = if let Some(why) = instance
+    let (finding, kind) = if let Some(why) = instance
         .start_error()
         .or_else(|| instance.missing_data())
         .or_else(|| instance.ended_by_leader())
@@ -50,16 +50,15 @@ pub(super) fn explain(seen: &Seen, group: &Group<'_>) -> Option<Finding> {
     } else {
         instance.not_healthy()
     };
-    Some(Finding {
-        text,
-        fails: true,
+    Some(Diagnosis {
         kind,
         details: instance.details(kind != FailureKind::CannotRun),
+        ..Diagnosis::new(&group.job.id, finding, true)
     })
 }
 
 impl Instance<'_> {
-    fn start_error(&self) -> Option<String> {
+    fn start_error(&self) -> Option<Finding> {
         self.tasks().find_map(|task| {
             let event = task.seen.start_error()?;
             let setting = match event.kind.as_str() {
@@ -70,26 +69,24 @@ impl Instance<'_> {
                 _ if event.message.to_lowercase().contains("vault") => "vault",
                 _ => "",
             };
-            let mut named = self
-                .line_named_in(&event.message, &task.spot)
-                .map(|(_, place)| place);
+            let (mut label, mut places) = match self.line_named_in(&event.message, &task.spot) {
+                Some((_, places)) => ("", places),
+                None => ("", vec![self.place(&task.spot.join(setting))]),
+            };
             for (template, written) in blocks(task.written, &task.spot, "Templates", "template") {
                 if event.message.contains("permission denied")
                     && event.message.contains(text(written, "DestPath"))
                 {
-                    named = Some(format!("`perms`, {}", self.place(&template.join("perms"))));
+                    (label, places) = ("`perms`, ", vec![self.place(&template.join("perms"))]);
                 }
             }
-            let place = named.unwrap_or_else(|| self.place(&task.spot.join(setting)).to_owned());
-            Some(format!(
-                "{} cannot start ({place}): {}",
-                self.title(&task),
-                end_of(&event.message)
-            ))
+            let (title, why) = (self.title(&task), end_of(&event.message));
+            let text = format!("{title} cannot start ({label}{}): {why}", places.join(", "));
+            Some(problem(text).at_all(places))
         })
     }
 
-    fn missing_data(&self) -> Option<String> {
+    fn missing_data(&self) -> Option<Finding> {
         let (task, event) = self
             .tasks()
             .find_map(|task| task.seen.missing_data().map(|event| (task, event)))?;
@@ -98,12 +95,10 @@ impl Instance<'_> {
             query.block.owner == task.spot.owner && has_word(&event.message, query.path())
         });
         let title = self.title(&task);
+        let waiting = problem(format!("{title} never started, because a template"));
         let Some(query) = asked.max_by_key(|query| query.path().len()) else {
-            return Some(format!(
-                "{title} never started, because a template ({}) waits: {}",
-                self.place(&task.spot.join("template")),
-                event.message
-            ));
+            let waiting = waiting.naming(self.place(&task.spot.join("template")));
+            return Some(waiting.followed_by(format!(" waits: {}", event.message)));
         };
         let (path, existing) = (query.path(), self.seen.variables.iter().map(String::as_str));
         let what = match (query.call.function.as_str(), nearest(path, existing)) {
@@ -118,13 +113,11 @@ impl Instance<'_> {
                 format!("`{function} \"{path}\"`, which does not exist or which it may not read")
             }
         };
-        Some(format!(
-            "{title} never started, because a template ({}) waits for {what}",
-            self.place(&query.spot())
-        ))
+        let waiting = waiting.naming(self.place(&query.spot()));
+        Some(waiting.followed_by(format!(" waits for {what}")))
     }
 
-    fn ended_by_leader(&self) -> Option<String> {
+    fn ended_by_leader(&self) -> Option<Finding> {
         self.alloc
             .tasks
             .values()
@@ -138,14 +131,14 @@ impl Instance<'_> {
                     .last()
                     .is_some_and(|life| life.request.is_none() && !life.has_crashed)
         })?;
-        Some(format!(
-            "Nomad stopped all tasks when {} ended, because it is their `leader` ({})",
-            self.title(&leader),
-            self.place(&leader.spot.join("leader"))
-        ))
+        let text = format!(
+            "Nomad stopped all tasks when {} ended, because it is their `leader`",
+            self.title(&leader)
+        );
+        Some(problem(text).naming(self.place(&leader.spot.join("leader"))))
     }
 
-    fn not_healthy(&self) -> (String, FailureKind) {
+    fn not_healthy(&self) -> (Finding, FailureKind) {
         let name = &self.alloc.name;
         let waiting = self
             .tasks()
@@ -161,20 +154,21 @@ impl Instance<'_> {
         });
         if let (Some(waiting), Some(blocking)) = (waiting, blocking) {
             let why = format!(
-                "{} never started, because the prestart task `{}` has not ended: one that keeps running needs `sidecar = true` ({})",
+                "{} never started, because the prestart task `{}` has not ended",
                 self.title(&waiting),
                 text(blocking.written, "Name"),
-                self.place(&blocking.spot.join("lifecycle"))
             );
-            return (
-                self.with_clue(why, Some(&blocking.spot.owner)),
-                FailureKind::CannotRun,
-            );
+            let why = problem(why)
+                .with_remedy(": ", "one that keeps running needs `sidecar = true`")
+                .naming(self.place(&blocking.spot.join("lifecycle")));
+            let clue = self.clue(Some(&blocking.spot.owner));
+            return (with_clue(why, clue), FailureKind::CannotRun);
         }
         if let Some(inspection) = self.inspection() {
             for answer in &inspection.answers {
                 if let Some((why, kind)) = self.wrong_answer(answer, inspection) {
-                    return (format!("`{name}` fails {}: {why}", answer.subject), kind);
+                    let start = format!("`{name}` fails {}: ", answer.subject);
+                    return (why.after(start), kind);
                 }
             }
         }
@@ -188,12 +182,9 @@ impl Instance<'_> {
             let what = refused.map_or("did not become healthy".to_owned(), |answer| {
                 format!("fails {}", answer.subject)
             });
+            let why = self.clue(None).unwrap_or(problem("the cause is not known"));
             (
-                format!(
-                    "`{name}` {what}; {}",
-                    self.clue(None)
-                        .unwrap_or("the cause is not known".to_owned())
-                ),
+                why.after(format!("`{name}` {what}; ")),
                 FailureKind::TooLate,
             )
         })
@@ -203,26 +194,23 @@ impl Instance<'_> {
         &self,
         answer: &Answer,
         inspection: &Inspection,
-    ) -> Option<(String, FailureKind)> {
+    ) -> Option<(Finding, FailureKind)> {
         let place = |setting: &str| self.place(&answer.spot.join(setting));
         let Some(refusal) = &answer.refusal else {
             let (timeout_ms, _) = answer
                 .limits_ms
                 .filter(|(timeout_ms, _)| answer.took_ms > *timeout_ms)?;
             let why = format!(
-                "the answer takes {:.0} ms, and its `timeout` is {timeout_ms:.0} ms ({})",
-                answer.took_ms,
-                place("timeout")
+                "the answer takes {:.0} ms, and its `timeout` is {timeout_ms:.0} ms",
+                answer.took_ms
             );
-            return Some((why, FailureKind::TooLate));
+            return Some((problem(why).naming(place("timeout")), FailureKind::TooLate));
         };
+        let (refused, clue) = (problem(refusal.to_string()), self.clue(None));
         Some(match (refusal, refusal.status()) {
-            (_, Some(500..)) => (
-                self.with_clue(refusal.to_string(), None),
-                FailureKind::NoAnswer,
-            ),
+            (_, Some(500..)) => (with_clue(refused, clue), FailureKind::NoAnswer),
             (_, Some(_)) => (
-                self.with_clue(format!("{refusal} ({})", place("path")), None),
+                with_clue(refused.naming(place("path")), clue),
                 FailureKind::WrongAnswer,
             ),
             (Refusal::Error(GetError::Connect(_)), _) => (
@@ -230,7 +218,7 @@ impl Instance<'_> {
                 FailureKind::CannotRun,
             ),
             (Refusal::Error(GetError::TimedOut(_)), _) => (
-                self.with_clue(format!("{refusal} ({})", place("timeout")), None),
+                with_clue(refused.naming(place("timeout")), clue),
                 FailureKind::NoAnswer,
             ),
             _ => {
@@ -239,20 +227,17 @@ impl Instance<'_> {
                 } else {
                     "type"
                 };
-                (
-                    format!(
-                        "port `{}` is open, but does not speak the protocol of the check ({}): {refusal}",
-                        answer.label,
-                        place(setting)
-                    ),
-                    FailureKind::WrongAnswer,
-                )
+                let (label, place) = (&answer.label, place(setting));
+                let why = format!(
+                    "port `{label}` is open, but does not speak the protocol of the check ({place}): {refusal}"
+                );
+                (problem(why).at(place), FailureKind::WrongAnswer)
             }
         })
     }
 
     /// Compares where a port leads with where the programs listen.
-    fn wrong_address(&self, answer: &Answer, inspection: &Inspection) -> Option<String> {
+    fn wrong_address(&self, answer: &Answer, inspection: &Inspection) -> Option<Finding> {
         let (label, (outer, inner)) = (&answer.label, answer.ports);
         let port = self.place(&Spot::new(
             self.group.name,
@@ -281,14 +266,13 @@ impl Instance<'_> {
                 if !address.ip().is_loopback() {
                     continue;
                 }
-                let line = self.lines_with(&[
-                    &address.to_string(),
-                    &address.ip().to_string(),
-                    "localhost",
-                ]);
-                return Some(format!(
-                    "the program listens only on {address}{line}, which nothing outside of its own network reaches: let it listen on 0.0.0.0"
-                ));
+                let texts = [&address.to_string(), &address.ip().to_string(), "localhost"];
+                let why = problem(format!("the program listens only on {address}"));
+                return Some(
+                    self.naming_lines(why, &texts)
+                        .followed_by(", which nothing outside of its own network reaches")
+                        .with_remedy(": ", "let it listen on 0.0.0.0"),
+                );
             }
             let Some(first) = open
                 .iter()
@@ -296,10 +280,6 @@ impl Instance<'_> {
             else {
                 continue;
             };
-            let line = self.lines_with(&[
-                &first.port().to_string(),
-                &format!("NOMAD_HOST_PORT_{label}"),
-            ]);
             let leads = if is_mapped {
                 format!("leads to port {inner} of the container")
             } else {
@@ -309,20 +289,22 @@ impl Instance<'_> {
                 .answers
                 .iter()
                 .any(|other| other.refusal.is_none());
-            let asked = if other_port {
-                format!(", asked in {}", self.place(&answer.spot.join("port")))
-            } else {
-                String::new()
-            };
-            return Some(format!(
-                "port `{label}` ({port}{asked}) {leads}, but the program listens on {first}{line}"
-            ));
+            let mut places = vec![port];
+            if other_port {
+                places.push(self.place(&answer.spot.join("port")));
+            }
+            let why = format!(
+                "port `{label}` ({}) {leads}, but the program listens on {first}",
+                places.join(", asked in ")
+            );
+            let (number, variable) = (first.port().to_string(), format!("NOMAD_HOST_PORT_{label}"));
+            return Some(self.naming_lines(problem(why).at_all(places), &[&number, &variable]));
         }
         None
     }
 
     /// Names the setting by which Nomad has restarted the instance, or has stopped waiting for it.
-    fn given_up(&self) -> Option<(String, FailureKind)> {
+    fn given_up(&self) -> Option<(Finding, FailureKind)> {
         let (name, written) = (&self.alloc.name, self.group.written(self.alloc));
         let checks: Vec<_> = services(written)
             .flat_map(|(spot, service)| {
@@ -348,43 +330,43 @@ impl Instance<'_> {
                 .is_some_and(|(_, interval_ms)| 2.0 * interval_ms > deadline_ms)
         });
         let state = match (has_passed, rare, inspection.failing_checks.first()) {
-            (true, Some(rare), _) => format!(
-                "it answers, but its check runs too seldom (`interval`, {})",
-                self.place(&rare.spot.join("interval"))
-            ),
+            (true, Some(rare), _) => {
+                let place = self.place(&rare.spot.join("interval"));
+                let why =
+                    format!("it answers, but its check runs too seldom (`interval`, {place})");
+                problem(why).at(place)
+            }
             (true, None, Some(output)) => {
                 let (spot, _) = checks
                     .iter()
                     .min_by_key(|(_, check)| matches!(text(check, "Type"), "" | "http" | "tcp"))?;
-                return Some((
-                    format!(
-                        "`{name}` accepts connections, but its check ({}) fails: {output}",
-                        self.place(spot)
-                    ),
-                    FailureKind::GivenUp,
-                ));
+                let why = problem(format!("`{name}` accepts connections, but its check"))
+                    .naming(self.place(spot))
+                    .followed_by(format!(" fails: {output}"));
+                return Some((why, FailureKind::GivenUp));
             }
-            (true, None, None) => format!(
-                "it answers, but has not for its whole `min_healthy_time` ({})",
-                self.update_place("min_healthy_time")
-            ),
-            (false, ..) => "it does not listen yet".to_owned(),
+            (true, None, None) => {
+                problem("it answers, but has not for its whole `min_healthy_time`")
+                    .naming(self.update_place("min_healthy_time"))
+            }
+            (false, ..) => problem("it does not listen yet"),
         };
+        let (deadline, place) = (seconds(deadline_ms), self.update_place("healthy_deadline"));
         let why = format!(
-            "Nomad gave up on `{name}` at its `healthy_deadline` of {} ({}): {state}",
-            seconds(deadline_ms),
-            self.update_place("healthy_deadline")
+            "Nomad gave up on `{name}` at its `healthy_deadline` of {deadline} ({place}): {}",
+            state.text
         );
+        let why = problem(why).at(place).at_all(state.places);
         let is_overdue = self
             .alloc
             .tasks
             .values()
             .flat_map(|task| &task.events)
             .any(|event| event.kind == "Alloc Unhealthy");
-        is_overdue.then(|| (self.with_clue(why, None), FailureKind::GivenUp))
+        is_overdue.then(|| (with_clue(why, self.clue(None)), FailureKind::GivenUp))
     }
 
-    fn restarted_by_check(&self, checks: &[(Spot, &Value)]) -> Option<String> {
+    fn restarted_by_check(&self, checks: &[(Spot, &Value)]) -> Option<Finding> {
         let name = &self.alloc.name;
         let restarts = self
             .alloc
@@ -400,11 +382,11 @@ impl Instance<'_> {
                 .find(|(spot, _)| self.outline().has(&spot.join("check_restart")))
         {
             let why = format!(
-                "Nomad restarted `{name}` {} after its start, before it had passed its check: raise `grace` in `check_restart` ({})",
+                "Nomad restarted `{name}` {} after its start, before it had passed its check",
                 seconds(request.at_ms - start.at_ms),
-                self.place(&spot.join("check_restart.grace"))
             );
-            return Some(why);
+            let why = problem(why).with_remedy(": ", "raise `grace` in `check_restart`");
+            return Some(why.naming(self.place(&spot.join("check_restart.grace"))));
         }
         None
     }

@@ -4,6 +4,7 @@ use hyper::Uri;
 
 use super::replacement::{self, SAMPLE_JOB};
 use super::{Endpoint, OwnJob, Setting, Version, additions, endpoint};
+use crate::finding::{Finding, Kind, Subject};
 use crate::grammar::suggest;
 use crate::probe::Request;
 use crate::scenario::Scenario;
@@ -20,7 +21,7 @@ pub struct Application {
     pub aim: Option<String>,
     pub at_start: JobsAtStart,
     /// What is wrong with the jobs before they run. The run fails at once.
-    pub mistakes: Vec<String>,
+    pub mistakes: Vec<Finding>,
 }
 
 /// Whether a run starts the jobs itself.
@@ -156,10 +157,14 @@ impl Application {
     }
 
     /// Returns the jobs that a report is about.
-    pub(crate) fn title(&self) -> String {
-        self.aim.clone().unwrap_or_else(|| {
-            Vec::from_iter(self.jobs.iter().map(|job| job.id.as_str())).join(", ")
-        })
+    pub(crate) fn names(&self) -> Finding {
+        let names = match &self.aim {
+            Some(aim) => vec![aim.clone()],
+            None => self.jobs.iter().map(|job| job.id.clone()).collect(),
+        };
+        let mut jobs = Kind::Jobs.with(names.join(", "));
+        jobs.subjects.extend(names.into_iter().map(Subject::Job));
+        jobs
     }
 
     /// Returns the jobs that run all the time.

@@ -6,6 +6,7 @@ use rehearse_jobspec::jobspec::JobFileBlock;
 use serde::{Deserialize, Serialize};
 
 use crate::adapt::{JobFile, Outline};
+use crate::finding::{Finding, Place};
 
 /// A setting of a group. Some belong to a task or a service, whose name they have.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -36,7 +37,7 @@ pub struct Lines {
     pub outline: Outline,
     /// What `job check` says of ports and drivers: Nomad accepts it, but it can make a task fail.
     #[serde(default)]
-    pub doubts: Vec<String>,
+    pub doubts: Vec<Finding>,
 }
 
 /// The place of a group, and those of the settings that it has.
@@ -98,7 +99,7 @@ impl Lines {
     pub(crate) fn of(&self, group: &str, setting: &Setting) -> &str {
         match self.groups.get(group) {
             Some(lines) => lines.of(setting).unwrap_or(&lines.place),
-            None if self.file.is_empty() => "in the registered job",
+            None if self.file.is_empty() => Place::NO_FILE,
             None => &self.file,
         }
     }

@@ -14,7 +14,11 @@ fn sides(prefix: &str) -> Vec<Side> {
     for line in include_str!("recorded.jsonl").lines() {
         let (name, report, timeline): (String, _, _) = serde_json::from_str(line).unwrap();
         if name.starts_with(prefix) {
-            let run = Run { report, timeline };
+            let run = Run {
+                report,
+                timeline,
+                findings: Vec::new(),
+            };
             sides
                 .entry(name)
                 .or_default()

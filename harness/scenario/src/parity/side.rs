@@ -5,8 +5,9 @@ use std::path::{Path, PathBuf};
 
 use serde::de::DeserializeOwned;
 
+use crate::finding::Finding;
 use crate::measure::{Measure, quantile};
-use crate::report::{Report, SCHEMA, Verdict};
+use crate::report::{FullReport, Report, SCHEMA, Verdict};
 use crate::timeline::{Kind, Timeline};
 
 /// The runs of one side.
@@ -22,6 +23,7 @@ pub struct Side {
 #[derive(Clone, Debug)]
 pub struct Run {
     pub report: Report,
+    pub(super) findings: Vec<Finding>,
     /// Its timeline; `None` if there is no such file.
     pub timeline: Option<Timeline>,
 }
@@ -141,7 +143,7 @@ fn read_folder(path: &Path) -> Result<Vec<Run>, SideError> {
 fn read_file(path: &Path) -> Result<Vec<Run>, SideError> {
     let text = read_text(path)?;
     let is_many = text.trim_start().starts_with('[');
-    let reports: Vec<Report> = if is_many {
+    let reports: Vec<FullReport> = if is_many {
         parse_json(path, &text)?
     } else {
         vec![parse_json(path, &text)?]
@@ -158,13 +160,13 @@ fn read_file(path: &Path) -> Result<Vec<Run>, SideError> {
     } else {
         None
     };
-    let runs = reports
-        .into_iter()
-        .filter(|report| !report.not_run)
-        .map(|report| Run {
+    let runs = reports.into_iter().filter(|report| !report.not_run).map(
+        |FullReport { report, findings }| Run {
             report,
+            findings,
             timeline: timeline.clone(),
-        });
+        },
+    );
     Ok(runs.collect())
 }
 

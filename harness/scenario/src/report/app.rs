@@ -1,10 +1,10 @@
 //! The one table with which `rehearse run app` ends.
 
 use super::html::{escaped, escaped_with_code, tables};
-use super::notes::Note;
 use super::text::{details_of_cause, total_line};
-use super::{Report, Verdict};
+use super::{FullReport, Verdict, distinct};
 use crate::escape;
+use crate::finding::{Finding, Kind, Subject, to_notes};
 use crate::scenario::JOB_START;
 
 const HEAD: [&str; 6] = ["job", "fault", "result", "cause", "line", "assumptions"];
@@ -12,73 +12,66 @@ const HEAD: [&str; 6] = ["job", "fault", "result", "cause", "line", "assumptions
 const CAUSE_MAX: usize = 60;
 
 pub struct AppTable<'r> {
-    reports: Vec<&'r Report>,
-    assumptions: Vec<&'r str>,
-}
-
-/// Returns the notes of one kind in these reports, each once.
-pub fn distinct<'r>(kind: Note, reports: impl IntoIterator<Item = &'r Report>) -> Vec<&'r str> {
-    let mut found = Vec::new();
-    for text in reports.into_iter().flat_map(|report| kind.all(report)) {
-        if !found.contains(&text) {
-            found.push(text);
-        }
-    }
-    found
+    reports: Vec<&'r FullReport>,
+    assumptions: Vec<&'r Finding>,
+    warnings: Vec<&'r Finding>,
 }
 
 impl<'r> AppTable<'r> {
     /// Returns `None` unless these are the runs of `app`.
-    pub fn of(reports: impl IntoIterator<Item = &'r Report>) -> Option<Self> {
+    pub fn of(reports: impl IntoIterator<Item = &'r FullReport>) -> Option<Self> {
         let reports: Vec<_> = reports
             .into_iter()
             .filter(|report| !report.not_run)
             .collect();
         let is_app = reports
             .iter()
-            .any(|report| report.scenario == JOB_START && Note::Job.all(report).next().is_some());
+            .any(|report| report.scenario == JOB_START && !report.jobs().is_empty());
         is_app.then(|| Self {
-            assumptions: distinct(Note::Assumed, reports.clone()),
+            assumptions: distinct(Kind::Assumed, reports.clone()),
+            warnings: [Kind::Doubt, Kind::Warning]
+                .map(|kind| distinct(kind, reports.clone()))
+                .concat(),
             reports,
         })
     }
 
     /// Returns the names of the jobs.
     pub(super) fn jobs(&self) -> &str {
-        Note::Job.all(self.reports[0]).next().unwrap_or_default()
+        let jobs = self.reports[0].all(Kind::Jobs).next();
+        jobs.map_or("", |jobs| &jobs.text)
     }
 
-    fn row(&self, report: &Report) -> Vec<String> {
-        let jobs = Note::Job.all(report).next().unwrap_or_default();
+    fn row(&self, report: &FullReport) -> Vec<String> {
+        let jobs = report.jobs();
         let mut numbers = Vec::new();
         for (index, assumption) in self.assumptions.iter().enumerate() {
-            if jobs
-                .split(", ")
-                .any(|job| assumption.starts_with(&Note::about(job, "")))
-            {
+            if jobs.iter().any(|job| assumption.subjects.contains(job)) {
                 numbers.push(format!("[{}]", index + 1));
             }
         }
+        let line = report.all(Kind::Line).find_map(|line| line.places.first());
         vec![
-            if jobs.contains(", ") { "all" } else { jobs }.to_owned(),
+            match jobs {
+                [] => String::new(),
+                [Subject::Job(job)] => job.clone(),
+                _ => "all".to_owned(),
+            },
             report.scenario.clone(),
             report.verdict.to_string(),
             report.reason.clone().unwrap_or_default(),
-            Note::lines(&report.notes)
-                .next()
-                .map_or("", |(place, _)| place)
-                .to_owned(),
+            line.map(ToString::to_string).unwrap_or_default(),
             numbers.join(" "),
         ]
     }
 
     /// Returns the text for a terminal. `all` includes the runs that did not start, and `table` lays out rows.
-    pub fn text(&self, all: &[Report], table: fn(&[&str], &[Vec<String>]) -> String) -> String {
+    pub fn text(&self, all: &[FullReport], table: fn(&[&str], &[Vec<String>]) -> String) -> String {
         let (mut lines, mut rows) = (Vec::new(), Vec::new());
         for report in &self.reports {
             if let Some(reason) = &report.reason {
                 lines.push(format!("{}: {}: {reason}", report.verdict, report.title()));
-                lines.extend(details_of_cause(&report.notes));
+                lines.extend(details_of_cause(&report.findings));
                 lines.extend(
                     report
                         .again
@@ -93,27 +86,19 @@ impl<'r> AppTable<'r> {
             }
             rows.push(row);
         }
-        lines.extend(
-            distinct(Note::Warning, self.reports.clone())
-                .into_iter()
-                .map(|text| Note::Warning.with(text)),
-        );
-        lines.extend(
-            (1..)
-                .zip(&self.assumptions)
-                .map(|(number, text): (u32, _)| format!("[{number}] {}", Note::Assumed.with(text))),
-        );
+        lines.extend(self.warnings.iter().map(ToString::to_string));
+        for (index, assumption) in self.assumptions.iter().enumerate() {
+            lines.push(format!("[{}] {assumption}", index + 1));
+        }
         // The start runs all tasks, and the other runs send the requests.
-        let tested = distinct(Note::Tested, self.reports.clone());
-        if let Some(tasks) = tested.first().and_then(|text| text.split(';').next()) {
-            let requests = tested
-                .last()
-                .and_then(|text| text.get(text.find(';')?..))
-                .unwrap_or_default();
-            lines.push(Note::Tested.with(&format!(
-                "on {}, {tasks}{requests}",
-                self.reports[0].engine_label
-            )));
+        let mut tested = self.reports.iter().filter(|run| run.tested().is_some());
+        if let Some(tasks) = distinct(Kind::Tested, self.reports.clone()).first()
+            && let Some(last) = tested.next_back()
+        {
+            let engine = &self.reports[0].engine_label;
+            let tasks = Kind::Tested.with(format!("on {engine}, {}", tasks.text));
+            let requests = last.all(Kind::NoRequests).chain(last.all(Kind::OnlyChecks));
+            lines.extend(to_notes([&tasks].into_iter().chain(requests)));
         }
         format!(
             "{}\n\n{}\n{}",
@@ -133,13 +118,13 @@ impl<'r> AppTable<'r> {
             );
         }
         for (index, assumption) in self.assumptions.iter().enumerate() {
-            text += &format!("\n{}. {}", index + 1, escape::markdown(assumption));
+            text += &format!("\n{}. {}", index + 1, escape::markdown(&assumption.text));
         }
         text + "\n\n"
     }
 
     /// `runs` has the address of the page of each run.
-    pub(super) fn html(&self, runs: &[(&Report, Option<String>)]) -> String {
+    pub(super) fn html(&self, runs: &[(&FullReport, Option<String>)]) -> String {
         let mut rows = String::new();
         for (report, address) in runs.iter().filter(|(report, _)| !report.not_run) {
             let mut cells: Vec<_> = self
@@ -160,13 +145,13 @@ impl<'r> AppTable<'r> {
             &format!("Your jobs on {}", escaped(&self.reports[0].engine_label)),
             &tables::table(&HEAD, &rows),
         );
-        for (title, texts) in [
+        for (title, findings) in [
             ("Assumptions", &self.assumptions),
-            ("Warnings", &distinct(Note::Warning, self.reports.clone())),
+            ("Warnings", &self.warnings),
         ] {
-            let items: String = texts
+            let items: String = findings
                 .iter()
-                .map(|text| format!("<li>{}</li>\n", escaped_with_code(text)))
+                .map(|finding| format!("<li>{}</li>\n", escaped_with_code(&finding.text)))
                 .collect();
             if !items.is_empty() {
                 html += &tables::section(title, &format!("<ol>\n{items}</ol>\n"));

@@ -4,13 +4,14 @@
 use std::collections::BTreeMap;
 
 use super::app::AppTable;
-use super::notes::Note;
-use super::{Report, Verdict};
+use super::text::MINOR;
+use super::{FullReport, Verdict};
 use crate::escape::xml as escape;
+use crate::finding::to_notes;
 
 /// Returns a test suite with a test case for each report.
 #[must_use]
-pub fn to_junit(reports: &[Report]) -> String {
+pub fn junit_suite(reports: &[FullReport]) -> String {
     let count = |verdict| reports.iter().filter(|r| r.verdict == verdict).count();
     let seconds: f64 = reports.iter().map(|report| report.took_ms / 1000.0).sum();
     let mut xml = String::from("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
@@ -53,7 +54,7 @@ pub fn to_junit(reports: &[Report]) -> String {
 
 /// Returns the test case of a report. `number` is added to the name if it is not 1, because some build
 /// servers show only the first of several test cases with the same name.
-fn case(report: &Report, name: &str, number: usize) -> String {
+fn case(report: &FullReport, name: &str, number: usize) -> String {
     let again = match number {
         1 => String::new(),
         number => format!(" #{number}"),
@@ -71,8 +72,8 @@ fn case(report: &Report, name: &str, number: usize) -> String {
         Verdict::Inconclusive => format!("<error message=\"{reason}\">{reason}</error>"),
         Verdict::Skipped => format!("<skipped message=\"{reason}\"/>"),
     };
-    let notes = report.notes.iter().filter(|note| Note::of(note).is_some());
-    let notes: Vec<&str> = notes.map(String::as_str).collect();
+    let findings = report.findings.iter();
+    let notes = to_notes(findings.filter(|finding| !MINOR.contains(&finding.kind)));
     let notes = if notes.is_empty() {
         String::new()
     } else {

@@ -1,13 +1,13 @@
 //! Reports for the summary page of a build, in GitHub's Markdown.
 
 use super::text::{failed_step, format_number};
-use super::{Report, Verdict, outages};
+use super::{FullReport, Verdict, outages};
 use crate::escape::markdown as plain;
 use crate::measure::Measure;
 
 /// Returns a table of the runs, and a table with the measurements of each.
 #[must_use]
-pub fn to_markdown(reports: &[Report]) -> String {
+pub fn markdown_summary(reports: &[FullReport]) -> String {
     let mut text = String::new();
     if reports.iter().any(|report| report.engine.simulated) {
         text.push_str(
@@ -41,7 +41,7 @@ pub fn to_markdown(reports: &[Report]) -> String {
     text
 }
 
-fn details(report: &Report) -> String {
+fn details(report: &FullReport) -> String {
     let mut text = format!("\n### {}\n\n", plain(&report.title()));
     if report.verdict != Verdict::Passed {
         let reason = report.reason.as_deref().unwrap_or_default();
@@ -55,10 +55,11 @@ fn details(report: &Report) -> String {
             text.push_str(&format!("Rerun: {}\n\n", plain(&format!("`{again}`"))));
         }
     }
-    for note in &report.notes {
+    let notes = crate::finding::to_notes(&report.findings);
+    for note in &notes {
         text.push_str(&format!("- {}\n", plain(note)));
     }
-    if !report.notes.is_empty() {
+    if !notes.is_empty() {
         text.push('\n');
     }
     if report.measures.is_empty() {

@@ -6,10 +6,10 @@ use std::path::Path;
 use serde::Serialize;
 
 use super::html::{escaped, escaped_with_code, page, tables};
-use super::notes::Note;
 use super::text::details_of_cause;
-use super::{Report, Verdict};
+use super::{FullReport, Verdict};
 use crate::escape;
+use crate::finding::Kind;
 use crate::parity::{self, Comparison, Side, Tolerances};
 use crate::runner::PAGE;
 
@@ -17,7 +17,7 @@ use crate::runner::PAGE;
 pub struct CellReport {
     /// It is also the name of its folder.
     pub name: String,
-    pub runs: Vec<Report>,
+    pub runs: Vec<FullReport>,
 }
 
 #[derive(Serialize)]
@@ -28,7 +28,7 @@ pub struct MatrixReport {
 }
 
 /// A line of the table: its title, and the run of each cell.
-type Row<'r> = (String, Vec<Option<&'r Report>>);
+type Row<'r> = (String, Vec<Option<&'r FullReport>>);
 
 impl CellReport {
     fn verdict(&self) -> Verdict {
@@ -54,7 +54,7 @@ impl CellReport {
     }
 }
 
-fn result(run: Option<&Report>) -> &'static str {
+fn result(run: Option<&FullReport>) -> &'static str {
     match run {
         None => "-",
         Some(run) if run.not_run => "not run",
@@ -77,14 +77,13 @@ impl MatrixReport {
     }
 
     /// Returns the runs of all cells. The label of each engine begins with its cell.
-    pub fn all_runs(&self) -> Vec<Report> {
+    pub fn all_runs(&self) -> Vec<FullReport> {
         let mut runs = Vec::new();
         for cell in &self.cells {
             for run in &cell.runs {
-                runs.push(Report {
-                    engine_label: format!("{}: {}", cell.name, run.engine_label),
-                    ..run.clone()
-                });
+                let mut run = run.clone();
+                run.engine_label = format!("{}: {}", cell.name, run.engine_label);
+                runs.push(run);
             }
         }
         runs
@@ -165,7 +164,7 @@ impl MatrixReport {
     }
 
     /// Returns a sentence about each run that counts against its cell. Those that did not start share one.
-    fn problems(&self) -> Vec<(String, &Report)> {
+    fn problems(&self) -> Vec<(String, &FullReport)> {
         let mut problems = Vec::new();
         for cell in &self.cells {
             for run in cell
@@ -195,13 +194,16 @@ impl MatrixReport {
     /// Returns the warnings of the runs, and how much of the user's jobs they have tested.
     fn remarks(&self) -> Vec<String> {
         let mut remarks = Vec::new();
-        for kind in [Note::Warning, Note::Tested] {
+        for kinds in [
+            &[Kind::Doubt, Kind::Warning][..],
+            &[Kind::Tested, Kind::NoRequests, Kind::OnlyChecks],
+        ] {
             let runs = self.cells.iter().flat_map(|cell| &cell.runs);
-            remarks.extend(
-                super::app::distinct(kind, runs)
-                    .into_iter()
-                    .map(|text| kind.with(text)),
-            );
+            for note in runs.flat_map(|run| run.notes_of(kinds)) {
+                if !remarks.contains(&note) {
+                    remarks.push(note);
+                }
+            }
         }
         remarks
     }
@@ -220,7 +222,7 @@ impl MatrixReport {
         let mut lines = vec![self.answer()];
         for (problem, run) in self.problems() {
             lines.push(format!("  {problem}"));
-            lines.extend(details_of_cause(&run.notes));
+            lines.extend(details_of_cause(&run.findings));
             lines.extend(run.again.iter().map(|again| format!("    rerun: {again}")));
         }
         lines.extend(self.remarks());

@@ -5,15 +5,16 @@ pub(crate) mod allocations;
 #[doc(hidden)]
 pub mod app;
 mod configuration;
+mod full;
 pub(crate) mod html;
 mod json;
 mod junit;
 pub(crate) mod markdown;
 #[doc(hidden)]
 pub mod matrix;
-#[doc(hidden)]
-pub mod notes;
+pub(crate) mod notes;
 mod outages;
+mod released;
 #[cfg(test)]
 pub(crate) mod schema;
 pub(crate) mod text;
@@ -32,13 +33,17 @@ use crate::spent::Spent;
 use crate::target::{AgentInfo, EngineInfo};
 
 pub use configuration::{Answer, Configuration, Configured, NotRead, ranges};
-pub use html::{to_html, to_index};
 pub use json::to_json;
-pub use junit::to_junit;
-pub use markdown::to_markdown;
+pub use released::{summary, to_html, to_index, to_junit, to_markdown};
+pub use text::live_line;
 #[doc(hidden)]
-pub use text::verbose_summary;
-pub use text::{live_line, summary};
+pub use {
+    full::{FullReport, distinct},
+    html::{index_page, run_page},
+    junit::junit_suite,
+    markdown::markdown_summary,
+    text::terminal_summary,
+};
 
 /// The version of the format of `result.json`. It is increased when a field is removed or changes its
 /// meaning.
@@ -119,7 +124,7 @@ pub fn combined_verdict<'r>(reports: impl IntoIterator<Item = &'r Report>) -> Ve
 }
 
 /// Returns how many runs had each result, e.g. `7 passed, 1 failed, 2 not run`.
-fn verdict_counts<'r>(reports: impl Iterator<Item = &'r Report> + Clone) -> String {
+fn verdict_counts<'r>(reports: impl Iterator<Item = &'r FullReport> + Clone) -> String {
     let verdicts = [
         Verdict::Passed,
         Verdict::Failed,
@@ -235,7 +240,7 @@ pub struct Report {
     pub steps_left_out: usize,
     /// The measurements.
     pub measures: Vec<Measure>,
-    /// Additional notes.
+    /// What else was found, as sentences. `result.json` also has it as data, in `findings`.
     pub notes: Vec<String>,
     /// Whether the cluster is as healthy as before, so that another scenario can use it.
     pub cluster_fit: bool,
@@ -332,14 +337,6 @@ impl Report {
             again: None,
             incidents: scenario.incidents.clone(),
             not_run: true,
-        }
-    }
-
-    /// Returns the scenario's name, with the user's jobs if it ran any.
-    pub(crate) fn title(&self) -> String {
-        match notes::Note::Job.all(self).next() {
-            Some(jobs) => format!("{} of {jobs}", self.scenario),
-            None => self.scenario.clone(),
         }
     }
 

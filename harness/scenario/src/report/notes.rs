@@ -1,97 +1,77 @@
-//! Notes that matter more than others. A report's notes are texts, so their first word tells the kind.
+//! Reads the `notes` of a report that has no `findings`, because an earlier version or a user has made it. Nothing else
+//! may read a note.
 
 use super::Report;
+use crate::finding::{Finding, Kind, Subject};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Note {
-    /// Another reason why the run has failed.
-    Also,
-    /// A mistake that did not fail this run.
-    Warning,
-    /// How much of the user's application took part. It is shown beside the verdict.
-    Tested,
-    /// Something that must be true in production, and that `--strict` does not take for granted.
-    Assumed,
-    /// How a job differs from its file. A terminal shows it with `--verbose`.
-    Changed,
-    /// The jobs that the run is about.
-    Job,
-    /// A line of a job's file that the reason names.
-    Line,
-    /// A fact about the instance that has failed.
-    Seen,
-    /// One of its last lines.
-    Output,
-}
+const WITH_PREFIX: [Kind; 9] = [
+    Kind::Problem,
+    Kind::Warning,
+    Kind::Tested,
+    Kind::Assumed,
+    Kind::Changed,
+    Kind::Jobs,
+    Kind::Line,
+    Kind::Seen,
+    Kind::Output,
+];
 
-/// Ends a [`Note::Tested`] if the user's services speak HTTP, and nothing has tested their real answers.
-pub(crate) const ONLY_CHECKS: &str = "; only health checks were asked (add `--request URL`)";
-
-/// Returns why a run has not tested the user's services, although their health checks have passed.
-pub fn lacks_requests(report: &Report) -> Option<&'static str> {
-    Note::Tested.all(report).any(|text| text.ends_with(ONLY_CHECKS)).then_some("a health check can pass while real requests fail: add `--request URL` or `--check COMMAND`")
-}
-
-/// Stands between the place and the text of a [`Note::Line`].
-const MARGIN: &str = " | ";
-
-impl Note {
-    fn prefix(self) -> &'static str {
-        match self {
-            Self::Also => "also: ",
-            Self::Warning => "warning: ",
-            Self::Tested => "tested: ",
-            Self::Assumed => "assumed: ",
-            Self::Changed => "changed: ",
-            Self::Job => "jobs: ",
-            Self::Line => "line: ",
-            Self::Seen => "seen: ",
-            Self::Output => "output: ",
+pub(super) fn findings_of(report: &Report) -> Vec<Finding> {
+    let mut findings = Vec::from_iter(report.reason.iter().map(|why| Kind::Cause.with(why)));
+    for note in &report.notes {
+        match note.strip_prefix(Kind::Original.prefix()) {
+            Some(list) => findings.extend(list.split("; ").map(|entry| Finding {
+                subjects: setting_and_agents(entry, report).unwrap_or_default(),
+                ..Kind::Original.with(entry)
+            })),
+            None => findings.extend(read(note)),
         }
     }
+    findings
+}
 
-    pub fn with(self, text: &str) -> String {
-        format!("{}{text}", self.prefix())
+pub(crate) fn read(note: &str) -> Vec<Finding> {
+    let (kind, text) = WITH_PREFIX
+        .into_iter()
+        .find_map(|kind| Some((kind, note.strip_prefix(kind.prefix())?)))
+        .unwrap_or((Kind::Note, note));
+    let mut finding = kind.with(text);
+    if let (Kind::Tested, Some((tasks, requests))) = (kind, text.split_once("; ")) {
+        let second = match requests {
+            "only health checks were asked (add `--request URL`)" => Kind::OnlyChecks,
+            _ => Kind::NoRequests,
+        };
+        return vec![kind.with(tasks), second.with(requests)];
+    } else if let (Kind::Line, Some((place, line))) = (kind, text.split_once(" | ")) {
+        finding = kind.with(line).at(place);
+    } else if kind == Kind::Jobs {
+        let jobs = text.split(", ").map(str::to_owned);
+        finding.subjects.extend(jobs.map(Subject::Job));
+    } else if let Some(rest) = text.strip_prefix("job `")
+        && let Some((job, rest)) = rest.split_once("`: ")
+    {
+        finding = kind.with(rest).of_job(job);
     }
+    vec![finding]
+}
 
-    /// Returns a text as one about this job.
-    pub fn about(job: &str, text: &str) -> String {
-        format!("job `{job}`: {text}")
+/// Reads an entry such as `acl.enabled was false on all servers`.
+fn setting_and_agents(entry: &str, report: &Report) -> Option<Vec<Subject>> {
+    let (key, rest) = entry.split_once(" was ")?;
+    let (value, names) = rest.rsplit_once(" on ")?;
+    let value = match value {
+        "not set" => None,
+        json => Some(serde_json::from_str(json).ok()?),
+    };
+    let key = key.to_owned();
+    let mut subjects = vec![Subject::Setting { key, value }];
+    for agents in &report.configuration.as_ref()?.agents {
+        let has_all = names == "all agents" || names == format!("all {}s", agents.role);
+        for agent in &agents.names {
+            if has_all || names.split(", ").any(|name| name == agent.as_str()) {
+                subjects.push(Subject::Machine(agent.to_string()));
+            }
+        }
     }
-
-    /// The text is empty if it may be secret.
-    pub(crate) fn line(place: &str, text: &str) -> String {
-        Self::Line.with(&format!("{place}{MARGIN}{}", text.trim()))
-    }
-
-    /// Returns the place and the text of each line among these notes.
-    pub(crate) fn lines(notes: &[String]) -> impl Iterator<Item = (&str, &str)> {
-        notes
-            .iter()
-            .filter_map(|note| note.strip_prefix(Self::Line.prefix())?.split_once(MARGIN))
-    }
-
-    pub fn of(note: &str) -> Option<Self> {
-        let mut kinds = [
-            Self::Also,
-            Self::Warning,
-            Self::Tested,
-            Self::Assumed,
-            Self::Changed,
-            Self::Job,
-            Self::Line,
-            Self::Seen,
-            Self::Output,
-        ]
-        .into_iter();
-        kinds.find(|kind| note.starts_with(kind.prefix()))
-    }
-
-    /// Returns the texts of a report's notes of this kind.
-    pub fn all(self, report: &Report) -> impl Iterator<Item = &str> {
-        report
-            .notes
-            .iter()
-            .filter_map(move |note| note.strip_prefix(self.prefix()))
-    }
+    Some(subjects)
 }

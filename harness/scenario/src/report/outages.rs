@@ -1,7 +1,7 @@
 //! Answers the question "Would your cluster have survived?" for the real incidents behind the scenarios.
 
 use super::html::{escaped, escaped_with_code};
-use super::{Report, Verdict};
+use super::{FullReport, Verdict};
 use crate::escape::markdown as plain;
 
 const QUESTION: &str = "Would your cluster have survived?";
@@ -30,7 +30,7 @@ impl Answer<'_> {
 }
 
 /// Returns an answer for each incident. The worst run of a scenario counts.
-fn answers<'a>(reports: &[&'a Report]) -> Vec<Answer<'a>> {
+fn answers<'a>(reports: &[&'a FullReport]) -> Vec<Answer<'a>> {
     let mut found: Vec<Answer<'a>> = Vec::new();
     for report in reports {
         for incident in &report.incidents {
@@ -55,7 +55,7 @@ fn answers<'a>(reports: &[&'a Report]) -> Vec<Answer<'a>> {
 }
 
 /// Returns a warning if the agents were simulated.
-fn simulation_warning(reports: &[&Report]) -> Option<&'static str> {
+fn simulation_warning(reports: &[&FullReport]) -> Option<&'static str> {
     let simulated = reports.iter().any(|report| report.engine.simulated);
     simulated.then_some(
         "SIMULATED agents answered. Only a run on your own Nomad version proves anything about it.",
@@ -63,7 +63,7 @@ fn simulation_warning(reports: &[&Report]) -> Option<&'static str> {
 }
 
 /// Returns the lines for a terminal; none if no run has an incident.
-pub(super) fn lines(reports: &[Report]) -> Vec<String> {
+pub(super) fn lines(reports: &[FullReport]) -> Vec<String> {
     let reports: Vec<_> = reports.iter().collect();
     let answers = answers(&reports);
     if answers.is_empty() {
@@ -85,7 +85,7 @@ pub(super) fn lines(reports: &[Report]) -> Vec<String> {
 }
 
 /// Returns the answers in Markdown.
-pub(super) fn markdown(reports: &[Report]) -> String {
+pub(super) fn markdown(reports: &[FullReport]) -> String {
     let reports: Vec<_> = reports.iter().collect();
     let answers = answers(&reports);
     if answers.is_empty() {
@@ -113,7 +113,7 @@ pub(super) fn markdown(reports: &[Report]) -> String {
 }
 
 /// Returns the answers in HTML, for the page with all runs.
-pub(super) fn html<'a>(reports: impl Iterator<Item = &'a Report>) -> String {
+pub(super) fn html<'a>(reports: impl Iterator<Item = &'a FullReport>) -> String {
     let reports: Vec<_> = reports.collect();
     let answers = answers(&reports);
     if answers.is_empty() {
@@ -154,6 +154,7 @@ fn address(link: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::report::Report;
     use crate::report::tests::report;
     use crate::report::{summary, to_index, to_markdown};
     use crate::scenario::Incident;
@@ -178,7 +179,8 @@ mod tests {
             report_with_incident("broken", Verdict::Failed),
             report_with_incident("left-out", Verdict::Skipped),
         ];
-        let all: Vec<_> = reports.iter().collect();
+        let full = reports.clone().map(FullReport::from);
+        let all: Vec<_> = full.iter().collect();
         let words = answers(&all).iter().map(Answer::word).collect::<Vec<_>>();
         assert_eq!(words, ["yes", "no", "not proved"]);
         let pages: Vec<_> = reports.iter().map(|report| (report, None)).collect();

@@ -1,14 +1,13 @@
 //! Reports for a terminal: one line for each event, and a summary.
 
-use super::app::distinct;
-use super::notes::Note;
-use super::{Report, Verdict, outages, verdict_counts};
+use super::{FullReport, Verdict, distinct, outages, verdict_counts};
 use crate::escape;
+use crate::finding::{Finding, Kind};
 use crate::measure::Measure;
 use crate::spec::AgentName;
 use crate::spent::Spent;
 use crate::target::{AgentInfo, EngineInfo};
-use crate::timeline::{Event, Kind};
+use crate::timeline::{Event, Kind as EventKind};
 
 /// Returns the line for an event during a run; `None` if the event is only written to the run's folder. Each
 /// line contains the engine. If some of the `agents` are emulated, it also contains the architecture of the
@@ -16,20 +15,24 @@ use crate::timeline::{Event, Kind};
 #[must_use]
 pub fn live_line(engine: &EngineInfo, agents: &[AgentInfo], event: &Event) -> Option<String> {
     let mark = match event.kind {
-        Kind::StepStarted => ">",
-        Kind::StepPassed => "ok",
-        Kind::StepFailed => "FAILED",
-        Kind::StepCut => "CUT",
-        Kind::AgentDied => "DIED",
-        Kind::Stalled | Kind::RunStarted | Kind::RunEnded | Kind::Workload | Kind::Note => "",
-        Kind::Injected | Kind::Healed => "!",
-        Kind::LeaderSeen => "~",
-        Kind::Injecting
-        | Kind::Healing
-        | Kind::Reachability
-        | Kind::Allocation
-        | Kind::Deployment
-        | Kind::Measured => return None,
+        EventKind::StepStarted => ">",
+        EventKind::StepPassed => "ok",
+        EventKind::StepFailed => "FAILED",
+        EventKind::StepCut => "CUT",
+        EventKind::AgentDied => "DIED",
+        EventKind::Stalled
+        | EventKind::RunStarted
+        | EventKind::RunEnded
+        | EventKind::Workload
+        | EventKind::Note => "",
+        EventKind::Injected | EventKind::Healed => "!",
+        EventKind::LeaderSeen => "~",
+        EventKind::Injecting
+        | EventKind::Healing
+        | EventKind::Reachability
+        | EventKind::Allocation
+        | EventKind::Deployment
+        | EventKind::Measured => return None,
     };
     let who =
         event
@@ -40,8 +43,8 @@ pub fn live_line(engine: &EngineInfo, agents: &[AgentInfo], event: &Event) -> Op
                 None => format!("`{agent}` "),
             });
     let words = match event.kind {
-        Kind::Injected => format!("{who}injected: {}", event.detail),
-        Kind::Healed => format!("{who}healed: {}", event.detail),
+        EventKind::Injected => format!("{who}injected: {}", event.detail),
+        EventKind::Healed => format!("{who}healed: {}", event.detail),
         _ => format!("{who}{}", event.detail),
     };
     let seconds = event.at_ms / 1000.0;
@@ -64,18 +67,7 @@ const MAX_NOTES: usize = 10;
 const MAX_LISTED_RUNS: usize = 50;
 
 /// Returns a table of several runs, with details of those that did not pass.
-#[must_use]
-pub fn summary(reports: &[Report]) -> String {
-    summary_with(reports, false)
-}
-
-/// Like [`summary`], with each change to the user's jobs.
-#[must_use]
-pub fn verbose_summary(reports: &[Report]) -> String {
-    summary_with(reports, true)
-}
-
-fn summary_with(reports: &[Report], with_changes: bool) -> String {
+pub fn terminal_summary(reports: &[FullReport], with_changes: bool) -> String {
     let mut lines = Vec::new();
     let is_many = reports.len() > MAX_LISTED_RUNS;
     for report in reports {
@@ -83,10 +75,9 @@ fn summary_with(reports: &[Report], with_changes: bool) -> String {
         if report.not_run || is_many && report.verdict <= Verdict::Skipped {
             continue;
         }
-        let tested: String = Note::Tested
-            .all(report)
-            .map(|text| format!("  {text}"))
-            .collect();
+        let tested = report
+            .tested()
+            .map_or(String::new(), |text| format!("  {text}"));
         lines.push(format!(
             "{:<12} {:<18} {:>6.1}s  {}  seed {}{tested}",
             report.verdict,
@@ -103,11 +94,9 @@ fn summary_with(reports: &[Report], with_changes: bool) -> String {
         }
         lines.extend(note_lines(report));
         if with_changes {
-            lines.extend(
-                Note::Changed
-                    .all(report)
-                    .map(|change| format!("    changed here: {change}")),
-            );
+            for change in report.all(Kind::Changed) {
+                lines.push(format!("    changed here: {}", change.text));
+            }
         }
         if let Some(evidence) = &report.evidence {
             lines.push(format!("    evidence: {evidence}"));
@@ -120,11 +109,8 @@ fn summary_with(reports: &[Report], with_changes: bool) -> String {
             lines.push(format!("    rerun: {again}"));
         }
     }
-    lines.extend(
-        distinct(Note::Assumed, reports)
-            .into_iter()
-            .map(|text| Note::Assumed.with(text)),
-    );
+    let assumptions = distinct(Kind::Assumed, reports);
+    lines.extend(assumptions.iter().map(ToString::to_string));
     lines.extend(outages::lines(reports));
     lines.extend(time_spent(reports));
     lines.push(total_line(reports));
@@ -132,42 +118,40 @@ fn summary_with(reports: &[Report], with_changes: bool) -> String {
 }
 
 /// Returns what stands below the reason of a failure: the marked lines of the file, facts, output, and other reasons.
-pub(crate) fn details_of_cause(notes: &[String]) -> Vec<String> {
+pub(crate) fn details_of_cause(findings: &[Finding]) -> Vec<String> {
     let mut lines = Vec::new();
-    for (place, text) in Note::lines(notes).filter(|(_, text)| !text.is_empty()) {
-        let text = crate::probe::service::shortened(text);
-        lines.push(format!("    {place} | {text}"));
-        lines.push(format!(
-            "    {} | {}",
-            " ".repeat(place.chars().count()),
-            "^".repeat(text.chars().count())
-        ));
-    }
-    for (kind, indent) in [
-        (Note::Seen, "    "),
-        (Note::Output, "    "),
-        (Note::Also, ""),
-    ] {
-        lines.extend(
-            notes
-                .iter()
-                .filter(|note| Note::of(note) == Some(kind))
-                .map(|note| format!("{indent}{note}")),
-        );
+    for kind in [Kind::Line, Kind::Seen, Kind::Output, Kind::Problem] {
+        for finding in findings.iter().filter(|finding| finding.kind == kind) {
+            match (kind, finding.places.first()) {
+                (Kind::Line, _) if finding.text.is_empty() => {}
+                (Kind::Line, Some(place)) => {
+                    let text = crate::probe::service::shortened(&finding.text);
+                    let margin = " ".repeat(place.to_string().chars().count());
+                    let marks = "^".repeat(text.chars().count());
+                    lines.push(format!("    {place} | {text}"));
+                    lines.push(format!("    {margin} | {marks}"));
+                }
+                (Kind::Problem, _) => lines.push(finding.to_string()),
+                _ => lines.push(format!("    {finding}")),
+            }
+        }
     }
     lines
 }
 
-fn note_lines(report: &Report) -> Vec<String> {
-    let mut lines = details_of_cause(&report.notes);
-    let mut plain_notes = Vec::new();
-    for note in &report.notes {
-        match Note::of(note) {
-            Some(Note::Warning) => lines.push(note.clone()),
-            Some(_) => {}
-            None => plain_notes.push(note),
-        }
-    }
+/// The findings that have no place of their own in a summary or on a page.
+pub(super) const MINOR: [Kind; 5] = [
+    Kind::NotTested,
+    Kind::BootAssumed,
+    Kind::BootNotTested,
+    Kind::Original,
+    Kind::Note,
+];
+
+fn note_lines(report: &FullReport) -> Vec<String> {
+    let mut lines = details_of_cause(&report.findings);
+    lines.extend(report.notes_of(&[Kind::Doubt, Kind::Warning]));
+    let plain_notes = report.notes_of(&MINOR);
     for note in plain_notes.iter().take(MAX_NOTES) {
         lines.push(format!("    note: {note}"));
     }
@@ -202,7 +186,7 @@ pub(super) fn format_number(value: f64) -> String {
 }
 
 /// Returns the step at which a run ended, if it did not pass.
-pub(super) fn failed_step(report: &Report) -> String {
+pub(super) fn failed_step(report: &FullReport) -> String {
     let last = report.steps.last();
     let last = last.filter(|step| step.verdict != Verdict::Passed);
     last.map_or_else(String::new, |step| {
@@ -210,7 +194,7 @@ pub(super) fn failed_step(report: &Report) -> String {
     })
 }
 
-fn failure_lines(report: &Report) -> Vec<String> {
+fn failure_lines(report: &FullReport) -> Vec<String> {
     let reason = report.reason.as_deref().unwrap_or("no reason given");
     let place = failed_step(report);
     vec![format!(
@@ -223,7 +207,7 @@ fn failure_lines(report: &Report) -> Vec<String> {
 const SPENT_FROM_MS: f64 = 10_000.0;
 
 /// Returns how the total time of all runs was spent.
-fn time_spent(reports: &[Report]) -> Option<String> {
+fn time_spent(reports: &[FullReport]) -> Option<String> {
     let all: Spent = reports.iter().filter_map(|report| report.spent).sum();
     if all.nomad_ms < SPENT_FROM_MS {
         return None;
@@ -236,13 +220,13 @@ fn time_spent(reports: &[Report]) -> Option<String> {
     ))
 }
 
-pub(super) fn total_line(reports: &[Report]) -> String {
+pub(super) fn total_line(reports: &[FullReport]) -> String {
     let simulated = if reports.iter().any(|report| report.engine.simulated) {
         " (SIMULATED: nothing here ran on Nomad itself)"
     } else {
         ""
     };
-    let assumed = match distinct(Note::Assumed, reports).len() {
+    let assumed = match distinct(Kind::Assumed, reports).len() {
         0 => String::new(),
         1 => ", with 1 assumption".to_owned(),
         count => format!(", with {count} assumptions"),

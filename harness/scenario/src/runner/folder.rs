@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use crate::causes::with_causes;
 use crate::report::allocations::Allocation;
-use crate::report::{self, Report, Verdict};
+use crate::report::{self, FullReport, Verdict};
 use crate::target::Target;
 use crate::timeline::Recorder;
 
@@ -36,6 +36,11 @@ pub struct FolderError {
     path: PathBuf,
     #[source]
     source: io::Error,
+}
+
+fn add_error(report: &mut FullReport, error: &FolderError) {
+    report.add_notes([with_causes(error)]);
+    report.notes = crate::finding::to_notes(&report.findings);
 }
 
 impl Folder {
@@ -103,17 +108,17 @@ impl Folder {
     /// fails, too, the report has no `evidence`.
     pub(super) async fn save(
         &self,
-        report: &mut Report,
+        report: &mut FullReport,
         seen: (&Recorder, &[Allocation]),
         target: Option<&dyn Target>,
     ) {
         let Err(error) = self.write(&self.path, report, seen, target).await else {
             return;
         };
-        report.notes.push(with_causes(&error));
+        add_error(report, &error);
         report.evidence = Some(display_path(&self.fallback));
         if let Err(error) = self.write(&self.fallback, report, seen, target).await {
-            report.notes.push(with_causes(&error));
+            add_error(report, &error);
             report.evidence = None;
         }
     }
@@ -121,7 +126,7 @@ impl Folder {
     async fn write(
         &self,
         folder: &Path,
-        report: &Report,
+        report: &FullReport,
         (recorder, allocations): (&Recorder, &[Allocation]),
         target: Option<&dyn Target>,
     ) -> Result<(), FolderError> {

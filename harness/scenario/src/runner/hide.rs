@@ -2,17 +2,15 @@
 
 use serde_json::Value;
 
-use crate::report::Report;
+use crate::finding::{Finding, Subject};
+use crate::report::FullReport;
 use crate::report::allocations::Allocation;
 use crate::secrets::RunSecrets;
 
-pub(super) fn in_report(secrets: &RunSecrets, report: &mut Report) {
-    for text in report
-        .reason
-        .iter_mut()
-        .chain(&mut report.again)
-        .chain(&mut report.notes)
-    {
+pub(super) fn in_report(secrets: &RunSecrets, full: &mut FullReport) {
+    let FullReport { report, findings } = full;
+    in_findings(secrets, findings);
+    for text in report.reason.iter_mut().chain(&mut report.again) {
         secrets.hide(text);
     }
     for step in &mut report.steps {
@@ -25,8 +23,32 @@ pub(super) fn in_report(secrets: &RunSecrets, report: &mut Report) {
         .flat_map(|all| &mut all.agents)
     {
         for value in agent.settings.values_mut() {
-            if let Value::String(text) = value {
-                secrets.hide(text);
+            in_value(secrets, value);
+        }
+    }
+}
+
+fn in_value(secrets: &RunSecrets, value: &mut Value) {
+    match value {
+        Value::String(text) => secrets.hide(text),
+        Value::Array(items) => items.iter_mut().for_each(|item| in_value(secrets, item)),
+        Value::Object(items) => items.values_mut().for_each(|item| in_value(secrets, item)),
+        _ => {}
+    }
+}
+
+pub(super) fn in_findings(secrets: &RunSecrets, findings: &mut [Finding]) {
+    for finding in findings {
+        for text in finding.remedy.iter_mut().chain([&mut finding.text]) {
+            secrets.hide(text);
+        }
+        for subject in &mut finding.subjects {
+            match subject {
+                Subject::Job(name) => secrets.hide(name),
+                Subject::Setting {
+                    value: Some(value), ..
+                } => in_value(secrets, value),
+                _ => {}
             }
         }
     }

@@ -35,9 +35,10 @@ use futures::FutureExt as _;
 
 use crate::causes::with_causes;
 use crate::diagnosis::{self, Lookout};
+use crate::finding;
 use crate::journal::JournalError;
 use crate::report::allocations::Allocation;
-use crate::report::{AgentReport, Report, StepReport, Verdict};
+use crate::report::{AgentReport, FullReport, Report, StepReport, Verdict};
 use crate::scenario::Scenario;
 use crate::spent;
 use crate::step::journal::Journal;
@@ -105,12 +106,12 @@ impl Options {
 /// Runs a scenario and restores the cluster. It does not panic, whatever the cluster does; all problems are
 /// in the report.
 pub async fn run(scenario: &Scenario, target: &dyn Target, options: Options) -> Report {
-    run_with(scenario, target, options.into()).await
+    run_with(scenario, target, options.into()).await.report
 }
 
 /// Like [`run`], with everything that a run can be given.
 #[doc(hidden)]
-pub async fn run_with(scenario: &Scenario, target: &dyn Target, request: RunRequest) -> Report {
+pub async fn run_with(scenario: &Scenario, target: &dyn Target, request: RunRequest) -> FullReport {
     // This future is too large to be copied on the stack of a test.
     spent::accounted(Box::pin(play(scenario, target, request))).await
 }
@@ -122,7 +123,7 @@ pub async fn skip(
     target: Option<&dyn Target>,
     request: RunRequest,
     why: String,
-) -> Report {
+) -> FullReport {
     let recorder = Recorder::hiding(request.secrets, request.listener);
     let empty = match target {
         Some(target) => new_report(scenario, target, request.seed, &recorder),
@@ -138,7 +139,7 @@ pub async fn skip(
         evidence: request.folder.as_ref().map(Folder::display_path),
         ..empty
     };
-    finish(report, (&recorder, &[]), request.folder, target).await
+    finish(report.into(), (&recorder, &[]), request.folder, target).await
 }
 
 /// Waits until a cluster is as healthy as it must be before the first step. This only reads.
@@ -153,12 +154,12 @@ pub async fn wait_until_healthy(target: &dyn Target) -> Result<(), crate::poll::
     .await
 }
 
-async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest) -> Report {
+async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest) -> FullReport {
     let (seed, folder, listener) = (request.seed, request.folder.take(), request.listener.take());
     let recorder = Recorder::hiding(request.secrets.with_tokens_of(target), listener);
-    let mut report = new_report(scenario, target, seed, &recorder);
-    report.notes = target.notes();
-    report.notes.append(&mut request.notes);
+    let mut report = FullReport::from(new_report(scenario, target, seed, &recorder));
+    report.findings = target.findings();
+    report.findings.append(&mut request.findings);
     report.evidence = folder.as_ref().map(|folder| folder.display_path());
     if own_jobs::begin(&request, &mut report) {
         return finish(report, (&recorder, &[]), folder, None).await;
@@ -168,7 +169,7 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
         report.reason = Some(reason);
         return finish(report, (&recorder, &[]), folder, Some(target)).await;
     }
-    report.notes.extend(scenario.note_on_size(target));
+    report.add_notes(scenario.note_on_size(target));
     let journal = match begin_journal(scenario, target) {
         Ok(journal) => journal,
         Err(error) => {
@@ -213,14 +214,14 @@ async fn judge(
     lookout: Lookout,
     meter: LoadMeter,
     steps: StepsResult,
-    report: &mut Report,
+    report: &mut FullReport,
 ) -> Vec<Allocation> {
     let last = report.steps.last().filter(|_| report.steps_left_out == 0);
     let failed = last.filter(|step| step.verdict == Verdict::Failed);
     let failed = failed.and_then(|step| scenario.steps.get(step.number - 1));
-    report.notes.splice(0..0, scene.take_notes());
+    report.findings.splice(0..0, scene.take_findings());
     let seen = diagnosis::observe(scene, lookout, failed).await;
-    report.notes.extend(diagnosis::tested(
+    report.findings.extend(diagnosis::tested(
         scenario,
         &scene.request,
         &seen.allocations,
@@ -230,16 +231,10 @@ async fn judge(
         seen,
         load: meter.stop().await,
     };
-    (report.verdict, report.reason) = recording.judge(&mut report.notes);
-    if let Some(reason) = &report.reason {
-        report
-            .notes
-            .extend(own_jobs::lines_named_in(reason, &scene.request));
-    }
+    (report.verdict, report.reason) = recording.judge(&mut report.findings);
+    own_jobs::add_lines_of_cause(&mut report.findings, &scene.request);
     if let Err(error) = scene.request.test.store(&recording) {
-        report
-            .notes
-            .push(format!("cannot store the recording: {error}"));
+        report.add_notes([format!("cannot store the recording: {error}")]);
     }
     recording.seen.allocations
 }
@@ -290,7 +285,7 @@ async fn run_and_heal(
     scenario: &Scenario,
     scene: &Scene<'_>,
     lookout: &mut Lookout,
-    report: &mut Report,
+    report: &mut FullReport,
 ) -> (StepsResult, States) {
     if let Some(dead) = fitness::not_running(scene.target).await {
         report.cluster_fit = false;
@@ -322,20 +317,18 @@ async fn run_and_heal(
         report.cluster_fit = false;
         let note =
             format!("agents were upgraded to {version}: no other scenario uses this cluster");
-        report.notes.push(note);
+        report.add_notes([note]);
     }
     if let Some(last) = scene.permanent_changes().pop() {
         report.cluster_fit = false;
-        report
-            .notes
-            .push(format!("{last}: no other scenario uses this cluster"));
+        report.add_notes([format!("{last}: no other scenario uses this cluster")]);
     }
     (result, before)
 }
 
 /// Removes the jobs. Then checks whether effects of a fault remain, and whether the cluster is as healthy as
 /// before.
-async fn clean_up(scene: &Scene<'_>, keeps_jobs: bool, before: States, report: &mut Report) {
+async fn clean_up(scene: &Scene<'_>, keeps_jobs: bool, before: States, report: &mut FullReport) {
     if scene.request.is_last_on_cluster {
         report.cluster_fit = false;
         return;
@@ -349,14 +342,14 @@ async fn clean_up(scene: &Scene<'_>, keeps_jobs: bool, before: States, report: &
     };
     let (residue, jobs) = futures::join!(residue::compare(scene, before), jobs);
     report.cluster_fit &= residue.is_clean;
-    report.notes.extend(residue.notes.into_iter().chain(jobs));
+    report.add_notes(residue.notes.into_iter().chain(jobs));
     // If the cluster is already known to be broken, waiting for it would only take time.
     if report.cluster_fit
         && let Err(unfit) = fitness::wait(scene).await
     {
         report.cluster_fit = false;
         let note = format!("the cluster is not as healthy as before: {unfit}");
-        report.notes.push(note);
+        report.add_notes([note]);
     }
 }
 
@@ -378,7 +371,7 @@ async fn run_steps<'t>(
     scenario: &Scenario,
     scene: &Scene<'t>,
     lookout: &mut Lookout,
-    report: &mut Report,
+    report: &mut FullReport,
 ) -> StepsResult {
     let watch = Watch {
         target: scene.target,
@@ -466,7 +459,11 @@ fn record_early_end(recorder: &Recorder, early_end: &EarlyEnd) -> String {
 /// Stops the workloads, heals the active faults and checks once more for agents that ended unexpectedly. If
 /// the run failed, the faults are healed first, because workloads that read their data back need a cluster
 /// that answers.
-async fn stop_and_heal(scene: &Scene<'_>, result: StepsResult, report: &mut Report) -> StepsResult {
+async fn stop_and_heal(
+    scene: &Scene<'_>,
+    result: StepsResult,
+    report: &mut FullReport,
+) -> StepsResult {
     let mut result = result;
     let mut undone = None;
     let mut reason = StopReason::AsPlanned;
@@ -485,7 +482,7 @@ async fn stop_and_heal(scene: &Scene<'_>, result: StepsResult, report: &mut Repo
             StepsResult::Inconclusive { .. } | StepsResult::Skipped { .. } => false,
         };
         if !is_more_important {
-            report.notes.push(breach.what);
+            report.add_notes([breach.what]);
             continue;
         }
         let previous = std::mem::replace(
@@ -496,7 +493,7 @@ async fn stop_and_heal(scene: &Scene<'_>, result: StepsResult, report: &mut Repo
             },
         );
         if let StepsResult::Failed { why, .. } = previous {
-            report.notes.push(why);
+            report.add_notes([why]);
         }
     }
     let (died, unhealed) = match undone {
@@ -504,7 +501,7 @@ async fn stop_and_heal(scene: &Scene<'_>, result: StepsResult, report: &mut Repo
         None => heal(scene, report).await,
     };
     if let Some(died) = died {
-        report.notes.extend(unhealed);
+        report.add_notes(unhealed);
         return result.after_death(record_early_end(&scene.recorder, &died));
     }
     let problem = match result {
@@ -513,7 +510,7 @@ async fn stop_and_heal(scene: &Scene<'_>, result: StepsResult, report: &mut Repo
             Some(format!("healing failed: {}", unhealed.join("; ")))
         }
         _ => {
-            report.notes.extend(unhealed);
+            report.add_notes(unhealed);
             None
         }
     };
@@ -522,7 +519,7 @@ async fn stop_and_heal(scene: &Scene<'_>, result: StepsResult, report: &mut Repo
 
 /// Heals the active faults. Returns the agent that ended unexpectedly before, and the faults that could not
 /// be healed.
-async fn heal(scene: &Scene<'_>, report: &mut Report) -> (Option<EarlyEnd>, Vec<String>) {
+async fn heal(scene: &Scene<'_>, report: &mut FullReport) -> (Option<EarlyEnd>, Vec<String>) {
     // This must be checked before healing, which starts the agents again.
     let watch = Watch {
         target: scene.target,
@@ -535,11 +532,11 @@ async fn heal(scene: &Scene<'_>, report: &mut Report) -> (Option<EarlyEnd>, Vec<
 }
 
 async fn finish(
-    mut report: Report,
+    mut report: FullReport,
     (recorder, allocations): (&Recorder, &[Allocation]),
     folder: Option<Folder>,
     target: Option<&dyn Target>,
-) -> Report {
+) -> FullReport {
     report.took_ms = millis(recorder.elapsed());
     if report.verdict != Verdict::Skipped {
         report.spent = spent::so_far(report.took_ms);
@@ -550,7 +547,13 @@ async fn finish(
     };
     recorder.record(Kind::RunEnded, None, words);
     report.again = folder.as_ref().and_then(Folder::repeat_command);
+    if let Some(reason) = report.reason.clone()
+        && report.all(finding::Kind::Cause).next().is_none()
+    {
+        report.findings.insert(0, finding::Kind::Cause.with(reason));
+    }
     hide::in_report(recorder.secrets(), &mut report);
+    report.notes = finding::to_notes(&report.findings);
     if let Some(folder) = folder {
         folder
             .save(&mut report, (recorder, allocations), target)

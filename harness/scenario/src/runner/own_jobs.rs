@@ -4,51 +4,46 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::RunRequest;
-use crate::diagnosis::{self, Lookout};
-use crate::report::notes::Note;
-use crate::report::{Report, Verdict, text};
+use crate::diagnosis::{self, Diagnosis, Lookout};
+use crate::finding::{Finding, Kind};
+use crate::report::{FullReport, Verdict, text};
 use crate::step::{Ledger, Scene, Step};
 use crate::target::Target;
 use crate::timeline::Recorder;
 
 /// Names the jobs in the report. Returns whether it has failed, because they have a mistake that needs no run.
-pub(super) fn begin(request: &RunRequest, report: &mut Report) -> bool {
+pub(super) fn begin(request: &RunRequest, report: &mut FullReport) -> bool {
     let mut mistakes = request.mistakes.clone();
     if let Some(application) = &request.application {
-        report.notes.push(Note::Job.with(&application.title()));
+        report.findings.push(application.names());
         mistakes.extend_from_slice(&application.mistakes);
     }
-    let Some((first, others)) = mistakes.split_first() else {
+    let Some(first) = mistakes.first_mut() else {
         return false;
     };
-    (report.verdict, report.reason) = (Verdict::Failed, Some(first.clone()));
-    report
-        .notes
-        .extend(others.iter().map(|mistake| Note::Also.with(mistake)));
-    report.notes.extend(lines_named_in(first, request));
+    first.kind = Kind::Cause;
+    (report.verdict, report.reason) = (Verdict::Failed, Some(first.text.clone()));
+    report.findings.extend(mistakes);
+    add_lines_of_cause(&mut report.findings, request);
     true
 }
 
-/// Returns a note with each line of a job's file that a message names, in the order of the message.
-pub(super) fn lines_named_in(message: &str, request: &RunRequest) -> Vec<String> {
-    let jobs = request
-        .application
-        .iter()
-        .flat_map(|application| &application.jobs);
-    let versions = jobs.flat_map(|job| [&job.first, job.last()]);
-    let mut named: Vec<_> = versions
-        .flat_map(|version| version.lines.outline.named_in(message))
-        .collect();
-    named.sort_by_key(|(place, _)| (message.find(place), *place));
-    named.dedup();
-    let mut notes = Vec::new();
-    for (place, mut above) in named {
-        let line = above
-            .pop()
-            .filter(|line| !(request.may_be_secret)(line, &above));
-        notes.push(Note::line(place, line.unwrap_or_default()));
+/// Adds the line at each place of the cause.
+pub(super) fn add_lines_of_cause(findings: &mut Vec<Finding>, request: &RunRequest) {
+    let cause = findings.iter().find(|finding| finding.kind == Kind::Cause);
+    let Some((cause, application)) = cause.zip(request.application.as_ref()) else {
+        return;
+    };
+    for place in cause.places.clone() {
+        let jobs = application.jobs.iter();
+        let mut versions = jobs.flat_map(|job| [&job.first, job.last()]);
+        if let Some(mut above) = versions.find_map(|version| version.lines.outline.up_to(&place)) {
+            let line = above
+                .pop()
+                .filter(|line| !(request.may_be_secret)(line, &above));
+            findings.push(Kind::Line.with(line.unwrap_or_default().trim()).at(place));
+        }
     }
-    notes
 }
 
 /// Explains why the request's jobs are not up, outside of a scenario. They were registered `since` ago. Returns the
@@ -67,31 +62,22 @@ pub async fn explain_start(
     );
     scene.request = Arc::new(request);
     let application = scene.request.application.as_ref()?;
-    let (mut cause, mut notes) = match application.mistakes.split_first() {
-        Some((first, others)) => (
-            first.clone(),
-            others
-                .iter()
-                .map(|mistake| Note::Also.with(mistake))
-                .collect(),
-        ),
-        None => {
-            let waiting = Step::PromoteWhenHealthy {
-                job: application.title(),
-                within: since,
-            };
-            let seen =
-                diagnosis::observe(&scene, Lookout::start(&scene, since).await, Some(&waiting))
-                    .await;
-            let finding = diagnosis::findings(&seen)
-                .into_iter()
-                .find(|finding| finding.fails)?;
-            (finding.text, finding.details)
-        }
-    };
-    notes.extend(lines_named_in(&cause, &scene.request));
-    for text in notes.iter_mut().chain([&mut cause]) {
-        secrets.hide(text);
+    let mut findings = application.mistakes.clone();
+    if findings.is_empty() {
+        let waiting = Step::PromoteWhenHealthy {
+            job: application.names().text,
+            within: since,
+        };
+        let lookout = Lookout::start(&scene, since).await;
+        let seen = diagnosis::observe(&scene, lookout, Some(&waiting)).await;
+        let first = diagnosis::diagnose(&seen)
+            .into_iter()
+            .find(Diagnosis::fails)?;
+        findings.push(first.finding);
+        findings.extend(first.details);
     }
-    Some((cause, text::details_of_cause(&notes)))
+    findings[0].kind = Kind::Cause;
+    add_lines_of_cause(&mut findings, &scene.request);
+    super::hide::in_findings(&secrets, &mut findings);
+    Some((findings.remove(0).text, text::details_of_cause(&findings)))
 }

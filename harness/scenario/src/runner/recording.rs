@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::MachineLoad;
 use super::result::StepsResult;
 use crate::diagnosis::{self, Seen};
+use crate::finding::{Finding, Kind};
 use crate::report::Verdict;
 
 /// What a run has seen. It contains the user's jobs with their secrets.
@@ -17,21 +18,19 @@ pub struct RunRecording {
 }
 
 impl RunRecording {
-    /// Returns the verdict and its reason, and adds what else was found to the notes.
-    pub fn judge(&self, notes: &mut Vec<String>) -> (Verdict, Option<String>) {
-        let findings = diagnosis::findings(&self.seen);
+    /// Returns the verdict and its reason, and adds what was found.
+    pub fn judge(&self, findings: &mut Vec<Finding>) -> (Verdict, Option<String>) {
         let mut result = self
             .steps
             .clone()
-            .with_findings(findings, notes)
+            .with_diagnoses(diagnosis::diagnose(&self.seen), findings)
             .explained_by(self.load.stall.clone());
         if let StepsResult::Failed { timed: true, .. } = result {
             result = result.explained_by(self.load.slow.first().cloned());
         } else {
             for problem in &self.load.slow {
-                notes.push(format!(
-                    "{problem}, so the times of this run may be too long"
-                ));
+                let text = format!("{problem}, so the times of this run may be too long");
+                findings.push(Kind::Note.with(text));
             }
         }
         (result.verdict(), result.into_reason())

@@ -8,7 +8,9 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use super::{Folder, Interrupt, MachineLoad, Options};
+use crate::finding::Finding;
 use crate::own_job::Application;
+use crate::report::notes;
 use crate::secrets::RunSecrets;
 use crate::timeline::Listener;
 
@@ -21,11 +23,12 @@ pub struct RunRequest {
     pub interrupt: Interrupt,
     pub listener: Option<Listener>,
     pub until: Option<Duration>,
-    pub notes: Vec<String>,
+    /// What is known before the run.
+    pub findings: Vec<Finding>,
     /// The user's jobs, if the scenario runs them.
     pub application: Option<Application>,
     /// What is wrong with the scenario's own jobs. The run fails at once.
-    pub mistakes: Vec<String>,
+    pub mistakes: Vec<Finding>,
     /// Whether the jobs stay for the next run.
     pub keeps_jobs: bool,
     /// Whether the cluster is removed afterwards, so that nothing must be cleaned up.
@@ -57,7 +60,7 @@ impl From<Options> for RunRequest {
             interrupt: options.interrupt,
             listener: options.listener,
             until: options.until,
-            notes: options.notes,
+            findings: Vec::from_iter(options.notes.iter().flat_map(|note| notes::read(note))),
             application: None,
             mistakes: Vec::new(),
             ignores_jobs: false,

@@ -2,10 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::diagnosis::Finding;
+use crate::diagnosis::Diagnosis;
 use crate::failure_kind::FailureKind;
+use crate::finding::{Finding, Kind};
 use crate::report::Verdict;
-use crate::report::notes::Note;
 
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) enum StepsResult {
@@ -76,18 +76,15 @@ impl StepsResult {
         }
     }
 
-    /// Takes the mistakes in the user's jobs into account. The first one that fails a run becomes its reason. All
-    /// others become notes.
-    pub(super) fn with_findings(self, findings: Vec<Finding>, notes: &mut Vec<String>) -> Self {
+    /// Takes the mistakes in the user's jobs into account. The first one that fails a run becomes its cause.
+    pub(super) fn with_diagnoses(self, all: Vec<Diagnosis>, findings: &mut Vec<Finding>) -> Self {
         let (mut failures, warnings): (Vec<_>, Vec<_>) =
-            findings.into_iter().partition(|finding| finding.fails);
-        let (mut details, mut more) = (Vec::new(), Vec::new());
+            all.into_iter().partition(Diagnosis::fails);
+        let (mut found, mut of_step) = (Vec::new(), None);
         let result = match self {
             Self::Passed | Self::Failed { .. } if !failures.is_empty() => {
-                let mut timed = failures
-                    .iter()
-                    .all(|finding| finding.kind.load_can_explain());
-                let first = failures.remove(0);
+                let mut timed = failures.iter().all(|cause| cause.kind.load_can_explain());
+                let mut first = failures.remove(0);
                 if let Self::Failed {
                     why,
                     timed: was_timed,
@@ -95,32 +92,22 @@ impl StepsResult {
                 {
                     // The details say more than the step does.
                     if first.details.is_empty() && first.kind != FailureKind::CannotRun {
-                        more.push(Note::Also.with(&why));
+                        of_step = Some(Kind::Problem.with(why));
                     }
                     timed &= was_timed;
                 }
-                details = first.details;
-                Self::Failed {
-                    why: first.text,
-                    timed,
-                }
+                let why = first.finding.text.clone();
+                first.finding.kind = Kind::Cause;
+                found.push(first.finding);
+                found.extend(first.details);
+                Self::Failed { why, timed }
             }
             result => result,
         };
-        let failures = failures
-            .iter()
-            .map(|finding| Note::Also.with(&finding.text));
-        let warnings = warnings
-            .iter()
-            .map(|finding| Note::Warning.with(&finding.text));
-        notes.splice(
-            0..0,
-            details
-                .into_iter()
-                .chain(failures)
-                .chain(more)
-                .chain(warnings),
-        );
+        found.extend(failures.into_iter().map(|failure| failure.finding));
+        found.extend(of_step);
+        found.extend(warnings.into_iter().map(|warning| warning.finding));
+        findings.splice(0..0, found);
         result
     }
 }

@@ -11,11 +11,11 @@ use super::{
     rotate,
 };
 use crate::agent_config::parse_agent_self;
+use crate::finding;
 use crate::grammar::{Arg, Type};
 use crate::nomad::{Api, ApiError};
 use crate::pick::Pick;
 use crate::poll::{Look, eventually};
-use crate::report::notes::Note;
 use crate::spec::AgentName;
 use crate::target::{Capability, CertificateKind, Signer};
 
@@ -211,12 +211,12 @@ async fn write_settings(
         }
     }
     for key in ["acl.enabled", "tls.http", "tls.rpc"] {
-        let note = Note::Warning.with(&format!(
+        let warning = finding::Kind::Warning.with(format!(
             "this cluster was NOT SECURED for a time: the scenario turns off `{key}`"
         ));
-        let notes = &mut scene.lock().notes;
-        if set.get(key).is_some_and(|value| value == "false") && !notes.contains(&note) {
-            notes.push(note);
+        let findings = &mut scene.lock().findings;
+        if set.get(key).is_some_and(|value| value == "false") && !findings.contains(&warning) {
+            findings.push(warning);
         }
     }
     Ok(changed)

@@ -17,6 +17,7 @@ use super::{Injection, Ledger, StepError, StepOptions, measure_in};
 use crate::companion::Product;
 use crate::directory::Directory;
 use crate::fault::Fault;
+use crate::finding::Finding;
 use crate::journal::JournalError;
 use crate::measure::Measure;
 use crate::pick::{Pick, PickError};
@@ -67,7 +68,7 @@ pub(super) struct SharedState {
     /// The state before an upgrade.
     pub before: Option<super::upgrade_check::Before>,
     /// What steps have to say in the report.
-    pub notes: Vec<String>,
+    pub findings: Vec<Finding>,
     rng: StdRng,
     last: Vec<AgentName>,
     /// Running workloads, each with its region if one was set by a step.
@@ -105,7 +106,7 @@ impl<'t> Scene<'t> {
             saved: BTreeMap::new(),
             submitted: BTreeMap::new(),
             before: None,
-            notes: Vec::new(),
+            findings: Vec::new(),
             last: Vec::new(),
             background: Vec::new(),
             measures: Vec::new(),
@@ -354,8 +355,8 @@ impl<'t> Scene<'t> {
         self.target.engine().slowness.allowed(limit)
     }
 
-    pub(crate) fn take_notes(&self) -> Vec<String> {
-        std::mem::take(&mut self.lock().notes)
+    pub(crate) fn take_findings(&self) -> Vec<Finding> {
+        std::mem::take(&mut self.lock().findings)
     }
 
     /// Stores a measurement.

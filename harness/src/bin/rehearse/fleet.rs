@@ -54,8 +54,9 @@ pub const OPTIONS: [&str; 6] = [
 ];
 
 /// Options of `run` and `soak` that are not passed on to workers, or that the batch job sets itself.
-const NOT_FOR_WORKERS: [&str; 13] = [
+const NOT_FOR_WORKERS: [&str; 14] = [
     "strict",
+    "require-requests",
     "seed",
     "seeds",
     "repeat",

@@ -1,7 +1,9 @@
 //! Judges each run of `mistakes.rs` from its recording, and records it again on real Nomad.
 
+use nomad_harness::finding::{Finding, Kind, Subject, to_notes};
 use nomad_harness::report::Verdict;
 use nomad_harness::runner::{MachineLoad, RunRecording};
+use rand::{SeedableRng as _, rngs::StdRng, seq::IndexedRandom as _};
 use serde_json::{Value, json};
 
 use super::mistakes::{CASES, Case, Expected, LIVE};
@@ -32,6 +34,10 @@ pub(crate) fn tests() -> Vec<Test> {
         tests.push(Test::new(&name, &[], move || {
             assert_judged(case, &recordings::read(&file(case)))
         }));
+        let name = format!("applications::rewritten::{}", case.name);
+        tests.push(Test::new(&name, &[], move || {
+            comments_and_other_names_change_no_finding(case)
+        }));
         let mut needs = vec![Need::Docker, Need::Nomad];
         if case.name != LIVE {
             needs.push(Need::Nightly);
@@ -46,14 +52,83 @@ fn file(case: &Case) -> String {
     format!("runs/{}", case.name)
 }
 
-/// Returns the verdict, and the reason and the notes as lines.
-fn judge(recording: &Value, load: MachineLoad) -> (Verdict, String) {
+fn findings(recording: &Value, load: MachineLoad) -> (Verdict, Option<String>, Vec<Finding>) {
     let mut recording: RunRecording = serde_json::from_value(recording.clone()).unwrap();
     recording.load = load;
-    let mut lines = Vec::new();
-    let (verdict, reason) = recording.judge(&mut lines);
+    let mut findings = Vec::new();
+    let (verdict, reason) = recording.judge(&mut findings);
+    (verdict, reason, findings)
+}
+
+/// Returns the verdict, and the reason and the notes as lines.
+fn judge(recording: &Value, load: MachineLoad) -> (Verdict, String) {
+    let (verdict, reason, findings) = findings(recording, load);
+    findings.iter().for_each(assert_fields_agree_with_text);
+    let mut lines = to_notes(&findings);
     lines.extend(reason);
     (verdict, lines.join("\n"))
+}
+
+fn assert_fields_agree_with_text(finding: &Finding) {
+    let pattern = regex::Regex::new(r"[\w./-]+\.hcl:\d+").unwrap();
+    let mut named = Vec::new();
+    for place in pattern.find_iter(&finding.text) {
+        if !named.contains(&place.as_str()) {
+            named.push(place.as_str());
+        }
+    }
+    let places = Vec::from_iter(finding.places.iter().map(ToString::to_string));
+    assert_eq!(places, named, "{finding:?}");
+    if matches!(finding.kind, Kind::Cause | Kind::Warning) {
+        assert!(
+            matches!(finding.subjects[..], [Subject::Job(_)]),
+            "{finding:?}"
+        );
+    }
+}
+
+/// Renames the files, and puts words that a diagnosis looks for into their names and into comments.
+fn comments_and_other_names_change_no_finding(case: &Case) {
+    const WORDS: [&str; 8] = [
+        "assumed: a, b; c",
+        "count",
+        "static",
+        "memory",
+        "canary",
+        "check_restart",
+        "localhost 127.0.0.1",
+        "web.nomad.hcl:1 | user",
+    ];
+    let recording = recordings::read(&file(case));
+    let expected = meaning(&recording);
+    for seed in 0..8 {
+        let mut random = StdRng::seed_from_u64(seed);
+        let ending = format!(" {}.hcl", WORDS.choose(&mut random).unwrap());
+        let renamed = recording.to_string().replace(".nomad.hcl", &ending);
+        let mut rewritten: Value = serde_json::from_str(&renamed).unwrap();
+        for job in rewritten["seen"]["jobs"].as_array_mut().unwrap() {
+            for version in ["first", "next"] {
+                let lines = job.pointer_mut(&format!("/{version}/lines/outline/lines"));
+                for line in lines.and_then(Value::as_array_mut).into_iter().flatten() {
+                    let mark = ["#", "//"].choose(&mut random).unwrap();
+                    let words = WORDS.choose(&mut random).unwrap();
+                    line[1] = json!(format!("{} {mark} {words}", line[1].as_str().unwrap()));
+                }
+            }
+        }
+        assert_eq!(meaning(&rewritten), expected, "seed {seed}");
+    }
+}
+
+/// Returns the verdict, and the kind, the subjects and the lines of each finding.
+fn meaning(recording: &Value) -> Vec<Value> {
+    let (verdict, _, findings) = findings(recording, MachineLoad::calm());
+    let mut meaning = vec![json!(verdict)];
+    for finding in findings {
+        let lines = Vec::from_iter(finding.places.iter().map(|place| place.line));
+        meaning.push(json!([finding.kind, finding.subjects, lines]));
+    }
+    meaning
 }
 
 fn assert_judged(case: &Case, recording: &Value) {

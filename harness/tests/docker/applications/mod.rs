@@ -15,6 +15,7 @@ crate::tests! {
     a_scenario_runs_commands_only_if_that_is_allowed: [Agents],
     a_refused_registry_password_is_an_error: [Docker],
     a_check_finds_the_services_that_an_earlier_run_has_started: [Agents],
+    only_health_checks_are_refused_on_request_and_not_by_strict: [Agents],
     app_tests_a_folder_and_stops_at_a_mistake: [Agents],
     app_rolls_out_a_new_version_wherever_it_is_aimed: [Agents],
     a_made_up_value_excuses_only_the_mistake_that_it_causes: [Agents],
@@ -335,14 +336,28 @@ async fn app_tests_a_folder_and_stops_at_a_mistake() {
     assert_eq!(code, 31, "{text}");
     assert_line(&text, &["web", "client-loss", "passed", "[1]"]);
     assert_line(&text, &["5 passed, with 1 assumption"]);
-    assert_line(
-        &text,
-        &[
-            "`--strict`",
-            "the assumptions above",
-            "while real requests fail",
-        ],
-    );
+    assert_line(&text, &["`--strict`", "the assumptions above"]);
+    assert_line(&text, &["warning: ", "while real requests fail"]);
+}
+
+async fn only_health_checks_are_refused_on_request_and_not_by_strict() {
+    let sandbox = Sandbox::without_docker().await;
+    job(&sandbox, "web", &[]);
+    for (option, is_refused) in [("--strict", false), ("--require-requests", true)] {
+        let (code, text) = run(
+            &sandbox,
+            &["job-rollout", "--job=.", "--var=requests=10", option],
+        )
+        .await;
+        // `--strict` refuses the simulated agents.
+        assert_eq!(code, 31, "{text}");
+        let error = text.lines().find(|line| line.contains("was given"));
+        assert_eq!(
+            error.expect(&text).contains("real requests"),
+            is_refused,
+            "{text}"
+        );
+    }
 }
 
 async fn a_check_finds_the_services_that_an_earlier_run_has_started() {

@@ -4,18 +4,18 @@ use std::collections::BTreeSet;
 use std::slice;
 
 use crate::agent_config::originals;
+use crate::finding::Finding;
 use crate::parity::config::{Agent, Setting, compare_settings};
-use crate::report::Report;
 
 /// Gives the settings that `--from` has changed their original values. Returns their keys.
 pub(super) fn restore_originals(
-    report: &Report,
+    findings: &[Finding],
     agents: &mut [Agent],
     left_out: &dyn Fn(&str) -> bool,
 ) -> BTreeSet<String> {
     let mut keys = BTreeSet::new();
     for agent in agents {
-        for (key, original) in originals::read(&report.notes, &agent.name, agent.role) {
+        for (key, original) in originals::of_agent(findings, &agent.name) {
             if left_out(key) {
                 continue;
             }

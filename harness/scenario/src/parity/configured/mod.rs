@@ -17,6 +17,7 @@ use super::runs::Comparison;
 use super::side::{Run, Side, is_live};
 use super::windows::{self, Span};
 use super::{Drift, NotCompared, processes};
+use crate::finding::Finding;
 use crate::report::{Configuration, Report, Verdict, ranges};
 use crate::spec::Role;
 
@@ -37,7 +38,7 @@ pub struct TimerRow {
 
 /// A result for two sides that does not depend on the scenario.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Finding {
+enum Mismatch {
     Drift {
         area: &'static str,
         of: String,
@@ -51,26 +52,26 @@ enum Finding {
 
 /// The results for two sides, each with the scenarios to which it applies.
 #[derive(Default)]
-struct Findings {
-    findings: BTreeMap<Finding, BTreeSet<String>>,
+struct Mismatches {
+    mismatches: BTreeMap<Mismatch, BTreeSet<String>>,
     /// The keys and timers that were compared.
     compared: BTreeSet<String>,
     /// The keys whose values from before `--from` were compared.
     restored: BTreeSet<String>,
 }
 
-impl Findings {
+impl Mismatches {
     fn add_drift(&mut self, scenario: &str, area: &'static str, of: String, values: [String; 2]) {
-        self.add(scenario, Finding::Drift { area, of, values });
+        self.add(scenario, Mismatch::Drift { area, of, values });
     }
 
     fn add_not_compared(&mut self, scenario: &str, of: impl Into<String>, why: impl Into<String>) {
         let (of, why) = (of.into(), why.into());
-        self.add(scenario, Finding::NotCompared { of, why });
+        self.add(scenario, Mismatch::NotCompared { of, why });
     }
 
-    fn add(&mut self, scenario: &str, finding: Finding) {
-        let scenarios = self.findings.entry(finding).or_default();
+    fn add(&mut self, scenario: &str, mismatch: Mismatch) {
+        let scenarios = self.mismatches.entry(mismatch).or_default();
         scenarios.insert(scenario.to_owned());
     }
 }
@@ -81,6 +82,7 @@ struct ReportPair<'a> {
     /// The names of the sides.
     sides: [&'a str; 2],
     reports: [&'a Report; 2],
+    findings: [&'a [Finding]; 2],
 }
 
 impl Comparison {
@@ -91,7 +93,7 @@ impl Comparison {
         let mut compared = BTreeSet::new();
         let mut restored = BTreeSet::new();
         for other in 1..sides.len() {
-            let mut found = Findings::default();
+            let mut found = Mismatches::default();
             let labels = [self.label(0), self.label(other)];
             let common = common_scenarios(&sides[0], &sides[other]);
             for (scenario, here, there) in &common {
@@ -102,12 +104,13 @@ impl Comparison {
                     scenario,
                     sides: [&labels[0], &labels[1]],
                     reports: [&here.report, &there.report],
+                    findings: [&here.findings, &there.findings],
                 };
                 pair.compare(&mut found);
             }
             compared.append(&mut found.compared);
             restored.append(&mut found.restored);
-            self.add_findings(found, other, common.len());
+            self.add_mismatches(found, other, common.len());
         }
         self.settings = compared.len();
         if !restored.is_empty() {
@@ -118,8 +121,8 @@ impl Comparison {
         }
     }
 
-    fn add_findings(&mut self, found: Findings, other: usize, scenarios: usize) {
-        for (finding, affected_scenarios) in found.findings {
+    fn add_mismatches(&mut self, found: Mismatches, other: usize, scenarios: usize) {
+        for (mismatch, affected_scenarios) in found.mismatches {
             // The scenarios are only named if the result does not apply to all.
             let within = if affected_scenarios.len() == scenarios {
                 String::new()
@@ -127,8 +130,8 @@ impl Comparison {
                 let names: Vec<String> = affected_scenarios.into_iter().collect();
                 format!(" ({})", names.join(", "))
             };
-            match finding {
-                Finding::Drift { area, of, values } => {
+            match mismatch {
+                Mismatch::Drift { area, of, values } => {
                     let [here, there] = values;
                     self.drifts.push(Drift {
                         area: area.to_owned(),
@@ -140,7 +143,7 @@ impl Comparison {
                         place: None,
                     });
                 }
-                Finding::NotCompared { of, why } => self.not_compared.push(NotCompared {
+                Mismatch::NotCompared { of, why } => self.not_compared.push(NotCompared {
                     of: of + &within,
                     why,
                 }),
@@ -171,7 +174,7 @@ fn common_scenarios<'a>(
 }
 
 impl ReportPair<'_> {
-    fn compare(&self, found: &mut Findings) {
+    fn compare(&self, found: &mut Mismatches) {
         let [here, there] = self.reports;
         let (Some(own), Some(other)) = (&here.configuration, &there.configuration) else {
             self.report_missing_configuration(found);
@@ -196,10 +199,10 @@ impl ReportPair<'_> {
         let [mut own, mut other] =
             [own, other].map(|configuration| to_agents(configuration, &is_inert));
         if is_live(here) || is_live(there) {
-            for (report, agents) in [(here, &mut own), (there, &mut other)] {
+            for (findings, agents) in self.findings.into_iter().zip([&mut own, &mut other]) {
                 found
                     .restored
-                    .extend(live::restore_originals(report, agents, &is_inert));
+                    .extend(live::restore_originals(findings, agents, &is_inert));
             }
             other = live::matched(&own, &other);
         }
@@ -217,7 +220,7 @@ impl ReportPair<'_> {
     }
 
     /// Compares the number of agents, which does not depend on the answers of the agents.
-    fn compare_agent_counts(&self, found: &mut Findings) {
+    fn compare_agent_counts(&self, found: &mut Mismatches) {
         let [here, there] = self.reports;
         if here.agents.is_empty() || there.agents.is_empty() {
             return;
@@ -238,7 +241,7 @@ impl ReportPair<'_> {
         }
     }
 
-    fn report_missing_configuration(&self, found: &mut Findings) {
+    fn report_missing_configuration(&self, found: &mut Mismatches) {
         for (side, report) in self.sides.into_iter().zip(self.reports) {
             if report.configuration.is_some() {
                 continue;
@@ -253,7 +256,7 @@ impl ReportPair<'_> {
         }
     }
 
-    fn report_ignored_settings(&self, configurations: [&Configuration; 2], found: &mut Findings) {
+    fn report_ignored_settings(&self, configurations: [&Configuration; 2], found: &mut Mismatches) {
         for (side, configuration) in self.sides.into_iter().zip(configurations) {
             let keys = configuration.agents.iter().flat_map(|group| {
                 let keys = group.settings.keys().map(String::as_str);
@@ -271,7 +274,12 @@ impl ReportPair<'_> {
         }
     }
 
-    fn add_difference(&self, difference: &Difference, agents: [&[Agent]; 2], found: &mut Findings) {
+    fn add_difference(
+        &self,
+        difference: &Difference,
+        agents: [&[Agent]; 2],
+        found: &mut Mismatches,
+    ) {
         let names = ranges(difference.agents.iter().map(String::as_str));
         let of = format!("{} of {names}", difference.key);
         let raw_values = [&difference.here, &difference.there].map(|side| side.value.as_deref());
@@ -317,7 +325,7 @@ impl ReportPair<'_> {
         })
     }
 
-    fn compare_timers(&self, agents: [&[Agent]; 2], found: &mut Findings) {
+    fn compare_timers(&self, agents: [&[Agent]; 2], found: &mut Mismatches) {
         let scales = self.reports.map(|report| report.engine.time_scale);
         if scales[0] != scales[1] {
             let [here, there] = scales;

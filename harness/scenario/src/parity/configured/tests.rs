@@ -421,7 +421,7 @@ fn run_from(changed: &[&str]) -> Report {
         });
     }
     Report {
-        notes: Vec::from_iter(agent_config::originals::note(&agents)),
+        notes: crate::finding::to_notes(&agent_config::originals::findings(&agents)),
         ..run(configuration)
     }
 }

@@ -1,11 +1,11 @@
 //! The head of a run's page: the verdict, the cluster, and the command that repeats the run.
 
 use super::{escaped, escaped_with_code, format_ms};
-use crate::report::notes::Note;
-use crate::report::{Report, Verdict};
+use crate::finding::Kind;
+use crate::report::{FullReport, Verdict};
 use crate::spec::Role;
 
-pub(super) fn head(report: &Report) -> String {
+pub(super) fn head(report: &FullReport) -> String {
     let mut html = format!(
         "<header class=\"hero {verdict}\">\n<p class=\"verdict\">{verdict}</p>\n<h1>{}</h1>\n\
          <p class=\"lead\">{}</p>\n",
@@ -29,16 +29,17 @@ pub(super) fn head(report: &Report) -> String {
     }
     html.push_str(&details_of_cause(report));
     for (kind, class, label) in [
-        (Note::Also, "why", "Also"),
-        (Note::Warning, "why inconclusive", "Warning"),
-        (Note::Assumed, "why inconclusive", "Assumed"),
-        (Note::Tested, "why skipped", "Tested"),
+        (Kind::Problem, "why", "Also"),
+        (Kind::Doubt, "why inconclusive", "Warning"),
+        (Kind::Warning, "why inconclusive", "Warning"),
+        (Kind::Assumed, "why inconclusive", "Assumed"),
     ] {
-        for text in kind.all(report).map(escaped_with_code) {
-            html.push_str(&format!(
-                "<p class=\"{class}\"><strong>{label}:</strong> {text}</p>\n"
-            ));
+        for finding in report.all(kind) {
+            html.push_str(&labelled(class, label, &finding.text));
         }
+    }
+    if let Some(tested) = report.tested() {
+        html.push_str(&labelled("why skipped", "Tested", &tested));
     }
     html.push_str("<dl class=\"facts\">\n");
     for (name, value) in facts(report) {
@@ -62,24 +63,27 @@ pub(super) fn head(report: &Report) -> String {
     html
 }
 
+fn labelled(class: &str, label: &str, text: &str) -> String {
+    let text = escaped_with_code(text);
+    format!("<p class=\"{class}\"><strong>{label}:</strong> {text}</p>\n")
+}
+
 /// Returns the lines of the job's file that the reason names, and what was seen of the instance.
-fn details_of_cause(report: &Report) -> String {
+fn details_of_cause(report: &FullReport) -> String {
     let mut lines = Vec::new();
-    for (place, text) in Note::lines(&report.notes) {
-        let text = if text.is_empty() {
+    for line in report.all(Kind::Line) {
+        let text = if line.text.is_empty() {
             "(not shown, because it may have a secret)".to_owned()
         } else {
-            format!("<mark>{}</mark>", escaped(text))
+            format!("<mark>{}</mark>", escaped(&line.text))
         };
-        lines.push(format!("{} | {text}", escaped(place)));
+        for place in &line.places {
+            lines.push(format!("{} | {text}", escaped(&place.to_string())));
+        }
     }
-    lines.extend(
-        report
-            .notes
-            .iter()
-            .filter(|note| matches!(Note::of(note), Some(Note::Seen | Note::Output)))
-            .map(|note| escaped(note)),
-    );
+    for note in report.notes_of(&[Kind::Seen, Kind::Output]) {
+        lines.push(escaped(&note));
+    }
     if lines.is_empty() {
         return String::new();
     }
@@ -87,7 +91,7 @@ fn details_of_cause(report: &Report) -> String {
 }
 
 /// Returns warnings about simulated and emulated agents.
-pub(super) fn banners(report: &Report) -> String {
+pub(super) fn banners(report: &FullReport) -> String {
     let mut html = String::new();
     if report.engine.simulated {
         html.push_str(
@@ -109,7 +113,7 @@ pub(super) fn banners(report: &Report) -> String {
     html
 }
 
-fn facts(report: &Report) -> Vec<(&'static str, String)> {
+fn facts(report: &FullReport) -> Vec<(&'static str, String)> {
     let [servers, clients] = [Role::Server, Role::Client].map(|role| {
         let agents = report.agents.iter().filter(|agent| agent.role == role);
         match agents.count() {

@@ -4,13 +4,13 @@ use std::cmp::Reverse;
 
 use super::{escaped, escaped_with_code, format_ms, page};
 use crate::report::app::AppTable;
-use crate::report::{Report, Verdict, combined_verdict, outages, verdict_counts};
+use crate::report::{FullReport, Verdict, combined_verdict, outages, verdict_counts};
 
 /// Returns a page for several runs, each with the address of its own page if it has one.
 #[must_use]
-pub fn to_index(runs: &[(&Report, Option<String>)]) -> String {
+pub fn index_page(runs: &[(&FullReport, Option<String>)]) -> String {
     let reports = runs.iter().map(|(report, _)| *report);
-    let verdict = combined_verdict(reports.clone());
+    let verdict = combined_verdict(runs.iter().map(|(full, _)| &full.report));
     let tally = verdict_counts(reports.clone());
     let simulated = runs.iter().any(|(report, _)| report.engine.simulated);
     let app = AppTable::of(reports.clone());
@@ -43,7 +43,7 @@ pub fn to_index(runs: &[(&Report, Option<String>)]) -> String {
     page(&format!("Rehearsal: {}", tally), &body)
 }
 
-fn card(report: &Report, address: Option<&str>) -> String {
+fn card(report: &FullReport, address: Option<&str>) -> String {
     let (tag, link) = match address {
         Some(address) => ("a", format!(" href=\"{}\"", escaped(address))),
         None => ("div", String::new()),

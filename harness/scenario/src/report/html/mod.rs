@@ -10,20 +10,24 @@ mod page;
 mod scale;
 pub(super) mod tables;
 
-use super::Report;
+use super::FullReport;
 use super::allocations::Allocation;
 use crate::timeline::Timeline;
 
-pub use index::to_index;
+pub use index::index_page;
 pub(crate) use page::{escaped, escaped_with_code, format_ms, page};
 
 /// Returns the page of one run.
 #[must_use]
-pub fn to_html(report: &Report, timeline: &Timeline) -> String {
+pub fn run_page(report: &FullReport, timeline: &Timeline) -> String {
     with_allocations(report, timeline, &[])
 }
 
-pub(crate) fn with_allocations(report: &Report, timeline: &Timeline, all: &[Allocation]) -> String {
+pub(crate) fn with_allocations(
+    report: &FullReport,
+    timeline: &Timeline,
+    all: &[Allocation],
+) -> String {
     let mut body = head::head(report);
     body.push_str(&measures::measures(&report.measures));
     body.push_str(&lanes::timeline(report, timeline, all));

@@ -1,7 +1,9 @@
 //! Lists and tables: steps, elections, deployments, notes and all events.
 
 use super::{escaped, escaped_with_code, format_ms};
-use crate::report::notes::Note;
+use crate::finding;
+use crate::report::FullReport;
+use crate::report::text::MINOR;
 use crate::report::windows::leaderless;
 use crate::report::{Report, ranges};
 use crate::spec::AgentName;
@@ -87,14 +89,10 @@ pub(super) fn deployments(timeline: &Timeline) -> String {
     section("Deployments", &table(&["at", "deployment"], &rows))
 }
 
-pub(super) fn notes(report: &Report) -> String {
-    let mut items: Vec<String> = report
-        .notes
-        .iter()
-        // The others are in the head of the page.
-        .filter(|note| matches!(Note::of(note), None | Some(Note::Changed)))
-        .map(|note| escaped_with_code(note))
-        .collect();
+pub(super) fn notes(report: &FullReport) -> String {
+    // The others are in the head of the page.
+    let notes = report.notes_of(&[&MINOR[..], &[finding::Kind::Changed]].concat());
+    let mut items = Vec::from_iter(notes.iter().map(|note| escaped_with_code(note)));
     if let Some(evidence) = &report.evidence {
         items.push(format!("evidence: <code>{}</code>", escaped(evidence)));
     }

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::*;
-use crate::report::{Configuration, SCHEMA};
+use crate::report::{Configuration, Report, SCHEMA, to_html, to_index};
 use crate::spec::{AgentName, Role};
 
 /// A browser would run or load this if it were not escaped.

@@ -13,6 +13,7 @@ use crate::target::{AgentState, Capability};
 use crate::workload::Workload;
 
 mod blame;
+mod findings;
 mod steps;
 
 const HCL: &str = "job \"whoami\" {}";
@@ -89,7 +90,7 @@ async fn run_under(
     let mut request = RunRequest::from(options);
     request.test.load = Some(load);
     request.test.effect_within = Some(crate::fake::EFFECT_WITHIN);
-    run_with(scenario, target, request).await
+    run_with(scenario, target, request).await.report
 }
 
 async fn run_on(target: &FakeTarget, steps: Vec<Step>) -> Report {
@@ -272,7 +273,7 @@ async fn a_slow_disk_only_explains_failures_caused_by_time() {
         let (judged, reason) = recording.judge(&mut notes);
         assert_eq!(judged, verdict);
         // A result that stays has the problem in its notes.
-        let is_noted = notes.iter().any(|note| note.contains("disk was slow"));
+        let is_noted = notes.iter().any(|note| note.text.contains("disk was slow"));
         assert_eq!(is_noted, verdict != Verdict::Inconclusive, "{notes:?}");
         if let (Verdict::Inconclusive, Some(why)) = (verdict, reason) {
             assert!(

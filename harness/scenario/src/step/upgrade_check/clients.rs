@@ -10,9 +10,10 @@ use rehearse_jobspec::types::{Constraint, Node};
 use serde_json::{Value, json};
 
 use super::jobs::Job;
-use super::{Findings, Upgrade, Weight, one_line, some_of};
+use super::{Forecast, Upgrade, one_line, some_of};
 use crate::adapt::has_word;
 use crate::adapt::json::{list, text, texts};
+use crate::finding::Kind;
 use crate::step::Scene;
 
 /// The drivers that work without root.
@@ -176,7 +177,7 @@ async fn ask(scene: &Scene<'_>, is_next: bool, job: &Value) -> Result<Client, St
     Ok(client)
 }
 
-pub(super) async fn compare(scene: &Scene<'_>, upgrade: &Upgrade<'_>, found: &mut Findings) {
+pub(super) async fn compare(scene: &Scene<'_>, upgrade: &Upgrade<'_>, found: &mut Forecast) {
     if upgrade.jobs.is_empty() {
         return;
     }
@@ -185,7 +186,7 @@ pub(super) async fn compare(scene: &Scene<'_>, upgrade: &Upgrade<'_>, found: &mu
     let (mut old, new) = match futures::join!(ask(scene, false, &job), ask(scene, true, &job)) {
         (Ok(old), Ok(new)) => (old, new),
         (Err(why), _) | (_, Err(why)) => {
-            return found.assumptions.push(format!("clients of {} can run these jobs. That was not tested, because a client could not be asked: {why}", upgrade.new));
+            return found.add(Kind::Assumed, format!("clients of {} can run these jobs. That was not tested, because a client could not be asked: {why}", upgrade.new));
         }
     };
     if upgrade.oldest_client() < upgrade.old {
@@ -195,7 +196,7 @@ pub(super) async fn compare(scene: &Scene<'_>, upgrade: &Upgrade<'_>, found: &mu
     for job in upgrade.jobs {
         for what in lost_by(job, &old, &new) {
             found.about_job(
-                Weight::Problem,
+                Kind::Problem,
                 format!("clients of Nomad {} {what}, which breaks ", upgrade.new),
                 job,
                 "",
@@ -209,10 +210,13 @@ pub(super) async fn compare(scene: &Scene<'_>, upgrade: &Upgrade<'_>, found: &mu
         .map(|task| text(task, "Driver"));
     let unasked = BTreeSet::from_iter(drivers.filter(|driver| !new.lacks_option(driver, NONSENSE)));
     if !unasked.is_empty() {
-        found.not_tested.push(format!(
-            "the options of these drivers, which do not run here: {}",
-            some_of(&Vec::from_iter(unasked))
-        ));
+        found.add(
+            Kind::NotTested,
+            format!(
+                "the options of these drivers, which do not run here: {}",
+                some_of(&Vec::from_iter(unasked))
+            ),
+        );
     }
     if upgrade
         .jobs
@@ -221,9 +225,10 @@ pub(super) async fn compare(scene: &Scene<'_>, upgrade: &Upgrade<'_>, found: &mu
         .flat_map(|task| list(task, "Templates"))
         .any(|template| !text(template, "SourcePath").is_empty())
     {
-        found
-            .not_tested
-            .push("templates with a `source`, whose text is not in the snapshot".to_owned());
+        found.add(
+            Kind::NotTested,
+            "templates with a `source`, whose text is not in the snapshot",
+        );
     }
 }
 

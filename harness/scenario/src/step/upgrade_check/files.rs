@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use rehearse_jobspec::config::hcl::{self, Block, Value};
 use semver::Version;
 
-use super::{Findings, one_line};
+use super::{Forecast, one_line};
+use crate::finding::Kind;
 use crate::runner::AgentFiles;
 use crate::step::{Scene, StepError};
 
@@ -82,29 +83,34 @@ pub(super) async fn loads(scene: &Scene<'_>, is_next: bool, snapshot: &[u8]) -> 
 pub(super) async fn compare(
     scene: &Scene<'_>,
     new: &Version,
-    found: &mut Findings,
+    found: &mut Forecast,
 ) -> Result<(), StepError> {
     let all = &scene.request.agent_files;
     if all.is_empty() {
-        found
-            .not_tested
-            .push("your agents' files (`--agent-config` or `--from`)".to_owned());
+        found.add(
+            Kind::NotTested,
+            "your agents' files (`--agent-config` or `--from`)",
+        );
     }
     for agent @ AgentFiles { name, .. } in all {
-        match (
-            refusal(scene, false, agent).await?,
-            refusal(scene, true, agent).await?,
-        ) {
-            (_, None) => found
-                .facts
-                .push(format!("`nomad config validate` of {new} accepts `{name}`")),
-            (old, Some(why)) if old.as_ref() == Some(&why) => {
-                found.warnings.push(format!("the configuration of `{name}` was not tested, because both versions refuse it here: {why}"));
-            }
-            (_, Some(why)) => found.problems.push(format!(
-                "Nomad {new} refuses the configuration of `{name}`: {why}"
-            )),
-        }
+        let old = refusal(scene, false, agent).await?;
+        let (kind, text) = match refusal(scene, true, agent).await? {
+            None => (
+                Kind::Note,
+                format!("`nomad config validate` of {new} accepts `{name}`"),
+            ),
+            Some(why) if old.as_ref() == Some(&why) => (
+                Kind::Warning,
+                format!(
+                    "the configuration of `{name}` was not tested, because both versions refuse it here: {why}"
+                ),
+            ),
+            Some(why) => (
+                Kind::Problem,
+                format!("Nomad {new} refuses the configuration of `{name}`: {why}"),
+            ),
+        };
+        found.about_machines(kind, &[name], text);
     }
     Ok(())
 }

@@ -5,12 +5,12 @@ use rehearse_jobspec::config::hcl::Block;
 use semver::Version;
 use serde_json::Value;
 
-use super::Weight::{Problem, Warning};
 use super::clients::functions;
 use super::jobs::Job;
-use super::{Findings, Upgrade, Weight, some_of};
+use super::{Forecast, Upgrade, some_of};
 use crate::adapt::json::{list, services, text, texts};
 use crate::agent_config::DOCKER_MODES;
+use crate::finding::Kind::{self, Problem, Warning};
 
 const BUILT_IN: [&str; 5] = ["docker", "exec", "java", "qemu", "raw_exec"];
 const NEWLY_DENIED: [&str; 7] = [
@@ -25,7 +25,7 @@ const NEWLY_DENIED: [&str; 7] = [
 
 struct Row {
     since: Version,
-    weight: Weight,
+    kind: Kind,
     /// It stands between the new version and the names of the jobs, nodes or files.
     text: &'static str,
     applies_to: Part,
@@ -43,31 +43,31 @@ enum Part {
 const ROWS: &[Row] = &[
     Row {
         since: Version::new(1, 7, 0),
-        weight: Warning,
+        kind: Warning,
         text: "needs `dmidecode` to find the speed of the processors of",
         applies_to: Part::Node(|node| node["Attributes"]["platform.aws.instance-type"].is_string()),
     },
     Row {
         since: Version::new(1, 7, 0),
-        weight: Warning,
+        kind: Warning,
         text: "measures processors in another way, which may change the capacity of",
         applies_to: Part::Node(|node| node["Attributes"]["cpu.frequency"].is_string()),
     },
     Row {
         since: Version::new(1, 7, 0),
-        weight: Warning,
+        kind: Warning,
         text: "lets a task with `cores` use no other core, in",
         applies_to: Part::Task(|task| task["Resources"]["Cores"].as_u64() > Some(0)),
     },
     Row {
         since: Version::new(1, 7, 0),
-        weight: Warning,
+        kind: Warning,
         text: "enforces the `memory` of `raw_exec` tasks, in",
         applies_to: Part::Task(|task| task["Driver"] == "raw_exec"),
     },
     Row {
         since: Version::new(1, 7, 0),
-        weight: Warning,
+        kind: Warning,
         text: "no longer applies `distinct_hosts` across namespaces, to",
         applies_to: Part::Job(|job, upgrade| {
             mentions(&job.stored, "distinct_hosts")
@@ -79,19 +79,19 @@ const ROWS: &[Row] = &[
     },
     Row {
         since: Version::new(1, 8, 0),
-        weight: Problem,
+        kind: Problem,
         text: "does not start with `no_cgroups`, which is in",
         applies_to: Part::Agent(|config| config.get("plugin.raw_exec.config.no_cgroups").is_some()),
     },
     Row {
         since: Version::new(1, 8, 2),
-        weight: Warning,
+        kind: Warning,
         text: "isolates containers with Hyper-V by default, and otherwise refuses `ContainerAdmin`, on",
         applies_to: Part::Node(|node| node["Attributes"]["kernel.name"] == "windows"),
     },
     Row {
         since: Version::new(1, 8, 4),
-        weight: Warning,
+        kind: Warning,
         text: "pulls its `infra_image` from another registry, for",
         applies_to: Part::Job(|job, upgrade| {
             !upgrade.sets("plugin.docker.config.infra_image")
@@ -104,7 +104,7 @@ const ROWS: &[Row] = &[
     },
     Row {
         since: Version::new(1, 9, 4),
-        weight: Problem,
+        kind: Problem,
         text: "denies `executeTemplate`, unless clients set `function_denylist`, in",
         applies_to: Part::Job(|job, upgrade| {
             !upgrade.sets("client.template.function_denylist")
@@ -113,7 +113,7 @@ const ROWS: &[Row] = &[
     },
     Row {
         since: Version::new(1, 9, 4),
-        weight: Warning,
+        kind: Warning,
         text: "hides more of the agent's variables (`env.denylist`) from",
         applies_to: Part::Task(|task| {
             task["Driver"] != "docker"
@@ -125,7 +125,7 @@ const ROWS: &[Row] = &[
     },
     Row {
         since: Version::new(1, 9, 5),
-        weight: Warning,
+        kind: Warning,
         text: "needs CNI plugins 1.2.0 to restore networks after a reboot of",
         applies_to: Part::Node(|node| {
             text(&node["Attributes"], "plugins.cni.version.bridge")
@@ -136,37 +136,37 @@ const ROWS: &[Row] = &[
     },
     Row {
         since: Version::new(1, 10, 0),
-        weight: Problem,
+        kind: Problem,
         text: "ignores `max_client_disconnect` in",
         applies_to: Part::Group(|group| group["MaxClientDisconnect"].is_number()),
     },
     Row {
         since: Version::new(1, 10, 0),
-        weight: Problem,
+        kind: Problem,
         text: "ignores `stop_after_client_disconnect` in",
         applies_to: Part::Group(|group| group["StopAfterClientDisconnect"].is_number()),
     },
     Row {
         since: Version::new(1, 10, 0),
-        weight: Problem,
+        kind: Problem,
         text: "ignores `prevent_reschedule_on_lost` in",
         applies_to: Part::Group(|group| group["PreventRescheduleOnLost"] == true),
     },
     Row {
         since: Version::new(1, 10, 0),
-        weight: Problem,
+        kind: Problem,
         text: "ignores `vault.policies` in",
         applies_to: Part::Task(|task| !list(&task["Vault"], "Policies").is_empty()),
     },
     Row {
         since: Version::new(1, 10, 0),
-        weight: Problem,
+        kind: Problem,
         text: "logs in to Vault only with a workload identity, and there is none in",
         applies_to: Part::Task(|task| task["Vault"].is_object() && !has_identity(task, "vault_")),
     },
     Row {
         since: Version::new(1, 10, 0),
-        weight: Warning,
+        kind: Warning,
         text: "no longer makes Vault tokens from the servers' own: tasks need `vault.default_identity`, in",
         applies_to: Part::Agent(|config| {
             config.get("vault.token").is_some()
@@ -176,13 +176,13 @@ const ROWS: &[Row] = &[
     },
     Row {
         since: Version::new(1, 10, 0),
-        weight: Warning,
+        kind: Warning,
         text: "no longer checks the Consul token of who submits a job, despite `allow_unauthenticated` in",
         applies_to: Part::Agent(|config| config.get("consul.allow_unauthenticated").is_some()),
     },
     Row {
         since: Version::new(1, 10, 0),
-        weight: Warning,
+        kind: Warning,
         text: "gets a Consul token for Connect only with a workload identity, and there is none in",
         applies_to: Part::Group(|group| {
             services(group)
@@ -191,7 +191,7 @@ const ROWS: &[Row] = &[
     },
     Row {
         since: Version::new(1, 10, 0),
-        weight: Warning,
+        kind: Warning,
         text: "gives a template a Consul identity only if there is a `consul` block, in",
         applies_to: Part::Task(|task| {
             has_identity(task, "consul_")
@@ -201,13 +201,13 @@ const ROWS: &[Row] = &[
     },
     Row {
         since: Version::new(1, 10, 0),
-        weight: Problem,
+        kind: Problem,
         text: "no longer supports the remote tasks of",
         applies_to: Part::Task(|task| task["Driver"] == "ecs"),
     },
     Row {
         since: Version::new(1, 10, 0),
-        weight: Warning,
+        kind: Warning,
         text: "loads a driver only if clients have its `plugin` block, for",
         applies_to: Part::Job(|job, upgrade| {
             job.tasks()
@@ -217,7 +217,7 @@ const ROWS: &[Row] = &[
     },
     Row {
         since: Version::new(1, 10, 0),
-        weight: Warning,
+        kind: Warning,
         text: "moves no allocation when you change only `affinity` or `spread`, in",
         applies_to: Part::Job(|job, _| {
             job.tasks()
@@ -230,7 +230,7 @@ const ROWS: &[Row] = &[
     },
     Row {
         since: Version::new(1, 10, 1),
-        weight: Warning,
+        kind: Warning,
         text: "ends a server that has not decrypted its keys after 30 s (`start_timeout`), with the `keyring` of",
         applies_to: Part::Agent(|config| {
             config.get("keyring").is_some() && config.get("server.start_timeout").is_none()
@@ -238,7 +238,7 @@ const ROWS: &[Row] = &[
     },
     Row {
         since: Version::new(1, 10, 2),
-        weight: Warning,
+        kind: Warning,
         text: "publishes metrics of allocations only with `publish_allocation_metrics`, which is not in",
         applies_to: Part::Agent(|config| {
             config.get("client").is_some()
@@ -248,7 +248,7 @@ const ROWS: &[Row] = &[
     },
     Row {
         since: Version::new(1, 11, 0),
-        weight: Warning,
+        kind: Warning,
         text: "updates system jobs with a deployment, which waits for `min_healthy_time` and not for `stagger`, in",
         applies_to: Part::Job(|job, _| {
             job.stored["Type"] == "system"
@@ -259,7 +259,7 @@ const ROWS: &[Row] = &[
     },
     Row {
         since: Version::new(1, 11, 0),
-        weight: Warning,
+        kind: Warning,
         text: "labels the broker's metrics with the parent's ID, for",
         applies_to: Part::Job(|job, upgrade| {
             upgrade.sets("telemetry")
@@ -269,7 +269,7 @@ const ROWS: &[Row] = &[
     },
     Row {
         since: Version::new(1, 11, 1),
-        weight: Warning,
+        kind: Warning,
         text: "offers the whole disk to jobs, whatever is free: set `reserved.disk`, and not `disk_free_mb`, in",
         applies_to: Part::Agent(|config| {
             config.get("client.disk_free_mb").is_some()
@@ -278,7 +278,7 @@ const ROWS: &[Row] = &[
     },
     Row {
         since: Version::new(1, 11, 1),
-        weight: Warning,
+        kind: Warning,
         text: "uses `machine_type` and your own `-smp` also with KVM, in",
         applies_to: Part::Task(|task| {
             task["Driver"] == "qemu" && task["Config"]["accelerator"] == "kvm"
@@ -286,7 +286,7 @@ const ROWS: &[Row] = &[
     },
     Row {
         since: Version::new(1, 11, 1),
-        weight: Warning,
+        kind: Warning,
         text: "still accepts Docker's `auth.email`, but ignores it, in",
         applies_to: Part::Task(|task| {
             task["Driver"] == "docker" && task["Config"]["auth"][0]["email"].is_string()
@@ -294,7 +294,7 @@ const ROWS: &[Row] = &[
     },
     Row {
         since: Version::new(1, 11, 2),
-        weight: Warning,
+        kind: Warning,
         text: "gives QEMU the host's paths in variables such as `NOMAD_TASK_DIR`, in",
         applies_to: Part::Task(|task| {
             task["Driver"] == "qemu"
@@ -305,13 +305,13 @@ const ROWS: &[Row] = &[
     },
     Row {
         since: Version::new(2, 0, 0),
-        weight: Warning,
+        kind: Warning,
         text: "wants `raft_logstore` in place of `raft_boltdb`, in",
         applies_to: Part::Agent(|config| config.get("server.raft_boltdb").is_some()),
     },
     Row {
         since: Version::new(2, 0, 1),
-        weight: Warning,
+        kind: Warning,
         text: "makes `alloc/logs` read-only for",
         applies_to: Part::Task(|task| {
             task["Driver"] != "raw_exec"
@@ -320,7 +320,7 @@ const ROWS: &[Row] = &[
     },
     Row {
         since: Version::new(2, 0, 4),
-        weight: Warning,
+        kind: Warning,
         text: "allows `pid_mode` and its like only on clients with `allowed_modes` or `allow_privileged`, for",
         applies_to: Part::Task(|task| {
             task["Driver"] == "docker"
@@ -376,8 +376,8 @@ impl Upgrade<'_> {
         &self,
         version: &Version,
         applies: fn(&Value) -> bool,
-        (weight, start): (Weight, &str),
-        found: &mut Findings,
+        (kind, start): (Kind, &str),
+        found: &mut Forecast,
     ) {
         let older = self
             .nodes
@@ -385,12 +385,12 @@ impl Upgrade<'_> {
             .filter(|node| version_of(node).is_some_and(|own| own < *version) && applies(node));
         let names: Vec<&str> = older.map(|node| text(node, "Name")).collect();
         if !names.is_empty() {
-            found.add(weight, format!("{start}{}", some_of(&names)));
+            found.about_machines(kind, &names, format!("{start}{}", some_of(&names)));
         }
     }
 }
 
-pub(super) fn apply(upgrade: &Upgrade<'_>, found: &mut Findings) {
+pub(super) fn apply(upgrade: &Upgrade<'_>, found: &mut Forecast) {
     let (oldest, new) = (upgrade.oldest_client(), &upgrade.new);
     for row in ROWS
         .iter()
@@ -405,22 +405,22 @@ pub(super) fn apply(upgrade: &Upgrade<'_>, found: &mut Findings) {
                 Part::Node(_) | Part::Agent(_) => false,
             };
             if applies {
-                found.about_job(row.weight, &start, job, "");
+                found.about_job(row.kind, &start, job, "");
             }
         }
         if let Part::Node(applies) = row.applies_to {
-            upgrade.about_nodes(&row.since, applies, (row.weight, &start), found);
+            upgrade.about_nodes(&row.since, applies, (row.kind, &start), found);
         }
         for (name, config) in &upgrade.agents {
             if matches!(row.applies_to, Part::Agent(applies) if applies(config)) {
-                found.add(row.weight, format!("{start}`{name}`"));
+                found.about_machines(row.kind, &[name], format!("{start}`{name}`"));
             }
         }
     }
     judge_versions_of_clients(upgrade, found);
 }
 
-fn judge_versions_of_clients(upgrade: &Upgrade<'_>, found: &mut Findings) {
+fn judge_versions_of_clients(upgrade: &Upgrade<'_>, found: &mut Forecast) {
     let new = &upgrade.new;
     if *new >= Version::new(1, 9, 0) {
         let start = format!("servers of Nomad {new} refuse clients older than 1.6: first upgrade ");
@@ -498,7 +498,7 @@ mod tests {
             "telemetry {}"
         })
         .unwrap();
-        let (mut found, mut notes) = (Findings::default(), Vec::new());
+        let (mut found, mut notes) = (Forecast::default(), Vec::new());
         apply(
             &Upgrade {
                 old,
@@ -513,7 +513,7 @@ mod tests {
             .verdict(2, &mut notes)
             .err()
             .map(|error| error.to_string());
-        problem.unwrap_or_default() + &notes.concat()
+        problem.unwrap_or_default() + &crate::finding::to_notes(&notes).concat()
     }
 
     #[test]

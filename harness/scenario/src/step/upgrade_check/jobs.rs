@@ -7,8 +7,9 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use serde_json::{Value, json};
 
 use super::refusal::{ask, without_values};
-use super::{AT_ONCE, Findings, Upgrade, Weight, one_line, some_of, state};
+use super::{AT_ONCE, Forecast, Upgrade, one_line, some_of, state};
 use crate::adapt::json::{drop_nulls, list, list_mut, text};
+use crate::finding::Kind;
 use crate::nomad::{Api, ApiError, Exchange, cause, segment};
 
 /// Some versions add an empty `consul` block to every group.
@@ -24,9 +25,9 @@ pub(super) struct Job {
 }
 
 /// A plan, or why the job is refused.
-type Answer = Result<Plan, String>;
+type Answer = Result<JobPlan, String>;
 
-struct Plan {
+struct JobPlan {
     /// How many allocations it replaces.
     restarts: u64,
     starts: u64,
@@ -37,7 +38,7 @@ struct Plan {
     warnings: BTreeSet<String>,
 }
 
-impl Plan {
+impl JobPlan {
     fn read(mut answer: Value) -> Self {
         drop_nulls(&mut answer);
         let count = |kind: &str| -> u64 {
@@ -175,7 +176,7 @@ async fn plan(api: &Api, stored: &Value, source: Option<&Value>) -> Result<Answe
     );
     Ok(ask(api, request.json(&json!({ "Job": job, "Diff": true })))
         .await?
-        .map(Plan::read))
+        .map(JobPlan::read))
 }
 
 fn changed_fields(diff: &Value, above: &str) -> BTreeSet<String> {
@@ -199,7 +200,7 @@ fn changed_fields(diff: &Value, above: &str) -> BTreeSet<String> {
 pub(super) async fn compare(
     api: &Api,
     upgrade: &Upgrade<'_>,
-    found: &mut Findings,
+    found: &mut Forecast,
 ) -> Result<(), ApiError> {
     let Upgrade { jobs, new, .. } = upgrade;
     let plans =
@@ -210,7 +211,7 @@ pub(super) async fn compare(
     }
     let without = jobs.iter().filter(|job| job.source.is_none()).count();
     if without > 0 {
-        found.not_tested.push(format!(
+        found.add(Kind::NotTested, format!(
             "the files of {without} of {} jobs. Only the stored jobs were checked, and Nomad {new} may read a file \
              differently, and then refuse or restart its job",
 jobs.len()));
@@ -232,7 +233,7 @@ impl Job {
         &self,
         answer: &Answer,
         Upgrade { old, new, .. }: &Upgrade<'_>,
-        found: &mut Findings,
+        found: &mut Forecast,
     ) {
         let hidden = |message: &str| without_values(&self.stored, message);
         let (before, after) = match (&self.answer, answer) {
@@ -244,7 +245,7 @@ impl Job {
             }
             (_, Err(why)) => {
                 return found.about_job(
-                    Weight::Problem,
+                    Kind::Problem,
                     format!("Nomad {new} would refuse "),
                     self,
                     format!(": {}", hidden(why)),
@@ -253,7 +254,7 @@ impl Job {
             (Ok(before), Ok(after)) => (before, after),
         };
         for warning in after.warnings.difference(&before.warnings) {
-            found.about_job(Weight::Warning, "", self, format!(": {}", hidden(warning)));
+            found.about_job(Kind::Warning, "", self, format!(": {}", hidden(warning)));
         }
         if let Some((_, why)) = after
             .unplaced
@@ -261,7 +262,7 @@ impl Job {
             .find(|(group, _)| !before.unplaced.contains_key(*group))
         {
             return found.about_job(
-                Weight::Problem,
+                Kind::Problem,
                 format!("on Nomad {new}, no node can run "),
                 self,
                 format!(": {}", hidden(why)),
@@ -276,16 +277,16 @@ impl Job {
             self.stored["Status"] == "dead" && self.stored["Type"] == "batch" && !fields.is_empty();
         // From 1.11 on, the plan of a system job counts an update in place as a placement.
         let starts = after.starts > before.starts && self.stored["Type"] != "system";
-        let (weight, action) = if after.restarts > 0 {
-            (Weight::Problem, "restart")
+        let (kind, action) = if after.restarts > 0 {
+            (Kind::Problem, "restart")
         } else if repeats || starts {
-            (Weight::Problem, "rerun")
+            (Kind::Problem, "rerun")
         } else if after.stops > before.stops {
-            (Weight::Problem, "stop allocations for")
+            (Kind::Problem, "stop allocations for")
         } else if fields.iter().all(|field| field.ends_with(HARMLESS)) {
             return;
         } else {
-            (Weight::Warning, "update in place")
+            (Kind::Warning, "update in place")
         };
         let changes = if fields.is_empty() {
             "names no field".to_owned()
@@ -293,7 +294,7 @@ impl Job {
             format!("changes {}", some_of(&fields))
         };
         found.about_job(
-            weight,
+            kind,
             format!("Nomad {new} would {action} the unchanged "),
             self,
             format!("; its plan {changes}"),

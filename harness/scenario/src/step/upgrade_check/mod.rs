@@ -3,7 +3,7 @@
 
 mod clients;
 mod files;
-mod findings;
+mod forecast;
 mod guide;
 mod jobs;
 mod objects;
@@ -17,9 +17,10 @@ use rehearse_nomad::advisories;
 use semver::Version;
 use serde_json::Value;
 
-use self::findings::{Findings, Weight};
+use self::forecast::Forecast;
 use super::{Choice, Form, Label, Scene, Step, StepError};
 use crate::failure_kind::FailureKind;
+use crate::finding::Kind;
 use crate::nomad::{Api, ApiError};
 
 /// For lists and snapshots of large clusters.
@@ -154,7 +155,7 @@ pub(super) async fn after(scene: &Scene<'_>) -> Result<String, StepError> {
     let before = before
         .filter(|_| scene.upgraded().is_some())
         .ok_or_else(|| unknown("this needs `before_upgrade` and `upgrade` first"))?;
-    let mut found = Findings::default();
+    let mut found = Forecast::default();
     state::compare(
         &before.state,
         &state::read(&api).await.map_err(unknown)?,
@@ -182,27 +183,33 @@ pub(super) async fn after(scene: &Scene<'_>) -> Result<String, StepError> {
     Box::pin(clients::compare(scene, &upgrade, &mut found)).await;
     files::compare(scene, &new, &mut found).await?;
     guide::apply(&upgrade, &mut found);
-    found.problems.extend_from_slice(&scene.request.unsupported);
-    if scene.request.unsupported.is_empty() {
-        found.facts.push(format!(
-            "Nomad supports an upgrade of servers from {old} to {new}"
-        ));
+    for why in &scene.request.unsupported {
+        found.add(Kind::Problem, why);
     }
-    found.warnings.extend(advisories::cautions(&new));
-    found.facts.extend(advisories::cautions(&old));
-    try_way_back(scene, &before, &mut found).await?;
-    if !scene.target.has_snapshot() && before.jobs.is_empty() {
-        found.assumptions.push(
-            "the upgrade is safe for your jobs. To test it, add `--snapshot FILE`".to_owned(),
+    if scene.request.unsupported.is_empty() {
+        found.add(
+            Kind::Note,
+            format!("Nomad supports an upgrade of servers from {old} to {new}"),
         );
     }
-    found.verdict(before.jobs.len(), &mut scene.lock().notes)
+    for (kind, version) in [(Kind::Warning, &new), (Kind::Note, &old)] {
+        for caution in advisories::cautions(version) {
+            found.add(kind, caution);
+        }
+    }
+    try_way_back(scene, &before, &mut found).await?;
+    if !scene.target.has_snapshot() && before.jobs.is_empty() {
+        let assumed = Kind::Assumed.with("the upgrade is safe for your jobs");
+        let remedy = "To test it, add `--snapshot FILE`";
+        found.findings.push(assumed.with_remedy(". ", remedy));
+    }
+    found.verdict(before.jobs.len(), &mut scene.lock().findings)
 }
 
 async fn try_way_back(
     scene: &Scene<'_>,
     before: &Before,
-    found: &mut Findings,
+    found: &mut Forecast,
 ) -> Result<(), StepError> {
     let (api, old, _) = parties(scene)?;
     let later = api.snapshot().await.map_err(unknown)?;
@@ -210,15 +217,15 @@ async fn try_way_back(
         files::loads(scene, false, &before.snapshot).await,
         files::loads(scene, false, &later).await,
     ) {
-        (Some(true), Some(true)) => found.facts.push(format!(
+        (Some(true), Some(true)) => found.add(Kind::Note, format!(
             "the way back: {old} loads a snapshot from before the upgrade, and one from after it"
         )),
-        (Some(true), Some(false)) => found.warnings.push(format!(
+        (Some(true), Some(false)) => found.add(Kind::Warning, format!(
             "the way back: {old} loads only a snapshot from before the upgrade, so keep one"
         )),
         // That command is broken in 1.6.
-        _ if scene.target.has_snapshot() => found.facts.push(format!("the way back: new servers of {old} have loaded your snapshot; a later one was not tested")),
-        _ => found.not_tested.push("the way back".to_owned()),
+        _ if scene.target.has_snapshot() => found.add(Kind::Note, format!("the way back: new servers of {old} have loaded your snapshot; a later one was not tested")),
+        _ => found.add(Kind::NotTested, "the way back"),
     }
     Ok(())
 }

@@ -3,8 +3,9 @@
 use serde_json::Value;
 
 use super::refusal::{ask, without_values};
-use super::{Findings, Upgrade};
+use super::{Forecast, Upgrade};
 use crate::adapt::json::text;
+use crate::finding::Kind;
 use crate::nomad::{Api, ApiError, Exchange, segment};
 
 /// Each kind with the path of its list, that of one object, and the field that ends this path.
@@ -67,7 +68,7 @@ pub(super) async fn compare(
     api: &Api,
     objects: &[Object],
     upgrade: &Upgrade<'_>,
-    found: &mut Findings,
+    found: &mut Forecast,
 ) -> Result<(), ApiError> {
     for object @ Object { title, .. } in objects {
         match (
@@ -75,13 +76,17 @@ pub(super) async fn compare(
             refusal(api, &object.path, &object.stored).await?,
         ) {
             (_, None) => {}
-            (None, Some(why)) => found.problems.push(format!(
-                "Nomad {} refuses to store {title} again: {why}",
-                upgrade.new
-            )),
-            (Some(_), Some(why)) => found.warnings.push(format!(
-                "both versions refuse to store {title} again: {why}"
-            )),
+            (None, Some(why)) => found.add(
+                Kind::Problem,
+                format!(
+                    "Nomad {} refuses to store {title} again: {why}",
+                    upgrade.new
+                ),
+            ),
+            (Some(_), Some(why)) => found.add(
+                Kind::Warning,
+                format!("both versions refuse to store {title} again: {why}"),
+            ),
         }
     }
     Ok(())

@@ -6,8 +6,9 @@ use std::time::Duration;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use serde_json::Value;
 
-use super::{AT_ONCE, Findings, some_of};
+use super::{AT_ONCE, Forecast, some_of};
 use crate::adapt::json::text;
+use crate::finding::Kind;
 use crate::nomad::{Api, ApiError, Query};
 
 /// Each kind with its path in the API, and the field that names one of them.
@@ -112,16 +113,17 @@ pub(super) async fn read_nodes(api: &Api, state: &State) -> Result<Vec<Value>, A
     reads.buffered(AT_ONCE).try_collect().await
 }
 
-pub(super) fn compare(before: &State, after: &State, found: &mut Findings) {
+pub(super) fn compare(before: &State, after: &State, found: &mut Forecast) {
     for (((kind, ..), before), after) in KINDS.iter().zip(&before.all).zip(&after.all) {
         let lost: Vec<_> = before
             .keys()
             .filter(|name| !after.contains_key(*name))
             .collect();
         if !lost.is_empty() {
-            found
-                .problems
-                .push(format!("the upgrade has lost {kind}: {}", some_of(&lost)));
+            found.add(
+                Kind::Problem,
+                format!("the upgrade has lost {kind}: {}", some_of(&lost)),
+            );
         }
     }
     if let Some((name, _)) = before
@@ -129,22 +131,28 @@ pub(super) fn compare(before: &State, after: &State, found: &mut Findings) {
         .iter()
         .find(|(name, items)| after.values.get(*name) != Some(items))
     {
-        found.problems.push(format!(
-            "variable `{name}` has changed, or can no longer be read"
-        ));
+        found.add(
+            Kind::Problem,
+            format!("variable `{name}` has changed, or can no longer be read"),
+        );
     }
-    if found.problems.is_empty() {
-        found
-            .facts
-            .push(format!("everything is still there: {before}"));
+    if found
+        .findings
+        .iter()
+        .all(|finding| finding.kind != Kind::Problem)
+    {
+        found.add(Kind::Note, format!("everything is still there: {before}"));
     }
     let [.., variables] = &before.all;
     let unread = variables.len() - before.values.len();
     if unread > 0 {
-        found.not_tested.push(format!(
-            "the values of {unread} of {} variables, for lack of their root key",
-            variables.len()
-        ));
+        found.add(
+            Kind::NotTested,
+            format!(
+                "the values of {unread} of {} variables, for lack of their root key",
+                variables.len()
+            ),
+        );
     }
 }
 
@@ -154,18 +162,19 @@ mod tests {
 
     #[test]
     fn what_is_lost_is_named_without_its_value() {
-        let (mut before, mut found) = (State::default(), Findings::default());
+        let (mut before, mut found) = (State::default(), Forecast::default());
         before.all[7].insert("db".to_owned(), Default::default());
         before.values.insert("db".to_owned(), "sesame".into());
         compare(&before, &before, &mut found);
-        assert!(found.problems.is_empty());
+        assert_eq!(found.findings.remove(0).kind, Kind::Note);
         compare(&before, &State::default(), &mut found);
         assert_eq!(
-            found.problems,
+            found.findings,
             [
                 "the upgrade has lost variables: `db`",
                 "variable `db` has changed, or can no longer be read"
             ]
+            .map(|text| Kind::Problem.with(text))
         );
     }
 }

@@ -33,7 +33,7 @@ const HEADINGS: &[(&str, &str, &str)] = &[
     (
         "Options",
         "",
-        "repeat keep-failed strict restart-engine-with allow-commands",
+        "repeat keep-failed strict require-requests restart-engine-with allow-commands",
     ),
     (
         "Cluster",

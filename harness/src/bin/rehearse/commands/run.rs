@@ -75,10 +75,13 @@ pub struct Args {
     /// If a run does not pass, stop there and keep the cluster and its jobs.
     #[arg(long)]
     keep_failed: bool,
-    /// Exit with 31 if a scenario was skipped, the agents were simulated, a job needs an assumption or a `--request`, or
+    /// Exit with 31 if a scenario was skipped, the agents were simulated, a job needs an assumption, or
     /// `--from` may not come up on AWS.
     #[arg(long, value_parser = clap::builder::FalseyValueParser::new())]
     pub strict: bool,
+    /// Exit with 31 if a service with an HTTP check got only its health checks, and no `--request` or `--check`.
+    #[arg(long, value_parser = clap::builder::FalseyValueParser::new())]
+    require_requests: bool,
     /// Folder for the reports.
     #[arg(long, value_name = "DIR", default_value = "target/rehearsals")]
     report: PathBuf,
@@ -314,23 +317,17 @@ async fn run_here(
         );
     }
     let options = RunOptions {
-        is_trial: false,
-        test: &context.test,
         agent_files: &prepared.agent_files,
-        environment: &context.environment,
         repeat_options: Some(&|scenario| {
             repeat::options(&context.invocation.with_scenarios([scenario]))
         }),
-        clusters: &prepared.clusters,
-        reporter: &reporter,
-        reports: &args.report,
         keep_failed: args.keep_failed,
         interrupt,
         jobs: usize::from(args.jobs),
         restart_engine_with: args.restart_engine_with.as_deref(),
-        until: None,
         watched,
         allow_commands: args.allow_commands,
+        ..RunOptions::new(&context.host(), &prepared.clusters, &reporter)
     };
     let outcome = runs::run_all(&options, runs).await;
     args.fleet.finish(reporter, outcome, context)

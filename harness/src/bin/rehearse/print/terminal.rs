@@ -8,13 +8,13 @@ use clap::builder::FalseyValueParser;
 use indicatif::ProgressBar;
 use nomad_harness::failure::Failure;
 use nomad_harness::progress::Progress;
-use nomad_harness::runs::{Printer, Reporter, Summary, refused_by_strict};
+use nomad_harness::runs::{ONLY_CHECKS, Printer, Reporter, Summary, refused_by_strict};
 use nomad_harness::target::Target;
 use nomad_harness::timeline::{Kind, Listener};
-use nomad_harness::{causes, escape, report};
+use nomad_harness::{causes, escape, finding, report};
 use rehearse_nomad::exit::Exit;
 
-use crate::context::Context;
+use crate::context::{self, Context};
 use crate::print::output::{self, Format};
 use crate::print::view::View;
 
@@ -139,10 +139,8 @@ pub fn print_summary(summary: &Summary, format: Format) {
         Format::Text if nothing_ran => {}
         Format::Text => {
             let table = report::app::AppTable::of(reports);
-            if summary.is_verbose {
-                output::text(&report::verbose_summary(reports));
-            } else if table.is_none() {
-                output::text(&report::summary(reports));
+            if summary.is_verbose || table.is_none() {
+                output::text(&report::terminal_summary(reports, summary.is_verbose));
             }
             if let Some(table) = table {
                 output::text(&table.text(reports, output::table));
@@ -157,7 +155,7 @@ pub fn print_summary(summary: &Summary, format: Format) {
         Ok(_) if nothing_ran => {}
         Ok(page) => output::progress(&format!("page: {}", page.display())),
     }
-    output::add_to_build_summary(&report::to_markdown(reports));
+    output::add_to_build_summary(&report::markdown_summary(reports));
 }
 
 /// Writes the last reports, prints their summary, and returns the exit code.
@@ -169,6 +167,16 @@ pub fn finish(
     let summary = reporter.finish(&outcome);
     print_summary(&summary, context.format);
     outcome?;
+    if summary.exit == Exit::Passed && summary.has(finding::Kind::OnlyChecks) {
+        if context::option(&context.invocation.matches, "require_requests") == Some(true) {
+            output::message(&format!(
+                "error: `--require-requests` was given, and {ONLY_CHECKS}"
+            ));
+            return Ok(Exit::Inconclusive.into());
+        } else if context.strict {
+            output::message(&format!("warning: {ONLY_CHECKS}"));
+        }
+    }
     Ok(strict_exit(
         summary.exit,
         &summary.weaknesses(),

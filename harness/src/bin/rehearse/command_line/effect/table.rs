@@ -381,7 +381,10 @@ pub(super) const WITHOUT_RULE: &[(&str, &str)] = &[
     ("run", "var list yes seed repeat strict report fleet share"),
     ("run", "restart-engine-with allow-commands"),
     ("run", "job job-var job-var-file real-only"),
-    ("run", "request request-header request-expect check aim"),
+    (
+        "run",
+        "request request-header request-expect require-requests check aim",
+    ),
     ("soak", "shrink report timeout share"),
     ("conformance", "filter list on parallel patience timeout"),
     ("compare", "with html"),

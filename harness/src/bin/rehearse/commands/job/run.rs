@@ -109,7 +109,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         output::line(&format!("changed here: {difference}"));
     }
     for assumption in candidate.assumptions(&files.given) {
-        output::line(&format!("assumed: {assumption}"));
+        output::line(&assumption.to_string());
     }
     let began = Instant::now();
     let exit = if candidate.mistakes().is_empty() {

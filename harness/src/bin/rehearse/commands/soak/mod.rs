@@ -180,21 +180,11 @@ async fn run_here(
         .cluster_source(args.on, &args.cluster, args.target.target)
         .await?;
     let options = RunOptions {
-        is_trial: false,
-        test: &context.test,
-        environment: &context.environment,
         repeat_options: Some(&|_| context.repeat_options.clone()),
-        clusters: &clusters,
-        reporter,
-        reports: &args.report,
         keep_failed: args.keep_failed,
         interrupt: signals::interrupt(),
-        jobs: 1,
-        restart_engine_with: None,
         until: args.lasting,
-        watched: None,
-        allow_commands: false,
-        agent_files: &[],
+        ..RunOptions::new(&context.host(), &clusters, reporter)
     };
     runs::run_all(&options, runs).await
 }

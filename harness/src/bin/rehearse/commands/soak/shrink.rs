@@ -353,20 +353,8 @@ impl Trials<'_> {
         let interrupt = &self.interrupt;
         let options = RunOptions {
             is_trial: true,
-            test: &self.context.test,
-            environment: &self.context.environment,
-            repeat_options: Some(&|_| self.context.repeat_options.clone()),
-            clusters: self.clusters,
-            reporter: &reporter,
-            reports: &self.folder,
-            keep_failed: false,
             interrupt: interrupt.clone(),
-            jobs: 1,
-            restart_engine_with: None,
-            until: None,
-            watched: None,
-            allow_commands: false,
-            agent_files: &[],
+            ..RunOptions::new(&self.context.host(), self.clusters, &reporter)
         };
         let outcome = runs::run_all(&options, runs).await;
         drop(std::fs::remove_dir_all(&self.folder));

@@ -1,0 +1,113 @@
+//! A report together with its findings. The released [`Report`] cannot get a field for them.
+
+use std::ops::{Deref, DerefMut};
+
+use serde::{Deserialize, Serialize};
+
+use super::{Report, notes};
+use crate::finding::{Finding, Kind, Subject};
+
+/// The content of `result.json`.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(from = "Stored")]
+pub struct FullReport {
+    /// Its `notes` are written from the findings.
+    #[serde(flatten)]
+    pub report: Report,
+    /// What the run has found.
+    pub findings: Vec<Finding>,
+}
+
+#[derive(Deserialize)]
+struct Stored {
+    #[serde(flatten)]
+    report: Report,
+    findings: Option<Vec<Finding>>,
+}
+
+impl From<Stored> for FullReport {
+    fn from(Stored { report, findings }: Stored) -> Self {
+        let findings = findings.unwrap_or_else(|| notes::findings_of(&report));
+        Self { report, findings }
+    }
+}
+
+impl From<Report> for FullReport {
+    fn from(report: Report) -> Self {
+        let findings = notes::findings_of(&report);
+        Self { report, findings }
+    }
+}
+
+impl Deref for FullReport {
+    type Target = Report;
+
+    fn deref(&self) -> &Report {
+        &self.report
+    }
+}
+
+impl DerefMut for FullReport {
+    fn deref_mut(&mut self) -> &mut Report {
+        &mut self.report
+    }
+}
+
+impl FullReport {
+    /// Returns its findings of one kind.
+    pub fn all(&self, kind: Kind) -> impl Iterator<Item = &Finding> {
+        self.findings.iter().filter(move |found| found.kind == kind)
+    }
+
+    /// Returns its findings of these kinds as notes.
+    pub(super) fn notes_of(&self, kinds: &[Kind]) -> Vec<String> {
+        let findings = self.findings.iter();
+        crate::finding::to_notes(findings.filter(|found| kinds.contains(&found.kind)))
+    }
+
+    pub(crate) fn add_notes(&mut self, texts: impl IntoIterator<Item = String>) {
+        for text in texts {
+            self.findings.push(Kind::Note.with(text));
+        }
+    }
+
+    /// Returns the user's jobs that the run is about.
+    pub(super) fn jobs(&self) -> &[Subject] {
+        self.all(Kind::Jobs)
+            .next()
+            .map_or(&[], |jobs| &jobs.subjects)
+    }
+
+    /// Returns the scenario's name, with the user's jobs if it ran any.
+    pub(super) fn title(&self) -> String {
+        match self.all(Kind::Jobs).next() {
+            Some(jobs) => format!("{} of {}", self.scenario, jobs.text),
+            None => self.scenario.clone(),
+        }
+    }
+
+    /// Returns how much of the user's application took part.
+    pub(super) fn tested(&self) -> Option<String> {
+        let parts = [Kind::Tested, Kind::NoRequests, Kind::OnlyChecks].into_iter();
+        let texts = Vec::from_iter(
+            parts
+                .flat_map(|kind| self.all(kind))
+                .map(|part| &*part.text),
+        );
+        (!texts.is_empty()).then(|| texts.join("; "))
+    }
+}
+
+/// Returns the findings of one kind in these reports, each once.
+pub fn distinct<'r>(
+    kind: Kind,
+    reports: impl IntoIterator<Item = &'r FullReport>,
+) -> Vec<&'r Finding> {
+    let mut findings = Vec::new();
+    for finding in reports.into_iter().flat_map(|report| report.all(kind)) {
+        if !findings.contains(&finding) {
+            findings.push(finding);
+        }
+    }
+    findings
+}

@@ -1,0 +1,79 @@
+//! Findings stay data from the request to `result.json`, whatever their texts say.
+
+use serde_json::json;
+
+use super::*;
+use crate::finding::{Finding, Kind as FindingKind, Subject};
+use crate::report::schema::schema_errors;
+use crate::report::{terminal_summary, to_json};
+
+fn assumption() -> Finding {
+    let finding = FindingKind::Assumed
+        .with("`hunter22` exists")
+        .naming("web.hcl:3");
+    finding.with_remedy(". ", "Add `hunter22`").of_job("web")
+}
+
+async fn run_knowing(findings: Vec<Finding>, secrets: &[&str]) -> FullReport {
+    let target = FakeTarget::start(OUTAGE, Default::default()).await;
+    let mut request = RunRequest {
+        findings,
+        mistakes: vec![FindingKind::Problem.with("wrong").naming("web.hcl:7")],
+        ..RunRequest::default()
+    };
+    for secret in secrets {
+        request.secrets.add(secret);
+    }
+    run_with(&Scenario::new("findings", ""), &target, request).await
+}
+
+#[tokio::test]
+async fn hiding_secrets_changes_only_the_texts_of_findings() {
+    let setting = Subject::Setting {
+        key: "client.servers".to_owned(),
+        value: Some(json!(["hunter22"])),
+    };
+    let findings = vec![assumption(), FindingKind::Original.with("a").about(setting)];
+    let text = to_json(&run_knowing(findings, &["assumed", "hunter22"]).await);
+    assert!(!text.contains("hunter22"), "{text}");
+    assert_eq!(schema_errors(&text, "result"), [""; 0]);
+    let stored: FullReport = serde_json::from_str(&text).unwrap();
+    let assumed = stored.all(FindingKind::Assumed).next().unwrap();
+    assert_eq!(
+        json!(assumed.places),
+        json!([{ "file": "web.hcl", "line": 3 }])
+    );
+    assert_eq!(json!(assumed.subjects), json!([{ "job": "web" }]));
+    let causes = Vec::from_iter(stored.all(FindingKind::Cause));
+    assert_eq!(
+        causes,
+        [&FindingKind::Cause.with("wrong").naming("web.hcl:7")]
+    );
+    assert!(terminal_summary(&[stored], false).contains("with 1 assumption"));
+}
+
+#[tokio::test]
+async fn a_text_that_looks_like_an_assumption_is_none() {
+    let note = FindingKind::Note.with("assumed: a task has printed this");
+    let text = to_json(&run_knowing(vec![note], &[]).await);
+    let stored: FullReport = serde_json::from_str(&text).unwrap();
+    assert_eq!(stored.all(FindingKind::Assumed).count(), 0);
+}
+
+#[tokio::test]
+async fn a_report_without_findings_is_read_from_its_notes() {
+    let findings = vec![
+        assumption(),
+        FindingKind::Line.with("count = 1").at("web.hcl:7"),
+        FindingKind::Tested.with("1 of 1 tasks ran their own program"),
+        FindingKind::OnlyChecks.with("only health checks were asked (add `--request URL`)"),
+    ];
+    let new = run_knowing(findings, &[]).await;
+    let old: FullReport = serde_json::from_str(&to_json(&new.report)).unwrap();
+    assert_eq!(old.findings[1].subjects, new.findings[0].subjects);
+    assert_eq!(old.findings[2..], new.findings[1..4]);
+    assert_eq!(
+        terminal_summary(&[old], true),
+        terminal_summary(&[new], true)
+    );
+}
