@@ -8,10 +8,10 @@ mod plan;
 use std::path::Path;
 
 use rehearse_live::attach::{AttachError, Folder, Live};
-pub use rehearse_live::attach::{Attached, Description, Operator, Source, Survey};
+pub use rehearse_live::attach::{Attached, Description, MachineSearch, Operator, Survey};
 
 pub use self::heal::{Healed, heal_by_address, heal_on_aws, to_undo};
-pub use self::plan::Plan;
+pub use self::plan::PlannedRun;
 use crate::causes::with_causes;
 use crate::failure::Failure;
 use crate::fault::Fault;

@@ -15,7 +15,7 @@ use crate::step::Step;
 use crate::target::Capability;
 
 /// What a run would do.
-pub struct Plan {
+pub struct PlannedRun {
     /// With the user's jobs, if there are any.
     pub scenario: Scenario,
     pub(super) request: RunRequest,
@@ -27,7 +27,7 @@ pub struct Plan {
 
 impl Session<'_> {
     /// Tries everything that a scenario needs. This only reads.
-    pub async fn plan(&mut self, run: &ScenarioRun) -> Result<Plan, Failure> {
+    pub async fn plan(&mut self, run: &ScenarioRun) -> Result<PlannedRun, Failure> {
         let is_built_in = run.is_built_in();
         let mut plan = self.prepare(run, is_built_in);
         self.cluster
@@ -48,7 +48,7 @@ impl Session<'_> {
         Ok(plan)
     }
 
-    fn prepare(&self, run: &ScenarioRun, is_built_in: bool) -> Plan {
+    fn prepare(&self, run: &ScenarioRun, is_built_in: bool) -> PlannedRun {
         let mut application = self.application.clone();
         if let Some(application) = &mut application {
             run.part.apply(
@@ -89,7 +89,7 @@ impl Session<'_> {
             scenario.steps.remove(index + 1);
             notes.push("the chosen server cannot be asked whether it leads, so only the change of the leader is checked".to_owned());
         }
-        Plan {
+        PlannedRun {
             scenario,
             request,
             notes,

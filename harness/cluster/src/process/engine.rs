@@ -17,7 +17,7 @@ use rehearse_tools::processes::{AgentProcess, CLUSTER, KEPT, groups};
 use super::folders::AgentFolders;
 use super::freeze::freeze;
 use super::limits::Groups;
-use super::store::{self, NETWORK, Network, Plan};
+use super::store::{self, NETWORK, Network, StoredProcess};
 use super::{ID, Processes, failed, io_error, namespaces, run};
 use crate::agent_config::CONFIG_FILE;
 use crate::docker::probe::EngineReport;
@@ -47,7 +47,7 @@ fn matches(tags: &Labels, filter: LabelFilter<'_>) -> bool {
     })
 }
 
-fn facts(folder: &Path, plan: Plan) -> ContainerFacts {
+fn facts(folder: &Path, plan: StoredProcess) -> ContainerFacts {
     ContainerFacts {
         id: plan.name.clone(),
         name: plan.name,
@@ -308,7 +308,7 @@ impl DockerEngine for Processes {
                 reason,
             ));
         }
-        let kept = Plan::from(plan);
+        let kept = StoredProcess::from(plan);
         let run = self.run_folder(&plan.labels);
         if let Some(agent) = &kept.beside
             && self.agent("look at", agent)?.1.address.is_none()

@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 
 use super::namespaces;
-use super::store::Plan;
+use super::store::StoredProcess;
 use crate::agent_config::{CONFIG_DIR, HOME_DIR};
 use crate::engine::{BUILT_IN, NOMAD};
 
@@ -17,7 +17,7 @@ pub(super) struct AgentFolders {
 }
 
 impl AgentFolders {
-    pub(super) fn new(folder: &Path, plan: &Plan) -> Self {
+    pub(super) fn new(folder: &Path, plan: &StoredProcess) -> Self {
         let volumes_folder = folder.with_file_name("volumes");
         let disks = plan.disk.and_then(|_| namespaces::disks(folder.parent()?));
         let disks = disks.map(|disks| (disks, volumes_folder.clone()));
@@ -115,9 +115,9 @@ mod tests {
     use super::*;
 
     fn place() -> AgentFolders {
-        let plan = Plan {
+        let plan = StoredProcess {
             volumes: vec![("data-1".to_owned(), "/opt/nomad/data".to_owned())],
-            ..Plan::default()
+            ..StoredProcess::default()
         };
         AgentFolders::new(Path::new("/s/run/a"), &plan)
     }
@@ -155,7 +155,10 @@ mod tests {
 
     #[test]
     fn a_path_is_translated_only_once() {
-        let place = AgentFolders::new(Path::new("/opt/nomad/state/run/a"), &Plan::default());
+        let place = AgentFolders::new(
+            Path::new("/opt/nomad/state/run/a"),
+            &StoredProcess::default(),
+        );
         let here = place.here("data_dir = \"/opt/nomad/x\"\nca = \"/etc/nomad.d\"\n");
         assert_eq!(
             here,

@@ -16,7 +16,7 @@ use tokio::sync::mpsc;
 
 use super::folders::AgentFolders;
 use super::limits::Groups;
-use super::store::Plan;
+use super::store::StoredProcess;
 use super::{Processes, failed, io_error};
 use crate::docker::{ContainerState, Death, DockerError, DockerErrorKind, Output, Running};
 use crate::engine::{BUILT_IN, NOMAD};
@@ -87,7 +87,11 @@ impl Processes {
     }
 
     /// Copies an agent's programs into its folder, so that a new build does not change them.
-    pub(super) fn install_programs(&self, folder: &Path, plan: &Plan) -> Result<(), DockerError> {
+    pub(super) fn install_programs(
+        &self,
+        folder: &Path,
+        plan: &StoredProcess,
+    ) -> Result<(), DockerError> {
         self.install_built_in(folder)?;
         if plan.command.iter().any(|word| word == NOMAD) {
             install_program(Path::new(&plan.image), &folder.join("bin/nomad"))?;
@@ -118,7 +122,7 @@ impl Processes {
     }
 
     /// Starts an agent and returns as soon as it runs.
-    pub(super) async fn run(&self, folder: &Path, plan: &Plan) -> Result<(), DockerError> {
+    pub(super) async fn run(&self, folder: &Path, plan: &StoredProcess) -> Result<(), DockerError> {
         const ACTION: &str = "start";
         let held = AgentProcess::new(folder);
         if matches!(held.state(), State::Running | State::Frozen) {
@@ -165,7 +169,7 @@ impl Processes {
     }
 
     /// Reports the end of the process.
-    fn report_end(&self, mut supervisor: Child, held: AgentProcess, plan: Plan) {
+    fn report_end(&self, mut supervisor: Child, held: AgentProcess, plan: StoredProcess) {
         let deaths = self.deaths.clone();
         tokio::spawn(async move {
             drop(supervisor.wait().await);
@@ -183,7 +187,7 @@ impl Processes {
     pub(super) fn run_beside(
         &self,
         folder: &Path,
-        plan: &Plan,
+        plan: &StoredProcess,
         words: &[String],
     ) -> Result<Running, DockerError> {
         let place = AgentFolders::new(folder, plan);
@@ -248,7 +252,7 @@ fn exit_code(status: std::process::ExitStatus) -> i64 {
 
 /// Returns the arguments that run a tool of the built-in program in an agent's network, or where its
 /// disk is visible.
-fn inside(folder: &Path, plan: &Plan) -> Vec<PathBuf> {
+fn inside(folder: &Path, plan: &StoredProcess) -> Vec<PathBuf> {
     let target = match (&plan.beside, plan.disk, plan.address) {
         (Some(agent), ..) => folder.with_file_name(agent),
         (None, Some(_), None) => folder.with_file_name(HOLDER),
@@ -269,7 +273,7 @@ pub(super) fn killed_before(folder: &Path) -> u64 {
 }
 
 /// Returns the command through which root starts Nomad.
-async fn wrapper_for_nomad(plan: &Plan) -> &'static [&'static str] {
+async fn wrapper_for_nomad(plan: &StoredProcess) -> &'static [&'static str] {
     // As root, Nomad mounts a file system for the secrets of each task. This way, the mounts disappear when it ends.
     const WITH_OWN_MOUNTS: &[&str] = &["unshare", "--mount", "--propagation", "private", "--"];
     // Root in an ordinary container can neither mount nor create control groups, and Nomad insists on both only if it
@@ -311,7 +315,7 @@ pub(super) fn temporary(folder: &Path) -> PathBuf {
 }
 
 /// Sets an agent's environment, without anything from the user's.
-fn set_environment(command: &mut Command, folder: &Path, plan: &Plan) {
+fn set_environment(command: &mut Command, folder: &Path, plan: &StoredProcess) {
     command.env_clear().current_dir(folder.join("home"));
     command.env("PATH", format!("{}:{PATH}", folder.join("bin").display()));
     command.env("HOME", folder.join("home"));

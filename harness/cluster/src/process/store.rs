@@ -30,7 +30,7 @@ use crate::spec::Subnet;
 
 /// An agent, or a tool that runs beside one.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Plan {
+pub(super) struct StoredProcess {
     pub(super) name: String,
     /// The program's path, in place of an image.
     pub(super) image: String,
@@ -50,7 +50,7 @@ pub(super) struct Plan {
     pub(super) beside: Option<String>,
 }
 
-impl From<&ContainerPlan> for Plan {
+impl From<&ContainerPlan> for StoredProcess {
     fn from(plan: &ContainerPlan) -> Self {
         let volumes = plan.volumes.iter();
         let (address, beside) = match &plan.network {
@@ -111,7 +111,7 @@ impl Processes {
     }
 
     /// Returns the folders of all agents and tools.
-    pub(super) fn agents(&self) -> impl Iterator<Item = (PathBuf, Plan)> {
+    pub(super) fn agents(&self) -> impl Iterator<Item = (PathBuf, StoredProcess)> {
         let all = self.runs().into_iter().flat_map(|run| folders(&run));
         all.filter_map(|folder| Some((folder.clone(), read(&folder.join(PLAN))?)))
     }
@@ -121,7 +121,7 @@ impl Processes {
         &self,
         action: &'static str,
         name: &str,
-    ) -> Result<(PathBuf, Plan), DockerError> {
+    ) -> Result<(PathBuf, StoredProcess), DockerError> {
         let folders = self.runs().into_iter();
         // An earlier removal may have been interrupted.
         let mut folders =
@@ -136,7 +136,7 @@ impl Processes {
     }
 
     /// Creates an agent's folders.
-    pub(super) fn add_agent(&self, plan: &Plan) -> Result<PathBuf, DockerError> {
+    pub(super) fn add_agent(&self, plan: &StoredProcess) -> Result<PathBuf, DockerError> {
         const ACTION: &str = "create the folder of";
         let folder = self.run_folder(&plan.labels).join(&plan.name);
         fill_agent_folder(&folder, plan).map_err(io_error(ACTION, &plan.name))?;
@@ -209,7 +209,7 @@ fn folders(of: &Path) -> Vec<PathBuf> {
         .collect()
 }
 
-fn fill_agent_folder(folder: &Path, plan: &Plan) -> io::Result<()> {
+fn fill_agent_folder(folder: &Path, plan: &StoredProcess) -> io::Result<()> {
     for name in ["config", "home", "bin"] {
         private_folder(&folder.join(name))?;
     }

@@ -23,7 +23,7 @@ use crate::cluster::{
 use crate::spec::{AgentName, Role};
 
 /// Where to find the machines. With both parts, a machine of the state must also have the tag.
-pub struct Source {
+pub struct MachineSearch {
     pub description: Option<Description>,
     pub tag: Option<(String, String)>,
 }
@@ -54,7 +54,7 @@ pub struct Attached {
 
 impl Attached {
     /// Finds the machines, and which of them may be changed.
-    pub async fn find(source: &Source, operator: &Operator) -> Result<Self, AttachError> {
+    pub async fn find(source: &MachineSearch, operator: &Operator) -> Result<Self, AttachError> {
         let mut document = Value::Null;
         if let Some(Description { text, file, .. }) = &source.description {
             let text = rehearse_jobspec::without_mark(text);
@@ -109,7 +109,7 @@ impl Attached {
     }
 
     async fn searched(
-        source: &Source,
+        source: &MachineSearch,
         document: &Value,
         operator: &Operator,
     ) -> Result<Self, AttachError> {
@@ -281,7 +281,7 @@ fn folder_named(name: &str, account: &str, aws: &Aws, operator: &Operator) -> Fo
 
 /// Returns what is known about a cluster before AWS and Nomad are asked.
 fn without_agents(
-    source: &Source,
+    source: &MachineSearch,
     document: &Value,
     managed: &Managed,
     operator: &Operator,

@@ -22,7 +22,7 @@ use std::sync::Arc;
 pub use self::error::AttachError;
 pub use self::folder::Folder;
 pub use self::keys::Keys;
-pub use self::machines::{Attached, Description, Source};
+pub use self::machines::{Attached, Description, MachineSearch};
 pub use self::nomad_cluster::{NomadCluster, TaskPorts};
 use self::roster::{Roster, refuse_production};
 use self::route::Route;

@@ -5,7 +5,7 @@
 use semver::Version;
 use serde_json::Value;
 
-use super::adopted::{Change, Changes};
+use super::adopted::{ChangedKey, Changes};
 use super::hcl::{list, quote};
 use super::{ALLOC_MOUNTS_DIR, CLIENT_COMPUTE_MHZ, CLIENT_DISK_MB, CLIENT_MEMORY_MB, DATA_DIR};
 use crate::spec::{Adopted, AgentPlan, ClusterSpec, RPC_PORT, Role, SERF_PORT};
@@ -70,7 +70,7 @@ impl Changes<'_> {
 
     fn leave_out(&mut self, key: &str, why: &str) {
         if self.theirs(key).is_some() && self.made.iter().all(|change| change.key != key) {
-            self.made.push(Change {
+            self.made.push(ChangedKey {
                 key: key.to_owned(),
                 ours: None,
                 hidden: key.starts_with("keyring.") || key.ends_with("_token"),

@@ -60,7 +60,7 @@ pub struct ExactCluster {
     pub set: BTreeMap<String, String>,
     /// The step `configure`, which changes the cluster instead. [`Step`] cannot get a variant for it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) change: Option<Box<super::configure::Change>>,
+    pub(super) change: Option<Box<super::configure::Reconfiguration>>,
 }
 
 impl ExactCluster {

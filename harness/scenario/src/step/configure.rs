@@ -66,7 +66,7 @@ pub(super) const FORM: Form = Form {
 }"#,
     build: |statement| {
         let args = &statement.args;
-        let change = Change {
+        let change = Reconfiguration {
             on: Pick::of(args.word("on")),
             set: args.opt_texts("set").unwrap_or_default(),
             reloads: args.opt_text("by").is_some_and(|way| way == "reload"),
@@ -85,7 +85,7 @@ pub(super) const FORM: Form = Form {
 };
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Change {
+pub(super) struct Reconfiguration {
     pub(super) on: Pick,
     set: BTreeMap<String, String>,
     reloads: bool,
@@ -110,7 +110,7 @@ pub(super) struct Configured {
     trusting_new: BTreeSet<AgentName>,
 }
 
-impl fmt::Display for Change {
+impl fmt::Display for Reconfiguration {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "configure {}", self.on)?;
         for (key, value) in &self.set {
@@ -144,7 +144,7 @@ impl Step {
     }
 }
 
-pub(super) async fn run(scene: &Scene<'_>, change: &Change) -> Result<String, StepError> {
+pub(super) async fn run(scene: &Scene<'_>, change: &Reconfiguration) -> Result<String, StepError> {
     let picked = scene.pick(&change.on).await?;
     if picked
         .iter()
@@ -293,7 +293,7 @@ async fn look_at_settings(
 async fn change_authority(
     scene: &Scene<'_>,
     agents: &[AgentName],
-    change: &Change,
+    change: &Reconfiguration,
 ) -> Result<(), StepError> {
     let target = scene.target;
     let made = [

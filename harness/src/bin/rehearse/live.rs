@@ -11,7 +11,7 @@ use nomad_harness::failure::Failure;
 use nomad_harness::from::values::data_dir;
 use nomad_harness::jobs::Watched;
 use nomad_harness::live::{
-    Attached, Description, Operator, Plan, Reporting, Request, Session, Source, Survey,
+    Attached, Description, MachineSearch, Operator, PlannedRun, Reporting, Request, Session, Survey,
 };
 use nomad_harness::runs::{Reporter, ScenarioRun};
 use nomad_harness::target::Target as _;
@@ -83,7 +83,7 @@ impl AttachArgs {
 
     /// Reads the description of the cluster, and asks AWS for its machines.
     pub async fn discover(&self, context: &Context) -> Result<Attached, Failure> {
-        let source = Source {
+        let source = MachineSearch {
             description: self.attach.as_deref().map(read).transpose()?,
             tag: self.attach_tag.clone(),
         };
@@ -240,7 +240,7 @@ impl Listing {
         self.json[word] = json!(lines);
     }
 
-    fn add_plans(&mut self, plans: &[Plan]) {
+    fn add_plans(&mut self, plans: &[PlannedRun]) {
         self.add("would", &plans.iter().map(description).collect::<Vec<_>>());
         let mut notes: Vec<&String> = plans.iter().flat_map(|plan| &plan.notes).collect();
         notes.sort();
@@ -267,7 +267,7 @@ impl Listing {
 }
 
 /// Returns a line about what a scenario would do.
-fn description(plan: &Plan) -> String {
+fn description(plan: &PlannedRun) -> String {
     let name = &plan.scenario.name;
     let faults: Vec<String> = plan
         .scenario

@@ -18,7 +18,7 @@ use std::time::Duration;
 
 pub(crate) use address::resolve;
 use hcl::{Block, Value};
-use reader::Findings;
+use reader::ConfigRemarks;
 use rehearse_jobspec::config::values;
 pub use rehearse_jobspec::config::{Part, hcl};
 
@@ -144,7 +144,7 @@ pub fn load(paths: &[PathBuf]) -> Result<AgentConfig, ConfigError> {
     if !problems.is_empty() {
         return Err(ConfigError(problems));
     }
-    let mut findings = Findings::default();
+    let mut findings = ConfigRemarks::default();
     let raw = keys::read(&merged, &mut findings);
     let config = raw.resolve(findings.inert, &mut findings.problems);
     let settings = values::settings_of(&merged);
@@ -202,7 +202,7 @@ fn read(file: &Path, problems: &mut Vec<String>) -> Option<Block> {
             return None;
         }
     };
-    let mut findings = Findings::default();
+    let mut findings = ConfigRemarks::default();
     keys::read(&block, &mut findings);
     let clean = findings.problems.is_empty();
     for problem in findings.problems {

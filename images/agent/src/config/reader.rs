@@ -7,7 +7,7 @@ use super::hcl::{Block, Item, Value};
 
 /// The problems, and other results except values.
 #[derive(Debug, Default)]
-pub(super) struct Findings {
+pub(super) struct ConfigRemarks {
     /// One line per problem, in the order of the file.
     pub(super) problems: Vec<String>,
     /// Known keys that have no effect, with their paths.
@@ -19,11 +19,11 @@ pub(super) struct Reader<'a> {
     block: &'a Block,
     path: String,
     read_keys: BTreeSet<&'static str>,
-    findings: &'a mut Findings,
+    findings: &'a mut ConfigRemarks,
 }
 
 impl<'a> Reader<'a> {
-    pub(super) fn new(block: &'a Block, path: &str, findings: &'a mut Findings) -> Self {
+    pub(super) fn new(block: &'a Block, path: &str, findings: &'a mut ConfigRemarks) -> Self {
         Self {
             block,
             path: path.to_owned(),

@@ -9,7 +9,7 @@ use super::feasible;
 use super::ids::EvalRng;
 use super::outcome::{self, PlacementResults};
 use super::place::{Choice, Placer, group_resources};
-use super::reconcile::{Change, Decisions, LOST, Placement, Reconciler, Stop, UPDATING};
+use super::reconcile::{Decisions, LOST, Placement, Reconciler, Stop, UPDATING, UpdateKind};
 use super::reschedule;
 use super::rollout::Rollout;
 use crate::state::{Plan, State};
@@ -66,19 +66,19 @@ pub(super) fn process(state: &State, eval: &Evaluation, now: Nanos) -> Outcome {
     run.apply(decisions)
 }
 
-fn change_of(placer: &Placer, alloc: &Allocation, job: &Job, group: &TaskGroup) -> Change {
+fn change_of(placer: &Placer, alloc: &Allocation, job: &Job, group: &TaskGroup) -> UpdateKind {
     let old = alloc.job.as_ref();
     if old.is_none_or(|old| diff::is_destructive(old, job, &group.name)) {
-        return Change::Destructive;
+        return UpdateKind::Destructive;
     }
     // There is no running allocation that could be updated.
     if alloc.client_status.is_terminal() {
-        return Change::None;
+        return UpdateKind::None;
     }
     if placer.fits_in_place(alloc, job, group) {
-        Change::InPlace
+        UpdateKind::InPlace
     } else {
-        Change::Destructive
+        UpdateKind::Destructive
     }
 }
 

@@ -28,7 +28,7 @@ pub(super) const JOINING: &[&str] = &[
 ];
 
 /// A key with another value here.
-pub(super) struct Change {
+pub(super) struct ChangedKey {
     pub(super) key: String,
     /// The expression; `None` if the key is left out.
     pub(super) ours: Option<String>,
@@ -101,7 +101,7 @@ fn find_changes(
     agent: &AgentPlan,
     version: &Version,
     gossip_key: &str,
-) -> Vec<Change> {
+) -> Vec<ChangedKey> {
     let mut all = Changes {
         adopted,
         version,
@@ -123,7 +123,7 @@ fn find_changes(
     }
     all.join_servers(spec, plan, agent);
     if all.theirs("server.encrypt").is_some() {
-        all.made.push(Change {
+        all.made.push(ChangedKey {
             key: "server.encrypt".to_owned(),
             ours: Some(quote(gossip_key)),
             hidden: true,
@@ -256,7 +256,7 @@ pub(super) fn replace_addresses(
 pub(super) struct Changes<'a> {
     pub(super) adopted: &'a Adopted,
     pub(super) version: &'a Version,
-    pub(super) made: Vec<Change>,
+    pub(super) made: Vec<ChangedKey>,
 }
 
 impl Changes<'_> {
@@ -274,7 +274,7 @@ impl Changes<'_> {
         let same = theirs.as_ref() == Some(&ours);
         let known = Key::find(key).is_some_and(|known| known.is_supported_by(self.version));
         if !same && known {
-            self.made.push(Change {
+            self.made.push(ChangedKey {
                 key: key.to_owned(),
                 ours: Some(ours),
                 hidden: false,
@@ -298,7 +298,7 @@ impl Changes<'_> {
                 }
                 None => "it is not a known configuration key".to_owned(),
             };
-            self.made.push(Change {
+            self.made.push(ChangedKey {
                 key: setting.key.clone(),
                 ours: None,
                 hidden: contains_secret(&setting.key),
@@ -348,7 +348,7 @@ impl Changes<'_> {
             }
             whys.dedup();
             if ours != theirs {
-                self.made.push(Change {
+                self.made.push(ChangedKey {
                     key: (*key).to_owned(),
                     // The value may contain the secret key of an account.
                     hidden: theirs

@@ -12,7 +12,7 @@ use base64::engine::general_purpose::STANDARD;
 
 use self::inert::{INERT_SERVER, inert_blocks};
 use super::hcl::Block;
-use super::reader::{Findings, Reader};
+use super::reader::{ConfigRemarks, Reader};
 use super::{AutopilotOptions, ClientOptions, ServerOptions, later};
 use crate::cloud;
 use crate::rpc::TlsSettings;
@@ -45,7 +45,7 @@ struct Trio<T> {
 }
 
 /// Reads the top level of the configuration.
-pub(super) fn read(block: &Block, findings: &mut Findings) -> Raw {
+pub(super) fn read(block: &Block, findings: &mut ConfigRemarks) -> Raw {
     let mut r = Reader::new(block, "", findings);
     let mut raw = Raw {
         name: r.text("name"),

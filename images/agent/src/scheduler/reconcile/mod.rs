@@ -65,7 +65,7 @@ pub(super) struct Placement {
 
 /// How a running allocation must change for the current version of the job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Change {
+pub(super) enum UpdateKind {
     /// It already runs this version.
     None,
     /// It can be updated in place.
@@ -100,7 +100,7 @@ pub(super) struct Reconciler<'a> {
     pub(super) eval_id: &'a str,
     pub(super) now: Nanos,
     /// Determines how an allocation of an older version must change.
-    pub(super) change: &'a dyn Fn(&Allocation, &TaskGroup) -> Change,
+    pub(super) change: &'a dyn Fn(&Allocation, &TaskGroup) -> UpdateKind,
 }
 
 type Allocs = Vec<Arc<Allocation>>;
@@ -269,9 +269,9 @@ impl Reconciler<'_> {
         let mut in_place = Allocs::new();
         for alloc in running {
             match self.change_of(alloc, plan.group) {
-                Change::None => plan.desired.ignore += 1,
-                Change::InPlace => in_place.push(Arc::clone(alloc)),
-                Change::Destructive => destructive.push(Arc::clone(alloc)),
+                UpdateKind::None => plan.desired.ignore += 1,
+                UpdateKind::InPlace => in_place.push(Arc::clone(alloc)),
+                UpdateKind::Destructive => destructive.push(Arc::clone(alloc)),
             }
         }
         destructive.sort_by_key(|a| names::index_of(&a.name));
@@ -279,17 +279,17 @@ impl Reconciler<'_> {
         (destructive, in_place)
     }
 
-    fn change_of(&self, alloc: &Allocation, group: &TaskGroup) -> Change {
+    fn change_of(&self, alloc: &Allocation, group: &TaskGroup) -> UpdateKind {
         let job = self.job.expect("only called for a job that exists");
         if is_version(alloc, job) {
-            return Change::None;
+            return UpdateKind::None;
         }
         // A failed allocation that waits to be rescheduled is replaced immediately if the job changes,
         // regardless of its node.
         let node = self.state.nodes.get(&alloc.node_id);
         let is_unreachable_node = node.is_none_or(|node| is_unreachable(node));
         if is_unreachable_node && !alloc.client_status.is_terminal() {
-            return Change::None;
+            return UpdateKind::None;
         }
         (self.change)(alloc, group)
     }

@@ -129,8 +129,8 @@ impl State {
         let Some(deployment) = self.deployments.get(&alloc.deployment_id) else {
             return;
         };
-        let change = Change::between(old, alloc);
-        if change == Change::default() {
+        let change = CounterDelta::between(old, alloc);
+        if change == CounterDelta::default() {
             return;
         }
         let mut deployment = Deployment::clone(deployment);
@@ -295,13 +295,13 @@ impl State {
 
 /// The change of an allocation, as far as it affects the counters of its deployment.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct Change {
+struct CounterDelta {
     placed: i64,
     healthy: i64,
     unhealthy: i64,
 }
 
-impl Change {
+impl CounterDelta {
     fn between(old: Option<&Allocation>, new: &Allocation) -> Self {
         let mut change = Self::default();
         let Some(old) = old.filter(|old| old.deployment_id == new.deployment_id) else {
