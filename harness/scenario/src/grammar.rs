@@ -24,6 +24,19 @@ pub struct Word<T: 'static> {
     pub build: fn(&Args) -> T,
 }
 
+impl<T> Word<T> {
+    /// Returns the word without its value, so that words of different tables fit into one list.
+    pub(crate) fn syntax(&self) -> Word<()> {
+        Word {
+            name: self.name,
+            about: self.about,
+            args: self.args,
+            takes: self.takes,
+            build: |_| (),
+        }
+    }
+}
+
 /// A measurement of a workload.
 pub struct Number {
     /// Its name, e.g. `leaderless_ms`. The last part is the unit.

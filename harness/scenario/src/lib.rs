@@ -8,6 +8,7 @@ mod diagnosis;
 mod failure_kind;
 pub mod fault;
 mod former_names;
+mod former_types;
 #[doc(hidden)]
 pub mod grammar;
 #[doc(hidden)]

@@ -68,9 +68,9 @@ impl ClusterExt for Cluster {
     }
 
     async fn inject(&self, fault: Fault, agent: Agent<'_>) -> Result<(), Failure> {
-        check_fault(self.target(), fault).await?;
+        check_fault(self.target(), fault.into()).await?;
         let on = Pick::Named(vec![agent.name().clone()]);
-        let injected = runner::inject_and_keep(&with_journal(self).await?, fault, &on).await;
+        let injected = runner::inject_and_keep(&with_journal(self).await?, fault.into(), &on).await;
         injected.map(drop).map_err(Failure::environment)
     }
 
@@ -92,9 +92,9 @@ impl ClusterExt for Cluster {
         let cluster = with_journal(self).await?;
         let agents = cluster.named_with_companions(&[])?;
         // The faults of `Agent` are not in the journal. Those that are may need a leader to be undone.
-        runner::undo_remaining_changes(&cluster, UndoScope::ToStart(&agents)).await?;
+        runner::undo_leftovers(&cluster, UndoScope::ToStart(&agents)).await?;
         cluster.start_agents(&agents).await?;
-        let undone = runner::undo_remaining_changes(&cluster, UndoScope::All).await?;
+        let undone = runner::undo_leftovers(&cluster, UndoScope::All).await?;
         if !undone.left.is_empty() {
             return Err(Failure::environment(format!(
                 "cannot heal all faults: {}",

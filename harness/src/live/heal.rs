@@ -11,9 +11,9 @@ use crate::causes::with_causes;
 use crate::failure::Failure;
 use crate::fault::Fault;
 use crate::poll::{self, Look};
-use crate::runner::{self, UndoScope, Undone};
+use crate::runner::{self, UndoOutcome, UndoScope};
 use crate::spec::AgentName;
-use crate::step::journal::{Change, Entry as RunEntry};
+use crate::step::journal::{Change, RunChange, RunEntry};
 use crate::target::Target as _;
 use crate::target::aws::{Done, Entry, Machines};
 
@@ -29,7 +29,7 @@ pub struct Healed {
 }
 
 impl Healed {
-    pub fn add_undone(&mut self, undone: Undone) {
+    pub fn add_undone(&mut self, undone: UndoOutcome) {
         self.healed
             .extend(undone.undone.iter().map(ToString::to_string));
         self.left
@@ -44,11 +44,15 @@ pub fn to_undo(folder: &Folder, machines: Option<&Machines>) -> Result<Vec<Strin
     let mut lines: Vec<String> = entries.iter().map(description).collect();
     for RunEntry { change, .. } in journal::look(&folder.run_journal())? {
         match &change {
-            Change::Submit { before: None, .. } => lines.push(format!("remove {change}")),
-            Change::Submit { .. } => {
+            RunChange::Other(Change::Submit { before: None, .. }) => {
+                lines.push(format!("remove {change}"))
+            }
+            RunChange::Other(Change::Submit { .. }) => {
                 lines.push(format!("register {change} as it was before the run"))
             }
-            Change::Inject { .. } if machines.is_none() => lines.push(format!("undo {change}")),
+            RunChange::Inject { .. } if machines.is_none() || !is_known_to_machines(&change) => {
+                lines.push(format!("undo {change}"))
+            }
             _ => {}
         }
     }
@@ -156,7 +160,7 @@ async fn undo_run(
     forget: bool,
     outcome: &mut Healed,
 ) -> Result<(), Failure> {
-    let mut undone = runner::undo_remaining_changes(cluster, UndoScope::All).await?;
+    let mut undone = runner::undo_leftovers(cluster, UndoScope::All).await?;
     if forget && !undone.left.is_empty() {
         let nodes = cluster
             .api(&cluster.agents()[0].name)
@@ -164,7 +168,7 @@ async fn undo_run(
             .await
             .map_err(AttachError::from)?;
         let forgotten = strike(folder, |change| match change {
-            Change::Inject { agent, .. } => nodes.iter().all(|node| node.name != agent.as_str()),
+            RunChange::Inject { agent, .. } => nodes.iter().all(|node| node.name != agent.as_str()),
             _ => true,
         })?;
         undone.left.retain(|change| !forgotten.contains(change));
@@ -176,13 +180,18 @@ async fn undo_run(
     Ok(())
 }
 
-/// On AWS, each fault is also in the journal of the machines, which alone knows whether it was undone.
+/// On AWS, faults are also in the journal of the machines, which alone knows whether they were undone.
 pub(super) fn leave_faults_to_machines(folder: &Folder) -> Result<(), Failure> {
-    strike(folder, |change| matches!(change, Change::Inject { .. })).map(drop)
+    strike(folder, is_known_to_machines).map(drop)
+}
+
+/// An added fault that only uses Nomad's API is in no journal but that of the run.
+fn is_known_to_machines(change: &RunChange) -> bool {
+    matches!(change, RunChange::Inject { fault, .. } if fault.released().is_some() || !fault.needs().is_empty())
 }
 
 /// Removes changes from the journal of runs, and returns them.
-fn strike(folder: &Folder, which: impl Fn(&Change) -> bool) -> Result<Vec<Change>, Failure> {
+fn strike(folder: &Folder, which: impl Fn(&RunChange) -> bool) -> Result<Vec<RunChange>, Failure> {
     let mut journal = journal::Journal::<RunEntry>::open(&folder.run_journal())?;
     let mut removed = Vec::new();
     for entry in journal.unhealed() {

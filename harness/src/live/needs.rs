@@ -39,7 +39,7 @@ pub(super) fn obstacle(scenario: &Scenario, is_built_in: bool, facts: &Facts) ->
     {
         return Some(why);
     }
-    let has_faults = !scenario.needs().is_empty();
+    let has_faults = !scenario.all_needs().is_empty();
     let needs_servers = has_faults
         || steps
             .iter()
@@ -109,7 +109,7 @@ fn unsuited(step: &Step, scenario: &Scenario, facts: &Facts) -> Option<String> {
 /// After a disturbance, a check of the nodes asks each client for its last heartbeat.
 fn asks_clients(step: &Step, disturbs: bool) -> bool {
     if let Step::ForEach { agents, steps } = step {
-        return picks_client(agents)
+        return agents.may_choose(Role::Client)
             && steps
                 .iter()
                 .filter_map(call)
@@ -117,18 +117,8 @@ fn asks_clients(step: &Step, disturbs: bool) -> bool {
     }
     call(step)
         .and_then(|call| call.at.as_ref())
-        .is_some_and(picks_client)
+        .is_some_and(|pick| pick.may_choose(Role::Client))
         || (disturbs && matches!(condition(step), Some(Condition::Nodes { .. })))
-}
-
-fn picks_client(pick: &Pick) -> bool {
-    match pick {
-        Pick::Any(role) | Pick::All(role) => *role == Role::Client,
-        Pick::Named(names) => names
-            .iter()
-            .any(|name| name.as_str().starts_with("client-")),
-        pick => matches!(pick, Pick::Everyone | Pick::NodeRunning { .. }),
-    }
 }
 
 /// Returns whether a step changes something that neither the end of the run nor `heal` undoes.
@@ -140,24 +130,25 @@ pub(super) fn is_permanent(step: &Step) -> bool {
         );
     };
     let must_succeed = call.status.is_some_and(|status| status < 400);
-    call.method != "GET" && must_succeed && !call.path.contains("/periodic/force")
+    call.method != "GET"
+        && must_succeed
+        && !matches!(call.segments()[..], ["job", .., "periodic", "force"])
 }
 
 /// Returns whether a scenario only changes jobs, so that the number of agents does not matter.
 pub(super) fn fits_any_size(scenario: &Scenario) -> bool {
     let counts_on_agents = scenario.all_steps().into_iter().any(|step| {
-        matches!(
-            step,
-            Step::Inject { .. }
-                | Step::Drain { .. }
-                | Step::TransferLeadership { .. }
-                | Step::ForEach { .. }
-        ) || matches!(
-            condition(step),
-            Some(Condition::Allocations { nodes: Some(_), .. })
-        )
+        step.injected().is_some()
+            || matches!(
+                step,
+                Step::Drain { .. } | Step::TransferLeadership { .. } | Step::ForEach { .. }
+            )
+            || matches!(
+                condition(step),
+                Some(Condition::Allocations { nodes: Some(_), .. })
+            )
     });
-    scenario.needs().is_empty() && !counts_on_agents
+    scenario.all_needs().is_empty() && !counts_on_agents
 }
 
 pub(super) fn injects(step: &Step, wanted: Fault) -> bool {
@@ -214,6 +205,20 @@ mod tests {
     use crate::scenario::built_in;
 
     type Change = fn(&mut Facts);
+
+    #[test]
+    fn a_write_is_permanent_whatever_its_object_is_called() {
+        for (path, expected) in [
+            ("job/a/periodic/force?x=1", false),
+            ("var/periodic/force", true),
+        ] {
+            let text = format!(
+                "scenario \"t\" {{\ndescription = \"a\"\ncall {{\nmethod = \"PUT\"\npath = \"/v1/{path}\"\n}}\n}}"
+            );
+            let scenario = crate::scenario::read("t.hcl", &text, None, &Default::default());
+            assert_eq!(is_permanent(&scenario.unwrap().steps[0]), expected);
+        }
+    }
 
     #[test]
     fn a_scenario_is_skipped_only_for_what_it_needs() {

@@ -180,7 +180,7 @@ fn call_in_namespace(steps: &mut [Step], namespace: &str) {
     for step in steps {
         match step {
             Step::Call(call) | Step::CallAndSave { call, .. }
-                if call.path.starts_with("/v1/job/") && !call.path.contains("namespace=") =>
+                if call.path.starts_with("/v1/job/") && call.parameter("namespace").is_none() =>
             {
                 let separator = if call.path.contains('?') { '&' } else { '?' };
                 call.path += &format!("{separator}namespace={}", segment(namespace));

@@ -26,7 +26,7 @@ pub use self::workers::{ClusterSource, RunOptions, run_all};
 use crate::companion::Product;
 use crate::escape;
 use crate::failure::Failure;
-use crate::fault::Fault;
+use crate::fault::AnyFault;
 use crate::progress::Progress;
 use crate::report::{self, FullReport, Report, Verdict};
 use crate::runner::Folder;
@@ -180,17 +180,19 @@ pub fn nomad_variables(
 }
 
 /// Refuses a fault that a cluster does not support.
-pub async fn check_fault(cluster: &DockerCluster, fault: Fault) -> Result<(), Failure> {
+pub async fn check_fault(cluster: &DockerCluster, fault: AnyFault) -> Result<(), Failure> {
     let name = cluster.name();
-    if let Some(needed) = fault.needs() {
-        if !cluster.capabilities().contains(&needed) {
+    for needed in fault.needs() {
+        if !needed.is_met_by(cluster) {
             let failure = Failure::input(format!("cluster `{name}` does not support `{fault}`"));
             return Err(needed
                 .how_to_enable()
                 .into_iter()
                 .fold(failure, Failure::hint));
         }
-        if let Some(why) = cluster.why_unavailable(needed).await {
+        if let Some(needed) = needed.released()
+            && let Some(why) = cluster.why_unavailable(needed).await
+        {
             return Err(Failure::environment(format!(
                 "`{fault}` does not work here: {why}"
             )));

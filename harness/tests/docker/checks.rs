@@ -9,7 +9,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use nomad_harness::probe::PROBES;
+use nomad_harness::probe::probe_words;
 use nomad_harness::process;
 use nomad_harness::report::Report;
 use nomad_harness::scenario::{self, ENDING, Scenario};
@@ -115,7 +115,7 @@ async fn run(check: Check) {
 
 fn every_probe_and_measurement_has_a_check() {
     let checks = all_checks();
-    for probe in PROBES {
+    for probe in probe_words() {
         let step = format!("expect \"{}\"", probe.name);
         let fails_at_it = |check: &Check| {
             let last = check

@@ -3,6 +3,7 @@
 
 mod nomad;
 mod target;
+pub(crate) mod words;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

@@ -1,76 +1,53 @@
 //! Partial network cuts: only one direction, or only one of Nomad's ports.
 
-use async_trait::async_trait;
-
-use super::{FaultAction, FaultInfo};
+use super::{Effect, FaultWord, Released};
 use crate::spec::AgentName;
 use crate::target::{Capability, ControlError, Target, Traffic, Way};
 
-/// A cut of one direction or one port.
-pub(super) struct Block {
-    name: &'static str,
-    about: &'static str,
-    way: Way,
-    traffic: Traffic,
-}
-
-pub(super) const MUTE: Block = Block {
+pub(super) const MUTE: FaultWord = FaultWord {
     name: "mute",
     about: "drops everything that an agent sends to other agents; it still receives",
-    way: Way::Out,
-    traffic: Traffic::All,
+    needs: &[Released(Capability::Block)],
+    takes_down: false,
+    inject: |target, agent, _| Box::pin(block(target, agent, Way::Out, Traffic::All)),
+    heal: |target, agent| target.heal(agent),
+    effect: Effect::Filter,
 };
 
-pub(super) const DEAFEN: Block = Block {
+pub(super) const DEAFEN: FaultWord = FaultWord {
     name: "deafen",
     about: "drops everything that other agents send to an agent; it can still send",
-    way: Way::In,
-    traffic: Traffic::All,
+    inject: |target, agent, _| Box::pin(block(target, agent, Way::In, Traffic::All)),
+    ..MUTE
 };
 
-pub(super) const HTTP: Block = Block {
+pub(super) const HTTP: FaultWord = FaultWord {
     name: "block-http",
     about: "drops traffic between an agent and the others on port 4646 (HTTP API)",
-    way: Way::Both,
-    traffic: Traffic::Http,
+    inject: |target, agent, _| Box::pin(block(target, agent, Way::Both, Traffic::Http)),
+    ..MUTE
 };
 
-pub(super) const RPC: Block = Block {
+pub(super) const RPC: FaultWord = FaultWord {
     name: "block-rpc",
     about: "drops traffic between an agent and the others on port 4647 (RPC and Raft)",
-    way: Way::Both,
-    traffic: Traffic::Rpc,
+    inject: |target, agent, _| Box::pin(block(target, agent, Way::Both, Traffic::Rpc)),
+    ..MUTE
 };
 
-pub(super) const GOSSIP: Block = Block {
+pub(super) const GOSSIP: FaultWord = FaultWord {
     name: "block-gossip",
     about: "drops traffic between an agent and the others on port 4648 (gossip, TCP and UDP)",
-    way: Way::Both,
-    traffic: Traffic::Gossip,
+    inject: |target, agent, _| Box::pin(block(target, agent, Way::Both, Traffic::Gossip)),
+    ..MUTE
 };
 
-#[async_trait]
-impl FaultAction for Block {
-    fn info(&self) -> FaultInfo {
-        FaultInfo {
-            name: self.name,
-            about: self.about,
-            needs: Some(Capability::Block),
-            takes_down: false,
-        }
-    }
-
-    async fn inject(
-        &self,
-        target: &dyn Target,
-        agent: &AgentName,
-        _: &[AgentName],
-    ) -> Result<(), ControlError> {
-        let others = super::agents_where(target, |info| info.name != *agent);
-        target.block(agent, &others, self.way, self.traffic).await
-    }
-
-    async fn heal(&self, target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
-        target.heal(agent).await
-    }
+async fn block(
+    target: &dyn Target,
+    agent: &AgentName,
+    way: Way,
+    traffic: Traffic,
+) -> Result<(), ControlError> {
+    let others = super::agents_where(target, |info| info.name != *agent);
+    target.block(agent, &others, way, traffic).await
 }

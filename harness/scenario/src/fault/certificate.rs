@@ -1,62 +1,39 @@
 //! Invalid certificates. The agent is restarted with one; healing restarts it with a valid one.
 
-use async_trait::async_trait;
-
-use super::{FaultAction, FaultInfo};
+use super::{Effect, FaultWord, Released};
 use crate::spec::AgentName;
 use crate::target::{Capability, CertificateKind, ControlError, Target};
 
-/// Restarts an agent with another certificate.
-pub(super) struct RestartWithCertificate {
-    name: &'static str,
-    about: &'static str,
-    certificate: CertificateKind,
-}
-
-pub(super) const FOREIGN: RestartWithCertificate = RestartWithCertificate {
+pub(super) const FOREIGN: FaultWord = FaultWord {
     name: "foreign-certificate",
     about: "restarts an agent with a certificate from another authority",
-    certificate: CertificateKind::Foreign,
+    needs: &[Released(Capability::Reconfigure)],
+    // The agent is stopped before it gets the certificate, and may refuse to start with it.
+    takes_down: true,
+    inject: |target, agent, _| Box::pin(restart_with(target, agent, CertificateKind::Foreign)),
+    heal: |target, agent| Box::pin(restart_with(target, agent, CertificateKind::Own)),
+    effect: Effect::Traced(|target, agent| Box::pin(trace(target, agent))),
 };
 
-pub(super) const EXPIRED: RestartWithCertificate = RestartWithCertificate {
+pub(super) const EXPIRED: FaultWord = FaultWord {
     name: "expired-certificate",
     about: "restarts an agent with a certificate that expired yesterday",
-    certificate: CertificateKind::Expired,
+    inject: |target, agent, _| Box::pin(restart_with(target, agent, CertificateKind::Expired)),
+    ..FOREIGN
 };
 
-#[async_trait]
-impl FaultAction for RestartWithCertificate {
-    fn info(&self) -> FaultInfo {
-        FaultInfo {
-            name: self.name,
-            about: self.about,
-            needs: Some(Capability::Reconfigure),
-            // The agent is stopped before it gets the certificate, and may refuse to start with it.
-            takes_down: true,
-        }
-    }
+async fn restart_with(
+    target: &dyn Target,
+    agent: &AgentName,
+    certificate: CertificateKind,
+) -> Result<(), ControlError> {
+    super::stop_if_running(target, agent).await?;
+    target.give_certificate(agent, certificate).await?;
+    target.start(agent).await
+}
 
-    async fn inject(
-        &self,
-        target: &dyn Target,
-        agent: &AgentName,
-        _: &[AgentName],
-    ) -> Result<(), ControlError> {
-        super::stop_if_running(target, agent).await?;
-        target.give_certificate(agent, self.certificate).await?;
-        target.start(agent).await
-    }
-
-    async fn heal(&self, target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
-        super::stop_if_running(target, agent).await?;
-        target.give_certificate(agent, CertificateKind::Own).await?;
-        target.start(agent).await
-    }
-
-    async fn trace(&self, target: &dyn Target, agent: &AgentName) -> Option<String> {
-        // A client that trusts the cluster's authority refuses this certificate.
-        let error = target.api(agent).stale().leader().await.err()?;
-        error.certificate_problem().map(str::to_owned)
-    }
+async fn trace(target: &dyn Target, agent: &AgentName) -> Option<String> {
+    // A client that trusts the cluster's authority refuses this certificate.
+    let error = target.api(agent).stale().leader().await.err()?;
+    error.certificate_problem().map(str::to_owned)
 }

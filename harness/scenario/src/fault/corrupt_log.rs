@@ -1,52 +1,41 @@
 //! A damaged disk: a part of a server's Raft log is overwritten. Nomad cannot repair this. An operator
 //! removes the server's data and lets it join as a new server.
 
-use async_trait::async_trait;
-
-use super::{FaultAction, FaultInfo};
+use super::{Effect, FaultWord, Released};
 use crate::spec::AgentName;
 use crate::target::{AgentState, Capability, ControlError, Target};
 
-pub(super) struct CorruptLog;
+pub(super) const WORD: FaultWord = FaultWord {
+    name: "corrupt-log",
+    about: "kills a server with SIGKILL, overwrites every other page of its Raft log and \
+            starts it again; healing deletes its data and starts it as a new server at the \
+            same address",
+    needs: &[Released(Capability::Spoil)],
+    takes_down: true,
+    inject: |target, agent, _| Box::pin(inject(target, agent)),
+    heal: |target, agent| Box::pin(heal(target, agent)),
+    effect: Effect::Traced(|target, agent| Box::pin(trace(target, agent))),
+};
 
-#[async_trait]
-impl FaultAction for CorruptLog {
-    fn info(&self) -> FaultInfo {
-        FaultInfo {
-            name: "corrupt-log",
-            about: "kills a server with SIGKILL, overwrites every other page of its Raft log and \
-                    starts it again; healing deletes its data and starts it as a new server at the \
-                    same address",
-            needs: Some(Capability::Spoil),
-            takes_down: true,
+async fn inject(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
+    target.kill(agent).await?;
+    target.spoil_log(agent).await?;
+    target.start(agent).await
+}
+
+async fn heal(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
+    // Only once, and only if the log was damaged: this deletes the server's data.
+    if target.log_is_spoiled(agent).await? {
+        if target.state(agent).await? == AgentState::Running {
+            target.kill(agent).await?;
         }
+        target.wipe(agent).await?;
     }
+    super::start_if_ended(target, agent).await
+}
 
-    async fn inject(
-        &self,
-        target: &dyn Target,
-        agent: &AgentName,
-        _: &[AgentName],
-    ) -> Result<(), ControlError> {
-        target.kill(agent).await?;
-        target.spoil_log(agent).await?;
-        target.start(agent).await
-    }
-
-    async fn heal(&self, target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
-        // Only once, and only if the log was damaged: this deletes the server's data.
-        if target.log_is_spoiled(agent).await? {
-            if target.state(agent).await? == AgentState::Running {
-                target.kill(agent).await?;
-            }
-            target.wipe(agent).await?;
-        }
-        super::start_if_ended(target, agent).await
-    }
-
-    async fn trace(&self, target: &dyn Target, agent: &AgentName) -> Option<String> {
-        let spoiled = target.log_is_spoiled(agent).await.ok()?;
-        let process = super::trace::process_state(target, agent).await?;
-        spoiled.then(|| format!("Raft log damaged, {process}"))
-    }
+async fn trace(target: &dyn Target, agent: &AgentName) -> Option<String> {
+    let spoiled = target.log_is_spoiled(agent).await.ok()?;
+    let process = super::trace::process_state(target, agent).await?;
+    spoiled.then(|| format!("Raft log damaged, {process}"))
 }

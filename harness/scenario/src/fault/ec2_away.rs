@@ -1,56 +1,45 @@
 //! EC2 refuses requests while a new machine uses it to find the servers. A server of `rehearse` answers in
 //! its place; AWS and its metadata service are not contacted.
 
-use async_trait::async_trait;
-
-use super::{FaultAction, FaultInfo};
+use super::{Effect, FaultWord, Released};
 use crate::spec::{AgentName, Role};
 use crate::target::{Capability, ControlError, Target};
 
-pub(super) struct Ec2Away;
+pub(super) const WORD: FaultWord = FaultWord {
+    name: "ec2-away",
+    about: "replaces a client with a new one that finds the servers through EC2 (`provider=aws`). `rehearse` \
+            answers instead of EC2, with an overload error. After healing, it answers with the servers",
+    needs: &[Released(Capability::Ec2)],
+    takes_down: true,
+    inject: |target, agent, _| Box::pin(inject(target, agent)),
+    heal: |target, agent| Box::pin(heal(target, agent)),
+    effect: Effect::Traced(|target, _| Box::pin(trace(target))),
+};
 
-#[async_trait]
-impl FaultAction for Ec2Away {
-    fn info(&self) -> FaultInfo {
-        FaultInfo {
-            name: "ec2-away",
-            about: "replaces a client with a new one that finds the servers through EC2 (`provider=aws`). `rehearse` \
-                    answers instead of EC2, with an overload error. After healing, it answers with the servers",
-            needs: Some(Capability::Ec2),
-            takes_down: true,
-        }
+async fn inject(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
+    if target.agent(agent).map(|info| info.role) != Some(Role::Client) {
+        return Err(ControlError {
+            action: "answer in EC2's place to",
+            agent: target.called(agent),
+            source: "it is a server; this fault only works on clients".into(),
+        });
     }
+    super::stop_if_running(target, agent).await?;
+    target.wipe(agent).await?;
+    target.search_by_ec2(agent).await?;
+    target.start(agent).await
+}
 
-    async fn inject(
-        &self,
-        target: &dyn Target,
-        agent: &AgentName,
-        _: &[AgentName],
-    ) -> Result<(), ControlError> {
-        if target.agent(agent).map(|info| info.role) != Some(Role::Client) {
-            return Err(ControlError {
-                action: "answer in EC2's place to",
-                agent: target.called(agent),
-                source: "it is a server; this fault only works on clients".into(),
-            });
-        }
+async fn heal(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
+    if !target.ec2_answers(agent).await? {
+        // The process that refused the requests has ended. The agent starts with a configuration that
+        // contains the servers' addresses.
         super::stop_if_running(target, agent).await?;
-        target.wipe(agent).await?;
-        target.search_by_ec2(agent).await?;
-        target.start(agent).await
     }
+    super::start_if_ended(target, agent).await
+}
 
-    async fn heal(&self, target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
-        if !target.ec2_answers(agent).await? {
-            // The process that refused the requests has ended. The agent starts with a configuration that
-            // contains the servers' addresses.
-            super::stop_if_running(target, agent).await?;
-        }
-        super::start_if_ended(target, agent).await
-    }
-
-    async fn trace(&self, target: &dyn Target, _: &AgentName) -> Option<String> {
-        let refused = target.ec2_refusals().await;
-        (refused > 0).then(|| format!("{refused} requests to EC2 refused"))
-    }
+async fn trace(target: &dyn Target) -> Option<String> {
+    let refused = target.ec2_refusals().await;
+    (refused > 0).then(|| format!("{refused} requests to EC2 refused"))
 }

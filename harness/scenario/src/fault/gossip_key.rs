@@ -1,68 +1,58 @@
 //! A gossip key that no other server has. The server cannot decrypt the others' gossip, and they cannot
 //! decrypt its own.
 
-use async_trait::async_trait;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD as BASE64;
 
-use super::{FaultAction, FaultInfo};
+use super::{Effect, FaultWord, Released};
 use crate::plural::counted;
 use crate::spec::{AgentName, Role};
 use crate::target::{Capability, ControlError, Target};
 
-pub(super) struct WrongGossipKey;
+pub(super) const WORD: FaultWord = FaultWord {
+    name: "wrong-gossip-key",
+    about: "restarts a server with a gossip key that no other server has",
+    needs: &[Released(Capability::Reconfigure)],
+    // The server is stopped before it gets the other key.
+    takes_down: true,
+    inject: |target, agent, _| Box::pin(inject(target, agent)),
+    heal: |target, agent| Box::pin(heal(target, agent)),
+    effect: Effect::Traced(|target, agent| Box::pin(trace(target, agent))),
+};
 
-#[async_trait]
-impl FaultAction for WrongGossipKey {
-    fn info(&self) -> FaultInfo {
-        FaultInfo {
-            name: "wrong-gossip-key",
-            about: "restarts a server with a gossip key that no other server has",
-            needs: Some(Capability::Reconfigure),
-            // The server is stopped before it gets the other key.
-            takes_down: true,
-        }
-    }
+async fn inject(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
+    let other = BASE64.encode(rand::random::<[u8; 32]>());
+    restart_with(target, agent, &other).await
+}
 
-    async fn inject(
-        &self,
-        target: &dyn Target,
-        agent: &AgentName,
-        _: &[AgentName],
-    ) -> Result<(), ControlError> {
-        let other = BASE64.encode(rand::random::<[u8; 32]>());
-        restart_with(target, agent, &other).await
-    }
+async fn heal(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
+    let known = target.gossip_key();
+    let own = known.ok_or_else(|| ControlError {
+        action: "heal",
+        agent: target.called(agent),
+        source: "the cluster's gossip key is unknown".into(),
+    })?;
+    restart_with(target, agent, &own).await
+}
 
-    async fn heal(&self, target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
-        let known = target.gossip_key();
-        let own = known.ok_or_else(|| ControlError {
-            action: "heal",
-            agent: target.called(agent),
-            source: "the cluster's gossip key is unknown".into(),
-        })?;
-        restart_with(target, agent, &own).await
+async fn trace(target: &dyn Target, agent: &AgentName) -> Option<String> {
+    let seen = target.api(agent).stale().members().await.ok()?;
+    let alive = seen.own().filter(|member| member.status == "alive").count();
+    let region = &target.agent(agent)?.region;
+    let servers = super::agents_where(target, |agent| {
+        agent.role == Role::Server && agent.region == *region
+    });
+    if alive < servers.len() {
+        return Some(format!(
+            "it sees {} alive in gossip",
+            counted(alive, "server")
+        ));
     }
-
-    async fn trace(&self, target: &dyn Target, agent: &AgentName) -> Option<String> {
-        let seen = target.api(agent).stale().members().await.ok()?;
-        let alive = seen.own().filter(|member| member.status == "alive").count();
-        let region = &target.agent(agent)?.region;
-        let servers = super::agents_where(target, |agent| {
-            agent.role == Role::Server && agent.region == *region
-        });
-        if alive < servers.len() {
-            return Some(format!(
-                "it sees {} alive in gossip",
-                counted(alive, "server")
-            ));
-        }
-        // If the others accept it with the wrong key, the fault is there, and the cluster is to blame.
-        let right_key = target.gossip_key()?;
-        let keyring = target.api(agent).gossip_keys().await.ok()?;
-        let has_wrong_key = keyring.keys.keys().any(|key| *key != right_key);
-        has_wrong_key.then(|| "it has another gossip key".to_owned())
-    }
+    // If the others accept it with the wrong key, the fault is there, and the cluster is to blame.
+    let right_key = target.gossip_key()?;
+    let keyring = target.api(agent).gossip_keys().await.ok()?;
+    let has_wrong_key = keyring.keys.keys().any(|key| *key != right_key);
+    has_wrong_key.then(|| "it has another gossip key".to_owned())
 }
 
 async fn restart_with(

@@ -19,6 +19,7 @@ mod little_memory;
 mod node;
 mod partition;
 mod pause;
+mod released;
 mod restart;
 mod restart_engine;
 mod seal;
@@ -30,19 +31,26 @@ mod wipe;
 
 use std::fmt;
 
-use async_trait::async_trait;
-use serde::{Deserialize, Serialize};
+use futures::future::BoxFuture;
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
-use self::trace::Effect;
+pub(crate) use self::trace::Effect;
 use crate::companion::Product;
+use crate::scenario::ClusterNeed::{self, Released};
 use crate::spec::AgentName;
-use crate::target::{AgentInfo, AgentState, Capability, ControlError, Target};
+use crate::target::{AgentInfo, AgentState, ControlError, Target};
 
 pub use node::drain;
 
-/// Generates the list of faults from a table with their names and implementations.
+/// The faults that [`Fault`] has no variant for, because it is released. New ones go here.
+const ADDED: &[FaultWord] = &[
+    #[cfg(test)]
+    crate::fake::words::FAULT,
+];
+
+/// Generates the released faults from a table with their names and implementations.
 macro_rules! faults {
-    ($($(#[$doc:meta])* $name:ident => $action:expr,)+) => {
+    ($($(#[$doc:meta])* $name:ident => $word:expr,)+) => {
         /// A fault.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
         #[serde(rename_all = "kebab-case")]
@@ -50,13 +58,13 @@ macro_rules! faults {
             $($(#[$doc])* $name,)+
         }
 
-        /// All faults, for scripts, messages and the reference.
+        /// All variants of [`Fault`].
         pub const ALL_FAULTS: &[Fault] = &[$(Fault::$name),+];
 
-        impl Fault {
-            fn action(self) -> &'static dyn FaultAction {
-                match self {
-                    $(Self::$name => &$action,)+
+        impl From<Fault> for AnyFault {
+            fn from(fault: Fault) -> Self {
+                match fault {
+                    $(Fault::$name => Self(&$word),)+
                 }
             }
         }
@@ -65,19 +73,19 @@ macro_rules! faults {
 
 faults! {
     /// SIGKILL. Healing starts it.
-    Kill => kill::Kill,
+    Kill => kill::WORD,
     /// SIGTERM. Healing starts it.
-    Stop => stop::Stop,
+    Stop => stop::WORD,
     /// Freezes the process; its connections stay open. Healing resumes it.
-    Pause => pause::Pause,
+    Pause => pause::WORD,
     /// Stops the agent and starts it at once. Healing is only needed if it does not come up.
-    Restart => restart::Restart,
+    Restart => restart::WORD,
     /// Cuts it off from all other agents, in both directions. Healing restores the network.
-    Isolate => isolate::Isolate,
+    Isolate => isolate::WORD,
     /// Cuts a group of agents off from all others. Healing restores the network.
-    Partition => partition::Partition,
+    Partition => partition::WORD,
     /// Cuts it off from the servers. Healing restores the network.
-    Detach => detach::Detach,
+    Detach => detach::WORD,
     /// Drops everything that it sends. Healing restores the network.
     Mute => block::MUTE,
     /// Drops everything that it would receive. Healing restores the network.
@@ -95,113 +103,103 @@ faults! {
     /// Limits the rate at which it sends. Healing restores the network.
     Rate => shape::RATE,
     /// Kills it and deletes its data. Healing starts it.
-    Wipe => wipe::Wipe,
+    Wipe => wipe::WORD,
     /// Kills it, damages its Raft log and starts it. Healing deletes its data and starts it.
-    CorruptLog => corrupt_log::CorruptLog,
+    CorruptLog => corrupt_log::WORD,
     /// Restarts it with a certificate from another authority. Healing restores a valid one.
     ForeignCertificate => certificate::FOREIGN,
     /// Restarts it with an expired certificate. Healing restores a valid one.
     ExpiredCertificate => certificate::EXPIRED,
     /// Restarts it with a different gossip key. Healing restores the cluster's key.
-    WrongGossipKey => gossip_key::WrongGossipKey,
+    WrongGossipKey => gossip_key::WORD,
     /// Limits it to a small part of a processor. Healing removes the limit.
-    Starve => starve::Starve,
+    Starve => starve::WORD,
     /// Limits its memory to little more than it uses. Healing removes the limit.
-    LittleMemory => little_memory::LittleMemory,
+    LittleMemory => little_memory::WORD,
     /// Fills the file system with its data. Healing frees the space, and starts it if it exited.
-    FullDisk => full_disk::FullDisk,
+    FullDisk => full_disk::WORD,
     /// Restarts the container engine of all agents. Healing starts the agents that exited.
-    RestartEngine => restart_engine::RestartEngine,
+    RestartEngine => restart_engine::WORD,
     /// Makes its node ineligible for new allocations. Healing makes it eligible.
-    Ineligible => node::Ineligible,
+    Ineligible => node::INELIGIBLE,
     /// Drains its node. Healing ends the drain and makes the node eligible.
-    Drain => node::Drain,
+    Drain => node::DRAIN,
     /// Breaks its authority file and makes it reload its files. Healing restores the file, and starts it if
     /// it exited.
-    BrokenReload => broken_reload::BrokenReload,
+    BrokenReload => broken_reload::WORD,
     /// Sets its clock ahead. Healing sets it right.
-    Clock => clock::Clock,
+    Clock => clock::WORD,
     /// Replaces it by a new agent that cannot find the servers. Healing gives it their addresses.
-    Ec2Away => ec2_away::Ec2Away,
+    Ec2Away => ec2_away::WORD,
     /// Seals Vault. Healing unseals it.
-    Seal => seal::Seal,
+    Seal => seal::WORD,
 }
 
 /// The first faults of [`ALL_FAULTS`]. Their number is a part of this type, so it cannot grow.
 pub const FAULTS: [Fault; 29] = *ALL_FAULTS.first_chunk().unwrap();
 
-/// Describes a fault.
-struct FaultInfo {
-    /// Its name in scripts.
-    name: &'static str,
+type Action<'a> = BoxFuture<'a, Result<(), ControlError>>;
+
+/// Defines a fault.
+pub(crate) struct FaultWord {
+    /// Its name in scripts and journals.
+    pub name: &'static str,
     /// What it does, in one line.
-    about: &'static str,
-    /// The capability that the target must have; `None` if the HTTP API is enough.
-    needs: Option<Capability>,
+    pub about: &'static str,
+    /// What the cluster must have; nothing if the HTTP API is enough.
+    pub needs: &'static [ClusterNeed],
     /// Whether the agent's process may not be running while the fault is active.
-    takes_down: bool,
+    pub takes_down: bool,
+    /// Gets the agent, and all agents that are affected at the same time, including that one.
+    pub inject: for<'a> fn(&'a dyn Target, &'a AgentName, &'a [AgentName]) -> Action<'a>,
+    pub heal: for<'a> fn(&'a dyn Target, &'a AgentName) -> Action<'a>,
+    pub effect: Effect,
 }
 
-/// Injects and heals one fault.
-#[async_trait]
-trait FaultAction: Send + Sync {
-    fn info(&self) -> FaultInfo;
-    /// Injects the fault. `together` contains all agents that are affected at the same time, including
-    /// `agent`.
-    async fn inject(
-        &self,
-        target: &dyn Target,
-        agent: &AgentName,
-        together: &[AgentName],
-    ) -> Result<(), ControlError>;
-    async fn heal(&self, target: &dyn Target, agent: &AgentName) -> Result<(), ControlError>;
-    /// Returns evidence that the fault is active, if there is a way to see it; see [`Fault::trace`].
-    async fn trace(&self, _: &dyn Target, _: &AgentName) -> Option<String> {
-        None
-    }
-}
+/// A fault of either table. Runs and journals use this type, and store its name.
+#[doc(hidden)]
+#[derive(Clone, Copy)]
+pub struct AnyFault(pub(crate) &'static FaultWord);
 
-impl Fault {
-    /// Returns its name, e.g. `kill`.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        self.action().info().name
+impl AnyFault {
+    pub fn all() -> impl Iterator<Item = Self> + Clone {
+        let released = ALL_FAULTS.iter().copied().map(Self::from);
+        released.chain(ADDED.iter().map(Self))
     }
 
-    /// Returns what it does, in one line.
-    #[must_use]
-    pub fn about(self) -> &'static str {
-        self.action().info().about
-    }
-
-    /// Returns the fault with this name.
-    #[must_use]
     pub fn named(name: &str) -> Option<Self> {
-        ALL_FAULTS
-            .iter()
-            .copied()
-            .find(|fault| fault.name() == name)
+        Self::all().find(|fault| fault.name() == name)
     }
 
-    /// Returns the capability that the target must have; `None` if the HTTP API is enough.
-    #[must_use]
-    pub fn needs(self) -> Option<Capability> {
-        self.action().info().needs
+    pub fn name(self) -> &'static str {
+        self.0.name
     }
 
-    /// Returns whether it affects the agent's network. Healing one such fault removes all of them from the
-    /// agent.
-    #[must_use]
-    pub fn is_of_network(self) -> bool {
-        matches!(self.effect(), Effect::Filter | Effect::Queue)
+    pub fn needs(self) -> &'static [ClusterNeed] {
+        self.0.needs
+    }
+
+    /// Returns its variant, if it has one.
+    pub fn released(self) -> Option<Fault> {
+        ALL_FAULTS.iter().copied().find(|fault| self == *fault)
+    }
+
+    pub(crate) fn is_one_of(self, faults: &[Fault]) -> bool {
+        faults.iter().any(|fault| self == *fault)
+    }
+
+    pub(crate) fn is_of_network(self) -> bool {
+        matches!(self.0.effect, Effect::Filter | Effect::Queue)
     }
 
     /// Returns why it does not work on this product; `None` stands for Nomad.
     pub(crate) fn misfit(self, product: Option<Product>) -> Option<String> {
-        match (self, product) {
-            (Self::Seal, Some(Product::Vault)) => None,
-            (Self::Seal, _) => Some("`seal` is for Vault".to_owned()),
-            (Self::Kill | Self::Stop | Self::Restart | Self::Pause, _) | (_, None) => None,
+        match (self.released(), product) {
+            (Some(Fault::Seal), Some(Product::Vault)) => None,
+            (Some(Fault::Seal), _) => Some("`seal` is for Vault".to_owned()),
+            (Some(Fault::Kill | Fault::Stop | Fault::Restart | Fault::Pause), _) | (_, None) => {
+                None
+            }
             (_, Some(product)) => Some(format!(
                 "`{self}` is for Nomad's agents: {product} takes `kill`, `stop`, `restart` and `pause`"
             )),
@@ -210,40 +208,38 @@ impl Fault {
 
     /// Returns whether it can keep clients and servers from talking to each other.
     pub(crate) fn can_end_contact(self) -> bool {
-        !matches!(self, Self::Ineligible | Self::Drain)
-    }
-
-    /// Returns whether the agent's process may not be running while the fault is active.
-    #[must_use]
-    pub fn takes_down(self) -> bool {
-        self.action().info().takes_down
-    }
-
-    /// Injects the fault into one agent. `together` contains all agents that are affected at the same time.
-    ///
-    /// # Errors
-    /// If the target cannot do it.
-    pub async fn inject(
-        self,
-        target: &dyn Target,
-        agent: &AgentName,
-        together: &[AgentName],
-    ) -> Result<(), ControlError> {
-        self.action().inject(target, agent, together).await
-    }
-
-    /// Heals the fault. Does nothing to an agent that does not have it.
-    ///
-    /// # Errors
-    /// If the target cannot do it.
-    pub async fn heal(self, target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
-        self.action().heal(target, agent).await
+        !self.is_one_of(&[Fault::Ineligible, Fault::Drain])
     }
 }
 
-impl fmt::Display for Fault {
+impl<F: Into<AnyFault> + Copy> PartialEq<F> for AnyFault {
+    fn eq(&self, other: &F) -> bool {
+        self.name() == (*other).into().name()
+    }
+}
+
+impl fmt::Display for AnyFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.name())
+    }
+}
+
+impl fmt::Debug for AnyFault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}
+
+impl Serialize for AnyFault {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.name())
+    }
+}
+
+impl<'de> Deserialize<'de> for AnyFault {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let name = String::deserialize(deserializer)?;
+        Self::named(&name).ok_or_else(|| de::Error::custom(format!("unknown fault `{name}`")))
     }
 }
 

@@ -3,9 +3,7 @@
 
 use std::time::Duration;
 
-use async_trait::async_trait;
-
-use super::{FaultAction, FaultInfo};
+use super::{Effect, FaultWord};
 use crate::directory::Directory;
 use crate::nomad::types::DrainSpec;
 use crate::nomad::{Api, ApiError};
@@ -13,93 +11,61 @@ use crate::poll::{self, Look};
 use crate::spec::AgentName;
 use crate::target::{ControlError, Target};
 
-/// Makes the node ineligible for new allocations.
-pub(super) struct Ineligible;
-
-/// Moves the node's allocations to others, according to the `migrate` block of each job.
-pub(super) struct Drain;
-
 /// Without a deadline, allocations that cannot move stay until the drain ends.
 const NO_DEADLINE: DrainSpec = DrainSpec {
     deadline: 0,
     ignore_system_jobs: false,
 };
 
-#[async_trait]
-impl FaultAction for Ineligible {
-    fn info(&self) -> FaultInfo {
-        FaultInfo {
-            name: "ineligible",
-            about: "makes a client's node ineligible for new work; work that runs there stays",
-            needs: None,
-            takes_down: false,
-        }
-    }
+pub(super) const INELIGIBLE: FaultWord = FaultWord {
+    name: "ineligible",
+    about: "makes a client's node ineligible for new work; work that runs there stays",
+    needs: &[],
+    takes_down: false,
+    inject: |target, agent, _| Box::pin(make_ineligible(target, agent)),
+    heal: |target, agent| Box::pin(make_eligible(target, agent)),
+    effect: Effect::Traced(|target, agent| Box::pin(trace_ineligibility(target, agent))),
+};
 
-    async fn inject(
-        &self,
-        target: &dyn Target,
-        agent: &AgentName,
-        _: &[AgentName],
-    ) -> Result<(), ControlError> {
-        record_client_drain(target, agent, "make ineligible").await?;
-        update_node(target, agent, "make ineligible", |api, id| async move {
-            api.set_eligibility(&id, false).await.map(drop)
-        })
-        .await
-    }
-
-    async fn heal(&self, target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
-        if !target.runs_tasks(agent) {
-            return Ok(());
-        }
-        update_node(target, agent, "make eligible", |api, id| async move {
-            api.set_eligibility(&id, true).await.map(drop)
-        })
-        .await?;
-        target.node_goes(agent, false).await
-    }
-
-    async fn trace(&self, target: &dyn Target, agent: &AgentName) -> Option<String> {
-        trace_ineligibility(target, agent).await
-    }
+async fn make_ineligible(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
+    record_client_drain(target, agent, "make ineligible").await?;
+    update_node(target, agent, "make ineligible", |api, id| async move {
+        api.set_eligibility(&id, false).await.map(drop)
+    })
+    .await
 }
 
-#[async_trait]
-impl FaultAction for Drain {
-    fn info(&self) -> FaultInfo {
-        FaultInfo {
-            name: "drain",
-            about: "drains a client's node without a deadline: its allocations move according to each \
-                    job's `migrate` block; healing ends the drain and makes the node eligible again",
-            needs: None,
-            takes_down: false,
-        }
+async fn make_eligible(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
+    if !target.runs_tasks(agent) {
+        return Ok(());
     }
+    update_node(target, agent, "make eligible", |api, id| async move {
+        api.set_eligibility(&id, true).await.map(drop)
+    })
+    .await?;
+    target.node_goes(agent, false).await
+}
 
-    async fn inject(
-        &self,
-        target: &dyn Target,
-        agent: &AgentName,
-        _: &[AgentName],
-    ) -> Result<(), ControlError> {
-        drain(target, agent, &NO_DEADLINE).await
-    }
+pub(super) const DRAIN: FaultWord = FaultWord {
+    name: "drain",
+    about: "drains a client's node without a deadline: its allocations move according to each \
+            job's `migrate` block; healing ends the drain and makes the node eligible again",
+    needs: &[],
+    takes_down: false,
+    inject: |target, agent, _| Box::pin(drain(target, agent, &NO_DEADLINE)),
+    heal: |target, agent| Box::pin(end_drain(target, agent)),
+    effect: Effect::Traced(|target, agent| Box::pin(trace_ineligibility(target, agent))),
+};
 
-    async fn heal(&self, target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
-        if !target.runs_tasks(agent) {
-            return Ok(());
-        }
-        update_node(target, agent, "end the drain of", |api, id| async move {
-            api.drain(&id, None, true).await.map(drop)
-        })
-        .await?;
-        target.node_goes(agent, false).await
+async fn end_drain(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
+    if !target.runs_tasks(agent) {
+        return Ok(());
     }
-
-    async fn trace(&self, target: &dyn Target, agent: &AgentName) -> Option<String> {
-        trace_ineligibility(target, agent).await
-    }
+    update_node(target, agent, "end the drain of", |api, id| async move {
+        api.drain(&id, None, true).await.map(drop)
+    })
+    .await?;
+    target.node_goes(agent, false).await
 }
 
 /// Returns a text if the servers consider an agent's node ineligible.

@@ -1,14 +1,11 @@
 //! A sealed Vault runs, but refuses every request.
 
-use async_trait::async_trait;
 use serde_json::json;
 
-use super::{FaultAction, FaultInfo};
+use super::{Effect, FaultWord, Released};
 use crate::companion::Companion;
 use crate::spec::AgentName;
 use crate::target::{Capability, ControlError, Target, Unsupported};
-
-pub(super) struct Seal;
 
 fn find(target: &dyn Target, name: &AgentName) -> Option<Companion> {
     target
@@ -17,43 +14,32 @@ fn find(target: &dyn Target, name: &AgentName) -> Option<Companion> {
         .find(|companion| companion.name == *name)
 }
 
-#[async_trait]
-impl FaultAction for Seal {
-    fn info(&self) -> FaultInfo {
-        FaultInfo {
-            name: "seal",
-            about: "seals Vault, which then refuses every request",
-            needs: Some(Capability::Vault),
-            takes_down: false,
-        }
-    }
+pub(super) const WORD: FaultWord = FaultWord {
+    name: "seal",
+    about: "seals Vault, which then refuses every request",
+    needs: &[Released(Capability::Vault)],
+    takes_down: false,
+    inject: |target, name, _| Box::pin(inject(target, name)),
+    // Starting Vault unseals it, also if it runs.
+    heal: |target, name| target.start(name),
+    effect: Effect::Traced(|target, name| Box::pin(trace(target, name))),
+};
 
-    async fn inject(
-        &self,
-        target: &dyn Target,
-        name: &AgentName,
-        _: &[AgentName],
-    ) -> Result<(), ControlError> {
-        let failed = |source| ControlError {
-            action: "seal",
-            agent: target.called(name),
-            source,
-        };
-        let vault = find(target, name).ok_or_else(|| failed(Unsupported.into()))?;
-        vault
-            .put("sys/seal", &json!({}))
-            .await
-            .map(drop)
-            .map_err(|error| failed(error.into()))
-    }
+async fn inject(target: &dyn Target, name: &AgentName) -> Result<(), ControlError> {
+    let failed = |source| ControlError {
+        action: "seal",
+        agent: target.called(name),
+        source,
+    };
+    let vault = find(target, name).ok_or_else(|| failed(Unsupported.into()))?;
+    vault
+        .put("sys/seal", &json!({}))
+        .await
+        .map(drop)
+        .map_err(|error| failed(error.into()))
+}
 
-    /// Starting Vault unseals it, also if it runs.
-    async fn heal(&self, target: &dyn Target, name: &AgentName) -> Result<(), ControlError> {
-        target.start(name).await
-    }
-
-    async fn trace(&self, target: &dyn Target, name: &AgentName) -> Option<String> {
-        let status = find(target, name)?.get("sys/seal-status").await.ok()?;
-        (status["sealed"] == true).then(|| "sealed".to_owned())
-    }
+async fn trace(target: &dyn Target, name: &AgentName) -> Option<String> {
+    let status = find(target, name)?.get("sys/seal-status").await.ok()?;
+    (status["sealed"] == true).then(|| "sealed".to_owned())
 }

@@ -1,60 +1,30 @@
 //! Bad network connections: what an agent sends is delayed, partly lost or slow.
 
-use async_trait::async_trait;
+use super::{Effect, FaultWord, Released};
+use crate::target::{Capability, Line};
 
-use super::{FaultAction, FaultInfo};
-use crate::spec::AgentName;
-use crate::target::{Capability, ControlError, Line, Target};
-
-pub(super) struct BadConnection {
-    name: &'static str,
-    about: &'static str,
-    needs: Capability,
-    line: Line,
-}
-
-pub(super) const DELAY: BadConnection = BadConnection {
+pub(super) const DELAY: FaultWord = FaultWord {
     name: "delay",
     about: "delays everything that an agent sends by 100 ms",
-    needs: Capability::Delay,
-    line: Line::Late { ms: 100 },
+    needs: &[Released(Capability::Delay)],
+    takes_down: false,
+    inject: |target, agent, _| target.shape(agent, Line::Late { ms: 100 }),
+    heal: |target, agent| target.heal(agent),
+    effect: Effect::Queue,
 };
 
-pub(super) const LOSS: BadConnection = BadConnection {
+pub(super) const LOSS: FaultWord = FaultWord {
     name: "loss",
     about: "drops a tenth of the packets that an agent sends",
-    needs: Capability::Loss,
-    line: Line::Lossy { percent: 10 },
+    needs: &[Released(Capability::Loss)],
+    inject: |target, agent, _| target.shape(agent, Line::Lossy { percent: 10 }),
+    ..DELAY
 };
 
-pub(super) const RATE: BadConnection = BadConnection {
+pub(super) const RATE: FaultWord = FaultWord {
     name: "rate",
     about: "limits an agent to sending 256 kbit/s; packets that wait for more than 2 s are dropped",
-    needs: Capability::Rate,
-    line: Line::Slow { kbit_per_s: 256 },
+    needs: &[Released(Capability::Rate)],
+    inject: |target, agent, _| target.shape(agent, Line::Slow { kbit_per_s: 256 }),
+    ..DELAY
 };
-
-#[async_trait]
-impl FaultAction for BadConnection {
-    fn info(&self) -> FaultInfo {
-        FaultInfo {
-            name: self.name,
-            about: self.about,
-            needs: Some(self.needs),
-            takes_down: false,
-        }
-    }
-
-    async fn inject(
-        &self,
-        target: &dyn Target,
-        agent: &AgentName,
-        _: &[AgentName],
-    ) -> Result<(), ControlError> {
-        target.shape(agent, self.line).await
-    }
-
-    async fn heal(&self, target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
-        target.heal(agent).await
-    }
-}

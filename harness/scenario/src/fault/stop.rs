@@ -1,34 +1,14 @@
 //! A clean shutdown, during which the agent can hand over its work.
 
-use async_trait::async_trait;
+use super::{Effect, FaultWord, Released};
+use crate::target::Capability;
 
-use super::{FaultAction, FaultInfo};
-use crate::spec::AgentName;
-use crate::target::{Capability, ControlError, Target};
-
-pub(super) struct Stop;
-
-#[async_trait]
-impl FaultAction for Stop {
-    fn info(&self) -> FaultInfo {
-        FaultInfo {
-            name: "stop",
-            about: "stops an agent with SIGTERM, as an operator would, and waits until it has ended",
-            needs: Some(Capability::StopStart),
-            takes_down: true,
-        }
-    }
-
-    async fn inject(
-        &self,
-        target: &dyn Target,
-        agent: &AgentName,
-        _: &[AgentName],
-    ) -> Result<(), ControlError> {
-        target.stop(agent).await
-    }
-
-    async fn heal(&self, target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
-        super::start_if_ended(target, agent).await
-    }
-}
+pub(super) const WORD: FaultWord = FaultWord {
+    name: "stop",
+    about: "stops an agent with SIGTERM, as an operator would, and waits until it has ended",
+    needs: &[Released(Capability::StopStart)],
+    takes_down: true,
+    inject: |target, agent, _| target.stop(agent),
+    heal: |target, agent| Box::pin(super::start_if_ended(target, agent)),
+    effect: Effect::Process,
+};

@@ -1,58 +1,32 @@
 //! Evidence that a fault is active: whether it has an effect, and the words for the report.
 
-use super::Fault;
+use futures::future::BoxFuture;
+
+use super::{AnyFault, Fault};
 use crate::spec::AgentName;
-use crate::target::{AgentState, Capability, Target};
+use crate::target::{AgentState, Target};
 
 /// Prints how many packets the kernel dropped in the agent's network.
 const COUNT_DROPPED_PACKETS: [&str; 3] = ["/usr/local/bin/rehearse-agent", "net", "dropped"];
 
 /// What a fault changes in an agent.
-pub(super) enum Effect {
+pub(crate) enum Effect {
     /// Its packet filter.
     Filter,
     /// The queue of the packets that it sends.
     Queue,
-    /// The state of its process.
+    /// Its process ends; only `pause` freezes it.
     Process,
     /// Its limits for processor, memory or disk.
     Limits,
-    /// Something else. The fault may provide its own evidence.
-    Other,
+    /// Something else. The function describes it, and returns `None` while it cannot be seen.
+    Traced(for<'a> fn(&'a dyn Target, &'a AgentName) -> BoxFuture<'a, Option<String>>),
 }
 
-impl Fault {
-    pub(super) fn effect(self) -> Effect {
-        use Capability as C;
-        // There is no `_` here, so that a new capability cannot be forgotten.
-        match self.needs() {
-            Some(C::Isolate | C::Block) => Effect::Filter,
-            Some(C::Delay | C::Loss | C::Rate) => Effect::Queue,
-            Some(C::Kill | C::StopStart | C::Pause | C::Wipe | C::RestartEngine) => Effect::Process,
-            Some(C::Throttle | C::Squeeze | C::Fill) => Effect::Limits,
-            Some(
-                C::Exec
-                | C::Reconfigure
-                | C::Spoil
-                | C::Upgrade
-                | C::Federation
-                | C::Clock
-                | C::Readdress
-                | C::Ec2
-                | C::KeepTasks
-                | C::AddClient
-                | C::RealNomad
-                | C::Consul
-                | C::Vault,
-            )
-            | None => Effect::Other,
-        }
-    }
-
-    /// Returns how many packets from or to an agent were dropped so far; `None` if this fault drops none or
-    /// the target cannot count them.
+impl AnyFault {
+    /// See [`Fault::dropped_packets`].
     pub async fn dropped_packets(self, target: &dyn Target, agent: &AgentName) -> Option<u64> {
-        match self.effect() {
+        match self.0.effect {
             Effect::Filter => dropped_packets(target, agent).await,
             _ => None,
         }
@@ -61,7 +35,7 @@ impl Fault {
     /// Returns whether its effect is cheap to see, and is there as soon as it is injected. The effect of other faults
     /// is checked before they are healed, so that the check does not delay the next step.
     pub(crate) fn shows_at_once(self) -> bool {
-        matches!(self.effect(), Effect::Process) || matches!(self, Self::Ineligible | Self::Drain)
+        matches!(self.0.effect, Effect::Process) || !self.can_end_contact()
     }
 
     /// Returns the state of the agent's network or limits, if this fault changes one of them.
@@ -70,48 +44,44 @@ impl Fault {
         target: &dyn Target,
         agent: &AgentName,
     ) -> Option<String> {
-        match self.effect() {
+        match self.0.effect {
             Effect::Filter | Effect::Queue => target.network_state(agent).await.ok(),
             Effect::Limits => target.limits(agent).await.ok(),
-            Effect::Process | Effect::Other => None,
+            Effect::Process | Effect::Traced(_) => None,
         }
     }
 
-    /// Returns whether its effect can be seen now. `before` is [`Fault::changed_state`] from before the injection.
+    /// Returns whether its effect can be seen now. `before` is [`Self::changed_state`] from before the injection.
     pub(crate) async fn has_effect(
         self,
         target: &dyn Target,
         agent: &AgentName,
         before: Option<&str>,
     ) -> bool {
-        match self.effect() {
+        match self.0.effect {
             Effect::Filter | Effect::Queue | Effect::Limits => {
                 let now = self.changed_state(target, agent).await;
                 now.zip(before).is_some_and(|(now, before)| now != before)
             }
             // The target fails unless it has seen the engine end. The engine may let its containers run on.
-            Effect::Process if self == Self::RestartEngine => true,
+            Effect::Process if self == Fault::RestartEngine => true,
             Effect::Process => match target.state(agent).await {
-                Ok(AgentState::Paused) => self == Self::Pause,
-                Ok(AgentState::Exited { .. } | AgentState::Gone) => self != Self::Pause,
+                Ok(AgentState::Paused) => self == Fault::Pause,
+                Ok(AgentState::Exited { .. } | AgentState::Gone) => self != Fault::Pause,
                 Ok(AgentState::Running) | Err(_) => false,
             },
-            Effect::Other => self.action().trace(target, agent).await.is_some(),
+            Effect::Traced(trace) => trace(target, agent).await.is_some(),
         }
     }
 
-    /// Returns evidence that the fault is active, if there is any. `before` is the result of
-    /// [`Fault::dropped_packets`] from before the fault was injected.
+    /// See [`Fault::trace`].
     pub async fn trace(
         self,
         target: &dyn Target,
         agent: &AgentName,
         before: Option<u64>,
     ) -> Option<String> {
-        if let Some(trace) = self.action().trace(target, agent).await {
-            return Some(trace);
-        }
-        match self.effect() {
+        match self.0.effect {
             Effect::Filter => {
                 let packets = dropped_packets(target, agent).await?.checked_sub(before?)?;
                 Some(match packets {
@@ -126,7 +96,7 @@ impl Fault {
                 join_lines(state.lines().filter(|line| line.starts_with("queue ")))
             }
             Effect::Limits => join_lines(target.limits(agent).await.ok()?.lines()),
-            Effect::Other => None,
+            Effect::Traced(trace) => trace(target, agent).await,
         }
     }
 }

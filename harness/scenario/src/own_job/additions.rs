@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use super::replacement::{Replacement, SAMPLE_JOB_V2, all_steps, is_sample_load, submits};
+use super::replacement::{Replacement, SAMPLE_JOB_V2, is_sample_load, submits};
 use super::{Application, JobKind, JobsAtStart, OwnJob};
-use crate::fault::Fault;
-use crate::pick::{CompanionPick, Pick};
+use crate::fault::{AnyFault, Fault};
+use crate::pick::Pick;
 use crate::probe::Condition;
 use crate::scenario::{JOB_START, Scenario};
 use crate::spec::Role;
-use crate::step::{Phase, Step};
+use crate::step::{Phase, Step, all_steps};
 use crate::workload::Workload;
 use crate::workload::load::Loss;
 
@@ -45,7 +45,8 @@ pub(super) fn steps(application: &Application, scenario: &Scenario, submitted: u
         steps.extend(register_batch_jobs(application));
         steps.extend(replacement.steps(setup));
     }
-    if scenario.name == JOB_START {
+    // A scenario of the user may have this name, too.
+    if scenario.name == JOB_START && action.is_empty() && judgement.is_empty() {
         return start_only(application, &replacement, steps);
     }
     let needs_load = !all_steps(all).any(is_sample_load)
@@ -200,30 +201,19 @@ fn loss_by_step(step: &Step) -> Loss {
     }
     match step.clone().agents_mut() {
         Some(Pick::All(Role::Client) | Pick::Everyone) if !is_one_by_one => Loss::Any,
-        Some(
-            Pick::All(Role::Client)
-            | Pick::Everyone
-            | Pick::Any(Role::Client)
-            | Pick::NodeRunning { .. },
-        ) => Loss::NoGap,
-        Some(pick) if matches!(CompanionPick::of(pick), Some(CompanionPick::Beside(_))) => {
-            Loss::NoGap
-        }
-        Some(Pick::Named(names)) if names.iter().any(|name| name.as_str().contains("client")) => {
-            Loss::NoGap
-        }
+        Some(pick) if pick.may_choose(Role::Client) || pick.job().is_some() => Loss::NoGap,
         _ => Loss::Nothing,
     }
 }
 
 /// Returns a step for each kind of fault that these steps leave active, the newest first.
 fn missing_heals(steps: &[Step]) -> impl Iterator<Item = Step> {
-    let mut active: Vec<Fault> = Vec::new();
+    let mut active: Vec<AnyFault> = Vec::new();
     for step in all_steps(steps) {
-        let (fault, is_active) = match step.plain() {
-            Step::Inject { fault, .. } => (*fault, true),
-            Step::Drain { .. } => (Fault::Drain, true),
-            Step::Heal { fault, .. } => (*fault, false),
+        let (fault, is_active) = match (step, step.injected(), step.healed()) {
+            (Step::Drain { .. }, ..) => (Fault::Drain.into(), true),
+            (_, Some(fault), _) => (fault, true),
+            (_, _, Some(fault)) => (fault, false),
             _ => continue,
         };
         active.retain(|other| *other != fault);
@@ -234,5 +224,5 @@ fn missing_heals(steps: &[Step]) -> impl Iterator<Item = Step> {
     active
         .into_iter()
         .rev()
-        .map(|fault| Step::Heal { fault, of: None })
+        .map(|fault| Step::heal(fault, None))
 }

@@ -8,6 +8,7 @@ use crate::finding::{Finding, Kind, Subject};
 use crate::grammar::suggest;
 use crate::probe::Request;
 use crate::scenario::Scenario;
+use crate::step::all_steps;
 
 /// What scenarios run in place of their sample service.
 #[derive(Clone, Debug, Default)]
@@ -136,7 +137,7 @@ impl Application {
     pub fn put_into(&self, scenario: &Scenario) -> Result<Scenario, String> {
         let name = &scenario.name;
         let submitted = scenario.steps.iter().position(|step| {
-            replacement::all_steps(std::slice::from_ref(step))
+            all_steps(std::slice::from_ref(step))
                 .any(|inner| replacement::submits(inner, SAMPLE_JOB))
         });
         let Some(submitted) = submitted else {
@@ -146,7 +147,7 @@ impl Application {
         };
         if let Some(step) = replacement::first_step_for_sample_job(&scenario.steps) {
             return Err(format!(
-                "scenario `{name}` has a step `{step}` that only works with its sample job, so it ignores your jobs"
+                "scenario `{name}` has a step that only works with its sample job ({step}), so it ignores your jobs"
             ));
         }
         let steps = additions::steps(self, scenario, submitted);

@@ -6,12 +6,12 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::additions::expect;
-use super::{Application, Endpoint, OwnJob, as_word, text_field};
+use super::{Application, Endpoint, OwnJob, as_word};
 use crate::nomad;
 use crate::pick::{CompanionPick, Pick};
 use crate::probe::Condition;
 use crate::probe::request::Question;
-use crate::step::{Call, Step};
+use crate::step::{Call, Step, all_steps};
 use crate::workload::load::{self, Load, Loss};
 use crate::workload::{Workload, rollout};
 
@@ -21,35 +21,33 @@ pub(super) const SAMPLE_JOB: &str = "whoami";
 pub(super) const SAMPLE_JOB_V2: &str = "whoami-v2";
 /// The sample job with Consul and with Vault. If one is submitted again, that is its next version.
 const WITH_COMPANIONS: [&str; 2] = ["whoami-consul", "whoami-vault"];
+/// The secret that the sample job with Vault reads.
+const SAMPLE_SECRET: &str = "rehearse/whoami";
 /// How long canaries may take to be healthy, besides the times in their file.
 const CANARIES_WITHIN: Duration = Duration::from_secs(90);
 
-/// Returns the kind of the first step that still mentions the sample job after another job has replaced it. Such a
+/// Returns the first step that still refers to the sample job after another job has replaced it. Such a
 /// step depends on its count, its versions or its answers.
-pub(super) fn first_step_for_sample_job(steps: &[Step]) -> Option<String> {
+pub(super) fn first_step_for_sample_job(steps: &[Step]) -> Option<Step> {
     let unrelated = Application {
         jobs: vec![OwnJob::new(json!({ "ID": "unrelated" }), None, &[], 1)],
         ..Application::default()
     };
     let steps = Replacement::new(&unrelated, Loss::Any).steps(steps);
-    let innermost = all_steps(&steps).filter(|step| step.inner().is_empty());
-    let as_json = innermost.filter_map(|step| serde_json::to_value(step).ok());
-    let mut for_sample_job = as_json.filter(|step| step.to_string().contains(SAMPLE_JOB));
-    for_sample_job
-        .next()
-        .map(|step| text_field(&step, "step").to_owned())
+    all_steps(&steps)
+        .find(|step| is_for_sample_job(step))
+        .cloned()
 }
 
-pub(super) fn all_steps(steps: &[Step]) -> Box<dyn Iterator<Item = &Step> + '_> {
-    Box::new(
-        steps
-            .iter()
-            .flat_map(|step| std::iter::once(step).chain(all_steps(step.inner()))),
-    )
+fn is_for_sample_job(step: &Step) -> bool {
+    step.jobs().iter().any(|job| job == SAMPLE_JOB)
+        || matches!(step, Step::Secret { path, .. } if path == SAMPLE_SECRET)
 }
 
+/// Returns whether a step submits this version of the sample job. A file of that name may contain another job.
 pub(super) fn submits(step: &Step, job: &str) -> bool {
     matches!(step, Step::Submit { name, .. } if name == job || job == SAMPLE_JOB && WITH_COMPANIONS.contains(&name.as_str()))
+        && is_for_sample_job(step)
 }
 
 pub(super) fn is_sample_load(step: &Step) -> bool {
@@ -112,9 +110,8 @@ impl<'a> Replacement<'a> {
 
     fn step(&mut self, step: &Step) -> Vec<Step> {
         match step {
-            Step::Secret { path, .. } if !self.is_submitted && path.ends_with(SAMPLE_JOB) => {
-                Vec::new()
-            }
+            Step::Secret { path, .. } if !self.is_submitted && path == SAMPLE_SECRET => Vec::new(),
+            Step::Submit { .. } if !is_for_sample_job(step) => vec![step.clone()],
             Step::Submit { name, .. }
                 if self.is_submitted && WITH_COMPANIONS.contains(&name.as_str()) =>
             {
@@ -455,19 +452,13 @@ impl<'a> Replacement<'a> {
 
 /// Returns the calls that replace a call that reads the sample job.
 fn replacement_calls(call: &Call, jobs: &[&OwnJob]) -> Vec<Call> {
-    let path_end = call
-        .path
-        .strip_prefix("/v1/job/")
-        .and_then(|path| path.strip_prefix(SAMPLE_JOB));
-    let Some(path_end) =
-        path_end.filter(|end| call.method == "GET" && (end.is_empty() || end.starts_with('?')))
-    else {
+    if call.method != "GET" || call.segments() != ["job", SAMPLE_JOB] {
         return vec![call.clone()];
-    };
+    }
     let mut calls = Vec::new();
     for job in jobs {
         let mut call = Call {
-            path: format!("/v1/job/{}{path_end}", nomad::segment(&job.id)),
+            path: call.path.replacen(SAMPLE_JOB, &nomad::segment(&job.id), 1),
             ..call.clone()
         };
         for value in call.check.values_mut().filter(|value| *value == SAMPLE_JOB) {

@@ -2,6 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use rand::SeedableRng as _;
+use rand::rngs::StdRng;
+use rand::seq::IndexedRandom as _;
+use regex::Regex;
+
 use super::replacement::SAMPLE_JOB;
 use super::*;
 use crate::pick::Pick;
@@ -270,5 +275,114 @@ fn a_request_that_cannot_be_sent_is_refused() {
     ] {
         let refused = UserRequest::parse(url, &[header.to_owned()], None).expect_err(url);
         assert!(refused.contains(why), "{refused}");
+    }
+}
+
+/// Returns the steps with a job of the user, or why the script ignores it.
+fn with_shop(text: &str) -> Result<Vec<Step>, String> {
+    let read = crate::scenario::read("t.hcl", text, None, &BTreeMap::new());
+    let scenario = read.unwrap_or_else(|error| panic!("{error}\n{text}"));
+    let application = Application {
+        jobs: vec![shop()],
+        check: Some("./test".to_owned()),
+        ..Application::default()
+    };
+    Ok(application.put_into(&scenario)?.steps)
+}
+
+/// Puts a prefix before the names of the scenario, its measurements and its variables.
+fn renamed(text: &str, prefix: &str, declaration: &Regex) -> String {
+    let mut new = text.to_owned();
+    for found in declaration.captures_iter(text) {
+        let (whole, [name]) = found.extract();
+        // This variable also sets the rate of the user's requests.
+        if name != "requests" {
+            new = new.replace(whole, &whole.replacen('"', &format!("\"{prefix}"), 1));
+            new = new.replace(
+                &format!("measure \"{name}\""),
+                &format!("measure \"{prefix}{name}\""),
+            );
+        }
+    }
+    new.replace("var.", &format!("var.{prefix}"))
+        .replace(&format!("var.{prefix}requests"), "var.requests")
+}
+
+#[test]
+fn free_names_comments_and_line_breaks_do_not_change_what_happens_to_the_users_job() {
+    let declaration = Regex::new(r#"(?:scenario|variable|measured_as *=) "([\w-]+)""#).unwrap();
+    let mut rng = StdRng::seed_from_u64(1);
+    for script in built_in_scripts() {
+        let prefix = ["whoamiq", "qwhoamiclient", "qwhoami2"]
+            .choose(&mut rng)
+            .unwrap();
+        let mut text = String::new();
+        for line in renamed(&script.text, prefix, &declaration).lines() {
+            let ends = [
+                "\n",
+                "\r\n",
+                "\n\n",
+                " # job = \"whoami\"\n",
+                "\n/* builtin.whoami */\n",
+            ];
+            text.extend([line, ends.choose(&mut rng).unwrap()]);
+        }
+        assert_eq!(
+            format!("{:?}", with_shop(&text)).replace(prefix, ""),
+            format!("{:?}", with_shop(&script.text)),
+            "{text}"
+        );
+    }
+}
+
+fn after_sample(name: &str, steps: &str) -> Result<Vec<Step>, String> {
+    let steps = steps.replace("; ", "\n");
+    with_shop(&format!(
+        "scenario \"{name}\" {{\ndescription = \"a\"\nsubmit {{ job = builtin.whoami }}\n{steps}\n}}"
+    ))
+}
+
+#[test]
+fn only_a_reference_to_the_sample_job_keeps_the_users_job_out() {
+    for step in [
+        r#"exec {; on = leader; command = ["whoami"]; }"#,
+        r#"check { command = "./test-whoami" }"#,
+        r#"call {; path = "/v1/var/whoami"; contains = "whoami"; }"#,
+        r#"call { path = "/v1/job/not-whoami" }"#,
+        r#"secret {; path = "kv/whoami"; values = {}; }"#,
+        "submit { job = builtin.whoami-exec }",
+        r#"inject "test-crash" { on = node_running("whoami") }"#,
+    ] {
+        assert_eq!(after_sample("t", step).err(), None);
+    }
+    for step in [
+        r#"call { path = "/v1/job/whoami/versions" }"#,
+        r#"call { path = "/v1/evaluations?stale&job=whoami" }"#,
+        r#"call {; path = "/v1/jobs"; check = { "[0].ID" = "whoami" }; }"#,
+        r#"call {; path = "/v1/jobs"; contains = "\"ID\":\"whoami\""; }"#,
+        r#"call {; path = "/v1/nodes"; at = node_running("whoami"); }"#,
+        r#"put_variable {; path = "nomad/jobs/whoami/web"; items = {}; }"#,
+        r#"expect "registered" {; service = "whoami"; instances = 1; never = "1s"; }"#,
+        r#"expect "test_log" {; on = node_running("whoami"); contains = "a"; never = "1s"; }"#,
+        r#"parallel {; dispatch {; job = "whoami"; paced = true; }; }"#,
+        "submit { job = builtin.whoami-v2-fails }",
+    ] {
+        assert!(after_sample("t", step).is_err(), "{step}");
+    }
+}
+
+#[test]
+fn a_fault_is_aimed_and_healed_whatever_the_scenario_is_called() {
+    for name in ["t", crate::scenario::JOB_START] {
+        let steps = after_sample(
+            name,
+            r#"inject "test-crash" { on = node_running("whoami") }"#,
+        )
+        .unwrap();
+        let faults = steps.iter().filter(|step| step.disturbs());
+        assert_eq!(
+            Vec::from_iter(faults.map(ToString::to_string)),
+            ["test-crash a node running `shop`", "heal test-crash"]
+        );
     }
 }

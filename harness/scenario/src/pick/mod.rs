@@ -184,6 +184,28 @@ impl Pick {
         CompanionPick::of(self).map(CompanionPick::product)
     }
 
+    /// Returns the job by which it chooses.
+    pub(crate) fn job(&self) -> Option<&str> {
+        match (self, CompanionPick::of(self)) {
+            (Self::NodeRunning { job }, _) => Some(job),
+            (_, Some(CompanionPick::Beside(job))) => Some(job),
+            _ => None,
+        }
+    }
+
+    /// Returns whether it may choose an agent with this role, as far as that is known before the run.
+    #[doc(hidden)]
+    pub fn may_choose(&self, role: Role) -> bool {
+        match self {
+            Self::Any(own) | Self::All(own) => *own == role,
+            Self::Named(names) => names.iter().any(|name| has_role(name, role)),
+            Self::NodeRunning { .. } => role == Role::Client,
+            Self::Everyone => true,
+            Self::Each | Self::Last => false,
+            _ => role == Role::Server,
+        }
+    }
+
     pub(crate) fn needs(&self) -> Option<Capability> {
         self.product().map(|product| match product {
             Product::Consul => Capability::Consul,
@@ -331,6 +353,12 @@ impl Pick {
         }
         Ok(chosen)
     }
+}
+
+/// Returns whether an agent with this name has the role, e.g. `server-1` or `west-server-1`.
+pub(crate) fn has_role(name: &AgentName, role: Role) -> bool {
+    let stem = name.as_str().rsplit_once('-').map(|(stem, _)| stem);
+    stem.is_some_and(|stem| stem.rsplit('-').next() == Some(&role.to_string()))
 }
 
 fn agent_names(agents: &Directory, role: Role) -> Vec<AgentName> {

@@ -1,6 +1,7 @@
 //! Probes. Each checks the state of a running cluster once; `poll.rs` decides how often and for how long to
 //! repeat that. The result contains a description for reports.
 
+mod added;
 pub mod allocations;
 mod any_certificate;
 pub mod canaries;
@@ -32,9 +33,12 @@ use crate::grammar::Word;
 use crate::own_job::{Endpoint, Expected, OwnService};
 use crate::plural::counted;
 use crate::poll::Look;
+use crate::scenario::ClusterNeed;
 use crate::spec::Role;
+use crate::step::{Scene, fresh};
 use crate::target::Capability;
 
+pub(crate) use self::added::{ADDED_PROBES, AnyProbe, Probe};
 pub use self::request::Request;
 
 /// Generates the list of probes from a table with their data, their syntax in scripts, their implementation
@@ -44,7 +48,7 @@ macro_rules! probes {
         $(#[$doc:meta])* $name:ident $({ $($(#[$of:meta])* $field:ident: $kind:ty,)+ })?
         $(by $module:ident)? $(as $word:path)?, $(job: $job:ident,)? looks: $look:expr, says: $says:expr;
     )+) => {
-        /// The syntax of all probes.
+        /// The syntax of the probes that are a [`Condition`].
         pub const PROBES: &[Word<Condition>] = &[$($($module::WORD,)? $($word,)?)+];
 
         /// A condition that can be true or false.
@@ -83,6 +87,7 @@ macro_rules! probes {
     };
 }
 
+// This table is released. New probes go into `added.rs`.
 probes! {
     (agents, f)
 
@@ -329,11 +334,38 @@ probes! {
     says: write!(f, "`{}` answering `{request}`", endpoint.service.name);
 }
 
-impl Condition {
-    pub(crate) fn needs(&self) -> Option<Capability> {
-        matches!(self, Self::ConsulLeader | Self::ConsulServices { .. })
-            .then_some(Capability::Consul)
+#[async_trait::async_trait]
+impl Probe for Condition {
+    async fn look(&self, scene: &Scene<'_>, agents: &Directory) -> Look<String> {
+        fresh::look(scene, self, agents).await
     }
+
+    fn jobs(&self) -> Vec<&str> {
+        match self {
+            // The services of the built-in jobs are named after them.
+            Self::Registered { service, .. } => vec![service],
+            Self::Answers { endpoint, .. } => vec![&endpoint.service.job],
+            _ => Vec::from_iter(self.job()),
+        }
+    }
+
+    fn needs(&self) -> Vec<ClusterNeed> {
+        match self {
+            Self::ConsulLeader | Self::ConsulServices { .. } => vec![Capability::Consul.into()],
+            _ => Vec::new(),
+        }
+    }
+
+    fn released(&self) -> Option<&Condition> {
+        Some(self)
+    }
+}
+
+/// Returns the name, the description and the arguments of each probe.
+#[doc(hidden)]
+pub fn probe_words() -> impl Iterator<Item = Word<()>> + Clone {
+    let added = ADDED_PROBES.iter().map(Word::syntax);
+    PROBES.iter().map(Word::syntax).chain(added)
 }
 
 /// Returns the wanted number; default: the number of agents with this role. `agents` contains only those

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use crate::fault::Fault;
+use crate::fault::AnyFault;
 use crate::pick::Pick;
 use crate::spec::AgentName;
-use crate::step::journal::{Change, Journal};
+use crate::step::journal::{Journal, RunChange};
 use crate::step::{Ledger, Scene, StepError, inject_and_check};
 use crate::target::Target;
 use crate::timeline::Recorder;
@@ -16,7 +16,7 @@ use crate::timeline::Recorder;
 /// If no agent can be chosen, or the fault has no effect. What was changed until then is in the journal.
 pub async fn inject_and_keep(
     target: &dyn Target,
-    fault: Fault,
+    fault: AnyFault,
     on: &Pick,
 ) -> Result<Vec<AgentName>, StepError> {
     let journal = target
@@ -24,9 +24,9 @@ pub async fn inject_and_keep(
         .map(|path| Journal::open(&path))
         .transpose()?;
     let ledger = Ledger::default();
-    for entry in journal.iter().flat_map(Journal::not_undone).rev() {
-        if let Change::Inject { fault, agent } = entry.change {
-            ledger.enter(fault, &agent);
+    for entry in journal.iter().flat_map(Journal::remaining).rev() {
+        if let RunChange::Inject { fault, agent } = entry.change {
+            ledger.add(fault, &agent);
         }
     }
     let mut scene = Scene::new(target, Recorder::new(None), ledger, rand::random());

@@ -47,6 +47,7 @@ use crate::target::Target;
 use crate::timeline::{Kind, Listener, Recorder, millis};
 use crate::workload::StopReason;
 
+pub use crate::former_types::{Undone, undo_remaining_changes};
 pub use folder::{Folder, FolderError, PAGE, write_whole};
 #[doc(hidden)]
 pub use inject::inject_and_keep;
@@ -59,7 +60,9 @@ pub use recording::RunRecording;
 pub use rehearse_nomad::interrupt::{Interrupt, Interrupter};
 #[doc(hidden)]
 pub use request::{AgentFiles, RunRequest, TestInputs};
-pub use undo::{UndoScope, Undone, undo_remaining_changes};
+pub use undo::UndoScope;
+#[doc(hidden)]
+pub use undo::{UndoOutcome, undo_leftovers};
 
 use configuration::ConfigurationReader;
 use machine::LoadMeter;
@@ -401,9 +404,9 @@ async fn run_steps<'t>(
             .until
             .is_some_and(|until| scene.recorder.elapsed() >= until)
             && had_fault
-            && scene.ledger.entries().is_empty()
-            && matches!(step.plain(), Step::Inject { .. });
-        had_fault |= matches!(step.plain(), Step::Inject { .. });
+            && scene.ledger.active().is_empty()
+            && step.injected().is_some();
+        had_fault |= step.injected().is_some();
         if time_is_over && index < last_stop {
             report.steps_left_out += 1;
             continue;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::journal::{self, JournalError};
 use crate::spec::AgentName;
-use crate::step::journal::{Change, Entry, Journal};
+use crate::step::journal::{Change, Journal, RunChange, RunEntry};
 use crate::step::{Ledger, Left, Scene, heal_all};
 use crate::target::Target;
 use crate::timeline::Recorder;
@@ -22,12 +22,12 @@ pub enum UndoScope<'a> {
 }
 
 impl UndoScope<'_> {
-    fn includes(self, change: &Change) -> bool {
+    fn includes(self, change: &RunChange) -> bool {
         match (self, change) {
             (Self::All, _) => true,
             // Changes that were made through Nomad's API need a leader.
-            (Self::ToStart(agents), Change::Inject { fault, agent }) => {
-                fault.needs().is_some() && agents.contains(agent)
+            (Self::ToStart(agents), RunChange::Inject { fault, agent }) => {
+                !fault.needs().is_empty() && agents.contains(agent)
             }
             (Self::ToStart(_), _) => false,
         }
@@ -35,12 +35,12 @@ impl UndoScope<'_> {
 }
 
 /// The result.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Undone {
+#[derive(Clone, Debug, Default)]
+pub struct UndoOutcome {
     /// The changes that were undone.
-    pub undone: Vec<Change>,
+    pub undone: Vec<RunChange>,
     /// The changes that could not be undone.
-    pub left: Vec<Change>,
+    pub left: Vec<RunChange>,
     /// The reasons.
     pub notes: Vec<String>,
 }
@@ -49,21 +49,21 @@ pub struct Undone {
 ///
 /// # Errors
 /// [`JournalError`]; it is `Busy` while a run is in progress. Nothing is changed then.
-pub async fn undo_remaining_changes(
+pub async fn undo_leftovers(
     target: &dyn Target,
     extent: UndoScope<'_>,
-) -> Result<Undone, JournalError> {
+) -> Result<UndoOutcome, JournalError> {
     let Some(path) = target.journal() else {
-        return Ok(Undone::default());
+        return Ok(UndoOutcome::default());
     };
-    if journal::look::<Entry>(&path)?.is_empty() {
-        return Ok(Undone::default());
+    if journal::look::<RunEntry>(&path)?.is_empty() {
+        return Ok(UndoOutcome::default());
     }
     let journal = Arc::new(Journal::open(&path)?);
-    let mut wanted = journal.not_undone();
+    let mut wanted = journal.remaining();
     wanted.retain(|entry| extent.includes(&entry.change));
     if wanted.is_empty() {
-        return Ok(Undone::default());
+        return Ok(UndoOutcome::default());
     }
     let ledger = Ledger::default();
     let scene = Scene::new(target, Recorder::new(None), ledger, 0).journaled(Some(journal.clone()));
@@ -78,10 +78,10 @@ pub async fn undo_remaining_changes(
         }
         journal.end(false);
     }
-    let still = journal.not_undone();
+    let still = journal.remaining();
     let (mut left, mut undone) = (Vec::new(), Vec::new());
     for entry in wanted {
-        if matches!(entry.change, Change::Begin { .. }) {
+        if matches!(entry.change, RunChange::Other(Change::Begin { .. })) {
             continue;
         }
         if still.iter().any(|other| other.number == entry.number) {
@@ -90,7 +90,7 @@ pub async fn undo_remaining_changes(
             undone.push(entry.change);
         }
     }
-    Ok(Undone {
+    Ok(UndoOutcome {
         undone,
         left,
         notes,
@@ -98,11 +98,13 @@ pub async fn undo_remaining_changes(
 }
 
 /// Adds a change to the scene, as if its own steps had made it.
-fn add_to_scene(scene: &Scene<'_>, change: &Change) {
+fn add_to_scene(scene: &Scene<'_>, change: &RunChange) {
     match change.clone() {
-        Change::Begin { .. } => {}
-        Change::Inject { fault, agent } => scene.ledger.enter(fault, &agent),
-        Change::Submit { id, region, before } => scene.adopt_job(Left { id, region, before }),
+        RunChange::Inject { fault, agent } => scene.ledger.add(fault, &agent),
+        RunChange::Other(Change::Submit { id, region, before }) => {
+            scene.adopt_job(Left { id, region, before })
+        }
+        RunChange::Other(_) => {}
     }
 }
 
@@ -114,7 +116,7 @@ mod tests {
     use crate::fake::{Defects, FakeTarget};
     use crate::fault::Fault;
     use crate::pick::Pick;
-    use crate::runner::{Options, run};
+    use crate::runner::{Options, Undone, run, undo_remaining_changes};
     use crate::scenario::Scenario;
     use crate::spec::Role;
     use crate::step::Step;

@@ -221,6 +221,12 @@ pub(super) fn first_not_simulated(steps: &[Step]) -> Option<(&str, String)> {
     })
 }
 
+/// Returns the ID of the job in a text.
+pub(crate) fn job_id(hcl: &str) -> Option<String> {
+    let body = hcl_text::parse_job(hcl).ok()?;
+    body.get_blocks("job").find_map(first_label)
+}
+
 fn root_is(traversal: &Traversal, word: &str) -> bool {
     matches!(&traversal.expr, Expression::Variable(root) if root.as_str() == word)
 }

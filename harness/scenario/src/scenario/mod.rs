@@ -11,6 +11,7 @@ mod format;
 mod incident;
 mod job_file;
 mod library;
+mod need;
 mod problem;
 mod reader;
 mod reference;
@@ -24,16 +25,19 @@ use semver::{Version, VersionReq};
 use serde::{Deserialize, Serialize};
 
 use crate::spec::{DataSize, Role};
-use crate::step::{ExactCluster, Step};
+use crate::step::{ExactCluster, Step, all_steps};
 use crate::target::{Capability, Target};
 use crate::time_scale::TimeScale;
 
 pub use duration::{parse as duration, parse_or_seconds as duration_or_seconds};
 pub use format::format;
 pub use incident::{Incident, OUTAGES};
+pub(crate) use job_file::job_id;
 #[doc(hidden)]
 pub use library::{APP, APP_SCENARIOS, JOB_START, is_built_in_job};
 pub use library::{LibraryError, Script, built_in, built_in_scripts, chosen, job_names, scripts};
+#[doc(hidden)]
+pub use need::ClusterNeed;
 pub use problem::{Problem, ScriptError};
 pub use reference::reference;
 pub use script::read;
@@ -123,6 +127,18 @@ impl Scenario {
         of_steps.chain(own).chain(further).collect()
     }
 
+    /// Like [`Scenario::needs`], with what [`Capability`] has no variant for.
+    #[doc(hidden)]
+    pub fn all_needs(&self) -> Vec<ClusterNeed> {
+        let mut all: Vec<ClusterNeed> = self.needs().into_iter().map(ClusterNeed::from).collect();
+        for need in self.steps.iter().flat_map(Step::all_needs) {
+            if all.iter().all(|other| other.word() != need.word()) {
+                all.push(need);
+            }
+        }
+        all
+    }
+
     /// Returns what its step `cluster` asks for.
     #[must_use]
     pub fn exact_cluster(&self) -> ExactCluster {
@@ -167,15 +183,7 @@ impl Scenario {
     #[doc(hidden)]
     #[must_use]
     pub fn all_steps(&self) -> Vec<&Step> {
-        fn collect<'s>(steps: &'s [Step], all: &mut Vec<&'s Step>) {
-            for step in steps.iter().map(Step::plain) {
-                all.push(step);
-                collect(step.inner(), all);
-            }
-        }
-        let mut all = Vec::new();
-        collect(&self.steps, &mut all);
-        all
+        all_steps(&self.steps).collect()
     }
 
     /// Returns the size of the agents' data if the user does not choose one. Scenarios that fill it need a
@@ -200,8 +208,8 @@ impl Scenario {
     /// Returns why the scenario cannot run on a target; `None` if it can.
     #[must_use]
     pub fn missing_on(&self, target: &dyn Target) -> Option<String> {
-        let needs = self.needs();
-        let absent: Vec<_> = needs.difference(target.capabilities()).collect();
+        let mut absent = self.all_needs();
+        absent.retain(|need| !need.is_met_by(target));
         if !absent.is_empty() {
             let words: Vec<_> = absent
                 .iter()

@@ -13,7 +13,7 @@ use rehearse_hcl::source::{Origin, Source};
 use super::Variable;
 use super::job_file::JobFacts;
 use super::problem::Problem;
-use crate::fault::Fault;
+use crate::fault::AnyFault;
 
 /// A position in the text.
 pub(super) type Span = Option<Range<usize>>;
@@ -46,9 +46,9 @@ pub(super) struct Reader<'a> {
     /// The running workloads, and the measurements that they provide when they are stopped.
     pub(super) running: Vec<Started>,
     /// The faults injected so far.
-    pub(super) injected: Vec<Fault>,
+    pub(super) injected: Vec<AnyFault>,
     /// A fault that all servers currently have, and that prevents them from answering.
-    pub(super) silenced_by: Option<Fault>,
+    pub(super) silenced_by: Option<AnyFault>,
     /// The names of the values that were saved so far, and whether the current step may use them.
     pub(super) saved: (BTreeSet<String>, bool),
     /// Whether there was a step so far.

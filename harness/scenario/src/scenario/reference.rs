@@ -1,9 +1,9 @@
 //! Generates `docs/scenario-reference.md` from the tables of the language.
 
-use crate::fault::ALL_FAULTS;
+use crate::fault::AnyFault;
 use crate::grammar::{Arg, Need, Word};
 use crate::pick::PICKS;
-use crate::probe::PROBES;
+use crate::probe::probe_words;
 use crate::step::{Choice, FORMS, Form, Label};
 use crate::target::Capability;
 use crate::workload::WORKLOADS;
@@ -67,8 +67,8 @@ fn heading(form: &Form) -> String {
 
 fn write_probes(text: &mut String) {
     text.push_str("## Probes\n\nWhat `expect` can check.\n\n");
-    for word in PROBES {
-        write_word(text, word);
+    for word in probe_words() {
+        write_word(text, &word);
         write_arguments(text, word.args);
     }
 }
@@ -76,15 +76,16 @@ fn write_probes(text: &mut String) {
 fn write_faults(text: &mut String) {
     text.push_str("## Faults\n\nWhat `inject` can do, and `heal` undoes. A cluster or machine without the capability skips the scenario.\n\n");
     text.push_str("| Fault | What it does | Capability |\n|---|---|---|\n");
-    for &fault in ALL_FAULTS {
+    for fault in AnyFault::all() {
         let needs = fault
             .needs()
-            .map(|capability| format!("`{}`", capability.word()));
+            .iter()
+            .map(|need| format!("`{}`", need.word()));
         text.push_str(&format!(
             "| `{}` | {} | {} |\n",
             fault.name(),
-            cell(fault.about()),
-            needs.unwrap_or_default()
+            cell(fault.0.about),
+            Vec::from_iter(needs).join(", ")
         ));
     }
     text.push('\n');

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use super::*;
-use crate::fault::{ALL_FAULTS, Fault};
+use crate::fault::{AnyFault, Fault};
 use crate::grammar::{Arg, Type};
 use crate::pick::PICKS;
-use crate::probe::PROBES;
+use crate::probe::probe_words;
 use crate::step::FORMS;
 use crate::workload::WORKLOADS;
 
@@ -152,15 +152,26 @@ fn every_word_is_documented_and_every_example_is_valid() {
         };
         let scenario = read.unwrap_or_else(|error| panic!("{}: {error}", form.name));
         assert!(scenario.steps.len() >= 2);
+        if form
+            .args
+            .iter()
+            .any(|arg| matches!(arg.of, Type::Job | Type::JobFile))
+        {
+            assert_eq!(
+                scenario.steps[1].jobs(),
+                ["whoami"],
+                "`{}`: check `jobs:` in `steps!`",
+                form.name
+            );
+        }
         let formatted = format("x", form.example).expect("it is HCL");
         assert_eq!(formatted.trim_end(), form.example, "{}", form.name);
     }
-    let names = PROBES
-        .iter()
+    let names = probe_words()
         .map(|word| word.name)
         .chain(WORKLOADS.iter().map(|word| word.name))
         .chain(PICKS.iter().map(|word| word.name))
-        .chain(ALL_FAULTS.iter().map(|fault| fault.name()));
+        .chain(AnyFault::all().map(AnyFault::name));
     for name in names {
         assert!(reference.contains(&format!("`{name}")), "{name}");
     }
@@ -177,6 +188,7 @@ fn sample_arguments(args: &[Arg]) -> String {
             Type::Text => "\"a\"".to_owned(),
             Type::Texts => "{ a = \"b\" }".to_owned(),
             Type::Job => "\"whoami\"".to_owned(),
+            Type::Agents => "leader".to_owned(),
             Type::Port => "\"http\"".to_owned(),
             Type::Choice(words) => format!("\"{}\"", words[0]),
             other => panic!("add a sample value for {other:?}"),
@@ -188,18 +200,15 @@ fn sample_arguments(args: &[Arg]) -> String {
 
 #[test]
 fn every_probe_workload_fault_and_pick_can_be_parsed() {
-    for word in PROBES {
+    for word in probe_words() {
         let args = sample_arguments(word.args);
         let steps = format!("expect \"{}\" {{\n{args}within = \"1s\"\n}}", word.name);
         let scenario = with_steps(&steps).unwrap_or_else(|error| panic!("{}: {error}", word.name));
-        let Some(Step::Expect { that, .. }) = scenario.steps.last() else {
-            panic!("{}: {:?}", word.name, scenario.steps);
-        };
         let has_job = word.args.iter().any(|arg| arg.of == Type::Job);
         assert_eq!(
-            that.job().is_some(),
+            scenario.steps[1].jobs() == ["whoami"],
             has_job,
-            "`{}`: check `job:` in the table `probes!`",
+            "`{}`: check its `jobs`",
             word.name
         );
     }
@@ -208,11 +217,11 @@ fn every_probe_workload_fault_and_pick_can_be_parsed() {
         let steps = format!("start \"{}\" {{\n{args}}}\nstop {{}}", word.name);
         with_steps(&steps).unwrap_or_else(|error| panic!("{}: {error}", word.name));
     }
-    for &fault in ALL_FAULTS {
-        let on = match fault {
-            Fault::WrongGossipKey => "any(server)",
-            Fault::RestartEngine => "everyone",
-            Fault::Seal => "vault",
+    for fault in AnyFault::all() {
+        let on = match fault.released() {
+            Some(Fault::WrongGossipKey) => "any(server)",
+            Some(Fault::RestartEngine) => "everyone",
+            Some(Fault::Seal) => "vault",
             _ => "any(client)",
         };
         let steps = format!("inject \"{fault}\" {{\non = {on}\n}}\nheal \"{fault}\" {{}}");
@@ -540,7 +549,8 @@ fn the_reference_in_the_docs_is_up_to_date() {
         .split_once(BEGIN)
         .expect("it marks the reference's begin");
     let (shown, tail) = rest.split_once(END).expect("it marks the reference's end");
-    let wanted = reference();
+    let of_tests = regex::Regex::new(r"### `test_log`[^#]*|\| `test-crash`.*\n").unwrap();
+    let wanted = of_tests.replace_all(&reference(), "").into_owned();
     if std::env::var_os("REHEARSE_UPDATE_DOCS").is_some() {
         let whole = format!("{head}{BEGIN}{wanted}{END}{tail}");
         std::fs::write(&path, whole).expect("it can be written");
@@ -598,4 +608,19 @@ fn a_check_without_a_server_to_ask_is_reported() {
         assert_eq!(is_reported, expected, "{steps}: {found:?}");
         assert_eq!(found.len(), usize::from(expected), "{steps}: {found:?}");
     }
+}
+
+#[test]
+fn a_key_with_dots_is_told_to_get_quotes() {
+    for key in ["server.x", "client.meta.rack", "Servers[0].Voter"] {
+        let problems = problems_of(&format!(
+            "configure {{\non = leader\nset = {{\n# why\n{key} = \"1\"\n}}\n}}"
+        ));
+        assert_eq!(
+            problems,
+            [format!("10:1: the key `{key}` needs quotes: `\"{key}\"`")]
+        );
+    }
+    let problems = problems_of("configure {\non = leader\nset = { var.x = \"1\" }\n}");
+    assert_starts(&problems, &["8:9: unknown variable `x`"]);
 }

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use hcl_edit::Span as _;
 use hcl_edit::expr::{Expression, Object, ObjectKey, Traversal, TraversalOperator};
 use rehearse_hcl::eval::{EvalError, Names, Scope, eval, fault};
 use rehearse_hcl::language::SCENARIOS;
@@ -75,6 +76,21 @@ impl Reader<'_> {
     fn evaluate_key(&mut self, key: &ObjectKey) -> Option<String> {
         match key {
             ObjectKey::Ident(word) => Some(word.as_str().to_owned()),
+            ObjectKey::Expression(expr @ Expression::Traversal(path))
+                if path
+                    .expr
+                    .as_variable()
+                    .is_some_and(|root| !["var", "saved"].contains(&root.as_str())) =>
+            {
+                let key =
+                    Expression::from(Traversal::new(path.expr.clone(), path.operators.clone()))
+                        .to_string();
+                self.add_problem(
+                    expr.span(),
+                    format!("the key `{key}` needs quotes: `{key:?}`"),
+                );
+                None
+            }
             ObjectKey::Expression(expr) => match self.evaluate(expr)? {
                 Json::String(text) => Some(text),
                 other => Some(other.to_string()),

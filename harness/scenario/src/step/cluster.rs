@@ -31,7 +31,7 @@ pub(super) const FORM: Form = Form {
             servers: statement.args.opt_size("servers"),
             clients: statement.args.opt_size("clients"),
             set: statement.args.opt_texts("set").unwrap_or_default(),
-            change: None,
+            carried: None,
         })
     },
 };
@@ -49,7 +49,7 @@ pub(super) const ADD_CLIENT: Form = Form {
 };
 
 /// The cluster that a scenario must run on.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ExactCluster {
     /// The number of servers in each region.
@@ -58,10 +58,13 @@ pub struct ExactCluster {
     pub clients: Option<usize>,
     /// Settings of the agents.
     pub set: BTreeMap<String, String>,
-    /// The step `configure`, which changes the cluster instead. [`Step`] cannot get a variant for it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) change: Option<Box<super::configure::Reconfiguration>>,
+    /// The step that runs instead; see `carrier.rs`.
+    #[serde(rename = "change", default, skip_serializing_if = "Option::is_none")]
+    pub(super) carried: Option<Box<super::AddedStep>>,
 }
+
+// Neither a script nor JSON can give a carried step a NaN.
+impl Eq for ExactCluster {}
 
 impl ExactCluster {
     /// Returns the first thing that a target does not have.

@@ -7,8 +7,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Choice, ExactCluster, Form, Label, Scene, Step, StepError, StepOptions, authority, restart,
-    rotate,
+    AddedStep, Choice, Form, Label, Scene, Step, StepError, StepOptions, authority, restart, rotate,
 };
 use crate::agent_config::parse_agent_self;
 use crate::finding;
@@ -17,18 +16,11 @@ use crate::nomad::{Api, ApiError};
 use crate::pick::Pick;
 use crate::poll::{Look, eventually};
 use crate::spec::AgentName;
-use crate::target::{Capability, CertificateKind, Signer};
+use crate::target::{CertificateKind, Signer};
 
 const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
 const RELOADS_WITHIN: Duration = Duration::from_secs(15);
 const INTERVAL: Duration = Duration::from_millis(200);
-
-pub(super) const NEEDS: [Capability; 4] = [
-    Capability::RealNomad,
-    Capability::Reconfigure,
-    Capability::StopStart,
-    Capability::KeepTasks,
-];
 
 pub(super) const FORM: Form = Form {
     name: "configure",
@@ -77,10 +69,7 @@ pub(super) const FORM: Form = Form {
             }),
             new_certificate: args.opt_flag("new_certificate").unwrap_or(false),
         };
-        Step::Cluster(ExactCluster {
-            change: Some(Box::new(change)),
-            ..ExactCluster::default()
-        })
+        Step::carrying(AddedStep::Configure(change))
     },
 };
 
@@ -139,7 +128,7 @@ impl Step {
     #[doc(hidden)]
     #[must_use]
     pub fn configures(&self) -> bool {
-        matches!(self, Self::Cluster(wanted) if wanted.change.is_some())
+        matches!(self.carried(), Some(AddedStep::Configure(_)))
             || self.inner().iter().any(Self::configures)
     }
 }

@@ -97,11 +97,11 @@ pub(super) async fn run(
     let picked = scene.pick(on).await?;
     for agent in &picked {
         scene
-            .record_fault(Fault::Drain, agent, Fault::Drain.name())
+            .record_fault(Fault::Drain.into(), agent, Fault::Drain.name())
             .await?;
     }
     let drained = join_all(picked.iter().map(|agent| async move {
-        let unchecked = Unchecked::before(scene, Fault::Drain, agent).await;
+        let unchecked = Unchecked::before(scene, Fault::Drain.into(), agent).await;
         fault::drain(scene.target, agent, spec).await?;
         let recorder = &scene.recorder;
         recorder.record(Kind::Injected, Some(agent), Fault::Drain.name());

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use super::{Injection, Scene, StepError};
-use crate::fault::Fault;
+use super::{ActiveFault, Scene, StepError};
+use crate::fault::{AnyFault, Fault};
 use crate::poll::{Look, eventually};
 use crate::spec::AgentName;
 
@@ -14,14 +14,18 @@ const LOOK_AGAIN: Duration = Duration::from_millis(200);
 /// A fault whose effect was not looked for yet.
 #[derive(Clone, Debug)]
 pub(super) struct Unchecked {
-    pub injection: Injection,
-    /// [`Fault::changed_state`] from before the injection.
+    pub injection: ActiveFault,
+    /// [`AnyFault::changed_state`] from before the injection.
     before: Option<String>,
 }
 
 impl Unchecked {
     /// Records the state before a fault is injected. Returns `None` if the injection itself checks the effect.
-    pub(super) async fn before(scene: &Scene<'_>, fault: Fault, agent: &AgentName) -> Option<Self> {
+    pub(super) async fn before(
+        scene: &Scene<'_>,
+        fault: AnyFault,
+        agent: &AgentName,
+    ) -> Option<Self> {
         if let Some(packets) = fault.dropped_packets(scene.target, agent).await {
             scene.ledger.set_dropped_packets(agent, packets);
             // The tool that counts packets also blocks them, and fails unless the kernel then drops them.
@@ -29,7 +33,7 @@ impl Unchecked {
         }
         let before = fault.changed_state(scene.target, agent).await;
         let agent = agent.clone();
-        let injection = Injection { fault, agent };
+        let injection = ActiveFault { fault, agent };
         Some(Self { injection, before })
     }
 
@@ -45,7 +49,7 @@ impl Unchecked {
     }
 
     async fn check(&self, scene: &Scene<'_>) -> Result<(), String> {
-        let Injection { fault, agent } = &self.injection;
+        let ActiveFault { fault, agent } = &self.injection;
         let look = || async {
             if fault
                 .has_effect(scene.target, agent, self.before.as_deref())
@@ -62,8 +66,8 @@ impl Unchecked {
         }
         let within = scene.request.test.effect_within.unwrap_or(SHOWS_WITHIN);
         let seen = eventually(scene.allowed(within), LOOK_AGAIN, "an effect", look).await;
-        seen.map_err(|_| match fault {
-            Fault::Ec2Away => {
+        seen.map_err(|_| match fault.released() {
+            Some(Fault::Ec2Away) => {
                 format!("`{agent}` never asked the simulated EC2 API, so `{fault}` had no effect")
             }
             _ => format!("`{fault}` had no effect on `{agent}` that could be seen"),

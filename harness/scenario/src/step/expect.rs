@@ -3,14 +3,16 @@
 
 use std::time::{Duration, Instant};
 
-use super::{Choice, Form, Label, Scene, Statement, Step, StepError, fresh};
+use serde::{Deserialize, Serialize};
+
+use super::{AddedStep, Choice, Form, Label, Scene, Statement, Step, StepError, fresh};
 use crate::directory::Directory;
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
 use crate::measure::Measure;
 use crate::nomad::types::AllocStub;
 use crate::poll;
-use crate::probe::Condition;
+use crate::probe::{Condition, Probe};
 use crate::timeline::millis;
 
 /// How often to check. Most conditions take a second or more, and each check needs some API calls.
@@ -59,34 +61,68 @@ pub(super) const FORM: Form = Form {
     build,
 };
 
+/// When a probe must be true.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum When {
+    Within,
+    Throughout,
+    Never,
+}
+
+impl When {
+    pub(super) fn describe(self, that: &dyn Probe, time: Duration) -> String {
+        let seconds = super::seconds::rounded(time);
+        match self {
+            Self::Within => format!("expect {that} within {seconds} s"),
+            Self::Throughout => format!("expect {that} for {seconds} s"),
+            Self::Never => format!("expect never {that} for {seconds} s"),
+        }
+    }
+}
+
 fn build(statement: Statement) -> Step {
     let (that, args) = (statement.probe(), &statement.args);
-    if let Some(within) = args.opt_duration("within") {
-        return Step::Expect {
+    let measured_as = args.opt_text("measured_as");
+    let (when, time) = match (args.opt_duration("within"), args.opt_duration("never")) {
+        (Some(time), _) => (When::Within, time),
+        (_, Some(time)) => (When::Never, time),
+        _ => (When::Throughout, args.duration("throughout")),
+    };
+    match (that.get().released().cloned(), when) {
+        (Some(that), When::Within) => Step::Expect {
             that,
-            within,
-            measured_as: args.opt_text("measured_as"),
-        };
-    }
-    if let Some(lasting) = args.opt_duration("never") {
-        return Step::Never { that, lasting };
-    }
-    Step::Hold {
-        that: Some(that),
-        lasting: args.duration("throughout"),
+            within: time,
+            measured_as,
+        },
+        (Some(that), When::Never) => Step::Never {
+            that,
+            lasting: time,
+        },
+        (Some(that), When::Throughout) => Step::Hold {
+            that: Some(that),
+            lasting: time,
+        },
+        (None, _) => Step::carrying(AddedStep::Expect {
+            that,
+            when,
+            time,
+            measured_as,
+        }),
     }
 }
 
 pub(super) async fn run(
     scene: &Scene<'_>,
-    that: &Condition,
+    that: &dyn Probe,
     within: Duration,
     measured_as: Option<&str>,
 ) -> Result<String, StepError> {
     let what = that.to_string();
     let agents = scene.agents_to_ask(&what)?;
     let start = Instant::now();
-    let wait = poll::eventually(within, interval(that), &what, || {
+    let interval = that.released().map_or(INTERVAL, interval);
+    let wait = poll::eventually(within, interval, &what, || {
         fresh::look_when_settled(scene, that, &agents)
     });
     let seen = match wait.await {
@@ -117,10 +153,10 @@ fn interval(that: &Condition) -> Duration {
 /// machine does not explain such a task, or a job that cannot be read.
 pub(super) async fn with_causes_in_job(
     error: StepError,
-    that: &Condition,
+    that: &dyn Probe,
     agents: &Directory,
 ) -> StepError {
-    let (StepError::Failed { why, timed }, Some(job)) = (&error, that.job()) else {
+    let (StepError::Failed { why, timed }, Some(job)) = (&error, that.jobs().pop()) else {
         return error;
     };
     let (mut why, mut timed) = (why.clone(), *timed);

@@ -1,9 +1,9 @@
 //! The syntax of a step in a script: a block with the name of the step, a label for some steps, and the
 //! arguments of the step and its label.
 
-use crate::fault::Fault;
+use crate::fault::{AnyFault, Fault};
 use crate::grammar::{Arg, Args};
-use crate::probe::Condition;
+use crate::probe::{ADDED_PROBES, AnyProbe, Condition};
 use crate::workload::Workload;
 
 use super::Step;
@@ -94,9 +94,26 @@ macro_rules! objects {
 }
 
 impl Statement {
+    /// The key of the label in `args`. [`Object`] cannot hold an added fault or probe.
+    pub(crate) const LABEL: &str = "(label)";
+
+    pub(crate) fn fault(&self) -> AnyFault {
+        if let Some(Object::Fault(fault)) = self.object {
+            return fault.into();
+        }
+        AnyFault::named(&self.args.text(Self::LABEL)).expect("the reader has found it")
+    }
+
+    pub(super) fn probe(&self) -> AnyProbe {
+        if let Some(Object::Probe(condition)) = &self.object {
+            return AnyProbe::Released(condition.clone());
+        }
+        let label = self.args.text(Self::LABEL);
+        let word = ADDED_PROBES.iter().find(|word| word.name == label);
+        (word.expect("the reader has found it").build)(&self.args)
+    }
+
     objects! {
-        probe, Probe, Condition;
-        fault, Fault, Fault;
         workload, Workload, Workload;
         measure, Measure, String;
         region, Region, String;

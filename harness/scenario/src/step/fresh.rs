@@ -13,7 +13,7 @@ use super::heartbeats::{self, LONGEST};
 use super::{Scene, StepError};
 use crate::directory::{Directory, Entry};
 use crate::poll::{self, Look};
-use crate::probe::{Condition, nodes};
+use crate::probe::{Condition, Probe, nodes};
 
 const INTERVAL: Duration = Duration::from_millis(100);
 
@@ -21,7 +21,7 @@ const INTERVAL: Duration = Duration::from_millis(100);
 const CHANGES_OF_JOBS: [&str; 3] = ["job-register", "job-scaling", "job-deregister"];
 
 /// Checks a condition once. Allocations whose tasks have ended with their client do not count as running.
-pub(super) async fn look(scene: &Scene<'_>, that: &Condition, agents: &Directory) -> Look<String> {
+pub(crate) async fn look(scene: &Scene<'_>, that: &Condition, agents: &Directory) -> Look<String> {
     if let Condition::Deployment { job, status } = that {
         return super::submitted::look(scene, agents, job, status).await;
     }
@@ -40,9 +40,12 @@ pub(super) async fn look(scene: &Scene<'_>, that: &Condition, agents: &Directory
 /// Like [`look`], but the condition is not true before the cluster has taken in what earlier steps did.
 pub(super) async fn look_when_settled(
     scene: &Scene<'_>,
-    that: &Condition,
+    that: &dyn Probe,
     agents: &Directory,
 ) -> Look<String> {
+    let Some(that) = that.released() else {
+        return that.look(scene, agents).await;
+    };
     // This comes first, so that the check sees its consequences.
     let unsettled = match that {
         Condition::Allocations { job, .. } | Condition::Completed { job, .. } => {
@@ -101,7 +104,7 @@ async fn unregistered_client(scene: &Scene<'_>, agents: &Directory) -> Option<St
 /// last disturbed. Until `deadline`, the condition may also become false and true again.
 pub(super) async fn confirm(
     scene: &Scene<'_>,
-    that: &Condition,
+    that: &dyn Probe,
     agents: &Directory,
     deadline: Instant,
 ) -> Result<(), StepError> {
@@ -113,7 +116,7 @@ pub(super) async fn confirm(
     let is_needed = agents
         .clients()
         .any(|client| last_disturbance(scene, client, of_servers).is_some());
-    if !matches!(that, Condition::Nodes { .. }) || !is_needed {
+    if !matches!(that.released(), Some(Condition::Nodes { .. })) || !is_needed {
         return Ok(());
     }
     let longest = scene.allowed(scene.target.engine().time_scale.allowed(LONGEST));
@@ -121,7 +124,7 @@ pub(super) async fn confirm(
     let within = Duration::from_secs(within.as_secs());
     let what = format!("{that}, with a new heartbeat from each");
     poll::eventually(within, INTERVAL, &what, || async {
-        match that.look(agents).await {
+        match that.look(scene, agents).await {
             Look::Done(_) => look_at_heartbeats(scene, agents, of_servers).await,
             Look::NotYet(seen) if Instant::now() > deadline => Look::Never(seen),
             other => other,

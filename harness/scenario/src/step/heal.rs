@@ -1,8 +1,8 @@
 //! Heals faults, the newest first.
 
-use super::{Choice, Form, Injection, Label, Scene, Step, StepError};
+use super::{ActiveFault, Choice, Form, Label, Scene, Step, StepError};
 use crate::causes::with_causes;
-use crate::fault::Fault;
+use crate::fault::AnyFault;
 use crate::grammar::{Arg, Type};
 use crate::pick;
 use crate::spec::Role;
@@ -21,19 +21,16 @@ pub(super) const FORM: Form = Form {
     choice: Choice::Free,
     steps: false,
     example: r#"heal "kill" {}"#,
-    build: |statement| Step::Heal {
-        fault: statement.fault(),
-        of: pick::role(&statement.args, "of"),
-    },
+    build: |statement| Step::heal(statement.fault(), pick::role(&statement.args, "of")),
 };
 
 pub(super) async fn run(
     scene: &Scene<'_>,
-    fault: Fault,
+    fault: AnyFault,
     of: Option<Role>,
 ) -> Result<String, StepError> {
     let mut healed = Vec::new();
-    for injection in scene.ledger.entries().into_iter().rev() {
+    for injection in scene.ledger.active().into_iter().rev() {
         let role = scene.target.agent(&injection.agent).map(|info| info.role);
         if injection.fault == fault && (of.is_none() || role == of) {
             let trace = heal(scene, &injection).await?;
@@ -56,7 +53,7 @@ pub(super) async fn run(
 /// Heals all active faults, the newest first. Returns the errors.
 pub async fn heal_all(scene: &Scene<'_>) -> Vec<String> {
     let mut errors = Vec::new();
-    for injection in scene.ledger.entries().into_iter().rev() {
+    for injection in scene.ledger.active().into_iter().rev() {
         if let Err(error) = heal(scene, &injection).await {
             errors.push(with_causes(&error));
         }
@@ -65,8 +62,8 @@ pub async fn heal_all(scene: &Scene<'_>) -> Vec<String> {
 }
 
 /// Heals a fault. Returns the evidence that it was active until then.
-async fn heal(scene: &Scene<'_>, injection: &Injection) -> Result<Option<String>, ControlError> {
-    let Injection { fault, agent } = injection;
+async fn heal(scene: &Scene<'_>, injection: &ActiveFault) -> Result<Option<String>, ControlError> {
+    let ActiveFault { fault, agent } = injection;
     let recorder = &scene.recorder;
     super::evidence::check_agent(scene, agent).await;
     let before = scene.ledger.dropped_packets(agent);
@@ -75,7 +72,7 @@ async fn heal(scene: &Scene<'_>, injection: &Injection) -> Result<Option<String>
         scene.ledger.disturb(agent);
     }
     recorder.record(Kind::Healing, Some(agent), fault.name());
-    fault.heal(scene.target, agent).await?;
+    (fault.0.heal)(scene.target, agent).await?;
     scene.mark_healed(injection);
     recorder.record(Kind::Healed, Some(agent), fault.name());
     Ok(trace)

@@ -8,7 +8,7 @@ use super::{Choice, Form, Label, Scene, Step, StepError, fresh};
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
 use crate::poll::{self, Look, PollError};
-use crate::probe::Condition;
+use crate::probe::Probe;
 
 /// How often to check the condition.
 const INTERVAL: Duration = Duration::from_millis(100);
@@ -29,19 +29,20 @@ pub(super) const FORM: Form = Form {
     },
 };
 
-pub(super) async fn run(
+pub(super) async fn wait(lasting: Duration) -> Result<String, StepError> {
+    poll::hold(lasting).await;
+    Ok("passed".to_owned())
+}
+
+pub(super) async fn throughout(
     scene: &Scene<'_>,
-    that: Option<&Condition>,
+    that: &dyn Probe,
     lasting: Duration,
 ) -> Result<String, StepError> {
-    let Some(that) = that else {
-        poll::hold(lasting).await;
-        return Ok("passed".to_owned());
-    };
     let what = that.to_string();
     let agents = scene.agents_to_ask(&what)?;
     let looked = poll::throughout(lasting, INTERVAL, &what, || async {
-        match fresh::look(scene, that, &agents).await {
+        match that.look(scene, &agents).await {
             Look::Done(_) => Ok(()),
             Look::NotYet(seen) | Look::Silent(seen) | Look::Never(seen) => Err(seen),
         }
@@ -58,7 +59,7 @@ pub(super) async fn run(
 /// without an answer prove nothing.
 pub(super) async fn never(
     scene: &Scene<'_>,
-    that: &Condition,
+    that: &dyn Probe,
     lasting: Duration,
 ) -> Result<String, StepError> {
     let what = format!("never {that}");
@@ -68,7 +69,7 @@ pub(super) async fn never(
     let start = Instant::now();
     let looked = poll::throughout(lasting, INTERVAL, &what, || async {
         let began = Instant::now();
-        let why = match fresh::look(scene, that, &agents).await {
+        let why = match that.look(scene, &agents).await {
             Look::Done(seen) => return Err(seen),
             Look::NotYet(_) => return Ok(()),
             // This is also the result if the servers refuse to answer.

@@ -4,9 +4,9 @@ use futures::future::join_all;
 
 use super::evidence::{self, Unchecked};
 use super::options::{self, with_options};
-use super::{Choice, Form, Injection, Label, Scene, Step, StepError};
+use super::{ActiveFault, Choice, Form, Label, Scene, Step, StepError};
 use crate::companion::Product;
-use crate::fault::Fault;
+use crate::fault::{AnyFault, Fault};
 use crate::grammar::{Arg, Type};
 use crate::pick::Pick;
 use crate::spec::AgentName;
@@ -35,11 +35,15 @@ pub(super) const FORM: Form = Form {
 }"#,
     build: |statement| {
         let (fault, on) = (statement.fault(), Pick::of(statement.args.word("on")));
-        with_options(Step::Inject { fault, on }, &statement.args)
+        with_options(Step::inject(fault, on), &statement.args)
     },
 };
 
-pub(super) async fn run(scene: &Scene<'_>, fault: Fault, on: &Pick) -> Result<String, StepError> {
+pub(super) async fn run(
+    scene: &Scene<'_>,
+    fault: AnyFault,
+    on: &Pick,
+) -> Result<String, StepError> {
     let picked = scene.pick_for_fault(on).await?;
     inject_into(scene, fault, &picked).await
 }
@@ -47,13 +51,13 @@ pub(super) async fn run(scene: &Scene<'_>, fault: Fault, on: &Pick) -> Result<St
 /// Injects a fault that stays, and checks its effect at once. Returns the agents.
 pub(crate) async fn inject_and_check(
     scene: &Scene<'_>,
-    fault: Fault,
+    fault: AnyFault,
     on: &Pick,
 ) -> Result<Vec<AgentName>, StepError> {
     let picked = scene.pick_for_fault(on).await?;
     if let Some(active) = scene
         .ledger
-        .entries()
+        .active()
         .iter()
         .find(|entry| entry.fault == fault && picked.contains(&entry.agent))
     {
@@ -66,7 +70,7 @@ pub(crate) async fn inject_and_check(
         evidence::check_agent(scene, agent).await;
         if fault == Fault::Restart {
             let agent = agent.clone();
-            scene.mark_healed(&Injection { fault, agent });
+            scene.mark_healed(&ActiveFault { fault, agent });
         }
     }
     match scene.ledger.without_effect() {
@@ -78,7 +82,7 @@ pub(crate) async fn inject_and_check(
 /// Injects a fault into these agents.
 pub(super) async fn inject_into(
     scene: &Scene<'_>,
-    fault: Fault,
+    fault: AnyFault,
     picked: &[AgentName],
 ) -> Result<String, StepError> {
     if let Some(why) = picked
@@ -87,7 +91,7 @@ pub(super) async fn inject_into(
     {
         return Err(StepError::Inconclusive { why });
     }
-    let entries = scene.ledger.entries();
+    let entries = scene.ledger.active();
     let conflicting = entries.iter().find(|entry| {
         fault.is_of_network() && entry.fault.is_of_network() && picked.contains(&entry.agent)
     });
@@ -105,9 +109,9 @@ pub(super) async fn inject_into(
     let (target, recorder) = (scene.target, &scene.recorder);
     let injections = join_all(picked.iter().map(|agent| async move {
         let mut unchecked = Unchecked::before(scene, fault, agent).await;
-        match fault {
-            Fault::Stop => options::stop(scene, agent).await?,
-            Fault::Restart => {
+        match fault.released() {
+            Some(Fault::Stop) => options::stop(scene, agent).await?,
+            Some(Fault::Restart) => {
                 if target.is_live() && target.capabilities().contains(&Capability::KeepTasks) {
                     // EC2 needs minutes to stop and start a machine, and its node would be down by then.
                     target
@@ -122,7 +126,7 @@ pub(super) async fn inject_into(
                 }
                 target.start(agent).await?;
             }
-            _ => fault.inject(target, agent, picked).await?,
+            _ => (fault.0.inject)(target, agent, picked).await?,
         }
         recorder.record(Kind::Injected, Some(agent), fault.name());
         match unchecked {

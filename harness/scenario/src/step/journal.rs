@@ -8,11 +8,13 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{Injection, Left};
-use crate::fault::Fault;
+use super::{ActiveFault, Left};
+use crate::fault::{AnyFault, Fault};
 use crate::journal::{self, JournalError, Numbered};
 use crate::owner::Owner;
 use crate::spec::AgentName;
+
+pub use crate::former_types::{Entry, changes_of_dead_runs};
 
 /// A change that a run made.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,19 +47,29 @@ pub enum Change {
     },
 }
 
-/// A line of the journal.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Entry {
-    /// Its number, starting at 1.
-    pub number: u64,
-    /// When it was written, in UTC.
-    pub at: String,
-    /// The change.
-    #[serde(flatten)]
-    pub change: Change,
+/// Like [`Change`], for any fault.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "did")]
+pub enum RunChange {
+    /// It injected a fault.
+    Inject { fault: AnyFault, agent: AgentName },
+    /// It began, or registered a job.
+    #[serde(untagged)]
+    Other(Change),
 }
 
-impl Numbered for Entry {
+/// A line of the journal, like [`Entry`].
+#[doc(hidden)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct RunEntry {
+    pub number: u64,
+    pub at: String,
+    #[serde(flatten)]
+    pub change: RunChange,
+}
+
+impl Numbered for RunEntry {
     fn number(&self) -> u64 {
         self.number
     }
@@ -73,8 +85,17 @@ impl fmt::Display for Change {
     }
 }
 
-impl Change {
-    fn inject(injection: &Injection) -> Self {
+impl fmt::Display for RunChange {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Inject { fault, agent } => write!(f, "`{fault}` on `{agent}`"),
+            Self::Other(change) => write!(f, "{change}"),
+        }
+    }
+}
+
+impl RunChange {
+    fn inject(injection: &ActiveFault) -> Self {
         Self::Inject {
             fault: injection.fault,
             agent: injection.agent.clone(),
@@ -82,17 +103,17 @@ impl Change {
     }
 
     fn submit(left: &Left) -> Self {
-        Self::Submit {
+        Self::Other(Change::Submit {
             id: left.id.clone(),
             region: left.region.clone(),
             before: left.before.clone(),
-        }
+        })
     }
 }
 
 /// The journal of a run that is in progress, or that is being undone.
 #[derive(Debug)]
-pub struct Journal(Mutex<journal::Journal<Entry>>);
+pub struct Journal(Mutex<journal::Journal<RunEntry>>);
 
 impl Journal {
     /// Opens the journal. It may still contain entries of earlier runs.
@@ -110,56 +131,55 @@ impl Journal {
     pub fn begin(&self, scenario: &str) -> Result<(), JournalError> {
         let owner = Owner::this().to_string();
         let scenario = scenario.to_owned();
-        self.record(Change::Begin { owner, scenario })
+        self.record(RunChange::Other(Change::Begin { owner, scenario }))
     }
 
     /// Returns the changes that are not undone yet, the newest first.
-    #[must_use]
-    pub fn not_undone(&self) -> Vec<Entry> {
+    pub(crate) fn remaining(&self) -> Vec<RunEntry> {
         self.lock().unhealed()
     }
 
-    pub(super) fn record_injection(&self, injection: &Injection) -> Result<(), JournalError> {
-        self.record(Change::inject(injection))
+    pub(super) fn record_injection(&self, injection: &ActiveFault) -> Result<(), JournalError> {
+        self.record(RunChange::inject(injection))
     }
 
     pub(super) fn record_job(&self, left: &Left) -> Result<(), JournalError> {
-        self.record(Change::submit(left))
+        self.record(RunChange::submit(left))
     }
 
     /// Marks a fault as healed.
-    pub(super) fn mark_healed(&self, injection: &Injection) {
-        let change = Change::inject(injection);
+    pub(super) fn mark_healed(&self, injection: &ActiveFault) {
+        let change = RunChange::inject(injection);
         self.mark_undone(|recorded| *recorded == change);
     }
 
     /// Marks a job as removed, or as replaced by the earlier one.
     pub(crate) fn mark_job_removed(&self, left: &Left) {
-        let change = Change::submit(left);
+        let change = RunChange::submit(left);
         self.mark_undone(|recorded| *recorded == change);
     }
 
     /// Marks the run as ended. Changes that could not be undone stay in the journal. Jobs that were kept on
     /// purpose do not.
     pub(crate) fn end(&self, keeps_jobs: bool) {
-        let is_over = |change: &Change| match change {
-            Change::Begin { .. } => true,
-            Change::Submit { .. } => keeps_jobs,
-            Change::Inject { .. } => false,
+        let is_over = |change: &RunChange| match change {
+            RunChange::Other(Change::Begin { .. }) => true,
+            RunChange::Other(Change::Submit { .. }) => keeps_jobs,
+            _ => false,
         };
         while self.mark_undone(is_over) {}
     }
 
-    fn record(&self, change: Change) -> Result<(), JournalError> {
+    fn record(&self, change: RunChange) -> Result<(), JournalError> {
         let at = journal::now();
         self.lock()
-            .about_to(|number| Entry { number, at, change })
+            .about_to(|number| RunEntry { number, at, change })
             .map(drop)
     }
 
     /// Marks the newest matching entry as undone. If that cannot be written, the change is undone twice,
     /// which is harmless.
-    fn mark_undone(&self, matches: impl Fn(&Change) -> bool) -> bool {
+    fn mark_undone(&self, matches: impl Fn(&RunChange) -> bool) -> bool {
         let mut journal = self.lock();
         let found = journal
             .unhealed()
@@ -168,7 +188,7 @@ impl Journal {
         found.is_some_and(|entry| journal.healed(entry.number).is_ok())
     }
 
-    fn lock(&self) -> MutexGuard<'_, journal::Journal<Entry>> {
+    fn lock(&self) -> MutexGuard<'_, journal::Journal<RunEntry>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -177,11 +197,12 @@ impl Journal {
 ///
 /// # Errors
 /// [`JournalError`].
-pub fn changes_of_dead_runs(path: &Path) -> Result<Vec<Entry>, JournalError> {
-    let left: Vec<Entry> = journal::look(path)?;
+#[doc(hidden)]
+pub fn left_by_dead_runs(path: &Path) -> Result<Vec<RunEntry>, JournalError> {
+    let left: Vec<RunEntry> = journal::look(path)?;
     // Only one run at a time can open the journal, so the newest entry shows which process has it open.
     let owner = left.iter().find_map(|entry| match &entry.change {
-        Change::Begin { owner, .. } => owner.parse::<Owner>().ok(),
+        RunChange::Other(Change::Begin { owner, .. }) => owner.parse::<Owner>().ok(),
         _ => None,
     });
     match owner.and_then(|owner| owner.lives()) {

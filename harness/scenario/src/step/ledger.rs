@@ -7,22 +7,20 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
 
 use super::evidence::Unchecked;
-use crate::fault::Fault;
+use crate::fault::{AnyFault, Fault};
 use crate::spec::AgentName;
 
 /// A fault on an agent.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Injection {
-    /// The fault.
-    pub fault: Fault,
-    /// The agent.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct ActiveFault {
+    pub fault: AnyFault,
     pub agent: AgentName,
 }
 
 /// The active faults. All clones share the same list.
 #[derive(Clone, Debug, Default)]
 pub struct Ledger {
-    entries: Arc<Mutex<Vec<Injection>>>,
+    entries: Arc<Mutex<Vec<ActiveFault>>>,
     /// All agents that had a fault at any time. Their networks are checked at the end.
     ever_affected: Arc<Mutex<BTreeSet<AgentName>>>,
     /// For each agent, how many packets were dropped in its network before its last fault.
@@ -36,8 +34,8 @@ pub struct Ledger {
 
 impl Ledger {
     /// Records a fault that is about to be injected.
-    pub fn enter(&self, fault: Fault, agent: &AgentName) {
-        let injection = Injection {
+    pub(crate) fn add(&self, fault: AnyFault, agent: &AgentName) {
+        let injection = ActiveFault {
             fault,
             agent: agent.clone(),
         };
@@ -87,7 +85,7 @@ impl Ledger {
     }
 
     /// Removes the newest entry of a fault that was healed.
-    pub fn strike(&self, healed: &Injection) {
+    pub(crate) fn remove(&self, healed: &ActiveFault) {
         let mut entries = lock(&self.entries);
         if let Some(index) = entries.iter().rposition(|entry| entry == healed) {
             entries.remove(index);
@@ -95,8 +93,7 @@ impl Ledger {
     }
 
     /// Returns the active faults, the oldest first.
-    #[must_use]
-    pub fn entries(&self) -> Vec<Injection> {
+    pub(crate) fn active(&self) -> Vec<ActiveFault> {
         lock(&self.entries).clone()
     }
 
@@ -111,7 +108,7 @@ impl Ledger {
     /// of these agents on one side does not separate them, so it does not count.
     #[must_use]
     pub fn touched_of(&self, agents: &BTreeSet<AgentName>) -> BTreeSet<AgentName> {
-        let entries = self.entries();
+        let entries = self.active();
         let partitioned: BTreeSet<_> = entries
             .iter()
             .filter(|entry| entry.fault == Fault::Partition)
@@ -136,7 +133,7 @@ impl Ledger {
     #[must_use]
     pub fn may_be_down(&self) -> BTreeSet<AgentName> {
         let entries = lock(&self.entries);
-        let down = entries.iter().filter(|entry| entry.fault.takes_down());
+        let down = entries.iter().filter(|entry| entry.fault.0.takes_down);
         down.map(|entry| entry.agent.clone()).collect()
     }
 }

@@ -4,6 +4,8 @@
 mod authority;
 mod background;
 mod call;
+mod call_path;
+mod carrier;
 mod check;
 mod check_addresses;
 mod cluster;
@@ -16,7 +18,7 @@ mod exec;
 mod expect;
 mod for_each;
 mod form;
-mod fresh;
+pub(crate) mod fresh;
 mod heal;
 mod heartbeats;
 mod hold;
@@ -61,14 +63,17 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use self::expect::When;
 use self::table::steps;
-use crate::fault::Fault;
+use crate::fault::{AnyFault, Fault};
 use crate::pick::Pick;
-use crate::probe::Condition;
+use crate::probe::{AnyProbe, Condition, Probe};
+use crate::scenario::ClusterNeed;
 use crate::spec::Role;
 use crate::target::Capability;
 use crate::workload::{Load, Workload};
 
+pub use crate::former_types::Injection;
 pub use call::{Call, Certificate, TokenSent};
 pub use check::Phase;
 pub use cluster::ExactCluster;
@@ -77,7 +82,8 @@ pub use form::{Choice, Form, Label, Object, Statement};
 pub use heal::heal_all;
 pub(crate) use inject::inject_and_check;
 pub use json_path::check_path;
-pub use ledger::{Injection, Ledger};
+pub(crate) use ledger::ActiveFault;
+pub use ledger::Ledger;
 pub use options::StepOptions;
 pub use play::StepPosition;
 pub use region::measure_in;
@@ -88,16 +94,21 @@ pub use scene::{Cut, Left, Scene};
 steps! {
     (scene, place, f)
 
-    /// Checks that the cluster is exactly this one.
-    Cluster(wanted: ExactCluster) as cluster::FORM | configure::FORM,
-    needs: wanted.change.iter().flat_map(|_| configure::NEEDS),
+    // This table is released. New steps go into the second one, `AddedStep`.
+    [
+        /// A step.
+        pub enum Step
+    ]
+
+    /// Checks that the cluster is exactly this one. It also carries each step that has no variant of its own.
+    Cluster(wanted: ExactCluster) as cluster::FORM,
     interruptible: false,
-    does: match &wanted.change {
-        Some(change) => Box::pin(configure::run(scene, change)).await,
+    does: match &wanted.carried {
+        Some(step) => Box::pin(step.run(scene, place)).await,
         None => cluster::check(scene, wanted),
     },
-    says: match &wanted.change {
-        Some(change) => write!(f, "{change}"),
+    says: match &wanted.carried {
+        Some(step) => write!(f, "{step}"),
         None => f.write_str("check the cluster's size and settings"),
     };
 
@@ -119,6 +130,7 @@ steps! {
         #[serde(skip_serializing_if = "Option::is_none", default)]
         to: Option<String>,
     } as submit::FORM,
+    jobs: crate::scenario::job_id(hcl),
     does: submit::run(scene, name, hcl, to.as_deref()).await,
     says: match to {
         Some(to) => write!(f, "submit `{name}` to region `{to}`"),
@@ -133,6 +145,7 @@ steps! {
         #[serde(skip_serializing, default)]
         job: serde_json::Value,
     },
+    jobs: [id],
     does: submit::register(scene, id, job).await,
     says: write!(f, "register your job `{id}`");
 
@@ -148,8 +161,9 @@ steps! {
         measured_as: Option<String>,
     } as expect::FORM,
     needs: that.needs(),
+    jobs: that.jobs(),
     does: expect::run(scene, that, *within, measured_as.as_deref()).await,
-    says: write!(f, "expect {that} within {} s", seconds::rounded(*within));
+    says: f.write_str(&When::Within.describe(that, *within));
 
     /// Waits for some time. If there is a condition, it must be true all the time.
     Hold {
@@ -160,10 +174,14 @@ steps! {
         #[serde(with = "seconds")]
         lasting: Duration,
     } as hold::FORM,
-    needs: that.as_ref().and_then(Condition::needs),
-    does: hold::run(scene, that.as_ref(), *lasting).await,
+    needs: that.iter().flat_map(Probe::needs),
+    jobs: that.iter().flat_map(Probe::jobs),
+    does: match that {
+        Some(that) => hold::throughout(scene, that, *lasting).await,
+        None => hold::wait(*lasting).await,
+    },
     says: match that {
-        Some(that) => write!(f, "expect {that} for {} s", seconds::rounded(*lasting)),
+        Some(that) => f.write_str(&When::Throughout.describe(that, *lasting)),
         None => write!(f, "wait {} s", seconds::rounded(*lasting)),
     };
 
@@ -181,8 +199,9 @@ steps! {
         lasting: Duration,
     },
     needs: that.needs(),
+    jobs: that.jobs(),
     does: hold::never(scene, that, *lasting).await,
-    says: write!(f, "expect never {that} for {} s", seconds::rounded(*lasting));
+    says: f.write_str(&When::Never.describe(that, *lasting));
 
     /// Injects a fault into agents.
     Inject {
@@ -194,8 +213,8 @@ steps! {
     needs: fault.needs().into_iter().chain(on.needs()),
     interruptible: false,
     disturbs: true,
-    agents: on,
-    does: inject::run(scene, *fault, on).await,
+    agents: *on,
+    does: inject::run(scene, (*fault).into(), on).await,
     says: write!(f, "{fault} {on}");
 
     /// Heals the active faults of one kind.
@@ -207,7 +226,7 @@ steps! {
     } as heal::FORM,
     interruptible: false,
     disturbs: true,
-    does: heal::run(scene, *fault, *of).await,
+    does: heal::run(scene, (*fault).into(), *of).await,
     says: match of {
         None => write!(f, "heal {fault}"),
         Some(role) => write!(f, "heal {fault} of {role}s"),
@@ -221,7 +240,7 @@ steps! {
     needs: Fault::Restart.needs().into_iter().chain(on.needs()),
     interruptible: false,
     disturbs: true,
-    agents: on,
+    agents: *on,
     does: restart::run(scene, on).await,
     says: write!(f, "stop and start {on}");
 
@@ -233,7 +252,7 @@ steps! {
     needs: [Capability::Upgrade],
     interruptible: false,
     disturbs: true,
-    agents: on,
+    agents: *on,
     does: upgrade::run(scene, on).await,
     says: write!(f, "upgrade {on}");
 
@@ -253,11 +272,13 @@ steps! {
         /// The workload.
         workload: Workload,
     } as background::START,
+    jobs: workload.job(),
     does: Ok(background::start(scene, workload).await),
     says: write!(f, "start {workload}");
 
     /// Starts a load with a request of its own, or on a service of the user.
     Load(load: Box<Load>),
+    jobs: [&load.job],
     does: Ok(background::start_load(scene, load).await),
     says: write!(f, "start {load}");
 
@@ -268,6 +289,7 @@ steps! {
         /// The beginning of the names of its measurements.
         prefix: String,
     },
+    jobs: [job],
     does: Ok(background::watch_rollout(scene, job, prefix).await),
     says: write!(f, "start watching the rollout of `{job}`");
 
@@ -299,6 +321,7 @@ steps! {
         /// The new number of instances.
         count: u32,
     } as scale::FORM,
+    jobs: [job],
     does: scale::run(scene, job, group, *count).await,
     says: write!(f, "scale group `{group}` of `{job}` to {count}");
 
@@ -307,6 +330,7 @@ steps! {
         /// The job.
         job: String,
     } as promote::FORM,
+    jobs: [job],
     does: promote::run(scene, job).await,
     says: write!(f, "promote the canaries of `{job}`");
 
@@ -318,6 +342,7 @@ steps! {
         #[serde(with = "seconds")]
         within: Duration,
     },
+    jobs: [job],
     does: promote::when_healthy(scene, job, *within).await,
     says: write!(f, "promote the canaries of `{job}` when they are healthy");
 
@@ -326,6 +351,7 @@ steps! {
         /// The job.
         job: String,
     } as operator::FORCE,
+    jobs: [job],
     does: submit::launch(scene, job).await,
     says: write!(f, "start your periodic job `{job}` now");
 
@@ -336,6 +362,7 @@ steps! {
         /// Whether it continues instead.
         resume: bool,
     } as operator::PAUSE,
+    jobs: [job],
     does: operator::pause(scene, job, *resume).await,
     says: write!(f, "{} the deployment of `{job}`", if *resume { "resume" } else { "pause" });
 
@@ -347,6 +374,7 @@ steps! {
         #[serde(skip_serializing, default)]
         items: BTreeMap<String, String>,
     } as operator::VARIABLE,
+    jobs: path.strip_prefix("nomad/jobs/").and_then(|rest| rest.split('/').next()),
     does: operator::put_variable(scene, path, items).await,
     says: write!(f, "write the variable `{path}`");
 
@@ -357,6 +385,7 @@ steps! {
         /// The number of the older version.
         version: u64,
     } as revert::FORM,
+    jobs: [job],
     does: revert::run(scene, job, *version).await,
     says: write!(f, "revert `{job}` to version {version}");
 
@@ -367,6 +396,7 @@ steps! {
         /// Whether to purge it from the servers' state.
         purge: bool,
     } as stop_job::FORM,
+    jobs: [job],
     does: stop_job::run(scene, job, *purge).await,
     says: if *purge {
         write!(f, "stop and purge job `{job}`")
@@ -387,6 +417,7 @@ steps! {
         /// How many instances to start.
         times: usize,
     } as dispatch::FORM,
+    jobs: [job],
     does: dispatch::run(scene, job, meta, payload.as_deref(), *times).await,
     says: match times {
         1 => write!(f, "dispatch `{job}`"),
@@ -400,6 +431,7 @@ steps! {
         /// The signal, e.g. `SIGKILL`.
         signal: String,
     } as signal::FORM,
+    jobs: [job],
     does: signal::run(scene, job, signal).await,
     says: write!(f, "send {signal} to a task of `{job}`");
 
@@ -417,7 +449,7 @@ steps! {
     } as drain::FORM,
     interruptible: false,
     disturbs: true,
-    agents: on,
+    agents: *on,
     does: drain::run(scene, on, &drain::spec(*deadline, *force, *ignore_system_jobs)).await,
     says: drain::write_description(f, on, *deadline, *force, *ignore_system_jobs);
 
@@ -427,7 +459,7 @@ steps! {
         to: Pick,
     } as transfer::FORM,
     disturbs: true,
-    agents: to,
+    agents: *to,
     does: transfer::run(scene, to).await,
     says: write!(f, "transfer leadership to {to}");
 
@@ -469,7 +501,7 @@ steps! {
     needs: [Capability::Reconfigure],
     interruptible: false,
     disturbs: true,
-    agents: on,
+    agents: *on,
     does: rotate::certificate(scene, on).await,
     says: write!(f, "rotate the certificate of {on}");
 
@@ -506,7 +538,7 @@ steps! {
     needs: [Capability::Readdress],
     interruptible: false,
     disturbs: true,
-    agents: on,
+    agents: *on,
     does: readdress::run(scene, on).await,
     says: write!(f, "give {on} new addresses");
 
@@ -518,7 +550,7 @@ steps! {
     needs: [Capability::Readdress, Capability::Wipe],
     interruptible: false,
     disturbs: true,
-    agents: on,
+    agents: *on,
     does: replace::run(scene, on).await,
     says: write!(f, "replace {on} with new servers");
 
@@ -543,7 +575,7 @@ steps! {
         contains: Option<String>,
     } as exec::FORM,
     needs: [Capability::Exec],
-    agents: on,
+    agents: *on,
     does: exec::run(scene, on, command, *exit_code, contains.as_deref()).await,
     says: write!(f, "run `{}` on {on}", command.join(" "));
 
@@ -563,6 +595,7 @@ steps! {
 
     /// Calls the HTTP API and checks the answer.
     Call(call: Call) as call::FORM,
+    jobs: call.jobs(),
     does: call::run(scene, call, &BTreeMap::new()).await,
     says: write!(f, "{call}");
 
@@ -573,6 +606,7 @@ steps! {
         /// The names of the values, and their paths in the answer.
         save: BTreeMap<String, String>,
     },
+    jobs: call.jobs(),
     does: call::run(scene, call, save).await,
     says: write!(f, "{call}");
 
@@ -593,7 +627,7 @@ steps! {
         steps: Vec<Step>,
     } as for_each::FORM,
     interruptible: false,
-    agents: agents,
+    agents: *agents,
     does: for_each::run(scene, agents, steps, place).await,
     says: write_steps(f, &format!("for each of {agents}"), steps);
 
@@ -615,9 +649,66 @@ steps! {
         /// The step.
         inner: Box<Step>,
     },
-    needs: inner.needs().into_iter().chain(options.keep_tasks.then_some(Capability::KeepTasks)),
+    needs: inner.all_needs().into_iter().chain(options.keep_tasks.then_some(Capability::KeepTasks.into())),
     does: Box::pin(inner.run(&scene.with_options(*options), place)).await,
     says: write!(f, "{inner}{options}");
+
+    [
+        /// A step that [`Step`] has no variant for. [`Step::carrying`] makes it one.
+        enum AddedStep
+    ]
+
+    /// `inject` with an added fault.
+    Inject {
+        fault: AnyFault,
+        on: Pick,
+    },
+    needs: fault.needs().iter().copied().chain(on.needs().map(ClusterNeed::from)),
+    interruptible: false,
+    disturbs: true,
+    agents: *on,
+    does: inject::run(scene, *fault, on).await,
+    says: write!(f, "{fault} {on}");
+
+    /// `heal` with an added fault.
+    Heal {
+        fault: AnyFault,
+        of: Option<Role>,
+    },
+    interruptible: false,
+    disturbs: true,
+    does: heal::run(scene, *fault, *of).await,
+    says: match of {
+        None => write!(f, "heal {fault}"),
+        Some(role) => write!(f, "heal {fault} of {role}s"),
+    };
+
+    /// `expect` with an added probe.
+    Expect {
+        that: AnyProbe,
+        when: When,
+        #[serde(with = "seconds")]
+        time: Duration,
+        measured_as: Option<String>,
+    },
+    needs: that.get().needs(),
+    jobs: that.get().jobs(),
+    does: match when {
+        When::Within => expect::run(scene, that.get(), *time, measured_as.as_deref()).await,
+        When::Throughout => hold::throughout(scene, that.get(), *time).await,
+        When::Never => hold::never(scene, that.get(), *time).await,
+    },
+    says: f.write_str(&when.describe(that.get(), *time));
+
+    /// Gives agents other settings. Its JSON was released without a tag, so it must stay the last entry.
+    #[serde(untagged)]
+    Configure(change: configure::Reconfiguration) as configure::FORM,
+    needs: [Capability::RealNomad, Capability::Reconfigure, Capability::StopStart, Capability::KeepTasks],
+    interruptible: false,
+    disturbs: true,
+    agents: change.on,
+    does: configure::run(scene, change).await,
+    says: write!(f, "{change}");
 }
 
 /// The former name of [`StepPosition`].
@@ -628,6 +719,12 @@ pub use self::StepPosition as Place;
 fn write_steps(f: &mut fmt::Formatter<'_>, head: &str, steps: &[Step]) -> fmt::Result {
     let words: Vec<_> = steps.iter().map(ToString::to_string).collect();
     write!(f, "{head}: {}", words.join("; "))
+}
+
+/// Returns the steps in their order, including those inside others, and without the arguments of [`Step::With`].
+pub(crate) fn all_steps(steps: &[Step]) -> Box<dyn Iterator<Item = &Step> + '_> {
+    let steps = steps.iter().map(Step::plain);
+    Box::new(steps.flat_map(|step| std::iter::once(step).chain(all_steps(step.inner()))))
 }
 
 impl Step {

@@ -56,7 +56,7 @@ impl Step {
             let scene = &scene.with_all_agents();
             let recorder = &scene.recorder;
             recorder.record(Kind::StepStarted, None, format!("{place}: {self}"));
-            let outcome = if self.plain().can_be_interrupted() {
+            let outcome = if self.plain().entry().can_be_interrupted() {
                 tokio::select! {
                     biased;
                     error = scene.wait_until_cut() => Err(error),

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 
-use super::{Choice, Form, Injection, Label, Scene, Step, StepError};
+use super::{ActiveFault, Choice, Form, Label, Scene, Step, StepError};
 use crate::failure_kind::FailureKind;
 use crate::fault::Fault;
 use crate::grammar::{Arg, Type};
@@ -72,7 +72,7 @@ pub(super) async fn while_stopped(
     for agent in agents {
         // If this fails half-way, it is healed like a restart: by starting the agent.
         scene
-            .record_fault(Fault::Restart, agent, timeline_name)
+            .record_fault(Fault::Restart.into(), agent, timeline_name)
             .await?;
     }
     for outcome in join_all(agents.iter().map(|agent| target.stop(agent))).await {
@@ -87,8 +87,8 @@ pub(super) async fn while_stopped(
     }
     for agent in agents {
         recorder.record(Kind::Healed, Some(agent), timeline_name);
-        scene.mark_healed(&Injection {
-            fault: Fault::Restart,
+        scene.mark_healed(&ActiveFault {
+            fault: Fault::Restart.into(),
             agent: agent.clone(),
         });
     }

@@ -1,7 +1,7 @@
 //! Stops agents cleanly and starts them again, e.g. as in an upgrade.
 
 use super::options::{KEEP_TASKS, STOP_WITHIN, with_options};
-use super::{Choice, Form, Injection, Label, Scene, Step, StepError, inject};
+use super::{ActiveFault, Choice, Form, Label, Scene, Step, StepError, inject};
 use crate::fault::Fault;
 use crate::grammar::{Arg, Type};
 use crate::pick::Pick;
@@ -29,10 +29,10 @@ pub(super) const FORM: Form = Form {
 
 pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepError> {
     let picked = scene.pick_for_fault(on).await?;
-    let seen = inject::inject_into(scene, Fault::Restart, &picked).await?;
+    let seen = inject::inject_into(scene, Fault::Restart.into(), &picked).await?;
     for agent in picked {
-        scene.mark_healed(&Injection {
-            fault: Fault::Restart,
+        scene.mark_healed(&ActiveFault {
+            fault: Fault::Restart.into(),
             agent,
         });
     }

@@ -13,10 +13,10 @@ use semver::Version;
 use serde_json::Value;
 
 use super::journal::Journal;
-use super::{Injection, Ledger, StepError, StepOptions, measure_in};
+use super::{ActiveFault, Ledger, StepError, StepOptions, measure_in};
 use crate::companion::Product;
 use crate::directory::Directory;
-use crate::fault::Fault;
+use crate::fault::AnyFault;
 use crate::finding::Finding;
 use crate::journal::JournalError;
 use crate::measure::Measure;
@@ -163,7 +163,7 @@ impl<'t> Scene<'t> {
     /// Records a fault that is about to be injected. In the timeline it is called `word`.
     pub(super) async fn record_fault(
         &self,
-        fault: Fault,
+        fault: AnyFault,
         agent: &AgentName,
         word: &str,
     ) -> Result<(), JournalError> {
@@ -171,9 +171,9 @@ impl<'t> Scene<'t> {
         super::evidence::check_agent(self, agent).await;
         if let Some(journal) = &self.journal {
             let agent = agent.clone();
-            journal.record_injection(&Injection { fault, agent })?;
+            journal.record_injection(&ActiveFault { fault, agent })?;
         }
-        self.ledger.enter(fault, agent);
+        self.ledger.add(fault, agent);
         if fault.can_end_contact() {
             self.ledger.disturb(agent);
         }
@@ -189,8 +189,8 @@ impl<'t> Scene<'t> {
     }
 
     /// Marks a fault as healed.
-    pub(super) fn mark_healed(&self, healed: &Injection) {
-        self.ledger.strike(healed);
+    pub(super) fn mark_healed(&self, healed: &ActiveFault) {
+        self.ledger.remove(healed);
         // A server may have answered heartbeats while it was being stopped.
         if (self.target.agent(&healed.agent)).is_some_and(|agent| agent.role == Role::Server) {
             self.ledger.disturb(&healed.agent);
@@ -290,7 +290,7 @@ impl<'t> Scene<'t> {
         }
         let unreachable: BTreeSet<_> = self
             .ledger
-            .entries()
+            .active()
             .into_iter()
             .filter(|entry| !entry.fault.is_of_network())
             .map(|entry| entry.agent)
@@ -316,7 +316,7 @@ impl<'t> Scene<'t> {
     ///
     /// # Errors
     /// [`StepError`].
-    pub(super) async fn pick(&self, pick: &Pick) -> Result<Vec<AgentName>, StepError> {
+    pub(crate) async fn pick(&self, pick: &Pick) -> Result<Vec<AgentName>, StepError> {
         let picked = self.pick_for_fault(pick).await?;
         match picked.iter().find(|name| self.agents.get(name).is_none()) {
             Some(name) => Err(StepError::Inconclusive {

@@ -68,14 +68,13 @@ fn replaces_deployment(call: &Call, job: &str) -> bool {
     if call.method == "GET" || call.status != Some(200) {
         return false;
     }
-    let path = call.path.split('?').next().unwrap_or_default();
-    match path.split('/').collect::<Vec<_>>()[..] {
-        ["", "v1", "jobs"] => call
+    match call.segments()[..] {
+        ["jobs"] => call
             .body
             .as_ref()
             .is_some_and(|body| body["Job"]["ID"] == job),
-        ["", "v1", "job", id] | ["", "v1", "job", id, "revert" | "scale"] => id == job,
-        ["", "v1", "deployment", "fail", _] => true,
+        ["job", id] | ["job", id, "revert" | "scale"] => id == job,
+        ["deployment", "fail", _] => true,
         _ => false,
     }
 }

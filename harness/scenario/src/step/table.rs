@@ -1,80 +1,103 @@
-//! The macro for the table of steps in `mod.rs`.
+//! The macro for the tables of steps in `mod.rs`.
 
-/// Generates the list of steps from a table. An entry has the step's data, its syntax in scripts if it has its own
+use crate::pick::Pick;
+use crate::scenario::ClusterNeed;
+
+/// What a table says about a step, without the steps inside it.
+pub(super) trait Entry {
+    fn own_needs(&self) -> Vec<ClusterNeed>;
+    fn own_jobs(&self) -> Vec<String>;
+    fn own_agents(&mut self) -> Option<&mut Pick>;
+    fn is_disturbing(&self) -> bool;
+    fn can_be_interrupted(&self) -> bool;
+}
+
+/// Generates an enum from each table. An entry has the step's data, its syntax in scripts if it has its own
 /// (`as`), and:
 ///
-/// - `needs`, optional: the capabilities that the cluster must have.
+/// - `needs`, optional: what the cluster must have, as values of `Capability` or of `ClusterNeed`.
 /// - `interruptible: false`, optional: a fault that was injected half-way could not be healed, and steps that contain
 ///   others stop by themselves.
 /// - `disturbs: true`, optional: the step disturbs the cluster, so it can be the reason why a scenario fails.
 ///   `soak --shrink` tries to leave out such steps.
 /// - `agents`, optional: the field that chooses agents. It is adapted if the scenario runs with the user's jobs.
+/// - `jobs`, optional: the IDs of the jobs that it refers to. A scenario ignores the user's jobs if one of its steps
+///   still refers to the sample job after they have replaced it.
 /// - `does`: the implementation.
 /// - `says`: the description in logs and reports.
 macro_rules! steps {
-    (($scene:ident, $place:ident, $f:ident) $(
+    (($scene:ident, $place:ident, $f:ident) $([$(#[$about:meta])* $vis:vis enum $table:ident] $(
         $(#[$doc:meta])* $name:ident
         $({ $($(#[$of:meta])* $field:ident: $kind:ty,)+ })?
         $(($whole:ident: $type:ty))?
-        $(as $($form:path)|+)?,
+        $(as $form:path)?,
         $(needs: $needs:expr,)?
         $(interruptible: $interruptible:literal,)?
         $(disturbs: $disturbs:literal,)?
-        $(agents: $agents:ident,)?
+        $(agents: $agents:expr,)?
+        $(jobs: $jobs:expr,)?
         does: $does:expr,
         says: $says:expr;
-    )+) => {
+    )+)+) => {
         /// The syntax of all kinds of steps.
-        pub const FORMS: &[Form] = &[$($($($form,)+)?)+];
+        pub const FORMS: &[Form] = &[$($($($form,)?)+)+];
 
         /// Returns whether the step with this name in scripts disturbs the cluster.
         pub(crate) fn disturbs_cluster(name: &str) -> bool {
-            let all: &[(&[Form], &[bool])] = &[$((&[$($($form),+)?], &[$($disturbs)?])),+];
+            let all: &[(&[Form], &[bool])] = &[$($((&[$($form)?], &[$($disturbs)?]),)+)+];
             let disturbing = all.iter().filter(|(_, disturbs)| disturbs.contains(&true));
-            disturbing.flat_map(|(forms, _)| *forms).chain([&configure::FORM]).any(|form| form.name == name)
+            disturbing.flat_map(|(forms, _)| *forms).any(|form| form.name == name)
         }
 
-        /// A step.
+        $(
+        $(#[$about])*
         #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
         #[serde(rename_all = "kebab-case", tag = "step")]
-        pub enum Step {
+        $vis enum $table {
             $($(#[$doc])* $name $({ $($(#[$of])* $field: $kind,)+ })? $(($type))?,)+
         }
 
-        impl Step {
+        impl $table {
             /// Runs the step. Returns what was observed at the end.
+            #[allow(unused_variables, reason = "only steps with others inside need their position")]
             async fn run(&self, $scene: &Scene<'_>, $place: &StepPosition) -> Result<String, StepError> {
                 match self {
                     $(Self::$name $({ $($field,)+ })? $(($whole))? => $does,)+
                 }
             }
+        }
 
-            /// Returns the capabilities that the step needs.
-            #[must_use]
-            #[allow(unused_variables, reason = "most needs do not depend on the data")]
-            pub fn needs(&self) -> Vec<Capability> {
-                let mut needs: Vec<_> = self.inner().iter().flat_map(Self::needs).collect();
+        #[allow(unused_variables, reason = "each part of an entry uses only some fields")]
+        impl table::Entry for $table {
+            fn own_needs(&self) -> Vec<ClusterNeed> {
+                let mut needs = Vec::new();
                 match self {
-                    $(Self::$name $({ $($field,)+ })? $(($whole))? => { $(needs.extend($needs);)? })+
+                    $(Self::$name $({ $($field,)+ })? $(($whole))? => { $(needs.extend($needs.into_iter().map(ClusterNeed::from));)? })+
                 }
                 needs
             }
 
-            /// Returns the step's choice of agents, if it has one.
-            pub(crate) fn agents_mut(&mut self) -> Option<&mut Pick> {
+            fn own_jobs(&self) -> Vec<String> {
+                let mut jobs = Vec::new();
                 match self {
-                    $($(Self::$name { $agents, .. } => Some($agents),)?)+
-                    Self::With { inner, .. } => inner.agents_mut(),
-                    Self::Cluster(ExactCluster { change: Some(change), .. }) => Some(&mut change.on),
-                    _ => None,
+                    $(Self::$name $({ $($field,)+ })? $(($whole))? => {
+                        $(jobs.extend($agents.job().map(String::from));)?
+                        $(jobs.extend($jobs.into_iter().map(String::from));)?
+                    })+
                 }
+                jobs
             }
 
-            /// Returns whether the step itself disturbs the cluster.
-            pub(crate) fn disturbs(&self) -> bool {
-                match self.plain() {
+            fn own_agents(&mut self) -> Option<&mut Pick> {
+                match self {
+                    $(Self::$name $({ $($field,)+ })? $(($whole))? => { $(return Some(&mut $agents);)? })+
+                }
+                None
+            }
+
+            fn is_disturbing(&self) -> bool {
+                match self {
                     $($(Self::$name { .. } => $disturbs,)?)+
-                    Self::Cluster(wanted) => wanted.change.is_some(),
                     _ => false,
                 }
             }
@@ -87,7 +110,7 @@ macro_rules! steps {
             }
         }
 
-        impl fmt::Display for Step {
+        impl fmt::Display for $table {
             #[allow(unused_variables, reason = "descriptions leave out some fields")]
             fn fmt(&self, $f: &mut fmt::Formatter<'_>) -> fmt::Result {
                 match self {
@@ -95,6 +118,7 @@ macro_rules! steps {
                 }
             }
         }
+        )+
     };
 }
 

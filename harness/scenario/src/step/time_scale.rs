@@ -1,7 +1,7 @@
 //! Adapts steps to clusters with faster timers and to slow agents. Scripts contain times as on a normal Nomad
 //! cluster. They are converted here.
 
-use super::Step;
+use super::{AddedStep, Step, When};
 use crate::slowness::Slowness;
 use crate::time_scale::TimeScale;
 
@@ -26,6 +26,14 @@ impl Step {
             }
             Self::Hold { lasting, .. } | Self::Never { lasting, .. } => {
                 *lasting = scale.watched(*lasting);
+            }
+            Self::Cluster(cluster) => {
+                if let Some(AddedStep::Expect { when, time, .. }) = cluster.carried.as_deref_mut() {
+                    *time = match when {
+                        When::Within => allowed(*time),
+                        When::Throughout | When::Never => scale.watched(*time),
+                    };
+                }
             }
             Self::SkipTime { by } => *by = scale.exact(*by),
             Self::Call(call) | Self::CallAndSave { call, .. } => {

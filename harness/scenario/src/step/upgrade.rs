@@ -5,7 +5,7 @@ use std::time::Duration;
 use futures::future::join_all;
 
 use super::options::{self, KEEP_TASKS, STOP_WITHIN, with_options};
-use super::{Choice, Form, Injection, Label, Scene, Step, StepError};
+use super::{ActiveFault, Choice, Form, Label, Scene, Step, StepError};
 use crate::fault::Fault;
 use crate::grammar::{Arg, Type};
 use crate::pick::Pick;
@@ -53,7 +53,7 @@ pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepErro
     for agent in &picked {
         // If this fails half-way, it is healed like a restart: by starting the agent.
         scene
-            .record_fault(Fault::Restart, agent, TIMELINE_NAME)
+            .record_fault(Fault::Restart.into(), agent, TIMELINE_NAME)
             .await?;
     }
     let upgraded = join_all(picked.iter().map(|agent| async move {
@@ -80,8 +80,8 @@ pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepErro
     }
     let words: Vec<_> = picked.iter().map(|name| format!("`{name}`")).collect();
     for agent in picked.iter().cloned() {
-        scene.mark_healed(&Injection {
-            fault: Fault::Restart,
+        scene.mark_healed(&ActiveFault {
+            fault: Fault::Restart.into(),
             agent,
         });
     }

@@ -85,6 +85,17 @@ pub enum Workload {
     },
 }
 
+impl Workload {
+    /// Returns the job that it watches.
+    pub(crate) fn job(&self) -> Option<&str> {
+        match self {
+            Self::Load { job, .. } | Self::Rollout { job } => Some(job),
+            Self::Service { service, .. } => Some(&service.job),
+            Self::Writer { .. } | Self::LeaderWatch | Self::TermWatch => None,
+        }
+    }
+}
+
 impl fmt::Display for Workload {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

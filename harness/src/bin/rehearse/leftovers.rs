@@ -3,8 +3,8 @@
 
 use nomad_harness::causes::with_causes;
 use nomad_harness::failure::Failure;
-use nomad_harness::runner::{self, UndoScope, Undone};
-use nomad_harness::step::journal::{Change, changes_of_dead_runs};
+use nomad_harness::runner::{self, UndoOutcome, UndoScope};
+use nomad_harness::step::journal::{Change, RunChange, left_by_dead_runs};
 use nomad_harness::target::Target;
 use nomad_harness::target::docker::Folder;
 
@@ -12,7 +12,7 @@ use crate::print::output;
 
 /// Warns about faults and jobs that killed runs left on a cluster, and names the command that undoes them.
 pub fn warn(folder: &Folder) {
-    let warning = match changes_of_dead_runs(&folder.journal()) {
+    let warning = match left_by_dead_runs(&folder.journal()) {
         Ok(left) if left.is_empty() => return,
         Ok(left) => warning(
             folder.name(),
@@ -27,9 +27,9 @@ pub fn warn(folder: &Folder) {
     output::message(&format!("  hint: rehearse heal {}", folder.name()));
 }
 
-fn warning(cluster: &str, left: &[Change]) -> String {
+fn warning(cluster: &str, left: &[RunChange]) -> String {
     let killed = left.iter().find_map(|change| match change {
-        Change::Begin { scenario, .. } => Some(scenario),
+        RunChange::Other(Change::Begin { scenario, .. }) => Some(scenario),
         _ => None,
     });
     let things = list(left);
@@ -45,17 +45,17 @@ fn warning(cluster: &str, left: &[Change]) -> String {
 }
 
 /// Lists faults and jobs, the newest first.
-pub fn list(left: &[Change]) -> String {
+pub fn list(left: &[RunChange]) -> String {
     let things = left
         .iter()
-        .filter(|change| !matches!(change, Change::Begin { .. }));
+        .filter(|change| !matches!(change, RunChange::Other(Change::Begin { .. })));
     let things: Vec<String> = things.map(ToString::to_string).collect();
     things.join(", ")
 }
 
 /// Undoes what earlier runs left, and prints what was undone.
-pub async fn undo(cluster: &dyn Target, extent: UndoScope<'_>) -> Result<Undone, Failure> {
-    let outcome = runner::undo_remaining_changes(cluster, extent).await?;
+pub async fn undo(cluster: &dyn Target, extent: UndoScope<'_>) -> Result<UndoOutcome, Failure> {
+    let outcome = runner::undo_leftovers(cluster, extent).await?;
     if !outcome.undone.is_empty() {
         let things = list(&outcome.undone);
         output::message(&format!("note: undid what an earlier run left: {things}"));
@@ -80,14 +80,14 @@ mod tests {
 
     #[test]
     fn the_warning_names_the_killed_run_and_what_it_left() {
-        let fault = Change::Inject {
-            fault: Fault::Isolate,
+        let fault = RunChange::Inject {
+            fault: Fault::Isolate.into(),
             agent: AgentName::new(Role::Server, 1),
         };
-        let begin = Change::Begin {
+        let begin = RunChange::Other(Change::Begin {
             owner: String::new(),
             scenario: "leader-isolated".to_owned(),
-        };
+        });
         assert_eq!(
             warning("usx", &[fault.clone(), begin.clone()]),
             "warning: a run of `leader-isolated` was killed and left this on cluster `usx`: `isolate` on `server-1`"

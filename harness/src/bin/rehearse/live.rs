@@ -271,7 +271,7 @@ fn description(plan: &PlannedRun) -> String {
     let name = &plan.scenario.name;
     let faults: Vec<String> = plan
         .scenario
-        .needs()
+        .all_needs()
         .iter()
         .map(|need| need.word())
         .collect();

@@ -12,6 +12,7 @@ use crate::step::Step;
 use crate::target::{AgentState, Capability};
 use crate::workload::Workload;
 
+mod added_words;
 mod blame;
 mod findings;
 mod steps;

@@ -3,12 +3,12 @@
 use hcl_edit::Span as _;
 use hcl_edit::structure::{Block, Body};
 
-use crate::fault::{ALL_FAULTS, Fault};
-use crate::grammar::{Arg, Args, Word, suggest};
-use crate::pick::{self, Pick};
-use crate::probe::PROBES;
+use crate::fault::{AnyFault, Fault};
+use crate::grammar::{Arg, Args, Value, Word, suggest};
+use crate::pick::{self, Pick, has_role};
+use crate::probe::{PROBES, probe_words};
 use crate::scenario::reader::{Reader, Span, Started};
-use crate::spec::{AgentName, Role};
+use crate::spec::Role;
 use crate::step::{Choice, FORMS, Form, Label, Object, Statement, Step, measure_in};
 use crate::workload::{WORKLOADS, load};
 
@@ -38,6 +38,7 @@ impl Reader<'_> {
             Some((text, place)) => {
                 let (object, args) = self.parse_object(form, block, &mut known, &text, place)?;
                 (statement.object, statement.args) = (object, args);
+                statement.args.put(Statement::LABEL, Value::Text(text));
             }
             None if form.label == Label::None => {
                 statement.args = self.parse_arguments(block, &known, None);
@@ -94,11 +95,12 @@ impl Reader<'_> {
     ) -> Option<(Option<Object>, Args)> {
         match form.label {
             Label::Probe => {
-                let word = self.find_word("probe", PROBES, text, place)?;
-                known.extend(word.args);
+                let words: Vec<_> = probe_words().collect();
+                known.extend(self.find_word("probe", &words, text, place)?.args);
                 let args = self.parse_arguments(block, known, Some(text));
-                let good = self.problems.is_empty();
-                let object = good.then(|| Object::Probe((word.build)(&args)));
+                let released = PROBES.iter().find(|word| word.name == text);
+                let good = released.filter(|_| self.problems.is_empty());
+                let object = good.map(|word| Object::Probe((word.build)(&args)));
                 Some((object, args))
             }
             Label::Workload => {
@@ -119,16 +121,16 @@ impl Reader<'_> {
                 Some((object, args))
             }
             Label::Fault => {
-                let Some(fault) = Fault::named(text) else {
-                    let hint = suggest(text, ALL_FAULTS.iter().map(|fault| fault.name()));
+                let Some(fault) = AnyFault::named(text) else {
+                    let hint = suggest(text, AnyFault::all().map(AnyFault::name));
                     self.add_problem(place, format!("unknown fault `{text}`{hint}"));
                     return None;
                 };
-                if !matches!(fault, Fault::Stop | Fault::Restart) {
+                if !fault.is_one_of(&[Fault::Stop, Fault::Restart]) {
                     known.retain(|arg| !["within", "keep_tasks"].contains(&arg.name));
                 }
                 let args = self.parse_arguments(block, known, Some(text));
-                Some((Some(Object::Fault(fault)), args))
+                Some((fault.released().map(Object::Fault), args))
             }
             Label::Measure => {
                 self.check_measure(text, place);
@@ -149,13 +151,13 @@ impl Reader<'_> {
         }
     }
 
-    fn find_word<T>(
+    fn find_word<'t, T>(
         &mut self,
         what: &str,
-        table: &'static [Word<T>],
+        table: &'t [Word<T>],
         text: &str,
         place: Span,
-    ) -> Option<&'static Word<T>> {
+    ) -> Option<&'t Word<T>> {
         let found = table.iter().find(|word| word.name == text);
         if found.is_none() {
             let hint = suggest(text, table.iter().map(|word| word.name));
@@ -216,17 +218,18 @@ impl Reader<'_> {
     /// Checks a step against the steps before it.
     fn check_step_order(&mut self, form: &Form, block: &Block, statement: &Statement) {
         let here = block.ident.span();
-        match (form.name, &statement.object) {
-            ("inject", Some(Object::Fault(fault))) => {
-                self.injected.push(*fault);
-                if self.silences_all(*fault, statement) {
-                    self.silenced_by = Some(*fault);
+        let fault = (form.label == Label::Fault).then(|| statement.fault());
+        match (form.name, fault) {
+            ("inject", Some(fault)) => {
+                self.injected.push(fault);
+                if self.silences_all(fault, statement) {
+                    self.silenced_by = Some(fault);
                 }
-                self.check_fault_agents(*fault, block, statement);
+                self.check_fault_agents(fault, block, statement);
             }
             ("drain", _) => {
-                self.injected.push(Fault::Drain);
-                self.check_fault_agents(Fault::Drain, block, statement);
+                self.injected.push(Fault::Drain.into());
+                self.check_fault_agents(Fault::Drain.into(), block, statement);
                 if let Some(deadline) = block.body.get_attribute("deadline")
                     && statement.args.opt_flag("force") == Some(true)
                 {
@@ -243,11 +246,11 @@ impl Reader<'_> {
             ("restore", _) if !self.snapshot => {
                 self.add_problem(here, "no earlier step takes a `snapshot`");
             }
-            ("heal", Some(Object::Fault(fault))) if !self.injected.contains(fault) => {
+            ("heal", Some(fault)) if !self.injected.contains(&fault) => {
                 self.add_problem(here, format!("no earlier step injects `{fault}`"));
             }
-            ("heal", Some(Object::Fault(fault)))
-                if self.silenced_by == Some(*fault)
+            ("heal", Some(fault))
+                if self.silenced_by == Some(fault)
                     && pick::role(&statement.args, "of") != Some(Role::Client) =>
             {
                 self.silenced_by = None;
@@ -285,38 +288,26 @@ impl Reader<'_> {
     }
 
     /// Returns whether no server answers after a step that injects this fault.
-    fn silences_all(&self, fault: Fault, statement: &Statement) -> bool {
-        let silent = [Fault::Kill, Fault::Stop, Fault::Pause, Fault::Wipe].contains(&fault);
+    fn silences_all(&self, fault: AnyFault, statement: &Statement) -> bool {
+        let silent = fault.is_one_of(&[Fault::Kill, Fault::Stop, Fault::Pause, Fault::Wipe]);
         let pick = statement.args.opt_word("on").map(Pick::of);
         silent
             && match pick {
                 Some(Pick::All(Role::Server) | Pick::Everyone) => self.regions.len() < 2,
                 Some(Pick::Named(names)) => {
-                    let servers = names.iter().filter(|name| has_role(name, "server"));
+                    let servers = names.iter().filter(|name| has_role(name, Role::Server));
                     servers.count() >= self.servers && self.regions.len() < 2
                 }
                 _ => false,
             }
     }
 
-    fn check_fault_agents(&mut self, fault: Fault, block: &Block, statement: &Statement) {
+    fn check_fault_agents(&mut self, fault: AnyFault, block: &Block, statement: &Statement) {
         let (Some(on), Some(pick)) = (
             block.body.get_attribute("on"),
             statement.args.opt_word("on").map(Pick::of),
         ) else {
             return;
-        };
-        let server = match &pick {
-            Pick::Any(role) | Pick::All(role) => *role == Role::Server,
-            Pick::Named(names) => names.iter().any(|name| has_role(name, "server")),
-            Pick::NodeRunning { .. } | Pick::Each | Pick::Last => false,
-            _ => true,
-        };
-        let client = match &pick {
-            Pick::Any(role) | Pick::All(role) => *role == Role::Client,
-            Pick::Named(names) => names.iter().any(|name| has_role(name, "client")),
-            Pick::NodeRunning { .. } | Pick::Everyone => true,
-            _ => false,
         };
         if fault == Fault::RestartEngine && pick != Pick::Everyone {
             let message = format!("`{fault}` affects every agent: use `on = everyone`");
@@ -325,11 +316,11 @@ impl Reader<'_> {
         if let Some(message) = fault.misfit(pick.product()).filter(|_| pick != Pick::Last) {
             self.add_problem(on.value.span(), message);
         }
-        if client && fault == Fault::WrongGossipKey {
+        if pick.may_choose(Role::Client) && fault == Fault::WrongGossipKey {
             let message = format!("`{fault}` is for servers: clients take no part in gossip");
             self.add_problem(on.value.span(), message);
         }
-        if server && matches!(fault, Fault::Ineligible | Fault::Drain) {
+        if pick.may_choose(Role::Server) && fault.is_one_of(&[Fault::Ineligible, Fault::Drain]) {
             let message = format!(
                 "`{fault}` is for clients: a server has no node (did you mean `any(client)`?)"
             );
@@ -373,12 +364,6 @@ impl Reader<'_> {
             self.add_problem(span("status"), message);
         }
     }
-}
-
-/// Returns whether an agent with this name has the role, e.g. `server-1` or `west-server-1`.
-fn has_role(name: &AgentName, role: &str) -> bool {
-    let stem = name.as_str().rsplit_once('-').map(|(stem, _)| stem);
-    stem.is_some_and(|stem| stem.rsplit('-').next() == Some(role))
 }
 
 fn quoted(names: &[&str]) -> String {

@@ -80,7 +80,7 @@ async fn heal_local(args: &Args, context: &Context) -> Result<Healed, Failure> {
     // The lock fails if a scenario is running: its faults must stay.
     let _lock = context.root().lock(&name)?;
     let mut outcome = Healed::default();
-    outcome.add_undone(runner::undo_remaining_changes(&cluster, UndoScope::All).await?);
+    outcome.add_undone(runner::undo_leftovers(&cluster, UndoScope::All).await?);
     Ok(outcome)
 }
 

@@ -2,9 +2,9 @@
 
 use std::process::ExitCode;
 
-use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser as _};
+use clap::builder::{PossibleValuesParser, TypedValueParser as _};
 use nomad_harness::failure::Failure;
-use nomad_harness::fault::{ALL_FAULTS, Fault};
+use nomad_harness::fault::AnyFault;
 use nomad_harness::pick::{CompanionPick, Pick};
 use nomad_harness::runner;
 use nomad_harness::spec::Role;
@@ -24,7 +24,7 @@ use crate::print::output::{self, Format};
 pub struct Args {
     /// The fault, e.g. `kill`, `pause` or `isolate`.
     #[arg(value_parser = faults(), hide_possible_values = true)]
-    fault: Fault,
+    fault: AnyFault,
     /// Names of agents, or one of: leader, follower, followers, minority, majority, servers,
     /// clients, everyone, consul-leader.
     #[arg(required = true)]
@@ -33,13 +33,9 @@ pub struct Args {
     by_option: names::ByOption,
 }
 
-fn faults() -> impl clap::builder::TypedValueParser<Value = Fault> {
-    let names = PossibleValuesParser::new(
-        ALL_FAULTS
-            .iter()
-            .map(|fault| PossibleValue::new(fault.name())),
-    );
-    names.map(|name| Fault::named(&name).expect("it is one of the names"))
+fn faults() -> impl clap::builder::TypedValueParser<Value = AnyFault> {
+    let names = PossibleValuesParser::new(AnyFault::all().map(AnyFault::name));
+    names.map(|name| AnyFault::named(&name).expect("it is one of the names"))
 }
 
 fn group(word: &str) -> Option<Pick> {

@@ -118,7 +118,7 @@ fn description(scenario: &Scenario) -> String {
                 regions => format!(" in each of the regions `{}`", regions.join("`, `")),
             },
             scenario
-                .needs()
+                .all_needs()
                 .iter()
                 .map(|capability| format!(", `{}`", capability.word()))
                 .collect::<String>(),

@@ -1,0 +1,55 @@
+//! The probes that [`Condition`] has no variant for, because it is released.
+
+use std::fmt;
+
+use async_trait::async_trait;
+use serde::{Deserialize, Serialize};
+
+use super::Condition;
+use crate::directory::Directory;
+use crate::grammar::Word;
+use crate::poll::Look;
+use crate::scenario::ClusterNeed;
+use crate::step::Scene;
+
+/// What `expect` checks. `Display` completes the sentence "expect ...".
+#[async_trait]
+pub(crate) trait Probe: fmt::Display + Sync {
+    /// Checks it once. `agents` are those that are expected to work.
+    async fn look(&self, scene: &Scene<'_>, agents: &Directory) -> Look<String>;
+    /// Returns the jobs that it refers to.
+    fn jobs(&self) -> Vec<&str>;
+    fn needs(&self) -> Vec<ClusterNeed>;
+    /// Returns its variant, if it has one.
+    fn released(&self) -> Option<&Condition> {
+        None
+    }
+}
+
+macro_rules! added_probes {
+    ($($(#[$cfg:meta])? $name:ident($data:ty) as $word:path,)+) => {
+        pub(crate) const ADDED_PROBES: &[Word<AnyProbe>] = &[$($(#[$cfg])? $word,)+];
+
+        /// A probe of either table.
+        #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+        #[serde(rename_all = "kebab-case")]
+        pub(crate) enum AnyProbe {
+            Released(Condition),
+            $($(#[$cfg])? $name($data),)+
+        }
+
+        impl AnyProbe {
+            pub(crate) fn get(&self) -> &dyn Probe {
+                match self {
+                    Self::Released(condition) => condition,
+                    $($(#[$cfg])? Self::$name(probe) => probe,)+
+                }
+            }
+        }
+    };
+}
+
+added_probes! {
+    #[cfg(test)]
+    TestLog(crate::fake::words::TestLog) as crate::fake::words::PROBE,
+}

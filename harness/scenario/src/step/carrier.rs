@@ -1,0 +1,97 @@
+//! Carries new words of the language in a [`Step`], which is released and cannot get variants. They travel in a private
+//! field of [`Step::Cluster`]. So ask a step with these methods: a `match` on its variant misses them.
+
+use super::table::Entry;
+use super::{AddedStep, ExactCluster, Step};
+use crate::fault::AnyFault;
+use crate::pick::Pick;
+use crate::scenario::ClusterNeed;
+use crate::spec::Role;
+use crate::target::Capability;
+
+impl Step {
+    pub(super) fn carrying(step: AddedStep) -> Self {
+        Self::Cluster(ExactCluster {
+            carried: Some(Box::new(step)),
+            ..ExactCluster::default()
+        })
+    }
+
+    pub(super) fn carried(&self) -> Option<&AddedStep> {
+        match self {
+            Self::Cluster(cluster) => cluster.carried.as_deref(),
+            _ => None,
+        }
+    }
+
+    pub(super) fn entry(&self) -> &dyn Entry {
+        match self.carried() {
+            Some(step) => step,
+            None => self,
+        }
+    }
+
+    pub(super) fn inject(fault: AnyFault, on: Pick) -> Self {
+        match fault.released() {
+            Some(fault) => Self::Inject { fault, on },
+            None => Self::carrying(AddedStep::Inject { fault, on }),
+        }
+    }
+
+    pub(crate) fn heal(fault: AnyFault, of: Option<Role>) -> Self {
+        match fault.released() {
+            Some(fault) => Self::Heal { fault, of },
+            None => Self::carrying(AddedStep::Heal { fault, of }),
+        }
+    }
+
+    /// Returns the fault of a step `inject`.
+    #[doc(hidden)]
+    pub fn injected(&self) -> Option<AnyFault> {
+        match (self.plain(), self.plain().carried()) {
+            (Self::Inject { fault, .. }, _) => Some((*fault).into()),
+            (_, Some(AddedStep::Inject { fault, .. })) => Some(*fault),
+            _ => None,
+        }
+    }
+
+    /// Returns the fault of a step `heal`.
+    pub(crate) fn healed(&self) -> Option<AnyFault> {
+        match (self, self.carried()) {
+            (Self::Heal { fault, .. }, _) => Some((*fault).into()),
+            (_, Some(AddedStep::Heal { fault, .. })) => Some(*fault),
+            _ => None,
+        }
+    }
+
+    /// Returns the capabilities that the step needs.
+    #[must_use]
+    pub fn needs(&self) -> Vec<Capability> {
+        let all = self.all_needs().into_iter();
+        all.filter_map(ClusterNeed::released).collect()
+    }
+
+    pub(crate) fn all_needs(&self) -> Vec<ClusterNeed> {
+        let of_inner = self.inner().iter().flat_map(Self::all_needs);
+        of_inner.chain(self.entry().own_needs()).collect()
+    }
+
+    /// Returns the IDs of the jobs that the step itself refers to.
+    pub(crate) fn jobs(&self) -> Vec<String> {
+        self.plain().entry().own_jobs()
+    }
+
+    /// Returns whether the step itself disturbs the cluster.
+    pub(crate) fn disturbs(&self) -> bool {
+        self.plain().entry().is_disturbing()
+    }
+
+    /// Returns the step's choice of agents, if it has one.
+    pub(crate) fn agents_mut(&mut self) -> Option<&mut Pick> {
+        match self {
+            Self::With { inner, .. } => inner.agents_mut(),
+            Self::Cluster(cluster) => cluster.carried.as_mut()?.own_agents(),
+            step => step.own_agents(),
+        }
+    }
+}
