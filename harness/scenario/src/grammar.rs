@@ -25,14 +25,26 @@ pub struct Word<T: 'static> {
 }
 
 impl<T> Word<T> {
+    /// Returns a word without arguments.
+    pub(crate) const fn plain(
+        name: &'static str,
+        about: &'static str,
+        build: fn(&Args) -> T,
+    ) -> Self {
+        Self {
+            name,
+            about,
+            args: &[],
+            takes: &[],
+            build,
+        }
+    }
+
     /// Returns the word without its value, so that words of different tables fit into one list.
     pub(crate) fn syntax(&self) -> Word<()> {
         Word {
-            name: self.name,
-            about: self.about,
             args: self.args,
-            takes: self.takes,
-            build: |_| (),
+            ..Word::plain(self.name, self.about, |_| ())
         }
     }
 }

@@ -8,6 +8,7 @@ use crate::directory::Directory;
 use crate::nomad::types::DrainSpec;
 use crate::nomad::{Api, ApiError};
 use crate::poll::{self, Look};
+use crate::probe::look::answer;
 use crate::spec::AgentName;
 use crate::target::{ControlError, Target};
 
@@ -139,10 +140,7 @@ where
         RETRY_INTERVAL,
         "a server accepts the request",
         || async move {
-            let nodes = match agents.ask(|api| async move { api.nodes().await }).await {
-                Ok(nodes) => nodes,
-                Err(error) => return Look::failed(&error),
-            };
+            let nodes = answer!(agents.ask(|api| async move { api.nodes().await }).await);
             let Some(node) = nodes.into_iter().find(|node| node.name == agent.as_str()) else {
                 return Look::Never("it has no node: only clients have one".to_owned());
             };

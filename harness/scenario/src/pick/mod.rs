@@ -55,27 +55,13 @@ pub enum Pick {
 
 /// The syntax of all ways to choose agents.
 pub const PICKS: &[Word<Pick>] = &[
-    Word {
-        name: "leader",
-        about: "the leading server",
-        args: &[],
-        takes: &[],
-        build: |_| Pick::Leader,
-    },
-    Word {
-        name: "follower",
-        about: "a random server that does not lead",
-        args: &[],
-        takes: &[],
-        build: |_| Pick::Follower,
-    },
-    Word {
-        name: "followers",
-        about: "every server that does not lead",
-        args: &[],
-        takes: &[],
-        build: |_| Pick::Followers,
-    },
+    Word::plain("leader", "the leading server", |_| Pick::Leader),
+    Word::plain("follower", "a random server that does not lead", |_| {
+        Pick::Follower
+    }),
+    Word::plain("followers", "every server that does not lead", |_| {
+        Pick::Followers
+    }),
     Word {
         name: "any",
         about: "a random agent of a role",
@@ -90,27 +76,19 @@ pub const PICKS: &[Word<Pick>] = &[
         takes: &[],
         build: |args| Pick::All(required_role(args)),
     },
-    Word {
-        name: "everyone",
-        about: "every agent; inside a `region` block, every agent of that region",
-        args: &[],
-        takes: &[],
-        build: |_| Pick::Everyone,
-    },
-    Word {
-        name: "minority",
-        about: "random servers: as many as possible, but fewer than half",
-        args: &[],
-        takes: &[],
-        build: |_| Pick::Minority,
-    },
-    Word {
-        name: "majority",
-        about: "random servers: just more than half",
-        args: &[],
-        takes: &[],
-        build: |_| Pick::Majority,
-    },
+    Word::plain(
+        "everyone",
+        "every agent; inside a `region` block, every agent of that region",
+        |_| Pick::Everyone,
+    ),
+    Word::plain(
+        "minority",
+        "random servers: as many as possible, but fewer than half",
+        |_| Pick::Minority,
+    ),
+    Word::plain("majority", "random servers: just more than half", |_| {
+        Pick::Majority
+    }),
     Word {
         name: "node_running",
         about: "the client that runs the first running allocation of a job",
@@ -120,34 +98,22 @@ pub const PICKS: &[Word<Pick>] = &[
             job: args.text("job"),
         },
     },
-    Word {
-        name: "each",
-        about: "the current agent; only inside `for_each`",
-        args: &[],
-        takes: &[],
-        build: |_| Pick::Each,
-    },
-    Word {
-        name: "last",
-        about: "the agents that the last step chose",
-        args: &[],
-        takes: &[],
-        build: |_| Pick::Last,
-    },
-    Word {
-        name: "consul_leader",
-        about: "Consul's leader, without the Nomad server beside it",
-        args: &[],
-        takes: &[],
-        build: |_| CompanionPick::Leader.into(),
-    },
-    Word {
-        name: "consul_majority",
-        about: "random Consul servers: just more than half",
-        args: &[],
-        takes: &[],
-        build: |_| CompanionPick::Majority.into(),
-    },
+    Word::plain("each", "the current agent; only inside `for_each`", |_| {
+        Pick::Each
+    }),
+    Word::plain("last", "the agents that the last step chose", |_| {
+        Pick::Last
+    }),
+    Word::plain(
+        "consul_leader",
+        "Consul's leader, without the Nomad server beside it",
+        |_| CompanionPick::Leader.into(),
+    ),
+    Word::plain(
+        "consul_majority",
+        "random Consul servers: just more than half",
+        |_| CompanionPick::Majority.into(),
+    ),
     Word {
         name: "consul_beside",
         about: "the Consul agent on the client that `node_running` chooses",
@@ -155,13 +121,7 @@ pub const PICKS: &[Word<Pick>] = &[
         takes: &[],
         build: |args| CompanionPick::Beside(&args.text("job")).into(),
     },
-    Word {
-        name: "vault",
-        about: "the Vault server",
-        args: &[],
-        takes: &[],
-        build: |_| CompanionPick::Vault.into(),
-    },
+    Word::plain("vault", "the Vault server", |_| CompanionPick::Vault.into()),
 ];
 
 /// The internal name for a choice by names, which is written as the names themselves: `"server-1"`, or

@@ -10,6 +10,7 @@ use crate::nomad::cause;
 use crate::nomad::types::AllocStub;
 use crate::plural::counted;
 use crate::poll::Look;
+use crate::probe::look::answer;
 
 /// The syntax in scripts.
 pub const WORD: Word<Condition> = Word {
@@ -39,10 +40,7 @@ pub async fn look(
     nodes: Option<usize>,
     per_node: Option<usize>,
 ) -> Look<String> {
-    let allocations = match agents.job_allocations(job).await {
-        Ok(allocations) => allocations,
-        Err(error) => return Look::failed(&error),
-    };
+    let allocations = answer!(agents.job_allocations(job).await);
     let running_allocations: Vec<_> = allocations
         .iter()
         .filter(|alloc| alloc.is_running())

@@ -4,6 +4,7 @@ use super::{Condition, deployment};
 use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
 use crate::poll::Look;
+use crate::probe::look::answer;
 
 /// The syntax in scripts.
 pub const WORD: Word<Condition> = Word {
@@ -23,18 +24,10 @@ pub const WORD: Word<Condition> = Word {
 
 /// Checks that the running deployment of the current version has exactly `healthy` healthy canaries.
 pub async fn look(agents: &Directory, job: &str, healthy: usize) -> Look<String> {
-    let answers = agents
-        .ask(|api| async move {
-            let registered = api.job(job).await?;
-            let deployment = api.latest_deployment(job).await?;
-            Ok((registered, deployment))
-        })
-        .await;
-    let ((registered, deployment), allocations) = match (answers, agents.job_allocations(job).await)
-    {
-        (Ok(answers), Ok(allocations)) => (answers, allocations),
-        (Err(error), _) | (_, Err(error)) => return Look::failed(&error),
-    };
+    let registered = answer!(agents.ask(|api| async move { api.job(job).await }).await);
+    let latest = agents.ask(|api| async move { api.latest_deployment(job).await });
+    let deployment = answer!(latest.await);
+    let allocations = answer!(agents.job_allocations(job).await);
     let Some(deployment) =
         deployment.filter(|deployment| deployment.job_version == registered.version)
     else {

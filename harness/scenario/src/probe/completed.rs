@@ -8,6 +8,7 @@ use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
 use crate::nomad::types::{AllocStub, TaskState};
 use crate::poll::Look;
+use crate::probe::look::answer;
 
 /// The syntax in scripts.
 pub const WORD: Word<Condition> = Word {
@@ -50,10 +51,7 @@ pub async fn look(agents: &Directory, job: &str, wanted: usize) -> Look<String> 
     };
     let prefix = &format!("{job}/");
     let children = agents.ask(|api| async move { api.jobs_with_prefix(prefix).await });
-    let children = match children.await {
-        Ok(children) => children,
-        Err(error) => return Look::failed(&error),
-    };
+    let children = answer!(children.await);
     let placed: BTreeSet<&str> = all.iter().map(|alloc| alloc.job_id.as_str()).collect();
     let mut waiting = children.iter().filter(|id| !placed.contains(id.as_str()));
     match waiting.next() {

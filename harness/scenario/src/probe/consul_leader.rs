@@ -6,13 +6,11 @@ use crate::directory::Directory;
 use crate::grammar::Word;
 use crate::poll::Look;
 
-pub(super) const WORD: Word<Condition> = Word {
-    name: "consul_leader",
-    about: "all Consul servers without a fault name the same leader, which has a quorum",
-    args: &[],
-    takes: &[],
-    build: |_| Condition::ConsulLeader,
-};
+pub(super) const WORD: Word<Condition> = Word::plain(
+    "consul_leader",
+    "all Consul servers without a fault name the same leader, which has a quorum",
+    |_| Condition::ConsulLeader,
+);
 
 pub(super) async fn look(agents: &Directory) -> Look<String> {
     match consul_leader(agents.companions()).await {

@@ -4,6 +4,7 @@ use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
 use crate::nomad::types::Deployment;
 use crate::poll::Look;
+use crate::probe::look::answer;
 
 use super::{Condition, allocations};
 
@@ -34,11 +35,7 @@ pub(crate) const FAILED: &str = "failed";
 /// Checks that the deployment of the job's current version ended with this status. If it ended with another
 /// one, the condition can never become true.
 pub async fn look(agents: &Directory, job: &str, wanted: &str) -> Look<String> {
-    let registered = agents.ask(|api| async move { api.job(job).await }).await;
-    let registered = match registered {
-        Ok(registered) => registered,
-        Err(error) => return Look::failed(&error),
-    };
+    let registered = answer!(agents.ask(|api| async move { api.job(job).await }).await);
     let deployment = agents
         .ask(|api| async move { api.latest_deployment(job).await })
         .await;

@@ -8,6 +8,7 @@ use crate::grammar::{Arg, Type, Word};
 use crate::nomad::Query;
 use crate::plural::counted;
 use crate::poll::Look;
+use crate::probe::look::{answer, done_if};
 
 /// The syntax in scripts.
 pub const WORD: Word<Condition> = Word {
@@ -61,10 +62,7 @@ pub async fn look_at(agents: &Directory, name: Option<&str>, wanted: usize) -> L
             .await?;
         Ok((nodes, placed.value.unwrap_or_default()))
     });
-    let (nodes, placed) = match answers.await {
-        Ok(answers) => answers,
-        Err(error) => return Look::failed(&error),
-    };
+    let (nodes, placed) = answer!(answers.await);
     let (mut drained, mut words) = (0, Vec::new());
     for node in nodes
         .iter()
@@ -84,11 +82,7 @@ pub async fn look_at(agents: &Directory, name: Option<&str>, wanted: usize) -> L
         };
         words.push(format!("`{}` {state}", node.name));
     }
-    if drained == wanted {
-        Look::Done(words.join(", "))
-    } else {
-        Look::NotYet(words.join(", "))
-    }
+    done_if(drained == wanted, words.join(", "))
 }
 
 #[cfg(test)]

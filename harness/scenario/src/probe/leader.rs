@@ -13,14 +13,12 @@ use crate::poll::Look;
 use crate::spec::AgentName;
 
 /// The syntax in scripts.
-pub const WORD: Word<Condition> = Word {
-    name: "leader",
-    about: "all servers without an active fault agree on a leader, which is one of them. If they are not a \
+pub const WORD: Word<Condition> = Word::plain(
+    "leader",
+    "all servers without an active fault agree on a leader, which is one of them. If they are not a \
             majority, it must also commit a write that changes nothing",
-    args: &[],
-    takes: &[],
-    build: |_| Condition::Leader,
-};
+    |_| Condition::Leader,
+);
 
 /// How long one server may take to answer.
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);

@@ -12,6 +12,7 @@ pub mod deployment;
 pub mod drained;
 pub mod http;
 pub mod leader;
+pub(crate) mod look;
 pub mod members;
 pub mod no_leader;
 pub mod nodes;

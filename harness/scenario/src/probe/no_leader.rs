@@ -10,13 +10,11 @@ use crate::grammar::Word;
 use crate::poll::Look;
 
 /// The syntax in scripts.
-pub const WORD: Word<Condition> = Word {
-    name: "no_leader",
-    about: "no server without an active fault reports a leader",
-    args: &[],
-    takes: &[],
-    build: |_| Condition::NoLeader,
-};
+pub const WORD: Word<Condition> = Word::plain(
+    "no_leader",
+    "no server without an active fault reports a leader",
+    |_| Condition::NoLeader,
+);
 
 /// How long one server may take to answer.
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);

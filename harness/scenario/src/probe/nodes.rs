@@ -7,6 +7,7 @@ use crate::nomad::ApiError;
 use crate::nomad::types::NodeStub;
 use crate::plural::counted;
 use crate::poll::Look;
+use crate::probe::look::answer;
 
 /// The syntax in scripts.
 pub const WORD: Word<Condition> = Word {
@@ -74,10 +75,7 @@ fn is_node_of(node: &NodeStub, client: &Entry) -> bool {
 }
 
 async fn check(agents: &Directory, is_expected: impl Fn(&[NodeStub]) -> bool) -> Look<String> {
-    let nodes = match agents.ask(|api| async move { api.nodes().await }).await {
-        Ok(nodes) => nodes,
-        Err(error) => return Look::failed(&error),
-    };
+    let nodes = answer!(agents.ask(|api| async move { api.nodes().await }).await);
     if is_expected(&nodes) {
         let ready = nodes.iter().filter(|node| is_ready(node)).count();
         return Look::Done(format!("{} ready", counted(ready, "node")));

@@ -14,6 +14,7 @@ use crate::nomad::ApiError;
 use crate::nomad::types::{AllocStub, Evaluation};
 use crate::own_job::{Endpoint, Expected, JobKind, OwnService};
 use crate::poll::Look;
+use crate::probe::look::{answer, done_if};
 use crate::spec::AgentName;
 
 /// How long a program of the user may take to answer.
@@ -26,10 +27,7 @@ pub async fn look(
     instances: usize,
     services: &[OwnService],
 ) -> Look<String> {
-    let all = match agents.job_allocations(job).await {
-        Ok(all) => all,
-        Err(error) => return Look::failed(&error),
-    };
+    let all = answer!(agents.job_allocations(job).await);
     let running: Vec<&AllocStub> = all.iter().filter(|alloc| alloc.is_running()).collect();
     if running.len() != instances {
         return Look::NotYet(format!(
@@ -56,10 +54,7 @@ pub(super) async fn look_at_job(
         let all = allocations(agents, job, expected.kind).await?;
         Ok::<_, ApiError>((evaluations, version, all))
     };
-    let (evaluations, version, mut all) = match answers.await {
-        Ok(answers) => answers,
-        Err(error) => return Look::failed(&error),
-    };
+    let (evaluations, version, mut all) = answer!(answers.await);
     if expected.kind == JobKind::System {
         all.retain(|alloc| agents.get(&AgentName(alloc.node_name.clone())).is_some());
     }
@@ -102,11 +97,7 @@ pub(super) async fn look_at_job(
                 .iter()
                 .any(|alloc| alloc.is_running() || alloc.client_status == "complete");
             let is_over = !is_busy && running.is_empty();
-            return if has_begun && (is_over || !expected.must_end) {
-                Look::Done(in_words(&all))
-            } else {
-                Look::NotYet(in_words(&all))
-            };
+            return done_if(has_begun && (is_over || !expected.must_end), in_words(&all));
         }
     }
     pass_checks(agents, &running, &expected.endpoints).await
@@ -194,10 +185,7 @@ pub(super) async fn look_at_answers(
     endpoint: &Endpoint,
     request: &Request,
 ) -> Look<String> {
-    let answers = match ask_all(agents, endpoint, request).await {
-        Ok(answers) => answers,
-        Err(error) => return Look::failed(&error),
-    };
+    let answers = answer!(ask_all(agents, endpoint, request).await);
     let mut refused = answers.iter();
     match refused.find_map(|(alloc, refusal)| Some((alloc, refusal.as_ref()?))) {
         Some((alloc, refusal)) => Look::NotYet(format!("`{}`: {refusal}", alloc.name)),

@@ -13,6 +13,7 @@ use crate::nomad::ApiError;
 use crate::nomad::types::AllocStub;
 use crate::plural::counted;
 use crate::poll::Look;
+use crate::probe::look::answer;
 
 /// The former name of [`AllocAddress`].
 #[doc(hidden)]
@@ -53,10 +54,7 @@ pub async fn look(
     instances: usize,
     version: Option<&str>,
 ) -> Look<String> {
-    let allocations = match agents.job_allocations(job).await {
-        Ok(allocations) => allocations,
-        Err(error) => return Look::failed(&error),
-    };
+    let allocations = answer!(agents.job_allocations(job).await);
     let running = allocations.iter().filter(|alloc| alloc.is_running());
     let answers = join_all(running.map(|alloc| check_instance(agents, alloc, port, version))).await;
     let answers: Vec<_> = answers.into_iter().flatten().collect();

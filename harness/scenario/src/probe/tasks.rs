@@ -69,12 +69,7 @@ pub(super) fn or_error(seen: Seen) -> Look<String> {
 }
 
 fn counted(found: usize, wanted: usize, what: &str) -> Look<String> {
-    let look = if found == wanted {
-        Look::Done
-    } else {
-        Look::NotYet
-    };
-    look(format!("{found} {what}"))
+    super::look::done_if(found == wanted, format!("{found} {what}"))
 }
 
 pub(super) async fn event(agents: &Directory, job: &str, contains: &str) -> Seen {

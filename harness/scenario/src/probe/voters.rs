@@ -12,6 +12,7 @@ use crate::nomad::ApiError;
 use crate::nomad::types::{Member, RaftServer};
 use crate::plural::counted;
 use crate::poll::Look;
+use crate::probe::look::answer;
 
 /// How long one server may take to answer.
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
@@ -38,17 +39,11 @@ pub async fn look(agents: &Directory, healthy: usize) -> Look<String> {
     let configuration = agents
         .ask(|api| async move { api.raft_configuration().await })
         .await;
-    let configuration = match configuration {
-        Ok(configuration) => configuration,
-        Err(error) => return Look::failed(&error),
-    };
+    let configuration = answer!(configuration);
     let health = agents
         .ask(|api| async move { api.autopilot_health().await })
         .await;
-    let health = match health {
-        Ok(health) => health,
-        Err(error) => return Look::failed(&error),
-    };
+    let health = answer!(health);
     let voters: Vec<_> = configuration
         .servers
         .iter()

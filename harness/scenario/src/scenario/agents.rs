@@ -8,8 +8,8 @@ use serde_json::Value as Json;
 
 use super::reader::{Reader, Span};
 use super::value::kind_of;
-use crate::grammar::{Arg, Args, Type, Value, Word, suggest};
-use crate::pick::{BY_NAME, PICKS, Pick};
+use crate::grammar::{Arg, Args, Type, Value, suggest};
+use crate::pick::{BY_NAME, PICKS};
 use crate::plural::counted;
 
 impl Reader<'_> {
@@ -26,8 +26,7 @@ impl Reader<'_> {
                     other => {
                         let message =
                             format!("expected {}, but this is {}", Type::Agents, kind_of(&other));
-                        self.add_problem(expr.span(), message);
-                        None
+                        self.refuse(expr.span(), message)
                     }
                 }
             }
@@ -36,40 +35,28 @@ impl Reader<'_> {
         read
     }
 
-    fn find_pick(&mut self, word: &str, place: Span) -> Option<&'static Word<Pick>> {
-        let found = PICKS.iter().find(|known| known.name == word);
-        if found.is_none() {
-            let hint = suggest(word, PICKS.iter().map(|known| known.name));
-            self.add_problem(place, format!("unknown pick `{word}`{hint}"));
-        }
-        found
-    }
-
     fn parse_pick_word(&mut self, word: &str, place: Span) -> Option<Value> {
-        let known = self.find_pick(word, place.clone())?;
+        let known = self.find_word("pick", PICKS, word, place.clone())?;
         if let Some(arg) = known.args.first() {
             let example = match arg.of {
                 Type::Role => "server",
                 _ => "\"JOB\"",
             };
             let message = format!("`{word}` takes {}: `{word}({example})`", arg.of);
-            self.add_problem(place, message);
-            return None;
+            return self.refuse(place, message);
         }
         if known.name == "each" && self.for_each_depth == 0 {
-            self.add_problem(place, "`each` can only be used inside `for_each`");
-            return None;
+            return self.refuse(place, "`each` can only be used inside `for_each`");
         }
         if known.name == "last" && !self.has_picked {
-            self.add_problem(place, "`last` needs an earlier step that chooses agents");
-            return None;
+            return self.refuse(place, "`last` needs an earlier step that chooses agents");
         }
         Some(Value::Word(known.name, Args::default()))
     }
 
     fn parse_pick_call(&mut self, call: &FuncCall) -> Option<Value> {
         let place = call.name.name.span();
-        let known = self.find_pick(call.name.name.as_str(), place.clone())?;
+        let known = self.find_word("pick", PICKS, call.name.name.as_str(), place.clone())?;
         let name = known.name;
         let mut given = call.args.iter();
         let (Some(arg), Some(expr), None) = (known.args.first(), given.next(), given.next()) else {
@@ -79,8 +66,7 @@ impl Reader<'_> {
                 if takes == 1 { "" } else { "s" },
                 call.args.iter().count()
             );
-            self.add_problem(place, message);
-            return None;
+            return self.refuse(place, message);
         };
         let value = self.parse_pick_argument(arg, expr)?;
         let mut args = Args::default();
@@ -93,19 +79,13 @@ impl Reader<'_> {
             return self.parse_role(expr);
         }
         match self.evaluate(expr)? {
-            Json::String(job) if self.jobs.contains_key(&job) || self.jobs_unknown => {
-                Some(Value::Text(job))
-            }
-            Json::String(job) => {
-                let hint = suggest(&job, self.jobs.keys().map(String::as_str));
-                let message = format!("no earlier step submits the job `{job}`{hint}");
-                self.add_problem(expr.span(), message);
-                None
-            }
+            Json::String(job) => match self.check_job(job) {
+                Ok(job) => Some(Value::Text(job)),
+                Err(message) => self.refuse(expr.span(), message),
+            },
             other => {
                 let message = format!("expected {}, but this is {}", arg.of, kind_of(&other));
-                self.add_problem(expr.span(), message);
-                None
+                self.refuse(expr.span(), message)
             }
         }
     }
@@ -125,8 +105,7 @@ impl Reader<'_> {
             return Some(Value::Text(word));
         }
         let hint = suggest(&word, ROLES);
-        self.add_problem(expr.span(), format!("unknown role `{word}`{hint}"));
-        None
+        self.refuse(expr.span(), format!("unknown role `{word}`{hint}"))
     }
 
     /// Parses a text. In quotes, it is the name of an agent; in a variable, it can also be a word like
@@ -135,8 +114,7 @@ impl Reader<'_> {
         if PICKS.iter().any(|known| known.name == text) {
             if quoted {
                 let message = format!("`{text}` is a word, not a name: write it without quotes");
-                self.add_problem(place, message);
-                return None;
+                return self.refuse(place, message);
             }
             return self.parse_pick_word(text, place);
         }
@@ -146,8 +124,7 @@ impl Reader<'_> {
     fn parse_agent_names(&mut self, names: &[Json], place: Span) -> Option<Value> {
         let mut texts = BTreeMap::new();
         if names.is_empty() {
-            self.add_problem(place.clone(), "an empty list chooses no agents");
-            return None;
+            return self.refuse(place, "an empty list chooses no agents");
         }
         for (number, name) in names.iter().enumerate() {
             let name = name.as_str().unwrap_or_default();
@@ -167,8 +144,7 @@ impl Reader<'_> {
                     let message = format!(
                         "`{name}` is not the name of an agent (expected e.g. `server-1` or `client-2`{hint})"
                     );
-                    self.add_problem(place.clone(), message);
-                    return None;
+                    return self.refuse(place, message);
                 }
             };
             if !(1..=there).contains(&of_role) {
@@ -177,8 +153,7 @@ impl Reader<'_> {
                     counted(self.servers, "server"),
                     counted(self.clients, "client")
                 );
-                self.add_problem(place.clone(), message);
-                return None;
+                return self.refuse(place, message);
             }
             texts.insert(format!("{number:03}"), name.to_owned());
         }

@@ -9,7 +9,7 @@ use hcl_edit::structure::{Attribute, Block};
 use serde_json::Value as Json;
 
 use super::duration;
-use super::reader::{Reader, Span};
+use super::reader::Reader;
 use super::value::kind_of;
 use crate::grammar::{Arg, Args, Need, Type, Value, suggest};
 use crate::step::check_path;
@@ -96,13 +96,10 @@ impl Reader<'_> {
             Type::Role => self.parse_role(expr),
             _ => {
                 let value = self.evaluate(expr)?;
-                let read = self.convert_value(arg, &value, expr.span(), context);
+                let read = self.convert_value(arg, &value, context);
                 match read {
                     Ok(value) => Some(value),
-                    Err(message) => {
-                        self.add_problem(expr.span(), message);
-                        None
-                    }
+                    Err(message) => self.refuse(expr.span(), message),
                 }
             }
         }
@@ -112,7 +109,6 @@ impl Reader<'_> {
         &mut self,
         arg: &Arg,
         value: &Json,
-        place: Span,
         context: &BlockContext,
     ) -> Result<Value, String> {
         let other = || {
@@ -161,7 +157,7 @@ impl Reader<'_> {
             Type::Limit => Value::Number(parse_limit(arg, value, context.timed)?),
             Type::NewMeasure => {
                 let name = text()?;
-                self.add_measure(&name, place)?;
+                self.add_measure(&name)?;
                 Value::Text(name)
             }
             Type::Agents | Type::Role | Type::JobFile | Type::JobVariables => {
@@ -201,7 +197,7 @@ impl Reader<'_> {
         self.set_job_variables(file, variables).map(Value::Job)
     }
 
-    fn check_job(&self, job: String) -> Result<String, String> {
+    pub(super) fn check_job(&self, job: String) -> Result<String, String> {
         if self.jobs.contains_key(&job) || self.jobs_unknown {
             return Ok(job);
         }
@@ -231,7 +227,7 @@ impl Reader<'_> {
         Err(format!("job `{job}` has no {what} `{word}`{hint}"))
     }
 
-    fn add_measure(&mut self, name: &str, _: Span) -> Result<(), String> {
+    fn add_measure(&mut self, name: &str) -> Result<(), String> {
         if !name.ends_with("_ms") {
             return Err(format!(
                 "`{name}` is a time in milliseconds, so its name must end in `_ms` (did you mean `{name}_ms`?)"

@@ -52,8 +52,7 @@ impl Reader<'_> {
                         "expected a path in quotes or `builtin.NAME`, but this is {}",
                         kind_of(&other)
                     );
-                    self.add_problem(expr.span(), message);
-                    None
+                    self.refuse(expr.span(), message)
                 }
             },
         };
@@ -69,11 +68,10 @@ impl Reader<'_> {
             return Some((file, name.to_owned(), text.to_owned()));
         }
         let hint = suggest(name, library::job_names());
-        self.add_problem(
+        self.refuse(
             traversal.span(),
             format!("unknown built-in job `{name}`{hint}"),
-        );
-        None
+        )
     }
 
     fn read_job_file(&mut self, path: &str, place: Span) -> Option<(String, String, String)> {
@@ -81,8 +79,7 @@ impl Reader<'_> {
             if let Some((name, text)) = library::find_job_file(path) {
                 return Some((path.to_owned(), name.to_owned(), text.to_owned()));
             }
-            self.add_problem(place, "a built-in scenario can only use built-in jobs");
-            return None;
+            return self.refuse(place, "a built-in scenario can only use built-in jobs");
         };
         let at = folder.join(path);
         let read = std::fs::read(&at).and_then(|bytes| {
@@ -99,16 +96,14 @@ impl Reader<'_> {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 let hint = suggest_file(&at, path);
                 let shown = at.display();
-                self.add_problem(place, format!("job file `{shown}` does not exist{hint}"));
-                None
+                self.refuse(place, format!("job file `{shown}` does not exist{hint}"))
             }
             Err(error) => {
                 let shown = at.display();
-                self.add_problem(
+                self.refuse(
                     place,
                     format!("cannot read the job file `{shown}`: {error}"),
-                );
-                None
+                )
             }
         }
     }

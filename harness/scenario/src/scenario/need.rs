@@ -3,6 +3,7 @@
 use crate::target::{Capability, Target};
 
 /// Scenarios are skipped on a cluster that lacks one.
+#[doc(hidden)]
 #[derive(Clone, Copy)]
 pub enum ClusterNeed {
     Released(Capability),

@@ -100,22 +100,24 @@ impl<'a> Reader<'a> {
         self.problems.push(problem);
     }
 
+    /// Reports a problem that leaves no value.
+    pub(super) fn refuse<T>(&mut self, place: Span, message: impl Into<String>) -> Option<T> {
+        self.add_problem(place, message);
+        None
+    }
+
     /// Returns the single label that a block must have.
     pub(super) fn parse_label(&mut self, block: &Block, what: &str) -> Option<(String, Span)> {
         let name = block.ident.as_str();
         match block.labels.as_slice() {
             [label] => Some((label.as_str().to_owned(), label.span())),
-            [] => {
-                self.add_problem(
-                    block.ident.span(),
-                    format!("`{name}` needs a label, {what}: `{name} \"...\" {{ }}`"),
-                );
-                None
-            }
+            [] => self.refuse(
+                block.ident.span(),
+                format!("`{name}` needs a label, {what}: `{name} \"...\" {{ }}`"),
+            ),
             [_, second, ..] => {
                 let place = second.span();
-                self.add_problem(place, format!("`{name}` takes one label only, {what}"));
-                None
+                self.refuse(place, format!("`{name}` takes one label only, {what}"))
             }
         }
     }

@@ -152,7 +152,7 @@ fn write_arguments(text: &mut String, args: &[Arg]) {
     text.push('\n');
 }
 
-fn quoted_list(names: &[&str]) -> String {
+pub(super) fn quoted_list(names: &[&str]) -> String {
     let quoted: Vec<_> = names.iter().map(|name| format!("`{name}`")).collect();
     quoted.join(", ")
 }

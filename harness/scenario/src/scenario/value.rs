@@ -85,11 +85,10 @@ impl Reader<'_> {
                 let key =
                     Expression::from(Traversal::new(path.expr.clone(), path.operators.clone()))
                         .to_string();
-                self.add_problem(
+                self.refuse(
                     expr.span(),
                     format!("the key `{key}` needs quotes: `{key:?}`"),
-                );
-                None
+                )
             }
             ObjectKey::Expression(expr) => match self.evaluate(expr)? {
                 Json::String(text) => Some(text),

@@ -58,22 +58,16 @@ impl Reader<'_> {
         let value = match (given.get(&name), default) {
             (Some(text), _) => match parse_value(&of, text) {
                 Ok(value) => Some(value),
-                Err(why) => {
-                    self.add_problem(
-                        place.clone(),
-                        format!("the value given for `{name}`: {why}"),
-                    );
-                    None
-                }
+                Err(why) => self.refuse(
+                    place.clone(),
+                    format!("the value given for `{name}`: {why}"),
+                ),
             },
             (None, Some(default)) => default.map(|(value, _)| value),
-            (None, None) => {
-                self.add_problem(
-                    place.clone(),
-                    format!("variable `{name}` has no default: give it a value (-var {name}=...)"),
-                );
-                None
-            }
+            (None, None) => self.refuse(
+                place.clone(),
+                format!("variable `{name}` has no default: give it a value (-var {name}=...)"),
+            ),
         };
         let variable = Variable {
             name: name.clone(),

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use super::{Choice, Form, Label, Scene, Step, StepError, rotate};
+use super::{Form, Scene, Step, StepError, rotate};
 use crate::causes::with_causes;
 use crate::nomad::ApiError;
 use crate::poll::{self, Look};
@@ -19,12 +19,9 @@ pub(super) const FORM: Form = Form {
     name: "rotate_authority",
     about: "replaces the authority that signs the agents' certificates, without a restart: every agent first trusts \
             the old and the new one, then gets a new certificate, and finally refuses certificates of the old one",
-    label: Label::None,
-    args: &[],
-    choice: Choice::Free,
-    steps: false,
     example: "rotate_authority {}",
     build: |_| Step::RotateAuthority,
+    ..Form::USUAL
 };
 
 pub(super) async fn run(scene: &Scene<'_>) -> Result<String, StepError> {

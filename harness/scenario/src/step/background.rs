@@ -1,15 +1,12 @@
 //! Starts workloads that run in parallel with the steps, stops them and judges their results.
 
-use super::{Choice, Form, Label, Scene, Step, StepError};
+use super::{Form, Label, Scene, Step, StepError};
 use crate::workload::{Load, Running, Setting, Workload, load, rollout};
 
 pub(super) const START: Form = Form {
     name: "start",
     about: "starts a workload, which runs in the background until `stop`",
     label: Label::Workload,
-    args: &[],
-    choice: Choice::Free,
-    steps: false,
     example: r#"start "load" {
   job  = "whoami"
   port = "http"
@@ -29,18 +26,16 @@ pub(super) const START: Form = Form {
         ))),
         (workload, _) => Step::Start { workload },
     },
+    ..Form::USUAL
 };
 
 pub(super) const STOP: Form = Form {
     name: "stop",
     about: "stops all workloads and stores their measurements; fails if one of them saw something \
             that must not happen",
-    label: Label::None,
-    args: &[],
-    choice: Choice::Free,
-    steps: false,
     example: "stop {}",
     build: |_| Step::StopAll,
+    ..Form::USUAL
 };
 
 pub(super) async fn start(scene: &Scene<'_>, workload: &Workload) -> String {

@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use super::error::NOT_IMPLEMENTED;
 use super::write::{Resend, write};
-use super::{Choice, Form, Label, Scene, Statement, Step, StepError, json_path, saved};
+use super::{Form, Scene, Statement, Step, StepError, json_path, saved};
 use crate::causes::with_causes;
 use crate::directory::Entry;
 use crate::failure_kind::FailureKind;
@@ -29,7 +29,6 @@ const INTERVAL: Duration = Duration::from_millis(200);
 pub(super) const FORM: Form = Form {
     name: "call",
     about: "calls the HTTP API of an agent and checks the answer; tries once, unless `within` is given",
-    label: Label::None,
     args: &[
         Arg::required("path", Type::Text, "the path, e.g. `/v1/jobs?prefix=w`"),
         Arg::optional(
@@ -78,13 +77,12 @@ pub(super) const FORM: Form = Form {
             "names for values of the answer, e.g. `{ id = \"[0].ID\" }`. Later `call` and `exec` steps use them as texts: `saved.id`",
         ),
     ],
-    choice: Choice::Free,
-    steps: false,
     example: r#"call {
   path  = "/v1/operator/raft/configuration"
   check = { "Servers[*].Voter" = true }
 }"#,
     build,
+    ..Form::USUAL
 };
 
 /// The token to send.
@@ -298,9 +296,7 @@ async fn agent_to_call(scene: &Scene<'_>, call: &Call) -> Result<Entry, StepErro
         }
     };
     let entry = name.and_then(|name| scene.agents.get(&name).cloned());
-    entry.ok_or_else(|| StepError::Inconclusive {
-        why: "every server has a fault, so none can be called".to_owned(),
-    })
+    entry.ok_or_else(|| StepError::inconclusive("every server has a fault, so none can be called"))
 }
 
 /// Returns a client with the certificate and token of the call.

@@ -9,7 +9,7 @@ use tokio::io::AsyncReadExt as _;
 use tokio::process::Command;
 
 use super::check_addresses::Addresses;
-use super::{Choice, Form, Label, Scene, Step, StepError};
+use super::{Form, Scene, Step, StepError};
 use crate::directory::Directory;
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
@@ -38,7 +38,6 @@ pub(super) const FORM: Form = Form {
     name: "check",
     about: "runs a command on your machine, like [`--check`](your-jobs.md#your-own-test), and fails unless it exits \
             with 0. It needs `rehearse run --allow-commands`",
-    label: Label::None,
     args: &[
         Arg::required("command", Type::Text, "the command, for `sh`"),
         Arg::optional(
@@ -52,8 +51,6 @@ pub(super) const FORM: Form = Form {
             "how long it may take; default: 5 minutes",
         ),
     ],
-    choice: Choice::Free,
-    steps: false,
     example: r#"check {
   command = "./smoke-test.sh"
 }"#,
@@ -68,6 +65,7 @@ pub(super) const FORM: Form = Form {
             }),
         within: statement.args.opt_duration("within").unwrap_or(WITHIN),
     },
+    ..Form::USUAL
 };
 
 /// When a check runs.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Choice, Form, Label, Scene, Step, StepError};
+use super::{Choice, Form, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
 use crate::scenario::agents_per_region;
 use crate::spec::Role;
@@ -14,14 +14,12 @@ pub(super) const FORM: Form = Form {
     name: "cluster",
     about: "as the first step: the exact size and the settings of the cluster, where `needs` is only a minimum. The \
             scenario is skipped on any other cluster",
-    label: Label::None,
     args: &[
         Arg::optional("servers", Type::Rate, "how many: 1, 3 or 5"),
         Arg::optional("clients", Type::Count, "how many"),
         Arg::optional("set", Type::Texts, "settings of the agents, as for `--set`"),
     ],
     choice: Choice::AtLeastOne(&["servers", "clients", "set"]),
-    steps: false,
     example: r#"cluster {
   servers = 1
   set     = { "server.heartbeat_grace" = "5s" }
@@ -34,18 +32,16 @@ pub(super) const FORM: Form = Form {
             carried: None,
         })
     },
+    ..Form::USUAL
 };
 
 pub(super) const ADD_CLIENT: Form = Form {
     name: "add_client",
     about: "starts one more client, with the cluster's first version. This cannot be undone: the next scenario gets a new \
             cluster",
-    label: Label::None,
-    args: &[],
-    choice: Choice::Free,
-    steps: false,
     example: "add_client {}",
     build: |_| Step::AddClient,
+    ..Form::USUAL
 };
 
 /// The cluster that a scenario must run on.

@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    AddedStep, Choice, Form, Label, Scene, Step, StepError, StepOptions, authority, restart, rotate,
+    AddedStep, Choice, Form, Scene, Step, StepError, StepOptions, authority, restart, rotate,
 };
 use crate::agent_config::parse_agent_self;
 use crate::finding;
@@ -26,7 +26,6 @@ pub(super) const FORM: Form = Form {
     name: "configure",
     about: "gives agents other settings, or moves them to a second certificate authority. Their tasks keep running. \
             This cannot be undone, so it is skipped with `--on`",
-    label: Label::None,
     args: &[
         Arg::required("on", Type::Agents, "which agents, all at once"),
         Arg::optional(
@@ -51,7 +50,6 @@ pub(super) const FORM: Form = Form {
         ),
     ],
     choice: Choice::AtLeastOne(&["set", "trust", "new_certificate"]),
-    steps: false,
     example: r#"configure {
   on  = follower
   set = { "server.heartbeat_grace" = "1h" }
@@ -71,6 +69,7 @@ pub(super) const FORM: Form = Form {
         };
         Step::carrying(AddedStep::Configure(change))
     },
+    ..Form::USUAL
 };
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -139,9 +138,9 @@ pub(super) async fn run(scene: &Scene<'_>, change: &Reconfiguration) -> Result<S
         .iter()
         .any(|agent| scene.everywhere().get(agent).is_none())
     {
-        return Err(StepError::Inconclusive {
-            why: "`configure` is only for agents of Nomad".to_owned(),
-        });
+        return Err(StepError::inconclusive(
+            "`configure` is only for agents of Nomad",
+        ));
     }
     scene.record_permanent_change("agents got other settings");
     let mut changed = write_settings(scene, &picked, &change.set).await?;
@@ -248,9 +247,7 @@ async fn reload(
         look_at_settings(scene, agent, set)
     })
     .await
-    .map_err(|error| StepError::Inconclusive {
-        why: error.to_string(),
-    })
+    .map_err(StepError::inconclusive)
 }
 
 async fn look_at_settings(
@@ -330,9 +327,7 @@ async fn change_authority(
                 &both.authority.certificate,
                 (&caller.certificate, &caller.key),
             )
-            .map_err(|error| StepError::Inconclusive {
-                why: error.to_string(),
-            })?;
+            .map_err(StepError::inconclusive)?;
     }
     if change.new_certificate {
         rotate::renew_certificates(scene, agents).await?;

@@ -10,7 +10,7 @@ use uuid::Uuid;
 
 use super::options::with_options;
 use super::write::{Resend, write};
-use super::{Choice, Form, Label, Scene, Step, StepError};
+use super::{Form, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
 use crate::nomad::{Query, segment};
 use crate::poll::{self, Look};
@@ -31,7 +31,6 @@ const INTERVAL: Duration = Duration::from_millis(50);
 pub(super) const FORM: Form = Form {
     name: "dispatch",
     about: "starts a parameterized job; the jobs this creates are removed at the end of the run",
-    label: Label::None,
     args: &[
         Arg::required("job", Type::Job, "the parameterized job"),
         Arg::optional("meta", Type::Texts, "the `meta` values of the new job"),
@@ -48,8 +47,6 @@ pub(super) const FORM: Form = Form {
              for them; default: `false`",
         ),
     ],
-    choice: Choice::Free,
-    steps: false,
     example: r#"dispatch {
   job  = "whoami"
   meta = { who = "me" }
@@ -63,6 +60,7 @@ pub(super) const FORM: Form = Form {
         };
         with_options(step, &statement.args)
     },
+    ..Form::USUAL
 };
 
 pub(super) async fn run(

@@ -7,7 +7,8 @@ use std::time::Duration;
 use futures::future::join_all;
 
 use super::evidence::Unchecked;
-use super::{Choice, Form, Label, Scene, Step, StepError};
+use super::readdress::quoted_names;
+use super::{Form, Scene, Step, StepError};
 use crate::fault::{self, Fault};
 use crate::grammar::{Arg, Type};
 use crate::nomad::types::DrainSpec;
@@ -18,7 +19,6 @@ pub(super) const FORM: Form = Form {
     name: "drain",
     about: "drains the nodes of clients: their allocations move according to each job's `migrate` block; \
             the nodes get no new work until `heal \"drain\" {}`",
-    label: Label::None,
     args: &[
         Arg::required("on", Type::Agents, "which clients"),
         Arg::optional(
@@ -37,8 +37,6 @@ pub(super) const FORM: Form = Form {
             "`true`: allocations of system jobs stay",
         ),
     ],
-    choice: Choice::Free,
-    steps: false,
     example: r#"drain {
   on       = node_running("whoami")
   deadline = "1m"
@@ -52,6 +50,7 @@ pub(super) const FORM: Form = Form {
             .opt_flag("ignore_system_jobs")
             .unwrap_or(false),
     },
+    ..Form::USUAL
 };
 
 /// Returns the drain's options as Nomad expects them: the deadline is in nanoseconds, 0 means none, and a
@@ -114,8 +113,7 @@ pub(super) async fn run(
     for outcome in drained {
         outcome?;
     }
-    let words: Vec<_> = picked.iter().map(|name| format!("`{name}`")).collect();
-    Ok(format!("started draining {}", words.join(", ")))
+    Ok(format!("started draining {}", quoted_names(&picked)))
 }
 
 #[cfg(test)]

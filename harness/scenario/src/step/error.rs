@@ -32,6 +32,11 @@ pub enum StepError {
 }
 
 impl StepError {
+    pub(super) fn inconclusive(why: impl ToString) -> Self {
+        let why = why.to_string();
+        Self::Inconclusive { why }
+    }
+
     /// Returns the error for a request that an agent has answered with this HTTP status.
     pub(super) fn answered(
         scene: &Scene<'_>,
@@ -81,8 +86,6 @@ impl From<ControlError> for StepError {
 
 impl From<JournalError> for StepError {
     fn from(error: JournalError) -> Self {
-        Self::Inconclusive {
-            why: with_causes(&error),
-        }
+        Self::inconclusive(with_causes(&error))
     }
 }

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use super::options::with_options;
-use super::{Choice, Form, Label, Scene, Step, StepError, saved};
+use super::readdress::quoted_names;
+use super::{Form, Scene, Step, StepError, saved};
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
 use crate::pick::Pick;
@@ -15,7 +16,6 @@ const INTERVAL: Duration = Duration::from_millis(500);
 pub(super) const FORM: Form = Form {
     name: "exec",
     about: "runs a command in an agent's container, without a shell, and checks its exit code and output",
-    label: Label::None,
     args: &[
         Arg::required("on", Type::Agents, "in which agent's container"),
         Arg::required("command", Type::Words, "the program and its arguments"),
@@ -27,8 +27,6 @@ pub(super) const FORM: Form = Form {
         Arg::optional("contains", Type::Text, "text that it must print"),
         Arg::optional("within", Type::Duration, "tries again for this long"),
     ],
-    choice: Choice::Free,
-    steps: false,
     example: r#"exec {
   on       = leader
   command  = ["/usr/local/bin/rehearse-agent", "net", "state"]
@@ -44,6 +42,7 @@ pub(super) const FORM: Form = Form {
         };
         with_options(step, &statement.args)
     },
+    ..Form::USUAL
 };
 
 pub(super) async fn run(
@@ -95,9 +94,8 @@ async fn run_once(
             )));
         }
     }
-    let words: Vec<_> = picked.iter().map(|name| format!("`{name}`")).collect();
     Ok(format!(
         "exited with code {exit_code} on {}",
-        words.join(", ")
+        quoted_names(picked)
     ))
 }

@@ -1,19 +1,18 @@
 //! Runs steps for one agent after the other, e.g. for a rolling upgrade.
 
-use super::{Choice, Form, Label, Scene, Step, StepError, StepPosition};
+use super::readdress::quoted_names;
+use super::{Form, Scene, Step, StepError, StepPosition};
 use crate::grammar::{Arg, Type};
 use crate::pick::Pick;
 
 pub(super) const FORM: Form = Form {
     name: "for_each",
     about: "runs its steps for one agent after the other; inside, `each` is the current agent",
-    label: Label::None,
     args: &[Arg::required(
         "agents",
         Type::Agents,
         "which agents; chosen once, before the first one's turn",
     )],
-    choice: Choice::Free,
     steps: true,
     example: r#"for_each {
   agents = followers
@@ -29,6 +28,7 @@ pub(super) const FORM: Form = Form {
         agents: Pick::of(statement.args.word("agents")),
         steps: statement.steps,
     },
+    ..Form::USUAL
 };
 
 pub(super) async fn run(
@@ -45,6 +45,5 @@ pub(super) async fn run(
             step.play(&scene, place.inner(number)).await?;
         }
     }
-    let words: Vec<_> = picked.iter().map(|name| format!("`{name}`")).collect();
-    Ok(format!("done for {}", words.join(", ")))
+    Ok(format!("done for {}", quoted_names(&picked)))
 }

@@ -28,6 +28,20 @@ pub struct Form {
     pub build: fn(Statement) -> Step,
 }
 
+impl Form {
+    /// A block without a label, arguments or steps inside. Each form sets the last four fields itself.
+    pub(super) const USUAL: Self = Self {
+        label: Label::None,
+        args: &[],
+        choice: Choice::Free,
+        steps: false,
+        name: "",
+        about: "",
+        example: "",
+        build: |_| unreachable!("the tests build the example of every form"),
+    };
+}
+
 /// What a block's label contains.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Label {

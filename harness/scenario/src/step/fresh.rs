@@ -13,6 +13,7 @@ use super::heartbeats::{self, LONGEST};
 use super::{Scene, StepError};
 use crate::directory::{Directory, Entry};
 use crate::poll::{self, Look};
+use crate::probe::look::answer;
 use crate::probe::{Condition, Probe, nodes};
 
 const INTERVAL: Duration = Duration::from_millis(100);
@@ -149,10 +150,7 @@ async fn look_at_heartbeats(
     agents: &Directory,
     of_servers: Option<Instant>,
 ) -> Look<String> {
-    let clients = match nodes::ready_clients(agents).await {
-        Ok(clients) => clients,
-        Err(error) => return Look::failed(&error),
-    };
+    let clients = answer!(nodes::ready_clients(agents).await);
     let silent = clients.into_iter().map(|client| async move {
         let waited = last_disturbance(scene, client, of_servers)?.elapsed();
         match heartbeats::last_heartbeat(client).await {

@@ -1,6 +1,6 @@
 //! Heals faults, the newest first.
 
-use super::{ActiveFault, Choice, Form, Label, Scene, Step, StepError};
+use super::{ActiveFault, Form, Label, Scene, Step, StepError};
 use crate::causes::with_causes;
 use crate::fault::AnyFault;
 use crate::grammar::{Arg, Type};
@@ -18,10 +18,9 @@ pub(super) const FORM: Form = Form {
         Type::Role,
         "only for agents of this role",
     )],
-    choice: Choice::Free,
-    steps: false,
     example: r#"heal "kill" {}"#,
     build: |statement| Step::heal(statement.fault(), pick::role(&statement.args, "of")),
+    ..Form::USUAL
 };
 
 pub(super) async fn run(

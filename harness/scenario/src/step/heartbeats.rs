@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 
-use super::{Choice, Form, Label, Scene, Step, StepError};
+use super::{Form, Scene, Step, StepError};
 use crate::directory::Entry;
 use crate::poll::{self, Look};
 
@@ -20,12 +20,9 @@ pub(super) const FORM: Form = Form {
     about: "waits until every client without an active fault has sent a heartbeat, which takes up to 20 s, and \
             longer after an election. A new leader gives every node 5 minutes until its first heartbeat \
             (`failover_heartbeat_ttl`), and until then does not notice that a node is gone",
-    label: Label::None,
-    args: &[],
-    choice: Choice::Free,
-    steps: false,
     example: "wait_for_heartbeats {}",
     build: |_| Step::WaitForHeartbeats,
+    ..Form::USUAL
 };
 
 pub(super) async fn run(scene: &Scene<'_>) -> Result<String, StepError> {

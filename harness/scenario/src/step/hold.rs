@@ -4,7 +4,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use super::expect::with_causes_in_job;
-use super::{Choice, Form, Label, Scene, Step, StepError, fresh};
+use super::{Form, Scene, Step, StepError, fresh};
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
 use crate::poll::{self, Look, PollError};
@@ -16,10 +16,7 @@ const INTERVAL: Duration = Duration::from_millis(100);
 pub(super) const FORM: Form = Form {
     name: "hold",
     about: "waits",
-    label: Label::None,
     args: &[Arg::required("lasting", Type::Duration, "how long")],
-    choice: Choice::Free,
-    steps: false,
     example: r#"hold {
   lasting = "3s"
 }"#,
@@ -27,6 +24,7 @@ pub(super) const FORM: Form = Form {
         that: None,
         lasting: statement.args.duration("lasting"),
     },
+    ..Form::USUAL
 };
 
 pub(super) async fn wait(lasting: Duration) -> Result<String, StepError> {

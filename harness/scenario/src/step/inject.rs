@@ -4,7 +4,8 @@ use futures::future::join_all;
 
 use super::evidence::{self, Unchecked};
 use super::options::{self, with_options};
-use super::{ActiveFault, Choice, Form, Label, Scene, Step, StepError};
+use super::readdress::quoted_names;
+use super::{Form, Label, Scene, Step, StepError};
 use crate::companion::Product;
 use crate::fault::{AnyFault, Fault};
 use crate::grammar::{Arg, Type};
@@ -28,8 +29,6 @@ pub(super) const FORM: Form = Form {
         ),
         options::KEEP_TASKS,
     ],
-    choice: Choice::Free,
-    steps: false,
     example: r#"inject "kill" {
   on = leader
 }"#,
@@ -37,6 +36,7 @@ pub(super) const FORM: Form = Form {
         let (fault, on) = (statement.fault(), Pick::of(statement.args.word("on")));
         with_options(Step::inject(fault, on), &statement.args)
     },
+    ..Form::USUAL
 };
 
 pub(super) async fn run(
@@ -69,8 +69,7 @@ pub(crate) async fn inject_and_check(
     for agent in &picked {
         evidence::check_agent(scene, agent).await;
         if fault == Fault::Restart {
-            let agent = agent.clone();
-            scene.mark_healed(&ActiveFault { fault, agent });
+            scene.mark_restarted(agent);
         }
     }
     match scene.ledger.without_effect() {
@@ -138,6 +137,5 @@ pub(super) async fn inject_into(
     for outcome in injections {
         outcome?;
     }
-    let words: Vec<_> = picked.iter().map(|name| format!("`{name}`")).collect();
-    Ok(format!("{fault}: {}", words.join(", ")))
+    Ok(format!("{fault}: {}", quoted_names(picked)))
 }

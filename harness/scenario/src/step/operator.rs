@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::write::{Resend, write};
-use super::{Choice, Form, Label, Scene, Step, StepError};
+use super::{Form, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
 use crate::nomad::{Query, segment};
 use crate::poll::{Look, eventually};
@@ -18,43 +18,36 @@ const INTERVAL: Duration = Duration::from_millis(100);
 pub(super) const PAUSE: Form = Form {
     name: "pause_deployment",
     about: "pauses the deployment of the job's newest version",
-    label: Label::None,
     args: &[
         Arg::required("job", Type::Job, "the job"),
         Arg::optional("resume", Type::Flag, "`true`: lets it continue instead"),
     ],
-    choice: Choice::Free,
-    steps: false,
     example: "pause_deployment {\n  job = \"whoami\"\n}",
     build: |statement| Step::PauseDeployment {
         job: statement.args.text("job"),
         resume: statement.args.opt_flag("resume").unwrap_or(false),
     },
+    ..Form::USUAL
 };
 
 pub(super) const FORCE: Form = Form {
     name: "force_periodic",
     about: "starts a periodic job now",
-    label: Label::None,
     args: &[Arg::required("job", Type::Job, "the job")],
-    choice: Choice::Free,
-    steps: false,
     example: "force_periodic {\n  job = \"whoami\"\n}",
     build: |statement| Step::Launch {
         job: statement.args.text("job"),
     },
+    ..Form::USUAL
 };
 
 pub(super) const VARIABLE: Form = Form {
     name: "put_variable",
     about: "creates or replaces a variable of Nomad; it stays after the run",
-    label: Label::None,
     args: &[
         Arg::required("path", Type::Text, "its path"),
         Arg::required("items", Type::Texts, "the keys and their values"),
     ],
-    choice: Choice::Free,
-    steps: false,
     example: r#"put_variable {
   path  = "nomad/jobs/whoami"
   items = { colour = "green" }
@@ -63,6 +56,7 @@ pub(super) const VARIABLE: Form = Form {
         path: statement.args.text("path"),
         items: statement.args.texts("items"),
     },
+    ..Form::USUAL
 };
 
 pub(super) async fn pause(scene: &Scene<'_>, job: &str, resume: bool) -> Result<String, StepError> {

@@ -2,14 +2,11 @@
 
 use futures::future::join_all;
 
-use super::{Choice, Form, Label, Scene, Step, StepError, StepPosition};
+use super::{Form, Scene, Step, StepError, StepPosition};
 
 pub(super) const FORM: Form = Form {
     name: "parallel",
     about: "runs its steps at the same time, and waits for all of them",
-    label: Label::None,
-    args: &[],
-    choice: Choice::Free,
     steps: true,
     example: r#"parallel {
   inject "kill" {
@@ -22,6 +19,7 @@ pub(super) const FORM: Form = Form {
     build: |statement| Step::Parallel {
         steps: statement.steps,
     },
+    ..Form::USUAL
 };
 
 pub(super) async fn run(

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::write::{Resend, write};
-use super::{Choice, Form, Label, Scene, Step, StepError};
+use super::{Form, Scene, Step, StepError};
 use crate::directory::Directory;
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
@@ -16,16 +16,14 @@ const INTERVAL: Duration = Duration::from_millis(200);
 pub(super) const FORM: Form = Form {
     name: "promote",
     about: "promotes all canaries of the job's newest deployment",
-    label: Label::None,
     args: &[Arg::required("job", Type::Job, "the job")],
-    choice: Choice::Free,
-    steps: false,
     example: r#"promote {
   job = "whoami"
 }"#,
     build: |statement| Step::Promote {
         job: statement.args.text("job"),
     },
+    ..Form::USUAL
 };
 
 pub(super) async fn run(scene: &Scene<'_>, job: &str) -> Result<String, StepError> {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 
-use super::{ActiveFault, Choice, Form, Label, Scene, Step, StepError};
+use super::{Form, Scene, Step, StepError};
 use crate::failure_kind::FailureKind;
 use crate::fault::Fault;
 use crate::grammar::{Arg, Type};
@@ -22,16 +22,14 @@ pub(super) const FORM: Form = Form {
     name: "readdress",
     about: "stops servers with SIGTERM and starts them at new addresses, with the same data and name. Raft still has \
             the old addresses. This cannot be undone: the next scenario gets a new cluster",
-    label: Label::None,
     args: &[Arg::required("on", Type::Agents, "which servers")],
-    choice: Choice::Free,
-    steps: false,
     example: r#"readdress {
   on = all(server)
 }"#,
     build: |statement| Step::Readdress {
         on: Pick::of(statement.args.word("on")),
     },
+    ..Form::USUAL
 };
 
 pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepError> {
@@ -87,10 +85,7 @@ pub(super) async fn while_stopped(
     }
     for agent in agents {
         recorder.record(Kind::Healed, Some(agent), timeline_name);
-        scene.mark_healed(&ActiveFault {
-            fault: Fault::Restart.into(),
-            agent: agent.clone(),
-        });
+        scene.mark_restarted(agent);
     }
     Ok(())
 }

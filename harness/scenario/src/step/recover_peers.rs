@@ -2,7 +2,7 @@
 //! addresses to `peers.json`.
 
 use super::readdress::while_stopped;
-use super::{Choice, Form, Label, Scene, Step, StepError};
+use super::{Form, Scene, Step, StepError};
 use crate::spec::AgentName;
 
 const TIMELINE_NAME: &str = "recover peers";
@@ -11,12 +11,9 @@ pub(super) const FORM: Form = Form {
     name: "recover_peers",
     about: "writes `peers.json` for all servers, with their current addresses, and restarts them. Use it if \
             Raft has only their old addresses",
-    label: Label::None,
-    args: &[],
-    choice: Choice::Free,
-    steps: false,
     example: "recover_peers {}",
     build: |_| Step::RecoverPeers,
+    ..Form::USUAL
 };
 
 pub(super) async fn run(scene: &Scene<'_>) -> Result<String, StepError> {

@@ -1,7 +1,7 @@
 //! Runs steps in one of the cluster's regions: they only choose and ask agents of that region. All other
 //! steps run in the first region.
 
-use super::{Choice, Form, Label, Scene, Step, StepError, StepPosition};
+use super::{Form, Label, Scene, Step, StepError, StepPosition};
 
 pub(super) const FORM: Form = Form {
     name: "region",
@@ -9,8 +9,6 @@ pub(super) const FORM: Form = Form {
             workloads started inside begin with the region's name, e.g. `west_leaderless_ms`. Steps \
             outside belong to the first region of `needs`",
     label: Label::Region,
-    args: &[],
-    choice: Choice::Free,
     steps: true,
     example: r#"region "west" {
   inject "kill" {
@@ -24,6 +22,7 @@ pub(super) const FORM: Form = Form {
         region: statement.region(),
         steps: statement.steps,
     },
+    ..Form::USUAL
 };
 
 /// Returns the name of a measurement that was made in a region.

@@ -1,7 +1,7 @@
 //! Removes servers permanently and starts new ones in their place.
 
 use super::readdress::{quoted_names, while_stopped};
-use super::{Choice, Form, Label, Scene, Step, StepError};
+use super::{Form, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
 use crate::pick::Pick;
 
@@ -11,16 +11,14 @@ pub(super) const FORM: Form = Form {
     name: "replace",
     about: "stops servers with SIGTERM for good, and starts new ones in their place: without data, and with another \
             address and another name in Nomad. This cannot be undone: the next scenario gets a new cluster",
-    label: Label::None,
     args: &[Arg::required("on", Type::Agents, "which servers")],
-    choice: Choice::Free,
-    steps: false,
     example: r#"replace {
   on = follower
 }"#,
     build: |statement| Step::Replace {
         on: Pick::of(statement.args.word("on")),
     },
+    ..Form::USUAL
 };
 
 pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepError> {

@@ -1,7 +1,7 @@
 //! Stops agents cleanly and starts them again, e.g. as in an upgrade.
 
 use super::options::{KEEP_TASKS, STOP_WITHIN, with_options};
-use super::{ActiveFault, Choice, Form, Label, Scene, Step, StepError, inject};
+use super::{Form, Scene, Step, StepError, inject};
 use crate::fault::Fault;
 use crate::grammar::{Arg, Type};
 use crate::pick::Pick;
@@ -10,14 +10,11 @@ pub(super) const FORM: Form = Form {
     name: "restart",
     about: "stops agents with SIGTERM and starts them again at once; there is nothing to heal, and \
             later steps treat them like any other agent",
-    label: Label::None,
     args: &[
         Arg::required("on", Type::Agents, "which agents"),
         STOP_WITHIN,
         KEEP_TASKS,
     ],
-    choice: Choice::Free,
-    steps: false,
     example: r#"restart {
   on = leader
 }"#,
@@ -25,16 +22,14 @@ pub(super) const FORM: Form = Form {
         let on = Pick::of(statement.args.word("on"));
         with_options(Step::Restart { on }, &statement.args)
     },
+    ..Form::USUAL
 };
 
 pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepError> {
     let picked = scene.pick_for_fault(on).await?;
     let seen = inject::inject_into(scene, Fault::Restart.into(), &picked).await?;
-    for agent in picked {
-        scene.mark_healed(&ActiveFault {
-            fault: Fault::Restart.into(),
-            agent,
-        });
+    for agent in &picked {
+        scene.mark_restarted(agent);
     }
     Ok(seen)
 }

@@ -1,13 +1,12 @@
 //! Goes back to an older version of a job.
 
 use super::write::{Resend, write};
-use super::{Choice, Form, Label, Scene, Step, StepError};
+use super::{Form, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
 
 pub(super) const FORM: Form = Form {
     name: "revert",
     about: "goes back to an older version of a job, which Nomad registers as a new version",
-    label: Label::None,
     args: &[
         Arg::required("job", Type::Job, "the job"),
         Arg::required(
@@ -16,8 +15,6 @@ pub(super) const FORM: Form = Form {
             "the version to go back to; the first one is 0",
         ),
     ],
-    choice: Choice::Free,
-    steps: false,
     example: r#"revert {
   job     = "whoami"
   version = 0
@@ -26,6 +23,7 @@ pub(super) const FORM: Form = Form {
         job: statement.args.text("job"),
         version: statement.args.count("version"),
     },
+    ..Form::USUAL
 };
 
 pub(super) async fn run(scene: &Scene<'_>, job: &str, version: u64) -> Result<String, StepError> {

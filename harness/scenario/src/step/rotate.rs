@@ -5,12 +5,14 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD as BASE64;
 
+use super::readdress::quoted_names;
 use super::write::{Resend, write};
-use super::{Choice, Form, Label, Scene, Step, StepError};
+use super::{Form, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
 use crate::nomad::ApiError;
 use crate::pick::Pick;
 use crate::poll::{self, Look};
+use crate::probe::look::{answer, done_if};
 use crate::spec::AgentName;
 use crate::target::CertificateKind;
 
@@ -25,39 +27,31 @@ pub(super) const GOSSIP_KEY: Form = Form {
     name: "rotate_gossip_key",
     about: "replaces the servers' gossip key: installs the new one, switches to it, removes the old \
             one, and updates their configuration",
-    label: Label::None,
-    args: &[],
-    choice: Choice::Free,
-    steps: false,
     example: "rotate_gossip_key {}",
     build: |_| Step::RotateGossipKey,
+    ..Form::USUAL
 };
 
 pub(super) const CERTIFICATE: Form = Form {
     name: "rotate_certificate",
     about: "gives agents new certificates from the same authority; they load them on SIGHUP, without a restart",
-    label: Label::None,
     args: &[Arg::required("on", Type::Agents, "which agents")],
-    choice: Choice::Free,
-    steps: false,
     example: r#"rotate_certificate {
   on = leader
 }"#,
     build: |statement| Step::RotateCertificate {
         on: Pick::of(statement.args.word("on")),
     },
+    ..Form::USUAL
 };
 
 pub(super) const ROOT_KEY: Form = Form {
     name: "rotate_root_key",
     about: "makes a new root key, which signs allocations and encrypts variables; does nothing \
             before Nomad 1.4, which has no root keys",
-    label: Label::None,
-    args: &[],
-    choice: Choice::Free,
-    steps: false,
     example: "rotate_root_key {}",
     build: |_| Step::RotateRootKey,
+    ..Form::USUAL
 };
 
 pub(super) async fn root_key(scene: &Scene<'_>) -> Result<String, StepError> {
@@ -82,9 +76,7 @@ pub(super) async fn root_key(scene: &Scene<'_>) -> Result<String, StepError> {
 
 pub(super) async fn gossip_key(scene: &Scene<'_>) -> Result<String, StepError> {
     let old = scene.target.gossip_key();
-    let old = old.ok_or_else(|| StepError::Inconclusive {
-        why: "the cluster's gossip key is unknown".to_owned(),
-    })?;
+    let old = old.ok_or_else(|| StepError::inconclusive("the cluster's gossip key is unknown"))?;
     let new = BASE64.encode(rand::random::<[u8; 32]>());
     for (verb, key) in [("install", &new), ("use", &new), ("remove", &old)] {
         let what = format!("gossip key: {verb}");
@@ -118,10 +110,7 @@ async fn wait_for_new_gossip_key(scene: &Scene<'_>, key: &str) -> Result<String,
         let keys = agents
             .ask(|api| async move { api.gossip_keys().await })
             .await;
-        let keys = match keys {
-            Ok(keys) => keys,
-            Err(error) => return Look::failed(&error),
-        };
+        let keys = answer!(keys);
         // Keys are secrets, so only their number is reported.
         let (count, servers_with_key) = (keys.keys.len(), keys.keys.get(key).copied());
         let seen = format!(
@@ -129,11 +118,10 @@ async fn wait_for_new_gossip_key(scene: &Scene<'_>, key: &str) -> Result<String,
             servers_with_key.unwrap_or(0),
             keys.num_nodes
         );
-        if count == 1 && servers_with_key == Some(keys.num_nodes) && keys.num_nodes > 0 {
-            Look::Done(seen)
-        } else {
-            Look::NotYet(seen)
-        }
+        done_if(
+            count == 1 && servers_with_key == Some(keys.num_nodes) && keys.num_nodes > 0,
+            seen,
+        )
     })
     .await?;
     Ok(seen)
@@ -142,8 +130,7 @@ async fn wait_for_new_gossip_key(scene: &Scene<'_>, key: &str) -> Result<String,
 pub(super) async fn certificate(scene: &Scene<'_>, on: &Pick) -> Result<String, StepError> {
     let picked = scene.pick(on).await?;
     renew_certificates(scene, &picked).await?;
-    let words: Vec<_> = picked.iter().map(|name| format!("`{name}`")).collect();
-    Ok(format!("new certificates on {}", words.join(", ")))
+    Ok(format!("new certificates on {}", quoted_names(&picked)))
 }
 
 /// Gives agents new certificates, one after the other.
@@ -164,9 +151,7 @@ pub(super) async fn renew_certificates(
                 Err(error) => Look::failed(&error),
             }
         });
-        let before = before.await.map_err(|error| StepError::Inconclusive {
-            why: error.to_string(),
-        })?;
+        let before = before.await.map_err(StepError::inconclusive)?;
         scene
             .target
             .give_certificate(agent, CertificateKind::Own)

@@ -1,21 +1,18 @@
 //! Changes the number of instances of a group.
 
 use super::write::{Resend, write};
-use super::{Choice, Form, Label, Scene, Step, StepError};
+use super::{Form, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
 
 pub(super) const FORM: Form = Form {
     name: "scale",
     about: "changes the count of a group; each change makes a new version of the job, and Nomad \
             refuses it during a deployment",
-    label: Label::None,
     args: &[
         Arg::required("job", Type::Job, "the job"),
         Arg::required("group", Type::Group, "the group"),
         Arg::required("count", Type::Count, "the new number of instances"),
     ],
-    choice: Choice::Free,
-    steps: false,
     example: r#"scale {
   job   = "whoami"
   group = "web"
@@ -26,6 +23,7 @@ pub(super) const FORM: Form = Form {
         group: statement.args.text("group"),
         count: u32::try_from(statement.args.count("count")).unwrap_or(u32::MAX),
     },
+    ..Form::USUAL
 };
 
 pub(super) async fn run(

@@ -16,7 +16,7 @@ use super::journal::Journal;
 use super::{ActiveFault, Ledger, StepError, StepOptions, measure_in};
 use crate::companion::Product;
 use crate::directory::Directory;
-use crate::fault::AnyFault;
+use crate::fault::{AnyFault, Fault};
 use crate::finding::Finding;
 use crate::journal::JournalError;
 use crate::measure::Measure;
@@ -56,10 +56,12 @@ pub struct Scene<'t> {
     cut: Cut<'t>,
     /// Must complete before the first fault is injected.
     before_first_fault: Shared<BoxFuture<'t, ()>>,
+    rng: Arc<Mutex<StdRng>>,
     shared: Arc<Mutex<SharedState>>,
 }
 
 /// The parts that steps change.
+#[derive(Default)]
 pub(super) struct SharedState {
     /// The values of earlier steps, by their placeholders.
     pub saved: BTreeMap<String, String>,
@@ -69,7 +71,6 @@ pub(super) struct SharedState {
     pub before: Option<super::upgrade_check::Before>,
     /// What steps have to say in the report.
     pub findings: Vec<Finding>,
-    rng: StdRng,
     last: Vec<AgentName>,
     /// Running workloads, each with its region if one was set by a step.
     background: Vec<(Option<String>, Running)>,
@@ -101,23 +102,6 @@ impl<'t> Scene<'t> {
     /// Creates the state of a run without faults and workloads.
     #[must_use]
     pub fn new(target: &'t dyn Target, recorder: Recorder, ledger: Ledger, seed: u64) -> Self {
-        let state = SharedState {
-            rng: StdRng::seed_from_u64(seed),
-            saved: BTreeMap::new(),
-            submitted: BTreeMap::new(),
-            before: None,
-            findings: Vec::new(),
-            last: Vec::new(),
-            background: Vec::new(),
-            measures: Vec::new(),
-            jobs: Vec::new(),
-            snapshot: None,
-            upgraded: None,
-            skipped: Duration::ZERO,
-            permanent_changes: Vec::new(),
-            configured: Default::default(),
-            not_simulated: false,
-        };
         Self {
             target,
             agents: Directory::of(target).of_region(None),
@@ -131,7 +115,8 @@ impl<'t> Scene<'t> {
             options: StepOptions::default(),
             cut: futures::future::pending().boxed().shared(),
             before_first_fault: futures::future::ready(()).boxed().shared(),
-            shared: Arc::new(Mutex::new(state)),
+            rng: Arc::new(Mutex::new(StdRng::seed_from_u64(seed))),
+            shared: Arc::default(),
         }
     }
 
@@ -198,6 +183,12 @@ impl<'t> Scene<'t> {
         if let Some(journal) = &self.journal {
             journal.mark_healed(healed);
         }
+    }
+
+    /// Marks a restart as healed, because the agent has started.
+    pub(super) fn mark_restarted(&self, agent: &AgentName) {
+        let (fault, agent) = (Fault::Restart.into(), agent.clone());
+        self.mark_healed(&ActiveFault { fault, agent });
     }
 
     /// Returns a copy in which `each` is this agent.
@@ -332,7 +323,8 @@ impl<'t> Scene<'t> {
     pub(super) async fn pick_for_fault(&self, pick: &Pick) -> Result<Vec<AgentName>, PickError> {
         // Take a separate random generator before anything is awaited. So steps that run at the same time get
         // the same random numbers in each run with the same seed.
-        let mut rng = StdRng::from_rng(&mut self.lock().rng);
+        let mut rng =
+            StdRng::from_rng(&mut *self.rng.lock().unwrap_or_else(PoisonError::into_inner));
         let known = match pick {
             Pick::Each => Some(self.each.iter().cloned().collect()),
             Pick::Last => Some(self.lock().last.clone()),

@@ -2,14 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use super::{Choice, Form, Label, Scene, Step, StepError};
+use super::{Form, Scene, Step, StepError};
 use crate::companion::Product;
 use crate::grammar::{Arg, Type};
 
 pub(super) const FORM: Form = Form {
     name: "secret",
     about: "sets keys of a secret in Vault; the secret stays after the run",
-    label: Label::None,
     args: &[
         Arg::required(
             "path",
@@ -18,8 +17,6 @@ pub(super) const FORM: Form = Form {
         ),
         Arg::required("values", Type::Texts, "the keys and their values"),
     ],
-    choice: Choice::Free,
-    steps: false,
     example: r#"secret {
   path   = "kv/data/shop"
   values = { password = "new" }
@@ -28,6 +25,7 @@ pub(super) const FORM: Form = Form {
         path: statement.args.text("path"),
         values: statement.args.texts("values"),
     },
+    ..Form::USUAL
 };
 
 pub(super) async fn run(
@@ -47,8 +45,6 @@ pub(super) async fn run(
     vault
         .set_secret(path, values)
         .await
-        .map_err(|error| StepError::Inconclusive {
-            why: error.to_string(),
-        })?;
+        .map_err(StepError::inconclusive)?;
     Ok("written".to_owned())
 }

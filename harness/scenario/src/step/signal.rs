@@ -1,7 +1,7 @@
 //! Sends a signal to a task through Nomad. So a task can crash or hang while its agent works.
 
 use super::write::{Resend, write};
-use super::{Choice, Form, Label, Scene, Step, StepError};
+use super::{Form, Scene, Step, StepError};
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
 
@@ -9,7 +9,6 @@ pub(super) const FORM: Form = Form {
     name: "signal",
     about: "sends a signal to the tasks of a job's first running allocation: `\"SIGKILL\"` for a \
             crash, `\"SIGSTOP\"` for a task that hangs until it gets `\"SIGCONT\"`",
-    label: Label::None,
     args: &[
         Arg::required("job", Type::Job, "the job"),
         Arg::required(
@@ -20,8 +19,6 @@ pub(super) const FORM: Form = Form {
             "which",
         ),
     ],
-    choice: Choice::Free,
-    steps: false,
     example: r#"signal {
   job    = "whoami"
   signal = "SIGKILL"
@@ -30,6 +27,7 @@ pub(super) const FORM: Form = Form {
         job: statement.args.text("job"),
         signal: statement.args.text("signal"),
     },
+    ..Form::USUAL
 };
 
 pub(super) async fn run(scene: &Scene<'_>, job: &str, signal: &str) -> Result<String, StepError> {

@@ -4,23 +4,21 @@ use std::time::Duration;
 
 use futures::future::join_all;
 
-use super::{Choice, Form, Label, Scene, Step, StepError};
+use super::{Form, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
 
 pub(super) const FORM: Form = Form {
     name: "skip_time",
     about: "sets the clocks of all agents ahead, as if this time had passed; simulated agents only, and no machine's \
             clock is set. This cannot be undone: the next scenario gets a new cluster",
-    label: Label::None,
     args: &[Arg::required("by", Type::Duration, "how much time")],
-    choice: Choice::Free,
-    steps: false,
     example: r#"skip_time {
   by = "17h"
 }"#,
     build: |statement| Step::SkipTime {
         by: statement.args.duration("by"),
     },
+    ..Form::USUAL
 };
 
 pub(super) async fn run(scene: &Scene<'_>, by: Duration) -> Result<String, StepError> {

@@ -6,7 +6,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use super::write::{Resend, write};
-use super::{Choice, Form, Label, Scene, Step, StepError};
+use super::{Form, Scene, Step, StepError};
 use crate::failure_kind::FailureKind;
 use crate::nomad::{Api, ApiError, Token};
 use crate::poll::{self, Look};
@@ -18,24 +18,18 @@ const INTERVAL: Duration = Duration::from_millis(200);
 pub(super) const SNAPSHOT: Form = Form {
     name: "snapshot",
     about: "takes a snapshot of the servers' state, for `restore`",
-    label: Label::None,
-    args: &[],
-    choice: Choice::Free,
-    steps: false,
     example: "snapshot {}",
     build: |_| Step::Snapshot,
+    ..Form::USUAL
 };
 
 pub(super) const RESTORE: Form = Form {
     name: "restore",
     about: "restores the last snapshot; if the servers have lost everything, ACLs are bootstrapped \
             first, and the snapshot brings back the old tokens",
-    label: Label::None,
-    args: &[],
-    choice: Choice::Free,
-    steps: false,
     example: "restore {}",
     build: |_| Step::Restore,
+    ..Form::USUAL
 };
 
 pub(super) async fn take(scene: &Scene<'_>) -> Result<String, StepError> {
@@ -60,9 +54,7 @@ pub(super) async fn take(scene: &Scene<'_>) -> Result<String, StepError> {
 
 pub(super) async fn restore(scene: &Scene<'_>) -> Result<String, StepError> {
     let Some(snapshot) = scene.snapshot() else {
-        return Err(StepError::Inconclusive {
-            why: "there is no snapshot to restore".to_owned(),
-        });
+        return Err(StepError::inconclusive("there is no snapshot to restore"));
     };
     let agents = scene.untouched();
     let what = "restoring the snapshot";

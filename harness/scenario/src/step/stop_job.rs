@@ -1,13 +1,12 @@
 //! Stops a job.
 
 use super::write::{Resend, write};
-use super::{Choice, Form, Label, Scene, Step, StepError};
+use super::{Form, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
 
 pub(super) const FORM: Form = Form {
     name: "stop_job",
     about: "stops a job; its tasks get their `kill_signal` and have their `kill_timeout` to end",
-    label: Label::None,
     args: &[
         Arg::required("job", Type::Job, "the job"),
         Arg::optional(
@@ -16,8 +15,6 @@ pub(super) const FORM: Form = Form {
             "`true`: the servers forget the job, too; default: `false`",
         ),
     ],
-    choice: Choice::Free,
-    steps: false,
     example: r#"stop_job {
   job = "whoami"
 }"#,
@@ -25,6 +22,7 @@ pub(super) const FORM: Form = Form {
         job: statement.args.text("job"),
         purge: statement.args.opt_flag("purge").unwrap_or(false),
     },
+    ..Form::USUAL
 };
 
 pub(super) async fn run(scene: &Scene<'_>, job: &str, purge: bool) -> Result<String, StepError> {

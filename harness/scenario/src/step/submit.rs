@@ -4,7 +4,7 @@
 use serde_json::Value;
 
 use super::write::{Resend, write};
-use super::{Choice, Form, Label, Scene, Step, StepError};
+use super::{Form, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
 use crate::nomad::types::JobRegistered;
 use crate::nomad::{Api, ApiError, Query, segment};
@@ -13,7 +13,6 @@ use crate::scenario::is_built_in_job;
 pub(super) const FORM: Form = Form {
     name: "submit",
     about: "submits a job, or a new version of it; the job is removed at the end of the run",
-    label: Label::None,
     args: &[
         Arg::required(
             "job",
@@ -31,8 +30,6 @@ pub(super) const FORM: Form = Form {
             "the region to run the job in, like `nomad job run -region`; default: the region of the step",
         ),
     ],
-    choice: Choice::Free,
-    steps: false,
     example: r#"submit {
   job = builtin.whoami
 }"#,
@@ -44,6 +41,7 @@ pub(super) const FORM: Form = Form {
             to: statement.args.opt_text("to"),
         }
     },
+    ..Form::USUAL
 };
 
 pub(super) async fn run(

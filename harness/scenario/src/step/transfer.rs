@@ -1,7 +1,7 @@
 //! Transfers the leadership to another server, as an operator does before maintenance.
 
 use super::write::{Resend, write};
-use super::{Choice, Form, Label, Scene, Step, StepError};
+use super::{Form, Scene, Step, StepError};
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
 use crate::pick::Pick;
@@ -9,16 +9,14 @@ use crate::pick::Pick;
 pub(super) const FORM: Form = Form {
     name: "transfer_leadership",
     about: "makes another server the leader without waiting for an election timeout; needs Nomad 1.7 or later",
-    label: Label::None,
     args: &[Arg::required("to", Type::Agents, "the new leader")],
-    choice: Choice::Free,
-    steps: false,
     example: r#"transfer_leadership {
   to = follower
 }"#,
     build: |statement| Step::TransferLeadership {
         to: Pick::of(statement.args.word("to")),
     },
+    ..Form::USUAL
 };
 
 pub(super) async fn run(scene: &Scene<'_>, to: &Pick) -> Result<String, StepError> {

@@ -5,7 +5,8 @@ use std::time::Duration;
 use futures::future::join_all;
 
 use super::options::{self, KEEP_TASKS, STOP_WITHIN, with_options};
-use super::{ActiveFault, Choice, Form, Label, Scene, Step, StepError};
+use super::readdress::quoted_names;
+use super::{Form, Scene, Step, StepError};
 use crate::fault::Fault;
 use crate::grammar::{Arg, Type};
 use crate::pick::Pick;
@@ -24,14 +25,11 @@ pub(super) const FORM: Form = Form {
     about: "stops agents with SIGTERM and starts them as the cluster's second version (`--upgrade-to`), \
             with the same data, address and name; simulated agents only report the next version \
             number. This cannot be undone: the next scenario gets a new cluster",
-    label: Label::None,
     args: &[
         Arg::required("on", Type::Agents, "which agents"),
         STOP_WITHIN,
         KEEP_TASKS,
     ],
-    choice: Choice::Free,
-    steps: false,
     example: r#"upgrade {
   on = follower
 }"#,
@@ -39,6 +37,7 @@ pub(super) const FORM: Form = Form {
         let on = Pick::of(statement.args.word("on"));
         with_options(Step::Upgrade { on }, &statement.args)
     },
+    ..Form::USUAL
 };
 
 pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepError> {
@@ -78,12 +77,8 @@ pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepErro
     for outcome in upgraded {
         outcome?;
     }
-    let words: Vec<_> = picked.iter().map(|name| format!("`{name}`")).collect();
-    for agent in picked.iter().cloned() {
-        scene.mark_healed(&ActiveFault {
-            fault: Fault::Restart.into(),
-            agent,
-        });
+    for agent in &picked {
+        scene.mark_restarted(agent);
     }
     for agent in picked
         .iter()
@@ -91,7 +86,7 @@ pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepErro
     {
         wait_for_new_version(scene, agent).await?;
     }
-    Ok(format!("{} started as {version}", words.join(", ")))
+    Ok(format!("{} started as {version}", quoted_names(&picked)))
 }
 
 /// Shows that the new program runs. It attaches to its tasks before it registers.

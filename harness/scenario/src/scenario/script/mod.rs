@@ -96,10 +96,7 @@ impl Reader<'_> {
         }
         match scenarios.first() {
             Some(block) => self.parse_scenario(block),
-            None => {
-                self.add_problem(None, "expected `scenario \"NAME\" { ... }`");
-                None
-            }
+            None => self.refuse(None, "expected `scenario \"NAME\" { ... }`"),
         }
     }
 
@@ -274,8 +271,7 @@ impl Reader<'_> {
             Ok(wanted) if !text.is_empty() => Some(wanted),
             _ => {
                 let message = "`nomad` takes a version in quotes, e.g. `\">= 1.7\"`";
-                self.add_problem(attribute.value.span(), message);
-                None
+                self.refuse(attribute.value.span(), message)
             }
         }
     }

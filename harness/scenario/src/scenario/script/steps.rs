@@ -8,6 +8,7 @@ use crate::grammar::{Arg, Args, Value, Word, suggest};
 use crate::pick::{self, Pick, has_role};
 use crate::probe::{PROBES, probe_words};
 use crate::scenario::reader::{Reader, Span, Started};
+use crate::scenario::reference::quoted_list;
 use crate::spec::Role;
 use crate::step::{Choice, FORMS, Form, Label, Object, Statement, Step, measure_in};
 use crate::workload::{WORKLOADS, load};
@@ -24,8 +25,7 @@ impl Reader<'_> {
         let name = block.ident.as_str();
         let Some(form) = FORMS.iter().find(|form| form.name == name) else {
             let hint = suggest(name, FORMS.iter().map(|form| form.name));
-            self.add_problem(block.ident.span(), format!("unknown step `{name}`{hint}"));
-            return None;
+            return self.refuse(block.ident.span(), format!("unknown step `{name}`{hint}"));
         };
         if std::mem::replace(&mut self.has_steps, true) && name == "cluster" {
             self.add_problem(block.ident.span(), "`cluster` must be the first step");
@@ -123,8 +123,7 @@ impl Reader<'_> {
             Label::Fault => {
                 let Some(fault) = AnyFault::named(text) else {
                     let hint = suggest(text, AnyFault::all().map(AnyFault::name));
-                    self.add_problem(place, format!("unknown fault `{text}`{hint}"));
-                    return None;
+                    return self.refuse(place, format!("unknown fault `{text}`{hint}"));
                 };
                 if !fault.is_one_of(&[Fault::Stop, Fault::Restart]) {
                     known.retain(|arg| !["within", "keep_tasks"].contains(&arg.name));
@@ -142,16 +141,13 @@ impl Reader<'_> {
                     let args = self.parse_arguments(block, known, Some(text));
                     Some((Some(Object::Region(region)), args))
                 }
-                Err(message) => {
-                    self.add_problem(place, message);
-                    None
-                }
+                Err(message) => self.refuse(place, message),
             },
             Label::None => None,
         }
     }
 
-    fn find_word<'t, T>(
+    pub(in crate::scenario) fn find_word<'t, T>(
         &mut self,
         what: &str,
         table: &'t [Word<T>],
@@ -189,15 +185,15 @@ impl Reader<'_> {
                 given.retain(|name| block.body.has_attribute(name));
                 match given.len() {
                     1 => return,
-                    0 => format!("`{name}` takes one of {}", quoted(names)),
-                    _ => format!("`{name}` takes only one of {}", quoted(&given)),
+                    0 => format!("`{name}` takes one of {}", quoted_list(names)),
+                    _ => format!("`{name}` takes only one of {}", quoted_list(&given)),
                 }
             }
             Choice::AtLeastOne(names) => {
                 if names.iter().any(|name| block.body.has_attribute(name)) {
                     return;
                 }
-                format!("`{name}` takes at least one of {}", quoted(names))
+                format!("`{name}` takes at least one of {}", quoted_list(names))
             }
         };
         self.add_problem(block.ident.span(), message);
@@ -364,9 +360,4 @@ impl Reader<'_> {
             self.add_problem(span("status"), message);
         }
     }
-}
-
-fn quoted(names: &[&str]) -> String {
-    let quoted: Vec<_> = names.iter().map(|name| format!("`{name}`")).collect();
-    quoted.join(", ")
 }
