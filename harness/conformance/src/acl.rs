@@ -60,6 +60,11 @@ pub(super) fn with_token_of(fixture: &Fixture, token: &Value) -> Result<Api, Bro
     Ok(fixture.api()?.with_token(Token::new(secret)))
 }
 
+fn path_of(token: &Value) -> String {
+    let accessor = token["AccessorID"].as_str().unwrap_or_default();
+    format!("acl/token/{accessor}")
+}
+
 pub(super) async fn denied(api: &Api, request: Exchange) -> Law {
     api.exchange(&request)
         .await?
@@ -189,23 +194,16 @@ async fn deleting_an_unknown_token_is_refused(fixture: &Fixture) -> Law {
 async fn a_deleted_token_is_refused(fixture: &Fixture) -> Law {
     let body = json!({ "Name": fixture.named("gone"), "Type": "management" });
     let token = fixture.write("acl/token", &body).await?;
-    let accessor = token["AccessorID"].as_str().unwrap_or_default();
     let api = with_token_of(fixture, &token)?;
     api.exchange(&get("nodes")).await?.success()?;
-    fixture
-        .delete(&format!("acl/token/{accessor}"))
-        .await?
-        .empty()?;
+    fixture.delete(&path_of(&token)).await?.empty()?;
     api.exchange(&get("nodes")).await?.status(403).map(drop)
 }
 
 async fn a_tokens_name_can_be_changed(fixture: &Fixture) -> Law {
     let body = json!({ "Name": fixture.named("old"), "Type": "management" });
     let mut token = fixture.token(&body).await?;
-    let path = format!(
-        "acl/token/{}",
-        token["AccessorID"].as_str().unwrap_or_default()
-    );
+    let path = path_of(&token);
     token["Name"] = json!(fixture.named("new"));
     let changed = fixture.write(&path, &token).await?;
     ensure!(changed["Name"] == token["Name"], "got {}", changed["Name"]);
@@ -332,12 +330,8 @@ async fn node_rights_are_separate_from_namespace_rights(fixture: &Fixture) -> La
 }
 
 async fn deny_wins_over_all_other_rules_for_a_namespace(fixture: &Fixture) -> Law {
-    let name = fixture.named("no");
-    let path = format!("acl/policy/{name}");
-    fixture.at_end(Exchange::new("DELETE", &path));
     let rules = "namespace \"default\" { policy = \"deny\" }";
-    let body = json!({ "Name": name, "Rules": rules });
-    fixture.put(&path, &body).await?.success()?;
+    let name = fixture.policy("no", rules).await?;
     fixture.with_rules("yes", READER).await?;
     let both = json!({ "Type": "client", "Policies": [name, fixture.named("yes")] });
     let token = fixture.token(&both).await?;
@@ -360,17 +354,11 @@ async fn a_token_can_read_itself_by_its_accessor(fixture: &Fixture) -> Law {
     let body = json!({ "Type": "client", "Policies": [fixture.named("reader")] });
     let token = fixture.token(&body).await?;
     let own = with_token_of(fixture, &token)?;
-    let path = format!(
-        "acl/token/{}",
-        token["AccessorID"].as_str().unwrap_or_default()
-    );
+    let path = path_of(&token);
     let seen = own.exchange(&get(&path)).await?.value()?;
     ensure!(seen["SecretID"] == token["SecretID"], "another secret");
     let other = fixture.read("acl/token/self").await?;
-    let path = format!(
-        "acl/token/{}",
-        other["AccessorID"].as_str().unwrap_or_default()
-    );
+    let path = path_of(&other);
     denied(&own, get(&path)).await
 }
 
@@ -387,8 +375,7 @@ async fn an_expired_token_is_refused(fixture: &Fixture) -> Law {
     // The shortest life that Nomad allows.
     let body = json!({ "Type": "management", "ExpirationTTL": "1m" });
     let token = fixture.token(&body).await?;
-    let secret = Token::new(token["SecretID"].as_str().unwrap_or_default());
-    let holder = fixture.api()?.with_token(secret);
+    let holder = with_token_of(fixture, &token)?;
     let request = Exchange::new("GET", "jobs");
     holder.exchange(&request).await?.success()?;
     let look = || async {

@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 
+use super::acl::denied;
 use super::answer::{Expect as _, items, missing_keys, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
@@ -227,10 +228,7 @@ async fn a_client_reports_its_node_and_its_servers(fixture: &Fixture) -> Law {
 async fn reading_an_agent_needs_the_right_to_read_agents(fixture: &Fixture) -> Law {
     let anonymous = fixture.api()?.without_token();
     let request = Exchange::new("GET", "agent/self");
-    anonymous
-        .exchange(&request)
-        .await?
-        .refused(403, "Permission denied")?;
+    denied(&anonymous, request.clone()).await?;
     let reader = fixture
         .with_rules("reader", "agent { policy = \"read\" }")
         .await?;
@@ -312,10 +310,7 @@ async fn the_monitor_refuses_an_unknown_level(fixture: &Fixture) -> Law {
 async fn reading_a_host_needs_the_right_to_read_agents(fixture: &Fixture) -> Law {
     let request = Exchange::new("GET", "agent/host");
     let anonymous = fixture.api()?.without_token();
-    anonymous
-        .exchange(&request)
-        .await?
-        .refused(403, "Permission denied")?;
+    denied(&anonymous, request.clone()).await?;
     let host = fixture.ask(request).await?.value()?;
     let lacking = missing_keys(&host, &["OS", "Network", "Environment", "Disk"]);
     ensure!(lacking.is_empty(), "it does not have {lacking:?}");

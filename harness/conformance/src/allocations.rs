@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 
+use super::acl::denied;
 use super::answer::{Expect as _, items, missing_keys, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
@@ -42,8 +43,7 @@ async fn one(fixture: &Fixture) -> Result<(Value, String), Broken> {
 
 async fn a_listed_allocation_has_its_main_fields(fixture: &Fixture) -> Law {
     let (job, _) = one(fixture).await?;
-    let path = format!("job/{}/allocations", sample_jobs::id(&job));
-    let list = fixture.read(&path).await?;
+    let list = fixture.read_of(&job, "allocations").await?;
     let stub = &list[0];
     let keys = [
         "ID",
@@ -150,9 +150,7 @@ async fn an_allocation_shows_its_resources(fixture: &Fixture) -> Law {
 
 async fn an_allocation_carries_its_job_as_it_was(fixture: &Fixture) -> Law {
     let (mut job, id) = one(fixture).await?;
-    fixture
-        .wait_deployed(sample_jobs::id(&job), "successful")
-        .await?;
+    fixture.wait_deployed(&job, "successful").await?;
     job = sample_jobs::changed(&job, "new");
     fixture.register(&job).await?;
     let path = format!("job/{}/allocations", sample_jobs::id(&job));
@@ -166,9 +164,7 @@ async fn an_allocation_carries_its_job_as_it_was(fixture: &Fixture) -> Law {
 
 async fn a_healthy_allocation_is_marked_as_healthy(fixture: &Fixture) -> Law {
     let (job, id) = one(fixture).await?;
-    fixture
-        .wait_deployed(sample_jobs::id(&job), "successful")
-        .await?;
+    fixture.wait_deployed(&job, "successful").await?;
     let alloc = fixture.read(&format!("allocation/{id}")).await?;
     let health = &alloc["DeploymentStatus"];
     ensure!(health["Healthy"] == true, "got {health}");
@@ -185,7 +181,7 @@ async fn a_stopped_allocation_is_replaced(fixture: &Fixture) -> Law {
     let reply = fixture.write(&path, &json!({})).await?;
     let eval = fixture.wait_evaluated(&reply).await?;
     ensure!(eval["TriggeredBy"] == "alloc-stop", "got {eval}");
-    let allocs = fixture.wait_running(sample_jobs::id(&job), 1).await?;
+    let allocs = fixture.wait_running(&job, 1).await?;
     ensure!(allocs[0]["ID"] != id, "the same still runs");
     let old = fixture.read(&format!("allocation/{id}")).await?;
     ensure!(
@@ -211,20 +207,14 @@ async fn stopping_an_allocation_needs_the_right(fixture: &Fixture) -> Law {
     let rules = "namespace \"default\" { policy = \"read\" }";
     let reader = fixture.with_rules("reader", rules).await?;
     let request = crate::nomad::Exchange::new("PUT", &format!("allocation/{id}/stop"));
-    reader
-        .exchange(&request)
-        .await?
-        .refused(403, "Permission denied")
+    denied(&reader, request).await
 }
 
 async fn a_stopped_task_gets_an_interrupt_and_exits_with_0(fixture: &Fixture) -> Law {
     let (job, id) = one(fixture).await?;
     // The web server handles signals before it prints its first line.
     fixture.wait_output(&id).await?;
-    fixture
-        .delete(&format!("job/{}", sample_jobs::id(&job)))
-        .await?
-        .success()?;
+    fixture.stop(&job).await?.success()?;
     let path = format!("allocation/{id}");
     let over = |alloc: &Value| alloc["ClientStatus"] == "complete";
     let alloc = fixture

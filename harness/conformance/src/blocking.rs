@@ -140,10 +140,8 @@ async fn a_change_ends_the_wait_of_its_object(fixture: &Fixture) -> Law {
 }
 
 async fn a_change_of_another_job_does_not_change_the_answer(fixture: &Fixture) -> Law {
-    let (job, other) = (
-        sample_jobs::waiting(fixture, "a"),
-        sample_jobs::waiting(fixture, "b"),
-    );
+    let job = sample_jobs::waiting(fixture, "a");
+    let other = sample_jobs::waiting(fixture, "b");
     let index = settled(fixture, &job).await?;
     let path = format!("job/{}?index={index}&wait=2s", sample_jobs::id(&job));
     let (seen, written) = tokio::join!(fixture.get(&path), fixture.register(&other));

@@ -50,8 +50,7 @@ fn periodic(fixture: &Fixture) -> Value {
 }
 
 async fn dispatch(fixture: &Fixture, job: &Value, body: Value) -> Result<Answer, Broken> {
-    let path = format!("job/{}/dispatch", sample_jobs::id(job));
-    fixture.put(&path, &body).await
+    fixture.put_to(job, "dispatch", &body).await
 }
 
 /// Dispatches a job. The child job is purged when the case ends.
@@ -66,13 +65,9 @@ async fn child(fixture: &Fixture, job: &Value, body: Value) -> Result<Value, Bro
 async fn runs_without_evaluation(fixture: &Fixture, job: &Value, marked: &str) -> Law {
     let reply = fixture.register(job).await?;
     ensure!(reply["EvalID"] == "", "got {reply}");
-    let seen = fixture
-        .read(&format!("job/{}", sample_jobs::id(job)))
-        .await?;
+    let seen = fixture.read_job(job).await?;
     ensure!(seen["Status"] == "running", "got {}", seen["Status"]);
-    let list = fixture
-        .read(&format!("jobs?prefix={}", sample_jobs::id(job)))
-        .await?;
+    let list = fixture.list_job(job).await?;
     ensure!(list[0][marked] == true, "got {list}");
     Ok(())
 }
@@ -180,9 +175,8 @@ async fn dispatching_an_ordinary_job_is_refused(fixture: &Fixture) -> Law {
 async fn a_parameterized_job_is_not_evaluated(fixture: &Fixture) -> Law {
     let job = parameterized(fixture, "optional");
     fixture.register(&job).await?;
-    let path = format!("job/{}/evaluate", sample_jobs::id(&job));
     fixture
-        .put(&path, &json!({ "JobID": sample_jobs::id(&job) }))
+        .put_to(&job, "evaluate", &json!({ "JobID": sample_jobs::id(&job) }))
         .await?
         .refused(500, "can't evaluate parameterized job")
 }
@@ -245,9 +239,8 @@ async fn a_periodic_job_can_be_forced_to_run(fixture: &Fixture) -> Law {
 async fn only_a_periodic_job_can_be_forced_to_run(fixture: &Fixture) -> Law {
     let job = sample_jobs::waiting(fixture, "web");
     fixture.register(&job).await?;
-    let path = format!("job/{}/periodic/force", sample_jobs::id(&job));
     fixture
-        .put(&path, &json!({}))
+        .put_to(&job, "periodic/force", &json!({}))
         .await?
         .refused(500, "can't force launch non-periodic job")
 }
@@ -256,7 +249,7 @@ async fn a_periodic_job_must_be_a_batch_job(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::service(fixture, "web");
     job["Periodic"] = periodic(fixture)["Periodic"].clone();
     fixture
-        .put("jobs", &json!({ "Job": job }))
+        .submit(&job)
         .await?
         .refused(500, "Periodic can only be used with \"batch\"")
 }
@@ -265,7 +258,7 @@ async fn an_invalid_cron_expression_is_refused(fixture: &Fixture) -> Law {
     let mut job = periodic(fixture);
     job["Periodic"]["Spec"] = json!("now and then");
     fixture
-        .put("jobs", &json!({ "Job": job }))
+        .submit(&job)
         .await?
         .refused(500, "Invalid cron spec")
 }
@@ -287,9 +280,7 @@ async fn a_periodic_job_has_a_time_zone(fixture: &Fixture) -> Law {
     for zone in ["Europe/Berlin", "America/Chicago"] {
         job["Periodic"]["TimeZone"] = json!(zone);
         fixture.register(&job).await?;
-        let read = fixture
-            .read(&format!("job/{}", sample_jobs::id(&job)))
-            .await?;
+        let read = fixture.read_job(&job).await?;
         ensure!(
             read["Periodic"]["TimeZone"] == zone,
             "got {}",
@@ -297,10 +288,7 @@ async fn a_periodic_job_has_a_time_zone(fixture: &Fixture) -> Law {
         );
     }
     job["Periodic"]["TimeZone"] = json!("Atlantis/Capital");
-    fixture
-        .put("jobs", &json!({ "Job": job }))
-        .await?
-        .refused(500, "Atlantis/Capital")
+    fixture.submit(&job).await?.refused(500, "Atlantis/Capital")
 }
 
 /// The first two filters are those of `nomad job dispatch` and `nomad job periodic force`.

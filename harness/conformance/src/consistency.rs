@@ -66,7 +66,7 @@ async fn a_404_also_has_an_index(fixture: &Fixture) -> Law {
 async fn a_write_returns_its_index(fixture: &Fixture) -> Law {
     let job = sample_jobs::waiting(fixture, "web");
     fixture.purge_at_end(sample_jobs::id(&job));
-    let answer = fixture.put("jobs", &json!({ "Job": job })).await?;
+    let answer = fixture.submit(&job).await?;
     let header = answer.header("x-nomad-index").map(str::to_owned);
     let reply = answer.value()?;
     let index = reply["Index"].as_u64().map(|index| index.to_string());
@@ -160,9 +160,7 @@ async fn indexes_never_go_down(fixture: &Fixture) -> Law {
 async fn an_objects_index_is_that_of_its_write(fixture: &Fixture) -> Law {
     let job = sample_jobs::waiting(fixture, "web");
     let reply = fixture.register(&job).await?;
-    let seen: Value = fixture
-        .read(&format!("job/{}", sample_jobs::id(&job)))
-        .await?;
+    let seen: Value = fixture.read_job(&job).await?;
     let written = &reply["JobModifyIndex"];
     ensure!(written.is_u64(), "got {reply}");
     ensure!(seen["JobModifyIndex"] == *written, "{reply}, {seen}");

@@ -9,6 +9,7 @@ use super::answer::{Expect as _, items, missing_keys, moment, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
+use crate::nomad::Answer;
 use crate::poll::throughout;
 use crate::spec::Role;
 
@@ -63,10 +64,7 @@ fn update(job: &mut Value, changes: &[(&str, Value)]) {
 async fn deployed(fixture: &Fixture, changes: &[(&str, Value)]) -> Result<Value, Broken> {
     let mut job = sample_jobs::services(fixture, "web", 2);
     update(&mut job, changes);
-    fixture.register(&job).await?;
-    fixture
-        .wait_deployed(sample_jobs::id(&job), "successful")
-        .await?;
+    fixture.deploy(&job, "successful").await?;
     Ok(job)
 }
 
@@ -83,6 +81,22 @@ fn broken(job: &Value) -> Value {
         "DelayFunction": "constant", "MaxDelay": 0, "Interval": 0,
     });
     job
+}
+
+/// Returns a broken version of the job that soon misses its progress deadline.
+fn without_progress(job: &Value) -> Value {
+    let mut next = broken(job);
+    let update = &mut sample_jobs::group(&mut next)["Update"];
+    update["HealthyDeadline"] = json!(2_000_000_000_u64);
+    update["ProgressDeadline"] = json!(3_000_000_000_u64);
+    next
+}
+
+async fn becomes_stable(fixture: &Fixture, job: &Value) -> Law {
+    let path = format!("job/{}", sample_jobs::id(job));
+    let stable = |job: &Value| job["Stable"] == true;
+    fixture.wait_for("a stable job", &path, stable).await?;
+    Ok(())
 }
 
 async fn newest(
@@ -106,19 +120,15 @@ async fn change(
     fixture: &Fixture,
     verb: &str,
     id: &str,
-    body: Value,
-) -> Result<crate::nomad::Answer, Broken> {
-    let mut body = body;
+    mut body: Value,
+) -> Result<Answer, Broken> {
     body["DeploymentID"] = json!(id);
     fixture.put(&format!("deployment/{verb}/{id}"), &body).await
 }
 
 async fn a_first_version_is_deployed(fixture: &Fixture) -> Law {
     let job = sample_jobs::services(fixture, "web", 2);
-    fixture.register(&job).await?;
-    let done = fixture
-        .wait_deployed(sample_jobs::id(&job), "successful")
-        .await?;
+    let done = fixture.deploy(&job, "successful").await?;
     let words = &done["StatusDescription"];
     ensure!(*words == "Deployment completed successfully", "got {words}");
     let group = &done["TaskGroups"]["web"];
@@ -136,19 +146,12 @@ async fn a_first_version_is_deployed(fixture: &Fixture) -> Law {
 
 async fn a_deployments_success_makes_its_version_stable(fixture: &Fixture) -> Law {
     let job = deployed(fixture, &[]).await?;
-    let path = format!("job/{}", sample_jobs::id(&job));
-    let stable = |job: &Value| job["Stable"] == true;
-    fixture
-        .wait_for("a stable job", &path, stable)
-        .await
-        .map(drop)
+    becomes_stable(fixture, &job).await
 }
 
 async fn a_deployment_has_its_main_fields(fixture: &Fixture) -> Law {
     let job = deployed(fixture, &[]).await?;
-    let list = fixture
-        .read(&format!("job/{}/deployments", sample_jobs::id(&job)))
-        .await?;
+    let list = fixture.read_of(&job, "deployments").await?;
     let deployment = fixture
         .read(&format!("deployment/{}", name(&list[0])))
         .await?;
@@ -192,8 +195,7 @@ async fn a_deployment_has_its_main_fields(fixture: &Fixture) -> Law {
 
 async fn a_deployments_allocations_are_listed(fixture: &Fixture) -> Law {
     let job = deployed(fixture, &[]).await?;
-    let path = format!("job/{}/deployment", sample_jobs::id(&job));
-    let deployment = fixture.read(&path).await?;
+    let deployment = fixture.read_of(&job, "deployment").await?;
     let path = format!("deployment/allocations/{}", name(&deployment));
     let allocs = fixture.read(&path).await?;
     ensure!(items(&allocs).len() == 2, "got {allocs}");
@@ -207,8 +209,7 @@ async fn a_deployments_allocations_are_listed(fixture: &Fixture) -> Law {
 
 async fn deployments_are_listed_by_id_prefix(fixture: &Fixture) -> Law {
     let job = deployed(fixture, &[]).await?;
-    let path = format!("job/{}/deployment", sample_jobs::id(&job));
-    let deployment = fixture.read(&path).await?;
+    let deployment = fixture.read_of(&job, "deployment").await?;
     let id = name(&deployment);
     let list = fixture
         .read(&format!("deployments?prefix={}", &id[..8]))
@@ -239,8 +240,7 @@ async fn a_changed_task_is_rolled_out_one_by_one(fixture: &Fixture) -> Law {
     let job = deployed(fixture, &[]).await?;
     fixture.register(&sample_jobs::changed(&job, "new")).await?;
     newest(fixture, &job, 1, "successful").await?;
-    let path = format!("job/{}/allocations", sample_jobs::id(&job));
-    let allocs = fixture.read(&path).await?;
+    let allocs = fixture.read_of(&job, "allocations").await?;
     let of = |version: u64| {
         let all = items(&allocs).iter();
         all.filter(move |alloc| alloc["JobVersion"] == version)
@@ -262,11 +262,11 @@ async fn a_changed_task_is_rolled_out_one_by_one(fixture: &Fixture) -> Law {
 
 async fn another_count_is_deployed_in_place(fixture: &Fixture) -> Law {
     let mut job = deployed(fixture, &[]).await?;
-    let before = fixture.wait_running(sample_jobs::id(&job), 2).await?;
+    let before = fixture.wait_running(&job, 2).await?;
     sample_jobs::group(&mut job)["Count"] = json!(3);
     fixture.register(&job).await?;
     newest(fixture, &job, 1, "successful").await?;
-    let after = fixture.wait_running(sample_jobs::id(&job), 3).await?;
+    let after = fixture.wait_running(&job, 3).await?;
     let kept = |old: &Value| after.iter().any(|new| new["ID"] == old["ID"]);
     ensure!(before.iter().all(kept), "some were replaced");
     Ok(())
@@ -275,8 +275,7 @@ async fn another_count_is_deployed_in_place(fixture: &Fixture) -> Law {
 async fn a_batch_job_has_no_deployment(fixture: &Fixture) -> Law {
     let job = sample_jobs::batch(fixture, "once", 0);
     fixture.evaluate(&job).await?;
-    let path = format!("job/{}/deployments", sample_jobs::id(&job));
-    let all = fixture.read(&path).await?;
+    let all = fixture.read_of(&job, "deployments").await?;
     ensure!(items(&all).is_empty(), "got {all}");
     Ok(())
 }
@@ -292,9 +291,7 @@ async fn without_parallelism_there_is_no_deployment(fixture: &Fixture) -> Law {
         items(allocs).iter().filter(of).count() == 2
     };
     fixture.wait_for("2 of version 1", &path, replaced).await?;
-    let all = fixture
-        .read(&format!("job/{}/deployments", sample_jobs::id(&job)))
-        .await?;
+    let all = fixture.read_of(&job, "deployments").await?;
     ensure!(items(&all).is_empty(), "got {all}");
     Ok(())
 }
@@ -312,10 +309,7 @@ fn slow_update(fixture: &Fixture) -> [(&'static str, Value); 3] {
 async fn slow_deployment(fixture: &Fixture) -> Result<(Value, Value), Broken> {
     let mut job = sample_jobs::service(fixture, "web");
     update(&mut job, &slow_update(fixture));
-    fixture.register(&job).await?;
-    let deployment = fixture
-        .wait_deployed(sample_jobs::id(&job), "running")
-        .await?;
+    let deployment = fixture.deploy(&job, "running").await?;
     Ok((job, deployment))
 }
 
@@ -340,18 +334,14 @@ async fn a_newer_version_cancels_the_deployment(fixture: &Fixture) -> Law {
 
 async fn stopping_the_job_cancels_the_deployment(fixture: &Fixture) -> Law {
     let (job, deployment) = slow_deployment(fixture).await?;
-    fixture
-        .delete(&format!("job/{}", sample_jobs::id(&job)))
-        .await?
-        .success()?;
+    fixture.stop(&job).await?.success()?;
     let words = "Cancelled because job is stopped";
     ends(fixture, &deployment, "cancelled", words).await
 }
 
 async fn no_allocation_is_healthy_before_its_time(fixture: &Fixture) -> Law {
     let job = deployed(fixture, &[("MinHealthyTime", json!(2_000_000_000_u64))]).await?;
-    let path = format!("job/{}/allocations", sample_jobs::id(&job));
-    let allocs = fixture.read(&path).await?;
+    let allocs = fixture.read_of(&job, "allocations").await?;
     ensure!(items(&allocs).len() == 2, "got {allocs}");
     for stub in items(&allocs) {
         let began = moment(&stub["TaskStates"]["main"]["StartedAt"])?;
@@ -491,10 +481,8 @@ async fn a_paused_deployment_outlasts_its_progress_deadline(fixture: &Fixture) -
             Err(format!("it is {}", now["Status"]))
         }
     };
-    let (long, tick) = (
-        Duration::from_secs(PAUSED_DEADLINE + 2),
-        Duration::from_millis(500),
-    );
+    let long = Duration::from_secs(PAUSED_DEADLINE + 2);
+    let tick = Duration::from_millis(500);
     throughout(long, tick, "a paused deployment", is_paused).await?;
     Ok(())
 }
@@ -522,7 +510,7 @@ async fn canaries_wait_for_promotion(fixture: &Fixture) -> Law {
     ensure!(group["Promoted"] == false, "got {group}");
     let canaries = items(&group["PlacedCanaries"]);
     ensure!(canaries.len() == 1, "got {group}");
-    let allocs = fixture.wait_running(sample_jobs::id(&job), 3).await?;
+    let allocs = fixture.wait_running(&job, 3).await?;
     let canary = allocs.iter().find(|alloc| alloc["ID"] == canaries[0]);
     let marked = canary.map(|alloc| &alloc["DeploymentStatus"]["Canary"]);
     ensure!(marked == Some(&json!(true)), "got {canary:?}");
@@ -541,7 +529,7 @@ async fn promotion_replaces_the_rest(fixture: &Fixture) -> Law {
     reply.success()?;
     let done = newest(fixture, &job, 1, "successful").await?;
     ensure!(done["TaskGroups"]["web"]["Promoted"] == true, "got {done}");
-    let allocs = fixture.wait_running(sample_jobs::id(&job), 2).await?;
+    let allocs = fixture.wait_running(&job, 2).await?;
     let new = allocs.iter().all(|alloc| alloc["JobVersion"] == 1);
     ensure!(new, "not all are of the new version");
     Ok(())
@@ -561,9 +549,7 @@ async fn promoting_a_deployment_without_canaries_changes_nothing(fixture: &Fixtu
     let id = name(&deployment);
     let reply = change(fixture, "promote", id, json!({ "All": true })).await?;
     reply.success()?;
-    let now = fixture
-        .wait_deployed(sample_jobs::id(&job), "running")
-        .await?;
+    let now = fixture.wait_deployed(&job, "running").await?;
     ensure!(now["ID"] == id, "another deployment runs: {now}");
     Ok(())
 }
@@ -585,7 +571,7 @@ async fn failing_a_deployment_stops_only_its_canaries(fixture: &Fixture) -> Law 
     change(fixture, "fail", name(&deployment), json!({}))
         .await?
         .success()?;
-    let allocs = fixture.wait_running(sample_jobs::id(&job), 2).await?;
+    let allocs = fixture.wait_running(&job, 2).await?;
     let old = allocs.iter().all(|alloc| alloc["JobVersion"] == 0);
     ensure!(old, "the canary was not the one that stopped");
     Ok(())
@@ -593,14 +579,7 @@ async fn failing_a_deployment_stops_only_its_canaries(fixture: &Fixture) -> Law 
 
 async fn without_progress_a_deployment_fails(fixture: &Fixture) -> Law {
     let job = deployed(fixture, &[]).await?;
-    let mut next = broken(&job);
-    let second = 1_000_000_000_u64;
-    let times = [
-        ("HealthyDeadline", json!(2 * second)),
-        ("ProgressDeadline", json!(3 * second)),
-    ];
-    update(&mut next, &times);
-    fixture.register(&next).await?;
+    fixture.register(&without_progress(&job)).await?;
     let failed = newest(fixture, &job, 1, "failed").await?;
     let words = &failed["StatusDescription"];
     ensure!(*words == "Failed due to progress deadline", "got {words}");
@@ -609,27 +588,16 @@ async fn without_progress_a_deployment_fails(fixture: &Fixture) -> Law {
 
 async fn a_failed_deployment_goes_back_to_the_stable_version(fixture: &Fixture) -> Law {
     let job = deployed(fixture, &[("AutoRevert", json!(true))]).await?;
-    let mut next = broken(&job);
-    let second = 1_000_000_000_u64;
-    let times = [
-        ("HealthyDeadline", json!(2 * second)),
-        ("ProgressDeadline", json!(3 * second)),
-    ];
-    update(&mut next, &times);
-    fixture.register(&next).await?;
+    fixture.register(&without_progress(&job)).await?;
     newest(fixture, &job, 2, "successful").await?;
-    let all = fixture
-        .read(&format!("job/{}/deployments", sample_jobs::id(&job)))
-        .await?;
+    let all = fixture.read_of(&job, "deployments").await?;
     let of_1 = items(&all)
         .iter()
         .find(|deployment| deployment["JobVersion"] == 1);
     let words = of_1.map(|deployment| &deployment["StatusDescription"]);
     let expected = "Failed due to progress deadline - rolling back to job version 0";
     ensure!(words == Some(&json!(expected)), "got {words:?}");
-    let now = fixture
-        .read(&format!("job/{}", sample_jobs::id(&job)))
-        .await?;
+    let now = fixture.read_job(&job).await?;
     let command = &now["TaskGroups"][0]["Tasks"][0]["Config"]["command"];
     ensure!(
         *command != "/nowhere/at-all",
@@ -642,10 +610,7 @@ async fn a_failed_first_version_has_nothing_to_go_back_to(fixture: &Fixture) -> 
     let mut job = sample_jobs::service(fixture, "web");
     update(&mut job, &slow_update(fixture));
     update(&mut job, &[("AutoRevert", json!(true))]);
-    fixture.register(&job).await?;
-    let deployment = fixture
-        .wait_deployed(sample_jobs::id(&job), "running")
-        .await?;
+    let deployment = fixture.deploy(&job, "running").await?;
     change(fixture, "fail", name(&deployment), json!({}))
         .await?
         .success()?;
@@ -657,9 +622,7 @@ async fn with_manual_health_checks_the_api_sets_the_health(fixture: &Fixture) ->
     let mut job = sample_jobs::service(fixture, "web");
     update(&mut job, &[("HealthCheck", json!("manual"))]);
     let allocs = fixture.start(&job, 1).await?;
-    let deployment = fixture
-        .wait_deployed(sample_jobs::id(&job), "running")
-        .await?;
+    let deployment = fixture.wait_deployed(&job, "running").await?;
     let group = &deployment["TaskGroups"]["web"];
     ensure!(group["HealthyAllocs"] == 0, "got {group}");
     let id = name(&deployment);
@@ -672,10 +635,7 @@ async fn with_manual_health_checks_the_api_sets_the_health(fixture: &Fixture) ->
     change(fixture, "allocation-health", id, body)
         .await?
         .success()?;
-    fixture
-        .wait_deployed(sample_jobs::id(&job), "successful")
-        .await
-        .map(drop)
+    fixture.wait_deployed(&job, "successful").await.map(drop)
 }
 
 /// Versions that refuse every job without a deadline: https://github.com/hashicorp/nomad/issues/17335
@@ -720,8 +680,7 @@ async fn changing_a_deployment_needs_its_id(fixture: &Fixture) -> Law {
 
 async fn a_deployment_has_its_creation_time(fixture: &Fixture) -> Law {
     let job = deployed(fixture, &[]).await?;
-    let path = format!("job/{}/deployment", sample_jobs::id(&job));
-    let deployment = fixture.read(&path).await?;
+    let deployment = fixture.read_of(&job, "deployment").await?;
     let time = |key: &str| deployment[key].as_u64().unwrap_or(0);
     let (made, changed) = (time("CreateTime"), time("ModifyTime"));
     // Before 2.0.5, the end of a deployment sets `ModifyTime` to 0.
@@ -746,8 +705,7 @@ async fn a_system_job_has_no_deployment(fixture: &Fixture) -> Law {
     let job = sample_jobs::system(fixture, "everywhere");
     let nodes = fixture.nodes().await?.len();
     fixture.start(&job, nodes).await?;
-    let path = format!("job/{}/deployments", sample_jobs::id(&job));
-    let all = fixture.read(&path).await?;
+    let all = fixture.read_of(&job, "deployments").await?;
     ensure!(items(&all).is_empty(), "got {all}");
     Ok(())
 }
@@ -756,31 +714,21 @@ async fn a_system_job_is_deployed_to_every_node(fixture: &Fixture) -> Law {
     let job = everywhere(fixture);
     let nodes = fixture.nodes().await?.len();
     fixture.start(&job, nodes).await?;
-    let done = fixture
-        .wait_deployed(sample_jobs::id(&job), "successful")
-        .await?;
+    let done = fixture.wait_deployed(&job, "successful").await?;
     let group = &done["TaskGroups"]["web"];
     for key in ["DesiredTotal", "PlacedAllocs", "HealthyAllocs"] {
         ensure!(group[key] == nodes, "`{key}` is {}", group[key]);
     }
-    let stable = |job: &Value| job["Stable"] == true;
-    let path = format!("job/{}", sample_jobs::id(&job));
-    fixture
-        .wait_for("a stable job", &path, stable)
-        .await
-        .map(drop)
+    becomes_stable(fixture, &job).await
 }
 
 async fn a_changed_system_job_is_rolled_out_one_by_one(fixture: &Fixture) -> Law {
     let job = everywhere(fixture);
     let nodes = fixture.nodes().await?.len();
-    fixture.register(&job).await?;
-    fixture
-        .wait_deployed(sample_jobs::id(&job), "successful")
-        .await?;
+    fixture.deploy(&job, "successful").await?;
     fixture.register(&sample_jobs::changed(&job, "new")).await?;
     newest(fixture, &job, 1, "successful").await?;
-    let allocs = fixture.wait_running(sample_jobs::id(&job), nodes).await?;
+    let allocs = fixture.wait_running(&job, nodes).await?;
     let new = allocs.iter().all(|alloc| alloc["JobVersion"] == 1);
     ensure!(new, "not all are of the new version");
     let mut made: Vec<_> = allocs

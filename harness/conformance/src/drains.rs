@@ -89,7 +89,7 @@ async fn a_drained_node_is_empty_and_stays_ineligible(fixture: &Fixture) -> Law 
     let after = drained(fixture, &node).await?;
     let word = &after["SchedulingEligibility"];
     ensure!(*word == "ineligible", "it is {word}");
-    let allocs = fixture.wait_running(sample_jobs::id(&job), 1).await?;
+    let allocs = fixture.wait_running(&job, 1).await?;
     ensure!(allocs[0]["NodeID"] != node, "it is still there");
     Ok(())
 }
@@ -98,20 +98,16 @@ async fn a_drain_moves_services_one_by_one(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::services(fixture, "web", 6);
     job["Spreads"] = json!([{ "Attribute": "${node.unique.id}", "Weight": 100 }]);
     let before = fixture.start(&job, 6).await?;
-    fixture
-        .wait_deployed(sample_jobs::id(&job), "successful")
-        .await?;
+    fixture.wait_deployed(&job, "successful").await?;
     let node = fixture.first_node().await?;
     let there = before.iter().filter(|a| a["NodeID"] == node).count();
     ensure!(there >= 2, "only {there} began on the node");
     drain(fixture, &node, 60 * SECOND, true).await?;
     drained(fixture, &node).await?;
-    let after = fixture.wait_running(sample_jobs::id(&job), 6).await?;
+    let after = fixture.wait_running(&job, 6).await?;
     let away = after.iter().all(|alloc| alloc["NodeID"] != node);
     ensure!(away, "some are still there");
-    let all = fixture
-        .read(&format!("job/{}/allocations", sample_jobs::id(&job)))
-        .await?;
+    let all = fixture.read_of(&job, "allocations").await?;
     let words = texts(&all, "DesiredDescription");
     let moved = words.iter().filter(|w| **w == "alloc is being migrated");
     ensure!(moved.count() == there, "got {words:?}");
@@ -184,10 +180,7 @@ async fn a_cancelled_drain_leaves_the_node_as_requested(fixture: &Fixture) -> La
     fixture.write(&path, &back).await?;
     let seen = drained(fixture, &node).await?;
     ensure!(seen["SchedulingEligibility"] == "eligible", "got {seen}");
-    fixture
-        .wait_running(sample_jobs::id(&job), 1)
-        .await
-        .map(drop)
+    fixture.wait_running(&job, 1).await.map(drop)
 }
 
 /// Waits until an allocation is replaced by another one that is running.
@@ -211,7 +204,7 @@ async fn replaced(fixture: &Fixture, job: &Value, old: &Value) -> Result<Value, 
 
 async fn a_drain_waits_for_batch_work_until_its_deadline(fixture: &Fixture) -> Law {
     let (job, node) = busy(fixture).await?;
-    let before = fixture.wait_running(sample_jobs::id(&job), 1).await?;
+    let before = fixture.wait_running(&job, 1).await?;
     let start = std::time::Instant::now();
     drain(fixture, &node, 4 * SECOND, true).await?;
     drained(fixture, &node).await?;
@@ -222,7 +215,7 @@ async fn a_drain_waits_for_batch_work_until_its_deadline(fixture: &Fixture) -> L
 
 async fn a_forced_drain_waits_for_nothing(fixture: &Fixture) -> Law {
     let (job, node) = busy(fixture).await?;
-    let before = fixture.wait_running(sample_jobs::id(&job), 1).await?;
+    let before = fixture.wait_running(&job, 1).await?;
     drain(fixture, &node, -1, true).await?;
     drained(fixture, &node).await?;
     stopped(fixture, &before[0]).await
@@ -242,7 +235,7 @@ async fn stopped(fixture: &Fixture, alloc: &Value) -> Law {
 
 async fn drained_batch_work_is_placed_again(fixture: &Fixture) -> Law {
     let (job, node) = busy(fixture).await?;
-    let before = fixture.wait_running(sample_jobs::id(&job), 1).await?;
+    let before = fixture.wait_running(&job, 1).await?;
     drain(fixture, &node, -1, true).await?;
     drained(fixture, &node).await?;
     let after = replaced(fixture, &job, &before[0]).await?;
@@ -252,14 +245,12 @@ async fn drained_batch_work_is_placed_again(fixture: &Fixture) -> Law {
 
 async fn drained_batch_work_ends(fixture: &Fixture) -> Law {
     let (job, node) = busy(fixture).await?;
-    let before = fixture.wait_running(sample_jobs::id(&job), 1).await?;
+    let before = fixture.wait_running(&job, 1).await?;
     drain(fixture, &node, -1, true).await?;
     drained(fixture, &node).await?;
     stopped(fixture, &before[0]).await?;
-    let path = format!("job/{}", sample_jobs::id(&job));
-    let dead = |job: &Value| job["Status"] == "dead";
-    fixture.wait_for("a dead job", &path, dead).await?;
-    let allocs = fixture.read(&format!("{path}/allocations")).await?;
+    fixture.wait_dead(&job).await?;
+    let allocs = fixture.read_of(&job, "allocations").await?;
     ensure!(items(&allocs).len() == 1, "it was placed again: {allocs}");
     Ok(())
 }
@@ -271,12 +262,10 @@ async fn system_jobs_are_drained_last_or_left(fixture: &Fixture) -> Law {
     let node = fixture.first_node().await?;
     drain(fixture, &node, 30 * SECOND, false).await?;
     drained(fixture, &node).await?;
-    fixture.wait_running(sample_jobs::id(&job), nodes).await?;
+    fixture.wait_running(&job, nodes).await?;
     drain(fixture, &node, 30 * SECOND, true).await?;
     drained(fixture, &node).await?;
-    let left = fixture
-        .wait_running(sample_jobs::id(&job), nodes - 1)
-        .await?;
+    let left = fixture.wait_running(&job, nodes - 1).await?;
     let away = left.iter().all(|alloc| alloc["NodeID"] != node);
     ensure!(away, "it is still there");
     Ok(())

@@ -157,8 +157,7 @@ async fn full_evaluations_leave_out_what_is_empty(fixture: &Fixture) -> Law {
 async fn full_allocations_leave_out_what_is_empty(fixture: &Fixture) -> Law {
     let job = sample_jobs::service(fixture, "web");
     let allocs = fixture.start(&job, 1).await?;
-    let id = allocs[0]["ID"].as_str().unwrap_or_default();
-    let alloc = fixture.read(&format!("allocation/{id}")).await?;
+    let alloc = fixture.read_allocation(&allocs[0]).await?;
     let keys = [
         "ID",
         "Job",
@@ -184,9 +183,7 @@ async fn durations_are_nanoseconds(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::waiting(fixture, "web");
     sample_jobs::task(&mut job)["KillTimeout"] = json!(7_000_000_000_u64);
     fixture.register(&job).await?;
-    let job = fixture
-        .read(&format!("job/{}", sample_jobs::id(&job)))
-        .await?;
+    let job = fixture.read_job(&job).await?;
     let group = &job["TaskGroups"][0];
     let seen = &group["Tasks"][0]["KillTimeout"];
     ensure!(*seen == 7_000_000_000_u64, "the kill timeout is {seen}");
@@ -222,10 +219,8 @@ async fn lists_are_given_in_pages(fixture: &Fixture) -> Law {
 }
 
 async fn lists_are_filtered_by_an_expression(fixture: &Fixture) -> Law {
-    let (first, other) = (
-        sample_jobs::waiting(fixture, "a"),
-        sample_jobs::waiting(fixture, "b"),
-    );
+    let first = sample_jobs::waiting(fixture, "a");
+    let other = sample_jobs::waiting(fixture, "b");
     fixture.register(&first).await?;
     fixture.register(&other).await?;
     let name = sample_jobs::id(&first);

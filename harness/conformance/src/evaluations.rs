@@ -50,8 +50,7 @@ async fn an_evaluation_has_its_job_and_its_trigger(fixture: &Fixture) -> Law {
 async fn an_evaluation_names_its_deployment(fixture: &Fixture) -> Law {
     let job = sample_jobs::service(fixture, "web");
     let eval = fixture.evaluate(&job).await?;
-    let path = format!("job/{}/deployment", sample_jobs::id(&job));
-    let deployment = fixture.read(&path).await?;
+    let deployment = fixture.read_of(&job, "deployment").await?;
     ensure!(deployment["ID"].is_string(), "got {deployment}");
     ensure!(eval["DeploymentID"] == deployment["ID"], "got {eval}");
     Ok(())
@@ -59,10 +58,7 @@ async fn an_evaluation_names_its_deployment(fixture: &Fixture) -> Law {
 
 async fn a_later_evaluation_names_the_last_deployment(fixture: &Fixture) -> Law {
     let job = sample_jobs::service(fixture, "web");
-    fixture.register(&job).await?;
-    let deployment = fixture
-        .wait_deployed(sample_jobs::id(&job), "successful")
-        .await?;
+    let deployment = fixture.deploy(&job, "successful").await?;
     let body = json!({ "JobID": sample_jobs::id(&job) });
     let path = format!("job/{}/evaluate", sample_jobs::id(&job));
     let eval = fixture
@@ -93,8 +89,7 @@ async fn evaluations_are_listed_by_id_prefix(fixture: &Fixture) -> Law {
 async fn all_evaluations_of_a_job_are_listed(fixture: &Fixture) -> Law {
     let job = sample_jobs::batch(fixture, "once", 0);
     let (first, second) = (fixture.evaluate(&job).await?, fixture.evaluate(&job).await?);
-    let path = format!("job/{}/evaluations", sample_jobs::id(&job));
-    let evals = fixture.read(&path).await?;
+    let evals = fixture.read_of(&job, "evaluations").await?;
     // Their order is not defined.
     let ids = texts(&evals, "ID");
     for eval in [first, second] {
@@ -119,10 +114,7 @@ async fn an_evaluations_allocations_are_listed(fixture: &Fixture) -> Law {
 async fn a_deregistration_is_an_evaluation_for_services(fixture: &Fixture) -> Law {
     let job = sample_jobs::batch(fixture, "once", 0);
     fixture.evaluate(&job).await?;
-    let reply = fixture
-        .delete(&format!("job/{}", sample_jobs::id(&job)))
-        .await?
-        .value()?;
+    let reply = fixture.stop(&job).await?.value()?;
     let eval = fixture.wait_evaluated(&reply).await?;
     ensure!(eval["Type"] == "service", "got {eval}");
     ensure!(eval["TriggeredBy"] == "job-deregister", "got {eval}");

@@ -85,10 +85,8 @@ async fn an_evaluation_event_contains_the_evaluation(fixture: &Fixture) -> Law {
 }
 
 async fn a_topic_can_select_one_key(fixture: &Fixture) -> Law {
-    let (job, other) = (
-        sample_jobs::waiting(fixture, "a"),
-        sample_jobs::waiting(fixture, "b"),
-    );
+    let job = sample_jobs::waiting(fixture, "a");
+    let other = sample_jobs::waiting(fixture, "b");
     fixture.register(&other).await?;
     fixture.register(&job).await?;
     let query = format!("topic=Job:{}&index=0", sample_jobs::id(&job));

@@ -107,9 +107,7 @@ async fn a_batch_task_that_exits_otherwise_has_failed(fixture: &Fixture) -> Law 
 async fn a_complete_batch_job_is_dead(fixture: &Fixture) -> Law {
     let job = sample_jobs::batch(fixture, "once", 0);
     ended(fixture, &job, 1).await?;
-    let path = format!("job/{}", sample_jobs::id(&job));
-    let dead = |job: &Value| job["Status"] == "dead";
-    let job = fixture.wait_for("a dead job", &path, dead).await?;
+    let job = fixture.wait_dead(&job).await?;
     ensure!(job["Stop"] == false, "it was stopped");
     Ok(())
 }
@@ -209,8 +207,7 @@ async fn a_failed_service_is_rescheduled(fixture: &Fixture) -> Law {
         "alloc was rescheduled because it failed"
     };
     ensure!(*words == expected, "got {words}");
-    let id = new["ID"].as_str().unwrap_or_default();
-    let whole = fixture.read(&format!("allocation/{id}")).await?;
+    let whole = fixture.read_allocation(new).await?;
     ensure!(whole["PreviousAllocation"] == old["ID"], "got {whole}");
     ensure!(
         new["Name"] == old["Name"],
@@ -231,9 +228,7 @@ async fn a_failed_batch_allocation_is_rescheduled_after_its_delay(fixture: &Fixt
     let waited = placed.saturating_sub(failed);
     let least = fixture.seconds(5).as_nanos();
     ensure!(u128::from(waited) >= least, "it waited only {waited} ns");
-    let evals = fixture
-        .read(&format!("job/{}/evaluations", sample_jobs::id(&job)))
-        .await?;
+    let evals = fixture.read_of(&job, "evaluations").await?;
     let triggers = texts(&evals, "TriggeredBy");
     ensure!(triggers.contains(&"alloc-failure"), "got {triggers:?}");
     Ok(())
@@ -243,10 +238,8 @@ async fn rescheduling_ends_with_its_attempts(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::batch(fixture, "once", 1);
     reschedules(&mut job, 1);
     ended(fixture, &job, 2).await?;
-    let path = format!("job/{}", sample_jobs::id(&job));
-    let dead = |job: &Value| job["Status"] == "dead";
-    fixture.wait_for("a dead job", &path, dead).await?;
-    let allocs = fixture.read(&format!("{path}/allocations")).await?;
+    fixture.wait_dead(&job).await?;
+    let allocs = fixture.read_of(&job, "allocations").await?;
     let count = items(&allocs).len();
     ensure!(count == 2, "there are {count} allocations");
     Ok(())

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::answer::{Expect as _, items, truncated};
 use super::case::{Broken, Law, ensure};
 use super::run::Options;
+use super::sample_jobs::id;
 use crate::directory::{Directory, Entry};
 use crate::nomad::{Answer, Api, Exchange, Token};
 use crate::poll::{Look, eventually};
@@ -183,9 +184,60 @@ impl Fixture {
 
     /// Registers a job, which is purged when the case ends. Returns the reply.
     pub(super) async fn register(&self, job: &Value) -> Result<Value, Broken> {
-        let id = job["ID"].as_str().unwrap_or_default();
-        self.purge_at_end(id);
-        self.write("jobs", &json!({ "Job": job })).await
+        self.purge_at_end(id(job));
+        self.submit(job).await?.value()
+    }
+
+    /// Sends a job that may be refused. It is not purged when the case ends.
+    pub(super) async fn submit(&self, job: &Value) -> Result<Answer, Broken> {
+        self.put("jobs", &json!({ "Job": job })).await
+    }
+
+    pub(super) async fn stop(&self, job: &Value) -> Result<Answer, Broken> {
+        self.delete(&format!("job/{}", id(job))).await
+    }
+
+    /// Returns a job as the servers have stored it.
+    pub(super) async fn read_job(&self, job: &Value) -> Result<Value, Broken> {
+        self.read(&format!("job/{}", id(job))).await
+    }
+
+    /// Returns the list of jobs whose ID begins with that of this job.
+    pub(super) async fn list_job(&self, job: &Value) -> Result<Value, Broken> {
+        self.read(&format!("jobs?prefix={}", id(job))).await
+    }
+
+    /// Reads something that belongs to a job, e.g. its `allocations`.
+    pub(super) async fn read_of(&self, job: &Value, what: &str) -> Result<Value, Broken> {
+        self.read(&format!("job/{}/{what}", id(job))).await
+    }
+
+    /// Sends a PUT request about a job, e.g. `plan`.
+    pub(super) async fn put_to(
+        &self,
+        job: &Value,
+        verb: &str,
+        body: &Value,
+    ) -> Result<Answer, Broken> {
+        self.put(&format!("job/{}/{verb}", id(job)), body).await
+    }
+
+    /// Returns the whole allocation of a stub.
+    pub(super) async fn read_allocation(&self, stub: &Value) -> Result<Value, Broken> {
+        self.read(&format!("allocation/{}", id(stub))).await
+    }
+
+    /// Registers a job and waits until its deployment has this status. Returns the deployment.
+    pub(super) async fn deploy(&self, job: &Value, status: &str) -> Result<Value, Broken> {
+        self.register(job).await?;
+        self.wait_deployed(job, status).await
+    }
+
+    /// Waits until a job is dead. Returns the job.
+    pub(super) async fn wait_dead(&self, job: &Value) -> Result<Value, Broken> {
+        let path = format!("job/{}", id(job));
+        let dead = |job: &Value| job["Status"] == "dead";
+        self.wait_for("a dead job", &path, dead).await
     }
 
     /// Registers a job and waits until it is evaluated. Returns the evaluation.
@@ -197,14 +249,17 @@ impl Fixture {
     /// Registers a job and waits until `count` of its allocations are running. Returns their stubs.
     pub(super) async fn start(&self, job: &Value, count: usize) -> Result<Vec<Value>, Broken> {
         self.register(job).await?;
-        let id = job["ID"].as_str().unwrap_or_default();
-        self.wait_running(id, count).await
+        self.wait_running(job, count).await
     }
 
     /// Waits until a job has exactly `count` allocations that should run, and all of them are running. Returns their
     /// stubs.
-    pub(super) async fn wait_running(&self, id: &str, count: usize) -> Result<Vec<Value>, Broken> {
-        let path = format!("job/{id}/allocations");
+    pub(super) async fn wait_running(
+        &self,
+        job: &Value,
+        count: usize,
+    ) -> Result<Vec<Value>, Broken> {
+        let path = format!("job/{}/allocations", id(job));
         let what = format!("{count} running allocations");
         let should_run = |alloc: &&Value| alloc["DesiredStatus"] == "run";
         let all_running = |allocs: &Value| {
@@ -245,9 +300,9 @@ impl Fixture {
     }
 
     /// Waits until a job's newest deployment has this status. Returns the deployment.
-    pub(super) async fn wait_deployed(&self, id: &str, status: &str) -> Result<Value, Broken> {
+    pub(super) async fn wait_deployed(&self, job: &Value, status: &str) -> Result<Value, Broken> {
         let what = format!("a deployment with the status {status}");
-        let path = format!("job/{id}/deployment");
+        let path = format!("job/{}/deployment", id(job));
         self.wait_for(&what, &path, |found| found["Status"] == status)
             .await
     }
@@ -318,15 +373,20 @@ impl Fixture {
         id.map(str::to_owned).ok_or_else(missing)
     }
 
+    /// Creates a policy, which is deleted when the case ends. Returns its name.
+    pub(super) async fn policy(&self, what: &str, rules: &str) -> Result<String, Broken> {
+        let name = self.named(what);
+        let path = format!("acl/policy/{name}");
+        self.at_end(Exchange::new("DELETE", &path));
+        let body = json!({ "Name": name, "Rules": rules });
+        self.put(&path, &body).await?.success()?;
+        Ok(name)
+    }
+
     /// Creates a policy with these rules and a token for it. Both are deleted when the case ends. Returns an API
     /// client with the token.
     pub(super) async fn with_rules(&self, what: &str, rules: &str) -> Result<Api, Broken> {
-        let policy = self.named(what);
-        self.at_end(Exchange::new("DELETE", &format!("acl/policy/{policy}")));
-        let body = json!({ "Name": policy, "Rules": rules });
-        self.put(&format!("acl/policy/{policy}"), &body)
-            .await?
-            .success()?;
+        let policy = self.policy(what, rules).await?;
         let token = self
             .token(&json!({ "Name": policy, "Type": "client", "Policies": [policy] }))
             .await?;

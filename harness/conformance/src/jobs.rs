@@ -75,9 +75,7 @@ async fn registering_answers_with_an_evaluation(fixture: &Fixture) -> Law {
 async fn a_job_is_read_with_its_defaults(fixture: &Fixture) -> Law {
     let job = sample_jobs::waiting(fixture, "web");
     fixture.register(&job).await?;
-    let job = fixture
-        .read(&format!("job/{}", sample_jobs::id(&job)))
-        .await?;
+    let job = fixture.read_job(&job).await?;
     for (key, expected) in [
         ("Priority", json!(50)),
         ("Region", json!("global")),
@@ -117,9 +115,7 @@ async fn missing_fields_of_a_jobs_blocks_get_defaults(fixture: &Fixture) -> Law 
     sample_jobs::task(&mut job)["LogConfig"] = json!({ "MaxFiles": 3 });
     sample_jobs::task(&mut job)["RestartPolicy"] = json!({ "Delay": 2 * SECOND });
     fixture.register(&job).await?;
-    let job = fixture
-        .read(&format!("job/{}", sample_jobs::id(&job)))
-        .await?;
+    let job = fixture.read_job(&job).await?;
     let group = &job["TaskGroups"][0];
     let task = &group["Tasks"][0];
     for (place, value, expected) in [
@@ -176,9 +172,7 @@ async fn an_unknown_job_is_404(fixture: &Fixture) -> Law {
 async fn a_listed_job_has_its_main_fields(fixture: &Fixture) -> Law {
     let job = sample_jobs::waiting(fixture, "web");
     fixture.register(&job).await?;
-    let list = fixture
-        .read(&format!("jobs?prefix={}", sample_jobs::id(&job)))
-        .await?;
+    let list = fixture.list_job(&job).await?;
     let stub = &list[0];
     let keys = [
         "ID",
@@ -215,10 +209,8 @@ async fn a_listed_job_has_its_main_fields(fixture: &Fixture) -> Law {
 }
 
 async fn jobs_are_listed_by_id_prefix(fixture: &Fixture) -> Law {
-    let (first, other) = (
-        sample_jobs::waiting(fixture, "a-1"),
-        sample_jobs::waiting(fixture, "a-2"),
-    );
+    let first = sample_jobs::waiting(fixture, "a-1");
+    let other = sample_jobs::waiting(fixture, "a-2");
     let third = sample_jobs::waiting(fixture, "b");
     for job in [&first, &other, &third] {
         fixture.register(job).await?;
@@ -235,9 +227,7 @@ async fn jobs_are_listed_by_id_prefix(fixture: &Fixture) -> Law {
 async fn a_list_has_no_versions_in_it(fixture: &Fixture) -> Law {
     let job = sample_jobs::waiting(fixture, "web");
     fixture.register(&job).await?;
-    let list = fixture
-        .read(&format!("jobs?prefix={}", sample_jobs::id(&job)))
-        .await?;
+    let list = fixture.list_job(&job).await?;
     ensure!(list[0]["ID"] == sample_jobs::id(&job), "got {list}");
     ensure!(list[0].get("Version").is_none(), "got {list}");
     ensure!(list[0].get("TaskGroups").is_none(), "got {list}");
@@ -277,7 +267,7 @@ async fn an_invalid_job_is_500_with_all_problems(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::service(fixture, "web");
     sample_jobs::task(&mut job)["Driver"] = json!("");
     sample_jobs::task(&mut job)["Resources"]["CPU"] = json!(0);
-    let answer = fixture.put("jobs", &json!({ "Job": job })).await?;
+    let answer = fixture.submit(&job).await?;
     let text = answer.status(500)?.text();
     for words in [
         "errors occurred",
@@ -291,10 +281,7 @@ async fn an_invalid_job_is_500_with_all_problems(fixture: &Fixture) -> Law {
 
 async fn refused(fixture: &Fixture, job: serde_json::Value, words: &str) -> Law {
     fixture.purge_at_end(sample_jobs::id(&job));
-    fixture
-        .put("jobs", &json!({ "Job": job }))
-        .await?
-        .refused(500, words)
+    fixture.submit(&job).await?.refused(500, words)
 }
 
 async fn a_groups_count_is_never_negative(fixture: &Fixture) -> Law {
@@ -425,9 +412,7 @@ async fn a_job_without_datacenters_runs_in_all(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::waiting(fixture, "web");
     job["Datacenters"] = json!(null);
     fixture.register(&job).await?;
-    let job = fixture
-        .read(&format!("job/{}", sample_jobs::id(&job)))
-        .await?;
+    let job = fixture.read_job(&job).await?;
     let seen = &job["Datacenters"];
     ensure!(*seen == json!(["*"]), "the datacenters are {seen}");
     Ok(())
@@ -472,8 +457,7 @@ async fn a_stopped_job_is_dead_and_still_there(fixture: &Fixture) -> Law {
     let reply = fixture.delete(&path).await?.value()?;
     let eval = fixture.wait_evaluated(&reply).await?;
     ensure!(eval["TriggeredBy"] == "job-deregister", "got {eval}");
-    let dead = |job: &serde_json::Value| job["Status"] == "dead";
-    let job = fixture.wait_for("a dead job", &path, dead).await?;
+    let job = fixture.wait_dead(&job).await?;
     ensure!(job["Stop"] == true, "got {}", job["Stop"]);
     Ok(())
 }
@@ -524,10 +508,9 @@ async fn a_stopped_jobs_allocations_complete(fixture: &Fixture) -> Law {
 async fn a_jobs_latest_deployment_may_be_null(fixture: &Fixture) -> Law {
     let job = sample_jobs::batch(fixture, "once", 0);
     fixture.evaluate(&job).await?;
-    let path = format!("job/{}", sample_jobs::id(&job));
-    let latest = fixture.read(&format!("{path}/deployment")).await?;
+    let latest = fixture.read_of(&job, "deployment").await?;
     ensure!(latest.is_null(), "got {latest}");
-    let all = fixture.read(&format!("{path}/deployments")).await?;
+    let all = fixture.read_of(&job, "deployments").await?;
     ensure!(items(&all).is_empty(), "got {all}");
     Ok(())
 }

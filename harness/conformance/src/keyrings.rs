@@ -2,6 +2,7 @@
 
 use serde_json::json;
 
+use super::acl::denied;
 use super::answer::{Expect as _, items, missing_keys};
 use super::case::{Case, Law, ensure, law};
 use super::fixture::Fixture;
@@ -85,10 +86,7 @@ async fn gossip_keys_need_the_right_to_change_agents(fixture: &Fixture) -> Law {
     let reader = fixture
         .with_rules("reader", "agent { policy = \"read\" }")
         .await?;
-    reader
-        .exchange(&Exchange::new("GET", "agent/keyring/list"))
-        .await?
-        .refused(403, "Permission denied")
+    denied(&reader, Exchange::new("GET", "agent/keyring/list")).await
 }
 
 async fn there_is_an_active_root_key(fixture: &Fixture) -> Law {

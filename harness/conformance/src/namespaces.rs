@@ -65,7 +65,7 @@ async fn a_job_in_an_unknown_namespace_is_refused(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::waiting(fixture, "web");
     job["Namespace"] = json!("nowhere");
     fixture
-        .put("jobs", &json!({ "Job": job }))
+        .submit(&job)
         .await?
         .refused(500, "nonexistent namespace")
 }
@@ -96,10 +96,8 @@ async fn two_namespaces_can_have_the_same_job_id(fixture: &Fixture) -> Law {
     let there = format!("job/{id}?namespace={name}");
     fixture.purge_at_end_in(&name, &id);
     fixture.write("jobs", &json!({ "Job": job })).await?;
-    let (here, there) = (
-        fixture.read(&format!("job/{id}")).await?,
-        fixture.read(&there).await?,
-    );
+    let here = fixture.read(&format!("job/{id}")).await?;
+    let there = fixture.read(&there).await?;
     ensure!(here["Priority"] == 50, "got {}", here["Priority"]);
     ensure!(there["Priority"] == 9, "got {}", there["Priority"]);
     Ok(())
@@ -239,7 +237,7 @@ async fn a_namespace_may_forbid_a_driver(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::waiting(fixture, "web");
     job["Namespace"] = json!(name);
     fixture
-        .put("jobs", &json!({ "Job": job }))
+        .submit(&job)
         .await?
         .refused(500, "\"raw_exec\" is not allowed in namespace")
 }

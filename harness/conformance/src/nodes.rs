@@ -253,9 +253,9 @@ async fn an_ineligible_node_gets_nothing_new_and_keeps_what_it_has(fixture: &Fix
     more["Constraints"] = job["Constraints"].clone();
     let eval = fixture.evaluate(&more).await?;
     ensure!(eval["QueuedAllocations"]["web"] == 1, "got {eval}");
-    fixture.wait_running(sample_jobs::id(&job), 1).await?;
+    fixture.wait_running(&job, 1).await?;
     fixture.write(&path, &eligible).await?;
-    fixture.wait_running(sample_jobs::id(&more), 1).await?;
+    fixture.wait_running(&more, 1).await?;
     Ok(())
 }
 
@@ -297,8 +297,7 @@ async fn evaluating_a_node_evaluates_its_jobs(fixture: &Fixture) -> Law {
         .write(&format!("node/{node}/evaluate"), &json!({}))
         .await?;
     ensure!(!items(&reply["EvalIDs"]).is_empty(), "got {reply}");
-    let path = format!("job/{}/evaluations", sample_jobs::id(&job));
-    let evals = fixture.read(&path).await?;
+    let evals = fixture.read_of(&job, "evaluations").await?;
     let triggers = texts(&evals, "TriggeredBy");
     ensure!(triggers.contains(&"node-update"), "got {triggers:?}");
     Ok(())

@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 
+use super::acl::denied;
 use super::answer::{Expect as _, items, missing_keys};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
@@ -59,10 +60,7 @@ async fn the_raft_configuration_needs_a_management_token(fixture: &Fixture) -> L
         .with_rules("operator", "operator { policy = \"deny\" }")
         .await?;
     let request = Exchange::new("GET", "operator/raft/configuration");
-    reader
-        .exchange(&request)
-        .await?
-        .refused(403, "Permission denied")
+    denied(&reader, request).await
 }
 
 async fn removing_a_peer_needs_its_id(fixture: &Fixture) -> Law {
@@ -151,10 +149,7 @@ async fn autopilots_health_comes_from_the_leader_even_for_stale_reads(fixture: &
 async fn autopilots_health_needs_the_right_to_read_operators(fixture: &Fixture) -> Law {
     let request = Exchange::new("GET", HEALTH);
     let anonymous = fixture.api()?.without_token();
-    anonymous
-        .exchange(&request)
-        .await?
-        .refused(403, "Permission denied")?;
+    denied(&anonymous, request.clone()).await?;
     let reader = fixture
         .with_rules("operator", "operator { policy = \"read\" }")
         .await?;
@@ -221,10 +216,7 @@ async fn a_snapshot_is_an_archive_with_its_digest(fixture: &Fixture) -> Law {
 async fn a_snapshot_needs_a_management_token(fixture: &Fixture) -> Law {
     let anonymous = fixture.api()?.without_token();
     let request = Exchange::new("GET", "operator/snapshot");
-    anonymous
-        .exchange(&request)
-        .await?
-        .refused(403, "Permission denied")
+    denied(&anonymous, request).await
 }
 
 async fn a_restored_snapshot_brings_back_deleted_jobs(fixture: &Fixture) -> Law {

@@ -54,19 +54,20 @@ fn nodes_of(allocs: &[Value]) -> BTreeSet<&str> {
     allocs.iter().filter_map(|a| a["NodeID"].as_str()).collect()
 }
 
+fn run_on_distinct_nodes(allocs: &[Value], nodes: usize) -> Law {
+    let used = nodes_of(allocs);
+    ensure!(used.len() == nodes, "it runs on {used:?}");
+    Ok(())
+}
+
 /// Registers a job that cannot be placed. Returns its evaluation and the blocked one.
 async fn blocked(fixture: &Fixture, job: &Value) -> Result<(Value, Value), Broken> {
     let eval = fixture.evaluate(job).await?;
     let id = eval["BlockedEval"].as_str().unwrap_or_default();
-    ensure_blocked(&eval, id)?;
-    let blocked = fixture.read(&format!("evaluation/{id}")).await?;
-    Ok((eval, blocked))
-}
-
-fn ensure_blocked(eval: &Value, id: &str) -> Law {
     ensure!(eval["Status"] == "complete", "got {eval}");
     ensure!(!id.is_empty(), "no blocked evaluation: {eval}");
-    Ok(())
+    let blocked = fixture.read(&format!("evaluation/{id}")).await?;
+    Ok((eval, blocked))
 }
 
 async fn as_many_allocations_run_as_the_count_says(fixture: &Fixture) -> Law {
@@ -91,7 +92,7 @@ async fn names_count_from_0_and_fill_gaps(fixture: &Fixture) -> Law {
         |count| -> BTreeSet<String> { (0..count).map(|n| format!("{id}.web[{n}]")).collect() };
     let seen = names(&fixture.start(&job, 3).await?);
     ensure!(seen == expected(3), "got {seen:?}");
-    fixture.wait_deployed(&id, "successful").await?;
+    fixture.wait_deployed(&job, "successful").await?;
     sample_jobs::group(&mut job)["Count"] = json!(2);
     let seen = names(&fixture.start(&job, 2).await?);
     ensure!(seen == expected(2), "after one less: {seen:?}");
@@ -102,8 +103,7 @@ async fn a_count_of_0_runs_nothing(fixture: &Fixture) -> Law {
     let job = sample_jobs::services(fixture, "web", 0);
     let eval = fixture.evaluate(&job).await?;
     ensure!(eval["Status"] == "complete", "got {eval}");
-    let path = format!("job/{}/allocations", sample_jobs::id(&job));
-    let allocs = fixture.read(&path).await?;
+    let allocs = fixture.read_of(&job, "allocations").await?;
     ensure!(items(&allocs).is_empty(), "got {allocs}");
     Ok(())
 }
@@ -131,9 +131,7 @@ async fn a_system_job_runs_once_on_every_node(fixture: &Fixture) -> Law {
     let nodes = fixture.nodes().await?.len();
     let job = sample_jobs::system(fixture, "everywhere");
     let allocs = fixture.start(&job, nodes).await?;
-    let used = nodes_of(&allocs);
-    ensure!(used.len() == nodes, "it runs on {used:?}");
-    Ok(())
+    run_on_distinct_nodes(&allocs, nodes)
 }
 
 async fn distinct_hosts_separate_allocations(fixture: &Fixture) -> Law {
@@ -141,9 +139,7 @@ async fn distinct_hosts_separate_allocations(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::services(fixture, "web", nodes);
     job["Constraints"] = json!([{ "Operand": "distinct_hosts", "RTarget": "true" }]);
     let allocs = fixture.start(&job, nodes as usize).await?;
-    let used = nodes_of(&allocs);
-    ensure!(used.len() == nodes as usize, "it runs on {used:?}");
-    Ok(())
+    run_on_distinct_nodes(&allocs, nodes as usize)
 }
 
 async fn with_too_few_distinct_hosts_allocations_wait(fixture: &Fixture) -> Law {
@@ -222,9 +218,7 @@ async fn an_unsatisfied_constraint_leaves_the_job_waiting(fixture: &Fixture) -> 
 /// Returns the status of a job whose allocations wait for a node.
 async fn status_of_waiting(fixture: &Fixture, job: &Value) -> Result<Value, Broken> {
     blocked(fixture, job).await?;
-    let seen = fixture
-        .read(&format!("job/{}", sample_jobs::id(job)))
-        .await?;
+    let seen = fixture.read_job(job).await?;
     Ok(seen["Status"].clone())
 }
 
@@ -255,7 +249,7 @@ async fn changed_affinities_replace_nothing(fixture: &Fixture) -> Law {
         "LTarget": "${attr.kernel.name}", "Operand": "=", "RTarget": "linux", "Weight": 50,
     }]);
     fixture.evaluate(&job).await?;
-    let after = fixture.wait_running(sample_jobs::id(&job), 1).await?;
+    let after = fixture.wait_running(&job, 1).await?;
     ensure!(after[0]["ID"] == before[0]["ID"], "it was replaced");
     Ok(())
 }
@@ -331,9 +325,7 @@ async fn a_spread_spreads_evenly(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::services(fixture, "web", nodes);
     job["Spreads"] = json!([{ "Attribute": "${node.unique.id}", "Weight": 100 }]);
     let allocs = fixture.start(&job, nodes as usize).await?;
-    let used = nodes_of(&allocs);
-    ensure!(used.len() == nodes as usize, "it runs on {used:?}");
-    Ok(())
+    run_on_distinct_nodes(&allocs, nodes as usize)
 }
 
 async fn a_reserved_port_is_used_once_on_each_node(fixture: &Fixture) -> Law {
@@ -345,12 +337,8 @@ async fn a_reserved_port_is_used_once_on_each_node(fixture: &Fixture) -> Law {
     let (eval, _) = blocked(fixture, &job).await?;
     let queued = &eval["QueuedAllocations"]["web"];
     ensure!(*queued == 1, "{queued} wait: {eval}");
-    let allocs = fixture
-        .wait_running(sample_jobs::id(&job), nodes as usize)
-        .await?;
-    let used = nodes_of(&allocs);
-    ensure!(used.len() == nodes as usize, "it runs on {used:?}");
-    Ok(())
+    let allocs = fixture.wait_running(&job, nodes as usize).await?;
+    run_on_distinct_nodes(&allocs, nodes as usize)
 }
 
 async fn a_waiting_allocation_is_placed_when_there_is_capacity(fixture: &Fixture) -> Law {
@@ -362,19 +350,14 @@ async fn a_waiting_allocation_is_placed_when_there_is_capacity(fixture: &Fixture
     sample_jobs::group(&mut single)["Networks"] = port;
     fixture.start(&all, nodes).await?;
     blocked(fixture, &single).await?;
-    let path = format!("job/{}", sample_jobs::id(&all));
-    fixture.delete(&path).await?.success()?;
-    fixture
-        .wait_running(sample_jobs::id(&single), 1)
-        .await
-        .map(drop)
+    fixture.stop(&all).await?.success()?;
+    fixture.wait_running(&single, 1).await.map(drop)
 }
 
 async fn dynamic_ports_are_in_their_range(fixture: &Fixture) -> Law {
     let job = sample_jobs::services(fixture, "web", 2);
     for stub in fixture.start(&job, 2).await? {
-        let id = stub["ID"].as_str().unwrap_or_default();
-        let alloc = fixture.read(&format!("allocation/{id}")).await?;
+        let alloc = fixture.read_allocation(&stub).await?;
         let port = &alloc["AllocatedResources"]["Shared"]["Ports"][0];
         ensure!(port["Label"] == "http", "got {port}");
         let value = port["Value"].as_u64().unwrap_or(0);
@@ -390,8 +373,7 @@ async fn dynamic_ports_are_in_their_range(fixture: &Fixture) -> Law {
 async fn an_allocation_has_its_scores(fixture: &Fixture) -> Law {
     let job = sample_jobs::service(fixture, "web");
     let allocs = fixture.start(&job, 1).await?;
-    let id = allocs[0]["ID"].as_str().unwrap_or_default();
-    let alloc = fixture.read(&format!("allocation/{id}")).await?;
+    let alloc = fixture.read_allocation(&allocs[0]).await?;
     let metrics = &alloc["Metrics"];
     ensure!(
         metrics["NodesEvaluated"].as_u64() > Some(0),
@@ -438,6 +420,6 @@ async fn a_datacenter_may_be_a_pattern(fixture: &Fixture) -> Law {
 async fn an_unknown_node_pool_is_refused(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::service(fixture, "web");
     job["NodePool"] = json!("nowhere");
-    let answer = fixture.put("jobs", &json!({ "Job": job })).await?;
-    super::answer::Expect::refused(answer, 500, "nonexistent node pool \"nowhere\"")
+    let answer = fixture.submit(&job).await?;
+    answer.refused(500, "nonexistent node pool \"nowhere\"")
 }

@@ -85,9 +85,7 @@ async fn a_plan_of_fewer_stops_some(fixture: &Fixture) -> Law {
 async fn a_plan_of_a_changed_task_replaces(fixture: &Fixture) -> Law {
     let job = sample_jobs::services(fixture, "web", 2);
     fixture.start(&job, 2).await?;
-    fixture
-        .wait_deployed(sample_jobs::id(&job), "successful")
-        .await?;
+    fixture.wait_deployed(&job, "successful").await?;
     let changed = sample_jobs::changed(&job, "new");
     let counts = desired(&plan(fixture, &changed, false).await?);
     let expected = json!({ "Ignore": 1, "DestructiveUpdate": 1 });
@@ -99,9 +97,7 @@ async fn a_plan_shows_canaries(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::services(fixture, "web", 2);
     sample_jobs::group(&mut job)["Update"]["Canary"] = json!(1);
     fixture.start(&job, 2).await?;
-    fixture
-        .wait_deployed(sample_jobs::id(&job), "successful")
-        .await?;
+    fixture.wait_deployed(&job, "successful").await?;
     let changed = sample_jobs::changed(&job, "new");
     let counts = desired(&plan(fixture, &changed, false).await?);
     let expected = json!({ "Ignore": 2, "Canary": 1 });
@@ -154,10 +150,7 @@ async fn a_plan_of_an_invalid_job_is_refused(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::service(fixture, "web");
     sample_jobs::task(&mut job)["Driver"] = json!("");
     fixture
-        .put(
-            &format!("job/{}/plan", sample_jobs::id(&job)),
-            &json!({ "Job": job }),
-        )
+        .put_to(&job, "plan", &json!({ "Job": job }))
         .await?
         .refused(500, "Missing task driver")
 }
@@ -170,9 +163,7 @@ async fn a_plan_returns_the_index_to_enforce(fixture: &Fixture) -> Law {
         plan["JobModifyIndex"] == reply["JobModifyIndex"],
         "got {plan}"
     );
-    let evals = fixture
-        .read(&format!("job/{}/evaluations", sample_jobs::id(&job)))
-        .await?;
+    let evals = fixture.read_of(&job, "evaluations").await?;
     let triggers = texts(&evals, "TriggeredBy");
     let planned = triggers.iter().filter(|t| **t == "job-register").count();
     ensure!(planned == 1, "the plan left an evaluation: {triggers:?}");
@@ -235,9 +226,7 @@ async fn a_plan_shows_the_effect_of_each_change(fixture: &Fixture) -> Law {
     let forced = &group["Tasks"][0]["Annotations"];
     ensure!(*forced == json!(["forces create"]), "got {forced}");
     fixture.start(&job, 1).await?;
-    fixture
-        .wait_deployed(sample_jobs::id(&job), "successful")
-        .await?;
+    fixture.wait_deployed(&job, "successful").await?;
     sample_jobs::group(&mut more)["Count"] = json!(2);
     let edited = plan(fixture, &more, true).await?;
     let group = &edited["Diff"]["TaskGroups"][0];

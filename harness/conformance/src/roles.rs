@@ -24,11 +24,7 @@ pub(super) const CASES: &[Case] = &[
 
 /// Creates a role with a read policy, which is deleted when the case ends.
 async fn create(fixture: &Fixture, what: &str) -> Result<Value, Broken> {
-    let policy = fixture.named("reader");
-    let path = format!("acl/policy/{policy}");
-    fixture.at_end(Exchange::new("DELETE", &path));
-    let body = json!({ "Name": policy, "Rules": READER });
-    fixture.put(&path, &body).await?.success()?;
+    let policy = fixture.policy("reader", READER).await?;
     let body = json!({
         "Name": fixture.named(what), "Description": "reads", "Policies": [{ "Name": policy }],
     });

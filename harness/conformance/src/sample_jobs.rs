@@ -84,7 +84,7 @@ pub(super) fn with_arguments(mut job: Value, arguments: &[&str]) -> Value {
     job
 }
 
-/// Returns a job's ID.
+/// Returns the ID of a job or an allocation.
 pub(super) fn id(job: &Value) -> &str {
     job["ID"].as_str().unwrap_or_default()
 }

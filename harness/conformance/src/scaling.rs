@@ -63,7 +63,7 @@ async fn the_scales_status_counts_each_group(fixture: &Fixture) -> Law {
     let job = sample_jobs::services(fixture, "web", 2);
     let id = sample_jobs::id(&job);
     fixture.start(&job, 2).await?;
-    fixture.wait_deployed(id, "successful").await?;
+    fixture.wait_deployed(&job, "successful").await?;
     let status = fixture.read(&format!("job/{id}/scale")).await?;
     ensure!(status["JobID"] == id, "got {status}");
     ensure!(status["JobStopped"] == false, "got {status}");
@@ -100,10 +100,7 @@ async fn scaling_is_refused_during_a_deployment(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::service(fixture, "web");
     let update = &mut sample_jobs::group(&mut job)["Update"];
     update["MinHealthyTime"] = json!(20_000_000_000_u64);
-    fixture.register(&job).await?;
-    fixture
-        .wait_deployed(sample_jobs::id(&job), "running")
-        .await?;
+    fixture.deploy(&job, "running").await?;
     scale(fixture, sample_jobs::id(&job), to(2))
         .await?
         .refused(400, "job scaling blocked due to active deployment")

@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 
+use super::acl::denied;
 use super::answer::{Expect as _, missing_keys};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
@@ -88,8 +89,7 @@ async fn the_spread_algorithm_spreads(fixture: &Fixture) -> Law {
     fixture.write(PATH, &config).await?;
     let job = sample_jobs::service(fixture, "web");
     let allocs = fixture.start(&job, 1).await?;
-    let id = allocs[0]["ID"].as_str().unwrap_or_default();
-    let alloc = fixture.read(&format!("allocation/{id}")).await?;
+    let alloc = fixture.read_allocation(&allocs[0]).await?;
     let scores = &alloc["Metrics"]["ScoreMetaData"];
     let spreads = super::answer::items(scores)
         .iter()
@@ -103,10 +103,7 @@ async fn the_spread_algorithm_spreads(fixture: &Fixture) -> Law {
 async fn reading_the_configuration_needs_the_right_to_read_operators(fixture: &Fixture) -> Law {
     let rules = "namespace \"default\" { policy = \"write\" }";
     let writer = fixture.with_rules("writer", rules).await?;
-    writer
-        .exchange(&Exchange::new("GET", PATH))
-        .await?
-        .refused(403, "Permission denied")
+    denied(&writer, Exchange::new("GET", PATH)).await
 }
 
 async fn registration_can_be_rejected(fixture: &Fixture) -> Law {
@@ -116,10 +113,7 @@ async fn registration_can_be_rejected(fixture: &Fixture) -> Law {
     let job = sample_jobs::waiting(fixture, "web");
     fixture.purge_at_end(sample_jobs::id(&job));
     // A management token can still register jobs.
-    fixture
-        .put("jobs", &json!({ "Job": job }))
-        .await?
-        .success()?;
+    fixture.submit(&job).await?.success()?;
     let rules = "namespace \"default\" { policy = \"write\" }";
     let writer = fixture.with_rules("writer", rules).await?;
     let request = Exchange::new("PUT", "jobs").json(&json!({ "Job": job }));

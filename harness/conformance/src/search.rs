@@ -2,6 +2,7 @@
 
 use serde_json::json;
 
+use super::acl::denied;
 use super::answer::{Expect as _, items};
 use super::case::{Case, Law, ensure, law};
 use super::fixture::Fixture;
@@ -70,8 +71,5 @@ async fn a_search_needs_the_right_to_read_its_context(fixture: &Fixture) -> Law 
         Exchange::new("POST", "search").json(&body)
     };
     reader.exchange(&of("nodes")).await?.success()?;
-    reader
-        .exchange(&of("jobs"))
-        .await?
-        .refused(403, "Permission denied")
+    denied(&reader, of("jobs")).await
 }

@@ -82,9 +82,7 @@ async fn a_running_allocation_registers_its_service(fixture: &Fixture) -> Law {
 async fn a_job_and_an_allocation_list_their_services(fixture: &Fixture) -> Law {
     let (job, name) = serving(fixture).await?;
     let found = registered(fixture, &name, 2).await?;
-    let of_job = fixture
-        .read(&format!("job/{}/services", sample_jobs::id(&job)))
-        .await?;
+    let of_job = fixture.read_of(&job, "services").await?;
     ensure!(items(&of_job).len() == 2, "the job: {of_job}");
     let id = found[0]["AllocID"].as_str().unwrap_or_default();
     let of_alloc = fixture.read(&format!("allocation/{id}/services")).await?;
@@ -111,10 +109,7 @@ async fn services_are_listed_by_namespace(fixture: &Fixture) -> Law {
 async fn a_stopped_jobs_services_are_gone(fixture: &Fixture) -> Law {
     let (job, name) = serving(fixture).await?;
     registered(fixture, &name, 2).await?;
-    fixture
-        .delete(&format!("job/{}", sample_jobs::id(&job)))
-        .await?
-        .success()?;
+    fixture.stop(&job).await?.success()?;
     registered(fixture, &name, 0).await.map(drop)
 }
 
@@ -191,9 +186,7 @@ async fn checks_have_their_results(fixture: &Fixture) -> Law {
     ensure!(good["Mode"] == "healthiness", "got {good}");
     ensure!(good["Check"] == "asks", "got {good}");
     ensure!(good["Service"] == fixture.named("svc"), "got {good}");
-    fixture
-        .wait_deployed(sample_jobs::id(&job), "successful")
-        .await?;
+    fixture.wait_deployed(&job, "successful").await?;
     // Another job: if only the check changed, the allocation would stay, with the old result for some time.
     let mut job = checked(fixture, &json!({ "Type": "tcp" }));
     (job["ID"], job["Name"]) = (json!(fixture.named("tcp")), json!(fixture.named("tcp")));
@@ -212,9 +205,7 @@ async fn a_deployment_waits_for_checks(fixture: &Fixture) -> Law {
     let alloc = started(fixture, &job).await?;
     let bad = found(fixture, &alloc, "failure").await?;
     ensure!(bad["StatusCode"] == 404, "got {bad}");
-    fixture
-        .wait_deployed(sample_jobs::id(&job), "failed")
-        .await?;
+    fixture.wait_deployed(&job, "failed").await?;
     // The progress deadline can pass before the client has reported the health.
     let (path, is_known) = (format!("allocation/{alloc}"), |alloc: &Value| {
         alloc["DeploymentStatus"]["Healthy"].is_boolean()
@@ -235,9 +226,7 @@ async fn a_deployment_does_not_wait_for_readiness_checks(fixture: &Fixture) -> L
     check["OnUpdate"] = json!("ignore");
     let job = checked(fixture, &check);
     let alloc = started(fixture, &job).await?;
-    fixture
-        .wait_deployed(sample_jobs::id(&job), "successful")
-        .await?;
+    fixture.wait_deployed(&job, "successful").await?;
     let bad = found(fixture, &alloc, "failure").await?;
     ensure!(bad["Mode"] == "readiness", "got {bad}");
     Ok(())
@@ -247,9 +236,7 @@ async fn with_health_check_task_states_only_the_tasks_decide(fixture: &Fixture) 
     let mut job = checked(fixture, &web("/nowhere"));
     sample_jobs::group(&mut job)["Update"]["HealthCheck"] = json!("task_states");
     let alloc = started(fixture, &job).await?;
-    fixture
-        .wait_deployed(sample_jobs::id(&job), "successful")
-        .await?;
+    fixture.wait_deployed(&job, "successful").await?;
     found(fixture, &alloc, "failure").await.map(drop)
 }
 
@@ -257,8 +244,7 @@ async fn a_stopped_allocation_has_no_checks(fixture: &Fixture) -> Law {
     let job = checked(fixture, &web("/health"));
     let alloc = started(fixture, &job).await?;
     found(fixture, &alloc, "success").await?;
-    let path = format!("job/{}", sample_jobs::id(&job));
-    fixture.delete(&path).await?.success()?;
+    fixture.stop(&job).await?.success()?;
     let path = format!("client/allocation/{alloc}/checks");
     let none = |results: &Value| results.as_object().is_none_or(serde_json::Map::is_empty);
     fixture.wait_for("no checks", &path, none).await.map(drop)

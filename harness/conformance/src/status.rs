@@ -3,9 +3,9 @@
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, items};
-use super::case::{Case, Law, ensure, law};
+use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
-use crate::nomad::Exchange;
+use crate::nomad::{Answer, Exchange};
 use crate::spec::Role;
 
 const SECTION: &str = "Status, regions, health";
@@ -98,17 +98,9 @@ async fn a_wrong_method_is_405(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn health_of(
-    fixture: &Fixture,
-    role: Role,
-    query: &str,
-) -> Result<crate::nomad::Answer, super::case::Broken> {
-    let path = format!("agent/health{query}");
-    Ok(fixture
-        .first(role)?
-        .api
-        .exchange(&Exchange::new("GET", &path))
-        .await?)
+async fn health_of(fixture: &Fixture, role: Role, query: &str) -> Result<Answer, Broken> {
+    let request = Exchange::new("GET", &format!("agent/health{query}"));
+    Ok(fixture.first(role)?.api.exchange(&request).await?)
 }
 
 async fn a_server_reports_only_the_health_of_the_server(fixture: &Fixture) -> Law {

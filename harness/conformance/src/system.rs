@@ -1,7 +1,8 @@
 //! Garbage collection and other housekeeping of the servers.
 
-use serde_json::{Value, json};
+use serde_json::json;
 
+use super::acl::denied;
 use super::answer::Expect as _;
 use super::case::{Case, Law, law};
 use super::fixture::Fixture;
@@ -26,22 +27,16 @@ async fn reconciling_summaries_returns_an_empty_body(fixture: &Fixture) -> Law {
 async fn garbage_collection_needs_a_management_token(fixture: &Fixture) -> Law {
     let rules = "namespace \"default\" { policy = \"write\" }";
     let writer = fixture.with_rules("writer", rules).await?;
-    writer
-        .exchange(&Exchange::new("PUT", "system/gc"))
-        .await?
-        .refused(403, "Permission denied")
+    denied(&writer, Exchange::new("PUT", "system/gc")).await
 }
 
 async fn garbage_collection_removes_dead_jobs(fixture: &Fixture) -> Law {
-    let (over, on) = (
-        sample_jobs::batch(fixture, "once", 0),
-        sample_jobs::waiting(fixture, "web"),
-    );
+    let over = sample_jobs::batch(fixture, "once", 0);
+    let on = sample_jobs::waiting(fixture, "web");
     fixture.evaluate(&on).await?;
     let eval = fixture.evaluate(&over).await?;
     let path = format!("job/{}", sample_jobs::id(&over));
-    let dead = |job: &Value| job["Status"] == "dead";
-    fixture.wait_for("a dead job", &path, dead).await?;
+    fixture.wait_dead(&over).await?;
     fixture.put("system/gc", &json!({})).await?.empty()?;
     // The servers do this in an internal evaluation, a moment later.
     let gone = || async {
@@ -51,10 +46,8 @@ async fn garbage_collection_removes_dead_jobs(fixture: &Fixture) -> Law {
             Err(broken) => crate::poll::Look::Never(broken.seen),
         }
     };
-    let (soon, tick) = (
-        std::time::Duration::from_secs(20),
-        std::time::Duration::from_millis(100),
-    );
+    let soon = std::time::Duration::from_secs(20);
+    let tick = std::time::Duration::from_millis(100);
     crate::poll::eventually(soon, tick, "a job that is gone", gone).await?;
     let eval = eval["ID"].as_str().unwrap_or_default();
     fixture

@@ -6,6 +6,7 @@ use super::answer::{Expect as _, items, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
+use crate::nomad::Answer;
 
 const SECTION: &str = "Job versions";
 
@@ -27,10 +28,6 @@ pub(super) const CASES: &[Case] = &[
     law!(versions_show_their_differences_on_request),
 ];
 
-async fn job(fixture: &Fixture, job: &Value) -> Result<Value, Broken> {
-    fixture.read(&format!("job/{}", sample_jobs::id(job))).await
-}
-
 /// Registers `count` versions of a job. Returns the last one.
 async fn versions(fixture: &Fixture, count: usize) -> Result<Value, Broken> {
     let mut job = sample_jobs::waiting(fixture, "web");
@@ -43,7 +40,7 @@ async fn versions(fixture: &Fixture, count: usize) -> Result<Value, Broken> {
 
 async fn the_first_version_is_0(fixture: &Fixture) -> Law {
     let registered = versions(fixture, 1).await?;
-    let seen = job(fixture, &registered).await?;
+    let seen = fixture.read_job(&registered).await?;
     ensure!(seen["Version"] == 0, "got {}", seen["Version"]);
     Ok(())
 }
@@ -61,11 +58,11 @@ async fn an_evaluated_constraint_creates_no_new_version(fixture: &Fixture) -> La
 /// Registers a job, waits until it is evaluated, and registers it again.
 async fn same_again(fixture: &Fixture, registered: &Value) -> Law {
     fixture.evaluate(registered).await?;
-    let before = job(fixture, registered).await?;
+    let before = fixture.read_job(registered).await?;
     let reply = fixture.register(registered).await?;
     let has = reply["EvalID"].as_str().is_some_and(|id| !id.is_empty());
     ensure!(has, "no evaluation: {reply}");
-    let after = job(fixture, registered).await?;
+    let after = fixture.read_job(registered).await?;
     for key in ["Version", "JobModifyIndex", "CreateIndex"] {
         ensure!(before[key].is_u64(), "`{key}` is {}", before[key]);
         ensure!(before[key] == after[key], "`{key}` became {}", after[key]);
@@ -75,7 +72,7 @@ async fn same_again(fixture: &Fixture, registered: &Value) -> Law {
 
 async fn a_changed_job_gets_the_next_version(fixture: &Fixture) -> Law {
     let registered = versions(fixture, 3).await?;
-    let seen = job(fixture, &registered).await?;
+    let seen = fixture.read_job(&registered).await?;
     ensure!(seen["Version"] == 2, "got {}", seen["Version"]);
     ensure!(seen["JobModifyIndex"] != seen["CreateIndex"], "got {seen}");
     Ok(())
@@ -83,8 +80,7 @@ async fn a_changed_job_gets_the_next_version(fixture: &Fixture) -> Law {
 
 async fn versions_are_listed_newest_first(fixture: &Fixture) -> Law {
     let registered = versions(fixture, 3).await?;
-    let path = format!("job/{}/versions", sample_jobs::id(&registered));
-    let seen = fixture.read(&path).await?;
+    let seen = fixture.read_of(&registered, "versions").await?;
     let numbers: Vec<_> = items(&seen["Versions"])
         .iter()
         .map(|job| job["Version"].as_u64())
@@ -97,8 +93,7 @@ async fn versions_are_listed_newest_first(fixture: &Fixture) -> Law {
 
 async fn six_versions_are_kept(fixture: &Fixture) -> Law {
     let registered = versions(fixture, 8).await?;
-    let path = format!("job/{}/versions", sample_jobs::id(&registered));
-    let seen = fixture.read(&path).await?;
+    let seen = fixture.read_of(&registered, "versions").await?;
     let numbers: Vec<_> = items(&seen["Versions"])
         .iter()
         .filter_map(|job| job["Version"].as_u64())
@@ -109,28 +104,20 @@ async fn six_versions_are_kept(fixture: &Fixture) -> Law {
 
 async fn stopping_a_job_creates_a_version(fixture: &Fixture) -> Law {
     let registered = versions(fixture, 1).await?;
-    let path = format!("job/{}", sample_jobs::id(&registered));
-    fixture.delete(&path).await?.success()?;
-    let seen = job(fixture, &registered).await?;
+    fixture.stop(&registered).await?.success()?;
+    let seen = fixture.read_job(&registered).await?;
     ensure!(seen["Version"] == 1, "got {}", seen["Version"]);
     ensure!(seen["Stop"] == true, "got {}", seen["Stop"]);
     fixture.register(&registered).await?;
-    let seen = job(fixture, &registered).await?;
+    let seen = fixture.read_job(&registered).await?;
     ensure!(seen["Version"] == 2, "got {}", seen["Version"]);
     ensure!(seen["Stop"] == false, "got {}", seen["Stop"]);
     Ok(())
 }
 
-async fn revert(
-    fixture: &Fixture,
-    job: &Value,
-    body: Value,
-) -> Result<crate::nomad::Answer, Broken> {
-    let mut body = body;
+async fn revert(fixture: &Fixture, job: &Value, mut body: Value) -> Result<Answer, Broken> {
     body["JobID"] = json!(sample_jobs::id(job));
-    fixture
-        .put(&format!("job/{}/revert", sample_jobs::id(job)), &body)
-        .await
+    fixture.put_to(job, "revert", &body).await
 }
 
 async fn reverting_registers_an_old_version_again(fixture: &Fixture) -> Law {
@@ -138,7 +125,7 @@ async fn reverting_registers_an_old_version_again(fixture: &Fixture) -> Law {
     let reply = revert(fixture, &registered, json!({ "JobVersion": 0 })).await?;
     let reply = reply.value()?;
     fixture.wait_evaluated(&reply).await?;
-    let seen = job(fixture, &registered).await?;
+    let seen = fixture.read_job(&registered).await?;
     ensure!(seen["Version"] == 2, "got {}", seen["Version"]);
     ensure!(seen["Meta"]["version"] == "0", "got {}", seen["Meta"]);
     Ok(())
@@ -197,7 +184,7 @@ async fn a_version_can_be_marked_as_stable(fixture: &Fixture) -> Law {
     let body = json!({ "JobID": id, "JobVersion": 0, "Stable": true });
     let reply = fixture.write(&path, &body).await?;
     ensure!(reply["Index"].as_u64() > Some(0), "got {reply}");
-    let seen = job(fixture, &registered).await?;
+    let seen = fixture.read_job(&registered).await?;
     ensure!(seen["Stable"] == true, "got {}", seen["Stable"]);
     let body = json!({ "JobID": id, "JobVersion": 9, "Stable": true });
     fixture
@@ -208,8 +195,7 @@ async fn a_version_can_be_marked_as_stable(fixture: &Fixture) -> Law {
 
 async fn versions_show_their_differences_on_request(fixture: &Fixture) -> Law {
     let registered = versions(fixture, 2).await?;
-    let path = format!("job/{}/versions?diffs=true", sample_jobs::id(&registered));
-    let seen = fixture.read(&path).await?;
+    let seen = fixture.read_of(&registered, "versions?diffs=true").await?;
     let kinds = texts(&seen["Diffs"], "Type");
     ensure!(kinds == ["Edited"], "got {}", seen["Diffs"]);
     let fields = texts(&seen["Diffs"][0]["Fields"], "Name");
