@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::answer::{Expect as _, items, missing_keys, texts};
+use super::answer::{Expect as _, ExpectJson as _, items, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
@@ -80,14 +80,10 @@ async fn bootstrapping_works_once(fixture: &Fixture) -> Law {
 
 async fn the_management_token_sees_itself(fixture: &Fixture) -> Law {
     let token = fixture.read("acl/token/self").await?;
-    ensure!(token["Type"] == "management", "got {}", token["Type"]);
-    ensure!(token["Global"] == true, "got {}", token["Global"]);
-    let lacking = missing_keys(
-        &token,
-        &["AccessorID", "SecretID", "CreateTime", "CreateIndex"],
-    );
-    ensure!(lacking.is_empty(), "it does not have {lacking:?}");
-    Ok(())
+    token["Type"].must_be("management")?;
+    token["Global"].must_be(true)?;
+    let keys = ["AccessorID", "SecretID", "CreateTime", "CreateIndex"];
+    token.must_have_keys_as("it", &keys)
 }
 
 async fn anonymous_requests_cannot_list_jobs_nodes_or_tokens(fixture: &Fixture) -> Law {
@@ -167,12 +163,8 @@ async fn a_list_of_tokens_hides_the_secrets(fixture: &Fixture) -> Law {
     let shown = some.iter().filter(|token| token.get("SecretID").is_some());
     let shown = shown.count();
     ensure!(shown == 0, "{shown} tokens show their secret");
-    let lacking = missing_keys(
-        &some[0],
-        &["AccessorID", "Name", "Type", "Policies", "Global"],
-    );
-    ensure!(lacking.is_empty(), "a token does not have {lacking:?}");
-    Ok(())
+    let keys = ["AccessorID", "Name", "Type", "Policies", "Global"];
+    some[0].must_have_keys_as("a token", &keys)
 }
 
 async fn an_unknown_accessor_is_404(fixture: &Fixture) -> Law {
@@ -206,7 +198,7 @@ async fn a_tokens_name_can_be_changed(fixture: &Fixture) -> Law {
     let path = path_of(&token);
     token["Name"] = json!(fixture.named("new"));
     let changed = fixture.write(&path, &token).await?;
-    ensure!(changed["Name"] == token["Name"], "got {}", changed["Name"]);
+    changed["Name"].must_be(&token["Name"])?;
     let same = changed["SecretID"] == token["SecretID"];
     ensure!(same, "the secret changed as well");
     Ok(())
@@ -220,8 +212,7 @@ async fn writing_a_policy_returns_an_empty_body(fixture: &Fixture) -> Law {
     fixture.put(&path, &body).await?.empty()?;
     let policy = fixture.read(&path).await?;
     ensure!(policy["Rules"] == READER, "got {policy}");
-    ensure!(policy["Description"] == "reads", "got {policy}");
-    Ok(())
+    policy.must_have("Description", "reads")
 }
 
 async fn a_policy_with_invalid_rules_is_refused(fixture: &Fixture) -> Law {
@@ -309,7 +300,7 @@ async fn single_capabilities_are_granted(fixture: &Fixture) -> Law {
     fixture.register(&job).await?;
     let list = format!("jobs?prefix={}", sample_jobs::id(&job));
     let seen = lister.exchange(&get(&list)).await?.value()?;
-    ensure!(items(&seen).len() == 1, "got {seen}");
+    seen.must_have_items(1)?;
     denied(&lister, get(&format!("job/{}", sample_jobs::id(&job)))).await
 }
 

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::acl::denied;
-use super::answer::{Expect as _, items, missing_keys, texts};
+use super::answer::{Expect as _, ExpectJson as _, items, missing_keys, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use crate::nomad::Exchange;
@@ -45,8 +45,7 @@ async fn all_servers_are_members_and_alive(fixture: &Fixture) -> Law {
     ensure!(names.len() == expected.len(), "got {names:?}");
     let states = texts(&members["Members"], "Status");
     ensure!(states.iter().all(|s| *s == "alive"), "got {states:?}");
-    ensure!(members["ServerRegion"] == fixture.region, "got {members}");
-    Ok(())
+    members.must_have("ServerRegion", &fixture.region)
 }
 
 async fn a_members_tags_are_strings_with_its_role_and_location(fixture: &Fixture) -> Law {
@@ -64,9 +63,9 @@ async fn a_members_tags_are_strings_with_its_role_and_location(fixture: &Fixture
         );
         let all = tags.as_object().into_iter().flatten();
         ensure!(all.clone().all(|(_, tag)| tag.is_string()), "got {tags}");
-        ensure!(tags["role"] == "nomad", "got {tags}");
-        ensure!(tags["port"] == "4647", "got {tags}");
-        ensure!(tags["raft_vsn"] == "3", "got {tags}");
+        tags.must_have("role", "nomad")?;
+        tags.must_have("port", "4647")?;
+        tags.must_have("raft_vsn", "3")?;
         let build = tags["build"].as_str().unwrap_or_default();
         ensure!(
             build.starts_with(&fixture.version.to_string()),
@@ -244,7 +243,7 @@ async fn only_clients_list_their_servers(fixture: &Fixture) -> Law {
     let client = fixture.first(Role::Client)?;
     let known = client.api.exchange(&request).await?.value()?;
     let expected = fixture.directory.servers().count();
-    ensure!(items(&known).len() == expected, "got {known}");
+    known.must_have_items(expected)?;
     for server in items(&known) {
         let address = server.as_str().unwrap_or_default();
         let is = fixture.directory.at(address).is_some();
@@ -265,9 +264,8 @@ async fn joining_a_member_again_joins_one(fixture: &Fixture) -> Law {
     let other = other.ok_or_else(|| Broken::new("there is no second server"))?;
     let path = format!("agent/join?address={}", other.info.address);
     let joined = fixture.write(&path, &json!({})).await?;
-    ensure!(joined["num_joined"] == 1, "got {joined}");
-    ensure!(joined["error"] == "", "got {joined}");
-    Ok(())
+    joined.must_have("num_joined", 1)?;
+    joined.must_have("error", "")
 }
 
 async fn forcing_a_member_to_leave_needs_its_name(fixture: &Fixture) -> Law {
@@ -312,9 +310,7 @@ async fn reading_a_host_needs_the_right_to_read_agents(fixture: &Fixture) -> Law
     let anonymous = fixture.api()?.without_token();
     denied(&anonymous, request.clone()).await?;
     let host = fixture.ask(request).await?.value()?;
-    let lacking = missing_keys(&host, &["OS", "Network", "Environment", "Disk"]);
-    ensure!(lacking.is_empty(), "it does not have {lacking:?}");
-    Ok(())
+    host.must_have_keys_as("it", &["OS", "Network", "Environment", "Disk"])
 }
 
 async fn the_schedulers_are_listed(fixture: &Fixture) -> Law {

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::acl::denied;
-use super::answer::{Expect as _, items, missing_keys, texts};
+use super::answer::{Expect as _, ExpectJson as _, items, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
@@ -72,20 +72,17 @@ async fn a_listed_allocation_has_its_main_fields(fixture: &Fixture) -> Law {
         "CreateTime",
         "ModifyTime",
     ];
-    let lacking = missing_keys(stub, &keys);
-    ensure!(lacking.is_empty(), "it does not have {lacking:?}: {stub}");
-    ensure!(stub["JobType"] == "service", "got {stub}");
-    ensure!(stub["TaskGroup"] == "web", "got {stub}");
-    let words = &stub["ClientDescription"];
-    ensure!(*words == "Tasks are running", "got {words}");
-    Ok(())
+    stub.must_have_keys(&keys)?;
+    stub.must_have("JobType", "service")?;
+    stub.must_have("TaskGroup", "web")?;
+    stub["ClientDescription"].must_be("Tasks are running")
 }
 
 async fn a_running_tasks_events_come_in_order(fixture: &Fixture) -> Law {
     let (_, id) = one(fixture).await?;
     let alloc = fixture.read(&format!("allocation/{id}")).await?;
     let state = &alloc["TaskStates"]["main"];
-    ensure!(state["State"] == "running", "got {state}");
+    state.must_have("State", "running")?;
     let events = texts(&state["Events"], "Type");
     ensure!(
         events == ["Received", "Task Setup", "Started"],
@@ -116,9 +113,7 @@ async fn a_running_task_has_no_finish_time(fixture: &Fixture) -> Law {
     }
     let event = &state["Events"][0];
     let keys = ["ExitCode", "Signal", "FailsTask", "Message", "KillReason"];
-    let lacking = missing_keys(event, &keys);
-    ensure!(lacking.is_empty(), "it does not have {lacking:?}: {event}");
-    Ok(())
+    event.must_have_keys(&keys)
 }
 
 async fn an_unknown_allocation_is_404(fixture: &Fixture) -> Law {
@@ -131,8 +126,7 @@ async fn allocations_are_listed_by_id_prefix(fixture: &Fixture) -> Law {
     let list = fixture
         .read(&format!("allocations?prefix={}", &id[..8]))
         .await?;
-    let ids = texts(&list, "ID");
-    ensure!(ids.contains(&id.as_str()), "got {ids:?}");
+    list.must_list("ID", id.as_str())?;
     let odd = format!("allocations?prefix={}", &id[..5]);
     fixture.get(&odd).await?.status(500).map(drop)
 }
@@ -167,7 +161,7 @@ async fn a_healthy_allocation_is_marked_as_healthy(fixture: &Fixture) -> Law {
     fixture.wait_deployed(&job, "successful").await?;
     let alloc = fixture.read(&format!("allocation/{id}")).await?;
     let health = &alloc["DeploymentStatus"];
-    ensure!(health["Healthy"] == true, "got {health}");
+    health.must_have("Healthy", true)?;
     let time = health["Timestamp"].as_str().unwrap_or_default();
     ensure!(time.starts_with("20"), "got {health}");
     let has = alloc["DeploymentID"].as_str().is_some();
@@ -180,18 +174,12 @@ async fn a_stopped_allocation_is_replaced(fixture: &Fixture) -> Law {
     let path = format!("allocation/{id}/stop");
     let reply = fixture.write(&path, &json!({})).await?;
     let eval = fixture.wait_evaluated(&reply).await?;
-    ensure!(eval["TriggeredBy"] == "alloc-stop", "got {eval}");
+    eval.must_have("TriggeredBy", "alloc-stop")?;
     let allocs = fixture.wait_running(&job, 1).await?;
     ensure!(allocs[0]["ID"] != id, "the same still runs");
     let old = fixture.read(&format!("allocation/{id}")).await?;
-    ensure!(
-        old["DesiredStatus"] == "stop",
-        "got {}",
-        old["DesiredStatus"]
-    );
-    let words = &old["DesiredDescription"];
-    ensure!(*words == "alloc is being migrated", "got {words}");
-    Ok(())
+    old["DesiredStatus"].must_be("stop")?;
+    old["DesiredDescription"].must_be("alloc is being migrated")
 }
 
 async fn stopping_an_unknown_allocation_is_404(fixture: &Fixture) -> Law {
@@ -253,9 +241,7 @@ async fn a_task_can_be_restarted(fixture: &Fixture) -> Law {
     };
     let path = format!("allocation/{id}");
     let alloc = fixture.wait_for("a second start", &path, again).await?;
-    let events = texts(&alloc["TaskStates"]["main"]["Events"], "Type");
-    ensure!(events.contains(&"Restart Signaled"), "got {events:?}");
-    Ok(())
+    alloc["TaskStates"]["main"]["Events"].must_list("Type", "Restart Signaled")
 }
 
 async fn restarting_an_unknown_task_is_refused(fixture: &Fixture) -> Law {
@@ -287,9 +273,7 @@ async fn a_running_allocation_has_resource_statistics(fixture: &Fixture) -> Law 
     let (_, id) = one(fixture).await?;
     let path = format!("client/allocation/{id}/stats");
     let stats = fixture.read(&path).await?;
-    let lacking = missing_keys(&stats, &["ResourceUsage", "Tasks", "Timestamp"]);
-    ensure!(lacking.is_empty(), "it does not have {lacking:?}: {stats}");
-    Ok(())
+    stats.must_have_keys(&["ResourceUsage", "Tasks", "Timestamp"])
 }
 
 async fn a_client_has_resource_statistics(fixture: &Fixture) -> Law {
@@ -297,8 +281,7 @@ async fn a_client_has_resource_statistics(fixture: &Fixture) -> Law {
     let stats = fixture
         .read(&format!("client/stats?node_id={node}"))
         .await?;
-    let lacking = missing_keys(&stats, &["Memory", "CPU", "Uptime", "Timestamp"]);
-    ensure!(lacking.is_empty(), "it does not have {lacking:?}: {stats}");
+    stats.must_have_keys(&["Memory", "CPU", "Uptime", "Timestamp"])?;
     fixture.get("client/stats").await?.status(400).map(drop)
 }
 

@@ -1,10 +1,11 @@
 //! Checks of HTTP answers: status, text, JSON.
 
-use serde_json::Value;
+use serde::Serialize;
+use serde_json::{Value, json};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
-use super::case::{Broken, Law};
+use super::case::{Broken, Law, ensure};
 use crate::nomad::Answer;
 
 /// How many characters of a body a message contains at most.
@@ -43,14 +44,13 @@ impl Expect for Answer {
     fn refused(self, expected: u16, text: &str) -> Law {
         let answer = self.status(expected)?;
         let body = answer.text();
-        if body.contains(text) {
-            return Ok(());
-        }
-        let call = &answer.call;
-        let body = truncated(&body);
-        Err(Broken::new(format!(
-            "{call}: expected the text `{text}`, got `{body}`"
-        )))
+        ensure!(
+            body.contains(text),
+            "{}: expected the text `{text}`, got `{}`",
+            answer.call,
+            truncated(&body)
+        );
+        Ok(())
     }
 
     fn value(self) -> Result<Value, Broken> {
@@ -74,6 +74,57 @@ impl Expect for Answer {
 
     fn success(self) -> Law {
         self.status(200).map(drop)
+    }
+}
+
+/// Checks of JSON. Each returns an error with what was seen if the JSON is different.
+pub(super) trait ExpectJson {
+    /// It must be this value.
+    fn must_be(&self, expected: impl Serialize) -> Law;
+    /// It must be an object with this value under this key.
+    fn must_have(&self, key: &str, expected: impl Serialize) -> Law;
+    /// It must be an object with all these keys.
+    fn must_have_keys(&self, keys: &[&str]) -> Law;
+    /// The same for an object that is large or has secrets: the error calls it `name`, and does not show it.
+    fn must_have_keys_as(&self, name: &str, keys: &[&str]) -> Law;
+    /// It must have this many [`items`].
+    fn must_have_items(&self, count: usize) -> Law;
+    /// It must be an array in which some element has this text under this key.
+    fn must_list(&self, key: &str, text: &str) -> Law;
+}
+
+impl ExpectJson for Value {
+    fn must_be(&self, expected: impl Serialize) -> Law {
+        ensure!(*self == json!(expected), "got {self}");
+        Ok(())
+    }
+
+    fn must_have(&self, key: &str, expected: impl Serialize) -> Law {
+        ensure!(self[key] == json!(expected), "got {self}");
+        Ok(())
+    }
+
+    fn must_have_keys(&self, keys: &[&str]) -> Law {
+        let lacking = missing_keys(self, keys);
+        ensure!(lacking.is_empty(), "it does not have {lacking:?}: {self}");
+        Ok(())
+    }
+
+    fn must_have_keys_as(&self, name: &str, keys: &[&str]) -> Law {
+        let lacking = missing_keys(self, keys);
+        ensure!(lacking.is_empty(), "{name} does not have {lacking:?}");
+        Ok(())
+    }
+
+    fn must_have_items(&self, count: usize) -> Law {
+        ensure!(items(self).len() == count, "got {self}");
+        Ok(())
+    }
+
+    fn must_list(&self, key: &str, text: &str) -> Law {
+        let listed = texts(self, key);
+        ensure!(listed.contains(&text), "got {listed:?}");
+        Ok(())
     }
 }
 
@@ -108,4 +159,46 @@ pub(super) fn missing_keys<'k>(object: &Value, keys: &[&'k str]) -> Vec<&'k str>
 pub(super) fn moment(text: &Value) -> Result<OffsetDateTime, Broken> {
     let read = OffsetDateTime::parse(text.as_str().unwrap_or_default(), &Rfc3339);
     read.map_err(|_| Broken::new(format!("expected a time, got {text}")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn checks_of_json_fail_with_what_they_saw() {
+        let list = json!([{ "ID": "a" }]);
+        let job = &list[0];
+        for (kept, broken, seen) in [
+            (job["ID"].must_be("a"), job["ID"].must_be("b"), r#"got "a""#),
+            (
+                job.must_have("ID", "a"),
+                job.must_have("Stop", false),
+                r#"got {"ID":"a"}"#,
+            ),
+            (
+                job.must_have_keys(&["ID"]),
+                job.must_have_keys(&["ID", "Stop"]),
+                r#"it does not have ["Stop"]: {"ID":"a"}"#,
+            ),
+            (
+                job.must_have_keys_as("a job", &["ID"]),
+                job.must_have_keys_as("a job", &["Stop"]),
+                r#"a job does not have ["Stop"]"#,
+            ),
+            (
+                list.must_have_items(1),
+                list.must_have_items(0),
+                r#"got [{"ID":"a"}]"#,
+            ),
+            (
+                list.must_list("ID", "a"),
+                list.must_list("ID", "b"),
+                r#"got ["a"]"#,
+            ),
+        ] {
+            assert_eq!(kept, Ok(()));
+            assert_eq!(broken, Err(Broken::new(seen)));
+        }
+    }
 }

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::answer::{Expect as _, items, texts};
+use super::answer::{Expect as _, ExpectJson as _, items, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
@@ -64,9 +64,9 @@ async fn child(fixture: &Fixture, job: &Value, body: Value) -> Result<Value, Bro
 /// Checks that a job that only creates others is running at once, and has its mark in the list of jobs.
 async fn runs_without_evaluation(fixture: &Fixture, job: &Value, marked: &str) -> Law {
     let reply = fixture.register(job).await?;
-    ensure!(reply["EvalID"] == "", "got {reply}");
+    reply.must_have("EvalID", "")?;
     let seen = fixture.read_job(job).await?;
-    ensure!(seen["Status"] == "running", "got {}", seen["Status"]);
+    seen["Status"].must_be("running")?;
     let list = fixture.list_job(job).await?;
     ensure!(list[0][marked] == true, "got {list}");
     Ok(())
@@ -90,13 +90,8 @@ async fn a_dispatch_creates_a_child_job(fixture: &Fixture) -> Law {
     let seen = fixture
         .wait_for("a child that is over", &path, dead)
         .await?;
-    ensure!(
-        seen["ParentID"] == sample_jobs::id(&job),
-        "got {}",
-        seen["ParentID"]
-    );
-    ensure!(seen["Dispatched"] == true, "got {}", seen["Dispatched"]);
-    Ok(())
+    seen["ParentID"].must_be(sample_jobs::id(&job))?;
+    seen["Dispatched"].must_be(true)
 }
 
 async fn a_dispatched_job_is_evaluated_from_the_start(fixture: &Fixture) -> Law {
@@ -120,7 +115,8 @@ async fn a_dispatched_job_gets_the_meta_and_payload(fixture: &Fixture) -> Law {
     let path = format!("job/{}", id.replace('/', "%2F"));
     let seen = fixture.read(&path).await?;
     let meta = &seen["Meta"];
-    ensure!(meta["must"] == "1" && meta["may"] == "2", "got {meta}");
+    meta.must_have("must", "1")?;
+    meta.must_have("may", "2")?;
     let payload = seen["Payload"].as_str().unwrap_or_default();
     ensure!(!payload.is_empty(), "no payload");
     Ok(())
@@ -220,18 +216,14 @@ async fn a_periodic_job_can_be_forced_to_run(fixture: &Fixture) -> Law {
     let path = format!("job/{}/periodic/force", sample_jobs::id(&job));
     let reply = fixture.write(&path, &json!({})).await?;
     let eval = fixture.wait_evaluated(&reply).await?;
-    ensure!(eval["TriggeredBy"] == "periodic-job", "got {eval}");
+    eval.must_have("TriggeredBy", "periodic-job")?;
     let child = eval["JobID"].as_str().unwrap_or_default();
     fixture.purge_at_end(child);
     let start = format!("{}/periodic-", sample_jobs::id(&job));
     ensure!(child.starts_with(&start), "the child is `{child}`");
     let path = format!("job/{}", child.replace('/', "%2F"));
     let seen = fixture.read(&path).await?;
-    ensure!(
-        seen["ParentID"] == sample_jobs::id(&job),
-        "got {}",
-        seen["ParentID"]
-    );
+    seen["ParentID"].must_be(sample_jobs::id(&job))?;
     ensure!(items(&seen["TaskGroups"]).len() == 1, "got {seen}");
     Ok(())
 }
@@ -281,11 +273,7 @@ async fn a_periodic_job_has_a_time_zone(fixture: &Fixture) -> Law {
         job["Periodic"]["TimeZone"] = json!(zone);
         fixture.register(&job).await?;
         let read = fixture.read_job(&job).await?;
-        ensure!(
-            read["Periodic"]["TimeZone"] == zone,
-            "got {}",
-            read["Periodic"]
-        );
+        read["Periodic"].must_have("TimeZone", zone)?;
     }
     job["Periodic"]["TimeZone"] = json!("Atlantis/Capital");
     fixture.submit(&job).await?.refused(500, "Atlantis/Capital")

@@ -5,7 +5,7 @@ use std::time::Duration;
 use semver::Version;
 use serde_json::{Value, json};
 
-use super::answer::{Expect as _, items, missing_keys, moment, texts};
+use super::answer::{Expect as _, ExpectJson as _, items, missing_keys, moment};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
@@ -129,8 +129,7 @@ async fn change(
 async fn a_first_version_is_deployed(fixture: &Fixture) -> Law {
     let job = sample_jobs::services(fixture, "web", 2);
     let done = fixture.deploy(&job, "successful").await?;
-    let words = &done["StatusDescription"];
-    ensure!(*words == "Deployment completed successfully", "got {words}");
+    done["StatusDescription"].must_be("Deployment completed successfully")?;
     let group = &done["TaskGroups"]["web"];
     for (key, expected) in [
         ("DesiredTotal", 2),
@@ -170,11 +169,7 @@ async fn a_deployment_has_its_main_fields(fixture: &Fixture) -> Law {
         "CreateIndex",
         "ModifyIndex",
     ];
-    let lacking = missing_keys(&deployment, &keys);
-    ensure!(
-        lacking.is_empty(),
-        "it does not have {lacking:?}: {deployment}"
-    );
+    deployment.must_have_keys(&keys)?;
     let keys = [
         "AutoRevert",
         "AutoPromote",
@@ -198,11 +193,11 @@ async fn a_deployments_allocations_are_listed(fixture: &Fixture) -> Law {
     let deployment = fixture.read_of(&job, "deployment").await?;
     let path = format!("deployment/allocations/{}", name(&deployment));
     let allocs = fixture.read(&path).await?;
-    ensure!(items(&allocs).len() == 2, "got {allocs}");
+    allocs.must_have_items(2)?;
     for alloc in items(&allocs) {
         let health = &alloc["DeploymentStatus"];
-        ensure!(health["Healthy"] == true, "got {health}");
-        ensure!(health["Canary"] == false, "got {health}");
+        health.must_have("Healthy", true)?;
+        health.must_have("Canary", false)?;
     }
     Ok(())
 }
@@ -214,9 +209,7 @@ async fn deployments_are_listed_by_id_prefix(fixture: &Fixture) -> Law {
     let list = fixture
         .read(&format!("deployments?prefix={}", &id[..8]))
         .await?;
-    let ids = texts(&list, "ID");
-    ensure!(ids.contains(&id), "got {ids:?}");
-    Ok(())
+    list.must_list("ID", id)
 }
 
 async fn an_unknown_deployment_is_404_to_read_and_500_to_change(fixture: &Fixture) -> Law {
@@ -276,8 +269,7 @@ async fn a_batch_job_has_no_deployment(fixture: &Fixture) -> Law {
     let job = sample_jobs::batch(fixture, "once", 0);
     fixture.evaluate(&job).await?;
     let all = fixture.read_of(&job, "deployments").await?;
-    ensure!(items(&all).is_empty(), "got {all}");
-    Ok(())
+    all.must_have_items(0)
 }
 
 async fn without_parallelism_there_is_no_deployment(fixture: &Fixture) -> Law {
@@ -292,8 +284,7 @@ async fn without_parallelism_there_is_no_deployment(fixture: &Fixture) -> Law {
     };
     fixture.wait_for("2 of version 1", &path, replaced).await?;
     let all = fixture.read_of(&job, "deployments").await?;
-    ensure!(items(&all).is_empty(), "got {all}");
-    Ok(())
+    all.must_have_items(0)
 }
 
 /// Returns the fields of an update block with which an allocation needs 25 s to become healthy.
@@ -342,7 +333,7 @@ async fn stopping_the_job_cancels_the_deployment(fixture: &Fixture) -> Law {
 async fn no_allocation_is_healthy_before_its_time(fixture: &Fixture) -> Law {
     let job = deployed(fixture, &[("MinHealthyTime", json!(2_000_000_000_u64))]).await?;
     let allocs = fixture.read_of(&job, "allocations").await?;
-    ensure!(items(&allocs).len() == 2, "got {allocs}");
+    allocs.must_have_items(2)?;
     for stub in items(&allocs) {
         let began = moment(&stub["TaskStates"]["main"]["StartedAt"])?;
         let healthy = moment(&stub["DeploymentStatus"]["Timestamp"])?;
@@ -363,8 +354,7 @@ async fn a_deployment_can_be_failed(fixture: &Fixture) -> Law {
         "DeploymentModifyIndex",
         "RevertedJobVersion",
     ];
-    let lacking = missing_keys(&reply, &keys);
-    ensure!(lacking.is_empty(), "the reply does not have {lacking:?}");
+    reply.must_have_keys_as("the reply", &keys)?;
     ensure!(reply["RevertedJobVersion"].is_null(), "got {reply}");
     ends(
         fixture,
@@ -429,7 +419,7 @@ async fn a_paused_deployment_places_nothing_until_it_resumes(fixture: &Fixture) 
     // Without the pause, this evaluation would place the second allocation.
     fixture.wait_evaluated(&reply.value()?).await?;
     let allocs = fixture.read(&path).await?;
-    ensure!(items(&allocs).len() == 1, "got {allocs}");
+    allocs.must_have_items(1)?;
     pause(fixture, &running, false).await?;
     let both = |allocs: &Value| items(allocs).len() == 2;
     fixture
@@ -504,10 +494,10 @@ async fn canaries_wait_for_promotion(fixture: &Fixture) -> Law {
     let (job, deployment) = with_canary(fixture).await?;
     let words = &deployment["StatusDescription"];
     let expected = "Deployment is running but requires manual promotion";
-    ensure!(*words == expected, "got {words}");
+    words.must_be(expected)?;
     let group = &deployment["TaskGroups"]["web"];
-    ensure!(group["DesiredCanaries"] == 1, "got {group}");
-    ensure!(group["Promoted"] == false, "got {group}");
+    group.must_have("DesiredCanaries", 1)?;
+    group.must_have("Promoted", false)?;
     let canaries = items(&group["PlacedCanaries"]);
     ensure!(canaries.len() == 1, "got {group}");
     let allocs = fixture.wait_running(&job, 3).await?;
@@ -581,9 +571,7 @@ async fn without_progress_a_deployment_fails(fixture: &Fixture) -> Law {
     let job = deployed(fixture, &[]).await?;
     fixture.register(&without_progress(&job)).await?;
     let failed = newest(fixture, &job, 1, "failed").await?;
-    let words = &failed["StatusDescription"];
-    ensure!(*words == "Failed due to progress deadline", "got {words}");
-    Ok(())
+    failed["StatusDescription"].must_be("Failed due to progress deadline")
 }
 
 async fn a_failed_deployment_goes_back_to_the_stable_version(fixture: &Fixture) -> Law {
@@ -623,8 +611,7 @@ async fn with_manual_health_checks_the_api_sets_the_health(fixture: &Fixture) ->
     update(&mut job, &[("HealthCheck", json!("manual"))]);
     let allocs = fixture.start(&job, 1).await?;
     let deployment = fixture.wait_deployed(&job, "running").await?;
-    let group = &deployment["TaskGroups"]["web"];
-    ensure!(group["HealthyAllocs"] == 0, "got {group}");
+    deployment["TaskGroups"]["web"].must_have("HealthyAllocs", 0)?;
     let id = name(&deployment);
     let none = change(fixture, "allocation-health", id, json!({})).await?;
     none.refused(
@@ -654,12 +641,7 @@ async fn a_deployment_with_unhealthy_allocations_fails_at_once_without_a_deadlin
     }
     fixture.register(&next).await?;
     let failed = newest(fixture, &job, 1, "failed").await?;
-    let words = &failed["StatusDescription"];
-    ensure!(
-        *words == "Failed due to unhealthy allocations",
-        "got {words}"
-    );
-    Ok(())
+    failed["StatusDescription"].must_be("Failed due to unhealthy allocations")
 }
 
 async fn changing_a_deployment_needs_its_id(fixture: &Fixture) -> Law {
@@ -706,8 +688,7 @@ async fn a_system_job_has_no_deployment(fixture: &Fixture) -> Law {
     let nodes = fixture.nodes().await?.len();
     fixture.start(&job, nodes).await?;
     let all = fixture.read_of(&job, "deployments").await?;
-    ensure!(items(&all).is_empty(), "got {all}");
-    Ok(())
+    all.must_have_items(0)
 }
 
 async fn a_system_job_is_deployed_to_every_node(fixture: &Fixture) -> Law {

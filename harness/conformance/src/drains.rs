@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::answer::{Expect as _, items, missing_keys, texts};
+use super::answer::{Expect as _, ExpectJson as _, items, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
@@ -81,11 +81,8 @@ async fn a_drained_node_is_empty_and_stays_ineligible(fixture: &Fixture) -> Law 
     let mut job = sample_jobs::service(fixture, "web");
     let node = on_a_node(fixture, &mut job, 1).await?;
     let reply = drain(fixture, &node, 60 * SECOND, true).await?;
-    let lacking = missing_keys(
-        &reply,
-        &["NodeModifyIndex", "EvalIDs", "EvalCreateIndex", "Index"],
-    );
-    ensure!(lacking.is_empty(), "the reply does not have {lacking:?}");
+    let keys = ["NodeModifyIndex", "EvalIDs", "EvalCreateIndex", "Index"];
+    reply.must_have_keys_as("the reply", &keys)?;
     let after = drained(fixture, &node).await?;
     let word = &after["SchedulingEligibility"];
     ensure!(*word == "ineligible", "it is {word}");
@@ -134,17 +131,15 @@ async fn a_running_drain_is_shown(fixture: &Fixture) -> Law {
     let seen = fixture.read(&format!("node/{node}")).await?;
     let strategy = &seen["DrainStrategy"];
     ensure!(strategy["Deadline"] == 600 * SECOND, "got {strategy}");
-    ensure!(strategy["IgnoreSystemJobs"] == false, "got {strategy}");
+    strategy.must_have("IgnoreSystemJobs", false)?;
     let keys = ["ForceDeadline", "StartedAt"];
-    let lacking = missing_keys(strategy, &keys);
-    ensure!(lacking.is_empty(), "it does not have {lacking:?}");
+    strategy.must_have_keys_as("it", &keys)?;
     let list = fixture.read(&format!("nodes?prefix={node}")).await?;
     ensure!(list[0]["Drain"] == true, "got {list}");
     let word = &list[0]["SchedulingEligibility"];
     ensure!(*word == "ineligible", "it is {word}");
     if fixture.at_least(1, 1, 0) {
-        let last = &seen["LastDrain"];
-        ensure!(last["Status"] == "draining", "got {last}");
+        seen["LastDrain"].must_have("Status", "draining")?;
     }
     Ok(())
 }
@@ -169,17 +164,13 @@ async fn a_cancelled_drain_leaves_the_node_as_requested(fixture: &Fixture) -> La
     let stay = json!({ "DrainSpec": null, "MarkEligible": false });
     fixture.write(&path, &stay).await?;
     let seen = drained(fixture, &node).await?;
-    ensure!(seen["SchedulingEligibility"] == "ineligible", "got {seen}");
-    ensure!(
-        seen["LastDrain"]["Status"] == "canceled",
-        "got {}",
-        seen["LastDrain"]
-    );
+    seen.must_have("SchedulingEligibility", "ineligible")?;
+    seen["LastDrain"].must_have("Status", "canceled")?;
     drain(fixture, &node, 600 * SECOND, true).await?;
     let back = json!({ "DrainSpec": null, "MarkEligible": true });
     fixture.write(&path, &back).await?;
     let seen = drained(fixture, &node).await?;
-    ensure!(seen["SchedulingEligibility"] == "eligible", "got {seen}");
+    seen.must_have("SchedulingEligibility", "eligible")?;
     fixture.wait_running(&job, 1).await.map(drop)
 }
 
@@ -279,10 +270,5 @@ async fn a_drain_is_recorded_in_the_nodes_events(fixture: &Fixture) -> Law {
     for expected in ["Node drain strategy set", "Node drain complete"] {
         ensure!(words.contains(&expected), "got {words:?}");
     }
-    ensure!(
-        seen["LastDrain"]["Status"] == "complete",
-        "got {}",
-        seen["LastDrain"]
-    );
-    Ok(())
+    seen["LastDrain"].must_have("Status", "complete")
 }

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::answer::{Expect as _, items, missing_keys};
+use super::answer::{Expect as _, ExpectJson as _, items};
 use super::case::{Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
@@ -140,8 +140,8 @@ async fn an_empty_list_is_not_null(fixture: &Fixture) -> Law {
 async fn full_evaluations_leave_out_what_is_empty(fixture: &Fixture) -> Law {
     let job = sample_jobs::batch(fixture, "once", 0);
     let eval = fixture.evaluate(&job).await?;
-    let lacking = missing_keys(&eval, &["ID", "Type", "Status", "JobID", "TriggeredBy"]);
-    ensure!(lacking.is_empty(), "it does not have {lacking:?}");
+    let keys = ["ID", "Type", "Status", "JobID", "TriggeredBy"];
+    eval.must_have_keys_as("it", &keys)?;
     for key in [
         "NextEval",
         "PreviousEval",
@@ -166,8 +166,7 @@ async fn full_allocations_leave_out_what_is_empty(fixture: &Fixture) -> Law {
         "Metrics",
         "NodeName",
     ];
-    let lacking = missing_keys(&alloc, &keys);
-    ensure!(lacking.is_empty(), "it does not have {lacking:?}");
+    alloc.must_have_keys_as("it", &keys)?;
     for key in [
         "PreviousAllocation",
         "NextAllocation",
@@ -226,7 +225,7 @@ async fn lists_are_filtered_by_an_expression(fixture: &Fixture) -> Law {
     let name = sample_jobs::id(&first);
     let path = format!("jobs?filter=Name%20%3D%3D%20%22{name}%22");
     let found = fixture.read(&path).await?;
-    ensure!(items(&found).len() == 1, "got {found}");
+    found.must_have_items(1)?;
     ensure!(found[0]["ID"] == name, "got {found}");
     fixture
         .get("jobs?filter=nonsense%20%3D")

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::answer::{Expect as _, items, texts};
+use super::answer::{Expect as _, ExpectJson as _, items, texts};
 use super::case::{Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
@@ -29,12 +29,9 @@ async fn an_evaluation_has_its_job_and_its_trigger(fixture: &Fixture) -> Law {
     let job = sample_jobs::batch(fixture, "once", 0);
     let reply = fixture.register(&job).await?;
     let eval = fixture.wait_evaluated(&reply).await?;
-    ensure!(eval["Status"] == "complete", "got {eval}");
-    ensure!(
-        eval["JobModifyIndex"] == reply["JobModifyIndex"],
-        "got {eval}"
-    );
-    ensure!(eval["Namespace"] == "default", "got {eval}");
+    eval.must_have("Status", "complete")?;
+    eval.must_have("JobModifyIndex", &reply["JobModifyIndex"])?;
+    eval.must_have("Namespace", "default")?;
     for key in [
         "CreateTime",
         "ModifyTime",
@@ -52,8 +49,7 @@ async fn an_evaluation_names_its_deployment(fixture: &Fixture) -> Law {
     let eval = fixture.evaluate(&job).await?;
     let deployment = fixture.read_of(&job, "deployment").await?;
     ensure!(deployment["ID"].is_string(), "got {deployment}");
-    ensure!(eval["DeploymentID"] == deployment["ID"], "got {eval}");
-    Ok(())
+    eval.must_have("DeploymentID", &deployment["ID"])
 }
 
 async fn a_later_evaluation_names_the_last_deployment(fixture: &Fixture) -> Law {
@@ -64,8 +60,7 @@ async fn a_later_evaluation_names_the_last_deployment(fixture: &Fixture) -> Law 
     let eval = fixture
         .wait_evaluated(&fixture.write(&path, &body).await?)
         .await?;
-    ensure!(eval["DeploymentID"] == deployment["ID"], "got {eval}");
-    Ok(())
+    eval.must_have("DeploymentID", &deployment["ID"])
 }
 
 async fn an_unknown_evaluation_is_404(fixture: &Fixture) -> Law {
@@ -81,9 +76,7 @@ async fn evaluations_are_listed_by_id_prefix(fixture: &Fixture) -> Law {
     let list = fixture
         .read(&format!("evaluations?prefix={}", &id[..8]))
         .await?;
-    let ids = texts(&list, "ID");
-    ensure!(ids.contains(&id), "got {ids:?}");
-    Ok(())
+    list.must_list("ID", id)
 }
 
 async fn all_evaluations_of_a_job_are_listed(fixture: &Fixture) -> Law {
@@ -105,7 +98,7 @@ async fn an_evaluations_allocations_are_listed(fixture: &Fixture) -> Law {
     let id = eval["ID"].as_str().unwrap_or_default();
     let path = format!("evaluation/{id}/allocations");
     let allocs = fixture.read(&path).await?;
-    ensure!(items(&allocs).len() == 2, "got {allocs}");
+    allocs.must_have_items(2)?;
     let its = items(&allocs).iter().all(|alloc| alloc["EvalID"] == id);
     ensure!(its, "got {allocs}");
     Ok(())
@@ -116,9 +109,8 @@ async fn a_deregistration_is_an_evaluation_for_services(fixture: &Fixture) -> La
     fixture.evaluate(&job).await?;
     let reply = fixture.stop(&job).await?.value()?;
     let eval = fixture.wait_evaluated(&reply).await?;
-    ensure!(eval["Type"] == "service", "got {eval}");
-    ensure!(eval["TriggeredBy"] == "job-deregister", "got {eval}");
-    Ok(())
+    eval.must_have("Type", "service")?;
+    eval.must_have("TriggeredBy", "job-deregister")
 }
 
 async fn an_evaluation_shows_what_could_not_be_placed(fixture: &Fixture) -> Law {
@@ -127,21 +119,18 @@ async fn an_evaluation_shows_what_could_not_be_placed(fixture: &Fixture) -> Law 
     let eval = fixture.evaluate(&job).await?;
     let queued = &eval["QueuedAllocations"]["web"];
     ensure!(*queued == 3, "{queued} wait: {eval}");
-    let failed = &eval["FailedTGAllocs"]["web"];
-    ensure!(failed["CoalescedFailures"] == 2, "got {failed}");
-    Ok(())
+    eval["FailedTGAllocs"]["web"].must_have("CoalescedFailures", 2)
 }
 
 async fn a_batch_jobs_evaluation_is_of_its_type(fixture: &Fixture) -> Law {
     let eval = fixture
         .evaluate(&sample_jobs::batch(fixture, "once", 0))
         .await?;
-    ensure!(eval["Type"] == "batch", "got {eval}");
+    eval.must_have("Type", "batch")?;
     let mut job = sample_jobs::system(fixture, "everywhere");
     job["Datacenters"] = serde_json::json!(["nowhere"]);
     let eval = fixture.evaluate(&job).await?;
-    ensure!(eval["Type"] == "system", "got {eval}");
-    Ok(())
+    eval.must_have("Type", "system")
 }
 
 async fn evaluations_are_listed_by_job_and_status(fixture: &Fixture) -> Law {
@@ -164,8 +153,7 @@ async fn evaluations_are_counted(fixture: &Fixture) -> Law {
     let count = fixture
         .read(&format!("evaluations/count?filter={filter}"))
         .await?;
-    ensure!(count["Count"] == 2, "got {count}");
-    Ok(())
+    count.must_have("Count", 2)
 }
 
 async fn an_evaluation_lists_related_ones_on_request(fixture: &Fixture) -> Law {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use super::answer::{Expect as _, items};
+use super::answer::{Expect as _, ExpectJson as _, items};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
@@ -59,13 +59,10 @@ async fn a_registered_job_is_an_event(fixture: &Fixture) -> Law {
         event["Type"] == "JobRegistered"
     })
     .await?;
-    ensure!(received["Topic"] == "Job", "got {received}");
-    ensure!(received["Key"] == sample_jobs::id(&job), "got {received}");
-    ensure!(received["Namespace"] == "default", "got {received}");
-    ensure!(
-        received["Index"] == reply["JobModifyIndex"],
-        "got {received}"
-    );
+    received.must_have("Topic", "Job")?;
+    received.must_have("Key", sample_jobs::id(&job))?;
+    received.must_have("Namespace", "default")?;
+    received.must_have("Index", &reply["JobModifyIndex"])?;
     ensure!(
         received["Payload"]["Job"]["ID"] == sample_jobs::id(&job),
         "got {received}"
@@ -80,8 +77,7 @@ async fn an_evaluation_event_contains_the_evaluation(fixture: &Fixture) -> Law {
     let query = format!("topic=Evaluation:{id}&index=0");
     let done = |event: &Value| event["Payload"]["Evaluation"]["Status"] == "complete";
     let received = event(fixture.api()?, &query, done).await?;
-    ensure!(received["Type"] == "EvaluationUpdated", "got {received}");
-    Ok(())
+    received.must_have("Type", "EvaluationUpdated")
 }
 
 async fn a_topic_can_select_one_key(fixture: &Fixture) -> Law {
@@ -91,8 +87,7 @@ async fn a_topic_can_select_one_key(fixture: &Fixture) -> Law {
     fixture.register(&job).await?;
     let query = format!("topic=Job:{}&index=0", sample_jobs::id(&job));
     let received = event(fixture.api()?, &query, |_| true).await?;
-    ensure!(received["Key"] == sample_jobs::id(&job), "got {received}");
-    Ok(())
+    received.must_have("Key", sample_jobs::id(&job))
 }
 
 async fn the_index_of_events_must_be_a_number(fixture: &Fixture) -> Law {

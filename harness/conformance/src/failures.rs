@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::answer::{Expect as _, items, moment, texts};
+use super::answer::{Expect as _, ExpectJson as _, items, moment, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
@@ -73,11 +73,11 @@ async fn a_batch_task_that_exits_with_0_is_complete(fixture: &Fixture) -> Law {
     let job = sample_jobs::batch(fixture, "once", 0);
     let allocs = ended(fixture, &job, 1).await?;
     let alloc = &allocs[0];
-    ensure!(alloc["ClientStatus"] == "complete", "got {alloc}");
-    ensure!(alloc["DesiredStatus"] == "run", "got {alloc}");
+    alloc.must_have("ClientStatus", "complete")?;
+    alloc.must_have("DesiredStatus", "run")?;
     let state = &alloc["TaskStates"]["main"];
-    ensure!(state["State"] == "dead", "got {state}");
-    ensure!(state["Failed"] == false, "got {state}");
+    state.must_have("State", "dead")?;
+    state.must_have("Failed", false)?;
     let events = events(alloc);
     ensure!(
         events == ["Received", "Task Setup", "Started", "Terminated"],
@@ -90,9 +90,9 @@ async fn a_batch_task_that_exits_otherwise_has_failed(fixture: &Fixture) -> Law 
     let job = sample_jobs::batch(fixture, "once", 3);
     let allocs = ended(fixture, &job, 1).await?;
     let alloc = &allocs[0];
-    ensure!(alloc["ClientStatus"] == "failed", "got {alloc}");
+    alloc.must_have("ClientStatus", "failed")?;
     let state = &alloc["TaskStates"]["main"];
-    ensure!(state["Failed"] == true, "got {state}");
+    state.must_have("Failed", true)?;
     let ends = items(&state["Events"])
         .iter()
         .find(|event| event["Type"] == "Terminated");
@@ -116,7 +116,7 @@ async fn registering_the_same_batch_job_runs_nothing(fixture: &Fixture) -> Law {
     let job = sample_jobs::batch(fixture, "once", 0);
     ended(fixture, &job, 1).await?;
     let eval = fixture.evaluate(&job).await?;
-    ensure!(eval["Status"] == "complete", "got {eval}");
+    eval.must_have("Status", "complete")?;
     ended(fixture, &job, 1).await.map(drop)
 }
 
@@ -146,9 +146,7 @@ async fn restarts_are_recorded_with_their_reason(fixture: &Fixture) -> Law {
         .iter()
         .any(|message| message.starts_with("Exceeded allowed attempts 1"));
     ensure!(matches, "got {words:?}");
-    let kinds = texts(events, "Type");
-    ensure!(kinds.contains(&"Restarting"), "got {kinds:?}");
-    Ok(())
+    events.must_list("Type", "Restarting")
 }
 
 async fn an_update_in_place_does_not_change_the_restart_policy(fixture: &Fixture) -> Law {
@@ -183,7 +181,7 @@ async fn a_missing_command_fails_the_task(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::batch(fixture, "once", 0);
     sample_jobs::task(&mut job)["Config"] = json!({ "command": "/nowhere/at-all" });
     let allocs = ended(fixture, &job, 1).await?;
-    ensure!(allocs[0]["ClientStatus"] == "failed", "got {}", allocs[0]);
+    allocs[0].must_have("ClientStatus", "failed")?;
     let events = events(&allocs[0]);
     ensure!(events.contains(&"Driver Failure"), "got {events:?}");
     ensure!(!events.contains(&"Started"), "got {events:?}");
@@ -198,7 +196,7 @@ async fn a_failed_service_is_rescheduled(fixture: &Fixture) -> Law {
     reschedules(&mut job, 1);
     let allocs = ended(fixture, &job, 2).await?;
     let (new, old) = (&allocs[0], &allocs[1]);
-    ensure!(old["DesiredStatus"] == "stop", "got {old}");
+    old.must_have("DesiredStatus", "stop")?;
     let words = &old["DesiredDescription"];
     // From 1.10.1 on, the plan loses the description when it records the reschedule.
     let expected = if fixture.at_least(1, 10, 1) {
@@ -206,9 +204,9 @@ async fn a_failed_service_is_rescheduled(fixture: &Fixture) -> Law {
     } else {
         "alloc was rescheduled because it failed"
     };
-    ensure!(*words == expected, "got {words}");
+    words.must_be(expected)?;
     let whole = fixture.read_allocation(new).await?;
-    ensure!(whole["PreviousAllocation"] == old["ID"], "got {whole}");
+    whole.must_have("PreviousAllocation", &old["ID"])?;
     ensure!(
         new["Name"] == old["Name"],
         "got {} and {}",
@@ -229,9 +227,7 @@ async fn a_failed_batch_allocation_is_rescheduled_after_its_delay(fixture: &Fixt
     let least = fixture.seconds(5).as_nanos();
     ensure!(u128::from(waited) >= least, "it waited only {waited} ns");
     let evals = fixture.read_of(&job, "evaluations").await?;
-    let triggers = texts(&evals, "TriggeredBy");
-    ensure!(triggers.contains(&"alloc-failure"), "got {triggers:?}");
-    Ok(())
+    evals.must_list("TriggeredBy", "alloc-failure")
 }
 
 async fn rescheduling_ends_with_its_attempts(fixture: &Fixture) -> Law {
@@ -252,11 +248,10 @@ async fn rescheduling_is_recorded(fixture: &Fixture) -> Law {
     let events = &allocs[0]["RescheduleTracker"]["Events"];
     ensure!(items(events).len() == 1, "got {}", allocs[0]);
     let event = &events[0];
-    ensure!(event["PrevAllocID"] == allocs[1]["ID"], "got {event}");
-    ensure!(event["PrevNodeID"] == allocs[1]["NodeID"], "got {event}");
+    event.must_have("PrevAllocID", &allocs[1]["ID"])?;
+    event.must_have("PrevNodeID", &allocs[1]["NodeID"])?;
     let delay = u64::try_from(fixture.seconds(5).as_nanos()).unwrap_or(0);
-    ensure!(event["Delay"] == delay, "got {event}");
-    Ok(())
+    event.must_have("Delay", delay)
 }
 
 /// Returns a job with two tasks: one that exits with this code, and one that keeps running.
@@ -275,7 +270,7 @@ fn pair(fixture: &Fixture, code: &str) -> Value {
 async fn a_failed_task_stops_the_other_tasks_of_its_group(fixture: &Fixture) -> Law {
     let job = pair(fixture, "1");
     let allocs = ended(fixture, &job, 1).await?;
-    ensure!(allocs[0]["ClientStatus"] == "failed", "got {}", allocs[0]);
+    allocs[0].must_have("ClientStatus", "failed")?;
     let other = &allocs[0]["TaskStates"]["other"];
     let events = texts(&other["Events"], "Type");
     ensure!(events.contains(&"Sibling Task Failed"), "got {events:?}");
@@ -287,11 +282,9 @@ async fn the_end_of_a_leader_task_stops_the_others(fixture: &Fixture) -> Law {
     let mut job = pair(fixture, "0");
     sample_jobs::task(&mut job)["Leader"] = json!(true);
     let allocs = ended(fixture, &job, 1).await?;
-    ensure!(allocs[0]["ClientStatus"] == "complete", "got {}", allocs[0]);
+    allocs[0].must_have("ClientStatus", "complete")?;
     let other = &allocs[0]["TaskStates"]["other"];
-    let events = texts(&other["Events"], "Type");
-    ensure!(events.contains(&"Leader Task Dead"), "got {events:?}");
-    Ok(())
+    other["Events"].must_list("Type", "Leader Task Dead")
 }
 
 async fn a_prestart_task_comes_first(fixture: &Fixture) -> Law {

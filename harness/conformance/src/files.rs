@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::answer::{Expect as _, items, texts};
+use super::answer::{Expect as _, ExpectJson as _, items, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
@@ -54,8 +54,8 @@ async fn a_file_is_described(fixture: &Fixture) -> Law {
     let id = with_output(fixture).await?;
     let path = format!("client/fs/stat/{id}?path=alloc/logs/main.stdout.0");
     let file = fixture.read(&path).await?;
-    ensure!(file["Name"] == "main.stdout.0", "got {file}");
-    ensure!(file["IsDir"] == false, "got {file}");
+    file.must_have("Name", "main.stdout.0")?;
+    file.must_have("IsDir", false)?;
     ensure!(file["Size"].as_u64() > Some(0), "got {file}");
     Ok(())
 }

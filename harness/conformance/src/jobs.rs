@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::answer::{Expect as _, items, missing_keys, texts};
+use super::answer::{Expect as _, ExpectJson as _, missing_keys, texts};
 use super::case::{Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
@@ -65,11 +65,10 @@ async fn registering_answers_with_an_evaluation(fixture: &Fixture) -> Law {
         "the reply does not have {lacking:?}: {reply}"
     );
     let eval = fixture.wait_evaluated(&reply).await?;
-    ensure!(eval["JobID"] == sample_jobs::id(&job), "got {eval}");
-    ensure!(eval["TriggeredBy"] == "job-register", "got {eval}");
-    ensure!(eval["Type"] == "service", "got {eval}");
-    ensure!(eval["Priority"] == 50, "got {eval}");
-    Ok(())
+    eval.must_have("JobID", sample_jobs::id(&job))?;
+    eval.must_have("TriggeredBy", "job-register")?;
+    eval.must_have("Type", "service")?;
+    eval.must_have("Priority", 50)
 }
 
 async fn a_job_is_read_with_its_defaults(fixture: &Fixture) -> Law {
@@ -95,8 +94,7 @@ async fn a_job_is_read_with_its_defaults(fixture: &Fixture) -> Law {
     let group = &job["TaskGroups"][0];
     let disk = &group["EphemeralDisk"];
     ensure!(disk["SizeMB"] == 300, "the disk is {disk}");
-    let migrate = &group["Migrate"];
-    ensure!(migrate["MaxParallel"] == 1, "got {migrate}");
+    group["Migrate"].must_have("MaxParallel", 1)?;
     let task = &group["Tasks"][0];
     ensure!(task["KillTimeout"] == 5_000_000_000_u64, "got {task}");
     Ok(())
@@ -193,9 +191,8 @@ async fn a_listed_job_has_its_main_fields(fixture: &Fixture) -> Law {
         "JobModifyIndex",
         "SubmitTime",
     ];
-    let lacking = missing_keys(stub, &keys);
-    ensure!(lacking.is_empty(), "it does not have {lacking:?}: {stub}");
-    ensure!(stub["Periodic"] == false, "got {stub}");
+    stub.must_have_keys(&keys)?;
+    stub.must_have("Periodic", false)?;
     let summary = &stub["JobSummary"]["Summary"]["web"];
     let keys = [
         "Queued", "Complete", "Failed", "Running", "Starting", "Lost",
@@ -426,7 +423,7 @@ async fn a_slash_in_a_jobs_id_is_part_of_it(fixture: &Fixture) -> Law {
     let encoded = id.replace('/', "%2F");
     for id in [&id, &encoded] {
         let job = fixture.read(&format!("job/{id}")).await?;
-        ensure!(job["Version"] == 0, "got {job}");
+        job.must_have("Version", 0)?;
     }
     let summary = fixture.read(&format!("job/{encoded}/summary")).await?;
     ensure!(summary["JobID"] == id, "got {summary}");
@@ -456,10 +453,9 @@ async fn a_stopped_job_is_dead_and_still_there(fixture: &Fixture) -> Law {
     let path = format!("job/{}", sample_jobs::id(&job));
     let reply = fixture.delete(&path).await?.value()?;
     let eval = fixture.wait_evaluated(&reply).await?;
-    ensure!(eval["TriggeredBy"] == "job-deregister", "got {eval}");
+    eval.must_have("TriggeredBy", "job-deregister")?;
     let job = fixture.wait_dead(&job).await?;
-    ensure!(job["Stop"] == true, "got {}", job["Stop"]);
-    Ok(())
+    job["Stop"].must_be(true)
 }
 
 async fn a_purged_job_is_gone(fixture: &Fixture) -> Law {
@@ -500,9 +496,8 @@ async fn a_stopped_jobs_allocations_complete(fixture: &Fixture) -> Law {
         .wait_for("a complete allocation", &list, over)
         .await?;
     let state = &allocs[0]["TaskStates"]["main"];
-    ensure!(state["State"] == "dead", "got {state}");
-    ensure!(state["Failed"] == false, "got {state}");
-    Ok(())
+    state.must_have("State", "dead")?;
+    state.must_have("Failed", false)
 }
 
 async fn a_jobs_latest_deployment_may_be_null(fixture: &Fixture) -> Law {
@@ -511,8 +506,7 @@ async fn a_jobs_latest_deployment_may_be_null(fixture: &Fixture) -> Law {
     let latest = fixture.read_of(&job, "deployment").await?;
     ensure!(latest.is_null(), "got {latest}");
     let all = fixture.read_of(&job, "deployments").await?;
-    ensure!(items(&all).is_empty(), "got {all}");
-    Ok(())
+    all.must_have_items(0)
 }
 
 async fn evaluating_a_job_makes_an_evaluation(fixture: &Fixture) -> Law {
@@ -524,8 +518,7 @@ async fn evaluating_a_job_makes_an_evaluation(fixture: &Fixture) -> Law {
         .await?;
     ensure!(reply["EvalID"] != first["EvalID"], "got {reply}");
     let eval = fixture.wait_evaluated(&reply).await?;
-    ensure!(eval["JobID"] == sample_jobs::id(&job), "got {eval}");
-    Ok(())
+    eval.must_have("JobID", sample_jobs::id(&job))
 }
 
 async fn evaluating_an_unknown_job_is_refused(fixture: &Fixture) -> Law {

@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::acl::denied;
-use super::answer::{Expect as _, items, missing_keys};
+use super::answer::{Expect as _, ExpectJson as _, items};
 use super::case::{Case, Law, ensure, law};
 use super::fixture::Fixture;
 use crate::nomad::Exchange;
@@ -28,8 +28,7 @@ pub(super) const CASES: &[Case] = &[
 
 async fn every_server_has_the_gossip_key(fixture: &Fixture) -> Law {
     let ring = fixture.read("agent/keyring/list").await?;
-    let lacking = missing_keys(&ring, &["Messages", "Keys", "NumNodes"]);
-    ensure!(lacking.is_empty(), "it does not have {lacking:?}: {ring}");
+    ring.must_have_keys(&["Messages", "Keys", "NumNodes"])?;
     let servers = fixture.directory.servers().count();
     ensure!(ring["NumNodes"] == servers, "got {}", ring["NumNodes"]);
     let keys = ring["Keys"].as_object().into_iter().flatten();

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::acl::{denied, get};
-use super::answer::{Expect as _, items, missing_keys, texts};
+use super::answer::{Expect as _, ExpectJson as _, items, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
@@ -44,14 +44,9 @@ async fn create(fixture: &Fixture) -> Result<String, Broken> {
 
 async fn the_default_namespace_exists(fixture: &Fixture) -> Law {
     let spaces = fixture.read("namespaces").await?;
-    let names = texts(&spaces, "Name");
-    ensure!(names.contains(&"default"), "got {names:?}");
+    spaces.must_list("Name", "default")?;
     let namespace = fixture.read("namespace/default").await?;
-    ensure!(
-        namespace["Description"] == "Default shared namespace",
-        "got {namespace}"
-    );
-    Ok(())
+    namespace.must_have("Description", "Default shared namespace")
 }
 
 async fn the_default_namespace_cannot_be_deleted(fixture: &Fixture) -> Law {
@@ -81,7 +76,7 @@ async fn a_new_namespace_is_read_and_deleted(fixture: &Fixture) -> Law {
     let name = create(fixture).await?;
     let path = format!("namespace/{name}");
     let namespace = fixture.read(&path).await?;
-    ensure!(namespace["Description"] == "for a case", "got {namespace}");
+    namespace.must_have("Description", "for a case")?;
     fixture.delete(&path).await?.success()?;
     fixture.get(&path).await?.status(404).map(drop)
 }
@@ -98,9 +93,8 @@ async fn two_namespaces_can_have_the_same_job_id(fixture: &Fixture) -> Law {
     fixture.write("jobs", &json!({ "Job": job })).await?;
     let here = fixture.read(&format!("job/{id}")).await?;
     let there = fixture.read(&there).await?;
-    ensure!(here["Priority"] == 50, "got {}", here["Priority"]);
-    ensure!(there["Priority"] == 9, "got {}", there["Priority"]);
-    Ok(())
+    here["Priority"].must_be(50)?;
+    there["Priority"].must_be(9)
 }
 
 /// Creates a namespace with a job in it. Returns both names.
@@ -140,13 +134,9 @@ async fn writing_a_namespace_returns_an_empty_body(fixture: &Fixture) -> Law {
     let body = json!({ "Name": name, "Description": "another" });
     fixture.put("namespace", &body).await?.empty()?;
     let namespace = fixture.read(&path).await?;
-    ensure!(namespace["Description"] == "another", "got {namespace}");
+    namespace.must_have("Description", "another")?;
     let keys = ["Name", "Description", "Quota", "CreateIndex", "ModifyIndex"];
-    let lacking = missing_keys(&namespace, &keys);
-    ensure!(
-        lacking.is_empty(),
-        "it does not have {lacking:?}: {namespace}"
-    );
+    namespace.must_have_keys(&keys)?;
     let newer = namespace["ModifyIndex"].as_u64() > namespace["CreateIndex"].as_u64();
     ensure!(newer, "got {namespace}");
     fixture.delete(&path).await?.empty()
@@ -220,8 +210,7 @@ async fn an_allocation_is_in_its_jobs_namespace(fixture: &Fixture) -> Law {
     let own = fixture.read(&format!("job/{id}/allocations")).await?;
     ensure!(items(&own).is_empty(), "the default one has {own}");
     let all = fixture.read("allocations?namespace=*").await?;
-    let spaces = texts(&all, "Namespace");
-    ensure!(spaces.contains(&name.as_str()), "got {spaces:?}");
+    all.must_list("Namespace", name.as_str())?;
     let evals = fixture
         .read(&format!("evaluations?namespace={name}"))
         .await?;

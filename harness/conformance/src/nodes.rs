@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::answer::{Expect as _, items, missing_keys, texts};
+use super::answer::{Expect as _, ExpectJson as _, items, texts};
 use super::case::{Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
@@ -64,9 +64,8 @@ async fn a_listed_node_has_its_main_fields(fixture: &Fixture) -> Law {
         "ModifyIndex",
     ];
     for node in fixture.nodes().await? {
-        let lacking = missing_keys(&node, &keys);
-        ensure!(lacking.is_empty(), "it does not have {lacking:?}: {node}");
-        ensure!(node["Datacenter"] == fixture.datacenter, "got {node}");
+        node.must_have_keys(&keys)?;
+        node.must_have("Datacenter", &fixture.datacenter)?;
         let version = fixture.version.to_string();
         ensure!(node["Version"] == version, "got {}", node["Version"]);
         let address = node["Address"].as_str().unwrap_or_default();
@@ -81,9 +80,9 @@ async fn a_listed_node_has_its_main_fields(fixture: &Fixture) -> Law {
 async fn a_nodes_driver_is_detected_and_healthy(fixture: &Fixture) -> Law {
     for node in fixture.nodes().await? {
         let driver = &node["Drivers"]["raw_exec"];
-        ensure!(driver["Detected"] == true, "got {driver}");
-        ensure!(driver["Healthy"] == true, "got {driver}");
-        ensure!(driver["HealthDescription"] == "Healthy", "got {driver}");
+        driver.must_have("Detected", true)?;
+        driver.must_have("Healthy", true)?;
+        driver.must_have("HealthDescription", "Healthy")?;
     }
     Ok(())
 }
@@ -110,8 +109,7 @@ async fn a_node_has_its_attributes(fixture: &Fixture) -> Law {
         "unique.network.ip-address",
         "unique.storage.bytestotal",
     ];
-    let lacking = missing_keys(&node["Attributes"], &keys);
-    ensure!(lacking.is_empty(), "it does not have {lacking:?}");
+    node["Attributes"].must_have_keys_as("it", &keys)?;
     let attributes = node["Attributes"].as_object().into_iter().flatten();
     let texts = attributes.clone().all(|(_, value)| value.is_string());
     ensure!(texts, "not all attributes are texts");
@@ -144,7 +142,7 @@ async fn a_node_has_the_address_of_its_api(fixture: &Fixture) -> Law {
         "got {}",
         node["HTTPAddr"]
     );
-    ensure!(node["TLSEnabled"] == true, "got {}", node["TLSEnabled"]);
+    node["TLSEnabled"].must_be(true)?;
     let class = node["ComputedClass"].as_str().unwrap_or_default();
     ensure!(class.starts_with("v1:"), "its class is `{class}`");
     let at = node["StatusUpdatedAt"].as_u64().unwrap_or(0);
@@ -161,8 +159,7 @@ async fn a_nodes_registration_is_recorded_in_its_events(fixture: &Fixture) -> La
     let events = items(&node["Events"]);
     ensure!(events.len() <= 10, "it has {} events", events.len());
     for event in events {
-        let lacking = missing_keys(event, &["Message", "Subsystem", "Timestamp", "Details"]);
-        ensure!(lacking.is_empty(), "it does not have {lacking:?}: {event}");
+        event.must_have_keys(&["Message", "Subsystem", "Timestamp", "Details"])?;
     }
     let words = texts(&node["Events"], "Message");
     let known = words.iter().any(|word| word.starts_with("Node "));
@@ -244,11 +241,8 @@ async fn an_ineligible_node_gets_nothing_new_and_keeps_what_it_has(fixture: &Fix
     let reply = fixture
         .write(&path, &json!({ "Eligibility": "ineligible" }))
         .await?;
-    let lacking = missing_keys(
-        &reply,
-        &["NodeModifyIndex", "EvalIDs", "EvalCreateIndex", "Index"],
-    );
-    ensure!(lacking.is_empty(), "the reply does not have {lacking:?}");
+    let keys = ["NodeModifyIndex", "EvalIDs", "EvalCreateIndex", "Index"];
+    reply.must_have_keys_as("the reply", &keys)?;
     let mut more = sample_jobs::service(fixture, "more");
     more["Constraints"] = job["Constraints"].clone();
     let eval = fixture.evaluate(&more).await?;
@@ -298,9 +292,7 @@ async fn evaluating_a_node_evaluates_its_jobs(fixture: &Fixture) -> Law {
         .await?;
     ensure!(!items(&reply["EvalIDs"]).is_empty(), "got {reply}");
     let evals = fixture.read_of(&job, "evaluations").await?;
-    let triggers = texts(&evals, "TriggeredBy");
-    ensure!(triggers.contains(&"node-update"), "got {triggers:?}");
-    Ok(())
+    evals.must_list("TriggeredBy", "node-update")
 }
 
 async fn a_nodes_pool_is_default(fixture: &Fixture) -> Law {
@@ -322,7 +314,7 @@ async fn the_built_in_pools_exist(fixture: &Fixture) -> Law {
 
 async fn a_pool_lists_its_nodes_and_jobs(fixture: &Fixture) -> Law {
     let pool = fixture.read("node/pool/default").await?;
-    ensure!(pool["Name"] == "default", "got {pool}");
+    pool.must_have("Name", "default")?;
     let node = fixture.first_node().await?;
     for name in ["default", "all"] {
         let nodes = fixture.read(&format!("node/pool/{name}/nodes")).await?;

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::acl::denied;
-use super::answer::{Expect as _, items, missing_keys};
+use super::answer::{Expect as _, ExpectJson as _, items};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
@@ -44,7 +44,7 @@ async fn every_server_votes_and_one_leads(fixture: &Fixture) -> Law {
     ensure!(count("Voter") == expected, "got {raft}");
     ensure!(count("Leader") == 1, "got {raft}");
     for server in servers {
-        ensure!(server["RaftProtocol"] == "3", "got {server}");
+        server.must_have("RaftProtocol", "3")?;
         let node = server["Node"].as_str().unwrap_or_default();
         let suffix = format!(".{}", fixture.region);
         ensure!(node.ends_with(&suffix), "got {server}");
@@ -104,7 +104,7 @@ async fn autopilot_reports_a_complete_cluster_as_healthy(fixture: &Fixture) -> L
     let health = healthy(fixture, fixture.api()?, HEALTH).await?;
     let servers = fixture.directory.servers().count();
     let tolerance = (servers - 1) / 2;
-    ensure!(health["FailureTolerance"] == tolerance, "got {health}");
+    health.must_have("FailureTolerance", tolerance)?;
     ensure!(items(&health["Servers"]).len() == servers, "got {health}");
     Ok(())
 }
@@ -126,9 +126,8 @@ async fn autopilot_shows_since_when_each_server_is_stable(fixture: &Fixture) -> 
         "StableSince",
     ];
     for server in items(&health["Servers"]) {
-        let lacking = missing_keys(server, &keys);
-        ensure!(lacking.is_empty(), "it does not have {lacking:?}: {server}");
-        ensure!(server["SerfStatus"] == "alive", "got {server}");
+        server.must_have_keys(&keys)?;
+        server.must_have("SerfStatus", "alive")?;
         let contact = server["LastContact"].as_str().unwrap_or_default();
         ensure!(contact.ends_with('s'), "got {server}");
         let since = server["StableSince"].as_str().unwrap_or_default();
@@ -165,9 +164,9 @@ async fn autopilots_health_needs_the_right_to_read_operators(fixture: &Fixture) 
 
 async fn autopilots_durations_are_strings(fixture: &Fixture) -> Law {
     let config = fixture.read(AUTOPILOT).await?;
-    ensure!(config["LastContactThreshold"] == "200ms", "got {config}");
-    ensure!(config["ServerStabilizationTime"] == "10s", "got {config}");
-    ensure!(config["MaxTrailingLogs"] == 250, "got {config}");
+    config.must_have("LastContactThreshold", "200ms")?;
+    config.must_have("ServerStabilizationTime", "10s")?;
+    config.must_have("MaxTrailingLogs", 250)?;
     ensure!(config["CleanupDeadServers"].is_boolean(), "got {config}");
     Ok(())
 }
@@ -185,7 +184,7 @@ async fn autopilots_configuration_is_changed_only_at_its_index(fixture: &Fixture
     let taken = fixture.write(&right, &other).await?;
     ensure!(taken == true, "expected true, got {taken}");
     let after = fixture.read(AUTOPILOT).await?;
-    ensure!(after["MaxTrailingLogs"] == 300, "got {after}");
+    after.must_have("MaxTrailingLogs", 300)?;
     ensure!(after["ModifyIndex"].as_u64() > Some(index), "got {after}");
     Ok(())
 }

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::answer::{Expect as _, items};
+use super::answer::{Expect as _, ExpectJson as _, items};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
@@ -53,11 +53,13 @@ job "small" {
 
 async fn a_job_file_becomes_a_job(fixture: &Fixture) -> Law {
     let job = parse(fixture, SMALL, false).await?;
-    ensure!(job["ID"] == "small" && job["Name"] == "small", "got {job}");
+    job.must_have("ID", "small")?;
+    job.must_have("Name", "small")?;
     let group = &job["TaskGroups"][0];
-    ensure!(group["Name"] == "web" && group["Count"] == 2, "got {group}");
+    group.must_have("Name", "web")?;
+    group.must_have("Count", 2)?;
     let task = &group["Tasks"][0];
-    ensure!(task["Driver"] == "raw_exec", "got {task}");
+    task.must_have("Driver", "raw_exec")?;
     ensure!(task["Config"]["args"] == json!(["a", "b"]), "got {task}");
     Ok(())
 }
@@ -79,7 +81,7 @@ async fn an_invalid_job_file_is_refused_with_the_position(fixture: &Fixture) -> 
 
 async fn parsing_without_canonicalize_adds_no_defaults(fixture: &Fixture) -> Law {
     let job = parse(fixture, SMALL, false).await?;
-    ensure!(job["ID"] == "small", "got {job}");
+    job.must_have("ID", "small")?;
     ensure!(
         job["Priority"].is_null(),
         "the priority is {}",
@@ -105,18 +107,14 @@ async fn parsing_with_canonicalize_adds_defaults(fixture: &Fixture) -> Law {
     ensure!(job["Type"] == "service", "the type is {}", job["Type"]);
     let group = &job["TaskGroups"][0];
     let restart = &group["RestartPolicy"];
-    ensure!(restart["Attempts"] == 2, "got {restart}");
-    ensure!(restart["Mode"] == "fail", "got {restart}");
+    restart.must_have("Attempts", 2)?;
+    restart.must_have("Mode", "fail")?;
     let reschedule = &group["ReschedulePolicy"];
-    ensure!(reschedule["Unlimited"] == true, "got {reschedule}");
-    ensure!(
-        reschedule["DelayFunction"] == "exponential",
-        "got {reschedule}"
-    );
+    reschedule.must_have("Unlimited", true)?;
+    reschedule.must_have("DelayFunction", "exponential")?;
     let resources = &group["Tasks"][0]["Resources"];
-    ensure!(resources["CPU"] == 100, "got {resources}");
-    ensure!(resources["MemoryMB"] == 300, "got {resources}");
-    Ok(())
+    resources.must_have("CPU", 100)?;
+    resources.must_have("MemoryMB", 300)
 }
 
 async fn durations_in_a_job_file_become_nanoseconds(fixture: &Fixture) -> Law {
@@ -141,9 +139,7 @@ async fn locals_and_functions_are_evaluated(fixture: &Fixture) -> Law {
         SMALL.replace("[\"dc1\"]", "[local.name, format(\"%s-%d\", \"dc\", 2)]")
     );
     let job = parse(fixture, &text, false).await?;
-    let seen = &job["Datacenters"];
-    ensure!(*seen == json!(["DC1", "dc-2"]), "got {seen}");
-    Ok(())
+    job["Datacenters"].must_be(json!(["DC1", "dc-2"]))
 }
 
 async fn variables_take_their_defaults(fixture: &Fixture) -> Law {
@@ -188,18 +184,15 @@ async fn dynamic_blocks_are_expanded(fixture: &Fixture) -> Law {
 
 async fn runtime_variables_stay_as_they_are(fixture: &Fixture) -> Law {
     let job = parse(fixture, SMALL, false).await?;
-    let seen = &job["TaskGroups"][0]["Tasks"][0]["Env"]["NODE"];
-    ensure!(*seen == "${node.unique.name}", "got {seen}");
-    Ok(())
+    job["TaskGroups"][0]["Tasks"][0]["Env"]["NODE"].must_be("${node.unique.name}")
 }
 
 async fn a_correct_job_is_valid(fixture: &Fixture) -> Law {
     let body = json!({ "Job": sample_jobs::service(fixture, "web") });
     let reply = fixture.write("validate/job", &body).await?;
-    ensure!(reply["Error"] == "", "got {reply}");
+    reply.must_have("Error", "")?;
     ensure!(reply["ValidationErrors"].is_null(), "got {reply}");
-    ensure!(reply["DriverConfigValidated"] == true, "got {reply}");
-    Ok(())
+    reply.must_have("DriverConfigValidated", true)
 }
 
 async fn all_problems_of_a_job_are_reported_at_once(fixture: &Fixture) -> Law {

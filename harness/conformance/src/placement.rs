@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use super::answer::{Expect as _, items, texts};
+use super::answer::{Expect as _, ExpectJson as _, items, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
@@ -64,7 +64,7 @@ fn run_on_distinct_nodes(allocs: &[Value], nodes: usize) -> Law {
 async fn blocked(fixture: &Fixture, job: &Value) -> Result<(Value, Value), Broken> {
     let eval = fixture.evaluate(job).await?;
     let id = eval["BlockedEval"].as_str().unwrap_or_default();
-    ensure!(eval["Status"] == "complete", "got {eval}");
+    eval.must_have("Status", "complete")?;
     ensure!(!id.is_empty(), "no blocked evaluation: {eval}");
     let blocked = fixture.read(&format!("evaluation/{id}")).await?;
     Ok((eval, blocked))
@@ -102,10 +102,9 @@ async fn names_count_from_0_and_fill_gaps(fixture: &Fixture) -> Law {
 async fn a_count_of_0_runs_nothing(fixture: &Fixture) -> Law {
     let job = sample_jobs::services(fixture, "web", 0);
     let eval = fixture.evaluate(&job).await?;
-    ensure!(eval["Status"] == "complete", "got {eval}");
+    eval.must_have("Status", "complete")?;
     let allocs = fixture.read_of(&job, "allocations").await?;
-    ensure!(items(&allocs).is_empty(), "got {allocs}");
-    Ok(())
+    allocs.must_have_items(0)
 }
 
 async fn a_lower_count_stops_allocations(fixture: &Fixture) -> Law {
@@ -206,13 +205,12 @@ async fn an_unsatisfied_constraint_leaves_the_job_waiting(fixture: &Fixture) -> 
     let (eval, blocked) = blocked(fixture, &job).await?;
     let failed = &eval["FailedTGAllocs"]["web"];
     let nodes = fixture.nodes().await?.len();
-    ensure!(failed["NodesFiltered"] == nodes, "got {failed}");
+    failed.must_have("NodesFiltered", nodes)?;
     let filtered = &failed["ConstraintFiltered"]["${attr.kernel.name} = nothing"];
     ensure!(filtered.as_u64() > Some(0), "got {failed}");
-    ensure!(blocked["Status"] == "blocked", "got {blocked}");
-    ensure!(blocked["TriggeredBy"] == "queued-allocs", "got {blocked}");
-    ensure!(blocked["PreviousEval"] == eval["ID"], "got {blocked}");
-    Ok(())
+    blocked.must_have("Status", "blocked")?;
+    blocked.must_have("TriggeredBy", "queued-allocs")?;
+    blocked.must_have("PreviousEval", &eval["ID"])
 }
 
 /// Returns the status of a job whose allocations wait for a node.
@@ -278,7 +276,7 @@ async fn a_failed_placement_names_the_exhausted_resource(fixture: &Fixture) -> L
     let (eval, _) = blocked(fixture, &job).await?;
     let failed = &eval["FailedTGAllocs"]["web"];
     let nodes = fixture.nodes().await?.len();
-    ensure!(failed["NodesExhausted"] == nodes, "got {failed}");
+    failed.must_have("NodesExhausted", nodes)?;
     ensure!(failed["DimensionExhausted"]["cpu"] == nodes, "got {failed}");
     Ok(())
 }
@@ -359,7 +357,7 @@ async fn dynamic_ports_are_in_their_range(fixture: &Fixture) -> Law {
     for stub in fixture.start(&job, 2).await? {
         let alloc = fixture.read_allocation(&stub).await?;
         let port = &alloc["AllocatedResources"]["Shared"]["Ports"][0];
-        ensure!(port["Label"] == "http", "got {port}");
+        port.must_have("Label", "http")?;
         let value = port["Value"].as_u64().unwrap_or(0);
         ensure!((20_000..=32_000).contains(&value), "the port is {value}");
         let address = port["HostIP"].as_str().unwrap_or_default();

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::answer::{Expect as _, items, texts};
+use super::answer::{Expect as _, ExpectJson as _, items, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
@@ -45,8 +45,8 @@ async fn a_plan_of_a_new_job_places_and_stores_nothing(fixture: &Fixture) -> Law
     let job = sample_jobs::services(fixture, "web", 3);
     let plan = plan(fixture, &job, false).await?;
     let counts = desired(&plan);
-    ensure!(counts == json!({ "Place": 3 }), "got {counts}");
-    ensure!(plan["JobModifyIndex"] == 0, "got {plan}");
+    counts.must_be(json!({ "Place": 3 }))?;
+    plan.must_have("JobModifyIndex", 0)?;
     let path = format!("job/{}", sample_jobs::id(&job));
     fixture.get(&path).await?.refused(404, "job not found")
 }
@@ -68,8 +68,7 @@ async fn a_plan_of_another_count_is_in_place(fixture: &Fixture) -> Law {
     sample_jobs::group(&mut job)["Count"] = json!(2);
     let counts = desired(&plan(fixture, &job, false).await?);
     let expected = json!({ "Place": 1, "InPlaceUpdate": 1 });
-    ensure!(counts == expected, "got {counts}");
-    Ok(())
+    counts.must_be(expected)
 }
 
 async fn a_plan_of_fewer_stops_some(fixture: &Fixture) -> Law {
@@ -78,8 +77,7 @@ async fn a_plan_of_fewer_stops_some(fixture: &Fixture) -> Law {
     sample_jobs::group(&mut job)["Count"] = json!(1);
     let counts = desired(&plan(fixture, &job, false).await?);
     let expected = json!({ "Stop": 1, "InPlaceUpdate": 1 });
-    ensure!(counts == expected, "got {counts}");
-    Ok(())
+    counts.must_be(expected)
 }
 
 async fn a_plan_of_a_changed_task_replaces(fixture: &Fixture) -> Law {
@@ -89,8 +87,7 @@ async fn a_plan_of_a_changed_task_replaces(fixture: &Fixture) -> Law {
     let changed = sample_jobs::changed(&job, "new");
     let counts = desired(&plan(fixture, &changed, false).await?);
     let expected = json!({ "Ignore": 1, "DestructiveUpdate": 1 });
-    ensure!(counts == expected, "got {counts}");
-    Ok(())
+    counts.must_be(expected)
 }
 
 async fn a_plan_shows_canaries(fixture: &Fixture) -> Law {
@@ -101,8 +98,7 @@ async fn a_plan_shows_canaries(fixture: &Fixture) -> Law {
     let changed = sample_jobs::changed(&job, "new");
     let counts = desired(&plan(fixture, &changed, false).await?);
     let expected = json!({ "Ignore": 2, "Canary": 1 });
-    ensure!(counts == expected, "got {counts}");
-    Ok(())
+    counts.must_be(expected)
 }
 
 async fn a_plan_shows_what_does_not_fit(fixture: &Fixture) -> Law {
@@ -121,12 +117,12 @@ async fn a_plan_shows_what_does_not_fit(fixture: &Fixture) -> Law {
 async fn a_plan_shows_the_differences_on_request(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::waiting(fixture, "web");
     let added = plan(fixture, &job, true).await?;
-    ensure!(added["Diff"]["Type"] == "Added", "got {}", added["Diff"]);
+    added["Diff"].must_have("Type", "Added")?;
     fixture.register(&job).await?;
     sample_jobs::group(&mut job)["Count"] = json!(4);
     let edited = plan(fixture, &job, true).await?;
     let diff = &edited["Diff"];
-    ensure!(diff["Type"] == "Edited", "got {diff}");
+    diff.must_have("Type", "Edited")?;
     let group = &diff["TaskGroups"][0];
     let count = items(&group["Fields"])
         .iter()
@@ -142,8 +138,7 @@ async fn a_plan_of_an_unchanged_job_has_no_difference(fixture: &Fixture) -> Law 
     let job = sample_jobs::waiting(fixture, "web");
     fixture.register(&job).await?;
     let plan = plan(fixture, &job, true).await?;
-    ensure!(plan["Diff"]["Type"] == "None", "got {}", plan["Diff"]);
-    Ok(())
+    plan["Diff"].must_have("Type", "None")
 }
 
 async fn a_plan_of_an_invalid_job_is_refused(fixture: &Fixture) -> Law {
@@ -159,10 +154,7 @@ async fn a_plan_returns_the_index_to_enforce(fixture: &Fixture) -> Law {
     let job = sample_jobs::waiting(fixture, "web");
     let reply = fixture.register(&job).await?;
     let plan = plan(fixture, &job, false).await?;
-    ensure!(
-        plan["JobModifyIndex"] == reply["JobModifyIndex"],
-        "got {plan}"
-    );
+    plan.must_have("JobModifyIndex", &reply["JobModifyIndex"])?;
     let evals = fixture.read_of(&job, "evaluations").await?;
     let triggers = texts(&evals, "TriggeredBy");
     let planned = triggers.iter().filter(|t| **t == "job-register").count();
@@ -188,33 +180,28 @@ async fn a_plan_shows_every_changed_object(fixture: &Fixture) -> Law {
     let plan = plan(fixture, &job, true).await?;
     let diff = &plan["Diff"];
     let mark = named(&diff["Fields"], "Meta[mark]");
-    ensure!(mark["Type"] == "Added" && mark["New"] == "1", "got {mark}");
+    mark.must_have("Type", "Added")?;
+    mark.must_have("New", "1")?;
     let group = &diff["TaskGroups"][0];
     let restart = named(&group["Objects"], "RestartPolicy");
     let attempts = named(&restart["Fields"], "Attempts");
-    ensure!(restart["Type"] == "Edited", "got {restart}");
-    ensure!(
-        attempts["Old"] == "0" && attempts["New"] == "1",
-        "got {attempts}"
-    );
+    restart.must_have("Type", "Edited")?;
+    attempts.must_have("Old", "0")?;
+    attempts.must_have("New", "1")?;
     let delay = named(&restart["Fields"], "Delay");
     ensure!(
         delay["Type"] == "None",
         "an unchanged field is shown: {delay}"
     );
     let task = &group["Tasks"][0];
-    ensure!(
-        task["Type"] == "Edited" && task["Name"] == "main",
-        "got {task}"
-    );
+    task.must_have("Type", "Edited")?;
+    task.must_have("Name", "main")?;
     let cpu = named(&named(&task["Objects"], "Resources")["Fields"], "CPU");
-    ensure!(cpu["Old"] == "20" && cpu["New"] == "30", "got {cpu}");
+    cpu.must_have("Old", "20")?;
+    cpu.must_have("New", "30")?;
     let version = named(&named(&task["Objects"], "Config")["Fields"], "args[2]");
-    ensure!(
-        version["Type"] == "Added" && version["New"] == "2",
-        "got {version}"
-    );
-    Ok(())
+    version.must_have("Type", "Added")?;
+    version.must_have("New", "2")
 }
 
 async fn a_plan_shows_the_effect_of_each_change(fixture: &Fixture) -> Law {
@@ -222,21 +209,16 @@ async fn a_plan_shows_the_effect_of_each_change(fixture: &Fixture) -> Law {
     let mut more = sample_jobs::changed(&job, "new");
     let added = plan(fixture, &job, true).await?;
     let group = &added["Diff"]["TaskGroups"][0];
-    ensure!(group["Updates"] == json!({ "create": 1 }), "got {group}");
-    let forced = &group["Tasks"][0]["Annotations"];
-    ensure!(*forced == json!(["forces create"]), "got {forced}");
+    group.must_have("Updates", json!({ "create": 1 }))?;
+    group["Tasks"][0]["Annotations"].must_be(json!(["forces create"]))?;
     fixture.start(&job, 1).await?;
     fixture.wait_deployed(&job, "successful").await?;
     sample_jobs::group(&mut more)["Count"] = json!(2);
     let edited = plan(fixture, &more, true).await?;
     let group = &edited["Diff"]["TaskGroups"][0];
     let count = &named(&group["Fields"], "Count")["Annotations"];
-    ensure!(*count == json!(["forces create"]), "got {count}");
-    let forced = &group["Tasks"][0]["Annotations"];
-    ensure!(
-        *forced == json!(["forces create/destroy update"]),
-        "got {forced}"
-    );
+    count.must_be(json!(["forces create"]))?;
+    group["Tasks"][0]["Annotations"].must_be(json!(["forces create/destroy update"]))?;
     // The missing instance counts for `max_parallel`, so the old one is not replaced yet.
     let updates = &group["Updates"];
     ensure!(

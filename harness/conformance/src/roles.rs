@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::acl::{READER, denied, get, with_token_of};
-use super::answer::{Expect as _, missing_keys, texts};
+use super::answer::{Expect as _, ExpectJson as _, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use crate::nomad::{Api, Exchange};
@@ -64,13 +64,12 @@ async fn a_role_is_read_by_id_and_by_name(fixture: &Fixture) -> Law {
         "CreateIndex",
         "ModifyIndex",
     ];
-    let lacking = missing_keys(&role, &keys);
-    ensure!(lacking.is_empty(), "it does not have {lacking:?}: {role}");
+    role.must_have_keys(&keys)?;
     let by_id = fixture.read(&path_of(&role)).await?;
     let path = format!("acl/role/name/{}", fixture.named("role"));
     let by_name = fixture.read(&path).await?;
-    ensure!(by_id["Name"] == role["Name"], "got {by_id}");
-    ensure!(by_name["ID"] == role["ID"], "got {by_name}");
+    by_id.must_have("Name", &role["Name"])?;
+    by_name.must_have("ID", &role["ID"])?;
     let all = fixture.read("acl/roles").await?;
     let name = fixture.named("role");
     ensure!(texts(&all, "Name").contains(&name.as_str()), "got {all}");

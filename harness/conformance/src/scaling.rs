@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::answer::{Expect as _, items, missing_keys};
+use super::answer::{Expect as _, ExpectJson as _, items};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
@@ -41,12 +41,10 @@ async fn scaling_changes_the_count_and_the_version(fixture: &Fixture) -> Law {
     fixture.register(&job).await?;
     let reply = scale(fixture, id, to(3)).await?.value()?;
     let keys = ["EvalID", "EvalCreateIndex", "JobModifyIndex", "Index"];
-    let lacking = missing_keys(&reply, &keys);
-    ensure!(lacking.is_empty(), "the reply does not have {lacking:?}");
+    reply.must_have_keys_as("the reply", &keys)?;
     let job = fixture.read(&format!("job/{id}")).await?;
     ensure!(job["TaskGroups"][0]["Count"] == 3, "got {job}");
-    ensure!(job["Version"] == 1, "got {}", job["Version"]);
-    Ok(())
+    job["Version"].must_be(1)
 }
 
 async fn scaling_creates_an_evaluation_with_its_own_trigger(fixture: &Fixture) -> Law {
@@ -55,8 +53,7 @@ async fn scaling_creates_an_evaluation_with_its_own_trigger(fixture: &Fixture) -
     fixture.evaluate(&job).await?;
     let reply = scale(fixture, id, to(2)).await?.value()?;
     let eval = fixture.wait_evaluated(&reply).await?;
-    ensure!(eval["TriggeredBy"] == "job-scaling", "got {eval}");
-    Ok(())
+    eval.must_have("TriggeredBy", "job-scaling")
 }
 
 async fn the_scales_status_counts_each_group(fixture: &Fixture) -> Law {
@@ -66,7 +63,7 @@ async fn the_scales_status_counts_each_group(fixture: &Fixture) -> Law {
     fixture.wait_deployed(&job, "successful").await?;
     let status = fixture.read(&format!("job/{id}/scale")).await?;
     ensure!(status["JobID"] == id, "got {status}");
-    ensure!(status["JobStopped"] == false, "got {status}");
+    status.must_have("JobStopped", false)?;
     let group = &status["TaskGroups"]["web"];
     for (key, expected) in [
         ("Desired", 2),
@@ -133,10 +130,9 @@ async fn scaling_is_recorded_as_an_event(fixture: &Fixture) -> Law {
     let status = fixture.read(&format!("job/{id}/scale")).await?;
     let events = items(&status["TaskGroups"]["web"]["Events"]);
     ensure!(events.len() == 1, "got {status}");
-    ensure!(events[0]["Count"] == 2, "got {}", events[0]);
-    ensure!(events[0]["PreviousCount"] == 1, "got {}", events[0]);
-    ensure!(events[0]["Message"] == "for a case", "got {}", events[0]);
-    Ok(())
+    events[0].must_have("Count", 2)?;
+    events[0].must_have("PreviousCount", 1)?;
+    events[0].must_have("Message", "for a case")
 }
 
 async fn a_scaling_event_can_be_recorded_without_a_count(fixture: &Fixture) -> Law {
@@ -145,7 +141,7 @@ async fn a_scaling_event_can_be_recorded_without_a_count(fixture: &Fixture) -> L
     fixture.register(&job).await?;
     let body = json!({ "Target": { "Group": "web" }, "Message": "no change", "Error": true });
     let reply = scale(fixture, id, body).await?.value()?;
-    ensure!(reply["EvalID"] == "", "got {reply}");
+    reply.must_have("EvalID", "")?;
     let status = fixture.read(&format!("job/{id}/scale")).await?;
     let event = &status["TaskGroups"]["web"]["Events"][0];
     ensure!(event["Error"] == true, "got {status}");
@@ -164,8 +160,7 @@ async fn scaling_policies_are_listed(fixture: &Fixture) -> Law {
     ensure!(*target == sample_jobs::id(&job), "got {policies}");
     let id = policy["ID"].as_str().unwrap_or_default();
     let whole = fixture.read(&format!("scaling/policy/{id}")).await?;
-    ensure!(whole["Max"] == 3, "got {whole}");
-    Ok(())
+    whole.must_have("Max", 3)
 }
 
 async fn a_negative_count_is_refused(fixture: &Fixture) -> Law {

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::acl::denied;
-use super::answer::{Expect as _, missing_keys};
+use super::answer::{Expect as _, ExpectJson as _};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
@@ -31,18 +31,11 @@ async fn configuration(fixture: &Fixture) -> Result<Value, Broken> {
 
 async fn the_scheduler_packs_by_default(fixture: &Fixture) -> Law {
     let reply = fixture.read(PATH).await?;
-    let lacking = missing_keys(
-        &reply,
-        &["SchedulerConfig", "Index", "LastContact", "KnownLeader"],
-    );
-    ensure!(lacking.is_empty(), "the reply does not have {lacking:?}");
+    let keys = ["SchedulerConfig", "Index", "LastContact", "KnownLeader"];
+    reply.must_have_keys_as("the reply", &keys)?;
     let config = &reply["SchedulerConfig"];
-    ensure!(config["SchedulerAlgorithm"] == "binpack", "got {config}");
-    ensure!(
-        config["MemoryOversubscriptionEnabled"] == false,
-        "got {config}"
-    );
-    Ok(())
+    config.must_have("SchedulerAlgorithm", "binpack")?;
+    config.must_have("MemoryOversubscriptionEnabled", false)
 }
 
 async fn only_system_jobs_preempt_by_default(fixture: &Fixture) -> Law {
@@ -72,10 +65,10 @@ async fn the_configuration_is_changed_only_at_its_index(fixture: &Fixture) -> La
     config["PreemptionConfig"]["BatchSchedulerEnabled"] = json!(true);
     let wrong = format!("{PATH}?cas={}", index + 1_000_000);
     let reply = fixture.write(&wrong, &config).await?;
-    ensure!(reply["Updated"] == false, "got {reply}");
+    reply.must_have("Updated", false)?;
     let right = format!("{PATH}?cas={index}");
     let reply = fixture.write(&right, &config).await?;
-    ensure!(reply["Updated"] == true, "got {reply}");
+    reply.must_have("Updated", true)?;
     let after = fixture.read(PATH).await?["SchedulerConfig"].clone();
     let seen = &after["PreemptionConfig"]["BatchSchedulerEnabled"];
     ensure!(*seen == true, "got {after}");

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::acl::denied;
-use super::answer::{Expect as _, items, missing_keys, texts};
+use super::answer::{Expect as _, ExpectJson as _, items, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
@@ -66,13 +66,9 @@ async fn a_running_allocation_registers_its_service(fixture: &Fixture) -> Law {
         "ModifyIndex",
     ];
     for service in items(&found) {
-        let lacking = missing_keys(service, &keys);
-        ensure!(
-            lacking.is_empty(),
-            "it does not have {lacking:?}: {service}"
-        );
-        ensure!(service["JobID"] == sample_jobs::id(&job), "got {service}");
-        ensure!(service["Tags"] == json!(["one", "two"]), "got {service}");
+        service.must_have_keys(&keys)?;
+        service.must_have("JobID", sample_jobs::id(&job))?;
+        service.must_have("Tags", json!(["one", "two"]))?;
         let port = service["Port"].as_u64().unwrap_or(0);
         ensure!(port >= 20_000, "got {service}");
     }
@@ -116,8 +112,7 @@ async fn a_stopped_jobs_services_are_gone(fixture: &Fixture) -> Law {
 async fn an_unknown_service_has_no_instances(fixture: &Fixture) -> Law {
     let path = format!("service/{}", fixture.named("none"));
     let found = fixture.read(&path).await?;
-    ensure!(found == json!([]), "got {found}");
-    Ok(())
+    found.must_be(json!([]))
 }
 
 const SECOND: i64 = 1_000_000_000;
@@ -179,12 +174,11 @@ async fn checks_have_their_results(fixture: &Fixture) -> Law {
         "Service",
         "Check",
     ];
-    let lacking = missing_keys(&good, &keys);
-    ensure!(lacking.is_empty(), "it does not have {lacking:?}: {good}");
-    ensure!(good["StatusCode"] == 200, "got {good}");
-    ensure!(good["Output"] == "nomad: http ok", "got {good}");
-    ensure!(good["Mode"] == "healthiness", "got {good}");
-    ensure!(good["Check"] == "asks", "got {good}");
+    good.must_have_keys(&keys)?;
+    good.must_have("StatusCode", 200)?;
+    good.must_have("Output", "nomad: http ok")?;
+    good.must_have("Mode", "healthiness")?;
+    good.must_have("Check", "asks")?;
     ensure!(good["Service"] == fixture.named("svc"), "got {good}");
     fixture.wait_deployed(&job, "successful").await?;
     // Another job: if only the check changed, the allocation would stay, with the old result for some time.
@@ -192,7 +186,7 @@ async fn checks_have_their_results(fixture: &Fixture) -> Law {
     (job["ID"], job["Name"]) = (json!(fixture.named("tcp")), json!(fixture.named("tcp")));
     let alloc = started(fixture, &job).await?;
     let open = found(fixture, &alloc, "success").await?;
-    ensure!(open["Output"] == "nomad: tcp ok", "got {open}");
+    open.must_have("Output", "nomad: tcp ok")?;
     ensure!(open.get("StatusCode").is_none(), "got {open}");
     Ok(())
 }
@@ -204,7 +198,7 @@ async fn a_deployment_waits_for_checks(fixture: &Fixture) -> Law {
     sample_jobs::task(&mut job)["KillTimeout"] = json!(SECOND);
     let alloc = started(fixture, &job).await?;
     let bad = found(fixture, &alloc, "failure").await?;
-    ensure!(bad["StatusCode"] == 404, "got {bad}");
+    bad.must_have("StatusCode", 404)?;
     fixture.wait_deployed(&job, "failed").await?;
     // The progress deadline can pass before the client has reported the health.
     let (path, is_known) = (format!("allocation/{alloc}"), |alloc: &Value| {
@@ -228,8 +222,7 @@ async fn a_deployment_does_not_wait_for_readiness_checks(fixture: &Fixture) -> L
     let alloc = started(fixture, &job).await?;
     fixture.wait_deployed(&job, "successful").await?;
     let bad = found(fixture, &alloc, "failure").await?;
-    ensure!(bad["Mode"] == "readiness", "got {bad}");
-    Ok(())
+    bad.must_have("Mode", "readiness")
 }
 
 async fn with_health_check_task_states_only_the_tasks_decide(fixture: &Fixture) -> Law {

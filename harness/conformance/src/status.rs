@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::answer::{Expect as _, items};
+use super::answer::{Expect as _, ExpectJson as _, items};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use crate::nomad::{Answer, Exchange};
@@ -67,8 +67,7 @@ async fn the_peers_are_the_servers_rpc_addresses(fixture: &Fixture) -> Law {
 
 async fn the_regions_are_listed(fixture: &Fixture) -> Law {
     let regions = fixture.read("regions").await?;
-    ensure!(regions == json!([fixture.region]), "got {regions}");
-    Ok(())
+    regions.must_be(json!([fixture.region]))
 }
 
 async fn status_needs_no_token(fixture: &Fixture) -> Law {
@@ -106,15 +105,13 @@ async fn health_of(fixture: &Fixture, role: Role, query: &str) -> Result<Answer,
 async fn a_server_reports_only_the_health_of_the_server(fixture: &Fixture) -> Law {
     let health = health_of(fixture, Role::Server, "").await?.value()?;
     let expected = json!({ "server": { "ok": true, "message": "ok" } });
-    ensure!(health == expected, "got {health}");
-    Ok(())
+    health.must_be(expected)
 }
 
 async fn a_client_reports_only_the_health_of_the_client(fixture: &Fixture) -> Law {
     let health = health_of(fixture, Role::Client, "").await?.value()?;
     let expected = json!({ "client": { "ok": true, "message": "ok" } });
-    ensure!(health == expected, "got {health}");
-    Ok(())
+    health.must_be(expected)
 }
 
 async fn the_health_of_a_missing_role_is_500_in_json(fixture: &Fixture) -> Law {

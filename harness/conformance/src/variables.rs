@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::answer::{Expect as _, missing_keys, texts};
+use super::answer::{Expect as _, ExpectJson as _, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use crate::nomad::{Answer, Exchange};
@@ -36,11 +36,7 @@ async fn a_variable_is_written_and_read(fixture: &Fixture) -> Law {
         "CreateTime",
         "ModifyTime",
     ];
-    let lacking = missing_keys(&written, &keys);
-    ensure!(
-        lacking.is_empty(),
-        "it does not have {lacking:?}: {written}"
-    );
+    written.must_have_keys(&keys)?;
     let seen = fixture
         .read(&format!("var/{}", fixture.named("var")))
         .await?;

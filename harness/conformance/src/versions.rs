@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::answer::{Expect as _, items, texts};
+use super::answer::{Expect as _, ExpectJson as _, items, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
@@ -41,8 +41,7 @@ async fn versions(fixture: &Fixture, count: usize) -> Result<Value, Broken> {
 async fn the_first_version_is_0(fixture: &Fixture) -> Law {
     let registered = versions(fixture, 1).await?;
     let seen = fixture.read_job(&registered).await?;
-    ensure!(seen["Version"] == 0, "got {}", seen["Version"]);
-    Ok(())
+    seen["Version"].must_be(0)
 }
 
 async fn registering_the_same_job_creates_no_new_version(fixture: &Fixture) -> Law {
@@ -73,7 +72,7 @@ async fn same_again(fixture: &Fixture, registered: &Value) -> Law {
 async fn a_changed_job_gets_the_next_version(fixture: &Fixture) -> Law {
     let registered = versions(fixture, 3).await?;
     let seen = fixture.read_job(&registered).await?;
-    ensure!(seen["Version"] == 2, "got {}", seen["Version"]);
+    seen["Version"].must_be(2)?;
     ensure!(seen["JobModifyIndex"] != seen["CreateIndex"], "got {seen}");
     Ok(())
 }
@@ -106,13 +105,12 @@ async fn stopping_a_job_creates_a_version(fixture: &Fixture) -> Law {
     let registered = versions(fixture, 1).await?;
     fixture.stop(&registered).await?.success()?;
     let seen = fixture.read_job(&registered).await?;
-    ensure!(seen["Version"] == 1, "got {}", seen["Version"]);
-    ensure!(seen["Stop"] == true, "got {}", seen["Stop"]);
+    seen["Version"].must_be(1)?;
+    seen["Stop"].must_be(true)?;
     fixture.register(&registered).await?;
     let seen = fixture.read_job(&registered).await?;
-    ensure!(seen["Version"] == 2, "got {}", seen["Version"]);
-    ensure!(seen["Stop"] == false, "got {}", seen["Stop"]);
-    Ok(())
+    seen["Version"].must_be(2)?;
+    seen["Stop"].must_be(false)
 }
 
 async fn revert(fixture: &Fixture, job: &Value, mut body: Value) -> Result<Answer, Broken> {
@@ -126,9 +124,8 @@ async fn reverting_registers_an_old_version_again(fixture: &Fixture) -> Law {
     let reply = reply.value()?;
     fixture.wait_evaluated(&reply).await?;
     let seen = fixture.read_job(&registered).await?;
-    ensure!(seen["Version"] == 2, "got {}", seen["Version"]);
-    ensure!(seen["Meta"]["version"] == "0", "got {}", seen["Meta"]);
-    Ok(())
+    seen["Version"].must_be(2)?;
+    seen["Meta"].must_have("version", "0")
 }
 
 async fn reverting_to_the_current_version_is_refused(fixture: &Fixture) -> Law {
@@ -185,7 +182,7 @@ async fn a_version_can_be_marked_as_stable(fixture: &Fixture) -> Law {
     let reply = fixture.write(&path, &body).await?;
     ensure!(reply["Index"].as_u64() > Some(0), "got {reply}");
     let seen = fixture.read_job(&registered).await?;
-    ensure!(seen["Stable"] == true, "got {}", seen["Stable"]);
+    seen["Stable"].must_be(true)?;
     let body = json!({ "JobID": id, "JobVersion": 9, "Stable": true });
     fixture
         .put(&path, &body)
@@ -198,7 +195,5 @@ async fn versions_show_their_differences_on_request(fixture: &Fixture) -> Law {
     let seen = fixture.read_of(&registered, "versions?diffs=true").await?;
     let kinds = texts(&seen["Diffs"], "Type");
     ensure!(kinds == ["Edited"], "got {}", seen["Diffs"]);
-    let fields = texts(&seen["Diffs"][0]["Fields"], "Name");
-    ensure!(fields.contains(&"Meta[version]"), "got {fields:?}");
-    Ok(())
+    seen["Diffs"][0]["Fields"].must_list("Name", "Meta[version]")
 }
