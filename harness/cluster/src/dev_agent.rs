@@ -24,7 +24,7 @@ use testcontainers::{ContainerAsync, ContainerRequest, Image, ImageExt as _, Tes
 
 use crate::agent_config::{CONFIG_DIR, DATA_DIR, alloc_mounts_line};
 use crate::docker::{self, ConnectError};
-use crate::engine::{self, AGENT_USER, EngineError, EngineKind, EngineRequest, Program};
+use crate::engine::{self, AGENT_USER, EngineError, EngineRequest, Program};
 use crate::environment::Environment;
 use crate::nomad::{Api, ApiConfig, ApiError};
 use crate::poll::{Look, PollError, eventually};
@@ -76,10 +76,7 @@ impl DevAgent {
     /// # Errors
     /// [`DevAgentError`].
     pub async fn simulator() -> Result<Self, DevAgentError> {
-        let request = EngineRequest {
-            kind: EngineKind::Simulator,
-            ..EngineRequest::default()
-        };
+        let request = EngineRequest::simulator();
         Self::of(&request, &Environment::of_process()).await
     }
 

@@ -185,13 +185,14 @@ impl DockerCluster {
         }
     }
 
+    fn server_agents(&self) -> impl Iterator<Item = &AgentInfo> {
+        let agents = self.agents.iter();
+        agents.filter(|agent| agent.role == Role::Server)
+    }
+
     fn logs_show_cluster(&self, logs: &BTreeMap<AgentName, String>, with_clients: bool) -> bool {
         let logged = |agent: &AgentInfo, text: &str| logs[&agent.name].contains(text);
-        let servers: Vec<_> = self
-            .agents
-            .iter()
-            .filter(|agent| agent.role == Role::Server)
-            .collect();
+        let servers: Vec<_> = self.server_agents().collect();
         let leader_knows_all = servers.iter().any(|leader| {
             logged(leader, "cluster leadership acquired")
                 && servers.iter().all(|server| {
@@ -211,10 +212,7 @@ impl DockerCluster {
     }
 
     async fn has_closed_api(&self) -> bool {
-        let servers = self
-            .agents
-            .iter()
-            .filter(|agent| agent.role == Role::Server);
+        let servers = self.server_agents();
         let answers =
             join_all(servers.map(|server| async { self.api(&server.name).stale().leader().await }))
                 .await;

@@ -354,13 +354,11 @@ impl DockerCluster {
             .iter()
             .map(|agent| self.stop_container(agent, STOP_WITHIN));
         let mut killed = Vec::new();
-        let outcomes = agents
-            .iter()
-            .zip(join_all(stops).await)
-            .map(|(agent, outcome)| {
-                outcome.map(|kill| killed.extend(kill.map(|kill| (agent.clone(), kill))))
-            });
-        self.first_error(agents, outcomes.collect(), "stop")?;
+        for (agent, outcome) in agents.iter().zip(join_all(stops).await) {
+            if let Some(kill) = outcome.map_err(|error| self.cannot("stop", agent, error.into()))? {
+                killed.push((agent.clone(), kill));
+            }
+        }
         Ok(killed)
     }
 
@@ -388,11 +386,8 @@ impl DockerCluster {
         for member in
             members.filter(|member| member.machine.iter().all(|name| !agents.contains(name)))
         {
-            self.first_error(
-                [&member.name],
-                vec![self.start_member(member).await],
-                "start",
-            )?;
+            let started = self.start_member(member).await;
+            started.map_err(|error| self.cannot("start", &member.name, error))?;
         }
         self.start_responder()
             .await
@@ -476,41 +471,32 @@ impl DockerCluster {
             self.undo_pause_and_cut(agent).await?;
             self.start_container(agent).await
         });
-        let outcomes = join_all(start).await;
-        self.first_error(agents.iter().copied(), outcomes, "start")?;
+        for (agent, outcome) in agents.iter().zip(join_all(start).await) {
+            outcome.map_err(|error| self.cannot("start", agent, error))?;
+        }
         let answers = try_join_all(agents.iter().map(|agent| self.answers(agent))).await?;
         let silent = agents.iter().zip(answers).filter(|(_, answers)| !answers);
         Ok(silent.map(|(agent, _)| (*agent).clone()).collect())
     }
 
-    fn first_error<'a>(
-        &self,
-        agents: impl IntoIterator<Item = &'a AgentName>,
-        outcomes: Vec<Result<(), impl Into<ToolError>>>,
-        action: &'static str,
-    ) -> Result<(), LifecycleError> {
-        for (agent, outcome) in agents.into_iter().zip(outcomes) {
-            let agent = self.called(agent);
-            outcome.map_err(|error| match error.into() {
-                ToolError::Docker(source) => LifecycleError::Agent {
-                    action,
-                    cluster: self.record.spec.name.clone(),
-                    agent,
-                    source,
-                },
-                ToolError::DataGone => LifecycleError::DataGone {
-                    cluster: self.record.spec.name.clone(),
-                },
-                ToolError::Companion(error) => self.broken(&error),
-                ToolError::Folder(error) => error.into(),
-                ToolError::Late(error) => LifecycleError::Broken {
-                    name: self.record.spec.name.clone(),
-                    missing: format!("cannot {action} {agent}: {error}"),
-                },
-                source => LifecycleError::Ports { agent, source },
-            })?;
+    fn cannot(&self, action: &'static str, agent: &AgentName, error: ToolError) -> LifecycleError {
+        let (cluster, agent) = (self.record.spec.name.clone(), self.called(agent));
+        match error {
+            ToolError::Docker(source) => LifecycleError::Agent {
+                action,
+                cluster,
+                agent,
+                source,
+            },
+            ToolError::DataGone => LifecycleError::DataGone { cluster },
+            ToolError::Companion(error) => self.broken(&error),
+            ToolError::Folder(error) => error.into(),
+            ToolError::Late(error) => LifecycleError::Broken {
+                name: cluster,
+                missing: format!("cannot {action} {agent}: {error}"),
+            },
+            source => LifecycleError::Ports { agent, source },
         }
-        Ok(())
     }
 
     /// Waits until the cluster is ready, as after `rehearse up`.

@@ -116,23 +116,11 @@ pub(super) fn container(
         .as_ref()
         .filter(|_| record.no_containers.is_none())?;
     let network = common.network();
-    let words = [
-        BUILT_IN,
-        "docker",
-        "proxy",
-        "-run",
-        &common.run,
-        "-network",
-        &network,
-        "-image",
-        &tools.image,
-    ];
-    let mut command: Vec<String> = words.map(str::to_owned).into();
+    let mut arguments = vec!["docker", "proxy", "-run", &common.run];
+    arguments.extend(["-network", &network, "-image", &tools.image]);
     if record.spec.pull == Pull::Never {
-        command.push("-no-pull".to_owned());
+        arguments.push("-no-pull");
     }
-    let mut tags = common.labels.clone();
-    tags.insert(labels::ROLE.to_owned(), labels::PROXY.to_owned());
     let mut volumes = Vec::new();
     for agent in &record.agents {
         if runs_tasks(record, agent) {
@@ -145,11 +133,9 @@ pub(super) fn container(
         // The socket belongs to root, like the folders of new volumes. Apart from that, the container
         // has no privileges of root.
         user: "0".to_owned(),
-        labels: tags,
         volumes,
-        init: true,
         engine_socket: socket,
-        ..ContainerPlan::alone(name, tools.image.clone(), tools.arch.platform(), command)
+        ..tools.helper(name, labels::PROXY, &common.labels, &arguments)
     })
 }
 

@@ -88,16 +88,8 @@ impl DockerCluster {
         network: &str,
         port: u16,
     ) -> ContainerPlan {
-        let mut tags = common.labels.clone();
-        tags.insert(labels::ROLE.to_owned(), labels::RELAY.to_owned());
-        let command = vec![
-            BUILT_IN.to_owned(),
-            "relay".to_owned(),
-            self.record.subnet.to_string(),
-        ];
+        let arguments = ["relay", &self.record.subnet.to_string()];
         ContainerPlan {
-            user: AGENT_USER.to_string(),
-            labels: tags,
             network: Attachment::Network {
                 id: network.to_owned(),
                 address: self.record.subnet.relay(),
@@ -107,13 +99,7 @@ impl DockerCluster {
                 container: PORT,
                 host: port,
             }],
-            init: true,
-            ..ContainerPlan::alone(
-                self.relay_name(),
-                tools.image.clone(),
-                tools.arch.platform(),
-                command,
-            )
+            ..tools.helper(self.relay_name(), labels::RELAY, &common.labels, &arguments)
         }
     }
 

@@ -42,29 +42,19 @@ pub(super) fn container(
     tools: &ToolImage,
     network: &str,
 ) -> ContainerPlan {
-    let mut tags = common.labels.clone();
-    tags.insert(labels::ROLE.to_owned(), labels::RESPONDER.to_owned());
-    let command = [BUILT_IN, "cloud", "serve", FOLDER].map(str::to_owned);
+    let arguments = ["cloud", "serve", FOLDER];
     ContainerPlan {
-        user: AGENT_USER.to_string(),
         hostname: "aws".to_owned(),
-        labels: tags,
         network: Attachment::Network {
             id: network.to_owned(),
             address: record.subnet.responder(),
             link_local: Some(METADATA),
         },
-        init: true,
         // It listens on ports 80 and 443 without being root.
         sysctls: [("net.ipv4.ip_unprivileged_port_start", "0")]
             .map(|(key, value)| (key.to_owned(), value.to_owned()))
             .into(),
-        ..ContainerPlan::alone(
-            name(record),
-            tools.image.clone(),
-            tools.arch.platform(),
-            command.to_vec(),
-        )
+        ..tools.helper(name(record), labels::RESPONDER, &common.labels, &arguments)
     }
 }
 

@@ -11,7 +11,7 @@ use super::{DockerError, DockerErrorKind};
 use crate::environment::Environment;
 
 /// The oldest supported API: earlier engines ignore the platform of a container (Docker Engine 20.10).
-const API_MIN: (u32, u32) = (1, 41);
+const API_MIN: (usize, usize) = (1, 41);
 /// How long an engine may take to answer its first request.
 const FIRST_ANSWER_MAX: Duration = Duration::from_secs(10);
 /// How long any other request may take, in seconds. Requests that change containers take seconds on a
@@ -92,18 +92,14 @@ impl ConnectError {
     #[must_use]
     pub fn hint(&self) -> Option<String> {
         let hint = match self {
-            Self::Unreachable {
-                origin: Origin::Variable,
-                ..
-            } => "unset DOCKER_HOST    # or set it to the engine's address",
-            Self::Unreachable {
-                origin: Origin::Context,
-                ..
-            } => "docker context use default    # or start that context's engine",
-            Self::Unreachable { .. } if cfg!(target_os = "linux") => {
-                "sudo systemctl start docker    # or set DOCKER_HOST"
-            }
-            Self::Unreachable { .. } => "start Docker Desktop, or set DOCKER_HOST",
+            Self::Unreachable { origin, .. } => match origin {
+                Origin::Variable => "unset DOCKER_HOST    # or set it to the engine's address",
+                Origin::Context => "docker context use default    # or start that context's engine",
+                Origin::Usual if cfg!(target_os = "linux") => {
+                    "sudo systemctl start docker    # or set DOCKER_HOST"
+                }
+                Origin::Usual => "start Docker Desktop, or set DOCKER_HOST",
+            },
             Self::Permission { .. } => {
                 "sudo usermod -aG docker $USER    # then log in again, or: newgrp docker"
             }
@@ -160,10 +156,7 @@ pub async fn connect(environment: &Environment) -> Result<Docker, ConnectError> 
         })?
         .map_err(failed)?;
     let agreed = client.client_version();
-    let found = (
-        u32::try_from(agreed.major_version).unwrap_or(0),
-        u32::try_from(agreed.minor_version).unwrap_or(0),
-    );
+    let found = (agreed.major_version, agreed.minor_version);
     if found < API_MIN {
         return Err(ConnectError::TooOld {
             address,
@@ -229,19 +222,14 @@ fn address(environment: &Environment) -> Result<Address, ConnectError> {
         return Ok(address);
     }
     let home = environment.home.as_deref();
+    let runtime_dir = environment.runtime_dir.as_deref();
     let candidates = [
         Some(PathBuf::from("/var/run/docker.sock")),
         // Rootless engines, then Docker Desktop's.
-        environment
-            .runtime_dir
-            .as_ref()
-            .map(|dir| dir.join("docker.sock")),
+        runtime_dir.map(|dir| dir.join("docker.sock")),
         home.map(|home| home.join(".docker/run/docker.sock")),
         home.map(|home| home.join(".docker/desktop/docker.sock")),
-        environment
-            .runtime_dir
-            .as_ref()
-            .map(|dir| dir.join("podman/podman.sock")),
+        runtime_dir.map(|dir| dir.join("podman/podman.sock")),
         Some(PathBuf::from("/run/podman/podman.sock")),
     ];
     let found = candidates.into_iter().flatten().find(|path| path.exists());

@@ -19,7 +19,7 @@ use crate::docker::{
 };
 use crate::emulation::{self, EngineHost, ProbeError};
 use crate::engine::release::{self, ReleaseSource};
-use crate::engine::{EngineKind, EngineRequest, provide};
+use crate::engine::{EngineRequest, provide};
 use crate::environment::Environment;
 use crate::progress::Progress;
 use crate::spec::Arch;
@@ -119,10 +119,7 @@ async fn look_at_containers(
         reason: format!("no program for containers of architecture `{arch}`"),
         hint: None,
     })?;
-    let request = EngineRequest {
-        kind: EngineKind::Simulator,
-        ..EngineRequest::default()
-    };
+    let request = EngineRequest::simulator();
     let program = provide(&request, arch, environment, docker, &Progress::silent())
         .await
         .map_err(|error| NoEngine {

@@ -79,6 +79,23 @@ impl Finding {
         Self::new(subject, Level::Ok, found)
     }
 
+    fn note(subject: &str, found: impl Into<String>) -> Self {
+        Self::new(subject, Level::Note, found)
+    }
+
+    fn warn(subject: &str, found: impl Into<String>) -> Self {
+        Self::new(subject, Level::Warn, found)
+    }
+
+    fn fail(subject: &str, found: impl Into<String>) -> Self {
+        Self::new(subject, Level::Fail, found)
+    }
+
+    fn hint_of(mut self, missing: &NoEngine) -> Self {
+        self.mend.clone_from(&missing.hint);
+        self
+    }
+
     fn cost(mut self, cost: impl Into<String>) -> Self {
         self.cost = Some(cost.into());
         self

@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use futures::future::BoxFuture;
 
-use super::{Finding, Level};
-use crate::backend::{DockerCluster, Options, UpError, bring_up};
+use super::Finding;
+use crate::backend::{ClusterRequest, DockerCluster, UpError};
 use crate::causes::with_causes;
 use crate::docker::DockerEngine;
-use crate::engine::{BUILT_IN, EngineKind, EngineRequest};
+use crate::engine::{BUILT_IN, EngineRequest};
 use crate::environment::Environment;
 use crate::progress::Progress;
 use crate::spec::{Arch, ClusterSpec, HTTP_PORT};
@@ -32,49 +32,28 @@ pub async fn test_network(
         arch.unwrap_or(Arch::Amd64),
     );
     (spec.servers, spec.clients) = (1, 1);
-    let request = EngineRequest {
-        kind: EngineKind::Simulator,
-        ..EngineRequest::default()
-    };
-    let options = Options {
-        ephemeral: true,
-        ..Options::default()
-    };
+    let mut request = ClusterRequest::new(spec, EngineRequest::simulator());
+    request.options.ephemeral = true;
     let silent = Progress::silent();
-    let cluster = match bring_up(
-        &spec,
-        &request,
-        &options,
-        environment,
-        docker,
-        &silent,
-        interrupt,
-    )
-    .await
-    {
+    let cluster = match request.start(environment, docker, &silent, interrupt).await {
         Ok(cluster) => cluster,
         Err(UpError::Interrupted { .. }) => return None,
         Err(error) => {
             let found = format!("not tried: {}", with_causes(&error));
             return Some(vec![
-                Finding::new("faults", Level::Warn, found)
-                    .cost("it is unknown whether network faults work"),
+                Finding::warn("faults", found).cost("it is unknown whether network faults work"),
             ]);
         }
     };
     let faults = match test_faults(&cluster).await {
         Ok(()) => Finding::ok("faults", "packets are refused in both directions"),
-        Err(error) => Finding::new("faults", Level::Warn, with_causes(error.as_ref()))
+        Err(error) => Finding::warn("faults", with_causes(error.as_ref()))
             .cost("scenarios with network faults are skipped or inconclusive"),
     };
     let tasks = match test_way_to_tasks(&cluster).await {
         Ok(way) => Finding::ok("tasks", way),
-        Err(error) => Finding::new(
-            "tasks",
-            Level::Warn,
-            format!("containers cannot be reached: {error}"),
-        )
-        .cost("scenarios that send requests to tasks do not pass"),
+        Err(error) => Finding::warn("tasks", format!("containers cannot be reached: {error}"))
+            .cost("scenarios that send requests to tasks do not pass"),
     };
     // The next sweep removes what is left.
     drop(cluster.tear_down(&silent).await);

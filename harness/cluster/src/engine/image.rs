@@ -73,25 +73,22 @@ pub(super) async fn get_image(
     reference: &str,
 ) -> Result<ImageFacts, EngineError> {
     let arch = context.arch.to_string();
-    let other = match context.docker.image(reference).await? {
-        None => {
-            let pulled = pull(context, reference).await?;
-            if pulled.arch == arch {
-                return Ok(pulled);
-            }
-            pulled
-        }
-        Some(image) if image.arch == arch => return Ok(image),
+    let image = match context.docker.image(reference).await? {
+        None => pull(context, reference).await?,
+        Some(image) if image.arch == arch => image,
         // The name may refer to one image for each architecture. Docker's classic image store keeps
         // only the one that was pulled last.
         Some(image) => match pull(context, reference).await {
-            Ok(pulled) if pulled.arch == arch => return Ok(pulled),
+            Ok(pulled) if pulled.arch == arch => pulled,
             Ok(_) | Err(_) => image,
         },
     };
+    if image.arch == arch {
+        return Ok(image);
+    }
     Err(EngineError::ImageArch {
         reference: reference.to_owned(),
-        found: other.arch,
+        found: image.arch,
         expected: context.arch,
     })
 }

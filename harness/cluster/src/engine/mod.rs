@@ -160,6 +160,13 @@ pub struct EngineRequest {
 }
 
 impl EngineRequest {
+    pub(crate) fn simulator() -> Self {
+        Self {
+            kind: EngineKind::Simulator,
+            ..Self::default()
+        }
+    }
+
     /// Returns the requested option that only the simulator supports, if any.
     pub(crate) fn simulator_only(&self) -> Option<String> {
         if let Some(defect) = &self.plant {
@@ -231,15 +238,9 @@ pub(crate) struct EngineContext<'a> {
 }
 
 impl EngineContext<'_> {
-    fn report_download(
-        &self,
-        release::Progress {
-            stage,
-            received,
-            total,
-        }: release::Progress,
-    ) {
-        if stage == release::Stage::Downloading {
+    fn report_download(&self, download: release::Progress) {
+        let (received, total) = (download.received, download.total);
+        if download.stage == release::Stage::Downloading {
             self.progress.report(Event::Download { received, total });
         }
     }
@@ -278,20 +279,13 @@ impl<'a> Supply<'a> {
     }
 
     fn context(&self, arch: Arch) -> EngineContext<'a> {
-        let Self {
-            environment,
-            docker,
-            progress,
-            pull,
-            timeout,
-        } = *self;
         EngineContext {
             arch,
-            environment,
-            docker,
-            progress,
-            pull,
-            timeout,
+            environment: self.environment,
+            docker: self.docker,
+            progress: self.progress,
+            pull: self.pull,
+            timeout: self.timeout,
         }
     }
 
@@ -347,20 +341,23 @@ async fn provide_in(
     context: EngineContext<'_>,
     request: &EngineRequest,
 ) -> Result<Program, EngineError> {
-    let EngineContext {
-        arch,
-        docker,
-        progress,
-        ..
-    } = context;
-    if docker.processes().is_some()
+    let (arch, progress) = (context.arch, context.progress);
+    if context.docker.processes().is_some()
         && let Some(what) = needs_containers(request, arch)
     {
         return Err(EngineError::NeedsContainers { what });
     }
-    let program = match request.simulator_only() {
-        Some(option) => provide_modified(&context, request, option).await,
-        None => provide_standard(&context, request).await,
+    // An option that real Nomad does not have selects the simulator, unless Nomad was requested.
+    let program = match (request.kind, request.simulator_only()) {
+        (EngineKind::Simulator, _) => simulator::provide(&context, request, "requested").await,
+        (EngineKind::Auto, Some(option)) if !request.names_nomad() => {
+            simulator::provide(&context, request, &format!("`{option}` was requested")).await
+        }
+        (_, Some(option)) => Err(EngineError::SimulatorOnly { option }),
+        (EngineKind::Binary, None) => binary::provide(&context, request, "requested").await,
+        (EngineKind::Release, None) => from_release(&context, request, "requested").await,
+        (EngineKind::Image, None) => image::provide(&context, request).await,
+        (EngineKind::Auto, None) => choose(&context, request).await,
     }?;
     // The warnings for a release are reported before it is downloaded.
     let version = match program.info.kind.as_str() {
@@ -417,37 +414,6 @@ pub async fn provide_each(
     Supply::new(environment, docker, progress)
         .provide_each(request, archs)
         .await
-}
-
-/// Provides a program with an option that real Nomad does not have: the simulator, unless Nomad was
-/// requested.
-async fn provide_modified(
-    context: &EngineContext<'_>,
-    request: &EngineRequest,
-    option: String,
-) -> Result<Program, EngineError> {
-    match request.kind {
-        EngineKind::Simulator => simulator::provide(context, request, "requested").await,
-        EngineKind::Auto if !request.names_nomad() => {
-            let reason = format!("`{option}` was requested");
-            simulator::provide(context, request, &reason).await
-        }
-        _ => Err(EngineError::SimulatorOnly { option }),
-    }
-}
-
-/// Provides a program without such options.
-async fn provide_standard(
-    context: &EngineContext<'_>,
-    request: &EngineRequest,
-) -> Result<Program, EngineError> {
-    match request.kind {
-        EngineKind::Simulator => simulator::provide(context, request, "requested").await,
-        EngineKind::Binary => binary::provide(context, request, "requested").await,
-        EngineKind::Release => from_release(context, request, "requested").await,
-        EngineKind::Image => image::provide(context, request).await,
-        EngineKind::Auto => choose(context, request).await,
-    }
 }
 
 /// Chooses the first engine that is available. A program that the user named is never ignored: if it

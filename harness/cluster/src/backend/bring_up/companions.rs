@@ -50,26 +50,16 @@ impl Attempt<'_> {
         }
         let supply = self.supply(self.progress);
         let arch = facts.arch.parse().unwrap_or(self.spec.arch);
-        let consul = match consul {
-            Some(source) => Some(
-                supply
-                    .companion(Product::Consul, source, self.request, arch)
-                    .await?,
-            ),
-            None => None,
-        };
-        let vault = match vault {
-            Some(source) => Some(
-                supply
-                    .companion(Product::Vault, source, self.request, arch)
-                    .await?,
-            ),
-            None => None,
-        };
-        Ok(Some(Stored::new(
-            consul,
-            vault,
-            self.options.timeout.unwrap_or(super::wait::TIMEOUT),
-        )?))
+        let (mut of_consul, mut of_vault) = (None, None);
+        if let Some(source) = consul {
+            let installed = supply.companion(Product::Consul, source, self.request, arch);
+            of_consul = Some(installed.await?);
+        }
+        if let Some(source) = vault {
+            let installed = supply.companion(Product::Vault, source, self.request, arch);
+            of_vault = Some(installed.await?);
+        }
+        let within = self.options.timeout.unwrap_or(super::wait::TIMEOUT);
+        Ok(Some(Stored::new(of_consul, of_vault, within)?))
     }
 }

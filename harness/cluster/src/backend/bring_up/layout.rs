@@ -4,7 +4,6 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 
-use rand::RngCore as _;
 use semver::Version;
 use time::OffsetDateTime;
 
@@ -20,7 +19,7 @@ use crate::docker::{
 };
 use crate::engine::{License, Next, Program};
 use crate::owner::{Owner, now_secs};
-use crate::spec::{AgentName, AgentPlan, Arch, CloudJoin, ClusterSpec, Role, Subnet};
+use crate::spec::{Adopted, AgentName, AgentPlan, Arch, CloudJoin, ClusterSpec, Role, Subnet};
 use crate::tls::Authority;
 
 /// A planned cluster, with its names, addresses and keys.
@@ -46,20 +45,21 @@ pub(super) struct Extras {
 /// Adds the settings that must differ from a configuration for AWS. They depend on the version and the addresses.
 fn declared(spec: &ClusterSpec, version: &Version, plan: &[AgentPlan]) -> ClusterSpec {
     let mut declared = spec.clone();
-    let mut adoption = declared.adoption.as_mut();
-    if let Some(adoption) = &mut adoption {
+    if let Some(adoption) = &mut declared.adoption {
         adoption.runs(version);
     }
-    for adopted in adoption
-        .into_iter()
-        .flat_map(|adoption| &mut adoption.agents)
-    {
+    for adopted in adopted_agents(&mut declared) {
         if let Some(agent) = plan.iter().find(|agent| agent.name == adopted.name) {
             let changes = agent_config::substitutions(adopted, spec, plan, agent, version);
             adopted.substitutions = changes;
         }
     }
     declared
+}
+
+fn adopted_agents(spec: &mut ClusterSpec) -> impl Iterator<Item = &mut Adopted> {
+    let adoption = spec.adoption.iter_mut();
+    adoption.flat_map(|adoption| &mut adoption.agents)
 }
 
 /// Returns one of the programs, because all have the same kind and version.
@@ -79,8 +79,7 @@ impl Attempt<'_> {
         let offers = self.free_networks(facts).await?;
         let authority = Authority::new(&self.spec.region, OffsetDateTime::now_utc())?;
         let cli = authority.cli_leaf()?;
-        let mut key = [0; 32];
-        rand::rng().fill_bytes(&mut key);
+        let key: [u8; 32] = rand::random();
         let gossip_key = base64::Engine::encode(&base64::engine::general_purpose::STANDARD, key);
         let mut refusal = None;
         for subnet in offers {
@@ -175,13 +174,9 @@ impl Attempt<'_> {
         }
         self.folder.write_access(&prepared.access)?;
         planned.own = prepared.agents;
-        let adopted = planned
-            .record
-            .spec
-            .adoption
-            .iter_mut()
-            .flat_map(|adoption| &mut adoption.agents);
-        adopted.for_each(|agent| agent.substitutions.clear());
+        for adopted in adopted_agents(&mut planned.record.spec) {
+            adopted.substitutions.clear();
+        }
         Ok(())
     }
 
@@ -218,11 +213,7 @@ impl Attempt<'_> {
             adoption.cloud = extras.cloud;
         }
         let mut spec = declared(&requested, &main.version, &plan);
-        for adopted in spec
-            .adoption
-            .iter_mut()
-            .flat_map(|adoption| &mut adoption.agents)
-        {
+        for adopted in adopted_agents(&mut spec) {
             adopted.substitutions.retain(|substitution| {
                 self.companions.vault.is_none() || substitution.key != "vault.enabled"
             });

@@ -23,7 +23,7 @@ use tokio::sync::{Notify, OnceCell};
 
 use super::as_written::{self, Machines};
 use super::companions::CompanionRequest;
-use super::folder::{Folder, Lock, StateRoot};
+use super::folder::{Folder, StateRoot};
 use super::plan::Common;
 use super::snapshot::{Snapshot, SnapshotError};
 use super::{ClusterRequest, DockerCluster};
@@ -83,19 +83,14 @@ impl ClusterRequest {
         progress: &Progress,
         interrupt: BoxFuture<'_, ()>,
     ) -> Result<DockerCluster, UpError> {
-        let (spec, request, options) = (&self.whole_spec(), &self.engine, &self.options);
+        let (spec, request, options) = (&self.spec, &self.engine, &self.options);
         let interrupt = interrupt.shared();
         let release = OnceLock::new();
-        let start = Start {
-            spec,
-            cluster: self,
-            options,
-            environment,
-            docker,
-            progress,
-            release: &release,
+        let attempt = |request| {
+            let interrupt = interrupt.clone().boxed();
+            Box::pin(self.attempt(request, environment, &docker, progress, &release, interrupt))
         };
-        let error = match Box::pin(start.attempt(request, interrupt.clone().boxed())).await {
+        let error = match attempt(request.clone()).await {
             Err(error @ (UpError::Died { .. } | UpError::NotReady { .. })) => error,
             outcome => return outcome,
         };
@@ -115,40 +110,23 @@ impl ClusterRequest {
                     version: Some(tested.clone()),
                     ..request.clone()
                 };
-                Box::pin(start.attempt(&request, interrupt.boxed())).await
+                attempt(request).await
             }
             _ => Err(error),
         }
     }
-}
 
-/// What all attempts to start a cluster share.
-struct Start<'a> {
-    spec: &'a ClusterSpec,
-    cluster: &'a ClusterRequest,
-    options: &'a Options,
-    environment: &'a Environment,
-    docker: Arc<dyn DockerEngine>,
-    progress: &'a Progress,
-    /// Gets the version of the first attempt, if that uses one of HashiCorp's releases.
-    release: &'a OnceLock<Version>,
-}
-
-impl Start<'_> {
+    /// `release` gets the version of the first attempt, if that uses one of HashiCorp's releases.
     async fn attempt(
         &self,
-        request: &EngineRequest,
+        request: EngineRequest,
+        environment: &Environment,
+        docker: &Arc<dyn DockerEngine>,
+        progress: &Progress,
+        release: &OnceLock<Version>,
         interrupt: BoxFuture<'_, ()>,
     ) -> Result<DockerCluster, UpError> {
-        let Self {
-            spec,
-            cluster,
-            options,
-            environment,
-            ref docker,
-            progress,
-            release,
-        } = *self;
+        let (spec, options) = (&self.whole_spec(), &self.options);
         spec.validate()?;
         let adapted;
         let mut spec = spec;
@@ -159,20 +137,21 @@ impl Start<'_> {
             progress.report(Event::Note(process::TASKS.to_owned()));
         }
         let root = StateRoot::new(&environment.state_root);
-        let lock = root.lock(&spec.name)?;
+        // It is held, so that no other `up` of the name runs.
+        let _lock = root.lock(&spec.name)?;
         let folder = root.cluster(&spec.name);
         let mut common = Common::new(spec, folder.path(), options.ephemeral);
         common
             .labels
-            .insert(labels::OWNER.to_owned(), cluster.owner.to_string());
+            .insert(labels::OWNER.to_owned(), self.owner.to_string());
         let attempt = Attempt {
             spec,
-            machines: cluster.machines.as_deref(),
-            companions: &cluster.companions,
-            snapshot: cluster.snapshot.as_deref(),
-            subnet: cluster.subnet,
+            machines: self.machines.as_deref(),
+            companions: &self.companions,
+            snapshot: self.snapshot.as_deref(),
+            subnet: self.subnet,
             consul_tokens: OnceCell::new(),
-            request,
+            request: &request,
             options,
             environment,
             docker: docker.clone(),
@@ -183,7 +162,6 @@ impl Start<'_> {
             all_run: Notify::new(),
             token: Mutex::new(None),
             release,
-            lock: &lock,
         };
         // Without optimisation, each caller would copy this large future, and a test has only 2 MiB of stack.
         let work = AssertUnwindSafe(Box::pin(attempt.run())).catch_unwind();
@@ -232,8 +210,6 @@ struct Attempt<'a> {
     /// The management token, as soon as it is known.
     token: Mutex<Option<Token>>,
     release: &'a OnceLock<Version>,
-    #[expect(dead_code, reason = "held, so that no other `up` of the name runs")]
-    lock: &'a Lock,
 }
 
 impl Attempt<'_> {

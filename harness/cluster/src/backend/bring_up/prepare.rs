@@ -11,7 +11,7 @@ use crate::backend::plan;
 use crate::backend::sweep::{self, InTheWay};
 use crate::docker::{EngineFacts, labels};
 use crate::emulation::{self, EngineHost, Rates};
-use crate::engine::{self, EngineError, EngineKind, EngineRequest, Program, Supply};
+use crate::engine::{self, EngineError, EngineRequest, Program, Supply};
 use crate::progress::{Event, Progress};
 use crate::slowness::Slowness;
 use crate::spec::{Arch, CloudJoin, Role};
@@ -126,10 +126,7 @@ impl Attempt<'_> {
         if let Some(program) = programs.get(&native) {
             return Ok(tool_image(native, program).or(foreign));
         }
-        let simulator = EngineRequest {
-            kind: EngineKind::Simulator,
-            ..EngineRequest::default()
-        };
+        let simulator = EngineRequest::simulator();
         let silent = Progress::silent();
         let own = self.supply(&silent).provide(&simulator, native).await;
         match own {

@@ -8,7 +8,7 @@ use super::{Attempt, UpError};
 use crate::agent_config::Secrets;
 use crate::backend::folder::{AgentRecord, Phase, Record};
 use crate::backend::{DockerCluster, OpenOrFolder, order, plan, proxy, responder};
-use crate::docker::{DockerError, DockerErrorKind};
+use crate::docker::{ContainerPlan, DockerErrorKind};
 use crate::engine::License;
 use crate::nomad::Token;
 use crate::progress::Event;
@@ -139,8 +139,7 @@ impl Attempt<'_> {
         };
         let files = responder::files(record, cloud, &planned.authority)?;
         let container = responder::container(self.common, record, tools, network);
-        let made = self.docker.create_container(&container).await;
-        let id = made.map_err(|error| self.name_taken(error))?;
+        let id = self.create(&container).await?;
         self.docker.upload(&id, files).await?;
         cluster.start_responder().await.map_err(UpError::Responder)
     }
@@ -156,8 +155,7 @@ impl Attempt<'_> {
         let keeper = plan::keeper(self.common, tools, record, &|agent| {
             plan::tags(self.common, &planned.programs[&agent.plan.arch], agent)
         });
-        let made = self.docker.create_container(&keeper).await;
-        let id = made.map_err(|error| self.name_taken(error))?;
+        let id = self.create(&keeper).await?;
         Ok(self.docker.start_container(&id).await?)
     }
 
@@ -198,8 +196,7 @@ impl Attempt<'_> {
                 plan::seal(&mut container, program, &agent, &planned.record, own);
             }
             cluster.share_with_consul(&agent.plan.name, &mut container)?;
-            let made = self.docker.create_container(&container).await;
-            let id = made.map_err(|error| self.name_taken(error))?;
+            let id = self.create(&container).await?;
             self.docker.upload(&id, files.clone()).await?;
             cluster.connect_to_companions(&id).await?;
             match self.docker.start_container(&id).await {
@@ -232,14 +229,13 @@ impl Attempt<'_> {
     }
 
     /// If the name of a container is taken, another user has a cluster of this name.
-    fn name_taken(&self, error: DockerError) -> UpError {
-        if error.trouble == DockerErrorKind::Conflict {
-            UpError::NameTaken {
+    async fn create(&self, plan: &ContainerPlan) -> Result<String, UpError> {
+        match self.docker.create_container(plan).await {
+            Err(error) if error.trouble == DockerErrorKind::Conflict => Err(UpError::NameTaken {
                 name: self.spec.name.clone(),
                 state: error.source.to_string(),
-            }
-        } else {
-            error.into()
+            }),
+            created => Ok(created?),
         }
     }
 

@@ -53,15 +53,12 @@ impl DockerCluster {
             self.set_up(Product::Consul, &[("catalog/register", entry)])
                 .await?;
         }
-        for (consul, (key, value)) in self
-            .first(Product::Consul)
-            .into_iter()
-            .cycle()
-            .zip(&request.keys)
-        {
-            self.stored
-                .until_done("Consul has your keys", || consul.set_key(key, value))
-                .await?;
+        if let Some(consul) = self.first(Product::Consul) {
+            for (key, value) in &request.keys {
+                self.stored
+                    .until_done("Consul has your keys", || consul.set_key(key, value))
+                    .await?;
+            }
         }
         self.wait_for_companions().await?;
         self.try_login(Product::Consul).await?;

@@ -26,7 +26,7 @@ use crate::engine::AGENT_USER;
 use crate::engine::companion::{Installed, Source, path_of};
 use crate::nomad::{Api, ApiConfig, ApiError, SharedAddress, Token};
 use crate::poll::{Look, eventually};
-use crate::spec::AgentName;
+use crate::spec::{AgentName, AgentPlan};
 use crate::tls::{Authority, Pair, TlsError};
 
 /// The host part of Vault's address.
@@ -97,54 +97,51 @@ impl Stored {
 
     /// Returns Vault first, then Consul's servers.
     pub fn members(&self, record: &Record) -> Result<Vec<Member>, ApiError> {
-        let vault = self
-            .vault
-            .iter()
-            .map(|program| (Product::Vault, program, None, &self.vault_token));
-        let consul = record.agents.iter().filter_map(|agent| {
-            Some((
-                Product::Consul,
-                self.consul.as_ref()?,
-                Some(&agent.plan),
-                &self.consul_token,
-            ))
-        });
-        let members = vault
-            .chain(consul)
-            .map(|(product, program, machine, token)| {
-                let name = product.on(machine.map(|machine| &machine.name));
-                let place = SharedAddress::new(
-                    (
-                        Ipv4Addr::LOCALHOST,
-                        self.ports.get(&name).copied().unwrap_or(0),
-                    )
-                        .into(),
-                );
-                let config = ApiConfig {
-                    addr: "https://localhost".to_owned(),
-                    ca_pem: self.authority.clone(),
-                    cert_pem: String::new(),
-                    key_pem: String::new(),
-                    token: None,
-                };
-                let address =
-                    machine.map_or(record.subnet.host(VAULT_HOST), |machine| machine.address);
-                let (api, token) = (Api::at(config, place.clone())?, Token::new(token.clone()));
-                Ok(Member {
-                    companion: Companion::new(
-                        product,
-                        program.version.clone(),
-                        address,
-                        machine,
-                        api,
-                        token,
-                    ),
-                    container: format!("rehearse-{}.{name}", record.spec.name),
-                    program: program.clone(),
-                    place,
-                })
-            });
-        members.collect()
+        let mut members = Vec::new();
+        if let Some(program) = &self.vault {
+            members.push(self.member(record, program, None)?);
+        }
+        if let Some(program) = &self.consul {
+            for agent in &record.agents {
+                members.push(self.member(record, program, Some(&agent.plan))?);
+            }
+        }
+        Ok(members)
+    }
+
+    /// Returns the Consul agent on a machine, or Vault, which has its own.
+    fn member(
+        &self,
+        record: &Record,
+        program: &Installed,
+        machine: Option<&AgentPlan>,
+    ) -> Result<Member, ApiError> {
+        let (product, token, address) = match machine {
+            Some(machine) => (Product::Consul, &self.consul_token, machine.address),
+            None => (
+                Product::Vault,
+                &self.vault_token,
+                record.subnet.host(VAULT_HOST),
+            ),
+        };
+        let name = product.on(machine.map(|machine| &machine.name));
+        let port = self.ports.get(&name).copied().unwrap_or(0);
+        let place = SharedAddress::new((Ipv4Addr::LOCALHOST, port).into());
+        let config = ApiConfig {
+            addr: "https://localhost".to_owned(),
+            ca_pem: self.authority.clone(),
+            cert_pem: String::new(),
+            key_pem: String::new(),
+            token: None,
+        };
+        let (api, token) = (Api::at(config, place.clone())?, Token::new(token.clone()));
+        let version = program.version.clone();
+        Ok(Member {
+            companion: Companion::new(product, version, address, machine, api, token),
+            container: format!("rehearse-{}.{name}", record.spec.name),
+            program: program.clone(),
+            place,
+        })
     }
 
     /// Returns an archive with a configuration, a certificate for these names, and a folder for the data.

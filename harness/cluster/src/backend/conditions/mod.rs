@@ -171,13 +171,10 @@ async fn again_in(
     let agents = Agents::of(cluster, region);
     let known = access_control(&tracker, agents.with_token(token));
     // The servers still have the old state of the nodes, so each client must register again first.
-    let clients: Vec<(&AgentInfo, Api)> = agents
-        .clients
-        .iter()
-        .map(|agent| (*agent, cluster.api(&agent.name)))
-        .collect();
     let after_registration = async {
-        try_join_all(clients.iter().map(|client| registered(&tracker, client))).await?;
+        let clients = agents.clients.iter();
+        try_join_all(clients.map(|agent| registered(&tracker, agent, cluster.api(&agent.name))))
+            .await?;
         wait_with_token(&tracker, &agents, token).await
     };
     let outcome =
@@ -211,13 +208,16 @@ async fn wait_with_token(
     token: &Token,
 ) -> Result<(), PollError> {
     let servers = agents.with_token(token);
+    let index = AtomicU64::new(0);
     let mut all: Vec<BoxFuture<'_, Result<(), PollError>>> = vec![
-        Box::pin(voters(tracker, &servers)),
-        Box::pin(autopilot(tracker, &servers)),
-        Box::pin(nodes(tracker, &servers, agents)),
+        Box::pin(tracker.wait_for(Condition::Voters, || check_voters(&servers))),
+        Box::pin(tracker.wait_for(Condition::Autopilot, || check_autopilot(&servers))),
+        Box::pin(tracker.wait_for(Condition::Nodes, || check_nodes(&servers, agents, &index))),
     ];
     if tracker.lock().contains_key(&Condition::RootKey) {
-        all.push(Box::pin(root_key(tracker, &servers)));
+        let (agent, api) = &servers[0];
+        let root_key = tracker.wait_for(Condition::RootKey, || check_root_key(agent, api));
+        all.push(Box::pin(root_key));
     }
     try_join_all(all).await.map(drop)
 }
@@ -241,16 +241,11 @@ async fn check_leader(agents: &Agents<'_>) -> Result<(), Unmet> {
             }
             Ok(Some(seen)) => {
                 let other = leader.unwrap_or_default();
-                let seen = format!(
-                    "{} reports {seen} as the leader, but other servers report {other}",
-                    agent.called()
-                );
-                return Err(Unmet::not_yet(Some(agent), seen));
+                let what =
+                    format!("reports {seen} as the leader, but other servers report {other}");
+                return Err(Unmet::by(agent, &what));
             }
-            Ok(None) => {
-                let seen = format!("{} reports no leader", agent.called());
-                return Err(Unmet::not_yet(Some(agent), seen));
-            }
+            Ok(None) => return Err(Unmet::by(agent, "reports no leader")),
             Err(error) => return Err(Unmet::from_error(agent, &error)),
         }
     }
@@ -330,31 +325,16 @@ async fn check_access(agent: &AgentInfo, api: &Api) -> Result<(), Unmet> {
     match refused {
         Err(error) if error.status() == Some(403) => {}
         Err(error) => return Err(Unmet::from_error(agent, &error)),
-        Ok(_) => {
-            return Err(Unmet::not_yet(
-                Some(agent),
-                format!("{} lists nodes without a token", agent.called()),
-            ));
-        }
+        Ok(_) => return Err(Unmet::by(agent, "lists nodes without a token")),
     }
     match api.token_self().await {
         Ok(token) if token.token_type == "management" => Ok(()),
-        Ok(token) => Err(Unmet::not_yet(
-            Some(agent),
-            format!(
-                "{} reports the token's type as `{}`",
-                agent.called(),
-                token.token_type
-            ),
-        )),
+        Ok(token) => {
+            let what = format!("reports the token's type as `{}`", token.token_type);
+            Err(Unmet::by(agent, &what))
+        }
         Err(error) => Err(Unmet::from_error(agent, &error)),
     }
-}
-
-async fn voters(tracker: &Tracker<'_>, servers: &[(&AgentInfo, Api)]) -> Result<(), PollError> {
-    tracker
-        .wait_for(Condition::Voters, || check_voters(servers))
-        .await
 }
 
 async fn check_voters(servers: &[(&AgentInfo, Api)]) -> Result<(), Unmet> {
@@ -368,8 +348,7 @@ async fn check_voters(servers: &[(&AgentInfo, Api)]) -> Result<(), Unmet> {
             .iter()
             .any(|peer| peer.voter && peer.address == address);
         if !votes {
-            let seen = format!("{} does not vote", server.called());
-            return Err(Unmet::not_yet(Some(server), seen));
+            return Err(Unmet::by(server, "does not vote"));
         }
     }
     if raft.servers.len() != servers.len() {
@@ -381,12 +360,6 @@ async fn check_voters(servers: &[(&AgentInfo, Api)]) -> Result<(), Unmet> {
         return Err(Unmet::not_yet(None, seen));
     }
     Ok(())
-}
-
-async fn autopilot(tracker: &Tracker<'_>, servers: &[(&AgentInfo, Api)]) -> Result<(), PollError> {
-    tracker
-        .wait_for(Condition::Autopilot, || check_autopilot(servers))
-        .await
 }
 
 async fn check_autopilot(servers: &[(&AgentInfo, Api)]) -> Result<(), Unmet> {
@@ -424,15 +397,8 @@ async fn check_autopilot(servers: &[(&AgentInfo, Api)]) -> Result<(), Unmet> {
     Err(Unmet::not_yet(agent, seen))
 }
 
-/// Waits for the first root key. The leader creates it in the background after its election, and refuses to store
+/// Checks the first root key. The leader creates it in the background after its election, and refuses to store
 /// variables until then.
-async fn root_key(tracker: &Tracker<'_>, servers: &[(&AgentInfo, Api)]) -> Result<(), PollError> {
-    let (agent, api) = &servers[0];
-    tracker
-        .wait_for(Condition::RootKey, || check_root_key(agent, api))
-        .await
-}
-
 async fn check_root_key(agent: &AgentInfo, api: &Api) -> Result<(), Unmet> {
     let keys = api
         .get_value("operator/keyring/keys", &Query::default())
@@ -445,17 +411,6 @@ async fn check_root_key(agent: &AgentInfo, api: &Api) -> Result<(), Unmet> {
     } else {
         Err(Unmet::not_yet(None, "the leader has not created one yet"))
     }
-}
-
-async fn nodes(
-    tracker: &Tracker<'_>,
-    servers: &[(&AgentInfo, Api)],
-    agents: &Agents<'_>,
-) -> Result<(), PollError> {
-    let index = AtomicU64::new(0);
-    tracker
-        .wait_for(Condition::Nodes, || check_nodes(servers, agents, &index))
-        .await
 }
 
 /// Checks the nodes once their list has changed since `index`, and updates `index`.
@@ -481,18 +436,16 @@ async fn check_nodes(
             .find(|node| node.name == client.name.as_str());
         let is_enough = agents.are_as_written && node.is_some_and(|node| node.status == "ready");
         if !is_enough && let Some(seen) = unready_node(node) {
-            let seen = format!("{} {seen}", client.called());
-            return Err(Unmet::not_yet(Some(client), seen));
+            return Err(Unmet::by(client, &seen));
         }
     }
     Ok(())
 }
 
 /// Waits until a client's process has registered: then a server has granted it a time to live.
-async fn registered(tracker: &Tracker<'_>, client: &(&AgentInfo, Api)) -> Result<(), PollError> {
-    let (agent, api) = client;
+async fn registered(tracker: &Tracker<'_>, agent: &AgentInfo, api: Api) -> Result<(), PollError> {
     tracker
-        .wait_for_step(Condition::Nodes, || check_registered(agent, api))
+        .wait_for_step(Condition::Nodes, || check_registered(agent, &api))
         .await
 }
 
@@ -500,10 +453,7 @@ async fn check_registered(agent: &AgentInfo, api: &Api) -> Result<(), Unmet> {
     let itself = api.agent_self().await;
     let itself = itself.map_err(|error| Unmet::from_error(agent, &error))?;
     match itself.stat("client", "heartbeat_ttl") {
-        None | Some("" | "0s") => Err(Unmet::not_yet(
-            Some(agent),
-            format!("{} has not registered again", agent.called()),
-        )),
+        None | Some("" | "0s") => Err(Unmet::by(agent, "has not registered again")),
         Some(_) => Ok(()),
     }
 }

@@ -187,6 +187,11 @@ impl Unmet {
         }
     }
 
+    /// `what` continues a sentence that begins with the agent's name.
+    pub(super) fn by(agent: &AgentInfo, what: &str) -> Self {
+        Self::not_yet(Some(agent), format!("{} {what}", agent.called()))
+    }
+
     /// Converts an error of the API. While agents start, most errors are only temporary.
     pub(super) fn from_error(agent: &AgentInfo, error: &ApiError) -> Self {
         let reason = match error {

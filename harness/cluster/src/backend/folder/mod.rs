@@ -157,12 +157,7 @@ impl Folder {
         let Some(adoption) = record.spec.adoption.as_mut().filter(|_| path.exists()) else {
             return Ok(());
         };
-        let text = self.read_text(&path)?;
-        let mut all: BTreeMap<String, Vec<AdoptedSetting>> =
-            serde_json::from_str(&text).map_err(|error| FolderError::Unreadable {
-                path,
-                reason: error.to_string(),
-            })?;
+        let mut all: BTreeMap<String, Vec<AdoptedSetting>> = self.read_or_default(SETTINGS_FILE)?;
         for agent in &mut adoption.agents {
             agent.settings = all.remove(agent.name.as_str()).unwrap_or_default();
         }
@@ -182,15 +177,11 @@ impl Folder {
         if all.is_empty() {
             return Ok(());
         }
-        let text = serde_json::to_string(&all).expect("settings are plain data");
-        self.write_atomically(SETTINGS_FILE, &text)
+        self.write_json(SETTINGS_FILE, &all)
     }
 
     pub(super) fn write_access(&self, access: &Access) -> Result<(), FolderError> {
-        self.write_atomically(
-            ACCESS_FILE,
-            &serde_json::to_string(access).expect("it is plain data"),
-        )
+        self.write_json(ACCESS_FILE, access)
     }
 
     pub(super) fn read_access(&self) -> Result<Option<Access>, FolderError> {
@@ -201,10 +192,7 @@ impl Folder {
         &self,
         programs: &BTreeMap<Arch, Program>,
     ) -> Result<(), FolderError> {
-        self.write_atomically(
-            PROGRAMS_FILE,
-            &serde_json::to_string(programs).expect("it is plain data"),
-        )
+        self.write_json(PROGRAMS_FILE, programs)
     }
 
     /// Clusters of earlier versions have none. Their clients do not run in a `unit`.
@@ -239,10 +227,7 @@ impl Folder {
 
     pub(super) fn write_companions(&self, stored: &Stored) -> Result<(), FolderError> {
         private_file(&self.companions_authority(), &stored.authority)?;
-        self.write_atomically(
-            COMPANIONS_FILE,
-            &serde_json::to_string(stored).expect("it is plain data"),
-        )
+        self.write_json(COMPANIONS_FILE, stored)
     }
 
     pub(super) fn read_companions(&self) -> Result<Stored, FolderError> {
@@ -268,6 +253,11 @@ impl Folder {
             path,
             reason: error.to_string(),
         })
+    }
+
+    fn write_json(&self, name: &str, data: &impl serde::Serialize) -> Result<(), FolderError> {
+        let text = serde_json::to_string(data).expect("it is plain data");
+        self.write_atomically(name, &text)
     }
 
     /// Writes a file completely or not at all.

@@ -5,7 +5,8 @@ use std::net::Ipv4Addr;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
-use crate::engine::Next;
+use crate::docker::{ContainerPlan, Labels, labels};
+use crate::engine::{AGENT_USER, BUILT_IN, Next};
 use crate::owner::Owner;
 use crate::spec::{AgentPlan, Arch, ClusterSpec, HTTP_PORT, Subnet};
 use crate::target::{AgentInfo, EngineInfo};
@@ -69,6 +70,28 @@ pub struct ToolImage {
     pub image: String,
     /// Its architecture.
     pub arch: Arch,
+}
+
+impl ToolImage {
+    /// Returns the plan of a container that runs the built-in program as long as its cluster exists.
+    pub(in crate::backend) fn helper(
+        &self,
+        name: String,
+        role: &str,
+        of_cluster: &Labels,
+        arguments: &[&str],
+    ) -> ContainerPlan {
+        let mut command = vec![BUILT_IN.to_owned()];
+        command.extend(arguments.iter().map(ToString::to_string));
+        let mut tags = of_cluster.clone();
+        tags.insert(labels::ROLE.to_owned(), role.to_owned());
+        ContainerPlan {
+            user: AGENT_USER.to_string(),
+            labels: tags,
+            init: true,
+            ..ContainerPlan::alone(name, self.image.clone(), self.arch.platform(), command)
+        }
+    }
 }
 
 /// The description of a cluster: the content of `cluster.json`.

@@ -90,9 +90,7 @@ impl Docker {
         let outcome = self.client.update_container(id, body).await;
         outcome.map(drop).map_err(|error| wrap(action, id, error))
     }
-}
 
-impl Docker {
     /// Creates a volume with options for its driver.
     async fn create_volume_with(
         &self,
@@ -706,18 +704,13 @@ async fn credentials(
         (None, Some(folder)) => login::find(folder, reference).await,
         (login, _) => login,
     };
-    login.map(|login| {
-        if login.user.is_empty() {
-            DockerCredentials {
-                identitytoken: Some(login.secret),
-                ..DockerCredentials::default()
-            }
-        } else {
-            DockerCredentials {
-                username: Some(login.user),
-                password: Some(login.secret),
-                ..DockerCredentials::default()
-            }
-        }
-    })
+    let Login { user, secret } = login?;
+    let mut credentials = DockerCredentials::default();
+    if user.is_empty() {
+        credentials.identitytoken = Some(secret);
+    } else {
+        credentials.username = Some(user);
+        credentials.password = Some(secret);
+    }
+    Some(credentials)
 }

@@ -32,11 +32,11 @@ const INOTIFY_INSTANCES: u64 = 512;
 pub fn judge(evidence: &Evidence) -> Vec<Finding> {
     let mut findings = Vec::new();
     match &evidence.engine {
-        Err(missing) => findings.push(with_hint(
-            Finding::new("docker", Level::Fail, missing.reason.clone())
-                .cost("no cluster can start"),
-            missing,
-        )),
+        Err(missing) => findings.push(
+            Finding::fail("docker", missing.reason.clone())
+                .cost("no cluster can start")
+                .hint_of(missing),
+        ),
         Ok(engine) => findings.extend(judge_engine(engine)),
     }
     findings.push(judge_state(&evidence.host));
@@ -55,13 +55,6 @@ pub fn judge(evidence: &Evidence) -> Vec<Finding> {
     }
     findings.extend(judge_nomad(&evidence.nomad));
     findings
-}
-
-fn with_hint(finding: Finding, missing: &NoEngine) -> Finding {
-    match &missing.hint {
-        Some(hint) => finding.fix(hint.clone()),
-        None => finding,
-    }
 }
 
 fn judge_engine(engine: &EngineEvidence) -> Vec<Finding> {
@@ -88,23 +81,17 @@ fn judge_engine(engine: &EngineEvidence) -> Vec<Finding> {
     ];
     findings.push(match &engine.subnet {
         Ok(subnet) => Finding::ok("network", format!("{subnet} is free for a cluster")),
-        Err(missing) => with_hint(
-            Finding::new("network", Level::Fail, missing.reason.clone())
-                .cost("no cluster can start"),
-            missing,
-        ),
+        Err(missing) => Finding::fail("network", missing.reason.clone())
+            .cost("no cluster can start")
+            .hint_of(missing),
     });
     match &engine.containers {
         Ok(containers) => findings.extend(judge_containers(containers)),
-        Err(missing) => findings.push(with_hint(
-            Finding::new(
-                "containers",
-                Level::Warn,
-                format!("not tried: {}", missing.reason),
-            )
-            .cost("the simulator cannot run, and it is unknown what containers can do"),
-            missing,
-        )),
+        Err(missing) => findings.push(
+            Finding::warn("containers", format!("not tried: {}", missing.reason))
+                .cost("the simulator cannot run, and it is unknown what containers can do")
+                .hint_of(missing),
+        ),
     }
     findings.push(judge_memory(engine));
     if let Some(free) = engine.disk_free {
@@ -116,10 +103,10 @@ fn judge_engine(engine: &EngineEvidence) -> Vec<Finding> {
 fn judge_storage(driver: &str) -> Finding {
     let found = format!("storage driver {driver}");
     match driver {
-        "vfs" => Finding::new("storage", Level::Warn, found)
+        "vfs" => Finding::warn("storage", found)
             .cost("each container is a full copy of its image: slow, and uses much disk space")
             .fix("echo '{\"storage-driver\":\"overlay2\"}' | sudo tee /etc/docker/daemon.json"),
-        "fuse-overlayfs" => Finding::new("storage", Level::Note, found)
+        "fuse-overlayfs" => Finding::note("storage", found)
             .cost("containers start a little slower than with overlay2"),
         _ => Finding::ok("storage", found),
     }
@@ -196,20 +183,17 @@ fn judge_usual(trial: &Trial) -> Finding {
             let found = format!("a test container ran: kernel {}, {cgroup}", found.kernel);
             Finding::ok("containers", found)
         }
-        Trial::Refused(why) => Finding::new(
+        Trial::Refused(why) => Finding::fail(
             "containers",
-            Level::Fail,
             format!("the engine cannot start a container: {why}"),
         )
         .cost("no cluster can start")
         .fix("journalctl -u docker --since -5min"),
-        Trial::Broken(why) => Finding::new(
-            "containers",
-            Level::Fail,
-            format!("a test container started, but {why}"),
-        )
-        .cost("no simulated cluster can start")
-        .fix("journalctl -u docker --since -5min"),
+        Trial::Broken(why) => {
+            Finding::fail("containers", format!("a test container started, but {why}"))
+                .cost("no simulated cluster can start")
+                .fix("journalctl -u docker --since -5min")
+        }
     }
 }
 
@@ -221,6 +205,8 @@ fn judge_privilege(
     level: Level,
     cost: &str,
 ) -> Finding {
+    let lacking = |how: &str| Finding::new(subject, level, format!("{what} {how}")).cost(cost);
+    let flag = engine_flag(capability);
     match trial {
         Trial::Ran(found)
             if capability.is_none_or(|capability| found.capabilities.contains(capability)) =>
@@ -228,23 +214,9 @@ fn judge_privilege(
             let number = found.capabilities.len();
             Finding::ok(subject, format!("{what} runs, with {number} capabilities"))
         }
-        Trial::Ran(_) => Finding::new(
-            subject,
-            level,
-            format!("{what} runs, but does not have the capability"),
-        )
-        .cost(cost)
-        .fix(engine_flag(capability)),
-        Trial::Refused(why) => Finding::new(
-            subject,
-            level,
-            format!("{what} is refused: {}", last_part(why)),
-        )
-        .cost(cost)
-        .fix(engine_flag(capability)),
-        Trial::Broken(why) => {
-            Finding::new(subject, level, format!("{what} starts, but {why}")).cost(cost)
-        }
+        Trial::Ran(_) => lacking("runs, but does not have the capability").fix(flag),
+        Trial::Refused(why) => lacking(&format!("is refused: {}", last_part(why))).fix(flag),
+        Trial::Broken(why) => lacking(&format!("starts, but {why}")),
     }
 }
 
@@ -270,13 +242,14 @@ fn last_part(why: &str) -> &str {
 fn judge_kernel(found: &Grants) -> Vec<Finding> {
     let netem = match &found.netem {
         Attempt::Works => Finding::ok("netem", "packets can be delayed and lost on purpose"),
-        Attempt::Missing => Finding::new("netem", Level::Note, "the kernel has no sch_netem")
+        Attempt::Missing => Finding::note("netem", "the kernel has no sch_netem")
             .cost("scenarios with delay or loss are skipped")
             .fix("sudo modprobe sch_netem"),
-        Attempt::Refused => Finding::new("netem", Level::Note, "not tried: needs NET_ADMIN")
+        Attempt::Refused => Finding::note("netem", "not tried: needs NET_ADMIN")
             .cost("scenarios with delay or loss are skipped"),
-        Attempt::Failed(why) => Finding::new("netem", Level::Note, why.clone())
-            .cost("scenarios with delay or loss are skipped"),
+        Attempt::Failed(why) => {
+            Finding::note("netem", why.clone()).cost("scenarios with delay or loss are skipped")
+        }
     };
     let filters = match (&found.nftables, &found.iptables) {
         (Attempt::Works, Attempt::Works) => Finding::ok("filters", "nftables and iptables"),
@@ -287,7 +260,7 @@ fn judge_kernel(found: &Grants) -> Vec<Finding> {
                 Attempt::Refused => "not tried: needs NET_ADMIN",
                 _ => "containers have neither nftables nor iptables",
             };
-            Finding::new("filters", Level::Note, why)
+            Finding::note("filters", why)
                 .cost("Nomad's bridge networks (CNI) cannot be tried in containers")
                 .fix("sudo modprobe -a nf_tables ip_tables")
         }
@@ -316,11 +289,10 @@ fn judge_inotify(grants: &Grants) -> [Finding; 2] {
 
 fn judge_inotify_limit(subject: &str, key: &str, seen: Option<u64>, wanted: u64) -> Finding {
     match seen {
-        None => Finding::new(subject, Level::Note, "the limit cannot be read"),
+        None => Finding::note(subject, "the limit cannot be read"),
         Some(seen) if seen >= wanted => Finding::ok(subject, format!("{seen} for each user")),
-        Some(seen) => Finding::new(
+        Some(seen) => Finding::note(
             subject,
-            Level::Note,
             format!("{seen} for each user, recommended {wanted}"),
         )
         .cost("with many agents, watching files fails: `too many open files`")
@@ -335,9 +307,8 @@ fn judge_memory(engine: &EngineEvidence) -> Finding {
         .and_then(|found| found.memory_available);
     let whole = size(engine.report.memory);
     let Some(available) = available else {
-        return Finding::new(
+        return Finding::note(
             "memory",
-            Level::Note,
             format!("{whole} in total; free memory: not tried"),
         );
     };
@@ -345,7 +316,7 @@ fn judge_memory(engine: &EngineEvidence) -> Finding {
     if available >= MEMORY_EASY {
         return Finding::ok("memory", found);
     }
-    Finding::new("memory", Level::Warn, found)
+    Finding::warn("memory", found)
         .cost("the kernel may kill six agents of real Nomad; simulated ones need 120 MiB")
         .fix("rehearse up --servers 1 --clients 1")
 }
@@ -354,10 +325,10 @@ fn judge_disk(subject: &str, folder: &str, free: u64) -> Finding {
     let found = format!("{} free at {folder}", size(free));
     let fix = "docker system df && rehearse sweep --images";
     match free {
-        free if free < DISK_MIN => Finding::new(subject, Level::Fail, found)
+        free if free < DISK_MIN => Finding::fail(subject, found)
             .cost("the agents' image may not fit: no cluster can start")
             .fix(fix),
-        free if free < DISK_EASY => Finding::new(subject, Level::Warn, found)
+        free if free < DISK_EASY => Finding::warn(subject, found)
             .cost("images of several Nomad versions may not fit")
             .fix(fix),
         _ => Finding::ok(subject, found),
@@ -368,16 +339,14 @@ fn judge_state(host: &HostEvidence) -> Finding {
     let root = host.state_root.display();
     let cost = "the keys of clusters cannot be stored: no cluster can start";
     match (&host.state_refused, host.state_free) {
-        (Some(why), _) => Finding::new("state", Level::Fail, format!("cannot write {why}"))
+        (Some(why), _) => Finding::fail("state", format!("cannot write {why}"))
             .cost(cost)
             .fix("export XDG_STATE_HOME=FOLDER    # a folder that you can write to"),
-        (None, Some(free)) if free < STATE_MIN => Finding::new(
-            "state",
-            Level::Fail,
-            format!("{} free at {root}", size(free)),
-        )
-        .cost(cost)
-        .fix("export XDG_STATE_HOME=FOLDER    # a folder with free space"),
+        (None, Some(free)) if free < STATE_MIN => {
+            Finding::fail("state", format!("{} free at {root}", size(free)))
+                .cost(cost)
+                .fix("export XDG_STATE_HOME=FOLDER    # a folder with free space")
+        }
         (None, Some(free)) => Finding::ok("state", format!("{} free at {root}", size(free))),
         (None, None) => Finding::ok("state", format!("{root} is writable")),
     }
@@ -397,14 +366,13 @@ fn judge_emulation(
         Ok(Err(why)) => why,
         Err(missing) => {
             let found = format!("not tried: {}", missing.reason);
-            return with_hint(
-                Finding::new(&subject, Level::Note, found)
-                    .cost(format!("it is unknown whether {arch} agents run here")),
-                missing,
-            );
+            return Finding::note(&subject, found)
+                .cost(format!("it is unknown whether {arch} agents run here"))
+                .hint_of(missing);
         }
     };
     let off = entry.filter(|entry| !entry.enabled && why.fault == Fault::NotRegistered);
+    let repair = repair_command(&why.fault, arch, place);
     let (found, fix) = match (off, entry) {
         (Some(entry), _) => (
             format!(
@@ -415,14 +383,11 @@ fn judge_emulation(
         ),
         (None, Some(entry)) => (
             format!("{} (`{}`, {})", why.fault, entry.name, entry.interpreter),
-            repair_command(&why.fault, arch, place),
+            repair,
         ),
-        (None, None) => (
-            why.fault.to_string(),
-            repair_command(&why.fault, arch, place),
-        ),
+        (None, None) => (why.fault.to_string(), repair),
     };
-    Finding::new(&subject, Level::Note, found)
+    Finding::note(&subject, found)
         .cost(format!("{arch} agents cannot run here"))
         .fix(fix)
 }
@@ -431,10 +396,10 @@ fn judge_emulation(
 fn judge_nomad(nomad: &NomadEvidence) -> Vec<Finding> {
     let path = match &nomad.on_path {
         Some(path) => Finding::ok("nomad-binary", path.display().to_string()),
-        None => Finding::new("nomad-binary", Level::Note, "no `nomad` on PATH"),
+        None => Finding::note("nomad-binary", "no `nomad` on PATH"),
     };
     let cached = match nomad.cached.as_slice() {
-        [] => Finding::new("nomad-cached", Level::Note, "no release in the cache"),
+        [] => Finding::note("nomad-cached", "no release in the cache"),
         versions => {
             let listed: Vec<String> = versions.iter().map(ToString::to_string).collect();
             Finding::ok("nomad-cached", listed.join(", "))
@@ -442,9 +407,8 @@ fn judge_nomad(nomad: &NomadEvidence) -> Vec<Finding> {
     };
     let reachable = match &nomad.unreachable {
         None => Finding::ok("nomad-release", format!("{} answers", nomad.releases)),
-        Some(why) => Finding::new(
+        Some(why) => Finding::note(
             "nomad-release",
-            Level::Note,
             format!("{} does not answer: {}", nomad.releases, last_part(why)),
         )
         .cost("HashiCorp's releases cannot be downloaded")
@@ -453,13 +417,9 @@ fn judge_nomad(nomad: &NomadEvidence) -> Vec<Finding> {
     let only_simulated =
         nomad.on_path.is_none() && nomad.cached.is_empty() && nomad.unreachable.is_some();
     let simulator = if only_simulated {
-        Finding::new(
-            "simulator",
-            Level::Warn,
-            "the only agent that is available here",
-        )
-        .cost("every run is SIMULATED: it shows how the tool works, but not how Nomad behaves")
-        .fix("rehearse up --nomad-binary PATH    # your own Nomad")
+        Finding::warn("simulator", "the only agent that is available here")
+            .cost("every run is SIMULATED: it shows how the tool works, but not how Nomad behaves")
+            .fix("rehearse up --nomad-binary PATH    # your own Nomad")
     } else {
         Finding::ok("simulator", "always available (--engine simulator)")
     };

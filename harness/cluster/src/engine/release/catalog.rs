@@ -136,22 +136,13 @@ pub fn available(version: &Version, arch: Arch) -> Result<(), Unavailable> {
 /// Returns the known versions near one that does not exist.
 #[must_use]
 pub fn nearest(version: &Version) -> String {
-    let wanted = (version.major, version.minor);
-    let below = LAST_PATCHES
-        .iter()
-        .rev()
-        .find(|&&(major, minor, _)| (major, minor) < wanted);
-    let same = LAST_PATCHES
-        .iter()
-        .find(|&&(major, minor, _)| (major, minor) == wanted);
-    let above = LAST_PATCHES
-        .iter()
-        .find(|&&(major, minor, _)| (major, minor) > wanted);
-    let listed: Vec<String> = [below, same, above]
-        .into_iter()
-        .flatten()
-        .map(|(major, minor, patch)| format!("`{major}.{minor}.{patch}`"))
-        .collect();
+    let known = last_patches();
+    let order = |last: &&Version| (last.major, last.minor).cmp(&(version.major, version.minor));
+    let below = known.iter().rfind(|last| order(last).is_lt());
+    let same = known.iter().find(|last| order(last).is_eq());
+    let above = known.iter().find(|last| order(last).is_gt());
+    let near = [below, same, above].into_iter().flatten();
+    let listed: Vec<String> = near.map(|last| format!("`{last}`")).collect();
     listed.join(", ")
 }
 

@@ -225,10 +225,7 @@ impl Fetcher {
             }
         };
         check_status(url, &response)?;
-        let disk = |source| DownloadError::Disk {
-            path: part.to_owned(),
-            source,
-        };
+        let disk = |source| disk_error(part, source);
         let mut file = tokio::fs::OpenOptions::new()
             .create(true)
             .append(at > 0)
@@ -373,6 +370,11 @@ fn content_range(value: &str) -> Option<(Option<u64>, Option<u64>)> {
     Some((start, total.parse().ok()))
 }
 
+fn disk_error(part: &Path, source: io::Error) -> DownloadError {
+    let path = part.to_owned();
+    DownloadError::Disk { path, source }
+}
+
 fn tls_error(source: impl std::error::Error + Send + Sync + 'static) -> DownloadError {
     DownloadError::Tls(Box::new(source))
 }
@@ -423,19 +425,13 @@ async fn length(part: &Path) -> Result<u64, DownloadError> {
     match tokio::fs::metadata(part).await {
         Ok(metadata) => Ok(metadata.len()),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(0),
-        Err(source) => Err(DownloadError::Disk {
-            path: part.to_owned(),
-            source,
-        }),
+        Err(source) => Err(disk_error(part, source)),
     }
 }
 
 async fn remove(part: &Path) -> Result<(), DownloadError> {
     match tokio::fs::remove_file(part).await {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(DownloadError::Disk {
-            path: part.to_owned(),
-            source: error,
-        }),
+        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(disk_error(part, error)),
         _ => Ok(()),
     }
 }

@@ -230,26 +230,18 @@ impl ReleaseSource {
             }
             outcome => outcome?,
         };
-        let plain = fetcher
-            .get_small(&format!("{base}.sig"), SMALL_FILE_MAX)
-            .await;
-        let signature = match plain {
-            Err(DownloadError::NotFound { .. }) => {
-                let named = format!("{base}.{SHORT_KEY_ID}.sig");
-                match fetcher.get_small(&named, SMALL_FILE_MAX).await {
-                    Err(DownloadError::NotFound { .. }) => {
-                        return Err(ReleaseError::NoSignature {
-                            version: version.clone(),
-                            base: shown(self.base()),
-                        });
-                    }
-                    outcome => outcome?,
-                }
-            }
-            outcome => outcome?,
-        };
-        self.check_signature(fetcher, &sums, &signature).await?;
-        Ok(String::from_utf8_lossy(&sums).into_owned())
+        for url in [format!("{base}.sig"), format!("{base}.{SHORT_KEY_ID}.sig")] {
+            let signature = match fetcher.get_small(&url, SMALL_FILE_MAX).await {
+                Err(DownloadError::NotFound { .. }) => continue,
+                outcome => outcome?,
+            };
+            self.check_signature(fetcher, &sums, &signature).await?;
+            return Ok(String::from_utf8_lossy(&sums).into_owned());
+        }
+        Err(ReleaseError::NoSignature {
+            version: version.clone(),
+            base: shown(self.base()),
+        })
     }
 
     /// Checks the signature with the user's key file, or else with the cached key, the included one, or a
