@@ -80,7 +80,7 @@ pub(super) fn incidents(seen: &Seen, group: &Group<'_>) -> Vec<Incident> {
 }
 
 fn was_restarted_near(alloc: &Allocation, at_ms: f64) -> bool {
-    let mut events = alloc.tasks.values().flat_map(|task| &task.events);
+    let mut events = alloc.events();
     events.any(|event| event.is_restart() && (event.at_ms - at_ms).abs() < TOGETHER_MS)
 }
 

@@ -27,11 +27,7 @@ impl<'s> Group<'s> {
             .allocations
             .iter()
             .filter_map(|alloc| alloc.started_ms());
-        let own = alloc
-            .tasks
-            .values()
-            .flat_map(|task| task.lives())
-            .map(|life| life.start.at_ms);
+        let own = alloc.lives().map(|life| life.start.at_ms);
         others
             .chain(own)
             .filter(|start| *start > after_ms)

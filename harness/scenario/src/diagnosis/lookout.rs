@@ -143,19 +143,15 @@ impl Lookout {
 fn waits_for_jobs(step: &Step, scene: &Scene<'_>) -> bool {
     let is_before_faults = scene.ledger.ever_touched().is_empty();
     match step {
-        Step::Expect {
-            that: Condition::Deployment { status, .. },
-            ..
-        } => is_before_faults && status != crate::probe::deployment::FAILED,
-        Step::Expect {
-            that: Condition::OwnJob { .. },
-            ..
-        }
-        | Step::PromoteWhenHealthy { .. } => is_before_faults,
-        Step::Expect {
-            that: Condition::Drained { .. },
-            ..
-        } => true,
+        Step::Expect { that, .. } => match that {
+            Condition::Deployment { status, .. } => {
+                is_before_faults && status != crate::probe::deployment::FAILED
+            }
+            Condition::OwnJob { .. } => is_before_faults,
+            Condition::Drained { .. } => true,
+            _ => false,
+        },
+        Step::PromoteWhenHealthy { .. } => is_before_faults,
         Step::Parallel { steps } => steps.iter().all(|step| waits_for_jobs(step, scene)),
         _ => false,
     }
@@ -195,9 +191,7 @@ fn cannot_start(seen: &Seen, patience_ms: f64) -> bool {
 /// Returns whether an instance fails whatever the other jobs do.
 fn is_beyond_help(alloc: &Allocation) -> bool {
     let is_out_of_memory = alloc
-        .tasks
-        .values()
-        .flat_map(|task| &task.events)
+        .events()
         .any(|event| event.detail("oom_killed") == "true");
     // A template may fail because a service is not there yet, and so may a driver that gets its values.
     let is_invalid = alloc
@@ -227,7 +221,7 @@ fn is_stuck(
         .values()
         .filter_map(Task::missing_data)
         .any(|event| now > event.at_ms.max(settled_ms) + patience_ms);
-    let lives = alloc.tasks.values().flat_map(Task::lives);
+    let lives = alloc.lives();
     let crashes: Vec<f64> = lives
         .filter(|life| life.has_crashed)
         .map(|life| life.start.at_ms)

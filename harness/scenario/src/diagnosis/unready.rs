@@ -30,13 +30,7 @@ pub(super) fn explain(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
         .or_else(|| instance.ended_by_leader())
     {
         (why, FailureKind::CannotRun)
-    } else if alloc
-        .tasks
-        .values()
-        .flat_map(|task| task.lives())
-        .any(|life| life.has_crashed)
-        && !group.runs_main_tasks(alloc)
-    {
+    } else if alloc.lives().any(|life| life.has_crashed) && !group.runs_main_tasks(alloc) {
         // `crashes` explains it.
         return None;
     } else if !alloc.is_unhealthy
@@ -118,11 +112,9 @@ impl Instance<'_> {
     }
 
     fn ended_by_leader(&self) -> Option<Finding> {
-        self.alloc
-            .tasks
-            .values()
-            .flat_map(|task| &task.events)
-            .find(|event| event.kind == "Leader Task Dead")?;
+        if !self.alloc.has_event("Leader Task Dead") {
+            return None;
+        }
         let leader = self.tasks().find(|task| {
             task.written["Leader"] == true
                 && task
@@ -357,12 +349,7 @@ impl Instance<'_> {
             state.text
         );
         let why = problem(why).at(place).at_all(state.places);
-        let is_overdue = self
-            .alloc
-            .tasks
-            .values()
-            .flat_map(|task| &task.events)
-            .any(|event| event.kind == "Alloc Unhealthy");
+        let is_overdue = self.alloc.has_event("Alloc Unhealthy");
         is_overdue.then(|| (with_clue(why, self.clue(None)), FailureKind::GivenUp))
     }
 
@@ -370,9 +357,7 @@ impl Instance<'_> {
         let name = &self.alloc.name;
         let restarts = self
             .alloc
-            .tasks
-            .values()
-            .flat_map(|task| task.lives())
+            .lives()
             .filter_map(|life| Some((life.start, life.request?)));
         if let Some((start, request)) = restarts
             .into_iter()

@@ -1,7 +1,7 @@
 //! Compares the configuration files of two clusters' agents key by key, with the positions of the values.
 //! Some values cannot be the same on both sides. They are listed with the reason, but are not drift.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rehearse_jobspec::jobspec::duration;
 use serde::Serialize;
@@ -86,51 +86,25 @@ impl Configurations {
 
 /// Returns why a key is always different on a cluster that was created on this machine.
 fn why_always_different(key: &str) -> Option<&'static str> {
-    let reasons = [
-        ("advertise.", "each cluster has its own addresses"),
-        ("data_dir", "the data is in the container's volume"),
-        ("server.encrypt", "each cluster has its own key"),
-        ("tls.ca_file", "each cluster has its own certificates"),
-        ("tls.cert_file", "each cluster has its own certificates"),
-        ("tls.key_file", "each cluster has its own certificates"),
-        (
-            "client.servers",
-            "clients find servers in their own network",
-        ),
-        (
-            "limits.http_max_conns_per_client",
-            "here, all requests come from one address",
-        ),
-        ("client.network_interface", "the container has only one"),
-        (
-            "client.cpu_total_compute",
-            "here, all clients have the same value",
-        ),
-        (
-            "client.memory_total_mb",
-            "here, all clients have the same value",
-        ),
-        (
-            "client.disk_total_mb",
-            "here, all clients have the same value",
-        ),
-        (
-            "client.disk_free_mb",
-            "here, all clients have the same value",
-        ),
-        (
-            "client.options.",
-            "there is no cloud here, and tasks use raw_exec",
-        ),
-        ("consul.", "there is no Consul here"),
-    ];
-    let joins = key.contains("retry_join") || key.contains("start_join");
-    let found = reasons
-        .iter()
-        .find(|(name, _)| key == *name || (name.ends_with('.') && key.starts_with(name)));
-    found
-        .map(|(_, why)| *why)
-        .or_else(|| joins.then_some("servers are found in their own network"))
+    Some(match key {
+        "data_dir" => "the data is in the container's volume",
+        "server.encrypt" => "each cluster has its own key",
+        "tls.ca_file" | "tls.cert_file" | "tls.key_file" => "each cluster has its own certificates",
+        "client.servers" => "clients find servers in their own network",
+        "limits.http_max_conns_per_client" => "here, all requests come from one address",
+        "client.network_interface" => "the container has only one",
+        "client.cpu_total_compute"
+        | "client.memory_total_mb"
+        | "client.disk_total_mb"
+        | "client.disk_free_mb" => "here, all clients have the same value",
+        _ if key.starts_with("advertise.") => "each cluster has its own addresses",
+        _ if key.starts_with("client.options.") => "there is no cloud here, and tasks use raw_exec",
+        _ if key.starts_with("consul.") => "there is no Consul here",
+        _ if key.contains("retry_join") || key.contains("start_join") => {
+            "servers are found in their own network"
+        }
+        _ => return None,
+    })
 }
 
 /// Compares the agents of two sides. Agents with the same name are compared with each other, otherwise those
@@ -234,9 +208,7 @@ fn compare_agent(
             .collect()
     }
     let (ours, theirs) = (by_key(agent), by_key(counterpart));
-    let mut keys: Vec<&str> = ours.keys().chain(theirs.keys()).copied().collect();
-    keys.sort_unstable();
-    keys.dedup();
+    let keys: BTreeSet<&str> = ours.keys().chain(theirs.keys()).copied().collect();
     for key in keys {
         // Different names are not a difference.
         if key == "name" {
@@ -333,16 +305,8 @@ fn plain_text(value: &Json) -> Option<String> {
 }
 
 fn is_secret(key: &str) -> bool {
-    let last = key.rsplit('.').next().unwrap_or(key);
-    [
-        "encrypt",
-        "token",
-        "secret",
-        "password",
-        "replication_token",
-    ]
-    .iter()
-    .any(|word| last.ends_with(word))
+    let endings = ["encrypt", "token", "secret", "password"];
+    endings.iter().any(|ending| key.ends_with(ending))
 }
 
 #[cfg(test)]

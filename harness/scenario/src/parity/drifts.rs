@@ -4,6 +4,7 @@
 use super::config::{Configurations, Difference, SourcedValue};
 use super::windows::{Span, Window};
 use crate::escape::{self, markdown as cell};
+use crate::report::html::tables::{section, table};
 use crate::report::html::{escaped, escaped_with_code, page};
 
 /// Returns the comparison as text for a terminal.
@@ -31,11 +32,11 @@ pub fn to_text(outcome: &Configurations) -> String {
 }
 
 fn difference(found: &Difference) -> String {
-    let why = match &found.declared {
-        None => String::new(),
-        Some(why) => format!(": {why}"),
+    let (word, why) = match &found.declared {
+        None => ("drift", String::new()),
+        Some(why) => ("declared", format!(": {why}")),
     };
-    let (word, of) = (status(found), subject(found));
+    let of = subject(found);
     let (here, there) = (format_value(&found.here), format_value(&found.there));
     escape::line(&format!("{word}: {of}: {here} here, {there} there{why}")) + "\n"
 }
@@ -52,23 +53,17 @@ pub fn to_html(outcome: &Configurations, sides: &str) -> String {
     let left_out: String = not_compared(outcome)
         .map(|(word, reason)| format!("<li>{word}: {}</li>\n", escaped_with_code(reason)))
         .collect();
+    let head = ["", "here", "there", ""];
     let body = format!(
         "<header class=\"hero {class}\">\n<p class=\"verdict\">{verdict}</p>\n<h1>Configurations</h1>\n\
          <p class=\"lead\">{}</p>\n<p>{}</p>\n</header>\n{}{}<details class=\"card\" open>\n<summary>Not compared, or not executed</summary>\n\
          <ul>\n{left_out}</ul>\n</details>\n",
         escaped(&count_line(outcome)),
         escaped(sides),
-        html_table("Differences", &differences),
-        html_table("What the timers predict", &windows),
+        section("Differences", &table(&head, &differences)),
+        section("What the timers predict", &table(&head, &windows)),
     );
     page("Comparison of configurations", &body)
-}
-
-fn html_table(heading: &str, rows: &str) -> String {
-    format!(
-        "<section class=\"card\">\n<h2>{heading}</h2>\n<div class=\"wide\"><table>\n<thead><tr><th></th>\
-         <th>here</th><th>there</th><th></th></tr></thead>\n<tbody>\n{rows}</tbody>\n</table></div>\n</section>\n"
-    )
 }
 
 fn difference_row(difference: &Difference) -> String {
@@ -135,13 +130,6 @@ fn not_compared(outcome: &Configurations) -> impl Iterator<Item = (&'static str,
         .iter()
         .map(|reason| ("not compared", reason));
     executed.chain(compared)
-}
-
-fn status(difference: &Difference) -> &'static str {
-    match difference.declared {
-        None => "drift",
-        Some(_) => "declared",
-    }
 }
 
 fn subject(difference: &Difference) -> String {

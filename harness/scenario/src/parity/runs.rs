@@ -337,7 +337,7 @@ impl Comparison {
         });
     }
 
-    fn add_drift(
+    pub(super) fn add_drift(
         &mut self,
         area: &str,
         of: &str,
@@ -355,7 +355,7 @@ impl Comparison {
         });
     }
 
-    fn add_not_compared(&mut self, of: &str, why: &str) {
+    pub(super) fn add_not_compared(&mut self, of: &str, why: &str) {
         self.not_compared.push(NotCompared {
             of: of.to_owned(),
             why: why.to_owned(),

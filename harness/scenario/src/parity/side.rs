@@ -1,6 +1,6 @@
 //! Reads one side of a comparison: all runs at a path, in any of the supported formats.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use serde::de::DeserializeOwned;
@@ -95,7 +95,7 @@ impl Side {
     /// Returns the engines and architectures of all runs in one line.
     #[must_use]
     pub fn ground(&self) -> String {
-        let mut all: Vec<String> = self
+        let all: BTreeSet<String> = self
             .reports()
             // A scenario may have been skipped without a cluster.
             .filter(|report| !report.engine.kind.is_empty())
@@ -104,9 +104,7 @@ impl Side {
                 arch => format!("{}, {arch}", report.engine_label),
             })
             .collect();
-        all.sort();
-        all.dedup();
-        all.join("; ")
+        Vec::from_iter(all).join("; ")
     }
 
     /// Returns whether any of its runs was simulated.

@@ -41,14 +41,15 @@ impl std::fmt::Display for Span {
 }
 
 impl Span {
+    fn new(least_ms: u64, most_ms: u64) -> Self {
+        Self { least_ms, most_ms }
+    }
+
     /// Converts both times.
     pub(super) fn map(self, time: impl Fn(Duration) -> Duration) -> Self {
         let of =
             |ms| u64::try_from(time(Duration::from_millis(ms)).as_millis()).unwrap_or(u64::MAX);
-        Self {
-            least_ms: of(self.least_ms),
-            most_ms: of(self.most_ms),
-        }
+        Self::new(of(self.least_ms), of(self.most_ms))
     }
 }
 
@@ -135,19 +136,13 @@ const WINDOWS: &[Rule] = &[
 /// (hashicorp/raft).
 fn leader_replaced(server: &Agent) -> Option<Span> {
     let timeout = 1000 * multiplier(server)?;
-    Some(Span {
-        least_ms: timeout,
-        most_ms: 2 * timeout,
-    })
+    Some(Span::new(timeout, 2 * timeout))
 }
 
 /// `LeaderLeaseTimeout` (500 ms) times `raft_multiplier`.
 fn leader_steps_down(server: &Agent) -> Option<Span> {
     let lease = 500 * multiplier(server)?;
-    Some(Span {
-        least_ms: lease,
-        most_ms: 2 * lease,
-    })
+    Some(Span::new(lease, 2 * lease))
 }
 
 /// `min_heartbeat_ttl` plus a random time up to the same length, plus `heartbeat_grace` (nomad/heartbeat.go).
@@ -155,29 +150,20 @@ fn leader_steps_down(server: &Agent) -> Option<Span> {
 fn client_down(server: &Agent) -> Option<Span> {
     let ttl = millis(server, "server.min_heartbeat_ttl")?;
     let grace = millis(server, "server.heartbeat_grace")?;
-    Some(Span {
-        least_ms: ttl + grace,
-        most_ms: 2 * ttl + grace,
-    })
+    Some(Span::new(ttl + grace, 2 * ttl + grace))
 }
 
 /// A new leader gives every client `failover_heartbeat_ttl`, 5 minutes by default.
 fn client_down_with_leader(server: &Agent) -> Option<Span> {
     let ttl = millis(server, "server.failover_heartbeat_ttl")?;
-    Some(Span {
-        least_ms: ttl,
-        most_ms: ttl,
-    })
+    Some(Span::new(ttl, ttl))
 }
 
 /// `max_kill_timeout` is the upper limit, even if the task has a longer `kill_timeout`
 /// (client/allocrunner/taskrunner).
 fn task_killed(client: &Agent) -> Option<Span> {
     let limit = millis(client, "client.max_kill_timeout")?;
-    Some(Span {
-        least_ms: limit,
-        most_ms: limit,
-    })
+    Some(Span::new(limit, limit))
 }
 
 /// The deadline of `drain_on_shutdown`, one hour by default. Without this block, nothing is drained
@@ -194,10 +180,7 @@ fn client_drains(client: &Agent) -> Option<Span> {
         (true, None) => 3_600_000,
         (true, Some(_)) => millis(client, deadline)?,
     };
-    Some(Span {
-        least_ms: limit,
-        most_ms: limit,
-    })
+    Some(Span::new(limit, limit))
 }
 
 fn value(server: &Agent, key: &str) -> Option<serde_json::Value> {

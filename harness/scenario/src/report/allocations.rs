@@ -146,6 +146,20 @@ impl Task {
 }
 
 impl Allocation {
+    /// Returns the events of all its tasks.
+    pub(crate) fn events(&self) -> impl Iterator<Item = &TaskEvent> {
+        self.tasks.values().flat_map(|task| &task.events)
+    }
+
+    pub(crate) fn has_event(&self, kind: &str) -> bool {
+        self.events().any(|event| event.kind == kind)
+    }
+
+    /// Returns the starts of all its tasks.
+    pub(crate) fn lives(&self) -> impl Iterator<Item = Life<'_>> {
+        self.tasks.values().flat_map(Task::lives)
+    }
+
     /// Returns when the last of its tasks first started.
     pub(crate) fn started_ms(&self) -> Option<f64> {
         let starts = self

@@ -1,9 +1,8 @@
 //! Reports for the summary page of a build, in GitHub's Markdown.
 
-use super::text::{failed_step, format_number};
+use super::text::{failed_step, format_limits, format_number};
 use super::{FullReport, Verdict, outages};
 use crate::escape::markdown as plain;
-use crate::measure::Measure;
 
 /// Returns a table of the runs, and a table with the measurements of each.
 #[must_use]
@@ -79,7 +78,7 @@ fn details(report: &FullReport) -> String {
             "| {} | {} | {} |\n",
             plain(&measure.name),
             format_number(measure.value),
-            limits(measure)
+            format_limits(measure, format_number)
         ));
     }
     if passed {
@@ -95,19 +94,4 @@ fn mark(verdict: Verdict) -> &'static str {
         Verdict::Inconclusive => "❔",
         Verdict::Failed => "❌",
     }
-}
-
-fn limits(measure: &Measure) -> String {
-    let mut words = Vec::new();
-    words.extend(
-        measure
-            .at_least
-            .map(|limit| format!("≥ {}", format_number(limit))),
-    );
-    words.extend(
-        measure
-            .at_most
-            .map(|limit| format!("≤ {}", format_number(limit))),
-    );
-    words.join(", ")
 }

@@ -176,6 +176,13 @@ fn measure_line(measure: &Measure) -> String {
     line
 }
 
+/// Returns the limits of a measurement, e.g. `≥ 1, ≤ 3`.
+pub(super) fn format_limits(measure: &Measure, format: impl Fn(f64) -> String) -> String {
+    let least = measure.at_least.map(|limit| format!("≥ {}", format(limit)));
+    let most = measure.at_most.map(|limit| format!("≤ {}", format(limit)));
+    Vec::from_iter(least.into_iter().chain(most)).join(", ")
+}
+
 /// Formats a number: counts without a fraction, milliseconds with one decimal.
 pub(super) fn format_number(value: f64) -> String {
     if value.fract() == 0.0 {

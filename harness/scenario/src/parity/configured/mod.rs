@@ -13,10 +13,10 @@ use serde::{Deserialize, Serialize};
 
 use super::config::{self, Agent, Difference, Setting};
 use super::defaults::{is_off_if_absent, may_be_defaults};
+use super::processes;
 use super::runs::Comparison;
 use super::side::{Run, Side, is_live};
 use super::windows::{self, Span};
-use super::{Drift, NotCompared, processes};
 use crate::finding::Finding;
 use crate::report::{Configuration, Report, Verdict, ranges};
 use crate::spec::Role;
@@ -96,8 +96,8 @@ impl Comparison {
             let mut found = Mismatches::default();
             let labels = [self.label(0), self.label(other)];
             let common = common_scenarios(&sides[0], &sides[other]);
-            for (scenario, here, there) in &common {
-                let Some((here, there)) = (here.first()).zip(there.first()) else {
+            for (scenario, runs) in &common {
+                let [Some(here), Some(there)] = runs else {
                     continue;
                 };
                 let pair = ReportPair {
@@ -132,43 +132,24 @@ impl Comparison {
             };
             match mismatch {
                 Mismatch::Drift { area, of, values } => {
-                    let [here, there] = values;
-                    self.drifts.push(Drift {
-                        area: area.to_owned(),
-                        of: of + &within,
-                        sides: (0, other),
-                        here,
-                        there,
-                        beyond: None,
-                        place: None,
-                    });
+                    self.add_drift(area, &(of + &within), (0, other), values);
                 }
-                Mismatch::NotCompared { of, why } => self.not_compared.push(NotCompared {
-                    of: of + &within,
-                    why,
-                }),
+                Mismatch::NotCompared { of, why } => self.add_not_compared(&(of + &within), &why),
             }
         }
     }
 }
 
-/// Returns the scenarios that were run on both sides, with their runs. Runs with a configuration come first.
-fn common_scenarios<'a>(
-    side: &'a Side,
-    other: &'a Side,
-) -> Vec<(&'a str, Vec<&'a Run>, Vec<&'a Run>)> {
-    fn with_configuration_first(runs: &[Run]) -> Vec<&Run> {
-        let mut runs: Vec<&Run> = runs.iter().collect();
-        runs.sort_by_key(|run| run.report.configuration.is_none());
-        runs
+/// Returns the scenarios that were run on both sides, with one run of each: the first with a
+/// configuration, if there is one.
+fn common_scenarios<'a>(side: &'a Side, other: &'a Side) -> Vec<(&'a str, [Option<&'a Run>; 2])> {
+    fn best(runs: &[Run]) -> Option<&Run> {
+        runs.iter()
+            .min_by_key(|run| run.report.configuration.is_none())
     }
     let both = side.runs.iter().filter_map(|(name, here)| {
         let there = other.runs.get(name)?;
-        Some((
-            name.as_str(),
-            with_configuration_first(here),
-            with_configuration_first(there),
-        ))
+        Some((name.as_str(), [best(here), best(there)]))
     });
     both.collect()
 }

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::super::tests::{compared, reason_not_compared, report, side};
-use super::super::{Tolerances, compare, to_detailed_text, to_html, to_markdown, to_text};
+use super::super::{Drift, Tolerances, compare, to_detailed_text, to_html, to_markdown, to_text};
 use super::*;
 use crate::agent_config::{self, Secrets};
 use crate::report::{AgentReport, Configured, NotRead};

@@ -2,6 +2,7 @@
 
 use super::{escaped, escaped_with_code, format_ms};
 use crate::finding::Kind;
+use crate::plural::counted;
 use crate::report::{FullReport, Verdict};
 use crate::spec::Role;
 
@@ -116,10 +117,7 @@ pub(super) fn banners(report: &FullReport) -> String {
 fn facts(report: &FullReport) -> Vec<(&'static str, String)> {
     let [servers, clients] = [Role::Server, Role::Client].map(|role| {
         let agents = report.agents.iter().filter(|agent| agent.role == role);
-        match agents.count() {
-            1 => format!("1 {role}"),
-            count => format!("{count} {role}s"),
-        }
+        counted(agents.count(), &role.to_string())
     });
     let mut facts = vec![("Engine", report.engine_label.clone())];
     if !report.agents.is_empty() {

@@ -1,6 +1,8 @@
 //! The timeline of a run: one row for the steps, one for each agent, one for the deployments, one for each
 //! allocation and two for each workload. All have the same time axis. Faults are marked across all rows.
 
+use std::collections::BTreeSet;
+
 use super::scale::{Scale, format_mark};
 use super::{allocations, charts};
 use super::{escaped, format_ms};
@@ -135,20 +137,10 @@ fn agents(report: &Report, timeline: &Timeline) -> Vec<AgentName> {
             .map(|agent| agent.name.clone())
             .collect();
     }
-    let mut names: Vec<AgentName> = timeline
-        .events
-        .iter()
-        .filter_map(|event| event.agent.clone())
-        .chain(
-            timeline
-                .stretches
-                .iter()
-                .map(|stretch| stretch.agent.clone()),
-        )
-        .collect();
-    names.sort();
-    names.dedup();
-    names
+    let mut names = BTreeSet::new();
+    names.extend(timeline.events.iter().flat_map(|event| &event.agent));
+    names.extend(timeline.stretches.iter().map(|stretch| &stretch.agent));
+    names.into_iter().cloned().collect()
 }
 
 fn agent_lane(

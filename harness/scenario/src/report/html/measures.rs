@@ -2,7 +2,7 @@
 
 use super::{escaped, format_ms};
 use crate::measure::Measure;
-use crate::report::text::format_number;
+use crate::report::text::{format_limits, format_number};
 
 pub(super) fn measures(all: &[Measure]) -> String {
     if all.is_empty() {
@@ -91,21 +91,11 @@ pub(super) fn format_value(measure: &Measure, value: f64) -> String {
 
 fn limits(measure: &Measure) -> String {
     let sign = if measure.is_within() { "✓" } else { "✗" };
-    let mut words = Vec::new();
-    words.extend(
-        measure
-            .at_least
-            .map(|limit| format!("≥ {}", format_value(measure, limit))),
-    );
-    words.extend(
-        measure
-            .at_most
-            .map(|limit| format!("≤ {}", format_value(measure, limit))),
-    );
+    let words = format_limits(measure, |limit| format_value(measure, limit));
     if words.is_empty() {
         return String::new();
     }
-    format!("{sign} {}", words.join(", "))
+    format!("{sign} {words}")
 }
 
 /// Returns the value as a bar that starts at 0, with a mark at each limit.

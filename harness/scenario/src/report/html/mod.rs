@@ -8,7 +8,7 @@ mod lanes;
 mod measures;
 mod page;
 mod scale;
-pub(super) mod tables;
+pub(crate) mod tables;
 
 use super::FullReport;
 use super::allocations::Allocation;
