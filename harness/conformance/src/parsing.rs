@@ -142,11 +142,13 @@ async fn locals_and_functions_are_evaluated(fixture: &Fixture) -> Law {
     job["Datacenters"].must_be(json!(["DC1", "dc-2"]))
 }
 
+fn with_variable() -> String {
+    let job = SMALL.replace("count = 2", "count = var.count");
+    format!("variable \"count\" {{\n  default = 5\n}}\n{job}")
+}
+
 async fn variables_take_their_defaults(fixture: &Fixture) -> Law {
-    let text = format!(
-        "variable \"count\" {{\n  default = 5\n}}\n{}",
-        SMALL.replace("count = 2", "count = var.count")
-    );
+    let text = with_variable();
     let job = parse(fixture, &text, false).await?;
     let seen = &job["TaskGroups"][0]["Count"];
     ensure!(*seen == 5, "the count is {seen}");
@@ -154,10 +156,7 @@ async fn variables_take_their_defaults(fixture: &Fixture) -> Law {
 }
 
 async fn variables_can_be_passed_with_the_file(fixture: &Fixture) -> Law {
-    let text = format!(
-        "variable \"count\" {{\n  default = 5\n}}\n{}",
-        SMALL.replace("count = 2", "count = var.count")
-    );
+    let text = with_variable();
     let body = json!({ "JobHCL": text, "Variables": "count = 7\n" });
     let job = fixture.post("jobs/parse", &body).await?.value()?;
     let seen = &job["TaskGroups"][0]["Count"];

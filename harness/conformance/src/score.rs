@@ -1,7 +1,5 @@
 //! The result of the conformance suite: how many laws a cluster keeps.
 
-use std::collections::BTreeMap;
-
 use serde::Serialize;
 
 use crate::escape::Lines;
@@ -77,13 +75,17 @@ impl Counts {
         self.kept + self.broken + self.not_simulated
     }
 
-    fn add(&mut self, kept: &Kept) {
-        match kept {
-            Kept::Yes => self.kept += 1,
-            Kept::No { .. } => self.broken += 1,
-            Kept::NotSimulated { .. } => self.not_simulated += 1,
-            Kept::Exempt { .. } => self.exempt += 1,
+    fn of<'o>(outcomes: impl Iterator<Item = &'o Outcome>) -> Self {
+        let mut counts = Self::default();
+        for outcome in outcomes {
+            match outcome.kept {
+                Kept::Yes => counts.kept += 1,
+                Kept::No { .. } => counts.broken += 1,
+                Kept::NotSimulated { .. } => counts.not_simulated += 1,
+                Kept::Exempt { .. } => counts.exempt += 1,
+            }
         }
+        counts
     }
 }
 
@@ -91,11 +93,7 @@ impl Score {
     /// Counts the outcomes.
     #[must_use]
     pub fn counts(&self) -> Counts {
-        let mut counts = Counts::default();
-        self.outcomes
-            .iter()
-            .for_each(|outcome| counts.add(&outcome.kept));
-        counts
+        Counts::of(self.outcomes.iter())
     }
 
     /// Returns whether every law that applies is kept, and nothing was left behind.
@@ -120,18 +118,11 @@ impl Score {
             let seen = line.and_then(|()| writeln!(text, "  {seen}"));
             seen.expect("writing to a string cannot fail");
         }
-        for outcome in self
-            .outcomes
-            .iter()
-            .filter(|outcome| !outcome.left.is_empty())
-        {
-            let line = writeln!(
-                text,
-                "left behind by {}: {}",
-                outcome.name,
-                outcome.left.join("; ")
-            );
-            line.expect("writing to a string cannot fail");
+        for Outcome { name, left, .. } in &self.outcomes {
+            if !left.is_empty() {
+                let line = writeln!(text, "left behind by {name}: {}", left.join("; "));
+                line.expect("writing to a string cannot fail");
+            }
         }
         text.into_text()
     }
@@ -170,18 +161,14 @@ impl Score {
 
     /// Counts the outcomes of each section, in the order of the suite.
     fn sections(&self) -> Vec<(&'static str, Counts)> {
-        let mut order = Vec::new();
-        let mut by_section: BTreeMap<_, Counts> = BTreeMap::new();
-        for outcome in &self.outcomes {
-            if !order.contains(&outcome.section) {
-                order.push(outcome.section);
+        let mut sections: Vec<(&str, Counts)> = Vec::new();
+        for Outcome { section, .. } in &self.outcomes {
+            if sections.iter().all(|(known, _)| known != section) {
+                let outcomes = self.outcomes.iter();
+                let counts = Counts::of(outcomes.filter(|outcome| outcome.section == *section));
+                sections.push((section, counts));
             }
-            by_section
-                .entry(outcome.section)
-                .or_default()
-                .add(&outcome.kept);
         }
-        let counts = |section| (section, by_section[section]);
-        order.into_iter().map(counts).collect()
+        sections
     }
 }

@@ -194,7 +194,7 @@ fn child<'a>(node: Node<'a, 'a>, name: &str) -> Option<Node<'a, 'a>> {
         .find(|child| child.tag_name().name() == name)
 }
 
-fn text<'a>(node: Node<'a, 'a>, name: &str) -> &'a str {
+pub(super) fn text<'a>(node: Node<'a, 'a>, name: &str) -> &'a str {
     child(node, name)
         .and_then(|child| child.text())
         .unwrap_or_default()

@@ -2,6 +2,7 @@
 
 use super::Service;
 use super::credentials::CredentialsError;
+use super::ec2::text as child_text;
 use super::wire::Answer;
 
 /// Why a call to AWS failed.
@@ -217,16 +218,6 @@ fn from_xml(text: &str) -> Option<(String, String)> {
         child_text(error, "Code").to_owned(),
         shortened(child_text(error, "Message")),
     ))
-}
-
-fn child_text<'a>(parent: roxmltree::Node<'a, '_>, name: &str) -> &'a str {
-    let child = parent
-        .children()
-        .find(|node| node.tag_name().name() == name);
-    child
-        .and_then(|node| node.text())
-        .unwrap_or_default()
-        .trim()
 }
 
 /// Removes the encoded part of a message, which only `aws sts decode-authorization-message` can read.

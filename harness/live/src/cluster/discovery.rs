@@ -83,11 +83,7 @@ pub async fn discover(attachment: &Attachment, aws: &Aws) -> Result<Discovery, A
             .instances(std::slice::from_ref(&agent.instance_id))
             .await
         {
-            Ok(instances) => found.extend(
-                instances
-                    .into_iter()
-                    .map(|instance| (instance.id.clone(), instance)),
-            ),
+            Ok(instances) => found.extend(by_id(instances)),
             Err(error) if error.is_no_such_instance() => {}
             Err(error) => return Err(error),
         }
@@ -136,10 +132,12 @@ pub(super) async fn instances(
     } else {
         aws.instances_with_tag(key, value).await?
     };
-    Ok(found
-        .into_iter()
-        .map(|machine| (machine.id.clone(), machine))
-        .collect())
+    Ok(by_id(found).collect())
+}
+
+fn by_id(machines: Vec<Instance>) -> impl Iterator<Item = (String, Instance)> {
+    let machines = machines.into_iter();
+    machines.map(|machine| (machine.id.clone(), machine))
 }
 
 /// Returns why a machine must not be changed; `None` if it may be.

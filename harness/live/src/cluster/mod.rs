@@ -19,7 +19,7 @@ mod scripts;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -171,28 +171,14 @@ impl LiveCluster {
         self.without_ssm.as_deref()
     }
 
-    fn set_process_state(&self, agent: &AgentName, state: Option<AgentState>) {
-        let mut processes = self
-            .processes
+    fn processes(&self) -> MutexGuard<'_, BTreeMap<AgentName, AgentState>> {
+        self.processes
             .lock()
-            .unwrap_or_else(PoisonError::into_inner);
-        match state {
-            Some(state) => drop(processes.insert(agent.clone(), state)),
-            None => drop(processes.remove(agent)),
-        }
-    }
-
-    /// Returns the state that an agent's process was put into, if any.
-    fn process_state(&self, agent: &AgentName) -> Option<AgentState> {
-        let processes = self
-            .processes
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
-        processes.get(agent).cloned()
+            .unwrap_or_else(PoisonError::into_inner)
     }
 
     async fn stop_service(&self, agent: &AgentName) -> Result<(), ControlError> {
-        self.set_process_state(agent, Some(OFF));
+        self.processes().insert(agent.clone(), OFF);
         let stopped = self.machines.stop_service(agent).await;
         stopped.map_err(failed("stop", agent))
     }
@@ -280,7 +266,8 @@ impl Target for LiveCluster {
         let state = attached.and_then(|agent| Some(described.get(&agent.instance_id)?.state));
         Ok(match state {
             Some(InstanceState::Running) => {
-                self.process_state(agent).unwrap_or(AgentState::Running)
+                let changed = self.processes().get(agent).cloned();
+                changed.unwrap_or(AgentState::Running)
             }
             Some(InstanceState::Terminated | InstanceState::ShuttingDown) | None => {
                 AgentState::Gone
@@ -290,7 +277,7 @@ impl Target for LiveCluster {
     }
 
     async fn kill(&self, agent: &AgentName) -> Result<(), ControlError> {
-        self.set_process_state(agent, Some(KILLED));
+        self.processes().insert(agent.clone(), KILLED);
         let killed = self.machines.kill(agent).await;
         // The state is also kept after an error. Healing then starts the process again, which does no
         // harm.
@@ -316,13 +303,13 @@ impl Target for LiveCluster {
         let started = self.machines.start(agent).await;
         self.descriptions.clear();
         let machine = started.map_err(failed("start", agent))?;
-        self.set_process_state(agent, None);
+        self.processes().remove(agent);
         let reconnected = self.nomad.reconnect(agent, &machine, self.machines.waits());
         reconnected.await.map_err(failed("start", agent))
     }
 
     async fn pause(&self, agent: &AgentName) -> Result<(), ControlError> {
-        self.set_process_state(agent, Some(AgentState::Paused));
+        self.processes().insert(agent.clone(), AgentState::Paused);
         let paused = self.machines.pause(agent).await;
         paused.map_err(failed("pause", agent))
     }
@@ -332,7 +319,7 @@ impl Target for LiveCluster {
             .resume(agent)
             .await
             .map_err(failed("resume", agent))?;
-        self.set_process_state(agent, None);
+        self.processes().remove(agent);
         Ok(())
     }
 
