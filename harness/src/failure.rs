@@ -7,8 +7,9 @@ use rehearse_live::attach::AttachError;
 use rehearse_nomad::exit::Exit;
 
 use crate::aws::AwsError;
+use crate::boot::BootError;
 use crate::boot::from_terraform::FromError;
-use crate::boot::{BootError, as_written};
+use crate::boot::verdict::BootFinding as _;
 use crate::cluster::StartError;
 use crate::docker::{ConnectError, DockerError};
 use crate::engine::EngineError;
@@ -270,9 +271,8 @@ impl From<BootError> for Failure {
 impl From<FromError> for Failure {
     fn from(error: FromError) -> Self {
         let code = match error {
-            FromError::Refused { .. }
-            | FromError::NoJoin(_)
-            | FromError::Boot(as_written::Problem::Fatal(_)) => Exit::NotUp,
+            FromError::Refused { .. } | FromError::NoJoin(_) => Exit::NotUp,
+            FromError::Boot(ref finding) if finding.is_fatal() => Exit::NotUp,
             FromError::Boot(_) => Exit::Inconclusive,
             _ => Exit::WrongInput,
         };

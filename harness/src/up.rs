@@ -2,7 +2,7 @@
 
 use crate::boot::from_terraform::Coverage;
 use crate::failure::Failure;
-use crate::from::{Source, Terraform, brief};
+use crate::from::{ExecutedConfiguration, Terraform, brief};
 use crate::host::Host;
 use crate::jobs::Files;
 use crate::runs::ignored_settings;
@@ -41,7 +41,7 @@ pub async fn start(
 ) -> Result<Started, Failure> {
     let mut source = None;
     if let Some(terraform) = from {
-        source = Some(Source::read(terraform, &mut request, host).await?);
+        source = Some(ExecutedConfiguration::read(terraform, &mut request, host).await?);
     }
     if let Some(jobs) = jobs {
         jobs.adapt_cluster(&mut request);

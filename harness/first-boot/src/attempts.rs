@@ -108,7 +108,8 @@ pub(crate) async fn boot_and_guess(
     }
     let plain = boot_once(docker, subject, options, ImageContent::Usual).await?;
     // Without `set -e`, a script may succeed although a program is missing. It then creates no configuration.
-    let mentions_nomad = subject.user_data.contains("nomad") || subject.user_data.is_empty();
+    let mentions_nomad = rehearse_plan::aws::words_of(&subject.user_data).mention(&["nomad"])
+        || subject.user_data.is_empty();
     let agent_from_image = subject.is_agent && image.is_some();
     let fails_silently = (mentions_nomad || agent_from_image) && has_no_config(&plain);
     if plain.is_well() && !fails_silently {

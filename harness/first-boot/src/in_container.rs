@@ -1,8 +1,6 @@
 //! Finds agents that a machine starts as containers, e.g. with `docker run hashicorp/consul agent ...`.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
+use regex::regex;
 
 use super::Booted;
 
@@ -65,17 +63,14 @@ pub(super) fn agent_commands(booted: &Booted, program: &str) -> Vec<Vec<String>>
         .collect()
 }
 
-static COMPOSE_IMAGE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"(?m)^\s*image:\s*["']?(?<image>[^\s"']+)"#).expect("a valid pattern")
-});
-
 /// Returns whether the scripts start a Compose file with the image of `program`.
 pub(super) fn is_started_by_compose(booted: &Booted, program: &str) -> bool {
+    let compose_image = regex!(r#"(?m)^\s*image:\s*["']?(?<image>[^\s"']+)"#);
     let starts = booted.calls.iter().any(|call| {
         call.has_word("up") && (call.program == "docker-compose" || call.has_word("compose"))
     });
     let texts = booted.files.iter().filter_map(|file| file.text.as_deref());
-    let mut images = texts.flat_map(|text| COMPOSE_IMAGE.captures_iter(text));
+    let mut images = texts.flat_map(|text| compose_image.captures_iter(text));
     starts && images.any(|found| image_name(&found["image"]) == program)
 }
 

@@ -28,6 +28,7 @@ mod subjects;
 mod text;
 mod trace;
 mod usual;
+pub mod verdict;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -2,30 +2,26 @@
 
 use std::sync::LazyLock;
 
-use regex::Regex;
-
-/// The messages that bash and `sh` print for a missing program. With `sudo`, the shim starts it with `exec`.
-static MISSING_PROGRAM: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"(?:^|: )(?<bash>[\w./+-]+): command not found|^\S+: (?:line )?\d+: (?:exec: )?(?<sh>[\w./+-]+): not found$")
-        .expect("a valid pattern")
-});
+use regex::{Regex, regex};
 
 /// Returns the missing program that a line of the output names.
 pub(super) fn program(line: &str) -> Option<String> {
-    let found = MISSING_PROGRAM.captures(line)?;
+    // The messages that bash and `sh` print for a missing program. With `sudo`, the shim starts it with `exec`.
+    let missing_program = regex!(
+        r"(?:^|: )(?<bash>[\w./+-]+): command not found|^\S+: (?:line )?\d+: (?:exec: )?(?<sh>[\w./+-]+): not found$"
+    );
+    let found = missing_program.captures(line)?;
     let name = found.name("bash").or(found.name("sh"))?;
     Some(name.as_str().to_owned())
 }
 
-/// The messages that programs print for a missing user, group or file.
-static MISSING_USER_OR_FILE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"invalid (?:user|group|spec):? ['‘]?(?<user>[\w.:-]+)['’]?$|(?<file>[\w.+-]*/[\w./+-]+)'?: No such file or directory$")
-        .expect("a valid pattern")
-});
-
 /// Returns the missing user, group or file that a line of the output names.
 pub(super) fn user_or_file(line: &str) -> Option<String> {
-    let found = MISSING_USER_OR_FILE.captures(line)?;
+    // The messages that programs print for a missing user, group or file.
+    let missing_user_or_file = regex!(
+        r"invalid (?:user|group|spec):? ['‘]?(?<user>[\w.:-]+)['’]?$|(?<file>[\w.+-]*/[\w./+-]+)'?: No such file or directory$"
+    );
+    let found = missing_user_or_file.captures(line)?;
     let name = found.name("user").or(found.name("file"))?;
     Some(name.as_str().to_owned())
 }
@@ -45,15 +41,11 @@ static FILE_ERROR: LazyLock<Regex> = LazyLock::new(|| {
         .expect("a valid pattern")
 });
 
-static OF_ANY_MACHINE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(
-        r"nomad.* exists|Is a directory|omitting directory|are the same file|-e expression|--help'",
-    )
-    .expect("a valid pattern")
-});
-
 /// Returns what a message says, if it comes from the shell or from such a program in this command.
 pub(super) fn file_error(message: &str, command: &str) -> Option<FileError> {
+    let of_any_machine = regex!(
+        r"nomad.* exists|Is a directory|omitting directory|are the same file|-e expression|--help'"
+    );
     let found = FILE_ERROR.captures(message)?;
     let message = message
         .replace(['‘', '’'], "'")
@@ -75,7 +67,7 @@ pub(super) fn file_error(message: &str, command: &str) -> Option<FileError> {
     }
     match missing {
         Some(name) => Some(FileError::Missing(name)),
-        None => OF_ANY_MACHINE
+        None => of_any_machine
             .is_match(&message)
             .then_some(FileError::Other),
     }

@@ -2,10 +2,11 @@
 
 use std::sync::LazyLock;
 
-use regex::Regex;
+use regex::{Regex, regex};
 use rehearse_nomad::escape;
 use rehearse_plan::aws::parts::{Part, parts};
-use rehearse_plan::aws::{Setup, steps};
+use rehearse_plan::aws::{Setup, steps, words_of};
+use rehearse_shell::{Words, file_name, interpreter};
 
 /// Folders of the kernel, and the copies that `boot.sh` makes of them. The container must not change the kernel, and
 /// has no network interface.
@@ -17,9 +18,6 @@ const KERNEL_FOLDERS: &[(&str, &str)] = &[
 
 /// Replaces `~` at the start of a destination with the home folder of the login user.
 const EXPAND_HOME: &str = "case $to in '~'*) to=${HOME:-/root}${to#?} ;; esac\n";
-
-static REBOOT: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"\bmode\W+reboot").expect("a valid pattern"));
 
 /// When a script runs. `boot.sh` sees that in its name.
 enum Stage {
@@ -42,13 +40,8 @@ pub(super) struct Script {
 
 impl Script {
     fn new(number: usize, text: String, lines: Vec<usize>, stage: Stage) -> Self {
-        let first = text.lines().next().unwrap_or_default();
-        let mut words = first.trim_start_matches("#!").split_whitespace();
-        let mut program = words.next().unwrap_or_default();
-        if program.ends_with("/env") {
-            program = words.next().unwrap_or_default();
-        }
-        let kind = match program.rsplit('/').next().unwrap_or_default() {
+        let (program, flags) = interpreter(&text).unwrap_or_default();
+        let kind = match file_name(program) {
             "bash" => "bash",
             "sh" | "dash" => "sh",
             _ => "other",
@@ -60,7 +53,7 @@ impl Script {
         };
         Self {
             name: format!("{number:03}{mark}.{kind}"),
-            flags: words.collect::<Vec<_>>().join(" "),
+            flags: flags.join(" "),
             text,
             lines,
         }
@@ -123,6 +116,7 @@ impl BootScripts {
     /// Combines the steps that create the machine's image, files from provisioners, user data, and
     /// scripts from provisioners.
     pub(super) fn new(image: &[Setup], user_data: &str, provisioners: &[Setup]) -> Self {
+        let reboot_pattern = regex!(r"\bmode\W+reboot");
         let mut all = Self::default();
         let (scripts, files): (Vec<&Setup>, Vec<&Setup>) = provisioners
             .iter()
@@ -147,7 +141,7 @@ impl BootScripts {
         if unread_keys(user_data)
             .iter()
             .any(|key| key == "power_state")
-            && REBOOT.is_match(user_data)
+            && reboot_pattern.is_match(words_of(user_data).as_str())
         {
             all.add_setup(&Setup::Script("reboot\n".to_owned()));
         }
@@ -258,9 +252,7 @@ pub fn installs_nomad(user_data: &str) -> bool {
         "download",
         "releases.",
     ];
-    let lines = user_data.lines().map(str::trim_start);
-    let mut lines = lines.filter(|line| !line.starts_with('#') && line.contains("nomad"));
-    lines.any(|line| installs.iter().any(|word| line.contains(word)))
+    words_of(user_data).mention_with("nomad", &installs)
 }
 
 /// Returns problems that the container cannot show, because it contains things that the real machine
@@ -288,11 +280,10 @@ pub(crate) fn written_scripts(user_data: &str) -> Vec<String> {
 }
 
 /// Returns whether a script may send a request to Nomad, or lets it make certificates.
-pub(crate) fn asks_nomad(script: &str) -> bool {
+pub(crate) fn asks_nomad(words: &Words) -> bool {
     static REQUEST: LazyLock<Regex> = LazyLock::new(|| {
         let commands = "acl|agent-info|job|namespace|node|operator|run|server|status|tls|var";
-        Regex::new(&format!(r"(?m)^[^#\n]*([:/]4646|\bnomad +({commands})\b)"))
-            .expect("a valid pattern")
+        Regex::new(&format!(r"[:/]4646|\bnomad ({commands})\b")).expect("a valid pattern")
     });
-    REQUEST.is_match(script)
+    REQUEST.is_match(words.as_str())
 }

@@ -5,18 +5,12 @@
 
 use std::sync::LazyLock;
 
-use regex::Regex;
+use regex::{Regex, regex};
 
 use super::scripts::Script;
 
 static TRACE_LINE: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"^(?<depth>\++)rehearse:(?:(?<part>[^:]*):)?(?<line>\d*):(?<words>.*)")
-        .expect("a valid pattern")
-});
-
-/// The messages that bash prints when it stops at a line before executing it. The trace does not contain that line.
-static REJECTED: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"(?i)^\S*?(?<part>[^/\s]+): (?:line )?(?<line>\d+): .*?(?:(?<unset>unbound variable|parameter not set)|parameter null or not set|(?<grammar>bad substitution|bad interpreter|readonly variable|illegal option.*|syntax error(?: near|: un|: [\x22re]).*|unexpected EOF.*|here-document at line (?<start>\d+) delimited.*)|syntax error.*)$")
         .expect("a valid pattern")
 });
 
@@ -62,8 +56,12 @@ pub(super) fn last_line(trace: &str, part: &Script, last: LastLine) -> Option<us
 
 /// A shell's last message may have a second line, with the line's text or with the end of the file.
 fn rejection(output: &[String]) -> Option<regex::Captures<'_>> {
+    // The messages that bash prints when it stops at a line before executing it. The trace does not contain that line.
+    let rejected = regex!(
+        r"(?i)^\S*?(?<part>[^/\s]+): (?:line )?(?<line>\d+): .*?(?:(?<unset>unbound variable|parameter not set)|parameter null or not set|(?<grammar>bad substitution|bad interpreter|readonly variable|illegal option.*|syntax error(?: near|: un|: [\x22re]).*|unexpected EOF.*|here-document at line (?<start>\d+) delimited.*)|syntax error.*)$"
+    );
     let last_two = &output[output.len().saturating_sub(2)..];
-    last_two.iter().find_map(|line| REJECTED.captures(line))
+    last_two.iter().find_map(|line| rejected.captures(line))
 }
 
 /// Returns the line that the shell could not execute, if the end of the output reports one.
@@ -89,13 +87,11 @@ pub(super) fn lacks_variable(output: &[String]) -> bool {
     rejection(output).is_some_and(|found| found.name("unset").is_some())
 }
 
-/// A command after which the trace has no lines, or none with numbers.
-static ENDS_TRACE: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"\bPS4=|\bset \+(?:[a-z]*x|o xtrace)").expect("a valid pattern"));
-
 /// Returns whether the trace does not show what happens after a line of a script.
 pub(super) fn ends_trace(line: &str) -> bool {
-    ENDS_TRACE.is_match(line)
+    // A command after which the trace has no lines, or none with numbers.
+    let ends_trace_pattern = regex!(r"\bPS4=|\bset \+(?:[a-z]*x|o xtrace)");
+    ends_trace_pattern.is_match(rehearse_shell::Words::of_script(line).as_str())
 }
 
 /// A failed command, as `trace.sh` records it.

@@ -11,7 +11,7 @@ use super::{Booted, Subject};
 /// used here provides. There are none if another file enables the agent.
 pub(super) fn missing_files(booted: &Booted) -> BTreeSet<String> {
     let files = super::agent_files(booted);
-    if files.iter().any(|(_, text)| text.contains("enabled")) {
+    if crate::agent::enables_anything(&files) {
         return BTreeSet::new();
     }
     let mut missing = super::missing_agent_files(booted);

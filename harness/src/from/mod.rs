@@ -8,7 +8,7 @@ use std::path::PathBuf;
 
 use rehearse_nomad::secrets::RunSecrets;
 
-pub(crate) use self::source::{Source, as_written, brief};
+pub(crate) use self::source::{ExecutedConfiguration, as_written, brief};
 use self::values::TerraformValues;
 use crate::engine::gateway::AllowedHost;
 use crate::runs::secrets::add_from_file;

@@ -2,11 +2,14 @@
 
 use std::sync::Arc;
 
+use rehearse_nomad::finding::{Finding, Kind};
+
 use super::{Terraform, user_data};
-use crate::boot::as_written::{AsWritten, Problem};
+use crate::boot::as_written::AsWritten;
 use crate::boot::from_terraform::{
     BootResults, BootSummary, Coverage, Draft, FromError, FromOptions,
 };
+use crate::boot::verdict::BootFinding as _;
 use crate::docker::DockerEngine;
 use crate::failure::Failure;
 use crate::host::Host;
@@ -96,17 +99,17 @@ fn store_recording(results: &BootResults, host: &Host<'_>) -> Result<(), Failure
 }
 
 /// A configuration whose user data has run.
-pub struct Source {
+pub struct ExecutedConfiguration {
     docker: Arc<dyn DockerEngine>,
     pub results: BootResults,
     pub coverage: Coverage,
     pub agent_files: Vec<AgentFiles>,
-    pub machines: Result<Arc<AsWritten>, Problem>,
+    pub machines: Result<Arc<AsWritten>, Finding>,
     /// Whether agents were started and did not come up. With `--keep`, they are still there.
     has_failed_cluster: bool,
 }
 
-impl Source {
+impl ExecutedConfiguration {
     /// Fills the request with the agents of a Terraform configuration.
     pub async fn read(
         terraform: &Terraform,
@@ -163,7 +166,7 @@ impl Source {
             {
                 return Err(FromError::Boot(problem).into());
             }
-            Err(problem) => self.coverage.problem = Some(problem.to_string()),
+            Err(problem) => self.coverage.problem = Some(problem),
         }
         if request.options.keep && self.has_failed_cluster {
             let root = StateRoot::new(&host.environment.state_root);
@@ -192,7 +195,8 @@ impl Source {
             Err(problem) if is_about_settings => Failure::not_passed(
                 Failure::from(FromError::Boot(problem.clone())).code(),
                 format!(
-                    "{problem}\n  the secured cluster does not start either: {}",
+                    "{}\n  the secured cluster does not start either: {}",
+                    problem.verdict(),
                     failure.one_line()
                 ),
             ),
@@ -205,14 +209,14 @@ impl Source {
         &mut self,
         request: &ClusterRequest,
         host: &Host<'_>,
-    ) -> Result<Result<DockerCluster, Problem>, Failure> {
+    ) -> Result<Result<DockerCluster, Finding>, Failure> {
         let machines = match &self.machines {
             Ok(machines) => machines,
             Err(problem) => return Ok(Err(problem.clone())),
         };
         if Arch::host() != Some(request.spec.arch) {
             let why = "emulated agents are not booted as written";
-            return Ok(Err(Problem::Unknown(why.to_owned())));
+            return Ok(Err(Kind::Doubt.with(why)));
         }
         let mut request = as_written(request, machines);
         request.options.ephemeral |= !machines.is_kept && !request.options.keep;
@@ -236,7 +240,7 @@ impl Source {
             }
             // The agents' image lacks the tools that such a boot needs.
             Err(UpError::Ports { source, .. }) if !machines.has_started() => {
-                Err(Problem::Unknown(source.to_string()))
+                Err(Kind::Doubt.with(source.to_string()))
             }
             Err(error) => {
                 let seen = machines.observe(error)?;

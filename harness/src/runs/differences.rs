@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::boot::from_terraform::Coverage;
+use crate::boot::verdict::BootFinding as _;
 use crate::escape;
 use crate::spec::{Adoption, CloudJoin, Role, Substitution};
 
@@ -30,17 +31,15 @@ const USUAL: &[(&str, &str)] = &[
 pub fn tested(coverage: &Coverage) -> String {
     let mut lines = Vec::new();
     if let Some(problem) = &coverage.problem {
-        lines.push(format!("warning: {problem}"));
+        lines.push(format!("warning: {}", problem.verdict()));
     }
-    lines.extend(
-        coverage
-            .assumed
-            .iter()
-            .map(|text| format!("assumed: {text}")),
-    );
+    for finding in &coverage.assumed {
+        lines.push(format!("assumed: {}", finding.text));
+    }
     lines.push(format!("tested: {}", coverage.tested.join("; ")));
     if !coverage.not_tested.is_empty() {
-        lines.push(format!("not tested: {}", coverage.not_tested.join("; ")));
+        let gaps = Vec::from_iter(coverage.not_tested.iter().map(|gap| gap.text.as_str()));
+        lines.push(format!("not tested: {}", gaps.join("; ")));
     }
     lines.join("\n")
 }

@@ -3,12 +3,14 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Once};
 
+use rehearse_nomad::finding::{Finding, Kind};
+
 use super::{NewClusters, Printer, differences};
 use crate::boot::as_written::AsWritten;
 use crate::boot::from_terraform::Coverage;
+use crate::boot::verdict::BootFinding as _;
 use crate::failure::Failure;
-use crate::finding::{Finding, Kind};
-use crate::from::{Source, Terraform};
+use crate::from::{ExecutedConfiguration, Terraform};
 use crate::host::Host;
 use crate::progress::Progress;
 use crate::runner::AgentFiles;
@@ -46,7 +48,7 @@ impl NewClusters {
         host: &Host<'_>,
     ) -> Result<Vec<AgentFiles>, Failure> {
         let mut request = self.for_run(keep_failed);
-        let mut source = Source::read(terraform, &mut request, host).await?;
+        let mut source = ExecutedConfiguration::read(terraform, &mut request, host).await?;
         let booted = source.boot(terraform, &request, host).await;
         let name = &request.spec.name;
         if booted.is_err()
@@ -84,8 +86,10 @@ impl BootedConfiguration {
             return;
         };
         self.described.call_once(|| {
-            let coverage = self.coverage.clone().with_engine(cluster.record());
+            let mut coverage = self.coverage.clone().with_engine(cluster.record());
             let changes = differences::text(adoption, &coverage, printer.is_verbose());
+            // The result of the run has the warning.
+            coverage.problem = None;
             for line in changes
                 .lines()
                 .chain(differences::tested(&coverage).lines())
@@ -101,26 +105,26 @@ impl BootedConfiguration {
             return vec![Kind::Note.with("these servers do not have the settings of `--from`")];
         };
         let coverage = self.coverage.clone().with_engine(cluster.record());
-        let mut findings = Vec::new();
-        if let Some(problem) = coverage.problem.as_deref().or(coverage.weakness()) {
-            findings.push(Kind::Warning.with(problem));
-        }
+        let weakness = coverage.weakness().map(|why| Kind::Warning.with(why));
+        let mut findings = Vec::from_iter(coverage.problem.map(as_warning).or(weakness));
         let changes = adoption
             .agents
             .iter()
             .flat_map(|agent| &agent.substitutions);
         let keys: BTreeSet<&str> = changes.map(|change| change.key.as_str()).collect();
         if !keys.is_empty() {
-            findings.push(
-                Kind::Note.with(format!("changed here: {}", Vec::from_iter(keys).join(", "))),
-            );
+            let keys = Vec::from_iter(keys).join(", ");
+            findings.push(Kind::Note.with(format!("changed here: {keys}")));
         }
-        for (kind, list) in [
-            (Kind::BootAssumed, &coverage.assumed),
-            (Kind::BootNotTested, &coverage.not_tested),
-        ] {
-            findings.extend(list.iter().map(|text| kind.with(text)));
-        }
-        findings
+        [findings, coverage.assumed, coverage.not_tested].concat()
     }
+}
+
+/// The user has allowed a boot that fails, so it does not fail the run. A warning has one line.
+fn as_warning(mut problem: Finding) -> Finding {
+    problem.text = Vec::from_iter(problem.verdict().lines().map(str::trim)).join("; ");
+    if problem.is_fatal() {
+        problem.kind = Kind::Warning;
+    }
+    problem
 }

@@ -33,6 +33,8 @@ mod other_people;
 mod planted;
 mod recordings;
 mod regions;
+#[path = "../rewrite/mod.rs"]
+mod rewrite;
 mod scale;
 mod skipping;
 mod starts;
@@ -68,6 +70,7 @@ fn main() {
         as_written::judged::tests(),
         as_written::of_aws::tests(),
         as_written::linted::tests(),
+        as_written::rewritten::tests(),
         as_written::runs::tests(),
         broken::tests(),
         by_hand::tests(),

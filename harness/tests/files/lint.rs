@@ -48,7 +48,7 @@ fn copy(from: &Path, to: &Path) {
     }
 }
 
-fn findings(dir: &Path) -> Vec<Finding> {
+pub(crate) fn findings(dir: &Path) -> Vec<Finding> {
     let inputs = Inputs {
         missing_is_unknown: true,
         ..Inputs::default()
@@ -67,7 +67,7 @@ fn judged(dir: &Path) -> Vec<Finding> {
 }
 
 /// Applies an edit to a copy of the base.
-fn edited(edit: &Path) -> tempfile::TempDir {
+pub(crate) fn edited(edit: &Path) -> tempfile::TempDir {
     let scratch = tempfile::tempdir().unwrap();
     copy(&fixtures().join("base"), scratch.path());
     let text = std::fs::read_to_string(edit).unwrap();
@@ -113,7 +113,7 @@ fn apply(file: &Path, old: &str, new: &str, edit: &Path) {
     std::fs::write(file, text).unwrap();
 }
 
-fn edits(folder: &str) -> Vec<PathBuf> {
+pub(crate) fn edits(folder: &str) -> Vec<PathBuf> {
     let mut edits: Vec<PathBuf> = std::fs::read_dir(fixtures().join(folder))
         .unwrap()
         .map(|entry| entry.unwrap().path())

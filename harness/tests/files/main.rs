@@ -13,6 +13,9 @@ mod needs;
 mod one_build;
 #[path = "../released/mod.rs"]
 mod released;
+#[path = "../rewrite/mod.rs"]
+mod rewrite;
+mod rewritten;
 mod rust_version;
 mod scripts;
 mod terraform_oracle;
@@ -32,6 +35,7 @@ fn main() {
         one_build::tests(),
         released::flags::tests(),
         released::stored::tests(),
+        rewritten::tests(),
         rust_version::tests(),
         terraform_oracle::tests(),
         scripts::tests(),

@@ -57,6 +57,7 @@ fn only_the_crates_that_start_it_compile_the_simulator() {
         "nomad",
         "plan",
         "scenario",
+        "shell",
     ] {
         assert_eq!(of_simulator(&format!("rehearse-{name}")), 0, "{name}");
     }

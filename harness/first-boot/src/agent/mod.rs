@@ -1,9 +1,8 @@
 //! Finds the agent's configuration among the files that exist after the first boot.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
-use rehearse_plan::aws::Unit;
+use regex::regex;
+use rehearse_plan::aws::{Unit, config_options};
+use rehearse_shell::Words;
 
 use super::container::BootedWithDisk;
 use super::{Booted, Kind, as_written, in_container};
@@ -101,12 +100,14 @@ pub fn is_only_installed(booted: &Booted) -> bool {
 
 /// The real file also has comments.
 pub(crate) fn is_of_package(text: &str) -> bool {
-    let lines = text
-        .lines()
-        .filter(|line| !line.trim_start().starts_with('#'));
-    lines
-        .flat_map(str::split_whitespace)
-        .eq(PACKAGE_CONFIGURATION.split_whitespace())
+    Words::of_file(text).as_str() == Words::of_file(PACKAGE_CONFIGURATION).as_str()
+}
+
+/// Returns whether one of an agent's files has a key `enabled`. They may be invalid.
+pub(crate) fn enables_anything(files: &[(String, String)]) -> bool {
+    files
+        .iter()
+        .any(|(_, text)| Words::of_file(text).mention(&["enabled"]))
 }
 
 /// Returns whether the agent of a program, e.g. of Consul, runs after the first boot.
@@ -134,18 +135,14 @@ fn started_by_scripts(booted: &Booted, program: &str) -> Vec<Vec<String>> {
         .collect()
 }
 
-/// A quoted cloud auto-join string, e.g. `"provider=aws tag_key=a"`.
-static CLOUD_JOIN: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(
-        r#""(?<a>(?:[^"\\\n]|\\.)*provider=(?:[^"\\\n]|\\.)*)"|'(?<b>[^'\n]*provider=[^'\n]*)'"#,
-    )
-    .expect("a valid pattern")
-});
-
 /// Returns the cloud auto-join strings of Consul's agent. Strings that the machine
 /// changes later are omitted.
 #[must_use]
 pub fn consul_joins(booted: &Booted) -> Vec<String> {
+    // A quoted cloud auto-join string, e.g. `"provider=aws tag_key=a"`.
+    let cloud_join = regex!(
+        r#""(?<a>(?:[^"\\\n]|\\.)*provider=(?:[^"\\\n]|\\.)*)"|'(?<b>[^'\n]*provider=[^'\n]*)'"#
+    );
     let texts = booted
         .files
         .iter()
@@ -156,7 +153,7 @@ pub fn consul_joins(booted: &Booted) -> Vec<String> {
         if line.trim_start().starts_with('#') {
             continue;
         }
-        for captures in CLOUD_JOIN.captures_iter(line) {
+        for captures in cloud_join.captures_iter(line) {
             if let Some(join) = captures.name("a").or(captures.name("b")) {
                 joins.push(join.as_str().replace("\\\"", "\""));
             }
@@ -173,26 +170,21 @@ pub fn consul_joins(booted: &Booted) -> Vec<String> {
     joins
 }
 
-static DENY_POLICY: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r#"default_policy"?\s*[=:]\s*"deny""#).expect("a valid pattern"));
-
-/// A setting that gives a token to Nomad's requests: in Consul's configuration, in Nomad's, or in the environment.
-static TOKEN: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"(?s)tokens"?\s*[=:]?\s*\{[^}]*\bdefault"?\s*[=:]|\bacl_token"?\s*[=:]|\bconsul"?\s*[=:]?\s*\{[^}]*\btoken"?\s*[=:]|CONSUL_HTTP_TOKEN|allow_unauthenticated"#)
-        .expect("a valid pattern")
-});
-
 /// Returns whether the Consul agent on the machine denies the requests of the Nomad agent: its default ACL policy is
 /// `deny`, and no setting gives Nomad a token. Scripts that call `consul acl` may change that.
 #[must_use]
 pub fn consul_denies(booted: &Booted) -> bool {
-    let mut texts = booted
-        .files
-        .iter()
-        .filter(|file| !file.program)
-        .filter_map(|file| file.text.as_deref());
-    texts.clone().any(|text| DENY_POLICY.is_match(text))
-        && !texts.any(|text| TOKEN.is_match(text) || text.contains("consul acl"))
+    // A setting that gives a token to Nomad's requests: in Consul's configuration, in Nomad's, or in the environment.
+    let token = regex!(
+        r#"(?s)tokens"?\s*[=:]?\s*\{[^}]*\bdefault"?\s*[=:]|\bacl_token"?\s*[=:]|\bconsul"?\s*[=:]?\s*\{[^}]*\btoken"?\s*[=:]|CONSUL_HTTP_TOKEN|allow_unauthenticated"#
+    );
+    let deny_policy = regex!(r#"default_policy"?\s*[=:]\s*"deny""#);
+    let files = booted.files.iter().filter(|file| !file.program);
+    let texts = files.filter_map(|file| file.text.as_deref());
+    let words: Words = texts.map(Words::of_file).collect();
+    deny_policy.is_match(words.as_str())
+        && !token.is_match(words.as_str())
+        && !words.mention(&["consul acl"])
         && !booted.calls.iter().any(changes_consul_acls)
 }
 
@@ -413,22 +405,6 @@ fn unit_commands(unit: &str) -> Vec<Vec<String>> {
         }
     }
     commands
-}
-
-/// Returns the values of `-config`.
-pub(crate) fn config_options(words: &[String]) -> Vec<String> {
-    let mut found = Vec::new();
-    let mut words = words.iter();
-    while let Some(word) = words.next() {
-        match word.trim_start_matches('-') {
-            "config" if word.starts_with('-') => found.extend(words.next().cloned()),
-            flag if word.starts_with('-') => {
-                found.extend(flag.strip_prefix("config=").map(str::to_owned));
-            }
-            _ => {}
-        }
-    }
-    found
 }
 
 #[cfg(test)]

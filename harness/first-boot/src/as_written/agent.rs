@@ -3,16 +3,19 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use rehearse_nomad::spec::{PLACEHOLDER, Role};
+use rehearse_nomad::finding::{self, Finding};
+use rehearse_nomad::spec::Role;
 use rehearse_plan::aws::{Machine, cloud_config};
+use rehearse_shell::Words;
 use rehearse_terraform::source::Site;
 use rehearse_terraform::value::Value;
 
+use super::BootWithInputs;
 use super::doubts::{FailedCall, Stop};
 use super::lines::Lines;
 use super::start::{self, NoStart, Start};
-use super::{BootWithInputs, Problem};
 use crate::disk::Content;
+use crate::verdict::{self, BootFinding as _, problem};
 use crate::{End, Kind, Run, missing};
 
 pub(super) struct Agent {
@@ -34,17 +37,17 @@ pub(super) fn start_of(
     boot: &BootWithInputs,
     lines: &Lines,
     outside: Option<&String>,
-) -> Result<Start, Problem> {
+) -> Result<Start, Finding> {
     let (ran, name) = (&boot.ran, &machine.name);
     let stop = boot.cause_of_stop();
     let doubt = boot.doubt_about_script(stop, outside);
     let why = match start::find(&ran.disk, boot.has_guessed_image) {
         Ok(start) => {
             return match cannot_work(machine, boot, lines) {
-                Some(text) => Err(Problem::new(
-                    format!("`{name}` {text}{}", earlier_failures(boot, lines, None)),
-                    doubt,
-                )),
+                Some((text, place)) => {
+                    let finding = problem(machine, format!("`{name}` {text}"), &place);
+                    Err(with_earlier_failures(finding, boot, lines, None).excused_by(doubt))
+                }
                 None => Ok(start),
             };
         }
@@ -62,46 +65,42 @@ pub(super) fn start_of(
         .line
         .as_ref()
         .filter(|_| !matches!(why, NoStart::Refused(..)));
-    let mut text = match (why, last_line) {
+    let finding = match (why, last_line) {
         (NoStart::Unknown(what), _) => {
-            return Err(Problem::Unknown(format!(
-                "the agent of `{name}` is started by {what}"
-            )));
+            let text = format!("the agent of `{name}` is started by {what}");
+            return Err(finding::Kind::Doubt.with(text).on(machine));
         }
-        (_, Some((number, line))) => format!(
-            "the user data of `{name}` stops before it starts Nomad{}",
-            where_it_stops(&ran.first, line, &lines.at(*number, line))
-        ),
-        (NoStart::Refused(why, part), _) => format!(
-            "systemd does not start Nomad on `{name}`: {why}  {}",
-            lines.with(&part)
-        ),
-        (NoStart::OnlyEnabled, _) => format!(
-            "`{name}` enables Nomad, but never starts it: add `--now`  {}",
-            lines.with("systemctl enable")
-        ),
-        (NoStart::Never, _) => format!(
-            "the user data of `{name}` never starts Nomad  {}",
-            lines.with("nomad")
-        ),
+        (_, Some((number, line))) => {
+            early_stop(machine, &ran.first, line, &lines.at(*number, line))
+        }
+        (NoStart::Refused(why, part), _) => {
+            let text = format!("systemd does not start Nomad on `{name}`: {why}");
+            problem(machine, text, &lines.with(&part))
+        }
+        (NoStart::OnlyEnabled, _) => finding::Kind::Problem
+            .with(format!("`{name}` enables Nomad, but never starts it"))
+            .with_remedy(": ", "add `--now`")
+            .on(machine)
+            .blaming(&lines.with("systemctl enable")),
+        (NoStart::Never, _) => {
+            let text = format!("the user data of `{name}` never starts Nomad");
+            problem(machine, text, &lines.with("nomad"))
+        }
     };
-    text += &earlier_failures(
-        boot,
-        lines,
-        last_line.map(|(number, line)| lines.at(*number, line)),
-    );
-    Err(Problem::new(
-        text,
-        doubt.or(boot
-            .own_image()
-            .filter(|_| !is_forgotten && stop != Stop::Grammar)),
-    ))
+    let known = last_line.map(|(number, line)| lines.at(*number, line));
+    let image = boot
+        .own_image()
+        .filter(|_| !is_forgotten && stop != Stop::Grammar);
+    Err(with_earlier_failures(finding, boot, lines, known).excused_by(doubt.or(image)))
 }
 
-fn where_it_stops(run: &Run, command: &str, place: &Site) -> String {
+fn early_stop(machine: &Machine, run: &Run, command: &str, place: &Site) -> Finding {
+    let name = &machine.name;
+    let text = format!("the user data of `{name}` stops before it starts Nomad");
     match cloud_config::refusal_in(command) {
-        Some(why) => format!(": {why}  {place}"),
-        None => format!(", at `{command}`  {place}{}", last_words(run, command)),
+        Some(why) => problem(machine, format!("{text}: {why}"), place),
+        None => problem(machine, format!("{text}, at `{command}`"), place)
+            .followed_by(last_words(run, command)),
     }
 }
 
@@ -151,24 +150,25 @@ fn is_progress(line: &str) -> bool {
         .any(|start| line.trim_start().starts_with(start))
 }
 
-/// Returns lines about what else went wrong in the user data. `known` is a place that the message has already.
-pub(super) fn earlier_failures(
+/// Adds lines about what else went wrong in the user data. `known` is a place that the message has already.
+pub(super) fn with_earlier_failures(
+    mut finding: Finding,
     boot: &BootWithInputs,
     lines: &Lines,
     known: Option<Site>,
-) -> String {
-    let mut text = String::new();
+) -> Finding {
+    let own = finding.text.len();
     if let Some((what, place)) =
         first_failure(boot, lines).filter(|(_, place)| Some(place) != known.as_ref())
     {
-        text += &format!("\n  before that, this failed: {what}  {place}");
+        finding = finding.with_line(format!("before that, this failed: {what}"), &place);
     }
     if let Some(why) = boot.ran.disk.noted("refused").lines().next()
-        && !text.contains(why)
+        && !finding.text[own..].contains(why)
     {
-        text += &format!("\n  note: {why}");
+        finding.text += &format!("\n  note: {why}");
     }
-    text
+    finding
 }
 
 fn first_failure(boot: &BootWithInputs, lines: &Lines) -> Option<(String, Site)> {
@@ -228,7 +228,7 @@ fn without_script(line: &str) -> &str {
 }
 
 /// Returns what would keep a started agent from working, and what starting it here would not show.
-fn cannot_work(machine: &Machine, boot: &BootWithInputs, lines: &Lines) -> Option<String> {
+fn cannot_work(machine: &Machine, boot: &BootWithInputs, lines: &Lines) -> Option<(String, Site)> {
     let ran = &boot.ran;
     let urls = ran
         .calls
@@ -248,13 +248,11 @@ fn cannot_work(machine: &Machine, boot: &BootWithInputs, lines: &Lines) -> Optio
         && *other != own.to_string()
         && *other != "386"
     {
-        return Some(format!(
-            "is an {own} machine, but downloads Nomad for `{other}`  {}",
-            lines.with("_linux_")
-        ));
+        let text = format!("is an {own} machine, but downloads Nomad for `{other}`");
+        return Some((text, lines.with("_linux_")));
     }
     let files = ran.agent_files();
-    let is_made_up = files.iter().any(|(_, text)| text.contains(PLACEHOLDER));
+    let is_made_up = files.iter().any(|(_, text)| boot.made_up.is_in(text));
     match machine.agent.unreadable.first() {
         _ if is_made_up => None,
         Some(file) => {
@@ -266,19 +264,12 @@ fn cannot_work(machine: &Machine, boot: &BootWithInputs, lines: &Lines) -> Optio
                 .map(str::trim)
                 .filter(|line| line.len() > 1)
                 .unwrap_or(&file.path);
-            Some(format!("{}  {}", file.message(), lines.with(line)))
+            Some((file.message(), lines.with(line)))
         }
-        None if machine.agent.role().is_none()
-            || !files.iter().any(|(_, text)| text.contains("enabled")) =>
-        {
-            Some(format!(
-                "starts Nomad with no file that enables `server` or `client`  {}",
-                lines.with(if files.is_empty() {
-                    "nomad agent"
-                } else {
-                    "nomad.d"
-                })
-            ))
+        None if machine.agent.role().is_none() || !crate::agent::enables_anything(&files) => {
+            let text = "starts Nomad with no file that enables `server` or `client`";
+            let part = files.first().map_or("nomad agent", |_| "nomad.d");
+            Some((text.to_owned(), lines.with(part)))
         }
         None => None,
     }
@@ -289,31 +280,33 @@ impl Agent {
         self.machine.role == Some(Role::Server)
     }
 
-    pub fn read_only_data(&self) -> Option<Problem> {
+    pub fn read_only_data(&self) -> Option<Finding> {
         let path = self
             .path("data_dir")
             .filter(|path| !self.start.may_write(path))?;
         let (name, place) = (&self.machine.name, self.lines.with("ProtectSystem"));
-        Some(Problem::Fatal(format!(
-            "Nomad cannot write to {path} on `{name}`: its unit has `ProtectSystem=strict`, and no `ReadWritePaths` for it  {place}"
-        )))
+        let text = format!(
+            "Nomad cannot write to {path} on `{name}`: its unit has `ProtectSystem=strict`, and no `ReadWritePaths` for it"
+        );
+        Some(problem(&self.machine, text, &place))
     }
 
     /// Debian and Ubuntu mount `/run` with `noexec`, unlike the container.
-    pub fn program_in_run(&self) -> Option<Problem> {
+    pub fn program_in_run(&self) -> Option<Finding> {
         self.boot.system.filter(|system| system.has_dash())?;
-        let lines = self.boot.steps.iter().flat_map(|step| step.text.lines());
-        let programs = lines.filter_map(|line| line.split_whitespace().next());
+        let steps = self.boot.steps.iter();
+        let words: Words = steps.map(|step| Words::of_file(&step.text)).collect();
+        let programs = words.lines().filter_map(|line| line.split(' ').next());
         let mut in_run = programs.filter(|path| path.starts_with("/run/"));
         let path = in_run.find(|path| {
             let file = self.boot.ran.disk.get(path);
             file.is_some_and(|file| file.mode & 0o100 != 0 && file.content != Content::Folder)
         })?;
-        Some(Problem::Unknown(format!(
-            "`{}` runs {path}, but its system mounts /run with `noexec`: use another folder  {}",
-            self.machine.name,
-            self.lines.with(path)
-        )))
+        let text = format!(
+            "`{}` runs {path}, but its system mounts /run with `noexec`: use another folder",
+            self.machine.name
+        );
+        Some(verdict::doubt(&self.machine, text, &self.lines.with(path)))
     }
 
     pub fn text(&self, key: &str) -> Option<String> {

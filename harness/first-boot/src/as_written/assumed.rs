@@ -2,8 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_nomad::finding::{Finding, Kind};
+
 use super::BootWithInputs;
 use super::agent::Agent;
+use crate::verdict::BootFinding as _;
 
 /// How many names of a kind are listed.
 const NAMES_MAX: usize = 8;
@@ -64,13 +67,18 @@ impl Agent {
 }
 
 impl super::AsWritten {
-    /// Returns a sentence for each kind of assumption.
-    pub(super) fn assumptions(&self) -> Vec<String> {
-        let mut sentences = Vec::new();
+    /// Returns a finding for each kind of assumption.
+    pub(super) fn assumptions(&self) -> Vec<Finding> {
+        let mut findings = Vec::new();
         for (kind, singular, plural, is_testable) in KINDS {
             let mut names = BTreeSet::new();
+            let mut finding = Kind::BootAssumed.with("");
             for agent in self.agents.values() {
-                for name in agent.assumed(kind) {
+                let own = agent.assumed(kind);
+                if !own.is_empty() {
+                    finding = finding.on(&agent.machine);
+                }
+                for name in own {
                     // A secret that was cut would not be recognized.
                     let name = self.secrets.hide(name.trim());
                     names.insert(String::from_iter(name.chars().take(NAME_CHARS_MAX)));
@@ -85,15 +93,14 @@ impl super::AsWritten {
                 list += ", ...";
             }
             let what = if count == 1 { singular } else { plural };
-            let hint = if is_testable {
-                " (`--real-packages` tests that)"
-            } else {
-                ""
-            };
-            sentences.push(rehearse_nomad::escape::line(&format!(
-                "{count} {what}: {list}{hint}"
-            )));
+            finding.text = rehearse_nomad::escape::line(&format!("{count} {what}: {list}"));
+            if is_testable {
+                finding = finding
+                    .with_remedy(" (", "`--real-packages` tests that")
+                    .followed_by(")");
+            }
+            findings.push(finding);
         }
-        sentences
+        findings
     }
 }

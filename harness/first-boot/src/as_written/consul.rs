@@ -2,15 +2,15 @@
 
 use std::sync::LazyLock;
 
-use regex::Regex;
+use regex::{Regex, regex};
 use rehearse_cluster::backend::as_written::OwnConsul;
 use rehearse_cluster::backend::companions::CompanionRequest;
 use rehearse_nomad::agent_config::Forced;
 use rehearse_nomad::spec::{CloudJoin, ClusterSpec};
+use rehearse_shell::Words;
 
 use super::agent::Agent;
 use super::files::{OWNER, add_folders};
-use super::prepare::is_made_up;
 use super::{AsWritten, start};
 use crate::disk::{Content, Disk, Entry};
 use crate::{Call, Kind};
@@ -19,10 +19,6 @@ const FORCED_FILE: &str = "/etc/rehearse/consul.hcl";
 /// The containers share a kernel, whose ID would be that of every node.
 const FORCED: &str = "disable_update_check = true\ndisable_host_node_id = true\n";
 
-static SERVER: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"(?m)\bserver"?\s*[=:]\s*"?true|^--?(server|dev)(=true)?$"#)
-        .expect("a valid pattern")
-});
 /// A setting or an option with an absolute path.
 static PATH: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#"([a-z_-]+)"?\s*[=:\n]\s*"?(/[^"\s]+)"#).expect("a valid pattern")
@@ -40,14 +36,17 @@ pub(super) enum Consul {
 impl AsWritten {
     /// Plans to run the machines' Consul, unless it needs something that is not here.
     pub(crate) fn add_consul(&mut self, cloud: Option<CloudJoin>) {
+        let server = regex!(r#"(?m)\bserver"?\s*[=:]\s*"?true|^--?(server|dev)(=true)?$"#);
         let texts: Option<Vec<String>> = self.agents.values().map(Agent::consul_settings).collect();
         let mut calls = self.agents.values().flat_map(|agent| &agent.boot.ran.calls);
+        let has_made_up =
+            |agent: &Agent| agent.is_made_up(&agent.consul_settings().unwrap_or_default());
         let why = match (texts.map(|texts| texts.join("\n")), &cloud) {
             (None, _) => "not every machine starts it with a command or a unit".to_owned(),
-            (Some(all), _) if !SERVER.is_match(&all) => {
+            (Some(all), _) if !server.is_match(Words::of_file(&all).as_str()) => {
                 "its servers are on other machines".to_owned()
             }
-            (Some(all), _) if is_made_up(&all) => {
+            _ if self.agents.values().any(has_made_up) => {
                 "its files have values that only AWS knows".to_owned()
             }
             _ if calls.any(sets_up_consul) => "the scripts set it up while it runs".to_owned(),

@@ -119,7 +119,7 @@ impl BootWithInputs {
             Stop::Grammar
         } else if !self.ran.is_well()
             && self.failed_calls().last().is_some_and(|call| {
-                !call.command.contains(PLACEHOLDER)
+                !self.made_up.is_in(call.command)
                     && run.said.iter().any(|line| line == call.message)
             })
         {
@@ -222,7 +222,7 @@ impl BootWithInputs {
             .iter()
             .copied()
             .chain(printed.iter().map(String::as_str));
-        let is_made_up = lines.any(|line| line.contains(PLACEHOLDER))
+        let is_made_up = lines.any(|line| self.made_up.is_in(line))
             || !ran.disk.noted("unanswered").is_empty()
             || self.has_just_asked_an_imitation(&commands);
         match ran.first.end {
@@ -394,7 +394,7 @@ impl Agent {
         };
         let needs_more = NEEDS_MORE.iter().any(|start| key.starts_with(start))
             || is_address
-                && (text.contains(PLACEHOLDER)
+                && (self.boot.made_up.is_in(&text)
                     || OTHER_INTERFACES.iter().any(|part| text.contains(part)))
             || key == "server.authoritative_region"
                 && setting.value.to_text().as_ref() != Some(&failed.region);

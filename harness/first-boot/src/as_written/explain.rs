@@ -4,13 +4,15 @@ use rehearse_cluster::backend::UpError;
 use rehearse_cluster::backend::as_written::blocking_rule;
 use rehearse_nomad::cause_of_end;
 use rehearse_nomad::companion::Product;
-use rehearse_nomad::spec::{AgentName, PLACEHOLDER, Role, closed_line};
+use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::spec::{AgentName, Role, closed_line};
 use rehearse_plan::aws::Setting;
 use rehearse_terraform::source::Site;
 
-use super::agent::{Agent, earlier_failures, is_join};
-use super::{AsWritten, Problem};
+use super::AsWritten;
+use super::agent::{Agent, is_join, with_earlier_failures};
 use crate::recording::{FailedStart, NoCluster, Symptom};
+use crate::verdict::{BootFinding as _, problem};
 
 /// Keys on which agents must agree, and whether that includes the clients.
 const SHARED: &[(&str, bool)] = &[
@@ -47,8 +49,8 @@ const LINE_MAX: usize = 300;
 impl AsWritten {
     /// Returns why the agents did not come up.
     #[must_use]
-    pub fn judge(&self, start: &FailedStart) -> Problem {
-        let (text, doubt) = match &start.symptom {
+    pub fn judge(&self, start: &FailedStart) -> Finding {
+        let (finding, doubt) = match &start.symptom {
             Symptom::NomadEnded { agent, log } => self.cause_of_end(agent, log, start),
             Symptom::NotReady(seen) => (
                 self.why_no_cluster(&start.cluster, seen),
@@ -57,28 +59,25 @@ impl AsWritten {
             Symptom::ConsulEnded { name, log } => {
                 let cause = complaint(log).unwrap_or_else(|| shortened(log));
                 (
-                    format!("`{name}` does not start: {cause}"),
+                    Kind::Problem.with(format!("`{name}` does not start: {cause}")),
                     Some("your version of Consul".to_owned()),
                 )
             }
         };
         let doubt = doubt.or_else(|| self.introduction_token());
-        let text = format!("{text}\n  judged by: {}", start.engine.label());
-        Problem::new(text, doubt).hiding(&self.secrets)
+        let finding = finding.followed_by(format!("\n  judged by: {}", start.engine.label()));
+        finding.excused_by(doubt).hiding(&self.secrets)
     }
 
-    fn why_no_cluster(&self, cluster: &str, seen: &NoCluster) -> String {
+    fn why_no_cluster(&self, cluster: &str, seen: &NoCluster) -> Finding {
         let mut closed = seen.closed_ports.clone();
         if self.servers().count() <= 1 {
             let between_servers = closed_line(Role::Server, Role::Server, &[]);
             closed.retain(|line| !line.starts_with(&between_servers));
         }
-        let mut details = String::new();
-        if blocking_rule(&closed).is_empty() {
+        let is_open = blocking_rule(&closed).is_empty();
+        if is_open {
             closed.clear();
-            details = self.details(seen);
-        } else if let Some(site) = &self.group {
-            details = format!("\n  look at the security group  {site}");
         }
         let mut unready = seen.unready.clone();
         unready.missing.truncate(1);
@@ -91,7 +90,12 @@ impl AsWritten {
             log: String::new(),
             kept: false,
         };
-        format!("{error}{details}")
+        let finding = Kind::Problem.with(error.to_string());
+        match &self.group {
+            _ if is_open => self.with_details(finding, seen),
+            Some(site) => finding.with_line("look at the security group".to_owned(), site),
+            None => finding,
+        }
     }
 
     /// Returns why an agent ended, and what is missing here that may explain it.
@@ -100,7 +104,7 @@ impl AsWritten {
         name: &AgentName,
         log: &str,
         start: &FailedStart,
-    ) -> (String, Option<String>) {
+    ) -> (Finding, Option<String>) {
         let agent = &self.agents[name];
         let cause = cause_of_end::cause(log).unwrap_or_else(|| shortened(log));
         let setting = agent.blamed(&cause);
@@ -116,23 +120,25 @@ impl AsWritten {
                 agent.lines.with(file.unwrap_or("nomad agent"))
             }
         };
-        let is_made_up = cause
-            .contains(PLACEHOLDER)
+        let is_made_up = agent
+            .boot
+            .made_up
+            .is_in(&cause)
             .then(|| "a value that only AWS knows".to_owned());
-        let mut earlier = earlier_failures(&agent.boot, &agent.lines, None);
+        let text = format!("Nomad does not start on `{name}`: {cause}");
+        let finding = problem(&agent.machine, text, &place);
+        let mut finding = with_earlier_failures(finding, &agent.boot, &agent.lines, None);
         if let Some((path, mode)) = agent.closed_path() {
-            let (user, line) = (
+            let (user, command) = (
                 &agent.start.user,
-                agent
-                    .lines
-                    .like(&format!("chmod {mode:o} {mode:04o} {path}")),
+                format!("chmod {mode:o} {mode:04o} {path}"),
             );
-            earlier += &format!(
-                "\n  the user `{user}` may not read {path}, which has the mode {mode:04o}  {line}"
-            );
+            let text =
+                format!("the user `{user}` may not read {path}, which has the mode {mode:04o}");
+            finding = finding.with_line(text, &agent.lines.like(&command));
         }
         (
-            format!("Nomad does not start on `{name}`: {cause}  {place}{earlier}"),
+            finding,
             agent
                 .doubt(start, setting.as_ref())
                 .or(is_made_up)
@@ -141,14 +147,9 @@ impl AsWritten {
     }
 
     fn introduction_token(&self) -> Option<String> {
-        let mut texts = self
-            .agents
-            .values()
-            .filter_map(|agent| agent.machine.user_data.text.as_ref());
-        let has_one = texts.any(|text| {
-            text.to_lowercase()
-                .replace('-', "_")
-                .contains("intro_token")
+        let has_one = self.agents.values().any(|agent| {
+            let text = agent.machine.user_data.words().as_str().to_lowercase();
+            text.replace('-', "_").contains("intro_token")
         });
         has_one.then(|| "an introduction token".to_owned())
     }
@@ -180,8 +181,8 @@ impl AsWritten {
         None
     }
 
-    /// Returns lines with what the agent and a server logged, and with the setting to look at.
-    fn details(&self, seen: &NoCluster) -> String {
+    /// Adds lines with what the agent and a server logged, and with the setting to look at.
+    fn with_details(&self, mut finding: Finding, seen: &NoCluster) -> Finding {
         let blamed = &seen.agent;
         let servers = self.agents.iter().filter(|(_, agent)| agent.is_server());
         let others = servers
@@ -198,18 +199,18 @@ impl AsWritten {
             }
         }
         let agents: Vec<&Agent> = names.iter().map(|name| &self.agents[*name]).collect();
-        let mut details = match self.likely_cause(&agents, &logged) {
-            Some(cause) => format!("\n  {cause}{logged}"),
-            None => logged,
-        };
-        if let Some(agent) = agents.first() {
-            details += &earlier_failures(&agent.boot, &agent.lines, None);
+        if let Some((cause, place)) = self.likely_cause(&agents, &logged) {
+            finding = finding.with_line(cause, &place);
         }
-        details
+        finding.text += &logged;
+        let Some(agent) = agents.first() else {
+            return finding;
+        };
+        with_earlier_failures(finding.on(&agent.machine), &agent.boot, &agent.lines, None)
     }
 
     /// Returns what probably keeps these agents apart, or else the setting to look at.
-    fn likely_cause(&self, agents: &[&Agent], logged: &str) -> Option<String> {
+    fn likely_cause(&self, agents: &[&Agent], logged: &str) -> Option<(String, Site)> {
         if let Some(change) = agents.iter().find_map(|agent| agent.late_change()) {
             return Some(change);
         }
@@ -225,40 +226,38 @@ impl AsWritten {
                     .find_map(|agent| Some((agent, agent.join_setting()?)))
             })?;
         let site = agent.lines.of_setting(&setting);
-        Some(format!("look at `{}`  {site}", setting.key))
+        Some((format!("look at `{}`", setting.key), site))
     }
 
     /// Returns a setting that does not fit the other agents, or the names that exist.
-    fn contradiction(&self) -> Option<String> {
+    fn contradiction(&self) -> Option<(String, Site)> {
         for (name, agent) in &self.agents {
             for &(key, with_clients) in SHARED {
                 if let Some(other) = self.differs_from(agent, key, with_clients)
                     && let Some(place) = agent.place_of(key)
                 {
-                    return Some(format!(
-                        "`{key}` differs between `{name}` and `{other}`  {place}"
-                    ));
+                    let text = format!("`{key}` differs between `{name}` and `{other}`");
+                    return Some((text, place));
                 }
             }
             if agent.is_server() && !self.servers().any(Agent::starts_election) {
                 let place = agent.lines.with("bootstrap_expect");
-                return Some(format!(
-                    "no server has a `bootstrap_expect` above 0  {place}"
-                ));
+                let text = "no server has a `bootstrap_expect` above 0".to_owned();
+                return Some((text, place));
             }
             if let Some(shared) = self.shared_name(agent)
                 && let Some(place) = agent.place_of("name")
             {
-                return Some(format!("several servers have the name `{shared}`  {place}"));
+                let text = format!("several servers have the name `{shared}`");
+                return Some((text, place));
             }
             for joined in agent.joined_names() {
                 if !agent.is_defined(&joined, &self.defined_names)
                     && let Some(setting) = agent.join_setting()
                     && let Some(place) = agent.place_of(&setting.key)
                 {
-                    return Some(format!(
-                        "nothing in the configuration defines the name `{joined}`  {place}"
-                    ));
+                    let text = format!("nothing in the configuration defines the name `{joined}`");
+                    return Some((text, place));
                 }
             }
         }

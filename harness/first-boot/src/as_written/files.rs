@@ -3,9 +3,7 @@
 //! Agents never run as root here. So the agent's user gets what the machine's user may use: its own files and those of
 //! its groups, or everything if it is root.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
+use regex::regex;
 use rehearse_cluster::backend::as_written::{START_FILE, USER};
 use rehearse_nomad::agent_config::{DATA_DIR, Forced, HOME_DIR};
 use rehearse_nomad::escape;
@@ -44,11 +42,6 @@ const OF_CONTAINER: &[&str] = &[
     "/usr/local/bin",
     "/usr/sbin",
 ];
-
-/// A later file cannot switch this off.
-static SYSLOG: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"(enable_syslog"?\s*[=:]\s*)"?true"?"#).expect("a valid pattern")
-});
 
 /// Returns whether a system or a package may have this path, although the image for user data does not.
 pub(super) fn is_of_system(path: &str) -> bool {
@@ -99,6 +92,8 @@ impl Agent {
     }
 
     pub fn disk_here(&self, here: &Forced<'_>) -> Disk {
+        // A later file cannot switch this off.
+        let syslog = regex!(r#"(enable_syslog"?\s*[=:]\s*)"?true"?"#);
         let mut disk = self.boot.ran.disk.clone();
         let (user, groups) = (disk.id("/etc/passwd", &self.start.user), self.groups());
         let is_root = user == Some(0);
@@ -132,7 +127,7 @@ impl Agent {
             };
             match &mut entry.content {
                 Content::Text(text) => {
-                    *text = self.localize(&SYSLOG.replace_all(text, "${1}false"), here)
+                    *text = self.localize(&syslog.replace_all(text, "${1}false"), here)
                 }
                 _ if is_root => entry.mode |= 0o100,
                 _ => {}
@@ -248,7 +243,7 @@ impl Agent {
                 options += &format!("data_dir = \"{DATA_DIR}\"\n");
             }
             add(OPTIONS_FILE, 0o600, options);
-            let paths = crate::agent::config_options(&words)
+            let paths = rehearse_plan::aws::config_options(&words)
                 .into_iter()
                 .chain([OPTIONS_FILE.to_owned()]);
             words.truncate(1);

@@ -1,11 +1,12 @@
 //! The firewall that a script sets up on its own machine. It does not run here, so only a port that no rule can mean
 //! counts as closed, and the firewall is never listed as tested.
 
+use rehearse_nomad::finding::Finding;
 use rehearse_nomad::spec::{RPC_PORT, Role, SERF_PORT};
 use rehearse_plan::aws::AwsCluster;
 
-use super::Problem;
 use super::agent::Agent;
+use crate::verdict::{BootFinding as _, problem};
 use crate::{Call, Kind};
 
 /// Words of rules that let no other agent in.
@@ -21,7 +22,7 @@ impl Agent {
     }
 
     /// Returns a problem if it is a server whose firewall keeps the other agents out.
-    pub fn closed_by_firewall(&self, aws: &AwsCluster) -> Option<Problem> {
+    pub fn closed_by_firewall(&self, aws: &AwsCluster) -> Option<Finding> {
         let needed = [
             ("ports.rpc", RPC_PORT, aws.machines.len()),
             ("ports.serf", SERF_PORT, aws.of_role(Role::Server).count()),
@@ -37,8 +38,7 @@ impl Agent {
             let call = closing(&self.boot.ran.calls, port)?;
             let (name, line) = (&self.machine.name, call.line());
             let text = format!(
-                "the firewall of `{name}` closes port {port}: `{line}`, and no rule opens it  {}",
-                self.lines.with(&line)
+                "the firewall of `{name}` closes port {port}: `{line}`, and no rule opens it"
             );
             let mut files = self.boot.ran.files.iter().map(|file| &file.path);
             let file = files.find(|path| {
@@ -53,10 +53,8 @@ impl Agent {
                 .or(self.boot.other_source())
                 .or(self.boot.own_image())
                 .or(self.outside.clone());
-            Some(Problem::new(
-                text,
-                doubt.or(file.map(|path| format!("the effect of {path}"))),
-            ))
+            let doubt = doubt.or(file.map(|path| format!("the effect of {path}")));
+            Some(problem(&self.machine, text, &self.lines.with(&line)).excused_by(doubt))
         })
     }
 }

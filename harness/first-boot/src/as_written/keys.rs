@@ -1,17 +1,20 @@
 //! Checks keys and certificates that Terraform creates. The agents get working certificates in their place, so what Nomad
 //! would refuse is found from the resources.
 
+use rehearse_nomad::finding::Finding;
 use rehearse_plan::aws::{pem_body, source_of_invalid_key};
+use rehearse_terraform::source::Site;
 use rehearse_terraform::value::Value;
 use rehearse_terraform::{Configuration, Resource};
 
 use super::agent::Agent;
+use crate::verdict::{BootFinding as _, problem};
 
 const CERTIFICATE: &str = "CERTIFICATE";
 const KEY: &str = "PRIVATE KEY";
 
 /// Returns why Nomad would refuse a gossip key or a certificate.
-pub(super) fn refused(configuration: &Configuration, agents: &[&Agent]) -> Option<String> {
+pub(super) fn refused(configuration: &Configuration, agents: &[&Agent]) -> Option<Finding> {
     let mut identities = Vec::new();
     for agent in agents {
         if let Some(problem) = invalid_gossip_key(configuration, agent) {
@@ -40,16 +43,13 @@ pub(super) fn refused(configuration: &Configuration, agents: &[&Agent]) -> Optio
     None
 }
 
-fn invalid_gossip_key(configuration: &Configuration, agent: &Agent) -> Option<String> {
+fn invalid_gossip_key(configuration: &Configuration, agent: &Agent) -> Option<Finding> {
     let setting = agent.machine.agent.get("server.encrypt")?;
     let source = source_of_invalid_key(configuration, &setting.value.to_text()?)?;
-    Some(format!(
-        "the gossip key of `{}` is not 16, 24 or 32 bytes in standard base64  {}\n  it is made from `{}`  {}",
-        agent.machine.name,
-        agent.lines.of_setting(&setting),
-        source.what,
-        source.site
-    ))
+    let name = &agent.machine.name;
+    let text = format!("the gossip key of `{name}` is not 16, 24 or 32 bytes in standard base64");
+    let finding = problem(&agent.machine, text, &agent.lines.of_setting(&setting));
+    Some(finding.with_line(format!("it is made from `{}`", source.what), &source.site))
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -71,7 +71,7 @@ struct Identity<'a> {
 }
 
 impl<'a> Identity<'a> {
-    fn of(configuration: &'a Configuration, agent: &'a Agent) -> Result<Option<Self>, String> {
+    fn of(configuration: &'a Configuration, agent: &'a Agent) -> Result<Option<Self>, Finding> {
         let authorities = resources_in(configuration, agent, "tls.ca_file", CERTIFICATE)?;
         let chain = resources_in(configuration, agent, "tls.cert_file", CERTIFICATE)?;
         let keys = resources_in(configuration, agent, "tls.key_file", KEY)?;
@@ -86,12 +86,14 @@ impl<'a> Identity<'a> {
             source(configuration, request, "private_key_pem"),
         ) && key.address != needed.address
         {
-            return Err(format!(
-                "`{}` has the key `{}`, but its certificate is for `{}`  {}",
-                agent.machine.name,
-                key.address,
-                needed.address,
-                request.site_of("private_key_pem")
+            let text = format!(
+                "`{}` has the key `{}`, but its certificate is for `{}`",
+                agent.machine.name, key.address, needed.address
+            );
+            return Err(problem(
+                &agent.machine,
+                text,
+                &request.site_of("private_key_pem"),
             ));
         }
         Ok(Some(Self {
@@ -103,17 +105,16 @@ impl<'a> Identity<'a> {
         }))
     }
 
-    fn refused_by(&self, peer: &Self, side: Side) -> Option<String> {
-        let why = self
+    fn refused_by(&self, peer: &Self, side: Side) -> Option<Finding> {
+        let (why, site) = self
             .broken_chain(peer, side)
             .or_else(|| self.missing_name(peer, side))?;
-        Some(format!(
-            "`{}` refuses the certificate of `{}`: {why}",
-            peer.agent.machine.name, self.agent.machine.name
-        ))
+        let (refuser, name) = (&peer.agent.machine.name, &self.agent.machine.name);
+        let text = format!("`{refuser}` refuses the certificate of `{name}`: {why}");
+        Some(problem(&self.agent.machine, text, &site))
     }
 
-    fn broken_chain(&self, peer: &Self, side: Side) -> Option<String> {
+    fn broken_chain(&self, peer: &Self, side: Side) -> Option<(String, Site)> {
         let mut certificate = self.chain[0];
         for _ in 0..=self.chain.len() {
             let (address, site) = (&certificate.address, certificate.site_of("ca_cert_pem"));
@@ -130,16 +131,13 @@ impl<'a> Identity<'a> {
                 return None;
             }
             if certificate.id.kind == "tls_self_signed_cert" {
-                return Some(format!(
-                    "`{address}` is self-signed, and not in its `ca_file`  {site}"
-                ));
+                let text = format!("`{address}` is self-signed, and not in its `ca_file`");
+                return Some((text, site));
             }
             let issuer = source(self.configuration, certificate, "ca_cert_pem")?;
             if !contains(&peer.authorities, issuer) && !contains(&self.chain, issuer) {
-                return Some(format!(
-                    "the issuer `{}` is not in its `ca_file`  {site}",
-                    issuer.address
-                ));
+                let text = format!("the issuer `{}` is not in its `ca_file`", issuer.address);
+                return Some((text, site));
             }
             if let Some(problem) = cannot_sign(self.configuration, issuer, certificate) {
                 return Some(problem);
@@ -150,7 +148,7 @@ impl<'a> Identity<'a> {
     }
 
     /// The common name counts only for the side that calls.
-    fn missing_name(&self, peer: &Self, side: Side) -> Option<String> {
+    fn missing_name(&self, peer: &Self, side: Side) -> Option<(String, Site)> {
         if !peer.agent.is_on("tls.verify_server_hostname") {
             return None;
         }
@@ -161,18 +159,15 @@ impl<'a> Identity<'a> {
             names.extend(texts(self.request, "subject[0].common_name")?);
             roles.insert(0, "client");
         }
-        if super::prepare::is_made_up(&region)
+        if peer.agent.is_made_up(&region)
             || roles
                 .iter()
                 .any(|role| names.contains(&format!("{role}.{region}.nomad")))
         {
             return None;
         }
-        Some(format!(
-            "`dns_names` lacks `{}.{region}.nomad`  {}",
-            roles[0],
-            self.request.site_of("dns_names")
-        ))
+        let text = format!("`dns_names` lacks `{}.{region}.nomad`", roles[0]);
+        Some((text, self.request.site_of("dns_names")))
     }
 }
 
@@ -180,13 +175,10 @@ fn cannot_sign(
     configuration: &Configuration,
     issuer: &Resource,
     certificate: &Resource,
-) -> Option<String> {
+) -> Option<(String, Site)> {
     if texts(issuer, "is_ca_certificate")? != ["true"] {
-        return Some(format!(
-            "`{}` lacks `is_ca_certificate = true`  {}",
-            issuer.address,
-            issuer.site_of("is_ca_certificate")
-        ));
+        let text = format!("`{}` lacks `is_ca_certificate = true`", issuer.address);
+        return Some((text, issuer.site_of("is_ca_certificate")));
     }
     if let Some(problem) = missing_use(
         issuer,
@@ -204,25 +196,22 @@ fn cannot_sign(
     if used.address == own.address {
         return None;
     }
-    Some(format!(
-        "`{}` is not the key of its issuer  {}",
-        used.address,
-        certificate.site_of("ca_private_key_pem")
-    ))
+    let text = format!("`{}` is not the key of its issuer", used.address);
+    Some((text, certificate.site_of("ca_private_key_pem")))
 }
 
 /// A certificate without any use of the same kind is not restricted.
-fn missing_use(certificate: &Resource, needed: &str, same_kind: &[&str]) -> Option<String> {
+fn missing_use(certificate: &Resource, needed: &str, same_kind: &[&str]) -> Option<(String, Site)> {
     let uses = texts(certificate, "allowed_uses")?;
     let has = |wanted: &str| uses.iter().any(|name| name == wanted);
     if has(needed) || has("any_extended") || !same_kind.iter().any(|name| has(name)) {
         return None;
     }
-    Some(format!(
-        "`allowed_uses` of `{}` lacks `{needed}`  {}",
-        certificate.address,
-        certificate.site_of("allowed_uses")
-    ))
+    let text = format!(
+        "`allowed_uses` of `{}` lacks `{needed}`",
+        certificate.address
+    );
+    Some((text, certificate.site_of("allowed_uses")))
 }
 
 /// Returns the value or the elements of a field, in lower case; `None` if any is unknown.
@@ -276,7 +265,7 @@ fn resources_in<'a>(
     agent: &Agent,
     key: &str,
     label: &str,
-) -> Result<Vec<&'a Resource>, String> {
+) -> Result<Vec<&'a Resource>, Finding> {
     let (Some(setting), Some(path)) = (agent.machine.agent.get(key), agent.path(key)) else {
         return Ok(Vec::new());
     };
@@ -294,7 +283,7 @@ fn resources_in<'a>(
             named.push((body, resource));
         }
     }
-    if named.is_empty() || super::prepare::is_made_up(&rest) {
+    if named.is_empty() || agent.is_made_up(&rest) {
         return Ok(Vec::new());
     }
     let lines: Vec<&str> = text.lines().map(str::trim_end).collect();
@@ -311,12 +300,16 @@ fn resources_in<'a>(
         }
     }
     if found.is_empty() {
-        return Err(format!(
-            "{path} of `{}` has no {} in PEM format: it has another value of `{}`, or its lines are joined or indented  {}",
+        let text = format!(
+            "{path} of `{}` has no {} in PEM format: it has another value of `{}`, or its lines are joined or indented",
             agent.machine.name,
             label.to_lowercase(),
-            named[0].1.address,
-            agent.lines.of_setting(&setting)
+            named[0].1.address
+        );
+        return Err(problem(
+            &agent.machine,
+            text,
+            &agent.lines.of_setting(&setting),
         ));
     }
     Ok(found)

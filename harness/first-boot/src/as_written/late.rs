@@ -2,10 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use super::Problem;
+use rehearse_nomad::finding::Finding;
+use rehearse_plan::aws::config_options;
+use rehearse_terraform::source::Site;
+
 use super::agent::Agent;
-use crate::agent::{config_options, is_of_package, is_read};
+use crate::agent::{is_of_package, is_read};
 use crate::disk::parent;
+use crate::verdict::{BootFinding as _, problem};
 
 /// Where the shims copy the usual folders of configuration at each start.
 pub(super) const COPIES: &str = "/rehearse/at-start";
@@ -14,7 +18,7 @@ pub(super) const RESTART: &str = "a restart by systemd";
 
 impl Agent {
     /// Goes back to the configuration that it read at its start.
-    pub fn without_late_changes(mut self) -> Result<Self, Problem> {
+    pub fn without_late_changes(mut self) -> Result<Self, Finding> {
         let last = self.boot.ran.agent_files();
         self.late = self.changed_files(&last);
         if self.late.is_empty() {
@@ -36,12 +40,12 @@ impl Agent {
         if is_of_package || before.agent.role() != self.machine.agent.role() {
             let (name, place) = (&self.machine.name, self.lines.with("systemctl"));
             let text = format!(
-                "`{name}` starts Nomad before it writes its configuration, and does not restart it  {place}"
+                "`{name}` starts Nomad before it writes its configuration, and does not restart it"
             );
             let doubt = self
                 .may_read_again()
                 .or((!is_of_package).then(|| RESTART.to_owned()));
-            return Err(Problem::new(text, doubt));
+            return Err(problem(&self.machine, text, &place).excused_by(doubt));
         }
         before.agent.has_consul = self.machine.agent.has_consul;
         before.agent.consul_joins = self.machine.agent.consul_joins;
@@ -73,15 +77,8 @@ impl Agent {
 
     /// Returns something that does not happen here, and that may make it read its late changes.
     pub fn may_read_again(&self) -> Option<String> {
-        let mut lines = self
-            .machine
-            .user_data
-            .text
-            .iter()
-            .flat_map(|text| text.lines());
-        let signals = lines.any(|line| {
-            line.contains("nomad") && (line.contains(" reload") || line.contains("kill"))
-        });
+        let words = self.machine.user_data.words();
+        let signals = words.mention_with("nomad", &[" reload", "kill"]);
         let other = self
             .boot
             .skipped_part()
@@ -93,11 +90,10 @@ impl Agent {
     }
 
     /// Returns a sentence about its first late change.
-    pub fn late_change(&self) -> Option<String> {
+    pub fn late_change(&self) -> Option<(String, Site)> {
         let (name, path) = (&self.machine.name, self.late.keys().next()?);
-        Some(format!(
-            "`{name}` changes {path} after Nomad has started, and does not restart it  {}",
-            self.lines.with(path)
-        ))
+        let text =
+            format!("`{name}` changes {path} after Nomad has started, and does not restart it");
+        Some((text, self.lines.with(path)))
     }
 }

@@ -1,13 +1,16 @@
 //! Finds the line in the user's files that is to blame.
 
 use rehearse_plan::aws::{Machine, Places, Setting};
+use rehearse_shell::Words;
 use rehearse_terraform::source::Site;
 
 use crate::scripts::written_scripts;
 
+type Line = (String, Option<Site>);
+
 /// The lines of a machine's user data, and then those of the scripts that it writes, each with its place.
 pub(super) struct Lines {
-    lines: Vec<(String, Option<Site>)>,
+    lines: Vec<Line>,
     user_data: Site,
 }
 
@@ -43,7 +46,17 @@ impl Lines {
 
     /// Returns the place of the last line with this text.
     pub fn with(&self, text: &str) -> Site {
-        self.find(|line| line.contains(text))
+        let wanted = Vec::from_iter(text.split_whitespace()).join(" ");
+        let found = self
+            .commands()
+            .rfind(|(command, _)| command.mention(&[&wanted]));
+        let line = found.map(|(_, lines)| {
+            lines
+                .iter()
+                .rfind(|(line, _)| line.contains(text))
+                .unwrap_or(&lines[0])
+        });
+        line.and_then(|(_, site)| site.clone())
             .unwrap_or_else(|| self.like(text))
     }
 
@@ -52,11 +65,11 @@ impl Lines {
     pub fn like(&self, text: &str) -> Site {
         let wanted = words(text);
         let (mut best, mut best_score) = (None, 0);
-        for (line, site) in self.lines.iter().filter(|(line, _)| !line.starts_with('#')) {
-            let own = words(line);
+        for (command, lines) in self.commands() {
+            let own = words(command.as_str());
             let score = wanted.iter().filter(|word| own.contains(word)).count();
             if score > best_score {
-                (best, best_score) = (site.clone(), score);
+                (best, best_score) = (lines[0].1.clone(), score);
             }
         }
         self.or_user_data(best)
@@ -72,11 +85,12 @@ impl Lines {
         if is_in_source {
             return setting.site.clone();
         }
-        let site = self.find(|line| {
+        let line = self.lines.iter().rfind(|(line, _)| {
             let key = line.split(['=', ':']).next();
             key.is_some_and(|key| key.trim_matches([' ', '"']) == name)
         });
-        site.unwrap_or_else(|| setting.site.clone())
+        line.and_then(|(_, site)| site.clone())
+            .unwrap_or_else(|| setting.site.clone())
     }
 
     pub fn first(&self, is_wanted: impl Fn(&str) -> bool) -> Site {
@@ -84,12 +98,18 @@ impl Lines {
         self.or_user_data(found.and_then(|(_, site)| site.clone()))
     }
 
-    fn find(&self, is_wanted: impl Fn(&str) -> bool) -> Option<Site> {
-        self.lines
-            .iter()
-            .rfind(|(line, _)| !line.starts_with('#') && is_wanted(line))?
-            .1
-            .clone()
+    /// Returns each command with its lines. It may be a line of a file, so its words are there with and without quotes.
+    /// A comment or a message is never to blame.
+    fn commands(&self) -> impl DoubleEndedIterator<Item = (Words, &[Line])> {
+        let commands = self
+            .lines
+            .split_inclusive(|(line, _)| !line.ends_with('\\'));
+        commands.filter_map(|lines| {
+            let text: String = lines.iter().flat_map(|(line, _)| [line, "\n"]).collect();
+            let words = Words::of_script(&text);
+            words.lines().next()?;
+            Some((Words::from_iter([words, Words::of_file(&text)]), lines))
+        })
     }
 
     fn or_user_data(&self, site: Option<Site>) -> Site {

@@ -26,8 +26,9 @@ use std::sync::{Arc, OnceLock};
 use rehearse_cluster::backend::as_written::{Access, FilesError};
 use rehearse_cluster::backend::companions::CompanionError;
 use rehearse_cluster::backend::{Record, UpError};
+use rehearse_nomad::finding::{Finding, Kind};
 use rehearse_nomad::spec::AgentName;
-use rehearse_plan::aws::{AwsCluster, Machine, Places, Secrets, Step, parts};
+use rehearse_plan::aws::{AwsCluster, Machine, MadeUp, Places, Secrets, Step, parts};
 use rehearse_plan::lint;
 use rehearse_terraform::Configuration;
 use rehearse_terraform::source::Site;
@@ -40,10 +41,12 @@ pub(crate) use self::system::{System, distro_of};
 use crate::container::BootedWithDisk;
 use crate::from_terraform::Coverage;
 use crate::recording::{FailedStart, NoCluster, Symptom};
+use crate::verdict::{BootFinding as _, problem};
 
 /// One machine's boot as written, with the inputs that are needed to judge it: its system, region and user data.
 pub(crate) struct BootWithInputs {
     pub ran: BootedWithDisk,
+    pub made_up: MadeUp,
     pub system: Option<System>,
     /// Whether it ran on an imitation of the machine's own image.
     pub has_guessed_image: bool,
@@ -54,39 +57,6 @@ pub(crate) struct BootWithInputs {
     pub unread_part: Option<String>,
     /// Why `write_files` fails on a public image.
     pub early_owner: Option<String>,
-}
-
-/// Why a configuration did not come up as it is written.
-#[derive(Clone, Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum Problem {
-    #[error("this cluster would not come up on AWS: {0}")]
-    Fatal(String),
-    #[error("cannot tell whether this cluster would come up on AWS: {0}")]
-    Unknown(String),
-}
-
-impl Problem {
-    /// `doubt` is what the machine has on AWS, but not here.
-    pub(crate) fn new(text: String, doubt: Option<String>) -> Self {
-        match doubt {
-            Some(doubt) => Self::Unknown(format!(
-                "{text}\n  this may differ on AWS, because {doubt} is missing here"
-            )),
-            None => Self::Fatal(text),
-        }
-    }
-
-    #[must_use]
-    pub fn is_fatal(&self) -> bool {
-        matches!(self, Self::Fatal(_))
-    }
-
-    fn hiding(mut self, secrets: &Secrets) -> Self {
-        let (Self::Fatal(text) | Self::Unknown(text)) = &mut self;
-        *text = secrets.hide(text);
-        self
-    }
 }
 
 /// The machines of a configuration, which have all started their agents.
@@ -112,7 +82,7 @@ impl AsWritten {
         aws: &AwsCluster,
         dir: &Path,
         boots: &BTreeMap<String, Arc<BootWithInputs>>,
-    ) -> Result<Self, Problem> {
+    ) -> Result<Self, Finding> {
         let (places, outside) = (Places::of(configuration, dir), outside(configuration));
         let has_version = lint::nomad_version(configuration, aws).is_some();
         let (mut agents, mut problems, mut secrets) =
@@ -139,7 +109,7 @@ impl AsWritten {
                     problems.extend(agent.read_only_data());
                     problems.extend(agent.program_in_run());
                     problems.extend(agent.closed_by_firewall(aws));
-                    problems.extend(agent.failure_after_start().filter(Problem::is_fatal));
+                    problems.extend(agent.failure_after_start().filter(Finding::is_fatal));
                     agents.insert(AgentName(machine.name.to_string()), agent);
                 }
                 Err(problem) => problems.push(problem),
@@ -147,11 +117,11 @@ impl AsWritten {
         }
         if problems.is_empty() {
             let doubt = agents.values().find_map(|agent| agent.boot.skipped_part());
-            let text = agents
+            let problem = agents
                 .values()
                 .find_map(|agent| agent.binds_public_address(aws))
                 .or_else(|| keys::refused(configuration, &Vec::from_iter(agents.values())));
-            problems.extend(text.map(|text| Problem::new(text, doubt)));
+            problems.extend(problem.map(|problem| problem.excused_by(doubt)));
         }
         if let Some(problem) = problems
             .into_iter()
@@ -233,7 +203,7 @@ impl AsWritten {
     }
 
     /// Returns why the verdict is "cannot tell", even if the agents form a cluster.
-    pub(crate) fn doubt_after_start(&self) -> Option<Problem> {
+    pub(crate) fn doubt_after_start(&self) -> Option<Finding> {
         let problem = self.agents.values().find_map(Agent::failure_after_start)?;
         Some(problem.hiding(&self.secrets))
     }
@@ -254,7 +224,7 @@ impl AsWritten {
             self.agents.len()
         )];
         if coverage.problem.is_none() {
-            coverage.problem = self.doubt_after_start().map(|problem| problem.to_string());
+            coverage.problem = self.doubt_after_start();
         }
         coverage.not_tested.clear();
         coverage.assumed = self.assumptions();
@@ -299,28 +269,28 @@ impl AsWritten {
         if all().all(|agent| agent.boot.is_real()) {
             coverage.add(true, "cloud-init, packages and downloads");
         }
-        let gaps: BTreeSet<String> = all().flat_map(Agent::gaps).collect();
-        coverage
-            .not_tested
-            .extend(gaps.iter().map(|gap| self.secrets.hide(gap)));
+        let mut gaps = BTreeMap::new();
+        for agent in all() {
+            for gap in agent.gaps() {
+                let gap = gaps.remove(&gap.text).unwrap_or(gap).on(&agent.machine);
+                gaps.insert(gap.text.clone(), gap);
+            }
+        }
+        let gaps = gaps.into_values().map(|gap| gap.hiding(&self.secrets));
+        coverage.not_tested.extend(gaps);
     }
 }
 
 impl Agent {
     /// Returns what its boot here does not show.
-    fn gaps(&self) -> Vec<String> {
+    fn gaps(&self) -> Vec<Finding> {
         let mut gaps = Vec::new();
         gaps.extend(self.boot.skipped_part().or(self.boot.own_image()));
-        gaps.extend(self.gap_after_start());
         if !self.boot.ran.disk.noted("in-background").is_empty() {
             gaps.push("what the user data goes on to do in the background".to_owned());
         }
-        let data = &self.machine.user_data;
-        let is_public = data
-            .text
-            .iter()
-            .any(|text| text.contains("public-ipv4") || text.contains(".public_ip"));
-        if is_public {
+        let words = self.machine.user_data.words();
+        if words.mention(&["public-ipv4", ".public_ip"]) {
             gaps.push("public addresses".to_owned());
         }
         gaps.extend(self.start.skipped.map(|key| format!("`{key}`")));
@@ -340,21 +310,26 @@ impl Agent {
                 .keys()
                 .map(|path| format!("the changes of {path} after Nomad has started")),
         );
-        gaps
+        let gaps = gaps.into_iter().map(|gap| Kind::BootNotTested.with(gap));
+        gaps.chain(self.gap_after_start()).collect()
     }
 }
 
 /// A value that only AWS knows can make user data invalid, such as a certificate that is not indented.
-fn without_boot(machine: &Machine, places: &Places) -> Problem {
+fn without_boot(machine: &Machine, places: &Places) -> Finding {
     let (name, data) = (&machine.name, &machine.user_data);
     let text = data.stood_in.as_deref().unwrap_or_default();
     match parts::ignored_with_lines(text).first() {
-        Some((what, line)) if machine.is_stock => Problem::Fatal(format!(
-            "cloud-init on `{name}` does not run {what}{}  {}",
-            places.mention(text, *line),
-            data.site
-        )),
-        _ => Problem::Unknown(format!("what sets up `{name}` does not run here")),
+        Some((what, line)) if machine.is_stock => {
+            let text = format!(
+                "cloud-init on `{name}` does not run {what}{}",
+                places.mention(text, *line)
+            );
+            problem(machine, text, &data.site)
+        }
+        _ => Kind::Doubt
+            .with(format!("what sets up `{name}` does not run here"))
+            .on(machine),
     }
 }
 

@@ -1,20 +1,17 @@
 //! A machine's network: its interface, the names that it can look up, and how its agent finds the servers.
 
 use std::net::Ipv4Addr;
-use std::sync::LazyLock;
 
-use regex::Regex;
+use regex::regex;
 use rehearse_nomad::agent_config::Forced;
-use rehearse_nomad::spec::{Adopted, Adoption, PLACEHOLDER, Role};
+use rehearse_nomad::spec::{Adopted, Adoption, Role};
 use rehearse_plan::lint::{Obstacle, ObstacleKind};
+use rehearse_shell::Words;
 use rehearse_terraform::Configuration;
 
 use super::AsWritten;
 use super::agent::Agent;
 use crate::subjects::hostname;
-
-static INTERFACE: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"\b(?:eth0|en[spX]\d[0-9s]{0,5})\b").expect("a valid pattern"));
 
 /// Returns the first parts of the names that the configuration adds to DNS; `None` for one that is not known.
 pub(super) fn defined_names(configuration: &Configuration) -> Vec<Option<String>> {
@@ -40,7 +37,7 @@ impl AsWritten {
     pub(crate) fn doubt_about_obstacle(&self, obstacle: &Obstacle) -> Option<String> {
         // An image may have a setting that is missing here, but does not correct a wrong one.
         let lacks_setting = matches!(
-            (obstacle.kind, &obstacle.site),
+            (obstacle.kind, obstacle.finding.places.first()),
             (ObstacleKind::Region, _) | (ObstacleKind::Address, None)
         );
         let boots = self.agents.values().map(|agent| &agent.boot);
@@ -53,11 +50,12 @@ impl AsWritten {
 impl Agent {
     /// Returns the interface that its settings name, if the machine's own is not known.
     pub fn assumed_interface(&self) -> Option<String> {
+        let interface_pattern = regex!(r"\b(?:eth0|en[spX]\d[0-9s]{0,5})\b");
         let settings = self.machine.agent.settings();
         let mut texts = settings
             .iter()
             .filter_map(|setting| setting.value.to_text());
-        let named = texts.find_map(|text| Some(INTERFACE.find(&text)?.as_str().to_owned()));
+        let named = texts.find_map(|text| Some(interface_pattern.find(&text)?.as_str().to_owned()));
         named.filter(|_| self.known_interface().is_none())
     }
 
@@ -85,7 +83,7 @@ impl Agent {
                 .count()
                 == 1;
         let has_unanswered_join = self.joins().iter().any(|text| {
-            text.contains('=') && adoption.answered().is_none() || text.contains(PLACEHOLDER)
+            text.contains('=') && adoption.answered().is_none() || self.is_made_up(text)
         });
         let by_consul = adopted.by_consul && !runs_consul && self.may_have_consul();
         !is_alone
@@ -110,13 +108,13 @@ impl Agent {
 
     /// Returns the names that it joins, except those of its hosts file and those that AWS gives to machines.
     pub fn joined_names(&self) -> Vec<String> {
-        let own = self.boot.ran.disk.text("/etc/hosts").unwrap_or_default();
+        let own = Words::of_file(self.boot.ran.disk.text("/etc/hosts").unwrap_or_default());
         let mut names = Vec::new();
         for join in self.joins() {
             let host = join.split(':').next().unwrap_or_default();
             if is_name(host)
                 && !host.starts_with("ip-")
-                && own.split_whitespace().all(|word| word != host)
+                && own.as_str().split_whitespace().all(|word| word != host)
             {
                 names.push(host.to_owned());
             }
@@ -131,7 +129,7 @@ impl Agent {
                 .is_none_or(|first| first == "*" || name.split('.').next() == Some(first))
         });
         has_record
-            || name.contains(PLACEHOLDER)
+            || self.is_made_up(name)
             || name.ends_with(".consul") && self.machine.agent.has_consul
     }
 
@@ -174,9 +172,8 @@ impl Agent {
 
     /// Puts the containers' addresses, and the names that follow from them, in the place of the machines'.
     pub fn localize(&self, text: &str, here: &Forced<'_>) -> String {
-        static NAME: LazyLock<Regex> =
-            LazyLock::new(|| Regex::new(r"\bip-(\d+-\d+-\d+-\d+)").expect("a valid pattern"));
-        let with_names = NAME.replace_all(text, |name: &regex::Captures<'_>| {
+        let name_pattern = regex!(r"\bip-(\d+-\d+-\d+-\d+)");
+        let with_names = name_pattern.replace_all(text, |name: &regex::Captures<'_>| {
             hostname(here.with_addresses(&name[1].replace('-', ".")))
         });
         here.with_addresses(&with_names)

@@ -7,7 +7,7 @@ use rehearse_cluster::backend::as_written::{
     Access, FilesError, Machines, OwnAgent, Prepared, TRUST_FILE, name_in,
 };
 use rehearse_nomad::agent_config::Forced;
-use rehearse_nomad::spec::{AgentName, AgentPlan, PLACEHOLDER, Role};
+use rehearse_nomad::spec::{AgentName, AgentPlan, Role};
 use rehearse_nomad::tls::{Authority, Pair};
 
 use super::AsWritten;
@@ -17,11 +17,6 @@ use crate::subjects::hostname;
 
 /// What the shims print as a new gossip key.
 const NEW_KEY: &str = "c3RhbmQtaW4gc3RhbmQtaW4gc3RhbmQtaW4gc3RhbmQ=";
-
-/// Returns whether a text contains a placeholder, plain or in base64.
-pub(super) fn is_made_up(text: &str) -> bool {
-    text.contains(PLACEHOLDER) || text.contains(&NEW_KEY[..10]) && text != NEW_KEY
-}
 
 impl Machines for AsWritten {
     fn prepare(
@@ -108,7 +103,8 @@ impl AsWritten {
     pub(super) fn lacks_certificates(&self) -> bool {
         self.agents.values().any(|agent| {
             agent.named_files().any(|(key, path)| {
-                key.starts_with("tls.") && agent.boot.ran.disk.text(&path).is_some_and(is_made_up)
+                let text = agent.boot.ran.disk.text(&path).unwrap_or_default();
+                key.starts_with("tls.") && agent.is_made_up(text)
             })
         })
     }
@@ -117,7 +113,7 @@ impl AsWritten {
         self.servers().any(|agent| {
             agent
                 .text("server.encrypt")
-                .is_some_and(|key| is_made_up(&key))
+                .is_some_and(|key| agent.is_made_up(&key))
         })
     }
 
@@ -146,6 +142,11 @@ impl AsWritten {
 }
 
 impl Agent {
+    /// Returns whether a text contains a placeholder, plain or in base64.
+    pub(super) fn is_made_up(&self, text: &str) -> bool {
+        self.boot.made_up.is_in(text) || text.contains(&NEW_KEY[..10]) && text != NEW_KEY
+    }
+
     /// Files that are missing stay so, and the others keep their owners and modes.
     fn fill_in_certificates(
         &self,
@@ -157,7 +158,8 @@ impl Agent {
         let mut filled: BTreeMap<String, BTreeSet<(u8, &str)>> = BTreeMap::new();
         for (key, path) in self.named_files() {
             if disk.text(&path).is_some_and(|text| {
-                is_made_up(text) || all_of_nomad && key.starts_with("tls.") && self.may_be_pem(text)
+                self.is_made_up(text)
+                    || all_of_nomad && key.starts_with("tls.") && self.may_be_pem(text)
             }) {
                 // One file may hold several.
                 filled

@@ -3,11 +3,13 @@
 
 use std::net::Ipv4Addr;
 
+use rehearse_nomad::finding::Finding;
 use rehearse_nomad::spec::{RPC_PORT, Role, SERF_PORT};
 use rehearse_plan::aws::{AwsCluster, Machine, Setting};
 
 use super::AsWritten;
 use super::agent::{Agent, is_join};
+use crate::verdict::{BootFinding as _, problem};
 
 const ONLY_PRIVATE: &str =
     "a rule for a security group or a private network matches only private addresses";
@@ -20,7 +22,7 @@ fn owner<'a>(aws: &'a AwsCluster, address: &str) -> Option<&'a Machine> {
 
 impl AsWritten {
     /// Returns why security groups keep the agents from reaching the servers' public addresses.
-    pub(crate) fn closed_public_address(&self, aws: &AwsCluster) -> Option<String> {
+    pub(crate) fn closed_public_address(&self, aws: &AwsCluster) -> Option<Finding> {
         let has_several_servers = self.servers().count() > 1;
         for (name, agent) in &self.agents {
             let is_server = agent.is_server();
@@ -31,9 +33,8 @@ impl AsWritten {
             // One server that reaches the others is enough for them.
             let is_contacted = is_server && self.servers().any(|server| server.may_join(aws, port));
             if !is_contacted && !agent.joins().is_empty() && !agent.may_join(aws, port) {
-                return Some(format!(
-                    "`{name}` joins a public address, where port {port} is closed: {ONLY_PRIVATE}  {}",
-                    agent.place_of_joining()?
+                return agent.joining_problem(format!(
+                    "`{name}` joins a public address, where port {port} is closed: {ONLY_PRIVATE}"
                 ));
             }
             // Servers use the address of `serf` for both ports. Clients change to that of `rpc` once they have registered.
@@ -50,9 +51,10 @@ impl AsWritten {
                 if is_closed {
                     let server = self.servers().next()?;
                     let site = server.lines.of_setting(&server.public_setting(aws, key)?);
-                    return Some(format!(
-                        "`{key}` is a public address, where port {port} is closed for `{name}`: {ONLY_PRIVATE}  {site}"
-                    ));
+                    let text = format!(
+                        "`{key}` is a public address, where port {port} is closed for `{name}`: {ONLY_PRIVATE}"
+                    );
+                    return Some(problem(&server.machine, text, &site));
                 }
             }
         }
@@ -61,7 +63,7 @@ impl AsWritten {
 }
 
 impl Agent {
-    pub(super) fn binds_public_address(&self, aws: &AwsCluster) -> Option<String> {
+    pub(super) fn binds_public_address(&self, aws: &AwsCluster) -> Option<Finding> {
         let listeners: &[&str] = match self.machine.role {
             Some(Role::Server) => &["addresses.http", "addresses.rpc", "addresses.serf"],
             _ => &["addresses.http"],
@@ -76,11 +78,9 @@ impl Agent {
                 },
             )
         })?;
-        Some(format!(
-            "`{}` listens on its public address, which no interface has  {}",
-            self.machine.name,
-            self.lines.of_setting(&setting)
-        ))
+        let (name, place) = (&self.machine.name, self.lines.of_setting(&setting));
+        let text = format!("`{name}` listens on its public address, which no interface has");
+        Some(problem(&self.machine, text, &place))
     }
 
     fn public_setting(&self, aws: &AwsCluster, key: &str) -> Option<Setting> {
@@ -101,14 +101,14 @@ impl Agent {
             })
     }
 
-    fn place_of_joining(&self) -> Option<String> {
+    fn joining_problem(&self, text: String) -> Option<Finding> {
         let settings = self.machine.agent.settings();
         let setting = settings.iter().find(|setting| is_join(&setting.key))?;
-        let mut place = self.lines.of_setting(setting).to_string();
+        let mut finding = problem(&self.machine, text, &self.lines.of_setting(setting));
         let mut causes = self.machine.user_data.unknown.iter();
         if let Some(cause) = causes.find(|cause| cause.what.ends_with(".public_ip")) {
-            place += &format!("\n  look at `{}`  {}", cause.what, cause.site);
+            finding = finding.with_line(format!("look at `{}`", cause.what), &cause.site);
         }
-        Some(place)
+        Some(finding)
     }
 }

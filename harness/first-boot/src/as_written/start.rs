@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_plan::aws::config_options;
+
 use super::service::Service;
-use crate::agent::config_options;
 use crate::disk::{Disk, is_in};
 use crate::{Kind, log};
 
@@ -128,7 +129,7 @@ pub(super) fn find(disk: &Disk, with_enabled: bool) -> Result<Start, NoStart> {
             "there is no unit `nomad.service`".to_owned(),
             "systemctl".to_owned(),
         )
-    } else if enabled.contains(&"nomad") {
+    } else if enabled.contains(&"nomad") || agent_among(disk, "/rehearse/enabled").is_some() {
         NoStart::OnlyEnabled
     } else {
         NoStart::Never

@@ -6,7 +6,8 @@ use std::path::Path;
 use futures::StreamExt as _;
 use rehearse_cluster::docker::DockerEngine;
 use rehearse_nomad::causes;
-use rehearse_plan::aws::{AwsCluster, Machine};
+use rehearse_plan::aws::{AwsCluster, Machine, MadeUp, words_of};
+use rehearse_shell::Words;
 use serde::{Deserialize, Serialize};
 
 use super::no_agent::{NoAgent, NoAgents};
@@ -68,8 +69,7 @@ pub(super) fn summarize(
     mut known: BTreeMap<String, AgentSetup>,
 ) -> BootSummary {
     for machine in &mut cluster.machines {
-        let text = machine.user_data.run.as_deref();
-        machine.agent.has_consul |= text.is_some_and(starts_consul);
+        machine.agent.has_consul |= starts_consul(&machine.user_data.words());
     }
     let (subjects, mut left_out) = subjects_and_skipped(cluster, dir);
     let mut summary = BootSummary {
@@ -82,7 +82,7 @@ pub(super) fn summarize(
     for (at, subject) in &subjects {
         let machine = &mut cluster.machines[*at];
         let address = machine.address.clone();
-        if let Some(boot) = first_boot(results, &address, subject) {
+        if let Some(boot) = first_boot(results, machine, subject) {
             summary.boots.insert(address.clone(), boot.into());
         }
         let outcome = match known.remove(&address) {
@@ -148,19 +148,20 @@ fn recorded_agent(
     }
 }
 
-fn first_boot(results: &BootResults, address: &str, subject: &Subject) -> Option<BootWithInputs> {
-    let run = &results
-        .recording
-        .machines
-        .get(address)?
-        .as_ref()
-        .ok()?
-        .as_written;
+fn first_boot(
+    results: &BootResults,
+    machine: &Machine,
+    subject: &Subject,
+) -> Option<BootWithInputs> {
+    let address = &machine.address;
+    let runs = results.recording.machines.get(address)?;
+    let run = &runs.as_ref().ok()?.as_written;
     if run.ran.disk.entries.is_empty() {
         return None;
     }
     Some(BootWithInputs {
         ran: run.ran.clone(),
+        made_up: MadeUp::of(machine),
         system: results.systems.get(address).copied(),
         has_guessed_image: run.guess.is_some(),
         region: subject.region.clone(),
@@ -197,19 +198,15 @@ fn sets_up_nomad(user_data: &str) -> bool {
         "service ",
         "install",
     ];
-    user_data
-        .lines()
-        .any(|line| line.contains("nomad") && ways.iter().any(|way| line.contains(way)))
+    words_of(user_data).mention_with("nomad", &ways)
 }
 
 /// Returns whether user data that could not be executed starts Consul's agent.
-fn starts_consul(user_data: &str) -> bool {
+fn starts_consul(words: &Words) -> bool {
     let ways = ["systemctl", "service ", "consul agent", "run-consul"];
     let verbs = ["start", "enable", "agent", "run-"];
-    let mut lines = user_data.lines().map(str::trim_start);
-    lines.any(|line| {
-        !line.starts_with('#')
-            && line.contains("consul")
+    words.lines().any(|line| {
+        line.contains("consul")
             && verbs.iter().any(|verb| line.contains(verb))
             && ways.iter().any(|way| line.contains(way))
     })
@@ -311,7 +308,7 @@ fn agent_after(run: &UserDataRun, subject: &Subject) -> Result<AgentSetup, NoAge
     }
     let missing = crate::missing_agent_files(booted);
     // What the user data adds to a file of its image is not the whole configuration.
-    let is_part = !missing.is_empty() && !files.iter().any(|(_, text)| text.contains("enabled"));
+    let is_part = !missing.is_empty() && !crate::agent::enables_anything(&files);
     if files.is_empty() || is_part {
         return Err(NoAgent::NoConfiguration {
             missing,
@@ -344,6 +341,7 @@ mod tests {
 
     #[test]
     fn user_data_that_starts_consul_is_recognized() {
+        let starts_consul = |text| starts_consul(&Words::of_script(text));
         assert!(starts_consul("#!/bin/sh\nsystemctl enable --now consul\n"));
         assert!(starts_consul(
             "nohup consul agent -config-dir /etc/consul.d &\n"

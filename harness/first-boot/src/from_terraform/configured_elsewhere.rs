@@ -132,7 +132,9 @@ impl Near {
         let mut unknown = machine.user_data.unknown.iter();
         match (&self.playbooks, file) {
             _ if unknown.any(|cause| is_of_ignition(&cause.what)) => Some("Ignition".to_owned()),
-            _ if runs_windows(machine) && (machine.role.is_some() || mentions_nomad(machine)) => {
+            _ if runs_windows(machine)
+                && (machine.role.is_some() || machine.user_data.words().mention(&["nomad"])) =>
+            {
                 Some("a script for Windows".to_owned())
             }
             _ if runs_ansible(machine) || (self.calls_ansible && is_silent) => {
@@ -148,7 +150,7 @@ impl Near {
             _ if !self.templates.is_empty() => {
                 let template = Image::of(&self.templates, machine)?;
                 let is_by_image = (is_silent || file.is_some())
-                    && !mentions_nomad(machine)
+                    && !machine.user_data.words().mention(&["nomad"])
                     && template.configures_agent();
                 is_by_image.then(|| format!("its image (`{}`)", template.template.display()))
             }
@@ -177,13 +179,6 @@ fn runs_windows(machine: &Machine) -> bool {
         let begin = text.get(..tag.len());
         begin.is_some_and(|begin| begin.eq_ignore_ascii_case(tag))
     })
-}
-
-/// Returns whether a machine's user data mentions Nomad.
-fn mentions_nomad(machine: &Machine) -> bool {
-    let data = &machine.user_data;
-    let text = data.text.as_deref().or(data.stood_in.as_deref());
-    text.unwrap_or_default().contains("nomad")
 }
 
 #[cfg(test)]

@@ -2,9 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use crate::verdict::BootFinding as _;
+
 use rehearse_cluster::backend::Record;
+use rehearse_nomad::finding::{Finding, Kind};
 use rehearse_plan::aws::AwsCluster;
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 
 /// What a cluster that has come up shows about its configuration.
 #[derive(Clone, Serialize)]
@@ -13,11 +16,14 @@ pub struct Coverage {
     /// How many agents have the user's configuration.
     pub own_agents: usize,
     /// Why it is not known to come up on AWS; `None` after a good boot.
-    pub problem: Option<String>,
+    #[serde(serialize_with = "as_verdict")]
+    pub problem: Option<Finding>,
     pub tested: Vec<String>,
-    pub not_tested: Vec<String>,
+    #[serde(serialize_with = "as_texts")]
+    pub not_tested: Vec<Finding>,
     /// What must be true on AWS, and was taken for granted here.
-    pub assumed: Vec<String>,
+    #[serde(serialize_with = "as_texts")]
+    pub assumed: Vec<Finding>,
     /// The keys that had other values in that boot.
     pub forced: BTreeSet<String>,
     #[serde(skip)]
@@ -51,7 +57,7 @@ impl Coverage {
             own_agents,
             problem: None,
             tested: vec![tested],
-            not_tested: vec![not_tested.to_owned()],
+            not_tested: vec![Kind::BootNotTested.with(not_tested)],
             assumed: Vec::new(),
             forced: BTreeSet::new(),
             knows_all_rules,
@@ -71,7 +77,8 @@ impl Coverage {
             .simulated
             .then_some("real Nomad")
             .or(is_other.then_some("your version of Nomad"));
-        self.not_tested.splice(0..0, gap.map(str::to_owned));
+        self.not_tested
+            .splice(0..0, gap.map(|gap| Kind::BootNotTested.with(gap)));
         self
     }
 
@@ -88,11 +95,18 @@ impl Coverage {
     }
 
     pub(crate) fn add(&mut self, is_tested: bool, what: &str) {
-        let list = if is_tested {
-            &mut self.tested
+        if is_tested {
+            self.tested.push(what.to_owned());
         } else {
-            &mut self.not_tested
-        };
-        list.push(what.to_owned());
+            self.not_tested.push(Kind::BootNotTested.with(what));
+        }
     }
+}
+
+fn as_verdict<S: Serializer>(problem: &Option<Finding>, to: S) -> Result<S::Ok, S::Error> {
+    problem.as_ref().map(Finding::verdict).serialize(to)
+}
+
+fn as_texts<S: Serializer>(findings: &[Finding], to: S) -> Result<S::Ok, S::Error> {
+    to.collect_seq(findings.iter().map(|finding| &finding.text))
 }

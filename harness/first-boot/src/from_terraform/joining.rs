@@ -1,11 +1,13 @@
 //! Decides what the obstacles to joining mean for the verdict, and removes them from the secured cluster.
 
+use rehearse_nomad::finding::{Finding, Kind};
 use rehearse_nomad::spec::{Adoption, CloudJoin, Role};
 use rehearse_plan::aws::{consul_join_problems, join_problems};
 use rehearse_plan::lint::{self, Obstacle, ObstacleKind};
 
 use super::{Draft, FromError};
-use crate::as_written::{AsWritten, Problem};
+use crate::as_written::AsWritten;
+use crate::verdict::BootFinding as _;
 
 impl Draft<'_> {
     /// Returns the obstacles that no option removes. `denied` says why Consul refuses the agents.
@@ -20,20 +22,15 @@ impl Draft<'_> {
             .into_iter()
             .chain(denied)
         {
-            all.push(Obstacle {
-                kind: ObstacleKind::Search,
-                message,
-                site: None,
-            });
+            all.push(ObstacleKind::Search.with(message, None));
         }
-        if let Some(message) =
+        if let Some(finding) =
             machines.and_then(|machines| machines.closed_public_address(&self.aws))
             && !self.options.open_ports
         {
             all.push(Obstacle {
                 kind: ObstacleKind::Address,
-                message,
-                site: None,
+                finding,
             });
         }
         all.retain(|obstacle| match obstacle.kind {
@@ -44,7 +41,7 @@ impl Draft<'_> {
             ObstacleKind::Region | ObstacleKind::ServerCount => true,
         });
         for obstacle in &mut all {
-            obstacle.message = self.aws.secrets.hide(&obstacle.message);
+            obstacle.finding.text = self.aws.secrets.hide(&obstacle.finding.text);
         }
         all
     }
@@ -53,8 +50,8 @@ impl Draft<'_> {
     pub(super) fn verdict(
         &self,
         obstacles: &[Obstacle],
-        machines: &Result<AsWritten, Problem>,
-    ) -> Result<Problem, FromError> {
+        machines: &Result<AsWritten, Finding>,
+    ) -> Result<Finding, FromError> {
         let (mut certain, mut doubt) = (Vec::new(), None);
         for obstacle in obstacles {
             let own = machines
@@ -68,15 +65,15 @@ impl Draft<'_> {
         }
         if !certain.is_empty() {
             if self.options.allow_failed_boot {
-                return Ok(Problem::Fatal(listed(&certain)));
+                return Ok(listed(&certain));
             }
-            return Err(FromError::NoJoin(certain));
+            return Err(FromError::NoJoin(listed(&certain)));
         }
         if let Err(problem) = machines {
             return Ok(problem.clone());
         }
         let doubt = doubt.unwrap_or_else(|| "a server that `--leave-out` names".to_owned());
-        Ok(Problem::new(listed(obstacles), Some(doubt)))
+        Ok(listed(obstacles).excused_by(Some(doubt)))
     }
 
     /// If a part of the boot did not run, the settings here may not be those on AWS. Then an obstacle only counts if
@@ -147,12 +144,15 @@ fn join_by_addresses(adoption: &mut Adoption, why: &str) {
     adoption.joined = Some(why.to_owned());
 }
 
-pub(super) fn listed(obstacles: &[Obstacle]) -> String {
-    let lines: Vec<String> = obstacles.iter().map(Obstacle::to_string).collect();
-    lines.join("\n  and: ")
+fn listed(obstacles: &[Obstacle]) -> Finding {
+    let findings = obstacles.iter().map(|obstacle| &obstacle.finding);
+    let lines = Vec::from_iter(findings.clone().map(|finding| finding.text.as_str()));
+    let mut all = Kind::Problem.with(lines.join("\n  and: "));
+    all.remedy = obstacles.first().map(|first| hint(first.kind).to_owned());
+    all.at_all(findings.flat_map(|finding| &finding.places))
 }
 
-pub(super) fn hint(kind: ObstacleKind) -> &'static str {
+fn hint(kind: ObstacleKind) -> &'static str {
     match kind {
         ObstacleKind::Address | ObstacleKind::Search => {
             "rehearse up --from DIR --static-join    # uses the servers' addresses instead"

@@ -14,13 +14,15 @@ mod summary;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use rehearse_nomad::finding::Finding;
 use rehearse_nomad::spec::{Adoption, ClusterSpec, Role, Substitution};
 use rehearse_plan::aws::{AwsCluster, adopt, cloud_join_with_consul, joined_by_script};
 use rehearse_plan::lint::{self, Obstacle};
 use rehearse_terraform::{Configuration, Inputs};
 
-use crate::as_written::{AsWritten, Problem, System};
+use crate::as_written::{AsWritten, System};
 use crate::recording::BootRecording;
+use crate::verdict::BootFinding as _;
 
 pub use self::agents::read_agent_files;
 pub use self::configured_elsewhere::assume_roles;
@@ -54,11 +56,11 @@ pub enum FromError {
     )]
     Refused { dir: PathBuf, reasons: Vec<String> },
     /// Its agents would not find each other.
-    #[error("this cluster would not come up on AWS: {}", joining::listed(.0))]
-    NoJoin(Vec<Obstacle>),
+    #[error("{}", .0.verdict())]
+    NoJoin(Finding),
     /// It does not come up as it is written.
-    #[error(transparent)]
-    Boot(Problem),
+    #[error("{}", .0.verdict())]
+    Boot(Finding),
     /// An option names a machine or a region that it does not have.
     #[error("{0}")]
     WrongOption(String),
@@ -75,7 +77,7 @@ impl FromError {
             Self::Refused { dir, .. } | Self::NoCluster { dir, .. } => {
                 Some(format!("rehearse lint {}", dir.display()))
             }
-            Self::NoJoin(obstacles) => Some(joining::hint(obstacles.first()?.kind).to_owned()),
+            Self::NoJoin(finding) => finding.remedy.clone(),
             Self::Boot(_) => Some("rehearse up --from DIR --allow-failed-boot    # starts a secured cluster with your settings anyway".to_owned()),
             Self::WrongOption(_) => None,
         }
@@ -90,7 +92,7 @@ pub struct Draft<'a> {
     /// What the user must know about how it was read.
     notes: Vec<String>,
     /// The worst that `lint` says about its start.
-    finding: Option<Problem>,
+    finding: Option<Finding>,
     /// What keeps its agents apart according to the text of their user data.
     obstacles_in_text: Vec<Obstacle>,
     /// Whether `--leave-out` names a server.
@@ -141,7 +143,7 @@ impl<'a> Draft<'a> {
         mut self,
         mut booted: BootSummary,
         spec: &mut ClusterSpec,
-    ) -> Result<(Coverage, Result<AsWritten, Problem>), FromError> {
+    ) -> Result<(Coverage, Result<AsWritten, Finding>), FromError> {
         let boots = std::mem::take(&mut booted.boots);
         let usual = booted.usual.clone();
         let denied = booted.denied(&self.aws);
@@ -180,7 +182,7 @@ impl<'a> Draft<'a> {
         adoption.joined = joined;
         self.clear_the_way(&mut adoption, &obstacles, machines.is_ok());
         let mut coverage = Coverage::of(&self.aws, &usual);
-        coverage.problem = self.finding.map(|finding| finding.to_string());
+        coverage.problem = self.finding;
         spec.adoption = Some(adoption);
         Ok((coverage, machines))
     }

@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 
 use rehearse_cluster::backend::Folder;
-use rehearse_plan::aws::AwsCluster;
+use rehearse_plan::aws::{AwsCluster, words_of};
 use serde::{Deserialize, Serialize};
 
 use super::agents::AgentSetup;
 use crate::as_written::System;
 use crate::recording::BootRecording;
-use crate::scripts::{asks_nomad, written_scripts};
+use crate::scripts::asks_nomad;
 use crate::{BootOptions, Subject};
 
 /// What the boots of all machines gave, stored with the cluster so that unchanged user data need not run again.
@@ -47,13 +47,9 @@ impl BootResults {
     pub fn wants_nomad(&self, cluster: &AwsCluster) -> bool {
         cluster.machines.iter().any(|machine| {
             let data = &machine.user_data;
-            let script = data
-                .stood_in
-                .as_deref()
-                .or(data.text.as_deref())
-                .unwrap_or_default();
+            let text = data.stood_in.as_deref().or(data.text.as_deref());
             self.systems.contains_key(&machine.address)
-                && (asks_nomad(script) || asks_nomad(&written_scripts(script).join("\n")))
+                && asks_nomad(&words_of(text.unwrap_or_default()))
         })
     }
 

@@ -1,10 +1,11 @@
 //! The steps from a Terraform configuration to the machines of a local cluster.
 
+use rehearse_nomad::finding::Kind;
 use rehearse_nomad::spec::Role;
 use rehearse_plan::lint::{self, Effect, Severity};
 
 use super::{Draft, FromError, assume_roles, take_out_others};
-use crate::as_written::Problem;
+use crate::verdict::BootFinding as _;
 
 pub(super) type Step = fn(&mut Draft<'_>) -> Result<(), FromError>;
 
@@ -84,13 +85,13 @@ fn find_what_no_boot_shows(draft: &mut Draft<'_>) -> Result<(), FromError> {
         if finding.severity != Severity::Error || finding.effect != Effect::Start {
             continue;
         }
-        let text = format!("{}  {}", finding.message, finding.site);
+        let of_kind = |kind: Kind| kind.with(&finding.message).blaming(&finding.site);
         if UNSEEN_BY_BOOT.contains(&finding.rule) {
-            draft.finding = Some(Problem::Fatal(text));
+            draft.finding = Some(of_kind(Kind::Problem));
             break;
         }
         if draft.finding.is_none() && !REPORTED_LATER.contains(&finding.rule) {
-            draft.finding = Some(Problem::Unknown(format!("`rehearse lint` finds: {text}")));
+            draft.finding = Some(of_kind(Kind::Doubt).after("`rehearse lint` finds: "));
         }
     }
     Ok(())
@@ -98,8 +99,10 @@ fn find_what_no_boot_shows(draft: &mut Draft<'_>) -> Result<(), FromError> {
 
 fn check_that_machines_start(draft: &mut Draft<'_>) -> Result<(), FromError> {
     let mut machines = draft.aws.machines.iter();
-    if let Some(why) = machines.find_map(|machine| machine.cannot_start(&draft.configuration)) {
-        draft.finding = Some(Problem::Fatal(why));
+    if let Some(finding) =
+        machines.find_map(|machine| Some(machine.cannot_start(&draft.configuration)?.on(machine)))
+    {
+        draft.finding = Some(finding);
     }
     Ok(())
 }

@@ -56,15 +56,19 @@ pub use self::user_data::downloads::image_downloads;
 #[doc(hidden)]
 pub use self::user_data::jinja::render_templates;
 #[doc(hidden)]
-pub use self::user_data::made_up::{pem_body, source_of_invalid_key};
+pub use self::user_data::made_up::{MadeUp, pem_body, source_of_invalid_key};
 pub use self::user_data::places::Places;
 pub use self::user_data::script::WrittenFile;
 pub(crate) use self::user_data::script::edits;
+#[doc(hidden)]
+pub use self::user_data::services::config_options;
 pub use self::user_data::steps::{Step, steps};
 #[doc(hidden)]
 pub use self::user_data::unit::Unit;
+#[doc(hidden)]
+pub use self::user_data::words::words_of;
 pub use self::user_data::{cloud_config, parts};
-pub(crate) use self::user_data::{services, shell};
+pub(crate) use self::user_data::{jinja, services};
 
 /// The former name of [`MachineComparison`].
 #[doc(hidden)]

@@ -140,7 +140,8 @@ fn missing_driver(driver: &str, client: &Machine) -> Option<(Severity, String)> 
         return (!offered).then(|| (Severity::Error, message.to_owned()));
     }
     let (_, words) = PROGRAMS.iter().find(|(name, _)| *name == driver)?;
-    let script = client.user_data.text.as_deref()?.to_lowercase();
+    client.user_data.text.as_ref()?;
+    let script = client.user_data.words().as_str().to_lowercase();
     let known = client.user_data.unknown.is_empty();
     let mut plain = script.split_whitespace().filter(|text| !is_encoded(text));
     if !known || plain.any(|text| words.iter().any(|word| text.contains(word))) {

@@ -2,12 +2,12 @@
 
 use std::sync::LazyLock;
 
-use regex::Regex;
+use regex::{Regex, regex};
+use rehearse_shell::{Command, Pipeline, Script};
 
 use super::subject::{Subject, agent_site, is_filled_in, per_place};
 use super::{Effect, Hit, Rule, Severity, commands};
 use crate::aws::services::{self, Service, config_paths};
-use crate::aws::shell::{Command, Pipeline, Script};
 use crate::spec::{Arch, Role};
 use crate::terraform::aws::{Machine, Setup, arch_of, edits};
 
@@ -43,8 +43,6 @@ static PACKAGE: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"\b(?:apt-get|apt|dnf|yum)\b.*\binstall\b.*[\s/]nomad(?:-enterprise)?(?:[=\s-]|$)")
         .expect("a valid pattern")
 });
-static DMIDECODE: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"\binstall\b.*\bdmidecode\b").expect("a valid pattern"));
 
 const PACKAGE_FOLDER: &str = "/etc/nomad.d";
 /// The configuration file of the package.
@@ -70,7 +68,7 @@ pub(super) fn keeps_package_file(machine: &Machine) -> bool {
         && !scripts
             .iter()
             .flat_map(|script| &script.pipelines)
-            .any(may_avoid_package_file)
+            .any(|pipeline| !pipeline.has_no_effect() && may_avoid_package_file(pipeline))
 }
 
 fn may_avoid_package_file(pipeline: &Pipeline) -> bool {
@@ -142,9 +140,9 @@ fn not_root(subject: &Subject<'_>) -> Vec<Hit> {
             .into_iter()
             .filter_map(|machine| {
                 let user = user(machine)?;
-                let run = commands::without_comments(machine);
+                let words = machine.user_data.words();
                 // A user with access to Docker can at least use that driver.
-                let with_docker = run.lines().any(|line| {
+                let with_docker = words.lines().any(|line| {
                     line.contains("docker")
                         && line.contains(&user)
                         && ["usermod", "gpasswd", "adduser"]
@@ -209,16 +207,13 @@ fn sets_cpu(machine: &Machine) -> bool {
         return setting.value.to_text().as_deref() != Some("0");
     }
     let is_known = machine.agent.edited.is_empty() && machine.agent.unreadable.is_empty();
-    let script = machine.user_data.run.as_deref().unwrap_or_default();
-    !is_known && script.contains("cpu_total_compute")
+    !is_known && machine.user_data.words().mention(&["cpu_total_compute"])
 }
 
 /// Returns whether the user data or a provisioner installs `dmidecode`.
 fn installs_dmidecode(machine: &Machine) -> bool {
-    let mut scripts: Vec<String> = commands::scripts(&machine.user_data)
-        .iter()
-        .map(|script| script.expanded())
-        .collect();
+    let dmidecode = regex!(r"\binstall\b.*\bdmidecode\b");
+    let mut scripts = vec![commands::all_commands(machine)];
     for setup in &machine.setup {
         if let Setup::Script(text) | Setup::File { text, .. } = setup {
             scripts.push(Script::read(text).expanded());
@@ -229,11 +224,9 @@ fn installs_dmidecode(machine: &Machine) -> bool {
         let is_recommended = PACKAGE.is_match(line)
             && line.contains("apt")
             && !line.contains("--no-install-recommends");
-        if is_recommended || DMIDECODE.is_match(line) {
+        if is_recommended || dmidecode.is_match(line) {
             return true;
         }
     }
-    commands::installed_packages(machine)
-        .iter()
-        .any(|line| DMIDECODE.is_match(line))
+    false
 }

@@ -1,14 +1,13 @@
 //! Rules about how agents find their servers.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::LazyLock;
 
-use regex::Regex;
+use regex::regex;
+use rehearse_shell::{Command, Words};
 
 use super::obstacles::{self, is_open, may_join_otherwise};
 use super::subject::{Subject, agent_site, per_place};
 use super::{Effect, Hit, Rule, Severity, commands};
-use crate::aws::shell::Command;
 use crate::aws::{Unit, services};
 use crate::spec::Role;
 use crate::terraform::aws::{Fact, Machine, distrusts_ec2, joins_by_consul, may_not_describe};
@@ -152,24 +151,26 @@ pub(super) const RULES: &[Rule] = &[
 ];
 
 fn mentions_join(machine: &Machine) -> bool {
+    let empty_join = regex!(r#"\b(?:retry_join|start_join)"?\s*[=:]\s*\[\s*\]"#);
     // A command, Consul, or a key that is set at boot may add the servers. An empty list is not filled later.
-    let text = commands::without_comments(machine);
-    let text = EMPTY_JOIN.replace_all(&text, "");
+    let words = machine.user_data.words();
+    let text = empty_join.replace_all(words.as_str(), "");
     let keys = ["retry_join", "start_join"];
     // Nomad ignores them outside of `server` and `client`.
     let misplaced = machine.agent.settings().into_iter().any(|setting| {
         let own = setting.key.strip_prefix("server_join.");
         keys.contains(&own.unwrap_or(&setting.key))
     });
-    let mentions = |words: &[&str]| words.iter().any(|word| text.contains(word));
     super::subject::downloads_settings(machine)
-        || mentions(&["server join", "retry-join", "-join=", "-servers", "consul"])
-        || (!misplaced && mentions(&keys))
+        || joins_by_command(&words)
+        || (!misplaced && keys.iter().any(|key| text.contains(key)))
 }
 
-static EMPTY_JOIN: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"\b(?:retry_join|start_join)"?\s*[=:]\s*\[\s*\]"#).expect("a valid pattern")
-});
+/// Returns whether a command, an option or Consul may tell an agent where the servers are.
+pub(super) fn joins_by_command(words: &Words) -> bool {
+    words.mention(&["server join", "server-join", "agent/join", "consul"])
+        || words.have_option(&["join", "retry-join", "servers", "update-servers"])
+}
 
 type Join<'a> = (&'a Machine, BTreeMap<String, String>, Site);
 
@@ -258,8 +259,9 @@ fn may_reach_consul(machine: &Machine) -> bool {
 
 /// Returns why EC2 refuses a search.
 fn refusal<'a>(subject: &Subject<'_>, (machine, arguments, _): &Join<'a>) -> Option<Fault<'a>> {
-    let script = machine.user_data.run.as_deref().unwrap_or_default();
-    if arguments.contains_key("access_key_id") || script.contains("AWS_ACCESS_KEY_ID=") {
+    if arguments.contains_key("access_key_id")
+        || machine.user_data.words().mention(&["AWS_ACCESS_KEY_ID="])
+    {
         return None;
     }
     if let Some(site) = distrusts_ec2(subject.configuration, machine) {
@@ -314,15 +316,13 @@ fn check_arguments(subject: &Subject<'_>) -> Vec<Hit> {
     )
 }
 
-/// `$NAME`, `${NAME}` and `${NAME:...}` in a text for the shell.
-static SHELL_VARIABLE: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"\$\{?(?<name>[A-Za-z_][A-Za-z0-9_]*)").expect("a valid pattern"));
-
 fn check_variables(subject: &Subject<'_>) -> Vec<Hit> {
+    // `$NAME`, `${NAME}` and `${NAME:...}` in a text for the shell.
+    let shell_variable = regex!(r"\$\{?(?<name>[A-Za-z_][A-Za-z0-9_]*)");
     let mut hits = Vec::new();
     for machine in subject.configured() {
         for (join, site) in machine.agent.joins_as_written() {
-            let mut names = SHELL_VARIABLE.captures_iter(&join);
+            let mut names = shell_variable.captures_iter(&join);
             let unset = names.find(|found| !may_be_set(&found["name"], machine));
             if let Some(found) = unset {
                 let message = format!(
@@ -375,11 +375,12 @@ struct Tag<'a> {
 impl Tag<'_> {
     /// Returns whether a machine has it; `None` if that is unknown.
     fn is_on(self, machine: &Machine) -> Option<bool> {
-        let script = machine.user_data.run.as_deref().unwrap_or_default();
         match machine.tags.get(self.key) {
             // An unknown value may be the right one.
             Some(value) => Some(value == self.value || machine.known_tag(self.key).is_none()),
-            None if machine.tags_whole && !script.contains("create-tags") => Some(false),
+            None if machine.tags_whole && !machine.user_data.words().mention(&["create-tags"]) => {
+                Some(false)
+            }
             None => None,
         }
     }

@@ -5,26 +5,12 @@
 //! command for a file wins. If only the shell knows a mode or file, it is never reported.
 
 use std::collections::BTreeMap;
-use std::sync::LazyLock;
 
-use regex::Regex;
+use regex::regex;
+use rehearse_shell::{Command, Pipeline};
 
 use super::commands;
-use crate::aws::shell::{Command, Pipeline};
 use crate::terraform::aws::UserData;
-
-/// Names of files that contain a secret.
-static SECRET_NAME: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"(?:^|[-_.])key\.pem$|\.key$|(?:^|[-_.])(?:token(?:\.(?:txt|json|env|hcl))?$|(?:licen[cs]e|gossip)(?:[-_.]|$))")
-        .expect("a valid pattern")
-});
-/// Folders and names of files that are meant to be public.
-static PUBLIC_PATH: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"^/etc/apt/|/keyrings?/|/rpm-gpg/|/doc/|(?:^|[-_./])pub(?:lic)?[-_.]")
-        .expect("a valid pattern")
-});
-static OCTAL: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"^[0-7]{3,4}$").expect("a valid pattern"));
 
 /// The bit of a file's mode that allows all users to read it.
 const READ_BIT: u32 = 0o004;
@@ -246,8 +232,15 @@ impl ScriptReader {
 }
 
 fn is_secret(path: &str) -> bool {
+    // Folders and names of files that are meant to be public.
+    let public_path =
+        regex!(r"^/etc/apt/|/keyrings?/|/rpm-gpg/|/doc/|(?:^|[-_./])pub(?:lic)?[-_.]");
+    // Names of files that contain a secret.
+    let secret_name = regex!(
+        r"(?:^|[-_.])key\.pem$|\.key$|(?:^|[-_.])(?:token(?:\.(?:txt|json|env|hcl))?$|(?:licen[cs]e|gossip)(?:[-_.]|$))"
+    );
     let name = path.rsplit('/').next().unwrap_or(path);
-    SECRET_NAME.is_match(name) && !PUBLIC_PATH.is_match(path)
+    secret_name.is_match(name) && !public_path.is_match(path)
 }
 
 fn copied_from_s3<'w>(words: &[&'w str]) -> Option<&'w str> {
@@ -286,9 +279,10 @@ fn matches(pattern: &str, path: &str) -> bool {
 }
 
 fn octal(text: &str) -> Option<u32> {
+    let octal_pattern = regex!(r"^[0-7]{3,4}$");
     let text = text.trim();
     let mode = u32::from_str_radix(text, 8).ok();
-    mode.filter(|_| OCTAL.is_match(text))
+    mode.filter(|_| octal_pattern.is_match(text))
 }
 
 fn access_of_mode(mode: u32) -> Access {

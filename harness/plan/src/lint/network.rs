@@ -1,9 +1,8 @@
 //! Rules about access to the internet, which a boot script needs to install programs.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::LazyLock;
 
-use regex::Regex;
+use regex::regex;
 
 use super::subject::{Subject, per_place};
 use super::{Effect, Hit, Rule, Severity, commands};
@@ -20,12 +19,6 @@ pub(super) const RULES: &[Rule] = &[Rule {
     mend: "route `0.0.0.0/0` of the subnet to a NAT gateway, or to an internet gateway with a public address for the machine. A network ACL must also let the replies in. Or use an image that contains everything",
     check: machines_without_internet,
 }];
-
-/// Commands that need the internet: package managers, and downloads from other machines.
-static NEEDS_INTERNET: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"\b(?:apt|apt-get|yum|dnf|snap|pip3?)\b.*\b(?:install|update)\b|\b(?:curl|wget|git clone)\b.*\bhttps?://(?<host>[\w.-]+)")
-        .expect("a valid pattern")
-});
 
 fn machines_without_internet(subject: &Subject<'_>) -> Vec<Hit> {
     let configuration = subject.configuration;
@@ -59,13 +52,17 @@ fn machines_without_internet(subject: &Subject<'_>) -> Vec<Hit> {
 
 /// Returns the first command of a machine that needs the internet.
 fn command_that_needs_internet(machine: &Machine) -> Option<String> {
+    // Commands that need the internet: package managers, and downloads from other machines.
+    let needs_internet = regex!(
+        r"\b(?:apt|apt-get|yum|dnf|snap|pip3?)\b.*\b(?:install|update)\b|\b(?:curl|wget|git clone)\b.*\bhttps?://(?<host>[\w.-]+)"
+    );
     let all = commands::all_commands(machine);
     if all.to_lowercase().contains("_proxy") {
         return None;
     }
     let inside = ["169.254.169.254", "127.0.0.1", "localhost"];
     for line in all.lines() {
-        if let Some(captures) = NEEDS_INTERNET.captures(line)
+        if let Some(captures) = needs_internet.captures(line)
             && captures
                 .name("host")
                 .is_none_or(|host| !inside.contains(&host.as_str()))

@@ -1,14 +1,14 @@
 //! What keeps agents from forming a cluster. `lint` checks the files that it finds in the scripts, and `up --from` those
 //! that the scripts have written, with the same functions.
 
-use std::fmt;
+use rehearse_nomad::finding::{Finding, Kind};
 
 use super::subject::{Subject, is_filled_in, per_place};
-use super::{Hit, commands, firewall, joining};
+use super::{Hit, firewall, joining};
 use crate::aws::{
-    AwsCluster, JoinProblem, Machine, isolated_agents, joins_by_consul, wrong_server_count,
+    AwsCluster, JoinProblem, Machine, MadeUp, isolated_agents, joins_by_consul, wrong_server_count,
 };
-use crate::spec::{Adopted, AdoptedSetting, Adoption, AgentName, PLACEHOLDER, Role};
+use crate::spec::{Adopted, AdoptedSetting, Adoption, AgentName, Role};
 use crate::terraform::Configuration;
 use crate::terraform::source::Site;
 
@@ -16,8 +16,7 @@ use crate::terraform::source::Site;
 #[derive(Clone, Debug)]
 pub struct Obstacle {
     pub kind: ObstacleKind,
-    pub message: String,
-    pub site: Option<Site>,
+    pub finding: Finding,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,11 +33,16 @@ pub enum ObstacleKind {
     ClosedPort,
 }
 
-impl fmt::Display for Obstacle {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.site {
-            Some(site) => write!(f, "{}  {site}", self.message),
-            None => f.write_str(&self.message),
+impl ObstacleKind {
+    #[must_use]
+    pub fn with(self, message: String, site: Option<Site>) -> Obstacle {
+        let mut finding = Kind::Problem.with(message);
+        if let Some(site) = site {
+            finding = finding.followed_by(format!("  {site}")).at(site);
+        }
+        Obstacle {
+            kind: self,
+            finding,
         }
     }
 }
@@ -52,10 +56,12 @@ pub fn obstacles(configuration: &Configuration, cluster: &AwsCluster) -> Vec<Obs
     if let Some(agents) = agents(subject) {
         let knows_servers = subject.of_role(Role::Server).into_iter().all(is_known);
         if knows_servers && let Some(problem) = wrong_server_count(&agents) {
-            all.push(located(subject, ObstacleKind::ServerCount, problem));
+            let site = site_of(subject, &problem);
+            all.push(ObstacleKind::ServerCount.with(problem.message, site));
         }
         for problem in isolated_agents(&agents) {
-            all.push(located(subject, ObstacleKind::Address, problem));
+            let site = site_of(subject, &problem);
+            all.push(ObstacleKind::Address.with(problem.message, site));
         }
     }
     for (kind, hits) in [
@@ -71,38 +77,27 @@ pub fn obstacles(configuration: &Configuration, cluster: &AwsCluster) -> Vec<Obs
         ),
     ] {
         for Hit { message, site, .. } in hits {
-            all.push(Obstacle {
-                kind,
-                message,
-                site: Some(site),
-            });
+            all.push(kind.with(message, Some(site)));
         }
     }
     all
 }
 
-fn located(subject: &Subject<'_>, kind: ObstacleKind, problem: JoinProblem) -> Obstacle {
+fn site_of(subject: &Subject<'_>, problem: &JoinProblem) -> Option<Site> {
     let settings = subject
         .machines()
         .iter()
         .flat_map(|machine| machine.agent.settings());
     let mut sites = settings.map(|setting| setting.site);
-    Obstacle {
-        kind,
-        message: problem.message,
-        site: problem
-            .place
-            .and_then(|place| sites.find(|site| site.to_string() == place)),
-    }
+    sites.find(|site| Some(site.to_string()) == problem.place)
 }
 
 pub(super) fn wrong_addresses(subject: &Subject<'_>) -> Vec<Hit> {
     let mut hits = Vec::new();
     for problem in agents(subject).iter().flat_map(isolated_agents) {
-        let obstacle = located(subject, ObstacleKind::Address, problem);
         // `join-absent` reports agents without any address.
-        if let Some(site) = &obstacle.site {
-            hits.push(Hit::new(site, obstacle.message));
+        if let Some(site) = &site_of(subject, &problem) {
+            hits.push(Hit::new(site, problem.message));
         }
     }
     hits
@@ -135,7 +130,9 @@ pub(super) fn region_without_servers(subject: &Subject<'_>) -> Vec<Hit> {
 
 /// Returns an agent's Nomad region, if it is known.
 fn region(machine: &Machine) -> Option<String> {
-    if !is_known(machine) || script_has(machine, &[" -region"]) {
+    if !is_known(machine)
+        || (!machine.agent.executed && machine.user_data.words().mention(&[" -region", "=-region"]))
+    {
         return None;
     }
     let Some(setting) = machine.agent.get("region") else {
@@ -155,30 +152,14 @@ pub(super) fn is_known(machine: &Machine) -> bool {
 
 /// Returns whether a text may be another one on AWS.
 pub(super) fn is_open(machine: &Machine, text: &str) -> bool {
-    text.contains(PLACEHOLDER) || (!machine.agent.executed && is_filled_in(machine, text))
-}
-
-/// Returns whether a script that was only read contains one of these texts.
-fn script_has(machine: &Machine, texts: &[&str]) -> bool {
-    let script = commands::without_comments(machine);
-    !machine.agent.executed && texts.iter().any(|text| script.contains(text))
+    MadeUp::of(machine).is_in(text) || (!machine.agent.executed && is_filled_in(machine, text))
 }
 
 /// Returns whether an agent may get the servers from something else than the settings that are known.
 pub(super) fn may_join_otherwise(machine: &Machine) -> bool {
-    let ways = [
-        "server join",
-        "server-join",
-        "agent/join",
-        " -join",
-        "-retry-join",
-        "-servers ",
-        "-servers=",
-        "consul",
-    ];
     !is_known(machine)
-        || script_has(machine, &ways)
-        || (!machine.agent.executed && !machine.setup.is_empty())
+        || !machine.agent.executed
+            && (!machine.setup.is_empty() || joining::joins_by_command(&machine.user_data.words()))
 }
 
 /// Returns the agents, if they are one cluster whose servers are all known.

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::LazyLock;
 
-use regex::Regex;
+use regex::regex;
+use rehearse_shell::{Command, OnFailure, Pipeline, SHELLS, Script};
 
 use super::commands;
 use super::subject::{Subject, per_place};
 use super::{Effect, Hit, Rule, Severity};
 use crate::aws::Places;
-use crate::aws::shell::{Command, OnFailure, Pipeline, SHELLS, Script};
+use crate::aws::jinja;
 use crate::terraform::aws::{Machine, parts};
 
 /// AWS's limit in bytes, before base64 (EC2 User Guide, "Instance user data").
@@ -151,14 +151,6 @@ pub(super) const RULES: &[Rule] = &[
     },
 ];
 
-/// An unknown part of a text: `<expression>`.
-static UNKNOWN_PART: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"<[^<>\n]+>").expect("a valid pattern"));
-
-/// One that begins a line. It may be a whole script.
-static UNKNOWN_LINE: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"(?m)^<[^<>\n]+>").expect("a valid pattern"));
-
 /// Returns why the kernel cannot run a script that cloud-init accepts. cloud-init ignores spaces before
 /// `#!`, but then writes the file with them.
 fn missing_shebang_reason(text: &str) -> Option<&'static str> {
@@ -169,6 +161,10 @@ fn missing_shebang_reason(text: &str) -> Option<&'static str> {
 }
 
 fn ignored(subject: &Subject<'_>) -> Vec<Hit> {
+    // An unknown part that begins a line. It may be a whole script.
+    let unknown_line = regex!(r"(?m)^<[^<>\n]+>");
+    // An unknown part of a text: `<expression>`.
+    let unknown_part = regex!(r"<[^<>\n]+>");
     let places = Places::of(subject.configuration, Path::new(""));
     let mut hits = Vec::new();
     for machine in subject.machines() {
@@ -180,8 +176,8 @@ fn ignored(subject: &Subject<'_>) -> Vec<Hit> {
             (None, Some((first, rest))) if !data.unknown.is_empty() => {
                 parts::ignored_with_lines(&format!(
                     "{first}\n{}",
-                    UNKNOWN_PART
-                        .replace_all(&UNKNOWN_LINE.replace_all(rest, "#!unknown"), "unknown")
+                    unknown_part
+                        .replace_all(&unknown_line.replace_all(rest, "#!unknown"), "unknown")
                 ))
             }
             (None, _) => parts::ignored_with_lines(text),
@@ -218,6 +214,14 @@ fn check_all_scripts(subject: &Subject<'_>, problem: fn(&Script) -> Option<Strin
 
 fn unreadable(subject: &Subject<'_>) -> Vec<Hit> {
     per_place(subject.machines().iter().filter_map(|machine| {
+        let data = &machine.user_data;
+        if data.unread.contains(&jinja::too_long()) {
+            return Some((
+                machine,
+                data.site.clone(),
+                format!("cannot read {}", jinja::too_long()),
+            ));
+        }
         let (line, mistake) = commands::scripts(&machine.user_data)
             .into_iter()
             .find_map(|script| script.mistake.clone())?;
@@ -252,7 +256,7 @@ fn errexit_switches(script: &Script) -> impl Iterator<Item = bool> {
 
 fn ignores_errors(text: &str) -> Option<String> {
     if errexit(text.lines().next()?.split_whitespace()) == Some(true)
-        || errexit_switches(&commands::read(text)).any(|is_on| is_on)
+        || errexit_switches(&Script::shared(text)).any(|is_on| is_on)
     {
         return None;
     }
@@ -260,7 +264,7 @@ fn ignores_errors(text: &str) -> Option<String> {
 }
 
 fn swallows_errors(text: &str) -> Option<String> {
-    let script = commands::read(text);
+    let script = Script::shared(text);
     if errexit_switches(&script).last() == Some(false) {
         return Some("the boot script turns error handling off (`set +e`)".to_owned());
     }

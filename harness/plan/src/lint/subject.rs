@@ -1,9 +1,9 @@
 //! The data that rules check.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::LazyLock;
 
-use regex::Regex;
+use regex::regex;
+use rehearse_shell::Words;
 use semver::Version;
 
 use super::jobs::{self, JobFile};
@@ -44,11 +44,6 @@ impl FoundVersion {
         }
     }
 }
-
-/// `nomad=1.8.3-1`, `nomad_1.8.3`, `NOMAD_VERSION=1.8.3`, `nomad/1.8.3+ent`.
-static VERSION: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"(?i)\bnomad(?:[_-]?version|-enterprise)?["']?[=_/ :]+["']?v?(?<version>\d+\.\d+\.\d+)(?<ent>\+ent)?"#).expect("a valid pattern")
-});
 
 impl<'a> Subject<'a> {
     pub(super) fn new(
@@ -195,14 +190,12 @@ fn variable_version(configuration: &Configuration) -> Option<FoundVersion> {
 }
 
 fn script_version(machine: &Machine) -> Option<FoundVersion> {
-    let run = commands::without_comments(machine);
-    // The version may be in a shell variable.
-    let text = if VERSION.is_match(&run) {
-        run
-    } else {
-        commands::all_commands(machine)
-    };
-    let found = VERSION.captures(&text)?;
+    // `nomad=1.8.3-1`, `nomad_1.8.3`, `NOMAD_VERSION=1.8.3`, `nomad/1.8.3+ent`.
+    let version_pattern = regex!(
+        r#"(?i)\bnomad(?:[_-]?version|-enterprise)?["']?[=_/ :]+["']?v?(?<version>\d+\.\d+\.\d+)(?<ent>\+ent)?"#
+    );
+    let words = machine.user_data.words();
+    let found = version_pattern.captures(words.as_str())?;
     let version = Version::parse(&found["version"]).ok()?;
     Some(FoundVersion {
         version,
@@ -256,19 +249,19 @@ pub(super) fn is_filled_in(machine: &Machine, text: &str) -> bool {
 
 /// Returns whether a machine downloads files into the folder of its agent's configuration.
 pub(super) fn downloads_settings(machine: &Machine) -> bool {
-    static DOWNLOAD: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"(?m)\b(?:s3 (?:sync|cp)|curl|wget)\b.*/nomad\.d(?:/?(?:\s|$)|/[\w-]+\.(?:hcl|json)\b)").expect("a valid pattern")
-    });
-    DOWNLOAD.is_match(&commands::all_commands(machine))
+    let download = regex!(
+        r"(?m)\b(?:s3 (?:sync|cp)|curl|wget)\b.*/nomad\.d(?:/?(?:\s|$)|/[\w-]+\.(?:hcl|json)\b)"
+    );
+    download.is_match(&commands::all_commands(machine))
 }
 
 /// Returns whether a machine's user data certainly does not write a file that the agent reads. Parts that
 /// only the shell knows may write it: a variable in a path, a whole folder, or a program from the image.
 pub(super) fn is_never_written(machine: &Machine, path: &str) -> bool {
     let data = &machine.user_data;
-    let Some(text) = data.run.as_deref() else {
+    if data.run.is_none() {
         return false;
-    };
+    }
     let unread_is_harmless = data
         .unread
         .iter()
@@ -278,34 +271,22 @@ pub(super) fn is_never_written(machine: &Machine, path: &str) -> bool {
     }
     // The agent's own configuration contains the path, but does not write the file.
     let paths = machine.agent.paths();
-    let own: BTreeSet<&str> = data
+    let own: Words = data
         .files
         .iter()
         .filter(|file| paths.contains(&file.path.as_str()))
-        .flat_map(|file| file.content.lines().map(str::trim))
+        .map(|file| Words::of_file(&file.content))
         .collect();
-    let text = text.replace("\\\n", " ");
-    let lines = text
-        .lines()
-        .map(str::trim)
-        .filter(|line| !line.starts_with('#') && !own.contains(line));
-    let mut commands = lines.flat_map(|line| {
-        // If a loop waits for a file, something else must create it. So the whole line counts as one command.
-        if line.starts_with("until ") || line.starts_with("while ") {
-            vec![line]
-        } else {
-            line.split(['&', ';', '|']).collect()
-        }
-    });
+    let (own, words) = (BTreeSet::from_iter(own.lines()), data.words());
+    let mut commands = words.lines().filter(|line| !own.contains(line));
     !commands.any(|command| may_write(command, path))
 }
 
-/// Returns whether a command may write a file.
+/// Returns whether a command may write a file. If a loop waits for one, something else must create it.
 fn may_write(command: &str, path: &str) -> bool {
     let mut words = command
         .split_whitespace()
-        .map(|word| word.trim_matches(['"', '\'']))
-        .skip_while(|word| ["-", "sudo", "if", "!", "then", "do", "else", "elif"].contains(word));
+        .skip_while(|word| *word == "sudo");
     let Some(program) = words.next() else {
         return false;
     };

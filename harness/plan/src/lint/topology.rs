@@ -148,9 +148,7 @@ fn expect(subject: &Subject<'_>) -> Vec<Hit> {
             .filter_map(|machine| {
                 let Some(setting) = machine.agent.get("server.bootstrap_expect") else {
                     // The option may reach the command line through a variable.
-                    let has_option =
-                        super::commands::without_comments(machine).contains("-bootstrap-expect");
-                    if has_option
+                    if machine.user_data.words().have_option(&["bootstrap-expect"])
                         || super::subject::downloads_settings(machine)
                         || super::agent::keeps_package_file(machine)
                     {

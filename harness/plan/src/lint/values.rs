@@ -94,10 +94,10 @@ fn missing(subject: &Subject<'_>) -> Vec<Hit> {
 /// Returns whether neither a machine's image, nor another file, nor an option can add to its agent's configuration.
 fn has_no_other_settings(machine: &Machine) -> bool {
     let (data, paths) = (&machine.user_data, machine.agent.paths());
-    let mut words = data
-        .run
-        .iter()
-        .flat_map(|run| run.split(|c: char| c.is_whitespace() || "\"'=<>;".contains(c)));
+    let words = data.words();
+    let mut words = words
+        .as_str()
+        .split([' ', '\n', '"', '\'', '=', '<', '>', ';']);
     let starts_empty = if installs_package(machine) {
         paths.contains(&PACKAGE_FILE)
     } else {

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use regex::Regex;
+use rehearse_shell::Command;
 
 use super::subject::{FoundVersion, Subject, agent_site, is_never_written, per_place};
 use super::{Effect, Hit, Rule, Severity, commands};
 use crate::advisories::{self, Advisory, Kind};
-use crate::aws::shell::Command;
 use crate::spec::Role;
 use crate::terraform::aws::Machine;
 
@@ -184,22 +184,22 @@ static PINNED_INSTALL: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 fn has_licence(machine: &Machine) -> bool {
-    let text = commands::without_comments(machine);
-    machine.agent.get("server.license_path").is_some() || text.contains("NOMAD_LICENSE")
+    machine.agent.get("server.license_path").is_some()
+        || machine.user_data.words().mention(&["NOMAD_LICENSE"])
 }
 
 /// Returns whether a machine installs Nomad Enterprise; `None` if its user data does not show this.
 fn enterprise(subject: &Subject<'_>, machine: &Machine) -> Option<bool> {
-    let text = &commands::without_comments(machine);
-    if text.contains("+ent") || text.contains("nomad-enterprise") {
+    let words = machine.user_data.words();
+    if words.mention(&["+ent", "nomad-enterprise"]) {
         return Some(true);
     }
-    let installs = PINNED_INSTALL.is_match(text)
+    let installs = PINNED_INSTALL.is_match(words.as_str())
         || commands::all_scripts(&machine.user_data)
             .iter()
             .flat_map(|script| script.commands())
             .any(is_unpinned)
-        || text.contains("/nomad/");
+        || words.mention(&["/nomad/"]);
     (installs
         && subject
             .version

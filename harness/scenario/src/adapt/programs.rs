@@ -1,23 +1,30 @@
-//! Finds the programs that a task calls on its client: its command, and the commands in shell scripts. This
-//! understands only enough of the shell's language to find the first word of each command. If a script is too
-//! complex, nothing is found in it.
+//! Finds the programs that a task calls on its client: its command, and the commands in shell scripts.
 
 use std::collections::BTreeSet;
 
+use regex::regex;
+use rehearse_shell::{SHELLS, Script, file_name, interpreter};
 use serde_json::Value;
 
 use super::json::{list, text};
 
-/// Programs that run a shell script.
-const SHELLS: &[&str] = &["ash", "bash", "dash", "ksh", "sh", "zsh"];
 /// Programs that run scripts in other languages.
 const INTERPRETERS: &[&str] = &[
     "node", "perl", "php", "python", "python2", "python3", "ruby",
 ];
-/// Words that can precede a command.
-const PREFIX_WORDS: &[&str] = &[
-    "!", "do", "done", "elif", "else", "exec", "fi", "if", "nohup", "then", "time", "until",
-    "while",
+/// Commands of Bash itself, which `sh` may report as missing.
+const BUILT_IN: &[&str] = &[
+    "declare",
+    "disown",
+    "exec",
+    "let",
+    "mapfile",
+    "popd",
+    "pushd",
+    "readarray",
+    "shopt",
+    "source",
+    "typeset",
 ];
 
 /// Returns the names and paths of all programs and scripts that a task calls.
@@ -30,7 +37,7 @@ pub(super) fn called_programs(task: &Value) -> BTreeSet<String> {
     let args = list(config, "args").iter().filter_map(Value::as_str);
     let args: Vec<&str> = command.chain(args).collect();
     let mut found = BTreeSet::from([program.to_owned()]);
-    let name = program.rsplit('/').next().unwrap_or(program);
+    let name = file_name(program);
     let is_shell = SHELLS.contains(&name);
     if !is_shell && !INTERPRETERS.contains(&name) {
         found.extend(programs_in_template(task, program));
@@ -80,19 +87,10 @@ fn programs_in_template(task: &Value, path: &str) -> BTreeSet<String> {
         return BTreeSet::new();
     };
     let script = text(template, "EmbeddedTmpl").trim_start();
-    let first = script.lines().next().unwrap_or_default();
-    let Some(words) = first.strip_prefix("#!") else {
+    let Some((program, _)) = interpreter(script) else {
         return commands(script);
     };
-    let mut words = words
-        .split_whitespace()
-        .filter(|word| !word.starts_with('-'));
-    let mut program = words.next().unwrap_or_default();
-    if program.ends_with("/env") {
-        program = words.next().unwrap_or(program);
-    }
-    let name = program.rsplit('/').next().unwrap_or(program);
-    let mut found = if SHELLS.contains(&name) {
+    let mut found = if SHELLS.contains(&file_name(program)) {
         commands(script)
     } else {
         BTreeSet::new()
@@ -101,46 +99,31 @@ fn programs_in_template(task: &Value, path: &str) -> BTreeSet<String> {
     found
 }
 
-/// Returns the first words of a shell script's commands.
-fn commands(script: &str) -> BTreeSet<String> {
+/// Returns the programs of a shell script. The arms of a `case` are often for other systems, and do not count.
+fn commands(text: &str) -> BTreeSet<String> {
+    let action_pattern = regex!(r"(?s)\{\{.*?\}\}");
+    let script = Script::read(&action_pattern.replace_all(text, "$${action}"));
     let mut found = BTreeSet::new();
-    // The patterns of `case` look like commands.
-    if script.contains("case ") {
+    // No stand-in may hide a mistake. But a template may have none once it is rendered.
+    if script.mistake.is_some() && !action_pattern.is_match(text) {
         return found;
     }
-    let script = ["$HOME/", "${HOME}/"]
-        .iter()
-        .fold(script.to_owned(), |text, home| text.replace(home, "~/"));
-    let Some(plain) = without_quoted_texts(&without_parts(&script, "{{", "}}")) else {
-        return found;
-    };
-    // No command begins in arithmetic, in an array, or after a redirection such as `2>&1`.
-    let plain = without_parts(&without_parts(&plain, "((", "))"), "=(", ")");
-    let plain = [">&", "<&", ">|"]
-        .iter()
-        .fold(plain, |text, sign| text.replace(sign, ">"));
-    let functions: BTreeSet<&str> = plain
-        .lines()
-        .filter_map(|line| line.split_once("()"))
-        .filter_map(|(before, _)| before.split_whitespace().last())
-        .collect();
-    for command in plain.split(['\n', ';', '|', '&', '(', ')']) {
-        let mut words = command.split_whitespace();
-        let Some(word) = words.find(|word| !precedes_command(word)) else {
+    for pipeline in &script.pipelines {
+        if pipeline.context.is_in_open_case {
             continue;
-        };
-        if is_plain_path(word) && !functions.contains(word) {
-            found.insert(word.to_owned());
+        }
+        for command in &pipeline.commands {
+            for word in command.wrappers().chain(command.words.first()) {
+                found.insert(word.replace("$HOME/", "~/").replace("${HOME}/", "~/"));
+            }
         }
     }
+    found.retain(|word| {
+        is_plain_path(word)
+            && !script.functions.contains(word)
+            && !BUILT_IN.contains(&word.as_str())
+    });
     found
-}
-
-fn precedes_command(word: &str) -> bool {
-    let is_assignment = word
-        .split_once('=')
-        .is_some_and(|(name, _)| name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_'));
-    PREFIX_WORDS.contains(&word) || is_assignment || matches!(word, "{" | "}")
 }
 
 fn is_plain_path(word: &str) -> bool {
@@ -148,61 +131,6 @@ fn is_plain_path(word: &str) -> bool {
     path.chars()
         .all(|c| c.is_ascii_alphanumeric() || matches!(c, '_' | '.' | '/' | '+' | '-'))
         && path.starts_with(|c: char| c.is_alphanumeric() || matches!(c, '.' | '/'))
-}
-
-/// Returns a script without the parts between two marks, e.g. the action `{{ env "PORT" }}` of its template.
-fn without_parts(script: &str, begin: &str, end: &str) -> String {
-    let mut parts = script.split(begin);
-    let mut plain = parts.next().unwrap_or_default().to_owned();
-    for part in parts {
-        // The same placeholder as for a quoted text.
-        plain.push('$');
-        plain.push_str(part.split_once(end).map_or("", |(_, after)| after));
-    }
-    plain
-}
-
-/// Returns a script without quoted texts, comments and here-documents; `None` if a quote is not closed.
-fn without_quoted_texts(script: &str) -> Option<String> {
-    let mut out = String::new();
-    let mut end: Option<String> = None;
-    let mut quote: Option<char> = None;
-    for line in script.lines() {
-        if let Some(mark) = &end {
-            if line.trim() == mark {
-                end = None;
-            }
-            continue;
-        }
-        let mut before = ' ';
-        let mut chars = line.chars();
-        while let Some(c) = chars.next() {
-            match (quote, c) {
-                (Some(open), c) if c == open => quote = None,
-                (Some('"') | None, '\\') => drop(chars.next()),
-                (Some(_), _) => {}
-                (None, '"' | '\'') => {
-                    quote = Some(c);
-                    // A placeholder for the quoted text.
-                    out.push('$');
-                }
-                (None, '#') if before.is_whitespace() => break,
-                (None, c) => out.push(c),
-            }
-            before = c;
-        }
-        if quote.is_none() {
-            // The command continues on the next line.
-            out.push(if line.ends_with('\\') { ' ' } else { '\n' });
-            let mark = line
-                .split("<<")
-                .nth(1)
-                .map(|rest| rest.trim_start_matches('-').trim());
-            let mark = mark.and_then(|rest| rest.split_whitespace().next());
-            end = mark.map(|mark| mark.trim_matches(['"', '\'']).to_owned());
-        }
-    }
-    quote.is_none().then_some(out)
 }
 
 #[cfg(test)]
@@ -235,7 +163,10 @@ mod tests {
             ),
             (
                 "bash",
-                vec!["-exc", "A=1 B=$(date +%s) go() { ls; }; go; $B 'x | y' # z"],
+                vec![
+                    "-exc",
+                    "A=1 B=$(date +%s); go() { ls; }; go; $B 'x | y' # z",
+                ],
                 "bash date ls",
             ),
             (
@@ -249,7 +180,7 @@ mod tests {
                     "-c",
                     "sudo run {{ env \"A\" }}\n{{ if x }}\nls {{ end }}\n{{ .cmd }} y",
                 ],
-                "bash ls sudo",
+                "bash ls run sudo",
             ),
             (
                 "bash",
@@ -261,7 +192,8 @@ mod tests {
                 vec!["-c", "ls 2>&1 >|out; i=$((i+1)); a=(x y); wc >&2"],
                 "bash ls wc",
             ),
-            ("bash", vec!["-c", "case $1 in a) x;; esac"], "bash"),
+            ("bash", vec!["-c", "case $1 in a) x;; esac; ls"], "bash ls"),
+            ("bash", vec!["-c", "# in case\nsource a; 'ls'"], "bash ls"),
             ("bash", vec!["-c", "echo 'not closed"], "bash"),
             ("bash", vec!["/opt/run.sh", "x"], "/opt/run.sh bash"),
             (

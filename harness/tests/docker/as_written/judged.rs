@@ -1,6 +1,6 @@
 //! Judges each boot of `mistakes.rs` from its recording, and records it again on real Nomad.
 
-use nomad_harness::boot::from_terraform::{Draft, FromOptions};
+use nomad_harness::boot::from_terraform::{Draft, FromError, FromOptions};
 use nomad_harness::failure::Failure;
 use nomad_harness::spec::{Arch, ClusterSpec};
 use nomad_harness::terraform::aws::AwsCluster;
@@ -71,8 +71,10 @@ fn judge((_, edits, _): &Case, recording: Value) -> (i32, String) {
 }
 
 pub(super) fn judge_edited(edits: &[super::Edit<'_>], recording: Value) -> (i32, String) {
-    let folder = configuration(edits);
-    let dir = folder.path();
+    judge_folder(configuration(edits).path(), recording)
+}
+
+pub(super) fn judge_folder(dir: &std::path::Path, recording: Value) -> (i32, String) {
     let configuration = terraform::read(dir, &Inputs::default()).unwrap();
     let aws = AwsCluster::of(&configuration, dir);
     let options = FromOptions {
@@ -91,6 +93,18 @@ pub(super) fn judge_edited(edits: &[super::Edit<'_>], recording: Value) -> (i32,
         Ok(()) => (0, String::new()),
         Err(error) => {
             let text = error.to_string();
+            if let FromError::Boot(finding) | FromError::NoJoin(finding) = &error {
+                let places = Vec::from_iter(finding.places.iter().map(ToString::to_string));
+                for word in text
+                    .split_whitespace()
+                    .filter(|word| word.starts_with(dir.to_str().unwrap()))
+                {
+                    assert!(
+                        places.iter().any(|place| word.starts_with(place)),
+                        "a place is only in the text: {finding:?}"
+                    );
+                }
+            }
             (Failure::from(error).code() as i32, text)
         }
     }

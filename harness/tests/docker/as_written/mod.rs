@@ -5,6 +5,7 @@ pub mod linted;
 mod mistakes;
 pub mod of_aws;
 mod repository;
+pub mod rewritten;
 pub mod runs;
 
 use std::net::TcpListener;

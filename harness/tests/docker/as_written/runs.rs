@@ -56,13 +56,16 @@ async fn scenarios_run_on_the_configuration_and_leave_nothing() {
 }
 
 async fn a_run_has_the_verdict_of_the_boot() {
-    let never_started = [(SERVER, " --now", "")];
+    let never_started = [(SERVER, " --now", ""), (SERVER, "set -e", "cp /a /b")];
     let (code, text, reports) = run(&never_started, &[]).await;
     assert!(code == 20 && reports[0].not_run, "{code}: {text}");
 
     let (code, text, reports) = run(&never_started, &["--allow-failed-boot", "--strict"]).await;
     assert_eq!((code, reports[0].verdict), (31, Verdict::Passed), "{text}");
     assert!(text.contains("but the cluster may not come up"), "{text}");
+    // The warning is only in the result, and has one line.
+    assert!(!text.contains("never starts it"), "{text}");
+    assert!(!reports[0].notes.concat().contains('\n'));
     assert!(
         reports[0]
             .notes

@@ -1,5 +1,7 @@
 //! Finds why a script has stopped after the start of Nomad, and what is missing here that could excuse it.
 
+use rehearse_shell::Words;
+
 use crate::agent::{is_of_package, is_read};
 use crate::as_written::agent::{Agent, silent_failure};
 use crate::as_written::doubts::Stop;
@@ -42,7 +44,7 @@ impl Agent {
             .filter(|_| boot.cause_of_stop() == Stop::Refusal);
         let is_cause = MAY_BE_REFUSED.contains(&program)
             || program.contains('/')
-            || asks_nomad(command)
+            || asks_nomad(&Words::of_script(command))
             || failed_call
                 .as_ref()
                 .is_some_and(|call| call.command.split(' ').next() == Some(program));
@@ -130,7 +132,8 @@ impl Agent {
         // Options of the command line count as a file, which has no copy.
         self.boot.ran.agent_files().iter().all(|(path, text)| {
             // A reload changes the certificates, but no other setting of the API.
-            let is_too_late = self.late.contains_key(path) && !text.contains("tls");
+            let is_too_late =
+                self.late.contains_key(path) && !Words::of_file(text).mention(&["tls"]);
             path.ends_with(".hcl")
                 && (is_too_late || disk.get(&format!("{COPIES}{path}")).is_some())
         })

@@ -5,17 +5,19 @@
 
 mod cause;
 
+use rehearse_nomad::finding::{Finding, Kind};
 use rehearse_plan::aws::Step;
+use rehearse_shell::Words;
 
-use super::Problem;
 use super::agent::{Agent, last_words};
 use super::doubts::Stop;
 use crate::End;
 use crate::scripts::asks_nomad;
+use crate::verdict::{BootFinding as _, doubt, problem};
 
 impl Agent {
     /// Returns a failure that leaves some of the script's work undone.
-    pub(super) fn failure_after_start(&self) -> Option<Problem> {
+    pub(super) fn failure_after_start(&self) -> Option<Finding> {
         let problems = [self.ignored_refusal(), self.stop(), self.refused_change()]
             .into_iter()
             .flatten();
@@ -23,15 +25,14 @@ impl Agent {
     }
 
     /// Returns what was not tested because of a failure that is not certain, or that the script may expect.
-    pub(super) fn gap_after_start(&self) -> Option<String> {
+    pub(super) fn gap_after_start(&self) -> Option<Finding> {
         if let Some((number, line)) = &self.boot.ran.first.line {
             let place = self.lines.at(*number, line);
-            return Some(format!(
-                "the user data from {place} on, where it stops here"
-            ));
+            let text = format!("the user data from {place} on, where it stops here");
+            return Some(Kind::BootNotTested.with(text).at(place));
         }
         let why = self.refused_request()?;
-        Some(format!("whether a refused request matters ({why})"))
+        Some(Kind::BootNotTested.with(format!("whether a refused request matters ({why})")))
     }
 
     fn refused_request(&self) -> Option<&str> {
@@ -39,46 +40,51 @@ impl Agent {
     }
 
     /// Without `set -e`, a script goes on after a request that it needs.
-    fn ignored_refusal(&self) -> Option<Problem> {
+    fn ignored_refusal(&self) -> Option<Finding> {
         let why = self.refused_request()?;
         for failure in self.boot.ran.first.went_on.iter().rev() {
             let place = self.place_in_step(failure.line, &failure.text);
-            if asks_nomad(&failure.text)
-                && !place.is_some_and(|(step, line)| {
-                    step.only_prints(line..=line) || reads_exit_code(step, line)
-                })
+            let rest = place
+                .map(|(step, line)| from_command(step, line))
+                .unwrap_or_default();
+            let command = rest.lines().next().unwrap_or(&failure.text);
+            // A script that looks at how the command has ended may expect a failure.
+            let reads_exit_code = rest
+                .lines()
+                .take(2)
+                .any(|line| line.contains("$?") || line.contains("PIPESTATUS"));
+            if asks_nomad(&Words::of_script(command))
+                && !reads_exit_code
+                && !place.is_some_and(|(step, line)| step.only_prints(line..=line))
             {
-                let text = self.fails_at(failure.line, &failure.text);
+                let finding =
+                    self.fails_at(failure.line, &failure.text, &format!("\n  note: {why}"));
                 let doubt = self.doubt_about_machine().or(self.doubt_about_answers());
-                return Some(Problem::new(format!("{text}\n  note: {why}"), doubt));
+                return Some(finding.excused_by(doubt));
             }
         }
         None
     }
 
     /// In a function or a pipeline, a request can fail unnoticed. The script may also expect that.
-    fn refused_change(&self) -> Option<Problem> {
+    fn refused_change(&self) -> Option<Finding> {
         let disk = &self.boot.ran.disk;
         let name = disk.names("/rehearse/refused-changes").pop()?;
         let (why, request) = disk
             .noted(&format!("refused-changes/{name}"))
             .split_once('\n')?;
-        Some(Problem::Unknown(format!(
-            "the user data of `{}` goes on after a request that fails here  {}\n  note: {why}",
-            self.machine.name,
-            self.lines.like(request)
-        )))
+        let (name, place) = (&self.machine.name, self.lines.like(request));
+        let text = format!("the user data of `{name}` goes on after a request that fails here");
+        Some(doubt(&self.machine, text, &place).followed_by(format!("\n  note: {why}")))
     }
 
-    fn stop(&self) -> Option<Problem> {
+    fn stop(&self) -> Option<Finding> {
         let run = &self.boot.ran.first;
         let Some((number, command)) = &run.line else {
             if self.boot.ran.is_well() {
                 return None;
             }
-            return Some(Problem::Unknown(
-                self.fails_somewhere() + &last_words(run, ""),
-            ));
+            return Some(self.fails_somewhere().followed_by(last_words(run, "")));
         };
         if let End::Exited(_) = run.end
             && let Some((step, line)) = self.place_in_step(*number, command)
@@ -86,7 +92,7 @@ impl Agent {
         {
             // Only of the first part that fails is the line known.
             let has_other_failure = !self.boot.ran.disk.noted("later-failure").is_empty();
-            return has_other_failure.then(|| Problem::Unknown(self.fails_somewhere()));
+            return has_other_failure.then(|| self.fails_somewhere());
         }
         let refusal = self.refusal_before_stop(command);
         let doubt = match (self.boot.cause_of_stop(), refusal) {
@@ -101,21 +107,23 @@ impl Agent {
             Some(refusal) => format!("\n  note: {refusal}"),
             None => last_words(run, command),
         };
-        Some(Problem::new(self.fails_at(*number, command) + &why, doubt))
+        Some(self.fails_at(*number, command, &why).excused_by(doubt))
     }
 
-    fn fails_somewhere(&self) -> String {
+    fn fails_somewhere(&self) -> Finding {
         let (name, place) = (&self.machine.name, &self.machine.user_data.site);
-        format!("the user data of `{name}` starts Nomad, but a part of it fails here  {place}")
+        let text = format!("the user data of `{name}` starts Nomad, but a part of it fails here");
+        doubt(&self.machine, text, place)
     }
 
-    fn fails_at(&self, number: usize, command: &str) -> String {
+    fn fails_at(&self, number: usize, command: &str, why: &str) -> Finding {
         let (name, place) = (&self.machine.name, self.lines.at(number, command));
         let command = match command {
             "" => "its end".to_owned(),
             command => format!("`{command}`"),
         };
-        format!("the user data of `{name}` starts Nomad, but fails at {command}  {place}")
+        let text = format!("the user data of `{name}` starts Nomad, but fails at {command}");
+        problem(&self.machine, text, &place).followed_by(why)
     }
 
     /// Returns the script that has this line of the user data, and the line's number in it.
@@ -131,11 +139,11 @@ impl Agent {
     }
 }
 
-/// Returns whether the script looks at how the command in this line has ended, so that it may expect a failure.
-fn reads_exit_code(step: &Step, line: usize) -> bool {
-    let rest = step.text.lines().skip(line - 1).map(str::trim);
-    let ends =
-        rest.filter(|text| !text.is_empty() && !text.starts_with('#') && !text.ends_with('\\'));
-    ends.take(2)
-        .any(|text| text.contains("$?") || text.contains("PIPESTATUS"))
+/// Returns the lines of a script from the command on that has this line, which may be a continued one.
+fn from_command(step: &Step, line: usize) -> Words {
+    let lines = Vec::from_iter(step.text.lines());
+    let before = lines[..line - 1]
+        .iter()
+        .rposition(|text| !text.ends_with('\\'));
+    Words::of_file(&lines[before.map_or(0, |at| at + 1)..].join("\n"))
 }

@@ -7,6 +7,7 @@ mod tests;
 use std::collections::BTreeMap;
 
 use rehearse_plan::aws::Unit;
+use rehearse_shell::Words;
 use semver::Version;
 
 use self::preparation::{SKIPPED, credentials_folder};
@@ -120,16 +121,17 @@ impl<'a> Service<'a> {
     pub fn is_nomads(&self) -> bool {
         let command = self.command();
         // A script may start the agent.
-        let mut scripts = command.iter().filter_map(|word| self.disk.text(word));
+        let scripts = command.iter().filter_map(|word| self.disk.text(word));
+        let scripts = scripts.filter(|text| !text.starts_with("#!/bin/sh\n# Shim"));
+        let written = self.unit.all("ExecStart").iter().map(String::as_str);
+        let words: Words = scripts
+            .chain(written)
+            .chain([command.join(" ").as_str()])
+            .map(Words::of_script)
+            .collect();
         self.name == "nomad.service"
             || self.name.starts_with("nomad@")
-            || self
-                .unit
-                .all("ExecStart")
-                .iter()
-                .any(|command| command.contains("nomad agent"))
-            || scripts
-                .any(|text| text.contains("nomad agent") && !text.starts_with("#!/bin/sh\n# Shim"))
+            || words.mention(&["nomad agent"])
     }
 
     fn environment(&self) -> BTreeMap<String, String> {

@@ -2,6 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use rehearse_shell::Words;
+
 use super::packer::{is_searched, repository_root};
 use crate::aws::{Machine, Setup};
 
@@ -58,13 +60,12 @@ fn is_playbook(path: &Path) -> bool {
 /// Returns whether a machine's user data or provisioners run Ansible.
 #[must_use]
 pub fn runs_ansible(machine: &Machine) -> bool {
-    let data = &machine.user_data;
     let scripts = machine.setup.iter().filter_map(|step| match step {
-        Setup::Script(text) => Some(text),
+        Setup::Script(text) => Some(Words::of_script(text)),
         Setup::File { .. } | Setup::Files { .. } => None,
     });
-    let mut texts = scripts.chain(&data.text).chain(&data.stood_in);
-    texts.any(|text| text.contains("ansible-playbook") || text.contains("ansible-pull"))
+    let words: Words = scripts.chain([machine.user_data.words()]).collect();
+    words.mention(&["ansible-playbook", "ansible-pull"])
 }
 
 #[cfg(test)]

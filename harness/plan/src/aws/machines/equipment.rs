@@ -1,8 +1,7 @@
 //! What a machine has on AWS because of its role, its subnet, its instance type and its image.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
+use regex::regex;
+use rehearse_nomad::finding::{Finding, Kind};
 
 use crate::aws::network::grants::grants;
 use crate::aws::network::hosts::PublicAddress;
@@ -28,9 +27,6 @@ const XEN: &[&str] = &[
     "c1", "c3", "c4", "d2", "f1", "g2", "g3", "g3s", "h1", "i2", "i3", "m1", "m2", "m3", "m4",
     "p2", "p3", "r3", "r4", "t1", "t2", "x1", "x1e",
 ];
-/// Families that certainly have no instance store: a `d` after the generation stands for one.
-static ONLY_EBS: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"^(?:[at]\d|[cmr][4-9])[^d]*$").expect("a valid pattern"));
 
 /// The default is for a machine of which nothing is known.
 #[derive(Clone, Debug, Default)]
@@ -86,13 +82,12 @@ impl Device {
 
 impl Equipment {
     pub(crate) fn of(configuration: &Configuration, machine: &Machine) -> Self {
+        // Families that certainly have no instance store: a `d` after the generation stands for one.
+        let only_ebs = regex!(r"^(?:[at]\d|[cmr][4-9])[^d]*$");
         let search = image_search(configuration, machine);
-        let script = machine.user_data.text.as_deref().unwrap_or_default();
+        let words = machine.user_data.words();
         let is_ubuntu = machine.is_stock && search.contains("ubuntu");
-        let may_link = !is_ubuntu
-            || ["udev/", "ec2-utils"]
-                .iter()
-                .any(|word| script.contains(word));
+        let may_link = !is_ubuntu || words.mention(&["udev/", "ec2-utils"]);
         let root = match (machine.is_stock, is_ubuntu) {
             (false, _) => "",
             (true, true) => "sda1",
@@ -104,7 +99,7 @@ impl Equipment {
         }
         let policies = SERVICES
             .into_iter()
-            .filter(|_| script.contains("aws") || !machine.setup.is_empty())
+            .filter(|_| words.mention(&["aws"]) || !machine.setup.is_empty())
             .filter_map(|service| {
                 Some((service, place_of_policy(configuration, machine, service)?))
             });
@@ -115,8 +110,9 @@ impl Equipment {
             public_address: PublicAddress::of(configuration, machine),
             devices,
             knows_all_devices: machine.is_stock
-                && family(machine).is_some_and(|family| ONLY_EBS.is_match(family))
-                && !script
+                && family(machine).is_some_and(|family| only_ebs.is_match(family))
+                && !words
+                    .as_str()
                     .replace("Content-Disposition: attachment", "")
                     .contains("attach")
                 && knows_all_volumes(configuration, machine),
@@ -142,7 +138,7 @@ impl Machine {
     /// Returns why AWS does not start it, or does not run its user data.
     #[doc(hidden)]
     #[must_use]
-    pub fn cannot_start(&self, configuration: &Configuration) -> Option<String> {
+    pub fn cannot_start(&self, configuration: &Configuration) -> Option<Finding> {
         if self.count.known() == Some(&0) {
             return None;
         }
@@ -150,13 +146,18 @@ impl Machine {
             (self.arch, image_arch(&image_search(configuration, self)))
             && own != other
         {
-            return Some(format!(
+            let text = format!(
                 "`{}` has the type `{}`, which is {own}  {}\n  but its image is for {other}  {}",
                 self.address,
                 self.instance_type,
                 self.instance_type.site()?,
                 self.image.site()?
-            ));
+            );
+            return Some(
+                Kind::Problem
+                    .with(text)
+                    .at_all([self.instance_type.site()?, self.image.site()?]),
+            );
         }
         let needs_user_data = self.is_stock || !self.agent.paths().is_empty();
         if let Fact::Known { value, site } = &self.metadata.endpoint
@@ -165,10 +166,11 @@ impl Machine {
             && self.user_data.text.is_some()
             && self.setup.is_empty()
         {
-            return Some(format!(
+            let text = format!(
                 "`{}` has no metadata service, so cloud-init gets no user data  {site}",
                 self.address
-            ));
+            );
+            return Some(Kind::Problem.with(text).at(site));
         }
         None
     }

@@ -80,7 +80,8 @@ impl Image {
             Setup::Script(_) => None,
         });
         let mut targets = targets.filter(|to| to.len() > 1 && !to.starts_with("/tmp"));
-        user_data.is_empty() || targets.any(|to| user_data.contains(&format!("{to}/")))
+        let words = crate::aws::words_of(user_data);
+        user_data.is_empty() || targets.any(|to| words.mention(&[&format!("{to}/")]))
     }
 
     /// Returns the image that a machine most likely uses: the one that contains most of the files that its user data
@@ -95,11 +96,9 @@ impl Image {
             machine_words.join(" "),
             role.unwrap_or_default()
         ));
-        let data = &machine.user_data;
-        let texts = [&data.text, &data.run, &data.stood_in];
-        let user_data = texts.into_iter().flatten().next();
+        let user_data = machine.user_data.words();
         let shared = |image: &Arc<Self>| {
-            let named = user_data.map_or(0, |text| image.files_named_in(text));
+            let named = image.files_named_in(user_data.as_str());
             let words = words(&image.names);
             (named, words.intersection(&machine_words).count())
         };

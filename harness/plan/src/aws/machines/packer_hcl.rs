@@ -3,11 +3,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::LazyLock;
 
 use hcl_edit::Span as _;
 use hcl_edit::structure::{Block, Body};
-use regex::{Captures, Regex};
+use regex::{Captures, regex};
 
 use super::packer::Image;
 use crate::spec::PLACEHOLDER;
@@ -57,15 +56,15 @@ impl File {
 /// Replaces the functions that Packer has, but Terraform does not, because they read from somewhere else: environment
 /// variables count as not set, and secrets are made up.
 fn without_own_functions(text: &str) -> String {
-    static CALL: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r#"\b(env|consul_key|vault|aws_secretsmanager|aws_secretsmanager_raw)\s*\(\s*"[^()]*\)"#)
-            .expect("a valid pattern")
-    });
-    CALL.replace_all(text, |call: &Captures<'_>| match &call[1] {
-        "env" => "\"\"".to_owned(),
-        _ => format!("{PLACEHOLDER:?}"),
-    })
-    .into_owned()
+    let call_pattern = regex!(
+        r#"\b(env|consul_key|vault|aws_secretsmanager|aws_secretsmanager_raw)\s*\(\s*"[^()]*\)"#
+    );
+    call_pattern
+        .replace_all(text, |call: &Captures<'_>| match &call[1] {
+            "env" => "\"\"".to_owned(),
+            _ => format!("{PLACEHOLDER:?}"),
+        })
+        .into_owned()
 }
 
 /// Returns the images that the templates in a folder create: one for each `build`.

@@ -113,9 +113,8 @@ fn machine(
     let has_blocks = grouped && resource.field("tag").is_some();
     let tags_site = resource.site_of(if has_blocks { "tag" } else { "tags" });
     let shown_hints = secrets.shown(&tags.role_hints);
-    let script = user_data.run.as_deref();
     let hints = (&tags.role_hints, &shown_hints);
-    let (role, source) = determine_role(&agent, hints, resource, script);
+    let (role, source) = determine_role(&agent, hints, resource, &user_data);
     let (instance_type, other_types) = instance_types(resource, &definition);
     let location = Location::of(configuration, resource, &definition);
     let image = definition.text(&["ami", "image_id"]);

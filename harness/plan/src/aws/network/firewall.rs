@@ -363,28 +363,16 @@ pub(crate) fn rules(configuration: &Configuration) -> Vec<Rule> {
             add_inline_rules(group, Direction::Egress, &mut rules);
         }
     }
-    for rule in resources_of_type(configuration, "aws_security_group_rule") {
-        let direction = match rule.field("type").and_then(Value::as_str) {
-            Some("egress") => Direction::Egress,
-            _ => Direction::Ingress,
-        };
-        let group = addresses(rule.field("security_group_id"))
-            .into_iter()
-            .next()
-            .unwrap_or_default();
-        add_rules(
-            &rule.value.attributes,
-            &group,
-            direction,
-            &rule.site,
-            &mut rules,
-        );
-    }
     for (kind, direction) in [
+        ("aws_security_group_rule", Direction::Ingress),
         ("aws_vpc_security_group_ingress_rule", Direction::Ingress),
         ("aws_vpc_security_group_egress_rule", Direction::Egress),
     ] {
         for rule in resources_of_type(configuration, kind) {
+            let direction = match rule.field("type").and_then(Value::as_str) {
+                Some("egress") => Direction::Egress,
+                _ => direction,
+            };
             let group = addresses(rule.field("security_group_id"))
                 .into_iter()
                 .next()

@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use regex::Regex;
+use regex::{Regex, regex};
 use serde_json::Value as Json;
 
 use super::permissions::{Policies, Policy, distrusts_ec2, managed_actions, without_attribute};
@@ -14,12 +14,6 @@ use crate::terraform::{Configuration, Resource};
 /// A value that only AWS knows, or a variable of IAM.
 static UNKNOWN: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"<[^>]*>|[$&]\{[^}]*\}|stand-in").expect("a valid pattern"));
-/// The partition and the account are taken to be the machine's.
-static ARN: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"^arn:[^:]*:([^:]*):([^:]*):[^:]*:").expect("a valid pattern"));
-/// The characters that AWS adds to the name of a secret.
-static SECRET_SUFFIX: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"(:secret:.*)-[[:alnum:]]{6}\*?$").expect("a valid pattern"));
 
 /// The lines for `policy_effects` of the shims.
 struct Grants<'a> {
@@ -162,6 +156,8 @@ impl Grants<'_> {
     }
 
     fn patterns(&self, included: &[Json], excluded: &[Json]) -> Patterns {
+        // The characters that AWS adds to the name of a secret.
+        let secret_suffix = regex!(r"(:secret:.*)-[[:alnum:]]{6}\*?$");
         let (mut certain, mut possible) = (String::new(), String::new());
         for value in included.iter().chain(excluded) {
             let pattern = self.pattern(value.as_str().unwrap_or("<>"));
@@ -171,7 +167,7 @@ impl Grants<'_> {
             let pattern = UNKNOWN.replace_all(&pattern, "*");
             possible += &format!(
                 " {pattern} {}",
-                SECRET_SUFFIX.replace(&pattern, "${1}-??????")
+                secret_suffix.replace(&pattern, "${1}-??????")
             );
         }
         if !excluded.is_empty() {
@@ -181,13 +177,15 @@ impl Grants<'_> {
     }
 
     fn pattern(&self, text: &str) -> String {
+        // The partition and the account are taken to be the machine's.
+        let arn_pattern = regex!(r"^arn:[^:]*:([^:]*):([^:]*):[^:]*:");
         let start = if self.knows_region {
             "arn:aws:${1}:${2}::"
         } else {
             "arn:aws:${1}:*::"
         };
         let text = UNKNOWN.replace_all(text, "<>");
-        ARN.replace(&text, start).replace(
+        arn_pattern.replace(&text, start).replace(
             |sign: char| sign.is_whitespace() || "|[\\".contains(sign),
             "?",
         )

@@ -74,8 +74,7 @@ fn may_get_elastic_address(configuration: &Configuration, machine: &Machine) -> 
             }
         }
     }
-    let script = machine.user_data.text.as_deref().unwrap_or_default();
-    script.contains("associate-address") || configuration.may_lack("aws_eip")
+    machine.user_data.words().mention(&["associate-address"]) || configuration.may_lack("aws_eip")
 }
 
 /// Returns the address of each machine. The keys are addresses in the configuration.

@@ -133,10 +133,7 @@ fn has_join_script(machine: &Machine) -> bool {
     if has_join_setting || !agent.joins().is_empty() || agent.has_consul {
         return false;
     }
-    let text = machine.user_data.text.as_deref().unwrap_or_default();
-    text.lines()
-        .filter(|line| !line.trim_start().starts_with('#'))
-        .any(|line| JOIN_COMMANDS.iter().any(|word| line.contains(word)))
+    machine.user_data.words().mention(JOIN_COMMANDS)
 }
 
 /// Returns the problem if `bootstrap_expect` lets no server begin an election, or several begin their own.

@@ -40,14 +40,7 @@ pub(crate) fn in_name(name: &str) -> Vec<Program> {
     in_words(&spaced).collect()
 }
 
-/// Returns the programs that a script mentions outside of comments.
-pub(crate) fn in_script(script: &str) -> impl Iterator<Item = Program> {
-    let lines = script.lines().map(str::trim_start);
-    let lines = lines.filter(|line| !line.starts_with('#'));
-    lines.flat_map(|line| in_words(line.split(" #").next().unwrap_or(line)))
-}
-
-fn in_words(text: &str) -> impl Iterator<Item = Program> {
+pub(crate) fn in_words(text: &str) -> impl Iterator<Item = Program> {
     let words = text.split(|c: char| !c.is_alphanumeric());
     words.filter_map(|word| {
         let word = word.trim_end_matches(char::is_numeric).to_lowercase();
@@ -92,12 +85,5 @@ mod tests {
         ] {
             assert_eq!(in_name(name), [], "{name}");
         }
-    }
-
-    #[test]
-    fn comments_of_a_script_name_no_program() {
-        let found = |script| in_script(script).collect::<Vec<_>>();
-        assert_eq!(found("  # not ECS\nsleep 5 # as on EKS\n"), []);
-        assert_eq!(found("echo ECS_CLUSTER=a > b # c\n"), [Program::Cluster]);
     }
 }

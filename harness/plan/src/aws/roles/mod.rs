@@ -10,8 +10,9 @@ use std::path::Path;
 use std::sync::LazyLock;
 
 use regex::Regex;
+use rehearse_shell::Words;
 
-use self::known_programs::{Program, in_name, in_script};
+use self::known_programs::{Program, in_name, in_words};
 use self::other_programs::{
     contains_nomad, mentions_nomad, name_of_another_program, names_another_program,
     names_something_else,
@@ -19,7 +20,7 @@ use self::other_programs::{
 use self::source::RoleSource;
 use super::user_data::agent_files::AgentFiles;
 use super::user_data::script::written_files;
-use super::{Fact, Machine, Setup, playbook_near};
+use super::{Fact, Machine, Setup, UserData, playbook_near};
 use crate::spec::Role;
 use crate::terraform::resource::{Key, Resource};
 use crate::terraform::{Basis, Configuration};
@@ -29,7 +30,7 @@ pub(super) fn determine_role(
     agent: &AgentFiles,
     (tags, shown): (&BTreeMap<String, String>, &BTreeMap<String, String>),
     group: &Resource,
-    user_data: Option<&str>,
+    user_data: &UserData,
 ) -> (Option<Role>, RoleSource) {
     if let Some((role, why)) = enabled_role(agent) {
         return (Some(role), why);
@@ -44,9 +45,9 @@ pub(super) fn determine_role(
         key: key.to_owned(),
         value: shown[key].clone(),
     };
+    let words = user_data.words();
     // A machine may run both.
-    let runs_both =
-        name.is_some_and(|name| contains_nomad(name)) && user_data.is_some_and(contains_nomad);
+    let runs_both = name.is_some_and(|name| contains_nomad(name)) && contains_nomad(words.as_str());
     let another_program = name_of_another_program(resource_name, name, shown);
     let another_program = another_program.filter(|_| !runs_both);
     let tagged = tags
@@ -70,7 +71,7 @@ pub(super) fn determine_role(
     let name_tag = name.and_then(|name| Some((role_in(name)?, tag("Name"))));
     let mut modules = modules(&group.address).into_iter().rev();
     let module = modules.find_map(|name| Some((role_in(&name)?, RoleSource::Module(name))));
-    let by_command = user_data.and_then(role_of_commands);
+    let by_command = role_of_commands(&words);
     // A module may call its resource `server` regardless of what it is used for.
     let named = match (&named, &module, &name_tag) {
         (Some((named, _)), Some((role, _)), Some((tagged, _)))
@@ -141,11 +142,10 @@ static ROLE_COMMAND: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// Returns the role if the commands of a boot script are only for one of the two.
-fn role_of_commands(script: &str) -> Option<(Role, RoleSource)> {
-    let lines = script
+fn role_of_commands(words: &Words) -> Option<(Role, RoleSource)> {
+    let mut commands = words
         .lines()
-        .filter(|line| !line.trim_start().starts_with('#'));
-    let mut commands = lines.flat_map(|line| ROLE_COMMAND.captures_iter(line));
+        .flat_map(|line| ROLE_COMMAND.captures_iter(line));
     let first = commands.next()?;
     let word = role_word(&first)?;
     if commands.any(|other| role_word(&other) != Some(word)) {
@@ -244,10 +244,9 @@ pub(super) fn add_roles_by_context(machines: &mut [Machine], is_about_nomad: boo
         let resource_name = machine.address.split('[').next().unwrap_or_default();
         let resource_name = resource_name.rsplit('.').next().unwrap_or_default();
         let name_tag = machine.shown_tags.get("Name").cloned().unwrap_or_default();
-        let script = machine.user_data.text.as_deref().unwrap_or_default();
         let named = [resource_name, &name_tag].into_iter().flat_map(in_name);
         let is_other = named
-            .chain(in_script(script))
+            .chain(in_words(machine.user_data.words().as_str()))
             .any(|program| program == Program::Cluster)
             || names_another_program(resource_name)
             || names_another_program(&name_tag)

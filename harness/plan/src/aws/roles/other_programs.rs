@@ -62,7 +62,7 @@ pub(crate) fn mentions_nomad(machine: &Machine) -> bool {
         machine.name.to_string(),
         machine.image.to_string(),
         machine.profile.to_string(),
-        data.text.clone().unwrap_or_default(),
+        data.words().as_str().to_owned(),
     ];
     let mut texts = texts.into_iter().chain(tags).chain(machine.groups.clone());
     !known || texts.any(|text| contains_nomad(&text))
@@ -84,10 +84,10 @@ impl Machine {
         let (agent, data) = (&self.agent, &self.user_data);
         let has_no_configuration =
             agent.is_empty() && agent.unreadable.is_empty() && agent.edited.is_empty();
-        let text = data.run.as_deref().unwrap_or_default();
         let known = data.unknown.is_empty() && (data.text.is_some() || data.sha1.is_none());
         let resource_name = self.address.rsplit('.').next().unwrap_or_default();
-        let mentions_nomad = contains_nomad(text) || self.setup.iter().any(Setup::mentions_nomad);
+        let mentions_nomad =
+            contains_nomad(data.words().as_str()) || self.setup.iter().any(Setup::mentions_nomad);
         let is_both = self
             .tags
             .get("Name")
@@ -101,7 +101,6 @@ impl Machine {
     /// Nomad from its image.
     pub(crate) fn runs_without_nomad(&self) -> bool {
         let data = &self.user_data;
-        let script = data.run.as_deref().filter(|_| data.unknown.is_empty());
-        script.is_some_and(|script| !contains_nomad(script))
+        data.run.is_some() && data.unknown.is_empty() && !contains_nomad(data.words().as_str())
     }
 }

@@ -2,8 +2,9 @@
 //! A template often contains e.g. `if ${TLS_ENABLED}`, which is constant after rendering. Variables
 //! with constant values, e.g. `ROLE=server`, are also followed.
 
+use rehearse_shell::{Script, is_shell_script};
+
 use super::parts::{Part, ignored, join_commands, parts};
-use super::shell::{Script, is_shell_script};
 
 /// Returns user data without the comments and dead branches of its scripts. Line numbers do not change.
 #[must_use]

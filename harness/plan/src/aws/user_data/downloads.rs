@@ -2,11 +2,11 @@
 //! buckets, parameters that are not secret, made-up secrets, and files of its own repository.
 
 use std::path::Path;
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use regex::Regex;
+use regex::regex;
 
 use super::made_up::attribute;
 use crate::aws::{Image, Machine, Secrets, Setup};
@@ -116,11 +116,6 @@ fn encryption(configuration: &Configuration, secret: &Resource) -> String {
         .unwrap_or_else(|| PLACEHOLDER.to_owned())
 }
 
-/// The address of a file in a repository on GitHub, with its path.
-static GITHUB_RAW_URL: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"https?://(?:raw\.githubusercontent\.com/[\w.-]+/[\w.-]+/|github\.com/[\w.-]+/[\w.-]+/raw/)(?:refs/heads/)?[\w.-]+/(?<path>[\w./-]+)"#)
-        .expect("a valid pattern")
-});
 /// How many parent folders of the configuration may be the root of its repository.
 const PARENT_FOLDERS_MAX: usize = 4;
 
@@ -151,11 +146,15 @@ pub fn image_downloads(images: &[Arc<Image>], dir: &Path) -> Vec<(String, String
 }
 
 fn add_downloads(given: &mut Vec<(String, String)>, mut texts: Vec<String>, dir: &Path) {
+    // The address of a file in a repository on GitHub, with its path.
+    let github_raw_url = regex!(
+        r#"https?://(?:raw\.githubusercontent\.com/[\w.-]+/[\w.-]+/|github\.com/[\w.-]+/[\w.-]+/raw/)(?:refs/heads/)?[\w.-]+/(?<path>[\w./-]+)"#
+    );
     let Ok(dir) = std::path::absolute(dir) else {
         return;
     };
     while let Some(text) = texts.pop() {
-        for found in GITHUB_RAW_URL.captures_iter(&text) {
+        for found in github_raw_url.captures_iter(&text) {
             let address = found[0].to_owned();
             let mut folders = dir.ancestors().take(PARENT_FOLDERS_MAX + 1);
             let file = folders.find_map(|folder| read_small_file(&folder.join(&found["path"])));

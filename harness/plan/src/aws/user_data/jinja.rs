@@ -1,12 +1,11 @@
 //! Renders user data that begins with `## template: jinja`, as cloud-init does with the data of its machine.
 
 use std::collections::BTreeMap;
-use std::sync::LazyLock;
 
 use minijinja::syntax::SyntaxConfig;
 use minijinja::value::Serde;
 use minijinja::{Environment, UndefinedBehavior, Value};
-use regex::Regex;
+use regex::regex;
 use serde_json::{Map, Value as Json, json};
 
 use super::parts::template_content;
@@ -15,6 +14,9 @@ use crate::spec::PLACEHOLDER;
 
 /// How many instructions a template may execute.
 const FUEL: u64 = 1_000_000;
+/// The parser limits nesting, but not chains such as `a + b + ...` or of `elif`, and needs stack for each link.
+const OPERATORS_MAX: usize = 2000;
+const STACK_BYTES: usize = 128 << 20;
 
 /// Variables that come from the metadata service, with their paths there.
 const OF_METADATA: [(&str, &str); 4] = [
@@ -23,10 +25,6 @@ const OF_METADATA: [(&str, &str); 4] = [
     ("local_hostname", "local-hostname"),
     ("region", "placement/region"),
 ];
-
-/// A function of Nomad's templates for addresses. Jinja takes it for a variable of its own.
-static OF_NOMAD: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"\bGet[A-Z]\w+").expect("a valid pattern"));
 
 fn environment<'a>() -> Environment<'a> {
     let mut environment = Environment::new();
@@ -48,9 +46,44 @@ fn environment<'a>() -> Environment<'a> {
     environment
 }
 
+/// Describes a template for which [`is_too_long`] holds.
+pub(crate) fn too_long() -> String {
+    format!("a Jinja template with more than {OPERATORS_MAX} operators and branches")
+}
+
+/// Counts from everything that may begin a tag, so that no comment or `raw` block can hide one.
+pub(super) fn is_too_long(template: &str) -> bool {
+    let token_pattern = regex!(r#"(?s)"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[a-z]+|[[:punct:]]"#);
+    let mut operators = 0;
+    for (start, _) in template.match_indices('{') {
+        let tag = template[start + 1..].strip_prefix(['{', '%']).unwrap_or("");
+        let mut open_maps = 0;
+        for token in token_pattern.find_iter(tag) {
+            match token.as_str() {
+                "}" if open_maps > 0 => open_maps -= 1,
+                // The parser refuses the signs of a shell, which follow a tag that is not closed.
+                "}" | "$" | "#" | "&" | ";" => break,
+                "{" => (open_maps, operators) = (open_maps + 1, operators + 1),
+                "and" | "elif" | "if" | "in" | "is" | "not" | "or" => operators += 1,
+                sign => operators += usize::from("+-*/%~|.<>=([".contains(sign)),
+            }
+            if operators > OPERATORS_MAX {
+                return true;
+            }
+        }
+    }
+    false
+}
+
+/// The caller's stack may be too small for the longest chain that is allowed.
+fn on_large_stack<T: Send>(work: impl FnOnce() -> Option<T> + Send) -> Option<T> {
+    let thread = std::thread::Builder::new().stack_size(STACK_BYTES);
+    std::thread::scope(|scope| thread.spawn_scoped(scope, work).ok()?.join().ok()?)
+}
+
 /// Checks the syntax of a template without its first line.
 pub(super) fn check(template: &str) -> Result<(), SyntaxError> {
-    let Err(error) = environment().template_from_str(template).map(drop) else {
+    let Some(error) = on_large_stack(|| environment().template_from_str(template).err()) else {
         return Ok(());
     };
     let mut line = error.line().unwrap_or(1);
@@ -102,12 +135,14 @@ fn render_mime_part(
 }
 
 fn render(text: &str, metadata: &BTreeMap<&str, &str>, distro: [&str; 3]) -> Option<String> {
-    let template = template_content(text)?;
+    // A function of Nomad's templates for addresses. Jinja takes it for a variable of its own.
+    let of_nomad = regex!(r"\bGet[A-Z]\w+");
+    let template = template_content(text).filter(|template| !is_too_long(template))?;
     let mut variables = variables(metadata, distro);
-    for name in OF_NOMAD.find_iter(template).map(|name| name.as_str()) {
+    for name in of_nomad.find_iter(template).map(|name| name.as_str()) {
         variables[name] = json!(format!("CI_MISSING_JINJA_VAR/{name}"));
     }
-    let rendered = environment().render_str(template, Serde(variables)).ok()?;
+    let rendered = on_large_stack(|| environment().render_str(template, Serde(variables)).ok())?;
     // An empty line takes the place of the header, so that the others keep their numbers.
     Some(rendered.replacen('\n', "\n\n", 1))
 }
@@ -190,6 +225,31 @@ mod tests {
             rendered(&message("jinja2", &template)),
             message("plain", "#!/bin/sh\n\na \\\n--region eu-west-1")
         );
+    }
+
+    #[test]
+    fn a_chain_of_any_kind_is_rendered_up_to_the_limit_and_then_refused() {
+        for (start, link, operators, end) in [
+            ("{% if a %}", "{% elif b %}", 2, "{% endif %}"),
+            ("{{ region", " ~ '}}'", 1, " }}"),
+            ("{# {{ ' #}{{ {1: {2: 3}}", " or a", 1, " }}"),
+            ("{{ region", "|lower", 1, " }}"),
+            ("{{ a", ".b", 1, " }}"),
+            ("{{ a", "[0]", 1, " }}"),
+            ("{{ a", " is defined", 1, " }}"),
+            ("{{ ", "not ", 1, "a }}"),
+            ("{{ ", "1 if a else ", 1, "2 }}"),
+            ("", "{% set a = [a] %}", 3, "{{ a }}"),
+        ] {
+            let chain = |links| format!("{HEADER}{start}{}{end}", link.repeat(links));
+            assert!(
+                rendered(&chain(OPERATORS_MAX / operators - 10)).starts_with("#!"),
+                "{link}"
+            );
+            let long = chain(10_000);
+            assert!(rendered(&long) == long, "{link}");
+            assert_eq!(crate::aws::parts::read(&long).1, [too_long()], "{link}");
+        }
     }
 
     #[test]

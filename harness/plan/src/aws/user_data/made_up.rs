@@ -3,8 +3,10 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use rehearse_shell::Words;
 use sha1::{Digest as _, Sha1};
 
+use crate::aws::Machine;
 use crate::spec::PLACEHOLDER;
 use crate::terraform::value::{Cause, Value, Why};
 use crate::terraform::{Configuration, Resource};
@@ -17,6 +19,43 @@ const LENGTH_MAX: usize = 4096;
 /// The shims use the same account, and the same end for the ARN of a secret.
 const ACCOUNT: &str = "000000000000";
 const SECRET_SUFFIX: &str = "-AbCdEf";
+
+/// Tells the made-up values of a machine from its user's own words, which may contain [`PLACEHOLDER`], too.
+pub struct MadeUp {
+    own_words: Vec<String>,
+}
+
+impl MadeUp {
+    #[must_use]
+    pub fn of(machine: &Machine) -> Self {
+        let data = &machine.user_data;
+        let own = data.text.as_deref().unwrap_or_default();
+        let mut filled_in =
+            Vec::from_iter(data.stood_in.iter().flat_map(|text| marked_words(text)));
+        for word in marked_words(own) {
+            if let Some(at) = filled_in.iter().position(|other| *other == word) {
+                filled_in.swap_remove(at);
+            }
+        }
+        let own_words = marked_words(own).filter(|word| !filled_in.contains(word));
+        Self {
+            own_words: own_words.map(str::to_owned).collect(),
+        }
+    }
+
+    /// Returns whether a text has a value that was filled in, or that a shim has printed. Comments do not count.
+    #[must_use]
+    pub fn is_in(&self, text: &str) -> bool {
+        let words = Words::of_file(text);
+        words.mention(&[&format!("{PLACEHOLDER} for ")])
+            || marked_words(words.as_str()).any(|word| self.own_words.iter().all(|own| own != word))
+    }
+}
+
+fn marked_words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|c: char| !c.is_alphanumeric() && !"-_.".contains(c))
+        .filter(|word| word.contains(PLACEHOLDER))
+}
 
 /// Returns the attributes that other resources use and that can be made up, each with its value.
 pub(super) fn made_up_values(configuration: &Configuration) -> Vec<(Cause, String)> {

@@ -2,7 +2,8 @@
 
 use std::ops::RangeInclusive;
 
-use super::shell::{Command, Script};
+use rehearse_shell::{Command, Script};
+
 use super::steps::Step;
 
 /// Programs that change nothing, unless their output goes to a file. `log` and `info` are usual names of functions.
@@ -41,10 +42,8 @@ impl Step {
 }
 
 fn only_prints(command: &Command) -> bool {
-    for output in command.outputs() {
-        if !output.path.starts_with("/var/log/") {
-            return false;
-        }
+    if command.writes_file() {
+        return false;
     }
     match command.program() {
         "consul" | "docker" | "nomad" | "systemctl" | "vault" => {

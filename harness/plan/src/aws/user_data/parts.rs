@@ -1,6 +1,7 @@
 //! Parses user data like cloud-init: a script, a `#cloud-config`, or several of them in a MIME message.
 //! The order and the keywords are from cloud-init's `user_data.py` and `handlers/`.
 
+use rehearse_shell::{Pipeline, is_shell_script};
 use serde::Serialize;
 
 use super::agent_files::is_agent_file;
@@ -9,7 +10,7 @@ use super::jinja;
 use super::mime::{self, Body, Message};
 use super::replaced::{drop_replaced_scripts, merge_lists};
 use super::script::{WrittenFile, commands, edits, written_files};
-use super::shell::{Pipeline, is_shell_script};
+use super::words::words_of;
 use super::yaml;
 
 /// One part of user data.
@@ -190,7 +191,7 @@ fn lines_before_content(part: &Part, text: &str) -> usize {
 
 /// Returns the number of lines before the invalid syntax for which cloud-init ignores a part.
 fn lines_before_mistake(text: &str) -> usize {
-    if let Some(content) = template_content(text) {
+    if let Some(content) = template_content(text).filter(|text| !jinja::is_too_long(text)) {
         return match jinja::check(content) {
             Ok(()) => 1 + lines_before_mistake(content),
             Err(error) => error.line,
@@ -214,7 +215,9 @@ pub(super) fn template_content(text: &str) -> Option<&str> {
 /// Determines the kind of a part by its beginning. `kind` is the type in its header.
 fn detect_part(text: &str, kind: Option<&str>) -> Part {
     if let Some(content) = template_content(text) {
-        return if let Err(error) = jinja::check(content) {
+        return if jinja::is_too_long(content) {
+            Part::Unread(jinja::too_long())
+        } else if let Err(error) = jinja::check(content) {
             Part::Ignored(format!(
                 "an invalid Jinja template: {} (put other uses of `{{{{` and `{{#` into `{{% raw %}}`)",
                 error.problem
@@ -384,7 +387,9 @@ pub(crate) fn read(text: &str) -> (Vec<WrittenFile>, Vec<String>) {
 pub(crate) fn is_started_script(file: &WrittenFile, user_data: &str) -> bool {
     let name = file.path.rsplit('/').next().unwrap_or_default();
     // One of them is the path where the script is written.
-    is_shell_script(&file.content) && !name.is_empty() && user_data.matches(name).count() > 1
+    is_shell_script(&file.content)
+        && !name.is_empty()
+        && words_of(user_data).as_str().matches(name).count() > 1
 }
 
 /// If the user data writes a shell script and starts it, returns the agent's files that the script writes, and its

@@ -321,6 +321,25 @@ resource "null_resource" "setup" {
     }
 
     #[test]
+    fn a_word_of_the_user_is_not_made_up() {
+        for (value, expected) in [("1", false), ("aws_eip.a.id", true)] {
+            let dir = tempfile::tempdir().unwrap();
+            let text = r##"
+resource "aws_eip" "a" {}
+resource "aws_instance" "a" { user_data = "#!/bin/sh\na stand-in stand-in.example ${VALUE}" }
+"##;
+            std::fs::write(dir.path().join("main.tf"), text.replace("VALUE", value)).unwrap();
+            let configuration = read(dir.path(), &Inputs::default()).unwrap();
+            let mut cluster = AwsCluster::of(&configuration, dir.path());
+            cluster.fill_in_placeholders(dir.path(), &Inputs::default());
+            let made_up = crate::aws::MadeUp::of(&cluster.machines[0]);
+            assert_eq!(made_up.is_in("stand-in:4647"), expected);
+            assert!(made_up.is_in("stand-in for a token"));
+            assert!(!made_up.is_in("stand-in.example:4647 # a stand-in for b"));
+        }
+    }
+
+    #[test]
     fn a_made_up_value_has_the_type_that_its_use_needs() {
         let text = r##"
 resource "aws_elasticache_cluster" "redis" {}

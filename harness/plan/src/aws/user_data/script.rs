@@ -2,9 +2,8 @@
 //!
 //! Variables in their content are not replaced. This is sufficient to find the agent's configuration.
 
+use rehearse_shell::{Command, Output, Pipeline, SHELLS, Script};
 use serde::Serialize;
-
-use super::shell::{Command, Output, Pipeline, SHELLS, Script};
 
 /// A file that a script writes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

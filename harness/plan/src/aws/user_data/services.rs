@@ -69,14 +69,20 @@ pub(crate) fn config_paths(words: &[String]) -> Option<Vec<String>> {
     let start = words
         .windows(2)
         .position(|pair| pair[0].ends_with("nomad") && pair[1] == "agent")?;
+    Some(config_options(&words[start..]))
+}
+
+/// Returns the values of `-config`.
+#[must_use]
+pub fn config_options(words: &[String]) -> Vec<String> {
     let mut paths = Vec::new();
-    let mut options = words[start..].iter();
-    while let Some(option) = options.next() {
+    let mut options = words.iter();
+    while let Some(option) = options.find(|word| word.starts_with('-')) {
         match option.trim_start_matches('-').strip_prefix("config") {
             Some("") => paths.extend(options.next().cloned()),
             Some(rest) => paths.extend(rest.strip_prefix('=').map(str::to_owned)),
             None => {}
         }
     }
-    Some(paths)
+    paths
 }

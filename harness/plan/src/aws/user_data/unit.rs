@@ -1,9 +1,8 @@
 //! Reads a unit as systemd does (systemd.syntax(7), systemd.service(5)).
 
 use std::collections::BTreeMap;
-use std::sync::LazyLock;
 
-use regex::{Captures, Regex};
+use regex::{Captures, regex};
 
 /// An empty value does not reset these lists.
 const DEPENDENCIES: [&str; 6] = [
@@ -104,8 +103,7 @@ impl Unit {
     /// Splits a command: `$NAME` becomes several words, and `${NAME}` stays in its word. With an open quote, there are
     /// no words.
     pub fn words(command: &str, environment: &BTreeMap<String, String>) -> Vec<String> {
-        static VARIABLE: LazyLock<Regex> =
-            LazyLock::new(|| Regex::new(r"\$\{(\w+)\}").expect("a valid pattern"));
+        let variable = regex!(r"\$\{(\w+)\}");
         let value = |name: &str| environment.get(name).map_or("", String::as_str);
         let mut words = Vec::new();
         for word in split(command.trim_start_matches(['-', '+', '!'])).unwrap_or_default() {
@@ -114,7 +112,7 @@ impl Unit {
                     words.extend(split(value(name)).unwrap_or_default())
                 }
                 _ => words.push(
-                    VARIABLE
+                    variable
                         .replace_all(&word, |found: &Captures<'_>| value(&found[1]))
                         .replace("$$", "$"),
                 ),

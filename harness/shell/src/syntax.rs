@@ -1,4 +1,4 @@
-//! The grammar of Bash (POSIX, "Shell Command Language", and bash(1)). `words.rs` has the tokens.
+//! The grammar of Bash (POSIX, "Shell Command Language", and bash(1)). `tokens.rs` has the tokens.
 //!
 //! A shell's own parser does not fit: scripts here contain `<expression>` for what Terraform does not know yet, the
 //! commands before a mistake are still needed, and no input may take long or exhaust the stack. So this one never goes
@@ -6,7 +6,7 @@
 
 use std::ops::Range;
 
-use super::words::Word;
+use super::tokens::Word;
 
 const DEPTH_MAX: usize = 40;
 const CLOSING_WORDS: [&str; 8] = ["then", "elif", "else", "fi", "do", "done", "esac", "}"];
@@ -51,7 +51,7 @@ pub(super) enum Node {
         condition: List,
         body: List,
     },
-    Function(Box<Stage>),
+    Function(String, Box<Stage>),
 }
 
 pub(super) enum Redirect {
@@ -79,7 +79,7 @@ pub(super) struct Document {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum Mistake {
+pub enum Mistake {
     #[error("`{0}` is missing")]
     Missing(String),
     #[error("`{0}` is unexpected")]
@@ -233,8 +233,8 @@ impl<'a> Parser<'a> {
                 body: self.list_until("done"),
             }
         } else if self.keyword("function") {
-            self.word();
-            self.function()
+            let name = self.word().unwrap_or_default();
+            self.function(&name)
         } else {
             return None;
         })
@@ -253,7 +253,7 @@ impl<'a> Parser<'a> {
         }
         let has_parenthesis = self.rest().starts_with('(');
         if has_parenthesis && words.len() == 1 {
-            return self.function();
+            return self.function(&words[0]);
         }
         if has_parenthesis || (words.is_empty() && redirects.is_empty()) {
             self.fail_here();
@@ -262,14 +262,14 @@ impl<'a> Parser<'a> {
     }
 
     /// Reads what follows the name of a function.
-    fn function(&mut self) -> Node {
+    fn function(&mut self, name: &Word) -> Node {
         self.skip_blanks();
         if self.take("(") {
             self.skip_blanks();
             self.expect(")", self.at);
         }
         self.skip_lines();
-        Node::Function(Box::new(self.deeper(Self::stage)))
+        Node::Function(name.text(), Box::new(self.deeper(Self::stage)))
     }
 
     fn branches(&mut self) -> Node {
@@ -346,7 +346,7 @@ impl<'a> Parser<'a> {
         let operator = OPERATORS
             .into_iter()
             .find(|operator| after.starts_with(operator))?;
-        if !super::words::ends_word(after) {
+        if !super::tokens::ends_word(after) {
             return None;
         }
         self.at += descriptor.len() + operator.len();

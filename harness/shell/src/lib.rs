@@ -2,9 +2,12 @@
 //!
 //! The parser is our own, because `brush-parser` has no limit for nesting, and adds 22 crates to the first build.
 
+#![doc(hidden)]
+
 mod syntax;
 #[cfg(test)]
 mod tests;
+mod tokens;
 mod values;
 mod walk;
 mod words;
@@ -12,16 +15,21 @@ mod words;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use self::syntax::Mistake;
+pub use self::syntax::Mistake;
+use self::tokens::is_in_name;
+pub use self::words::Words;
 
-pub(crate) const SHELLS: &[&str] = &["sh", "bash", "dash", "zsh"];
+pub const SHELLS: &[&str] = &["sh", "bash", "ash", "dash", "ksh", "zsh"];
 
 #[derive(Default)]
-pub(crate) struct Script {
+pub struct Script {
     /// In the order of the text, also those in functions, `$(...)` and `sh -c`. Without those that never run.
     pub pipelines: Vec<Pipeline>,
     /// The variables that it sets.
     pub variables: BTreeSet<String>,
+    pub functions: BTreeSet<String>,
+    /// What follows `in`, for each `for`.
+    loop_values: Vec<String>,
     /// The bytes of comments, and of branches that never run.
     pub unused: Vec<Range<usize>>,
     /// The line from which on it could not be read, and why.
@@ -30,7 +38,7 @@ pub(crate) struct Script {
 
 /// One command, or several with `|` between them.
 #[derive(Clone)]
-pub(crate) struct Pipeline {
+pub struct Pipeline {
     pub commands: Vec<Command>,
     /// From 1.
     pub line: usize,
@@ -43,7 +51,7 @@ pub(crate) struct Pipeline {
 
 /// What surrounds a pipeline.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Context {
+pub struct Context {
     pub on_failure: OnFailure,
     /// Whether it may not run, or runs in a subshell.
     is_uncertain: bool,
@@ -51,12 +59,18 @@ pub(crate) struct Context {
     pub is_guarded: bool,
     /// Whether it is in `$(...)`.
     pub is_substituted: bool,
+    /// Whether the output of its block or function is used.
+    is_captured: bool,
+    /// Whether it is the condition of a loop.
+    is_awaited: bool,
+    /// Whether it is in an arm of a `case` that may not match.
+    pub is_in_open_case: bool,
     /// The last `umask` of its shell.
     pub umask: Option<u32>,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum OnFailure {
+pub enum OnFailure {
     #[default]
     Fails,
     /// It is a condition, or `||` follows.
@@ -67,7 +81,7 @@ pub(crate) enum OnFailure {
 
 /// Its words have no quotes, and variables with one value are replaced.
 #[derive(Clone, Default)]
-pub(crate) struct Command {
+pub struct Command {
     /// Assignments, `sudo` and the like.
     prefix: Vec<String>,
     /// The program and its arguments.
@@ -79,25 +93,35 @@ pub(crate) struct Command {
 }
 
 #[derive(Clone)]
-pub(crate) struct Output {
+pub struct Output {
     pub path: String,
     pub appends: bool,
 }
 
 #[derive(Clone)]
-pub(crate) struct HereDocument {
+pub struct HereDocument {
     pub content: String,
     pub first_line: usize,
     pub expands: bool,
 }
 
 /// Returns whether the first line of a file names a shell.
-pub(crate) fn is_shell_script(text: &str) -> bool {
+pub fn is_shell_script(text: &str) -> bool {
     let first = text.lines().next().unwrap_or_default();
     first.starts_with("#!") && first.contains("sh")
 }
 
-fn file_name(path: &str) -> &str {
+/// Returns the program that a script's `#!` names, and its options.
+pub fn interpreter(text: &str) -> Option<(&str, Vec<&str>)> {
+    let mut words = text.lines().next()?.strip_prefix("#!")?.split_whitespace();
+    let mut program = words.next()?;
+    if program.ends_with("/env") {
+        program = words.find(|word| !word.starts_with('-'))?;
+    }
+    Some((program, words.collect()))
+}
+
+pub fn file_name(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path)
 }
 
@@ -110,27 +134,22 @@ impl Script {
 
     /// Returns the words of its commands, one command in each line, without the messages that it prints.
     pub fn expanded(&self) -> String {
-        let mut lines = Vec::new();
-        for pipeline in self
-            .pipelines
-            .iter()
+        let all = self.pipelines.iter();
+        let commands = all
             .filter(|pipeline| !pipeline.is_message())
-        {
-            for command in &pipeline.commands {
-                lines.push([&command.prefix[..], &command.words].concat().join(" "));
-            }
-        }
-        lines.join("\n")
+            .flat_map(|pipeline| &pipeline.commands);
+        Vec::from_iter(commands.map(Command::line)).join("\n")
     }
 }
 
 impl Pipeline {
+    /// Returns whether it prints a text that nothing reads.
+    pub fn has_no_effect(&self) -> bool {
+        self.is_message() && !self.context.is_captured
+    }
+
     fn is_message(&self) -> bool {
-        !self.context.is_substituted
-            && self
-                .commands
-                .iter()
-                .all(|command| command.prints() && command.output.is_none())
+        !self.context.is_substituted && self.commands.iter().all(Command::only_logs)
     }
 
     /// Returns whether one of its words may mean a file. If one of the two folders is unknown, only the names count.
@@ -168,6 +187,31 @@ impl Command {
     /// Returns the program without its folder.
     pub fn program(&self) -> &str {
         self.words.first().map_or("", |word| file_name(word))
+    }
+
+    /// Returns the programs that run it, such as `sudo`.
+    pub fn wrappers(&self) -> impl Iterator<Item = &String> {
+        self.prefix
+            .iter()
+            .filter(|word| walk::WRAPPERS.contains(&file_name(word)))
+    }
+
+    fn line(&self) -> String {
+        [&self.prefix[..], &self.words].concat().join(" ")
+    }
+
+    /// Returns whether it writes a file that is no log.
+    pub fn writes_file(&self) -> bool {
+        self.outputs()
+            .iter()
+            .any(|output| !output.path.starts_with("/var/log/"))
+    }
+
+    /// `log` and `info` are usual names of functions. `printf -v` sets a variable.
+    fn only_logs(&self) -> bool {
+        (self.prints() || ["log", "info", "tee"].contains(&self.program()))
+            && !self.has(&["-v"])
+            && !self.writes_file()
     }
 
     pub fn prints(&self) -> bool {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::syntax::{Link, List, Node};
-use super::words::{Piece, Word};
+use super::tokens::{Piece, Word};
 
 /// Longer values count as unknown, because each assignment can double the length.
 const VALUE_MAX: usize = 1024;
@@ -14,6 +14,8 @@ pub(super) struct Variables {
     pub values: BTreeMap<String, Option<String>>,
     /// Those that are certainly set at the current command.
     pub certain: BTreeSet<String>,
+    /// Those of loops over several values. They are only known as a whole word.
+    pub lists: BTreeSet<String>,
 }
 
 /// Returns the name in `$NAME` and `${NAME}`. For other expansions, the result is the name of no variable.
@@ -42,6 +44,7 @@ impl Variables {
     pub fn expand(&self, word: &Word) -> String {
         let pieces = word.pieces.iter().map(|piece| match piece {
             Piece::Literal(text) => text.as_str(),
+            Piece::Expansion(text) if self.lists.contains(name_in(text)) => text,
             Piece::Expansion(text) => self.value_of(text).unwrap_or(text),
         });
         pieces.collect()

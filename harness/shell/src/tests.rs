@@ -1,4 +1,4 @@
-use super::{Mistake, Script};
+use super::{Mistake, Script, Words};
 
 fn programs(text: &str) -> String {
     let script = Script::read(text);
@@ -88,7 +88,7 @@ fn no_text_makes_it_panic_or_hang() {
         Script::read(&first.repeat(2000));
         for second in TOKENS {
             for third in TOKENS {
-                Script::read(&[first, second, third].concat());
+                Words::of_script(&[first, second, third].concat());
             }
         }
     }
@@ -100,4 +100,42 @@ fn no_text_makes_it_panic_or_hang() {
             .len()
             < 10_000
     );
+}
+
+#[test]
+fn a_printed_text_only_counts_if_something_reads_it() {
+    for (text, counts) in [
+        ("echo x # x", false),
+        ("echo x >&2; echo x | tee -a /var/log/a", false),
+        ("f() { echo x; }; f 2>&1 | tee /var/log/a", false),
+        ("cat > a <<E\n# x\nb // x\nE", false),
+        ("cat > a <<E\n#!/bin/sh\necho x\nE", false),
+        ("cat > a <<E\nb = \"c # x\"\nE", true),
+        ("echo x > a", true),
+        ("echo x | sh", true),
+        ("printf -v a x", true),
+        ("{ echo x; } > a", true),
+        ("for a in b; do echo x; done | tee a", true),
+        ("for a in $b x; do c $a; done", true),
+        ("f() { echo x; }; a=$(f)", true),
+        ("a )\nx", true),
+    ] {
+        assert_eq!(Words::of_script(text).mention(&["x"]), counts, "{text}");
+    }
+}
+
+#[test]
+fn an_option_is_a_whole_word() {
+    let has = |text| Words::of_script(text).have_option(&["servers"]);
+    for text in [
+        "a '-servers' b",
+        "a --servers=b",
+        "A=-servers=b",
+        "A=(-servers)",
+    ] {
+        assert!(has(text), "{text}");
+    }
+    assert!(!has(
+        "a nomad-servers ${b}-servers <c.d>-servers --dns-servers -servers-e"
+    ));
 }

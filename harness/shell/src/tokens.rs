@@ -1,17 +1,10 @@
 //! The tokens of a script: words with their quotes and expansions, comments, and here-documents.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
+use regex::regex;
 
 use super::syntax::{List, Mistake, Parser};
 
 const SEPARATORS: [char; 11] = [' ', '\r', '\t', '\n', ';', '&', '|', '(', ')', '<', '>'];
-
-/// What Terraform does not know yet: `<aws_instance.a.id>`, `<join(",", a)>`, but not `<input >output`.
-static UNKNOWN: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"^<[A-Za-z_][^\s<>]*(?:(?:\(| [?=!+*])[^<>\n]*[^\s<>])?>").expect("a valid pattern")
-});
 
 #[derive(Default)]
 pub(super) struct Word {
@@ -53,10 +46,12 @@ impl Word {
 }
 
 fn unknown_at(text: &str) -> Option<&str> {
+    // What Terraform does not know yet: `<aws_instance.a.id>`, `<join(",", a)>`, but not `<input >output`.
+    let unknown = regex!(r"^<[A-Za-z_][^\s<>]*(?:(?:\(| [?=!+*])[^<>\n]*[^\s<>])?>");
     if !text.starts_with('<') {
         return None;
     }
-    Some(UNKNOWN.find(text)?.as_str())
+    Some(unknown.find(text)?.as_str())
 }
 
 pub(super) fn ends_word(rest: &str) -> bool {

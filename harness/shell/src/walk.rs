@@ -1,8 +1,12 @@
 //! Goes through a parsed script, and lists the commands that may run.
 
+use std::cell::RefCell;
+use std::collections::{BTreeSet, HashMap};
+use std::rc::Rc;
+
 use super::syntax::{Document, Link, List, Node, Parser, Redirect, Stage};
+use super::tokens::{Piece, Word, is_in_name};
 use super::values::{Variables, or};
-use super::words::{Piece, Word, is_in_name};
 use super::{
     Command, Context, HereDocument, OnFailure, Output, Pipeline, SHELLS, Script, absolute,
     file_name,
@@ -12,11 +16,26 @@ use super::{
 const SHELLS_MAX: usize = 3;
 const PATH_MAX: usize = 4096;
 /// Programs that run their arguments.
-const WRAPPERS: [&str; 4] = ["sudo", "env", "exec", "nohup"];
+pub(super) const WRAPPERS: [&str; 4] = ["sudo", "env", "exec", "nohup"];
 
 impl Script {
     pub fn read(text: &str) -> Self {
         read(text, 0)
+    }
+
+    /// Parses a script only once, although many rules ask for it.
+    pub fn shared(text: &str) -> Rc<Self> {
+        const KEPT_MAX: usize = 64;
+        thread_local! {
+            static PARSED: RefCell<HashMap<String, Rc<Script>>> = RefCell::default();
+        }
+        PARSED.with_borrow_mut(|parsed| {
+            if parsed.len() > KEPT_MAX {
+                parsed.clear();
+            }
+            let entry = parsed.entry(text.to_owned());
+            Rc::clone(entry.or_insert_with(|| Rc::new(Self::read(text))))
+        })
     }
 }
 
@@ -30,7 +49,7 @@ fn read(text: &str, outer_shells: usize) -> Script {
         outer_shells,
         ..Walk::default()
     };
-    // The first round only finds the variables that have one value.
+    // The first round only finds the variables that have one value, and the functions whose output is used.
     walk.subshell(&list, Context::default());
     (walk.knows_variables, walk.script) = (true, Script::default());
     walk.list(&list, Context::default());
@@ -52,6 +71,8 @@ struct Walk<'a> {
     outer_shells: usize,
     variables: Variables,
     knows_variables: bool,
+    /// The programs and functions whose output is used.
+    captured: BTreeSet<String>,
     folder: Option<String>,
     umask: Option<u32>,
     script: Script,
@@ -105,7 +126,7 @@ impl Walk<'_> {
                 context
             };
             if links.get(at + 1).is_some_and(|next| {
-                next.follows_or && ["true", ":"].contains(&self.text_of(next).as_str())
+                next.follows_or && ["true", ":"].contains(&self.last_command(next).program())
             }) {
                 own.on_failure = OnFailure::Ignored;
             }
@@ -135,10 +156,17 @@ impl Walk<'_> {
     fn pipeline(&mut self, link: &Link, context: Context) {
         let mut commands = Vec::new();
         let mut line = self.line_of(link.span.start);
+        let is_piped =
+            link.stages.len() > 2 || link.stages.len() == 2 && !self.last_command(link).only_logs();
         for stage in &link.stages {
             let first = self.script.pipelines.len();
             let mut command = self.redirections(stage, context);
-            self.node(&stage.node, &mut command, context);
+            let mut inner = context;
+            inner.is_captured |= is_piped || command.writes_file();
+            self.node(&stage.node, &mut command, inner);
+            if inner.is_captured || inner.is_substituted {
+                self.captured.insert(command.program().to_owned());
+            }
             if !matches!(stage.node, Node::Simple(_)) {
                 if !self.share_output(&command, first) {
                     continue;
@@ -162,6 +190,17 @@ impl Walk<'_> {
         }
     }
 
+    /// Looks ahead. The command is empty unless it is a simple one without redirections.
+    fn last_command(&self, link: &Link) -> Command {
+        let mut command = Command::default();
+        if let Some(stage) = link.stages.last()
+            && let (Node::Simple(words), []) = (&stage.node, stage.redirects.as_slice())
+        {
+            command.words = Vec::from_iter(words.iter().map(|word| self.variables.expand(word)));
+        }
+        command
+    }
+
     /// Gives the output of a block to each `cat` in it. Returns whether other commands may write to it, too.
     fn share_output(&mut self, block: &Command, first: usize) -> bool {
         let inner = &mut self.script.pipelines[first..];
@@ -179,7 +218,7 @@ impl Walk<'_> {
         has_others && block.output.is_some()
     }
 
-    fn node(&mut self, node: &Node, command: &mut Command, context: Context) {
+    fn node(&mut self, node: &Node, command: &mut Command, mut context: Context) {
         match node {
             Node::Simple(words) => {
                 command.prefix = self.words(words, context);
@@ -202,6 +241,7 @@ impl Walk<'_> {
                     } else {
                         self.variables.matches(value, patterns)
                     };
+                    context.is_in_open_case |= truth.is_none();
                     self.branch(body, truth, &mut is_decided, context);
                 }
             }
@@ -215,13 +255,21 @@ impl Walk<'_> {
                     &variable.text(),
                     Some(values.as_str()).filter(|values| !values.is_empty()),
                 );
+                if values.contains(' ') {
+                    self.variables.lists.insert(variable.text());
+                }
+                self.script.loop_values.push(values);
                 self.list(body, context.uncertain());
             }
             Node::While { condition, body } => {
-                self.list(condition, context.uncertain().handled());
+                let mut awaited = context.uncertain().handled();
+                awaited.is_awaited = true;
+                self.list(condition, awaited);
                 self.list(body, context.uncertain());
             }
-            Node::Function(body) => {
+            Node::Function(name, body) => {
+                self.script.functions.insert(name.clone());
+                context.is_captured |= self.captured.contains(name) || !body.redirects.is_empty();
                 let folder = self.folder.take();
                 self.node(&body.node, command, context.uncertain());
                 self.folder = folder;
@@ -393,6 +441,7 @@ impl Walk<'_> {
         };
         let inner = read(&text, self.outer_shells + 1);
         self.script.variables.extend(inner.variables);
+        self.script.functions.extend(inner.functions);
         for mut pipeline in inner.pipelines {
             pipeline.line += line - 1;
             pipeline.folder = pipeline.folder.or_else(|| self.folder.clone());
@@ -423,7 +472,7 @@ fn assignment(word: &str) -> Option<(&str, Option<&str>)> {
 fn prefix_length(words: &[String]) -> usize {
     let mut previous = "";
     for (at, word) in words.iter().enumerate() {
-        let is_option = word.starts_with('-') || ["-u", "-g"].contains(&previous);
+        let is_option = word.starts_with('-') || ["-a", "-C", "-g", "-u"].contains(&previous);
         if !is_option && assignment(word).is_none() && !WRAPPERS.contains(&file_name(word)) {
             return at;
         }

@@ -1,0 +1,86 @@
+//! The words of user data that have an effect.
+
+use std::cell::RefCell;
+use std::collections::HashMap;
+
+use rehearse_shell::Words;
+
+use super::parts::{Part, parts};
+use crate::aws::UserData;
+
+impl UserData {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn words(&self) -> Words {
+        let text = self.run.as_ref().or(self.stood_in.as_ref());
+        words_of(text.map_or("", String::as_str))
+    }
+}
+
+/// Returns the words of the commands and files of all parts. Of a part that is not understood, all lines count.
+#[must_use]
+pub fn words_of(user_data: &str) -> Words {
+    const KEPT_MAX: usize = 64;
+    thread_local! {
+        /// Many rules ask for the same words.
+        static KEPT: RefCell<HashMap<String, Words>> = RefCell::default();
+    }
+    KEPT.with_borrow_mut(|kept| {
+        if kept.len() > KEPT_MAX {
+            kept.clear();
+        }
+        let entry = kept.entry(user_data.to_owned());
+        entry.or_insert_with(|| read(user_data)).clone()
+    })
+}
+
+fn read(user_data: &str) -> Words {
+    let mut all = Vec::new();
+    for (part, first) in parts(user_data) {
+        match part {
+            Part::Script(text) | Part::Hook(text) => all.push(Words::of_file(&text)),
+            Part::Unread(_) | Part::Ignored(_) => all.push(Words::of_file(user_data)),
+            Part::CloudConfig(config) => {
+                for key in &config.unread {
+                    all.push(section(user_data.lines().skip(first), key));
+                }
+                for file in &config.files {
+                    all.push(Words::of_file(&format!("path: {}", file.path)));
+                    all.push(Words::of_file(&file.content));
+                }
+                for package in &config.packages {
+                    all.push(Words::of_file(&format!("apt-get install {package}")));
+                }
+                all.extend(
+                    [config.early, config.commands].map(|list| Words::of_script(&list.join("\n"))),
+                );
+            }
+        }
+    }
+    all.into_iter().collect()
+}
+
+/// Returns a key of a `#cloud-config` with its value. A remark may follow the key's name.
+fn section<'a>(lines: impl Iterator<Item = &'a str>, key: &str) -> Words {
+    let name = key.split(' ').next().unwrap_or(key);
+    let is_start = |line: &str| line.trim_start_matches([' ', '"']).starts_with(name);
+    let lines = lines
+        .skip_while(|line| !is_start(line) && !line.starts_with('{'))
+        .take_while(|line| {
+            is_start(line) || !line.starts_with(|c: char| c.is_alphabetic() || c == '"')
+        });
+    Words::of_file(&Vec::from_iter(lines).join("\n"))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_cloud_config_has_the_words_of_all_keys_but_no_messages() {
+        let text = "#cloud-config\nsnap:\n  commands: [a] # b\npackages: [c]\nruncmd:\n- echo d\n- [e, 'f']\n\
+            write_files:\n- {path: /g, encoding: b64, content: aA==}\n";
+        assert_eq!(
+            super::words_of(text).as_str(),
+            "snap:\ncommands: [a]\npath: /g\nh\napt-get install c\ne f\n"
+        );
+    }
+}
