@@ -495,10 +495,13 @@ fn ports_of(plan: &[AgentPlan], agent: &AgentPlan) -> std::ops::RangeInclusive<u
 
 fn did_you_mean(key: &str) -> String {
     let last = key.rsplit('.').next().unwrap_or(key);
-    keys::KEYS
-        .iter()
-        .find(|known| known.path.rsplit('.').next() == Some(last))
-        .map(|known| format!(" (did you mean `{}`?)", known.path))
+    let paths = keys::KEYS.iter().map(|known| known.path);
+    let moved = paths
+        .clone()
+        .find(|path| path.rsplit('.').next() == Some(last));
+    crate::spelling::nearest(key, paths)
+        .or(moved)
+        .map(|path| format!(" (did you mean `{path}`?)"))
         .unwrap_or_default()
 }
 
