@@ -55,7 +55,7 @@ pub(crate) fn may_be_secret(source: &str, above: &[&str]) -> bool {
         .unwrap_or_default()
         .trim()
         .to_lowercase();
-    let has_short_name = ["_key", "pass", "pwd"]
+    let has_short_name = ["_key", "pass", "pwd", "secret_id"]
         .iter()
         .any(|ending| name.ends_with(ending));
     has_login

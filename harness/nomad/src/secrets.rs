@@ -7,22 +7,27 @@ use crate::target::Target;
 
 /// Shorter values would be found in harmless texts.
 const LENGTH_MIN: usize = 6;
+/// Usual values, which reports need and anybody could guess.
+const ORDINARY: &str =
+    "default enabled disabled warning production staging development localhost 127.0.0.1 0.0.0.0";
+const MASK: &str = "(secret)";
 
 /// The secrets of a run.
 #[derive(Clone, Default)]
 pub struct RunSecrets {
     /// The longest first, because one may contain another.
     values: BTreeSet<(Reverse<usize>, String)>,
+    /// What reports show anyway, such as the name of a job. No part of it is a secret.
+    public: BTreeSet<String>,
 }
 
 impl RunSecrets {
-    /// Adds a value. Each of its lines is also found alone, and with the escapes of a quoted text.
+    /// Adds a value. Its lines, its quoted parts and the password of an address are also found alone, and all of them
+    /// with the escapes of a quoted text.
     pub fn add(&mut self, value: &str) {
-        for line in value
-            .lines()
-            .map(str::trim)
-            .filter(|line| line.len() >= LENGTH_MIN)
-        {
+        let quoted = value.split('"').skip(1).step_by(2);
+        let parts = value.lines().chain(quoted).chain(password_in(value));
+        for line in parts.map(str::trim).filter(|line| line.len() >= LENGTH_MIN) {
             let escaped = line.replace('\\', "\\\\").replace('"', "\\\"");
             for text in [line.to_owned(), escaped] {
                 self.values.insert((Reverse(text.len()), text));
@@ -30,7 +35,12 @@ impl RunSecrets {
         }
     }
 
+    pub fn add_public(&mut self, name: &str) {
+        self.public.insert(name.to_owned());
+    }
+
     pub fn add_all(&mut self, other: &Self) {
+        self.public.extend(other.public.iter().cloned());
         self.values.extend(other.values.iter().cloned());
     }
 
@@ -39,6 +49,7 @@ impl RunSecrets {
     pub fn with_tokens_of(&self, target: &dyn Target) -> Self {
         let mut secrets = self.clone();
         for agent in target.agents() {
+            secrets.add_public(&agent.name.0);
             if let Some(token) = target.api(&agent.name).token() {
                 secrets.add(token.secret());
             }
@@ -49,19 +60,50 @@ impl RunSecrets {
         secrets
     }
 
+    fn is_public(&self, value: &str) -> bool {
+        ORDINARY.split(' ').any(|word| word == value)
+            || self.public.iter().any(|name| name.contains(value))
+    }
+
+    pub fn are_in(&self, text: &str) -> bool {
+        let mut values = self.values.iter();
+        values.any(|(_, secret)| text.contains(secret) && !self.is_public(secret))
+    }
+
     /// Replaces each secret in a text.
     pub fn hide(&self, text: &mut String) {
         for (_, secret) in &self.values {
-            if text.contains(secret) {
-                *text = text.replace(secret, "(secret)");
+            if text.contains(secret) && !self.is_public(secret) {
+                // The value may be `secret` itself.
+                let parts = text.split(MASK).map(|part| part.replace(secret, MASK));
+                *text = parts.collect::<Vec<_>>().join(MASK);
             }
         }
     }
 }
 
+/// Returns the password of an address such as `postgres://app:PASSWORD@db/shop`.
+pub fn password_in(text: &str) -> Option<&str> {
+    let authority = text.split_once("://")?.1.split(['/', ' ']).next()?;
+    Some(authority.rsplit_once('@')?.0.split_once(':')?.1)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn names_and_ordinary_values_stay_and_hiding_twice_changes_nothing() {
+        let mut secrets = RunSecrets::default();
+        for value in ["1", "true", "default", "shopfront", "secret"] {
+            secrets.add(value);
+        }
+        secrets.add_public("shopfront-web");
+        let mut text = "1 true default shopfront secret".to_owned();
+        secrets.hide(&mut text);
+        secrets.hide(&mut text);
+        assert_eq!(text, "1 true default shopfront (secret)");
+    }
 
     #[test]
     fn nothing_is_left_of_a_secret_that_contains_another_or_is_quoted() {

@@ -47,7 +47,7 @@ pub(super) async fn deploy(cluster: &Cluster, job: Job) -> Result<Deployment<'_>
         )));
     };
     let mut secrets = secrets::of_cluster(&cluster.setup().request);
-    secrets.add_all(&jobs.files.given.secrets());
+    secrets.add_all(&secrets::of_jobs(&jobs.files));
     cluster.changes().secrets.add_all(&secrets);
     let progress = |line: &str| {
         let mut line = line.to_owned();

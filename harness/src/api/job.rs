@@ -10,8 +10,6 @@ use crate::from::values::terraform_environment;
 use crate::grammar::suggest;
 use crate::jobs::launch::JobInputs;
 use crate::jobs::{Files, UserJob, ValuesFor, read_values};
-use crate::runs::secrets::add_from_file;
-use crate::terraform::source::read_text;
 
 /// A job file, with the values of its variables.
 ///
@@ -146,12 +144,6 @@ impl Job {
             }
         }
         all.other_secrets.add_all(&given.secrets());
-        for path in &self.var_files {
-            add_from_file(
-                &mut all.other_secrets,
-                &read_text(path).map_err(Failure::input)?,
-            );
-        }
         for (path, items) in self.nomad_vars.clone() {
             all.production
                 .variables

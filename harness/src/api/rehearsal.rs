@@ -161,7 +161,7 @@ impl Rehearsal {
             cluster
                 .changes()
                 .secrets
-                .add_all(&watched.files.given.secrets());
+                .add_all(&secrets::of_jobs(&watched.files));
         }
         let clusters = ClusterSource::Existing {
             name: cluster.name().to_owned(),
@@ -235,10 +235,8 @@ impl Rehearsal {
         test: &TestHost,
     ) -> Result<Report, Failure> {
         let folder = folder_for_test(&inputs.run.scenario.name);
-        let mut secrets = secrets::of_cluster(&test.setup.request);
-        if let Some(watched) = &inputs.watched {
-            secrets.add_all(&watched.files.given.secrets());
-        }
+        let secrets = secrets::of_cluster(&test.setup.request);
+        let mut secrets = secrets::with_jobs(secrets, inputs.watched.as_ref());
         secrets::add_named(&mut secrets, &self.selection.values);
         if let Some(terraform) = &self.terraform {
             terraform.add_secrets(&mut secrets);

@@ -9,7 +9,8 @@ use crate::escape;
 use crate::excerpt::Excerpts;
 use crate::failure::Failure;
 use crate::runs::Printer;
-use crate::terraform::aws::{AwsCluster, affects_output, names_a_secret};
+use crate::runs::secrets::is_secret_name;
+use crate::terraform::aws::{AwsCluster, affects_output};
 use crate::terraform::definition::{Definition, DefinitionError};
 use crate::terraform::source::Site;
 use crate::terraform::value::Value;
@@ -51,13 +52,7 @@ pub fn secret_variables(dir: &Path) -> Vec<String> {
     let mut variables = Definition::read(dir)
         .map(|definition| definition.variables)
         .unwrap_or_default();
-    variables.retain(|name, block| {
-        let name = name.to_lowercase();
-        block.argument("sensitive").is_some()
-            || names_a_secret(&name)
-            || name.ends_with("key")
-            || name.ends_with("license")
-    });
+    variables.retain(|name, block| block.argument("sensitive").is_some() || is_secret_name(name));
     variables.into_keys().collect()
 }
 

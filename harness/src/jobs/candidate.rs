@@ -151,9 +151,11 @@ impl Candidate {
             mistakes: self.mistakes(),
             ..Application::default()
         };
+        let mut secrets = given.secrets();
+        crate::runs::secrets::add_names(&mut secrets, &self.fitted.job);
         let request = RunRequest {
             application: Some(application),
-            secrets: given.secrets(),
+            secrets,
             may_be_secret,
             ..RunRequest::default()
         };

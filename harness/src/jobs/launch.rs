@@ -23,7 +23,7 @@ use crate::job_check::{JobText, unrendered};
 use crate::nomad::types::{Job, JobRegistered};
 use crate::nomad::{Api, ApiError, Exchange};
 use crate::poll::{self, Look, PollError};
-use crate::runs::secrets::add_named;
+use crate::runs::secrets::add_texts;
 use crate::spec::{Pull, Role};
 use crate::target::docker::DockerCluster;
 use crate::target::{AgentInfo, AgentState, Target as _};
@@ -115,7 +115,7 @@ pub struct JobInputs {
     /// Why a job that needs a stand-in is refused, as a part of the message.
     pub no_stand_ins: Option<&'static str>,
     pub no_assumptions: bool,
-    /// Secrets that the names of the values do not show.
+    /// Secrets in the values of other jobs.
     pub other_secrets: RunSecrets,
 
     /// Values of Terraform's variables from the environment, for jobs that are resources.
@@ -126,13 +126,15 @@ impl JobInputs {
     /// Returns the values that messages must not contain.
     pub(crate) fn secrets(&self) -> RunSecrets {
         let mut secrets = self.other_secrets.clone();
-        for values in self
-            .production
-            .variables
-            .values()
-            .chain([&self.values.arguments, &self.values.environment])
-        {
-            add_named(&mut secrets, values);
+        let values = &self.values;
+        let given = (
+            &values.arguments,
+            &values.environment,
+            &self.production.variables,
+        );
+        add_texts(&mut secrets, &serde_json::json!(given));
+        for file in &values.files {
+            add_texts(&mut secrets, &file.to_json());
         }
         secrets
     }

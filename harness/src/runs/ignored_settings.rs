@@ -24,10 +24,7 @@ pub async fn warnings(cluster: &DockerCluster) -> Vec<String> {
     }
     let ignored = set.keys().filter(|key| is_inert(key, &inert));
     ignored
-        .map(|key| {
-            let value = &set[key];
-            format!("`--set {key}={value}` has no effect: simulated agents ignore `{key}`")
-        })
+        .map(|key| format!("`--set {key}` has no effect: simulated agents ignore this key"))
         .collect()
 }
 

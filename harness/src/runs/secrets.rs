@@ -1,23 +1,71 @@
-//! Finds the secrets in what the user has given to a run, by the names of their keys.
+//! Finds the secrets in what the user has given to a run.
 
 use std::collections::BTreeMap;
 
 use rehearse_nomad::secrets::RunSecrets;
+use serde_json::{Value, json};
 
+use crate::adapt::json::list;
+use crate::jobs::{Files, Watched};
 use crate::target::docker::ClusterRequest;
 use crate::terraform::aws::names_a_secret;
 
-/// Returns whether a variable, a header or a setting with this name holds a secret.
+/// Returns whether a setting, or a variable of Terraform or of a scenario, with this name holds a secret.
 pub fn is_secret_name(name: &str) -> bool {
-    let name = name.rsplit(':').next().unwrap_or(name).to_lowercase();
-    let endings = ["auth", "authorization", "cookie", "encrypt", "key"];
-    names_a_secret(&name) || endings.iter().any(|ending| name.ends_with(ending))
+    let name = name.to_lowercase();
+    let endings = "auth authorization cookie credentials encrypt key pass password pwd secret secret_id token";
+    names_a_secret(&name) || endings.split(' ').any(|ending| name.ends_with(ending))
+}
+
+/// Returns the values that jobs get.
+pub(crate) fn of_jobs(files: &Files) -> RunSecrets {
+    let mut secrets = files.given.secrets();
+    for job in files.jobs.iter().filter_map(|job| job.file.to_json()) {
+        add_names(&mut secrets, &job);
+    }
+    secrets
+}
+
+/// Adds the values that the jobs of a run get.
+pub fn with_jobs(mut secrets: RunSecrets, watched: Option<&Watched>) -> RunSecrets {
+    if let Some(watched) = watched {
+        secrets.add_all(&of_jobs(&watched.files));
+    }
+    secrets
+}
+
+/// Adds all texts of a value.
+pub(crate) fn add_texts(secrets: &mut RunSecrets, value: &Value) {
+    match value {
+        Value::String(text) => secrets.add(text),
+        Value::Array(items) => items.iter().for_each(|item| add_texts(secrets, item)),
+        Value::Object(items) => items.values().for_each(|item| add_texts(secrets, item)),
+        _ => {}
+    }
+}
+
+/// Keeps the names in a job visible, even if they come from its variables.
+pub(crate) fn add_names(secrets: &mut RunSecrets, part: &Value) {
+    let fields = ["ID", "Name", "Namespace", "Region", "NodePool", "Driver"].map(|key| &part[key]);
+    let others = list(part, "Datacenters")
+        .iter()
+        .chain([&part["Config"]["image"]]);
+    for name in others.chain(fields).filter_map(Value::as_str) {
+        secrets.add_public(name);
+    }
+    for key in ["TaskGroups", "Tasks", "Services"] {
+        for inner in list(part, key) {
+            add_names(secrets, inner);
+        }
+    }
 }
 
 /// Returns the secrets in the description of a cluster.
 pub(crate) fn of_cluster(request: &ClusterRequest) -> RunSecrets {
     let mut secrets = RunSecrets::default();
     add_named(&mut secrets, &request.spec.set);
+    add_texts(&mut secrets, &json!(request.companions.keys));
+    add_texts(&mut secrets, &json!(request.companions.secrets));
     secrets
 }
 

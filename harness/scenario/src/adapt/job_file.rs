@@ -181,13 +181,14 @@ impl JobFile {
         }
     }
 
+    /// Returns the job in the API's format, even if the file has errors.
+    pub fn to_json(&self) -> Option<Value> {
+        let written = self.prepared.job.clone();
+        written.or_else(|| Some(canonical_json(&self.job_despite_errors()?)))
+    }
+
     fn field(&self, name: &str) -> Option<String> {
-        let job = self
-            .prepared
-            .job
-            .clone()
-            .or_else(|| Some(canonical_json(&self.job_despite_errors()?)))?;
-        Some(text(&job, name).to_owned())
+        Some(text(&self.to_json()?, name).to_owned())
     }
 
     pub(crate) fn blocks(&self) -> Option<&JobFileBlock> {

@@ -49,6 +49,12 @@ impl ValuesFile {
         }
     }
 
+    #[doc(hidden)]
+    #[must_use]
+    pub fn to_json(&self) -> serde_json::Value {
+        serde_json::to_value(&self.values).unwrap_or_default()
+    }
+
     /// Parses the text of a file with lines `name = value`, or with an object in JSON.
     ///
     /// # Errors

@@ -85,7 +85,8 @@ impl Secrets {
     pub fn of(configuration: &Configuration) -> Self {
         let mut secrets = Vec::new();
         for (name, variable) in &configuration.variables {
-            if !variable.sensitive && !names_a_secret(name) {
+            // `secret_id` is a credential of Nomad, Consul or Vault, but only a reference on AWS. So `lint` allows it.
+            if !variable.sensitive && !names_a_secret(&name.replace("secret_id", "secret")) {
                 continue;
             }
             let mut texts = Vec::new();
