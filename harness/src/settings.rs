@@ -49,6 +49,21 @@ pub fn key_of(arg: &Arg) -> Option<String> {
     old.or(arg.get_long()).map(key)
 }
 
+/// Returns whether a value for all commands is meant for this one. A few keys have two meanings, which the value tells
+/// apart.
+#[doc(hidden)]
+#[must_use]
+pub fn is_meant_for(command: &[String], key: &str, values: &[String]) -> bool {
+    let is_number = matches!(values, [value] if value.parse::<f64>().is_ok());
+    match (command.first().map(String::as_str), key) {
+        (Some("run"), "jobs") => is_number,
+        (Some("lint"), "jobs") => !is_number,
+        // Certificates are for one region.
+        (Some("pki"), "region") => matches!(values, [value] if !value.contains(',')),
+        _ => true,
+    }
+}
+
 /// Returns the key that a name stands for in the block of a command. There, a renamed option also has its new name.
 fn key_in(command: &Command, name: &str) -> String {
     let mut options = command.get_arguments();
@@ -60,14 +75,6 @@ fn key_in(command: &Command, name: &str) -> String {
 #[must_use]
 pub fn key(long: &str) -> String {
     long.replace('-', "_")
-}
-
-/// Returns the names of a command's options, as written in the file.
-fn keys(command: &Command) -> Vec<String> {
-    let settable = command
-        .get_arguments()
-        .filter(|arg| variable(arg).is_some());
-    settable.filter_map(key_of).collect()
 }
 
 /// An option that the file sets.
@@ -186,8 +193,8 @@ impl Reader<'_> {
     fn attribute(&mut self, attribute: &Attribute, command: &Command, path: &[String]) {
         let name = key(attribute.key.as_str());
         let own_key = key_in(command, &name);
-        let mut users = Vec::new();
-        find_users(command, path, &own_key, &mut users);
+        let mut users = options_below(command, path);
+        users.retain(|(_, arg)| key_of(arg).as_ref() == Some(&own_key));
         let anywhere = path.is_empty() && name == CLUSTER;
         if users.is_empty() && CONFIRMATIONS.iter().any(|long| key(long) == name) {
             let message =
@@ -214,6 +221,7 @@ impl Reader<'_> {
                 return;
             }
         };
+        users.retain(|(command, _)| !path.is_empty() || is_meant_for(command, &own_key, &values));
         for (command, arg) in &users {
             if let Err(message) = self.check_value(command, (&name, arg), &attribute.value, &values)
             {
@@ -292,8 +300,8 @@ fn unknown(name: &str, command: &Command, path: &[String]) -> String {
     if let Some(owner) = below.find(|sub| key_in(sub, name) != name) {
         return format!("`{name}` works only in the block `{}`", owner.get_name());
     }
-    let mut known = Vec::new();
-    known_below(command, &mut known);
+    let options = options_below(command, path);
+    let mut known: Vec<_> = options.iter().filter_map(|(_, arg)| key_of(arg)).collect();
     known.sort();
     known.dedup();
     let hint = suggest(name, known.iter().map(String::as_str));
@@ -304,25 +312,19 @@ fn unknown(name: &str, command: &Command, path: &[String]) -> String {
     format!("unknown option `{name}`: {command}{hint}")
 }
 
-/// Finds the commands, from this one down, that have the option.
-fn find_users(command: &Command, path: &[String], name: &str, found: &mut Vec<(Vec<String>, Arg)>) {
-    if keys(command).iter().any(|known| known == name) {
-        let arg = command
-            .get_arguments()
-            .find(|arg| key_of(arg).is_some_and(|key| key == name));
-        found.extend(arg.map(|arg| (path.to_vec(), arg.clone())));
-    }
+/// Returns the options that can be set for a command and its subcommands, each with the path of its command.
+#[doc(hidden)]
+#[must_use]
+pub fn options_below<'c>(command: &'c Command, path: &[String]) -> Vec<(Vec<String>, &'c Arg)> {
+    let own = command
+        .get_arguments()
+        .filter(|arg| variable(arg).is_some());
+    let mut options: Vec<_> = own.map(|arg| (path.to_vec(), arg)).collect();
     for sub in command.get_subcommands() {
         let below = [path, &[sub.get_name().to_owned()]].concat();
-        find_users(sub, &below, name, found);
+        options.extend(options_below(sub, &below));
     }
-}
-
-fn known_below(command: &Command, known: &mut Vec<String>) {
-    known.extend(keys(command));
-    command
-        .get_subcommands()
-        .for_each(|sub| known_below(sub, known));
+    options
 }
 
 /// Returns a value as it would be written on the command line.

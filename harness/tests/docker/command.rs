@@ -77,7 +77,7 @@ async fn up_status_env_stop_start_down() {
     assert!(logs.contains("server-1 | "), "{logs}");
     let (code, _, err) = sandbox.run(&["logs", "walk", "--format", "json"]).await;
     assert!(
-        code == 2 && err.contains("`--format json` has no effect"),
+        code == 0 && err.contains("`--format json` has no effect"),
         "{err}"
     );
     let (code, out, _) = sandbox

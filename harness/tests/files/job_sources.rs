@@ -15,7 +15,7 @@ const JOB: &str = "job \"web\" {\n  group \"g\" {\n    COUNT\n    task \"t\" {\n
                    config { command = \"/bin/true\" }\n    }\n  }\n}\n";
 
 /// Runs a line of the shell in a folder with these files. Returns the exit code and all output.
-fn shell(files: &[(&str, &str)], line: &str) -> (Option<i32>, String) {
+pub fn shell(files: &[(&str, &str)], line: &str) -> (Option<i32>, String) {
     let folder = tempfile::tempdir().unwrap();
     for (name, text) in files {
         let path = folder.path().join(name);

@@ -1,5 +1,6 @@
 //! Tests without a cluster: of what the command does with users' files, and of this repository's own files.
 
+mod command_line;
 mod example;
 mod forgotten_files;
 mod growth;
@@ -24,6 +25,7 @@ mod workflows;
 
 fn main() {
     needs::run([
+        command_line::tests(),
         example::tests(),
         forgotten_files::tests(),
         growth::tests(),

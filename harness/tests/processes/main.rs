@@ -6,6 +6,7 @@ mod fleet;
 mod killed;
 #[path = "../needs/mod.rs"]
 mod needs;
+mod options;
 mod shrink;
 
 use std::path::PathBuf;
@@ -32,6 +33,7 @@ fn main() {
             faults::tests(),
             fleet::tests(),
             killed::tests(),
+            options::tests(),
             shrink::tests(),
         ],
     )

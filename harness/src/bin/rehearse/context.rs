@@ -1,10 +1,7 @@
 //! What every command gets: the environment, the settings, and ways to find and open a cluster.
 
 use std::sync::Arc;
-use std::time::Duration;
 
-use clap::ArgMatches;
-use clap::parser::ValueSource;
 use nomad_harness::docker::{self, Docker};
 use nomad_harness::environment::Environment;
 use nomad_harness::failure::Failure;
@@ -31,51 +28,11 @@ pub struct Context {
     pub format: Format,
     pub settings: settings::Settings,
     pub invocation: crate::command_line::effect::Invocation,
-    pub cluster_typed: ClusterTyped,
     /// The options of this command that are needed to repeat a run.
     pub repeat_options: String,
-    /// The options of this command that are passed on to the workers of a fleet.
-    pub worker_options: Vec<String>,
-    /// The value of `--timeout`. It also raises the time limit for Docker's answers.
-    pub timeout: Option<Duration>,
     pub pull: Pull,
     pub strict: bool,
     pub test: TestInputs,
-}
-
-/// Returns the value of an option, if the command has it.
-pub fn option<T: Clone + Send + Sync + 'static>(matches: &ArgMatches, name: &str) -> Option<T> {
-    match matches.subcommand() {
-        Some((_, below)) => option(below, name),
-        None => matches.try_get_one(name).ok()?.cloned(),
-    }
-}
-
-/// How the cluster was named on the command line, if it was.
-#[derive(Clone, Copy, Default)]
-pub struct ClusterTyped {
-    /// As a positional argument, e.g. `status demo`.
-    pub positional: bool,
-    /// With `--cluster`.
-    pub option: bool,
-}
-
-impl ClusterTyped {
-    pub fn of(matches: &ArgMatches) -> Self {
-        let mut command = matches;
-        while let Some((_, below)) = command.subcommand() {
-            command = below;
-        }
-        Self {
-            positional: is_typed(command, "name"),
-            option: is_typed(command, "cluster"),
-        }
-    }
-}
-
-fn is_typed(command: &ArgMatches, name: &str) -> bool {
-    command.ids().any(|id| id == name)
-        && command.value_source(name) == Some(ValueSource::CommandLine)
 }
 
 /// Returns a variable of the environment, unless it is empty.
@@ -86,7 +43,8 @@ pub(crate) fn variable(name: &str) -> Option<String> {
 impl Context {
     pub async fn docker(&self) -> Result<Arc<Docker>, Failure> {
         let docker = docker::connect(&self.environment).await?;
-        Ok(Arc::new(docker.waiting_at_least(self.timeout)))
+        let timeout = self.invocation.get("timeout");
+        Ok(Arc::new(docker.waiting_at_least(timeout)))
     }
 
     pub fn host(&self) -> Host<'_> {
@@ -100,7 +58,7 @@ impl Context {
 
     /// Returns the secrets in the options of the command.
     pub fn secrets(&self) -> RunSecrets {
-        crate::command_line::repeat::secrets(&self.invocation)
+        crate::command_line::secrets::of(&self.invocation)
     }
 
     pub fn root(&self) -> StateRoot {
@@ -109,13 +67,9 @@ impl Context {
 
     /// Returns the name of the cluster to use: the positional argument, if it was typed, else the value of
     /// `--cluster`, the environment or `rehearse.hcl`.
-    pub fn cluster_name(
-        &self,
-        positional: &str,
-        option: Option<&String>,
-    ) -> Result<String, Failure> {
-        let positional = self.cluster_typed.positional.then(|| positional.to_owned());
-        self.cluster_name_from(positional, option)
+    pub fn cluster_name(&self, args: &names::ClusterName) -> Result<String, Failure> {
+        let positional = self.invocation.is_typed("name").then(|| args.name.clone());
+        self.cluster_name_from(positional, args.by_option.cluster.as_ref())
     }
 
     pub fn cluster_name_from(
@@ -124,7 +78,9 @@ impl Context {
         option: Option<&String>,
     ) -> Result<String, Failure> {
         match (positional, option.filter(|name| !name.is_empty())) {
-            (Some(name), Some(option)) if self.cluster_typed.option && *option != name => {
+            (Some(name), Some(option))
+                if self.invocation.is_typed("cluster") && *option != name =>
+            {
                 let problem =
                     format!("two clusters are named, `{name}` and `{option}`: name only one");
                 Err(Failure::input(problem))
@@ -141,7 +97,7 @@ impl Context {
         names: &[String],
         option: Option<&String>,
     ) -> Result<Selection, Failure> {
-        let typed = option.filter(|_| self.cluster_typed.option);
+        let typed = option.filter(|_| self.invocation.is_typed("cluster"));
         let likely = if let Some(name) = typed {
             name.clone()
         } else if let Some(name) = names.iter().find(|name| self.root().cluster(name).exists()) {
@@ -170,8 +126,8 @@ impl Context {
     /// If no cluster was named and exactly one exists, returns that one instead of `name`. For commands that
     /// show a cluster or run jobs on it.
     pub fn or_only_cluster(&self, name: String) -> String {
-        let typed = self.cluster_typed;
-        let is_named = typed.positional || typed.option || name != names::DEFAULT;
+        let is_typed = self.invocation.is_typed("name") || self.invocation.is_typed("cluster");
+        let is_named = is_typed || name != names::DEFAULT;
         if is_named || self.root().cluster(&name).exists() {
             return name;
         }
@@ -226,11 +182,12 @@ impl Context {
     pub async fn cluster_source(
         &self,
         on: Option<String>,
-        cluster: &ClusterArgs,
+        args: &ClusterArgs,
         target: Option<Where>,
     ) -> Result<ClusterSource, Failure> {
         if let Some(name) = on {
             let cluster = self.open_complete(&name).await?;
+            args.check_against(&cluster, &self.invocation).await?;
             // Two runs at the same time would blame the cluster for each other's faults.
             let lock = self.root().lock(&name)?;
             leftovers::undo(&cluster, UndoScope::All).await?;
@@ -240,7 +197,7 @@ impl Context {
                 _lock: lock,
             });
         }
-        let mut request = cluster.checked_request()?;
+        let mut request = args.checked_request()?;
         request.runtime = crate::options::engines::runtime(target)?;
         Ok(ClusterSource::New {
             engine: self.host().connect(&request).await?,

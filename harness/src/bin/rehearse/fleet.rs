@@ -2,7 +2,6 @@
 
 use std::process::ExitCode;
 
-use clap::ArgMatches;
 use nomad_harness::failure::Failure;
 use nomad_harness::fleet::{Fleet, FleetOptions, Share, Spread};
 use nomad_harness::runs::{Reporter, ScenarioRun};
@@ -43,46 +42,15 @@ pub struct FleetArgs {
     pub share: Option<Share>,
 }
 
-/// The options of [`FleetArgs`]. They do not change the runs themselves.
-pub const OPTIONS: [&str; 6] = [
-    "fleet",
-    "namespace",
-    "node-pool",
-    "program",
-    "workers",
-    "share",
-];
-
-/// Options of `run` and `soak` that are not passed on to workers, or that the batch job sets itself.
-const NOT_FOR_WORKERS: [&str; 14] = [
-    "strict",
-    "require-requests",
-    "seed",
-    "seeds",
-    "repeat",
-    "report",
-    "yes",
-    "on",
-    "keep-failed",
-    "print",
-    "list",
-    "format",
-    "quiet",
-    "verbose",
-];
-
-/// Returns the options of a command that are passed on to workers. Empty without `--fleet`.
-pub fn options_for_workers(matches: &ArgMatches, invocation: &Invocation) -> Vec<String> {
-    let fleet = matches
-        .subcommand()
-        .map(|(_, options)| options.try_get_one("fleet"));
-    if !matches!(fleet, Some(Ok(Some(true)))) {
-        return Vec::new();
-    }
-    let mut unused = invocation.without_effect();
-    // A worker never boots it, but `cluster-upgrade` reads its files.
-    unused.retain(|option| *option != "from");
-    repeat::typed_options(matches, &[&OPTIONS[..], &NOT_FOR_WORKERS, &unused].concat())
+/// Returns the options that are passed on to workers. The batch job sets the numbers itself.
+fn options_for_workers(invocation: &Invocation) -> Vec<repeat::Given<'_>> {
+    let mut options = repeat::changed_options(invocation);
+    options.retain(|(option, _)| {
+        // A worker never boots `--from`, but `cluster-upgrade` reads its files.
+        !["strict", "require-requests"].contains(option)
+            && (*option == "from" || invocation.has_effect(option))
+    });
+    options
 }
 
 impl FleetArgs {
@@ -156,19 +124,19 @@ fn required<'a>(value: Option<&'a String>, option: &str) -> Result<&'a str, Fail
 
 /// Returns the command of the workers: the options that are passed on, and these numbers.
 pub fn command(name: &str, context: &Context, numbers: [(&str, u64); 2]) -> Vec<String> {
-    let numbers = numbers.into_iter();
-    let numbers = numbers.flat_map(|(option, number)| [option.to_owned(), number.to_string()]);
-    let typed = context.worker_options.iter().cloned();
-    std::iter::once(name.to_owned())
-        .chain(typed)
-        .chain(numbers)
-        .collect()
+    let mut words = vec![name.to_owned()];
+    for (option, value) in options_for_workers(&context.invocation) {
+        words.push(format!("--{option}"));
+        words.extend(value);
+    }
+    for (option, number) in numbers {
+        words.extend([option.to_owned(), number.to_string()]);
+    }
+    words
 }
 
 /// Returns the command that repeats a soak.
-pub fn soak_command(seed: u64, options: &[String]) -> String {
-    let mut words = vec!["rehearse".to_owned(), "soak".to_owned()];
-    words.extend(options.iter().cloned());
-    words.extend(["--seed".to_owned(), seed.to_string()]);
-    repeat::joined(&words)
+pub fn soak_command(seed: u64, invocation: &Invocation) -> String {
+    let options = repeat::for_shell(&options_for_workers(invocation), invocation);
+    format!("rehearse soak{options} --seed {seed}")
 }

@@ -6,19 +6,20 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::ValueEnum;
-use nomad_harness::escape;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::values::data_dir;
 use nomad_harness::jobs::Watched;
 use nomad_harness::live::{
     Attached, Description, MachineSearch, Operator, PlannedRun, Reporting, Request, Session, Survey,
 };
-use nomad_harness::runs::{Reporter, ScenarioRun};
+use nomad_harness::runs::{Reporter, ScenarioRun, secrets};
 use nomad_harness::target::Target as _;
 use nomad_harness::terraform::workspace;
 use rehearse_live::attach::Keys;
 use serde_json::{Value, json};
 
+use crate::command_line::effect::{Invocation, is_in};
+use crate::command_line::repeat;
 use crate::context::Context;
 use crate::print::output::{self, Format};
 use crate::print::terminal::{self, StepArgs, Terminal};
@@ -102,38 +103,16 @@ impl AttachArgs {
         }
         Ok(attached)
     }
+}
 
-    fn heal_command(&self, target: Where) -> String {
-        let mut options = vec![("--target", Some("nomad".to_owned()))];
-        if target == Where::Aws {
-            options = vec![
-                ("--target", Some("aws".to_owned())),
-                (
-                    "--attach",
-                    self.attach.as_ref().map(|path| path.display().to_string()),
-                ),
-                (
-                    "--attach-tag",
-                    self.attach_tag
-                        .as_ref()
-                        .map(|(key, value)| format!("{key}={value}")),
-                ),
-            ];
-        }
-        options.push((
-            "--ssh-config",
-            self.ssh_config
-                .as_ref()
-                .map(|path| path.display().to_string()),
-        ));
-        let given = options
-            .into_iter()
-            .filter_map(|(option, value)| Some(format!("{option} {}", escape::shell(&value?))));
-        format!(
-            "rehearse heal {} --yes",
-            given.collect::<Vec<_>>().join(" ")
-        )
-    }
+/// Returns the command that heals the cluster of a run.
+fn heal_command(invocation: &Invocation) -> String {
+    let mut options = repeat::changed_options(invocation);
+    options.retain(|(name, _)| {
+        is_in("target attach attach-tag ssh-config", name) && invocation.has_effect(name)
+    });
+    let options = repeat::for_shell(&options, invocation);
+    format!("rehearse heal{options} --yes")
 }
 
 fn read(path: &Path) -> Result<Description, Failure> {
@@ -301,7 +280,7 @@ impl LiveRun<'_> {
         runs: Vec<ScenarioRun>,
         context: &Context,
     ) -> Result<ExitCode, Failure> {
-        let heal_command = self.attach.heal_command(self.target);
+        let heal_command = heal_command(&context.invocation);
         let mut request = Request {
             watched: self.watched,
             replaceable: self.replaceable,
@@ -340,7 +319,7 @@ impl LiveRun<'_> {
         let reporter = Reporter::open(
             self.reports,
             &runs,
-            context.secrets(),
+            secrets::with_jobs(context.secrets(), self.watched),
             Terminal::new(context.format, self.steps),
         );
         let reporting = Reporting {

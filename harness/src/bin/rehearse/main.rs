@@ -17,14 +17,14 @@ use std::process::ExitCode;
 use clap::{FromArgMatches as _, Parser};
 use nomad_harness::environment::Environment;
 use nomad_harness::failure::Failure;
+use rehearse_nomad::exit::Exit;
 use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
 
-use command_line::{effect, repeat, settings};
+use command_line::{effect, hints, repeat, settings};
 use commands::{Command, dispatch};
-use context::{ClusterTyped, Context};
-use options::engines;
+use context::Context;
 use print::output::{self, Format};
 
 /// Test how a HashiCorp Nomad cluster handles failures, on local Docker, before you deploy it to
@@ -70,34 +70,27 @@ fn main() -> ExitCode {
     {
         return agent::main(&args);
     }
+    run().unwrap_or_else(|failure| output::failure(&failure))
+}
+
+fn run() -> Result<ExitCode, Failure> {
     let folder = std::env::current_dir().unwrap_or_default();
-    let (command, settings) = settings::command_line(&folder);
+    let (mut command, settings) = settings::command_line(&folder);
     let names = std::env::vars_os().filter_map(|(name, _)| name.into_string().ok());
     for problem in settings::misspelt(&command, names) {
         output::message(&format!("warning: {problem}"));
     }
-    let matches = command.get_matches_from(with_two_dashes(std::env::args_os()));
+    let args: Vec<_> = with_two_dashes(std::env::args_os()).collect();
+    let matches = command
+        .try_get_matches_from_mut(&args)
+        .unwrap_or_else(|error| hints::with_tips(error, &command, &args).exit());
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    let cluster_typed = ClusterTyped::of(&matches);
-    if let Err(failure) = engines::check_typed(&matches) {
-        return output::failure(&failure);
-    }
-    let settings = match settings {
-        Ok(settings) => settings,
-        Err(failure) => return output::failure(&failure),
-    };
+    let settings = settings?;
     let invocation = effect::Invocation::new(&matches, &settings);
-    if let Err(failure) = invocation.check() {
-        return output::failure(&failure);
-    }
     if cli.quiet {
         output::set_quiet();
     }
     log_libraries();
-    let runtime = match tokio::runtime::Runtime::new() {
-        Ok(runtime) => runtime,
-        Err(error) => return output::failure(&Failure::environment(error)),
-    };
     let context = Context {
         environment: Environment {
             is_program: true,
@@ -105,27 +98,34 @@ fn main() -> ExitCode {
         },
         format: cli.format,
         settings,
-        cluster_typed,
         repeat_options: repeat::options(&invocation),
-        worker_options: fleet::options_for_workers(&matches, &invocation),
-        invocation,
         test: nomad_harness::host::test_inputs(),
-        timeout: context::option(&matches, "timeout"),
-        strict: context::option(&matches, "strict").unwrap_or_default(),
-        pull: context::option(&matches, "pull").unwrap_or_default(),
+        strict: invocation.has("strict"),
+        pull: invocation.get("pull").unwrap_or_default(),
+        invocation,
     };
-    let outcome = runtime.block_on(dispatch(cli.command, &context));
+    let code = execute(cli.command, &context).unwrap_or_else(|failure| output::failure(&failure));
+    if code == Exit::WrongInput.into() {
+        for note in hints::notes(&context.invocation, &context.settings) {
+            output::message(&note);
+        }
+    }
+    Ok(code)
+}
+
+fn execute(command: Command, context: &Context) -> Result<ExitCode, Failure> {
+    for warning in context.invocation.check()? {
+        output::message(&warning);
+    }
+    let runtime = tokio::runtime::Runtime::new().map_err(Failure::environment)?;
+    let outcome = runtime.block_on(dispatch(command, context));
     // Not `drop`, which waits: `logs --follow` may have started a read that never ends.
     runtime.shutdown_background();
-    match outcome {
-        Ok(code) => match output::write_error() {
-            Some(error) => output::failure(&Failure::environment(format!(
-                "cannot write to standard output: {error}"
-            ))),
-            None => code,
-        },
-        Err(failure) => output::failure(&failure),
+    if let (Ok(_), Some(error)) = (&outcome, output::write_error()) {
+        let problem = format!("cannot write to standard output: {error}");
+        return Err(Failure::environment(problem));
     }
+    outcome
 }
 
 /// Replaces `-var` and `-var-file`, as Terraform and Nomad write them, by `--var` and `--var-file`: clap has no long

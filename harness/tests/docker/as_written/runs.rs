@@ -51,7 +51,7 @@ async fn scenarios_run_on_the_configuration_and_leave_nothing() {
         assert_eq!(server.settings["log_level"], "DEBUG");
         assert_eq!(report.agents.len(), 2);
         assert!(report.notes.concat().contains("changed here: acl.enabled"));
-        assert!(report.again.unwrap().contains("level=SECRET"));
+        assert!(report.again.unwrap().contains("SECRET_LEVEL"));
     }
 }
 

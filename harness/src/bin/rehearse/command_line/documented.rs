@@ -85,10 +85,10 @@ fn error_of(command: &str) -> Option<String> {
     let args = std::iter::once("rehearse".into()).chain(words);
     let error = match Cli::command().try_get_matches_from(with_two_dashes(args)) {
         Ok(matches) => {
-            let refusal = Invocation::new(&matches, &Settings::default())
-                .check()
-                .err()?;
-            return Some(refusal.text());
+            return match Invocation::new(&matches, &Settings::default()).check() {
+                Ok(mut warnings) => warnings.pop(),
+                Err(refusal) => Some(refusal.text()),
+            };
         }
         Err(error) => error,
     };

@@ -5,5 +5,7 @@ mod documented;
 pub mod effect;
 mod examples;
 pub mod help;
+pub mod hints;
 pub mod repeat;
+pub mod secrets;
 pub mod settings;

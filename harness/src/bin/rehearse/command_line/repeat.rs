@@ -1,150 +1,80 @@
 //! Builds the command that repeats a run. It contains every option that matters, whether it came from the command
 //! line, the environment or `rehearse.hcl`.
 
-use std::path::Path;
-
-use clap::{ArgAction, ArgMatches, Command, CommandFactory as _};
 use nomad_harness::escape;
-use nomad_harness::runs::secrets::{add_from_file, is_secret_name};
-use nomad_harness::terraform::source::read_text;
-use rehearse_nomad::secrets::RunSecrets;
 
-use crate::command_line::effect::Invocation;
-use crate::fleet;
+use super::effect::{Invocation, is_in};
+use super::secrets;
 
-/// Options of `run` that do not change a single run, and the confirmation `--yes`.
-const WITHOUT: [&str; 9] = [
-    "seed",
-    "repeat",
-    "jobs",
-    "report",
-    "list",
-    "format",
-    "keep-failed",
-    "verbose",
-    "yes",
-];
+/// Options that do not change a single run, and the confirmation `--yes`.
+const WITHOUT: &str = "seed seeds repeat report list print format quiet keep-failed verbose yes \
+                       fleet namespace node-pool program workers share";
+const NOT_FOR_ONE_RUN: &str = "jobs for without shrink";
 
-/// Returns the options of a command that differ from their built-in defaults, as separate words. Leaves out the
-/// options in `without`.
-pub fn typed_options(matches: &ArgMatches, without: &[&str]) -> Vec<String> {
-    let mut command = &crate::Cli::command();
-    let mut matches = matches;
-    while let Some((name, below)) = matches.subcommand() {
-        command = command.find_subcommand(name).expect("it was parsed");
-        matches = below;
-    }
-    changed_options(command, matches, without)
-}
+/// The name of an option, and one of its values. A flag has none.
+pub type Given<'i> = (&'i str, Option<String>);
 
-/// Joins words to a command line, quoted for a shell.
-pub fn joined(words: &[String]) -> String {
-    let words: Vec<String> = words.iter().map(|word| escape::shell(word)).collect();
-    words.join(" ")
-}
-
-/// Returns the options that `run` also has and that differ from their built-in defaults, for the command that repeats
-/// a run.
-pub fn options(invocation: &Invocation) -> String {
-    let secret_variables = secret_variables(invocation);
-    let mut line = String::new();
-    let mut option = "";
-    for word in &words_of_run(invocation) {
-        let shown = match split_secret(option, word, &secret_variables) {
-            Some((name, _)) => format!("{name}SECRET"),
-            None => word.clone(),
+/// Returns the options that describe a run, and differ from their built-in defaults.
+pub fn changed_options(invocation: &Invocation) -> Vec<Given<'_>> {
+    let mut options = Vec::new();
+    for arg in &invocation.args {
+        let Some(option) = arg.get_long().filter(|long| !is_in(WITHOUT, long)) else {
+            continue;
         };
-        line += &format!(" {}", escape::shell(&shown));
-        option = word;
+        let values = invocation.values(option);
+        if !invocation.has(option) || values.iter().eq(arg.get_default_values()) {
+            continue;
+        }
+        for value in values {
+            let text = value.to_string_lossy().into_owned();
+            options.push((option, arg.get_action().takes_values().then_some(text)));
+        }
+    }
+    options
+}
+
+/// Returns the options with which `run` repeats one run of `run` or `soak`.
+pub fn options(invocation: &Invocation) -> String {
+    let mut options = changed_options(invocation);
+    options.retain(|(name, _)| invocation.has_effect(name) && !is_in(NOT_FOR_ONE_RUN, name));
+    for_shell(&options, invocation)
+}
+
+/// Quotes options for a shell. A secret becomes a variable, which the shell names if it is not set.
+pub fn for_shell(options: &[Given<'_>], invocation: &Invocation) -> String {
+    let known = secrets::of(invocation);
+    let mut line = String::new();
+    for (option, value) in options {
+        line += &format!(" --{option}");
+        let Some(value) = value else { continue };
+        let word = match secrets::text_before_secret(option, value, invocation, &known) {
+            Some("") => variable(option, &line),
+            Some(name) => escape::shell(name) + &variable(name, &line),
+            None => escape::shell(value),
+        };
+        line += &format!(" {word}");
     }
     line
 }
 
-/// Returns the values that [`options`] leaves out, and the secrets in files of variables.
-pub fn secrets(invocation: &Invocation) -> RunSecrets {
-    let secret_variables = secret_variables(invocation);
-    let mut secrets = RunSecrets::default();
-    for pair in words_of_run(invocation).windows(2) {
-        let (option, word) = (pair[0].as_str(), &pair[1]);
-        if let Some((_, value)) = split_secret(option, word, &secret_variables) {
-            secrets.add(value.trim_matches('"'));
-            if option == "--request-header" {
-                // The credentials, without a scheme such as `Bearer`.
-                secrets.add(value.rsplit(' ').next().unwrap_or_default());
-            }
-        } else if ["--var-file", "--job-var-file"].contains(&option) && Path::new(word).is_file() {
-            // The command itself reports a file that cannot be read. A pipe can be read only once.
-            add_from_file(
-                &mut secrets,
-                &read_text(Path::new(word)).unwrap_or_default(),
-            );
-        }
+/// Returns `"${SECRET_USER:?}"` for `nomad/jobs/web:user=`. It gets a number if the line has it already.
+fn variable(name: &str, line: &str) -> String {
+    let key = name.trim_end_matches(['=', ':']).rsplit(':').next();
+    let key = key.unwrap_or_default().to_uppercase();
+    let key = key.replace(|letter: char| !letter.is_ascii_alphanumeric(), "_");
+    let mut variable = format!("\"${{SECRET_{key}:?}}\"");
+    let mut number = 1;
+    while line.contains(&variable) {
+        number += 1;
+        variable = format!("\"${{SECRET_{key}_{number}:?}}\"");
     }
-    secrets
-}
-
-fn words_of_run(invocation: &Invocation) -> Vec<String> {
-    let cli = crate::Cli::command();
-    let run = cli.find_subcommand("run").expect("there is such a command");
-    let without = [&WITHOUT, &fleet::OPTIONS[..], &invocation.without_effect()].concat();
-    changed_options(run, &invocation.matches, &without)
-}
-
-fn secret_variables(invocation: &Invocation) -> Vec<String> {
-    invocation
-        .chosen_configuration()
-        .map(nomad_harness::from::values::secret_variables)
-        .unwrap_or_default()
-}
-
-/// If the value of an option contains a secret, returns the text before the secret, and the secret.
-fn split_secret<'v>(
-    option: &str,
-    value: &'v str,
-    secret_variables: &[String],
-) -> Option<(&'v str, &'v str)> {
-    let separator = if option == "--request-header" {
-        ':'
-    } else {
-        '='
-    };
-    let (name, _) = value.split_once(separator)?;
-    let is_secret = match option {
-        "--vault-secret" => true,
-        "--var" => secret_variables.iter().any(|secret| secret == name) || is_secret_name(name),
-        "--assume" | "--consul-key" | "--job-var" | "--nomad-var" | "--request-header"
-        | "--set" => is_secret_name(name),
-        _ => false,
-    };
-    is_secret.then(|| value.split_at(name.len() + 1))
-}
-
-fn changed_options(command: &Command, matches: &ArgMatches, without: &[&str]) -> Vec<String> {
-    let mut words = Vec::new();
-    for arg in command.get_arguments() {
-        let Some(long) = arg.get_long().filter(|long| !without.contains(long)) else {
-            continue;
-        };
-        let found = matches.try_get_raw(arg.get_id().as_str()).ok().flatten();
-        let values: Vec<_> = found.into_iter().flatten().collect();
-        if values.iter().eq(arg.get_default_values().iter()) {
-            continue;
-        }
-        if matches!(arg.get_action(), ArgAction::SetTrue) {
-            if values == ["true"] {
-                words.push(format!("--{long}"));
-            }
-            continue;
-        }
-        for value in values {
-            words.extend([format!("--{long}"), value.to_string_lossy().into_owned()]);
-        }
-    }
-    words
+    variable
 }
 
 #[cfg(test)]
 mod tests {
+    use clap::CommandFactory as _;
+
     use super::*;
 
     #[test]
@@ -154,7 +84,14 @@ mod tests {
             "--consul-key=shop/password=OpenSesame42",
             "--vault-secret=kv/data/shop:user=OpenSesame42",
             "--nomad-var=nomad/jobs/shop:api_key=OpenSesame42",
-            "--job-var=password=OpenSesame42",
+            "--job-var=vault_secret_id=OpenSesame42",
+            "--job-var=anything=OpenSesame42",
+            "--job-var=env={a=\"OpenSesame42\"}",
+            "--nomad-var=a:url=postgres://app:OpenSesame42@db/shop",
+            "--consul-key=a=OpenSesame42",
+            "--request-header=X-Shop: OpenSesame42",
+            "--var=db_pass=OpenSesame42",
+            "--releases=https://me:OpenSesame42@mirror.test",
             "--request-header=Authorization: Bearer OpenSesame42",
         ] {
             let line = [
@@ -164,6 +101,7 @@ mod tests {
                 "--vault",
                 "--job=j",
                 "--request=u",
+                "--check=login OpenSesame42",
                 option,
             ];
             let matches = crate::Cli::command().try_get_matches_from(line).unwrap();
@@ -173,8 +111,23 @@ mod tests {
             );
             assert!(!options(&invocation).contains("Sesame"), "{option}");
             let mut output = "OpenSesame42".to_owned();
-            secrets(&invocation).hide(&mut output);
+            secrets::of(&invocation).hide(&mut output);
             assert_eq!(output, "(secret)", "{option}");
+        }
+    }
+
+    #[test]
+    fn a_soak_is_repeated_only_with_options_of_run() {
+        let cli = crate::Cli::command();
+        let [soak, run] = ["soak", "run"].map(|name| cli.find_subcommand(name).unwrap());
+        for option in soak.get_arguments().filter_map(clap::Arg::get_long) {
+            let is_shared = run
+                .get_arguments()
+                .any(|arg| arg.get_long() == Some(option));
+            assert!(
+                is_shared || is_in(WITHOUT, option) || is_in(NOT_FOR_ONE_RUN, option),
+                "{option}"
+            );
         }
     }
 
@@ -195,10 +148,10 @@ mod tests {
             "run", "a", "--var", "a=b c", "--set", "x=1", "--set", "y=it's",
         ];
         assert_eq!(of(&more), r#" --var 'a=b c' --set x=1 --set "y=it's""#);
-        let secrets = "run --job j --nomad-var a:password=x --request u --request-header Cookie:x --request-header Host:h";
+        let secrets = "run --job j --job-var n=1 --nomad-var a:user=x --nomad-var b:user=y --request u --request-header Cookie:x --request-header Host:h";
         assert_eq!(
             of(&secrets.split(' ').collect::<Vec<_>>()),
-            " --job j --nomad-var a:password=SECRET --request u --request-header Cookie:SECRET --request-header Host:h"
+            r#" --job j --job-var n=1 --nomad-var a:user="${SECRET_USER:?}" --nomad-var b:user="${SECRET_USER_2:?}" --request u --request-header Cookie:"${SECRET_COOKIE:?}" --request-header Host:h"#
         );
         assert_eq!(of(&["soak", "--for", "1m", "--on", "mine"]), " --on mine");
     }

@@ -61,6 +61,9 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     }
     if let Some(name) = &args.on {
         let cluster = context.open(name).await?;
+        args.cluster
+            .check_against(&cluster, &context.invocation)
+            .await?;
         let _lock = context.root().lock(name)?;
         // The cluster is kept, so after an interrupt the running checks must clean up.
         let interrupt = signals::interrupt();

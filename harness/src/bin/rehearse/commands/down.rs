@@ -13,19 +13,16 @@ use crate::print::view::View;
 /// Remove a cluster: containers, network, volumes, keys and tokens.
 #[derive(clap::Args)]
 pub struct Args {
-    /// The cluster.
-    #[arg(default_value = names::default_cluster())]
-    name: String,
     #[command(flatten)]
-    by_option: names::ByOption,
+    cluster: names::ClusterName,
 }
 
 /// Runs the command. Also removes a cluster of which parts are missing.
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
-    let name = context.cluster_name(&args.name, args.by_option.cluster.as_ref())?;
+    let name = context.cluster_name(&args.cluster)?;
     let docker = context.engine_of(&name).await?;
     let view = View::new();
-    let swept = tear_down(&name, docker.as_ref(), &context.root(), view.progress()).await?;
+    let swept = tear_down(&name, docker.as_ref(), &context.root(), view.as_ref()).await?;
     drop(view);
     match context.format {
         Format::Json => output::json(&swept),

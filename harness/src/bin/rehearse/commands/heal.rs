@@ -19,11 +19,8 @@ use crate::print::output::{self, Format};
 /// machine cannot be healed: `terraform apply` creates a new one, and `--forget` removes the entry.
 #[derive(clap::Args)]
 pub struct Args {
-    /// The cluster on this machine.
-    #[arg(default_value = names::default_cluster())]
-    name: String,
     #[command(flatten)]
-    by_option: names::ByOption,
+    cluster: names::ClusterName,
     /// Where the cluster runs.
     #[arg(long, value_enum, default_value_t = Where::Docker)]
     target: Where,
@@ -75,7 +72,7 @@ async fn heal_local(args: &Args, context: &Context) -> Result<Healed, Failure> {
             "`--attach` and `--forget` need `--target aws`",
         ));
     }
-    let name = context.cluster_name(&args.name, args.by_option.cluster.as_ref())?;
+    let name = context.cluster_name(&args.cluster)?;
     let cluster = context.open_complete(&name).await?;
     // The lock fails if a scenario is running: its faults must stay.
     let _lock = context.root().lock(&name)?;

@@ -57,7 +57,7 @@ pub struct Args {
     #[arg(long, visible_alias = "cluster", value_name = "NAME")]
     on: Option<String>,
     /// Use up to N clusters at the same time; fewer if this machine is too small.
-    #[arg(long, value_name = "N", default_value_t = 1, conflicts_with = "on", value_parser = clap::value_parser!(u16).range(1..))]
+    #[arg(long, value_name = "N", default_value_t = 1, conflicts_with = "on", value_parser = cluster_count)]
     jobs: u16,
     /// Seed for random choices; the same seed repeats them [default: random, printed].
     #[arg(long)]
@@ -103,6 +103,11 @@ pub struct Args {
     fleet: FleetArgs,
 }
 
+fn cluster_count(text: &str) -> Result<u16, &'static str> {
+    let count = text.parse().ok().filter(|count| *count > 0);
+    count.ok_or("expected a number of clusters, from 1; job files go into `--job`")
+}
+
 /// Runs the command.
 pub async fn run(mut args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let live = args.target.is_some_and(Where::is_live);
@@ -122,8 +127,7 @@ pub async fn run(mut args: Args, context: &Context) -> Result<ExitCode, Failure>
     if watched.is_some() {
         add_client_upgrade(&mut scenarios);
     }
-    let selected = scenarios.iter().map(|(_, scenario)| scenario);
-    context.invocation.with_scenarios(selected).check()?;
+    check_effects(&args, &scenarios, context)?;
     let first_seed = args.seed.unwrap_or_else(runs::random_seed);
     let mut runs = repeated(&scenarios, args.repeat, first_seed);
     if args.which.selection(true).has_app() {
@@ -239,6 +243,34 @@ fn check_combination(args: &Args, live: bool) -> Result<(), Failure> {
     Ok(())
 }
 
+/// Checks the options whose effect depends on the scenarios.
+fn check_effects(
+    args: &Args,
+    scenarios: &[(String, Scenario)],
+    context: &Context,
+) -> Result<(), Failure> {
+    let mut selected = scenarios.iter().map(|(_, scenario)| scenario);
+    let printed = context.invocation.check()?;
+    for warning in context
+        .invocation
+        .with_scenarios(selected.clone())
+        .check()?
+    {
+        if !printed.contains(&warning) {
+            output::message(&warning);
+        }
+    }
+    if let Some(name) = &args.on
+        && context.invocation.is_typed("from")
+        && !selected.any(runs::checks_agent_files)
+        && context.root().cluster(name).read()?.spec.adoption.is_none()
+    {
+        let problem = format!("the cluster `{name}` was not started with `--from`");
+        return Err(Failure::input(problem));
+    }
+    Ok(())
+}
+
 /// Refuses scenarios that would run a command on this machine, unless the user allows that.
 fn check_commands(args: &Args, scenarios: &[(String, Scenario)]) -> Result<(), Failure> {
     let mut all = scenarios.iter();
@@ -298,7 +330,8 @@ async fn run_here(
         mixed: args.jobs > 1,
         ..Terminal::new(context.format, args.steps)
     };
-    let reporter = Reporter::open(&args.report, &runs, context.secrets(), terminal);
+    let secrets = runs::secrets::with_jobs(context.secrets(), watched);
+    let reporter = Reporter::open(&args.report, &runs, secrets, terminal);
     let interrupt = signals::interrupt();
     let mut prepared = match prepare(args, &runs, context).await {
         Ok(prepared) => prepared,

@@ -61,7 +61,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         let timeout = args
             .timeout
             .unwrap_or_else(|| cluster.engine_info().slowness.allowed(TIMEOUT));
-        cluster.wait_ready(timeout, view.progress()).await?;
+        cluster.wait_ready(timeout, view.as_ref()).await?;
     } else {
         leftovers::warn(cluster.folder());
     }

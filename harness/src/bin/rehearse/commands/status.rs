@@ -15,7 +15,7 @@ use serde::Serialize;
 
 use crate::context::Context;
 use crate::options::names;
-use crate::print::lists::{JobStub, jobs_table};
+use crate::print::lists::{JobStub, jobs_table, process_text};
 use crate::print::output::{self, Format};
 
 /// How long a request may take. Nomad delays some replies by 5 s while there is no leader.
@@ -24,11 +24,8 @@ const ANSWER_MAX: Duration = Duration::from_secs(7);
 /// Show a cluster: agents, servers, nodes, jobs.
 #[derive(clap::Args)]
 pub struct Args {
-    /// The cluster.
-    #[arg(default_value = names::default_cluster())]
-    name: String,
     #[command(flatten)]
-    by_option: names::ByOption,
+    cluster: names::ClusterName,
 }
 
 /// What is printed. The field names are part of the JSON output.
@@ -128,7 +125,7 @@ struct Nomad {
 
 /// Runs the command. Succeeds even if the cluster has problems, which are printed.
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
-    let name = context.cluster_name(&args.name, args.by_option.cluster.as_ref())?;
+    let name = context.cluster_name(&args.cluster)?;
     let name = context.or_only_cluster(name);
     let broken = context.check_complete(&name).await.err();
     let cluster = match (context.open(&name).await, broken.is_some()) {
@@ -263,18 +260,6 @@ impl Status {
             }
         }
         parts.join("\n\n")
-    }
-}
-
-fn process_text(process: &AgentState) -> String {
-    match process {
-        AgentState::Running => "running".to_owned(),
-        AgentState::Paused => "paused".to_owned(),
-        AgentState::Exited {
-            oom_killed: true, ..
-        } => "out of memory".to_owned(),
-        AgentState::Exited { code, .. } => format!("exited ({code})"),
-        AgentState::Gone => "gone".to_owned(),
     }
 }
 

@@ -4,12 +4,17 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use nomad_harness::companion::Product;
 use nomad_harness::engine::{EngineKind, EngineRequest, parse_binary};
 use nomad_harness::failure::Failure;
-use nomad_harness::scenario;
 use nomad_harness::spec::{AgentName, Arch, ClusterSpec, DataSize, Pull, Role, Subnet};
-use nomad_harness::target::docker::ClusterRequest;
+use nomad_harness::target::Target as _;
+use nomad_harness::target::docker::{ClusterRequest, DockerCluster};
 use nomad_harness::time_scale::TimeScale;
+use nomad_harness::{process, scenario};
+
+use crate::command_line::effect::Invocation;
+use crate::live::Where;
 
 /// Options that describe a new cluster.
 #[derive(clap::Args)]
@@ -173,6 +178,49 @@ impl ClusterArgs {
         request.options.timeout = self.timeout;
         request.subnet = self.subnet;
         Ok(request)
+    }
+
+    /// Refuses a typed option that is not true of an existing cluster: the result would be about another one.
+    pub async fn check_against(
+        &self,
+        cluster: &DockerCluster,
+        given: &Invocation,
+    ) -> Result<(), Failure> {
+        let (wanted, record) = (self.request()?, cluster.record());
+        let (spec, engine) = (&record.spec, &record.engine);
+        let version = wanted.engine.named_version().await;
+        let has_version = version.is_none_or(|version| version == record.version);
+        let has_program = engine.simulated == (self.engine == EngineKind::Simulator);
+        let wants_processes = given.get("target") == Some(Where::Process);
+        let mut settings = wanted.spec.set.iter();
+        let has_settings = settings.all(|(key, value)| spec.set.get(key) == Some(value));
+        let products: Vec<_> = cluster
+            .companions()
+            .iter()
+            .map(|agent| agent.product)
+            .collect();
+        for (option, is_true) in [
+            ("target", wants_processes == (record.docker == process::ID)),
+            ("engine", self.engine == EngineKind::Auto || has_program),
+            ("nomad-version", has_version),
+            ("nomad-binary", has_program && has_version),
+            ("image", has_program),
+            ("servers", self.servers == Some(spec.servers)),
+            ("clients", self.clients == Some(spec.clients)),
+            ("arch", self.arch == Some(spec.arch)),
+            ("region", wanted.spec.regions().eq(spec.regions())),
+            ("datacenter", self.datacenter == spec.datacenter),
+            ("set", has_settings),
+            ("consul", products.contains(&Product::Consul)),
+            ("vault", products.contains(&Product::Vault)),
+        ] {
+            if given.is_typed(option) && !is_true {
+                let name = &spec.name;
+                let problem = format!("`--{option}` is not true of the existing cluster `{name}`");
+                return Err(Failure::input(problem).hint(format!("rehearse status {name}")));
+            }
+        }
+        Ok(())
     }
 
     fn read_agent_archs(&self, spec: &mut ClusterSpec) -> Result<(), Failure> {

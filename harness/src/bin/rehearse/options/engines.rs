@@ -2,8 +2,6 @@
 
 use std::sync::Arc;
 
-use clap::ArgMatches;
-use clap::parser::ValueSource;
 use nomad_harness::docker::{self, DockerEngine};
 use nomad_harness::failure::Failure;
 use nomad_harness::process::{self, Processes, Runtime};
@@ -26,33 +24,6 @@ pub struct TargetArgs {
         value_name = "docker|process"
     )]
     pub target: Option<Where>,
-}
-
-/// Commands that create clusters, only on this machine.
-const LOCAL: [&str; 4] = ["up", "soak", "conformance", "tour"];
-
-/// Refuses `--target aws` if it was typed for a command that does not support it. In `rehearse.hcl` it is allowed,
-/// because it may be for other commands.
-pub fn check_typed(matches: &ArgMatches) -> Result<(), Failure> {
-    let Some((name, matches)) = matches
-        .subcommand()
-        .filter(|(name, _)| LOCAL.contains(name))
-    else {
-        return Ok(());
-    };
-    let typed = matches.value_source("target") == Some(ValueSource::CommandLine);
-    if !typed
-        || !matches
-            .get_one("target")
-            .copied()
-            .is_some_and(Where::is_live)
-    {
-        return Ok(());
-    }
-    let problem =
-        format!("`{name}` starts clusters on this machine: `--target` takes `docker` or `process`");
-    Err(Failure::input(problem)
-        .hint("rehearse run --target aws --attach FILE    # a cluster that Terraform made"))
 }
 
 impl TargetArgs {

@@ -71,29 +71,52 @@ pub fn values_by_path(option: &str, texts: &[String]) -> Result<Variables, Failu
     Ok(variables)
 }
 
-/// Reads the options that all commands with jobs have.
-pub fn given(
-    nomad_vars: &[String],
-    host_volumes: &[String],
-    policies: &[String],
+/// What production gives to jobs.
+#[derive(clap::Args)]
+pub struct ProductionArgs {
+    /// Set a key of a Nomad variable that the jobs' templates or programs read. May be repeated.
+    /// If you set none, those that templates need are made up.
+    #[arg(long, value_name = "PATH:KEY=VALUE")]
+    nomad_var: Vec<String>,
+    /// The clients that have a host volume of the jobs, e.g. `data=client-1,client-2` or `data=all`. May be
+    /// repeated [default: one client].
+    #[arg(long, value_name = "NAME=CLIENTS")]
+    host_volume: Vec<String>,
+    /// Attach the ACL policy in this file to a job. May be repeated.
+    #[arg(long, value_name = "JOB=FILE")]
+    acl_policy: Vec<String>,
+    /// Confirm an assumption that no run can test, e.g. `namespace=shop`. The assumption names the value. May be
+    /// repeated.
+    #[arg(long, value_name = "FACT")]
+    fact: Vec<String>,
+    /// Refuse jobs that would need a stand-in.
+    #[arg(long)]
     real_only: bool,
-) -> Result<JobInputs, Failure> {
-    let mut given = JobInputs {
-        no_stand_ins: real_only.then_some("`--real-only` allows no stand-ins"),
-        terraform_environment: terraform_environment(),
-        ..JobInputs::default()
-    };
-    given.production.variables = values_by_path("--nomad-var", nomad_vars)?;
-    given.production.volume_clients = volume_clients(host_volumes)?;
-    for text in policies {
-        let (job, file) = text.split_once('=').ok_or_else(|| {
-            Failure::input(format!(
-                "invalid `--acl-policy {text}`: expected `JOB=FILE`"
-            ))
-        })?;
-        given.add_policy(job, file.as_ref())?;
+}
+
+impl ProductionArgs {
+    pub fn inputs(&self, values: Values) -> Result<JobInputs, Failure> {
+        let mut given = JobInputs {
+            values,
+            no_stand_ins: self
+                .real_only
+                .then_some("`--real-only` allows no stand-ins"),
+            terraform_environment: terraform_environment(),
+            ..JobInputs::default()
+        };
+        given.production.variables = values_by_path("--nomad-var", &self.nomad_var)?;
+        given.production.volume_clients = volume_clients(&self.host_volume)?;
+        given.production.facts.clone_from(&self.fact);
+        for text in &self.acl_policy {
+            let (job, file) = text.split_once('=').ok_or_else(|| {
+                Failure::input(format!(
+                    "invalid `--acl-policy {text}`: expected `JOB=FILE`"
+                ))
+            })?;
+            given.add_policy(job, file.as_ref())?;
+        }
+        Ok(given)
     }
-    Ok(given)
 }
 
 #[cfg(test)]

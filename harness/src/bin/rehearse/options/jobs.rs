@@ -26,37 +26,14 @@ struct FileArgs {
     /// File with values of the job files' variables. May be repeated.
     #[arg(long, requires = "job_files", value_name = "FILE")]
     job_var_file: Vec<PathBuf>,
-    /// Set a key of a Nomad variable that the jobs' templates or programs read. May be repeated.
-    /// If you set none, those that templates need are made up.
-    #[arg(long, requires = "job_files", value_name = "PATH:KEY=VALUE")]
-    nomad_var: Vec<String>,
-    /// The clients that have a host volume of the jobs, e.g. `data=client-1,client-2` or `data=all`. May be
-    /// repeated [default: one client].
-    #[arg(long, requires = "job_files", value_name = "NAME=CLIENTS")]
-    host_volume: Vec<String>,
-    /// Attach the ACL policy in this file to a job. May be repeated.
-    #[arg(long, requires = "job_files", value_name = "JOB=FILE")]
-    acl_policy: Vec<String>,
-    /// Confirm an assumption that no run can test, e.g. `namespace=shop`. The assumption names the value. May be
-    /// repeated.
-    #[arg(long, requires = "job_files", value_name = "FACT")]
-    fact: Vec<String>,
-    /// Refuse jobs that would need a stand-in.
-    #[arg(long, requires = "job_files")]
-    real_only: bool,
+    #[command(flatten)]
+    production: job_variables::ProductionArgs,
 }
 
 impl FileArgs {
     fn given(&self) -> Result<JobInputs, Failure> {
-        let mut given = job_variables::given(
-            &self.nomad_var,
-            &self.host_volume,
-            &self.acl_policy,
-            self.real_only,
-        )?;
-        given.values = job_variables::values(&self.job_var, &self.job_var_file)?;
-        given.production.facts.clone_from(&self.fact);
-        Ok(given)
+        let values = job_variables::values(&self.job_var, &self.job_var_file)?;
+        self.production.inputs(values)
     }
 }
 

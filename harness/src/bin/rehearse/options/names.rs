@@ -36,6 +36,16 @@ pub struct ByOption {
     pub cluster: Option<String>,
 }
 
+/// The only argument of a command for one cluster.
+#[derive(clap::Args)]
+pub struct ClusterName {
+    /// The cluster.
+    #[arg(default_value = default_cluster())]
+    pub name: String,
+    #[command(flatten)]
+    pub by_option: ByOption,
+}
+
 /// Returns whether an argument takes the name of a cluster.
 pub fn is_cluster(arg: &clap::Arg) -> bool {
     let by_default = arg

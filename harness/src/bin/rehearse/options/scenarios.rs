@@ -8,17 +8,29 @@ use nomad_harness::scenario::Scenario;
 use nomad_harness::terraform::VariableOption;
 
 use super::values::variable;
+use crate::command_line::hints::LONG_DASHES;
 
 /// Options that select scenarios and set their variables.
 #[derive(Default, clap::Args)]
 pub struct Which {
     /// Names, patterns such as `'leader-*'`, files or folders, `app` to test your jobs, `outages` for real outages,
     /// or `bugs` for Nomad's known bugs [default: all but the bugs].
-    #[arg(value_name = "PATTERN")]
+    #[arg(value_name = "PATTERN", value_parser = pattern)]
     patterns: Vec<String>,
     /// Set a variable of the scenarios. May be repeated.
     #[arg(long = "var", value_name = "NAME=VALUE", value_parser = variable)]
     vars: Vec<VariableOption>,
+}
+
+fn pattern(text: &str) -> Result<String, &'static str> {
+    let is_path = std::path::Path::new(text).exists();
+    if !is_path && text.starts_with(LONG_DASHES) {
+        return Err("it begins with a long dash");
+    }
+    if !is_path && text.contains(',') {
+        return Err("separate scenarios with blanks, not with commas");
+    }
+    Ok(text.to_owned())
 }
 
 impl Which {

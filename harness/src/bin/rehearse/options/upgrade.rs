@@ -37,7 +37,7 @@ pub fn check_region(
     snapshot.shape(&mut spec);
     if spec.region != request.spec.region && context.invocation.is_typed("region") {
         let problem = format!(
-            "`--region` has no effect with this snapshot: its region is `{}`",
+            "`--region` is not true of this snapshot: its region is `{}`",
             spec.region
         );
         return Err(Failure::input(nomad_harness::escape::line(&problem)));

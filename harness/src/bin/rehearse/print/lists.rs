@@ -1,6 +1,7 @@
 //! Lists that several commands show.
 
 use nomad_harness::scenario::Scenario;
+use nomad_harness::target::AgentState;
 use serde::Serialize;
 
 use super::output::{self, Format};
@@ -62,5 +63,17 @@ impl JobStub {
             self.priority.to_string(),
             status,
         ]
+    }
+}
+
+pub fn process_text(process: &AgentState) -> String {
+    match process {
+        AgentState::Running => "running".to_owned(),
+        AgentState::Paused => "paused".to_owned(),
+        AgentState::Exited {
+            oom_killed: true, ..
+        } => "out of memory".to_owned(),
+        AgentState::Exited { code, .. } => format!("exited ({code})"),
+        AgentState::Gone => "gone".to_owned(),
     }
 }

@@ -14,7 +14,7 @@ use nomad_harness::timeline::{Kind, Listener};
 use nomad_harness::{causes, escape, finding, report};
 use rehearse_nomad::exit::Exit;
 
-use crate::context::{self, Context};
+use crate::context::Context;
 use crate::print::output::{self, Format};
 use crate::print::view::View;
 
@@ -168,7 +168,7 @@ pub fn finish(
     print_summary(&summary, context.format);
     outcome?;
     if summary.exit == Exit::Passed && summary.has(finding::Kind::OnlyChecks) {
-        if context::option(&context.invocation.matches, "require_requests") == Some(true) {
+        if context.invocation.has("require-requests") {
             output::message(&format!(
                 "error: `--require-requests` was given, and {ONLY_CHECKS}"
             ));

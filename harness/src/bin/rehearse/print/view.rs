@@ -42,11 +42,6 @@ impl View {
             }),
         }
     }
-
-    /// Returns the receiver of progress events.
-    pub fn progress(&self) -> &Progress {
-        &self.progress
-    }
 }
 
 impl AsRef<Progress> for View {

@@ -1,5 +1,5 @@
-//! Refuses a typed option that would have no effect. A value from `rehearse.hcl` or the environment is not refused,
-//! because it may be meant for other commands.
+//! Warns about a typed option that has no effect, and refuses one that would mislead. A value from `rehearse.hcl` or
+//! the environment is ignored silently, because it may be meant for other commands.
 
 mod table;
 #[cfg(test)]
@@ -14,7 +14,7 @@ use nomad_harness::failure::Failure;
 use nomad_harness::runs;
 use nomad_harness::scenario::Scenario;
 
-use self::table::RULES;
+use self::table::{IGNORED, REFUSED};
 use crate::command_line::settings::Settings;
 
 /// A situation in which options have no effect.
@@ -22,7 +22,7 @@ struct Rule {
     commands: &'static [&'static str],
     when: fn(&Invocation) -> bool,
     options: Options,
-    /// The end of the sentence "`--option` has no effect".
+    /// The end of the sentence "`--option` has no effect", or "cannot be used".
     why: &'static str,
 }
 
@@ -41,12 +41,12 @@ impl Options {
     }
 }
 
-fn is_in(list: &str, word: &str) -> bool {
+pub fn is_in(list: &str, word: &str) -> bool {
     list.split(' ').any(|listed| listed == word)
 }
 
 /// Returns the name of an option without its dashes, or the ID of a positional argument.
-fn name_of(arg: &Arg) -> &str {
+pub fn name_of(arg: &Arg) -> &str {
     arg.get_long().unwrap_or(arg.get_id().as_str())
 }
 
@@ -54,9 +54,9 @@ fn name_of(arg: &Arg) -> &str {
 #[derive(Clone)]
 pub struct Invocation {
     /// For example `job run`.
-    name: String,
+    pub name: String,
     /// Its arguments, including the global ones, with their built-in defaults.
-    args: Vec<Arg>,
+    pub args: Vec<Arg>,
     pub matches: ArgMatches,
     has_from_in_block: bool,
     /// Empty until `run` has read them.
@@ -92,20 +92,25 @@ impl Invocation {
         }
     }
 
-    /// Fails with one line for each typed option that has no effect.
-    pub fn check(&self) -> Result<(), Failure> {
-        // The command of a fleet's worker was not typed: it also has the values of `rehearse.hcl`.
-        if self.has("share") {
-            return Ok(());
-        }
-        let mut problems = Vec::new();
-        for arg in self.args.iter().filter(|arg| self.is_typed(name_of(arg))) {
-            if let Some(why) = self.why_without_effect(name_of(arg)) {
-                problems.push((format!("{} has no effect {why}", self.describe(arg)), None));
+    /// Returns a warning for each typed option that has no effect. Fails if one would mislead.
+    pub fn check(&self) -> Result<Vec<String>, Failure> {
+        let (mut warnings, mut problems) = (Vec::new(), Vec::new());
+        for arg in &self.args {
+            let (option, shown) = (name_of(arg), self.describe(arg));
+            // The command of a fleet's worker was not typed: it also has the values of `rehearse.hcl`.
+            if !self.is_typed(option) || self.has("share") {
+                continue;
+            }
+            if let Some(why) = self.reason(REFUSED, option)
+                && !self.has("list print")
+            {
+                problems.push((format!("{shown} cannot be used {why}"), None));
+            } else if let Some(why) = self.reason(IGNORED, option) {
+                warnings.push(format!("warning: {shown} has no effect {why}"));
             }
         }
         if problems.is_empty() {
-            return Ok(());
+            return Ok(warnings);
         }
         Err(Failure::in_files(problems))
     }
@@ -118,16 +123,12 @@ impl Invocation {
         }
     }
 
-    /// Returns the options that must not be typed when this command is repeated.
-    pub fn without_effect(&self) -> Vec<&str> {
-        let names = self.args.iter().map(name_of);
-        names
-            .filter(|name| self.why_without_effect(name).is_some())
-            .collect()
+    pub fn has_effect(&self, option: &str) -> bool {
+        self.reason(REFUSED, option).is_none() && self.reason(IGNORED, option).is_none()
     }
 
-    fn why_without_effect(&self, option: &str) -> Option<&'static str> {
-        let rule = RULES.iter().find(|rule| {
+    fn reason(&self, rules: &[Rule], option: &str) -> Option<&'static str> {
+        let rule = rules.iter().find(|rule| {
             rule.commands.contains(&self.name.as_str())
                 && rule.options.contains(option)
                 && (rule.when)(self)
@@ -145,6 +146,21 @@ impl Invocation {
             .map(Path::new)
     }
 
+    fn has_configuration(&self) -> bool {
+        self.chosen_configuration().is_some() || (self.name == "up" && self.has("from"))
+    }
+
+    /// Returns the value of an option, if the command has it.
+    pub fn get<T: Clone + Send + Sync + 'static>(&self, option: &str) -> Option<T> {
+        self.matches.try_get_one(self.id(option)?).ok()?.cloned()
+    }
+
+    /// Returns the values of an option as they were written.
+    pub fn values(&self, option: &str) -> Vec<&OsStr> {
+        let values = self.id(option).and_then(|id| self.matches.get_raw(id));
+        values.into_iter().flatten().collect()
+    }
+
     fn id(&self, option: &str) -> Option<&str> {
         let arg = self.args.iter().find(|arg| name_of(arg) == option)?;
         Some(arg.get_id().as_str())
@@ -156,11 +172,11 @@ impl Invocation {
     }
 
     fn value(&self, option: &str) -> Option<&OsStr> {
-        self.matches.get_raw(self.id(option)?)?.next()
+        self.values(option).first().copied()
     }
 
     /// Returns whether one of these options is switched on or has a value, wherever that comes from.
-    fn has(&self, options: &str) -> bool {
+    pub fn has(&self, options: &str) -> bool {
         let mut ids = options.split(' ').filter_map(|option| self.id(option));
         ids.any(|id| match self.matches.try_get_one::<bool>(id) {
             Ok(flag) => flag == Some(&true),
@@ -173,6 +189,11 @@ impl Invocation {
         self.value(option)
             .and_then(OsStr::to_str)
             .is_some_and(|value| is_in(values, value))
+    }
+
+    /// Returns whether `compare` uses `--with`. Beside several results, a setting is the one of `job check`.
+    pub fn compares_with(&self) -> bool {
+        self.is_typed("with") || (self.has("with") && self.values("sides").len() == 1)
     }
 
     fn is_json(&self) -> bool {

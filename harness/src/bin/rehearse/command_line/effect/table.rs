@@ -29,9 +29,9 @@ const TEXT_ONLY: &[&str] = &[
 
 /// What a Terraform configuration decides about a cluster.
 const SHAPE: &str = "servers clients server-arch client-arch agent-arch region datacenter";
-const AGENTS: &str = "arch data-size subnet pull set";
-const PROGRAM: &str = "engine nomad-version nomad-binary releases release-key license time-scale plant upgrade-to image base-image";
-const COMPANIONS: &str =
+pub(super) const AGENTS: &str = "arch data-size subnet pull set";
+pub(super) const PROGRAM: &str = "engine nomad-version nomad-binary releases release-key license time-scale plant upgrade-to image base-image";
+pub(super) const COMPANIONS: &str =
     "consul consul-binary consul-version consul-key vault vault-binary vault-version vault-secret";
 /// How `--from` reads a configuration and runs its user data.
 const TERRAFORM: &str = "var-file assume download boot-image real-packages allow-host leave-out";
@@ -40,7 +40,78 @@ const BOOT: &str = "as-written allow-failed-boot only-region open-ports static-j
 const FLEET: &str = "namespace node-pool program workers";
 const ATTACH: &str = "attach attach-tag";
 
-pub(super) const RULES: &[Rule] = &[
+/// An option is an error if something else would run than what it names.
+pub(super) const REFUSED: &[Rule] = &[
+    Rule {
+        commands: &["run"],
+        when: Invocation::is_live,
+        options: These(&["nomad-var host-volume acl-policy fact"]),
+        why: "on a live cluster, where jobs run as written and get no values or volumes from rehearse",
+    },
+    Rule {
+        commands: &["run", "heal"],
+        when: |given| given.is("target", "nomad"),
+        options: These(&[ATTACH]),
+        why: "with `--target nomad`, which finds the cluster through `NOMAD_ADDR`",
+    },
+    Rule {
+        commands: &["run", "heal"],
+        when: |given| !given.is_live(),
+        options: These(&[ATTACH]),
+        why: "on a local cluster: add `--target aws`",
+    },
+    Rule {
+        commands: &["up", "soak", "conformance", "tour"],
+        when: Invocation::is_live,
+        options: These(&["target"]),
+        why: "with this value: the command starts clusters on this machine, with `docker` or `process`",
+    },
+    Rule {
+        commands: &["run", "soak"],
+        when: |given| given.has("fleet"),
+        options: These(&["on"]),
+        why: "with `--fleet`: its workers create their own clusters",
+    },
+    Rule {
+        commands: &["run"],
+        when: |given| given.has("fleet") && given.no_scenario(checks_agent_files),
+        options: These(&["from"]),
+        why: "with `--fleet`: its workers boot no configuration",
+    },
+    Rule {
+        commands: &["up", "run"],
+        when: |given| !given.has("on") && !given.has_configuration(),
+        options: These(&["as-written real-packages"]),
+        why: "without `--from`",
+    },
+    Rule {
+        commands: NEW_CLUSTERS,
+        when: |given| given.uses_image() || given.is("engine", "release"),
+        options: These(&["nomad-binary"]),
+        why: "with an image or a release: another Nomad would run",
+    },
+    Rule {
+        commands: NEW_CLUSTERS,
+        when: |given| given.is("engine", "binary release"),
+        options: These(&["image"]),
+        why: "with this engine: it needs `--engine image`",
+    },
+    Rule {
+        commands: &["plan"],
+        when: |given| given.has("run"),
+        options: These(&["against"]),
+        why: "with `--run`: nothing would be compared",
+    },
+    Rule {
+        commands: &["up", "run"],
+        when: |given| !given.has("job"),
+        options: These(&["nomad-var host-volume acl-policy fact real-only"]),
+        why: "without `--job`",
+    },
+];
+
+/// All others get a warning: scripts give the same options to several commands.
+pub(super) const IGNORED: &[Rule] = &[
     Rule {
         commands: &["run", "conformance"],
         when: |given| given.has("list"),
@@ -77,22 +148,10 @@ pub(super) const RULES: &[Rule] = &[
         why: "on a live cluster: it is for clusters that rehearse starts",
     },
     Rule {
-        commands: &["run"],
-        when: Invocation::is_live,
-        options: These(&["nomad-var host-volume acl-policy fact"]),
-        why: "on a live cluster, where jobs run as written and get no values or volumes from rehearse",
-    },
-    Rule {
         commands: &["run", "heal"],
         when: |given| !given.is_live(),
-        options: These(&[ATTACH, "ssh-config replace-job"]),
+        options: These(&["ssh-config replace-job"]),
         why: "on a local cluster: it is for a live one, as with `--target aws`",
-    },
-    Rule {
-        commands: &["run", "heal"],
-        when: |given| given.is("target", "nomad"),
-        options: These(&[ATTACH]),
-        why: "with `--target nomad`, which finds the cluster through `NOMAD_ADDR`",
     },
     Rule {
         commands: &["heal"],
@@ -121,7 +180,7 @@ pub(super) const RULES: &[Rule] = &[
     Rule {
         commands: &["run", "soak"],
         when: |given| given.has("fleet"),
-        options: These(&["on keep-failed verbose"]),
+        options: These(&["keep-failed verbose"]),
         why: "with `--fleet`: its workers create and remove their own clusters",
     },
     Rule {
@@ -132,7 +191,7 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         commands: &["run"],
-        when: |given| given.chosen_configuration().is_none(),
+        when: |given| !given.has_configuration(),
         options: These(&[TERRAFORM, BOOT, "from"]),
         why: "without `--from`",
     },
@@ -237,20 +296,8 @@ pub(super) const RULES: &[Rule] = &[
     Rule {
         commands: NEW_CLUSTERS,
         when: Invocation::uses_image,
-        options: These(&["nomad-binary base-image"]),
+        options: These(&["base-image"]),
         why: "with an image that contains Nomad",
-    },
-    Rule {
-        commands: NEW_CLUSTERS,
-        when: |given| given.is("engine", "release"),
-        options: These(&["nomad-binary"]),
-        why: "with the engine `release`",
-    },
-    Rule {
-        commands: NEW_CLUSTERS,
-        when: |given| given.is("engine", "binary release"),
-        options: These(&["image"]),
-        why: "with this engine: it needs `--engine image`",
     },
     Rule {
         commands: NEW_CLUSTERS,
@@ -288,15 +335,9 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         commands: &["plan"],
-        when: |given| given.has("run"),
-        options: These(&["all user-data against"]),
-        why: "with `--run`",
-    },
-    Rule {
-        commands: &["plan"],
-        when: |given| given.has("against"),
+        when: |given| given.has("run against"),
         options: These(&["all user-data"]),
-        why: "with `--against`",
+        why: "with `--run` or `--against`",
     },
     Rule {
         commands: &["plan"],
@@ -318,13 +359,13 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         commands: &["compare"],
-        when: |given| !given.has("with"),
+        when: |given| !given.compares_with(),
         options: These(&["var var-file assume download"]),
         why: "without `--with`",
     },
     Rule {
         commands: &["compare"],
-        when: |given| given.has("with"),
+        when: Invocation::compares_with,
         options: These(&["gate tolerance slack details"]),
         why: "with `--with`, which compares no runs",
     },
@@ -364,70 +405,6 @@ pub(super) const RULES: &[Rule] = &[
         options: These(&["format"]),
         why: "here: with these options, the command prints only JSON",
     },
-];
-
-/// The options that need no rule: they always take effect, or `clap` or the command itself refuses them.
-#[cfg(test)]
-pub(super) const WITHOUT_RULE: &[(&str, &str)] = &[
-    ("tour", "yes target"),
-    ("up", "target timeout from snapshot keep strict"),
-    (
-        "up",
-        "job job-var job-var-file real-only nomad-var host-volume acl-policy fact job-timeout",
-    ),
-    ("up", AGENTS),
-    ("up", PROGRAM),
-    ("up", COMPANIONS),
-    ("run", "var list yes seed repeat strict report fleet share"),
-    ("run", "restart-engine-with allow-commands"),
-    ("run", "job job-var job-var-file real-only"),
-    (
-        "run",
-        "request request-header request-expect require-requests check aim",
-    ),
-    ("soak", "shrink report timeout share"),
-    ("conformance", "filter list on parallel patience timeout"),
-    ("compare", "with html"),
-    ("report serve", "port"),
-    ("scenario check", "var"),
-    ("scenario show", "source"),
-    ("scenario new", "folder"),
-    ("scenario fmt", "check"),
-    (
-        "job check",
-        "nomad-version drivers with with-var with-var-file var var-file",
-    ),
-    (
-        "job run",
-        "cluster var var-file timeout nomad-var host-volume acl-policy fact real-only",
-    ),
-    ("job status", "cluster"),
-    ("job logs", "cluster task follow tail"),
-    ("job promote", "cluster"),
-    ("job stop", "cluster purge"),
-    ("status", "cluster"),
-    ("top", "cluster once"),
-    ("ui", "cluster no-browser"),
-    ("env", "cluster"),
-    ("logs", "cluster follow tail"),
-    ("exec", "cluster"),
-    ("stop", "cluster"),
-    ("start", "cluster add-client timeout"),
-    ("down", "cluster"),
-    ("sweep", "images"),
-    ("plan", "run boot-image timeout once"),
-    ("lint", "job sarif notes rules fail-on"),
-    ("lever", "target attach attach-tag ssh-config yes"),
-    ("inject", "cluster"),
-    ("heal", "target yes forget"),
-    ("matrix", "file when gitlab"),
-    ("matrix run", "seed report"),
-    ("matrix merge", "report"),
-    ("config show", "all"),
-    ("pki create", "dir region tfvars operator-cidr"),
-    ("pki show", "dir region"),
-    ("pki rotate", "dir region tfvars"),
-    ("pki verify", "dir region"),
 ];
 
 fn submissions(steps: &[Step]) -> usize {

@@ -1,9 +1,72 @@
 use nomad_harness::scenario::built_in;
 
-use super::table::WITHOUT_RULE;
+use super::table::{AGENTS, COMPANIONS, PROGRAM};
 use super::*;
 use crate::Cli;
 use crate::command_line::{repeat, settings};
+
+/// The options that need no rule: they always take effect, or `clap` or the command itself refuses them.
+const WITHOUT_RULE: &[(&str, &str)] = &[
+    ("tour", "yes target"),
+    ("up", "target timeout from snapshot keep strict"),
+    (
+        "up",
+        "job job-var job-var-file real-only nomad-var host-volume acl-policy fact job-timeout",
+    ),
+    ("up", AGENTS),
+    ("up", PROGRAM),
+    ("up", COMPANIONS),
+    ("run", "var list yes seed repeat strict report fleet share"),
+    ("run", "restart-engine-with allow-commands"),
+    ("run", "job job-var job-var-file real-only"),
+    (
+        "run",
+        "request request-header request-expect require-requests check aim",
+    ),
+    ("soak", "shrink report timeout share"),
+    ("conformance", "filter list on parallel patience timeout"),
+    ("compare", "with html"),
+    ("report serve", "port"),
+    ("scenario check", "var"),
+    ("scenario show", "source"),
+    ("scenario new", "folder"),
+    ("scenario fmt", "check"),
+    (
+        "job check",
+        "nomad-version drivers with with-var with-var-file var var-file",
+    ),
+    (
+        "job run",
+        "cluster var var-file timeout nomad-var host-volume acl-policy fact real-only",
+    ),
+    ("job status", "cluster"),
+    ("job logs", "cluster task follow tail"),
+    ("job promote", "cluster"),
+    ("job stop", "cluster purge"),
+    ("status", "cluster"),
+    ("top", "cluster once"),
+    ("ui", "cluster no-browser"),
+    ("env", "cluster"),
+    ("logs", "cluster follow tail"),
+    ("exec", "cluster"),
+    ("stop", "cluster"),
+    ("start", "cluster add-client timeout"),
+    ("down", "cluster"),
+    ("sweep", "images"),
+    ("plan", "run boot-image timeout once"),
+    ("lint", "job sarif notes rules fail-on"),
+    ("lever", "target attach attach-tag ssh-config yes"),
+    ("inject", "cluster"),
+    ("heal", "target yes forget"),
+    ("matrix", "file when gitlab"),
+    ("matrix run", "seed report"),
+    ("matrix merge", "report"),
+    ("config show", "all"),
+    ("pki create", "dir region tfvars operator-cidr"),
+    ("pki show", "dir region"),
+    ("pki rotate", "dir region tfvars"),
+    ("pki verify", "dir region"),
+];
 
 /// Returns the arguments of all commands, each with the name of its command.
 fn arguments(command: &Command, path: &str) -> Vec<(String, Arg)> {
@@ -22,7 +85,7 @@ fn unclassified(cli: &Command) -> Vec<String> {
         let Some(option) = arg.get_long() else {
             continue;
         };
-        let has_rule = RULES.iter().any(|rule| {
+        let has_rule = REFUSED.iter().chain(IGNORED).any(|rule| {
             matches!(rule.options, Options::These(_))
                 && rule.commands.contains(&command.as_str())
                 && rule.options.contains(option)
@@ -51,7 +114,7 @@ fn every_option_is_classified() {
 #[test]
 fn the_rules_name_only_options_that_exist() {
     let all = arguments(&Cli::command(), "");
-    for rule in RULES {
+    for rule in REFUSED.iter().chain(IGNORED) {
         let list = match rule.options {
             Options::These(lists) => lists.join(" "),
             Options::AllExcept(list) => list.to_owned(),
@@ -68,7 +131,7 @@ fn the_rules_name_only_options_that_exist() {
 /// Parses a command line with the text of a `rehearse.hcl`.
 fn parse(file: &str, line: &str) -> Invocation {
     static SCENARIOS: std::sync::LazyLock<Vec<Scenario>> = std::sync::LazyLock::new(built_in);
-    let (command, settings) = settings::without_environment(file);
+    let (command, settings) = settings::tests::without_environment(file);
     let words = std::iter::once("rehearse").chain(line.split(' '));
     let matches = command.try_get_matches_from(words).expect(line);
     let named = SCENARIOS
@@ -78,7 +141,7 @@ fn parse(file: &str, line: &str) -> Invocation {
 }
 
 #[test]
-fn an_option_without_effect_is_refused_only_if_it_is_typed() {
+fn an_option_without_effect_gets_a_warning_only_if_it_is_typed() {
     for (line, option, value) in [
         ("run --list", "seed", "1"),
         ("run --on a", "servers", "5"),
@@ -94,25 +157,47 @@ fn an_option_without_effect_is_refused_only_if_it_is_typed() {
         ("run leader-failover --job a", "new-version", "b"),
         ("run cluster-upgrade --from a", "only-region", "b"),
         ("soak --shrink a", "seed", "1"),
-        ("soak --for 1m --fleet", "on", "a"),
         ("conformance --on a", "engine", "binary"),
         ("up", "var", "a=1"),
-        ("up --engine binary", "image", "a"),
         ("plan -", "var", "a=1"),
         ("lint", "download", "a=b"),
         ("compare a b", "var", "a=1"),
         ("pki create", "format", "json"),
     ] {
         let typed = format!("{line} --{option} {value}");
-        let message = parse("", &typed).check().expect_err(&typed).text();
+        let message = parse("", &typed).check().expect(&typed).concat();
         assert!(
             message.contains(&format!("`--{option}")),
             "{typed}: {message}"
         );
         let file = format!("{} = \"{value}\"\n", option.replace('-', "_"));
-        parse(&file, line).check().expect(&typed);
+        assert_eq!(parse(&file, line).check().expect(&typed), [""; 0]);
     }
-    assert!(parse("from = \"a\"\n", "up --servers 5").check().is_err());
+}
+
+#[test]
+fn an_option_that_would_mislead_is_refused() {
+    for (line, option) in [
+        ("soak --for 1m --fleet", "--on=a"),
+        ("run job-rollout --fleet", "--from=a"),
+        ("up --engine binary", "--image=a"),
+        ("up --engine release", "--nomad-binary=a"),
+        ("up", "--target=aws"),
+        ("up", "--as-written"),
+        ("run", "--attach-tag=a=b"),
+        ("run --target nomad", "--attach=a"),
+        ("run --target aws --job a", "--nomad-var=a:b=c"),
+    ] {
+        parse("", line).check().expect(line);
+        let failure = parse("", &format!("{line} {option}"))
+            .check()
+            .expect_err(option);
+        let name = option.split('=').next().unwrap();
+        assert!(
+            failure.text().contains(&format!("`{name}` cannot be used")),
+            "{failure}"
+        );
+    }
 }
 
 #[test]
@@ -123,7 +208,7 @@ fn options_with_an_effect_are_accepted() {
         "run cluster-upgrade --from a --on b",
         "run --target aws --attach a --yes --job b --job-var c=1 --request d --check e --strict --keep-failed --seed 1",
     ] {
-        parse("", line).check().expect(line);
+        assert_eq!(parse("", line).check().expect(line), [""; 0]);
     }
 }
 
@@ -144,7 +229,7 @@ fn a_configuration_for_all_commands_is_not_booted_by_a_run() {
 }
 
 #[test]
-fn the_command_that_repeats_a_run_has_no_option_that_is_refused() {
+fn the_command_that_repeats_a_run_has_no_option_without_effect() {
     let file = "servers = 5\nfrom = \"a\"\nstatic_join = true\nupgrade_to = \"1.11.3\"\n";
     for (line, expected) in [
         ("run job-rollout", " --servers 5"),

@@ -12,7 +12,7 @@ use clap::{Arg, ArgAction, Command, CommandFactory as _, Parser as _};
 use nomad_harness::failure::Failure;
 use nomad_harness::grammar::nearest;
 use nomad_harness::settings::SettingsError;
-use nomad_harness::settings::{self, CLUSTER, PREFIX, Setting, key_of, variable};
+use nomad_harness::settings::{self, CLUSTER, PREFIX, Setting, is_meant_for, key_of, variable};
 
 use crate::Cli;
 use crate::command_line::help;
@@ -23,6 +23,7 @@ use crate::options::names;
 pub const FILE: &str = "rehearse.hcl";
 /// Variable that names the file. If it is empty, no file is read.
 const NAMED: &str = "REHEARSE_CONFIG";
+const CLUSTER_VARIABLE: &str = "REHEARSE_CLUSTER";
 
 /// The content of the project's file.
 #[derive(Clone, Debug, Default)]
@@ -66,8 +67,7 @@ pub fn command_line(folder: &Path) -> (Command, Result<Settings, Failure>) {
         Ok(Some((_, text))) => text.as_str(),
         _ => "",
     };
-    let variable = std::env::var(cluster_names().0).ok();
-    let cluster = variable.filter(|name| !name.is_empty());
+    let cluster = crate::context::variable(CLUSTER_VARIABLE);
     if let Some(name) = cluster.or_else(|| settings::top_level_text(text, CLUSTER)) {
         names::set_default_cluster(name);
     }
@@ -141,9 +141,10 @@ const OTHERS: &[&str] = &[
 /// Returns a warning for each unknown variable whose name is similar to a known one. Others with the same prefix may
 /// belong to the user's scripts.
 pub fn misspelt(command: &Command, names: impl Iterator<Item = String>) -> Vec<String> {
-    let mut known = vec![cluster_names().0];
+    let mut known = vec![CLUSTER_VARIABLE.to_owned()];
     known.extend(OTHERS.iter().map(ToString::to_string));
-    variables_of(command, &mut known);
+    let options = settings::options_below(command, &[]);
+    known.extend(options.iter().filter_map(|(_, arg)| variable(arg)));
     let unknown = names.filter(|name| name.starts_with(PREFIX) && !known.contains(name));
     let warnings = unknown.filter_map(|name| {
         // Compared without the prefix, which would make all names similar.
@@ -154,13 +155,6 @@ pub fn misspelt(command: &Command, names: impl Iterator<Item = String>) -> Vec<S
         ))
     });
     warnings.collect()
-}
-
-fn variables_of(command: &Command, found: &mut Vec<String>) {
-    found.extend(command.get_arguments().filter_map(variable));
-    command
-        .get_subcommands()
-        .for_each(|sub| variables_of(sub, found));
 }
 
 /// Searches the file in the folder and its parents.
@@ -177,14 +171,10 @@ fn find(folder: &Path) -> Result<Option<PathBuf>, SettingsError> {
 
 /// Makes the options of a command and its subcommands use the environment, and the values of the file as defaults.
 fn with_defaults(command: Command, entries: &[Setting], path: &[String]) -> Command {
-    let names: Vec<String> = command
-        .get_subcommands()
-        .map(|sub| sub.get_name().to_owned())
-        .collect();
     let command = command.mut_args(|arg| with_default(arg, entries, path));
-    names.into_iter().fold(command, |command, name| {
-        let below = [path, std::slice::from_ref(&name)].concat();
-        command.mut_subcommand(name, |sub| with_defaults(sub, entries, &below))
+    command.mut_subcommands(|sub| {
+        let below = [path, &[sub.get_name().to_owned()]].concat();
+        with_defaults(sub, entries, &below)
     })
 }
 
@@ -194,13 +184,16 @@ fn leak(text: String) -> &'static str {
     Box::leak(text.into_boxed_str())
 }
 
-fn with_default(arg: Arg, entries: &[Setting], path: &[String]) -> Arg {
+fn with_default(mut arg: Arg, entries: &[Setting], path: &[String]) -> Arg {
     let Some(name) = variable(&arg) else {
         return arg;
     };
-    // Hidden in the help, because the names follow a rule: see docs/configuration.md.
-    let arg = arg.env(leak(name)).hide_env(true);
-    match innermost(entries, path, &key_of(&arg).unwrap_or_default()) {
+    let key = key_of(&arg).unwrap_or_default();
+    if crate::context::variable(&name).is_none_or(|value| is_meant_for(path, &key, &[value])) {
+        // Hidden in the help, because the names follow a rule: see docs/configuration.md.
+        arg = arg.env(leak(name)).hide_env(true);
+    }
+    match innermost(entries, path, &key) {
         Some(setting) if matches!(arg.get_action(), ArgAction::Append) => {
             arg.default_values(setting.values.iter().cloned().map(leak))
         }
@@ -214,6 +207,7 @@ fn innermost<'a>(entries: &'a [Setting], path: &[String], key: &str) -> Option<&
     entries
         .iter()
         .filter(|setting| setting.key == key && path.starts_with(&setting.path))
+        .filter(|setting| !setting.path.is_empty() || is_meant_for(path, key, &setting.values))
         .max_by_key(|setting| setting.path.len())
 }
 
@@ -221,12 +215,6 @@ fn innermost<'a>(entries: &'a [Setting], path: &[String], key: &str) -> Option<&
 fn has_cluster(command: &Command) -> bool {
     let mut arguments = command.get_arguments();
     arguments.any(|arg| arg.get_long() == Some(CLUSTER))
-}
-
-/// Returns the environment variable and the key in the file that name the cluster.
-fn cluster_names() -> (String, String) {
-    let variable = PREFIX.to_owned() + &CLUSTER.to_uppercase();
-    (variable, CLUSTER.to_owned())
 }
 
 /// A value that an option has before the command line is read.
@@ -272,7 +260,9 @@ impl Settings {
             let named = variable(arg).zip(key_of(arg));
             // Without the option `--cluster`, only the top of the file applies.
             let (path_in_file, named) = match named {
-                None if names::is_cluster(arg) => (&[][..], Some(cluster_names())),
+                None if names::is_cluster(arg) => {
+                    (&[][..], Some((CLUSTER_VARIABLE.into(), CLUSTER.into())))
+                }
                 named => (path, named),
             };
             let Some((variable, key)) = named else {
@@ -283,7 +273,9 @@ impl Settings {
             if default.is_empty() && names::is_cluster(arg) {
                 default.push(names::default_cluster().into());
             }
-            let (value, origin) = if let Some(value) = environment(&variable) {
+            let (value, origin) = if let Some(value) = environment(&variable)
+                && is_meant_for(path, &key, std::slice::from_ref(&value))
+            {
                 (value, Origin::Environment(variable))
             } else if let Some(setting) = innermost(&self.entries, path_in_file, &key) {
                 (
@@ -309,27 +301,26 @@ impl Settings {
     }
 }
 
-/// Like [`command_line`], for the text of a file. The variables of the test's process have no effect.
 #[cfg(test)]
-pub fn without_environment(text: &str) -> (Command, Settings) {
-    fn unset(command: Command) -> Command {
-        command.mut_args(|arg| arg.env(None)).mut_subcommands(unset)
-    }
-    let entries = settings::read(FILE, text, &Cli::command(), &refused).unwrap();
-    let command = unset(with_defaults(Cli::command(), &entries, &[]));
-    (
-        command,
-        Settings {
-            file: None,
-            entries,
-        },
-    )
-}
-
-#[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
     use clap::FromArgMatches as _;
+
+    /// Like [`command_line`], for the text of a file. The variables of the test's process have no effect.
+    pub fn without_environment(text: &str) -> (Command, Settings) {
+        fn unset(command: Command) -> Command {
+            command.mut_args(|arg| arg.env(None)).mut_subcommands(unset)
+        }
+        let entries = settings::read(FILE, text, &Cli::command(), &refused).unwrap();
+        let command = unset(with_defaults(Cli::command(), &entries, &[]));
+        (
+            command,
+            Settings {
+                file: None,
+                entries,
+            },
+        )
+    }
 
     fn parse(text: &str) -> Settings {
         let entries = settings::read(FILE, text, &Cli::command(), &refused).unwrap();
@@ -360,7 +351,7 @@ mod tests {
             ("job run a.hcl", "within", "timeout", "7"),
             ("plan a --run", "limit", "timeout", "7"),
             ("plan a --run", "base_image", "boot_image", "x"),
-            ("lint a", "jobs", "job", "7"),
+            ("lint a", "jobs", "job", "x"),
         ] {
             let line: Vec<&str> = words.split(' ').collect();
             let set = |key: &str| format!("{key} = \"{given}\"\n");

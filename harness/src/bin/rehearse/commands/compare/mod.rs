@@ -60,7 +60,9 @@ enum GateArg {
 
 /// Runs the command.
 pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
-    if let Some(dir) = &args.with {
+    if let Some(dir) = &args.with
+        && context.invocation.compares_with()
+    {
         let [name] = args.sides.as_slice() else {
             return Err(
                 Failure::input("`--with` takes the name of one cluster").hint("rehearse ls")

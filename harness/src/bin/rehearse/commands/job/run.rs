@@ -41,22 +41,8 @@ pub struct Args {
     /// How long to wait, e.g. `90s` or `5m`.
     #[arg(long, alias = "within", value_name = "TIME", default_value = "120s", value_parser = duration_or_seconds)]
     timeout: Duration,
-    /// Set a key of a Nomad variable that the job's templates or programs read. May be repeated.
-    #[arg(long, value_name = "PATH:KEY=VALUE")]
-    nomad_var: Vec<String>,
-    /// The clients that have a host volume of the job, e.g. `data=client-1,client-2` or `data=all`. May be
-    /// repeated [default: one client].
-    #[arg(long, value_name = "NAME=CLIENTS")]
-    host_volume: Vec<String>,
-    /// Attach the ACL policy in this file to a job. May be repeated.
-    #[arg(long, value_name = "JOB=FILE")]
-    acl_policy: Vec<String>,
-    /// Confirm an assumption that no run can test, e.g. `namespace=shop`. May be repeated.
-    #[arg(long, value_name = "FACT")]
-    fact: Vec<String>,
-    /// Refuse the job if it would need a stand-in.
-    #[arg(long)]
-    real_only: bool,
+    #[command(flatten)]
+    production: crate::options::job_variables::ProductionArgs,
 }
 
 /// Opens a cluster, and returns the API of a running server.
@@ -69,14 +55,7 @@ pub async fn api(name: &str, context: &Context) -> Result<(DockerCluster, Api), 
 
 /// Runs the command.
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
-    let mut given = crate::options::job_variables::given(
-        &args.nomad_var,
-        &args.host_volume,
-        &args.acl_policy,
-        args.real_only,
-    )?;
-    given.values = args.variables.values()?;
-    given.production.facts = args.fact;
+    let given = args.production.inputs(args.variables.values()?)?;
     let values_for = if args.file.is_dir() {
         ValuesFor::SeveralJobs
     } else {

@@ -162,7 +162,7 @@ async fn spread(
         ),
         runs,
         reports: &args.report,
-        repeat_command: &|run| fleet::soak_command(run.seed, &context.worker_options),
+        repeat_command: &|run| fleet::soak_command(run.seed, &context.invocation),
     };
     args.fleet
         .run(&spread, args.yes, shrink::offer, context)

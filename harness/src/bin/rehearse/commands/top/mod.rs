@@ -37,11 +37,8 @@ const WIDTH: usize = 80;
 /// Watch a cluster live: agents, nodes, allocations, deployments, events. Press `q` to quit.
 #[derive(clap::Args)]
 pub struct Args {
-    /// The cluster.
-    #[arg(default_value = names::default_cluster())]
-    name: String,
     #[command(flatten)]
-    by_option: names::ByOption,
+    cluster: names::ClusterName,
     /// Print once, and exit.
     #[arg(long)]
     once: bool,
@@ -49,7 +46,7 @@ pub struct Args {
 
 /// Runs the command.
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
-    let name = context.cluster_name(&args.name, args.by_option.cluster.as_ref())?;
+    let name = context.cluster_name(&args.cluster)?;
     let name = context.or_only_cluster(name);
     let cluster = Arc::new(context.open(&name).await?);
     let events = Arc::new(Mutex::new(RecentEvents::default()));

@@ -159,12 +159,6 @@ impl Answers {
     }
 
     fn agent(&self, info: &AgentInfo, state: &AgentState) -> Agent {
-        let process = match state {
-            AgentState::Running => "running".to_owned(),
-            AgentState::Paused => "paused".to_owned(),
-            AgentState::Exited { code, .. } => format!("exited ({code})"),
-            AgentState::Gone => "gone".to_owned(),
-        };
         let in_nomad = match info.role {
             Role::Server => self.servers.get(&info.address.to_string()).cloned(),
             Role::Client => self.node(&info.name.to_string()),
@@ -176,7 +170,7 @@ impl Answers {
             && role != "ineligible";
         Agent {
             name: info.name.to_string(),
-            process,
+            process: crate::print::lists::process_text(state),
             platform: info.platform(),
             status,
             role,

@@ -24,11 +24,8 @@ use crate::signals;
 /// token. The link works once: only the browser that opens it gets access.
 #[derive(clap::Args)]
 pub struct Args {
-    /// The cluster.
-    #[arg(default_value = names::default_cluster())]
-    name: String,
     #[command(flatten)]
-    by_option: names::ByOption,
+    cluster: names::ClusterName,
     /// Only print the link.
     #[arg(long)]
     no_browser: bool,
@@ -36,7 +33,7 @@ pub struct Args {
 
 /// Runs the command.
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
-    let name = context.cluster_name(&args.name, args.by_option.cluster.as_ref())?;
+    let name = context.cluster_name(&args.cluster)?;
     let cluster = context.open_any(name).await?;
     if cluster.engine().simulated {
         let problem = format!(

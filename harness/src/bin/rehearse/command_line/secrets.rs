@@ -1,0 +1,90 @@
+//! Decides which values of options are secret.
+
+use std::path::Path;
+
+use nomad_harness::from::values::secret_variables;
+use nomad_harness::runs::secrets::{add_from_file, is_secret_name};
+use nomad_harness::terraform::source::read_text;
+use rehearse_nomad::secrets::{RunSecrets, password_in};
+
+use super::effect::{Invocation, is_in};
+use super::repeat::changed_options;
+
+/// Returns the values that reports must not contain. Names and paths stay, so that the run can be repeated.
+pub fn of(invocation: &Invocation) -> RunSecrets {
+    let configuration = invocation.chosen_configuration();
+    let sensitive = configuration.map(secret_variables).unwrap_or_default();
+    let mut secrets = RunSecrets::default();
+    for pattern in invocation.values("patterns") {
+        secrets.add_public(&pattern.to_string_lossy());
+    }
+    for (option, text) in changed_options(invocation) {
+        let text = text.unwrap_or_default();
+        let (name, value) = text.split_once('=').unwrap_or_default();
+        secrets.add_public(option);
+        if is_in(
+            "job job-var-file var-file from new-version nomad-binary on",
+            option,
+        ) {
+            secrets.add_public(&text);
+        } else if is_in("vault-secret nomad-var consul-key job-var", option) {
+            secrets.add_public(name);
+        }
+        match option {
+            "vault-secret" | "nomad-var" | "consul-key" | "job-var" => secrets.add(value),
+            "request-header" => add_header(&mut secrets, &text),
+            // The other values of these become the agents' settings, which `compare` must see.
+            "var" | "assume" | "set" if is_secret_name(name) => secrets.add(value),
+            "var" if sensitive.iter().any(|known| known == name) => secrets.add(value),
+            // The command itself reports a file that cannot be read. A pipe can be read only once.
+            "var-file" if Path::new(&text).is_file() => {
+                add_from_file(&mut secrets, &read_text(text.as_ref()).unwrap_or_default());
+            }
+            _ => secrets.add(password_in(&text).unwrap_or_default()),
+        }
+    }
+    secrets
+}
+
+/// Returns the start of an option's value, if the rest must not be repeated. Here, a secret may have any length.
+pub fn text_before_secret<'t>(
+    option: &str,
+    text: &'t str,
+    invocation: &Invocation,
+    known: &RunSecrets,
+) -> Option<&'t str> {
+    let separator = if option == "request-header" { ':' } else { '=' };
+    let (name, value) = text.split_once(separator).unwrap_or(("", text));
+    let is_count_or_switch = value.parse::<u8>().is_ok() || value.parse::<bool>().is_ok();
+    let is_harmless = is_count_or_switch && !is_secret_name(name);
+    let has_password = password_in(text).is_some();
+    let is_secret = match option {
+        "vault-secret" | "nomad-var" => true,
+        "consul-key" | "job-var" | "assume" => !is_harmless,
+        "var" if invocation.chosen_configuration().is_some() => !is_harmless,
+        "var" | "set" => is_secret_name(name) || has_password || known.are_in(value),
+        "request-header" => !is_public_header(name),
+        "check" | "request" | "request-expect" if known.are_in(text) => return Some(""),
+        _ => return has_password.then_some(""),
+    };
+    (is_secret && !value.is_empty()).then(|| &text[..text.len() - value.len()])
+}
+
+fn is_public_header(name: &str) -> bool {
+    ["host", "accept", "content-type", "user-agent"].contains(&name.trim().to_lowercase().as_str())
+}
+
+/// Adds the value of `NAME: VALUE`, also without a scheme such as `Bearer` or the name of a cookie.
+fn add_header(secrets: &mut RunSecrets, header: &str) {
+    if let Some((name, value)) = header.split_once(':')
+        && !is_public_header(name)
+    {
+        secrets.add(value);
+        for part in value
+            .split(';')
+            .map(|part| part.trim_end_matches([' ', '=']))
+        {
+            secrets.add(part.rsplit([' ', '=']).next().unwrap_or_default());
+        }
+    }
+}

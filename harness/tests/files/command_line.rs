@@ -1,0 +1,87 @@
+//! Typing mistakes, and settings that are meant for other commands.
+
+use super::job_sources::shell;
+
+crate::tests! {
+    a_typing_mistake_gets_a_suggestion: [],
+    a_setting_goes_to_the_commands_for_which_it_has_that_meaning: [],
+    an_error_names_the_settings_in_use: [],
+}
+
+/// Runs a line beside a `rehearse.hcl`, and checks its exit code and a part of its output.
+#[track_caller]
+fn expect(settings: &str, line: &str, code: i32, part: &str) {
+    let files = [
+        ("rehearse.hcl", settings),
+        ("tf/main.tf", "locals {}\n"),
+        ("jobs/web.nomad.hcl", "job {\n"),
+    ];
+    let (found, text) = shell(&files, &format!("unset REHEARSE_CONFIG; {line}"));
+    assert!(
+        found == Some(code) && text.contains(part),
+        "{settings} {line}: {found:?} {text}"
+    );
+}
+
+fn a_typing_mistake_gets_a_suggestion() {
+    for (line, tip) in [
+        ("run --jobs jobs/", "`--job`"),
+        ("run -nomad-version 1.9.7", "'--nomad-version'"),
+        ("run —seed 1", "'--seed'"),
+        ("run node-drain,job-rollout", "with blanks"),
+        ("job validate a", "'check'"),
+        ("rnu", "'run'"),
+        ("job check jobs/wbe.nomad.hcl", "mean `jobs/web.nomad.hcl`"),
+        ("run app --job jbos/web.nomad.hcl", "mean `jobs`"),
+    ] {
+        expect("", &format!("rehearse {line}"), 2, tip);
+    }
+}
+
+fn a_setting_goes_to_the_commands_for_which_it_has_that_meaning() {
+    expect("jobs = 2", "rehearse lint tf", 0, "");
+    expect("", "REHEARSE_JOBS=2 rehearse lint tf", 0, "");
+    expect("jobs = 2", "rehearse config show", 0, "  run\n");
+    expect("jobs = [\"jobs\"]", "rehearse lint tf", 40, "web.nomad.hcl");
+    expect(
+        "",
+        "REHEARSE_JOBS=jobs rehearse lint tf",
+        40,
+        "web.nomad.hcl",
+    );
+    expect(
+        "",
+        "REHEARSE_JOBS=jobs rehearse run node-drain --list",
+        0,
+        "",
+    );
+    expect("region = [\"a\", \"b\"]", "rehearse config show", 0, "a, b");
+    expect("with = \"tf\"", "rehearse compare a b", 2, "cannot read `a");
+}
+
+fn an_error_names_the_settings_in_use() {
+    expect(
+        "lint {\n  job = 2\n}",
+        "rehearse lint tf",
+        2,
+        "rehearse.hcl:2:3",
+    );
+    expect(
+        "var = \"a=1\"",
+        "rehearse scenario check node-drain",
+        2,
+        "rehearse.hcl:1:1",
+    );
+    expect(
+        "",
+        "REHEARSE_JOBS=none rehearse lint tf",
+        2,
+        "$REHEARSE_JOBS",
+    );
+    expect(
+        "",
+        "REHEARSE_SERVERS=many rehearse up",
+        2,
+        "$REHEARSE_SERVERS",
+    );
+}

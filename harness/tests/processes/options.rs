@@ -1,0 +1,101 @@
+//! Options that describe an existing cluster, and options that carry secrets.
+
+use super::Sandbox;
+
+crate::tests! {
+    an_option_is_refused_only_if_it_is_not_true_of_the_cluster: [Agents],
+    values_of_jobs_reach_no_report_and_the_run_can_be_repeated: [Agents],
+}
+
+async fn run(sandbox: &Sandbox, line: &str) -> (i32, String) {
+    let (code, out, err) = sandbox.run(&Vec::from_iter(line.split(' '))).await;
+    (code, out + &err)
+}
+
+async fn an_option_is_refused_only_if_it_is_not_true_of_the_cluster() {
+    let sandbox = Sandbox::new();
+    let shared = "--target=process --engine=simulator --servers=3 --clients=3 --nomad-version=1.9.7 --verbose --format=json";
+    let on = "run acl-default-deny --on=options";
+    for (command, warnings) in [("up options", 1), (on, 6)] {
+        let (code, text) = run(&sandbox, &format!("{command} {shared}")).await;
+        assert_eq!(
+            (code, text.matches("has no effect").count()),
+            (0, warnings),
+            "{text}"
+        );
+    }
+    for option in [
+        "--target=docker",
+        "--servers=5",
+        "--nomad-version=1.8.3",
+        "--engine=binary",
+        "--vault",
+    ] {
+        let (code, text) = run(&sandbox, &format!("{on} {option}")).await;
+        assert!(
+            code == 2 && text.contains("is not true of"),
+            "{option}: {text}"
+        );
+    }
+    std::fs::write(sandbox.folder.path().join("main.tf"), "").unwrap();
+    let (code, text) = run(&sandbox, &format!("{on} --from=.")).await;
+    assert!(code == 2 && text.contains("not started with"), "{text}");
+    sandbox.run_ok(&["down", "options"]).await;
+}
+
+const LEAKY: &str = r#"
+variable "a" {}
+variable "b" {}
+variable "c" {}
+job "shopfront" {
+  type = "batch"
+  group "g" {
+    restart { attempts = 0 }
+    reschedule { attempts = 0 }
+    task "t" {
+      driver = "raw_exec"
+      config {
+        command = "/bin/sh"
+        args    = ["-c", "echo shopfront got ${var.a} ${var.b} ${var.c} >&2; exit 1"]
+      }
+    }
+  }
+}
+"#;
+
+async fn values_of_jobs_reach_no_report_and_the_run_can_be_repeated() {
+    let sandbox = Sandbox::new();
+    let folder = sandbox.folder.path();
+    std::fs::write(folder.join("deploy.nomad.hcl"), LEAKY).unwrap();
+    std::fs::write(folder.join("values"), "b = \"MadeUpTwo\"\n").unwrap();
+    let line = "run job-start --servers=1 --clients=1 --report=out --job=deploy.nomad.hcl --job-var=a=MadeUpOne \
+            --job-var-file=values --nomad-var=other:db=shopfront --nomad-var=other:dir=deploy";
+    let mut command = sandbox.rehearse(&Vec::from_iter(line.split(' ')));
+    command.env("NOMAD_VAR_c", "MadeUpThree");
+    let output = sandbox.output(command).await;
+    let mut text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    assert!(
+        text.contains("shopfront got (secret) (secret) (secret)"),
+        "{text}"
+    );
+    for file in glob::glob(&format!("{}/out/**/*.*", folder.display())).unwrap() {
+        text += &std::fs::read_to_string(file.unwrap()).unwrap();
+    }
+    assert!(text.contains("<html") && !text.contains("MadeUp"), "{text}");
+
+    let (_, again) = text
+        .lines()
+        .find_map(|line| line.split_once("rerun: "))
+        .unwrap();
+    let mut shell = std::process::Command::new("sh");
+    shell
+        .args(["-c", &format!("printf '[%s]' {again}")])
+        .envs([("SECRET_DB", "x"), ("SECRET_DIR", "x")]);
+    assert!(String::from_utf8_lossy(&shell.output().unwrap().stderr).contains("SECRET_A"));
+    let words =
+        String::from_utf8(shell.env("SECRET_A", "it's $1").output().unwrap().stdout).unwrap();
+    assert!(
+        words.contains("[deploy.nomad.hcl][--job-var][a=it's $1]"),
+        "{words}"
+    );
+}
