@@ -7,6 +7,7 @@ const UNITS: &[(&str, f64)] = &[
     ("ns", 1.0),
     ("us", 1e3),
     ("µs", 1e3),
+    ("\u{3bc}s", 1e3), // the Greek letter, which looks like the sign above
     ("ms", 1e6),
     ("s", 1e9),
     ("m", 60e9),

@@ -1,8 +1,8 @@
 //! Finds out how a version of Nomad treats a key of its configuration.
 
+use rehearse_jobspec::config::keys::Key;
 use semver::Version;
 
-use super::keys::Key;
 use crate::advisories;
 use crate::spelling::nearest;
 

@@ -22,7 +22,6 @@ pub mod companions;
 mod forced;
 mod hcl;
 mod key_fault;
-mod keys;
 #[doc(hidden)]
 pub mod originals;
 mod reported;
@@ -30,6 +29,7 @@ mod unusable;
 
 use std::collections::BTreeMap;
 
+use rehearse_jobspec::config::keys::{self, Key};
 use semver::Version;
 
 use crate::spec::{AgentName, AgentPlan, ClusterSpec, RPC_PORT, Role, SERF_PORT};
@@ -38,7 +38,6 @@ pub use adopted::substitutions;
 pub use forced::Forced;
 use hcl::{Tree, expression, list, quote};
 pub use key_fault::{KeyFault, KeyFaultKind, fault};
-use keys::Key;
 pub use reported::{ReportedConfig, parse_agent_self};
 /// The old names of [`ReportedConfig`] and [`parse_agent_self`].
 pub use reported::{ReportedConfig as Told, parse_agent_self as told};
@@ -176,7 +175,12 @@ fn check_setting(key: &str, version: &Version) -> Result<(), ConfigError> {
             known: "`plugin.NAME.config.KEY`".to_owned(),
         });
     }
-    if let Some(known) = Key::find_to_set(key) {
+    // The keys of Consul and Vault can be set, but the user's tokens for them are never taken from `--from`.
+    let known = match crate::companion::Product::of(key) {
+        Some(_) => Key::all().find(|known| known.names(key)),
+        None => Key::find(key),
+    };
+    if let Some(known) = known {
         return if known.is_supported_by(version) {
             Ok(())
         } else {

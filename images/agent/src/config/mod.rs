@@ -7,7 +7,6 @@
 
 mod address;
 mod keys;
-mod later;
 mod reader;
 mod shown;
 

@@ -3,7 +3,27 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use rehearse_jobspec::config::keys::Key;
+use rehearse_jobspec::jobspec::duration;
+
 use super::hcl::{Block, Item, Value};
+use crate::version;
+
+/// Accepted in every followed version, although the table of Nomad's keys has them only in later ones, or not at all.
+const TOLERATED: &[&str] = &[
+    "client.preferred_address_family",
+    "keyring",
+    "reporting.address",
+    "reporting.export_interval",
+    "reporting.snapshot_retention_time",
+    "server.license_env",
+    "telemetry.disable_allocation_hook_metrics",
+    "telemetry.disable_quota_utilization_metrics",
+    "telemetry.include_alloc_metadata_in_metrics",
+    "vault.addr",
+    "vault.connection_retry_interval",
+    "vault.role",
+];
 
 /// The problems, and other results except values.
 #[derive(Debug, Default)]
@@ -14,7 +34,7 @@ pub(super) struct ConfigRemarks {
     pub(super) inert: BTreeSet<String>,
 }
 
-/// A block that is being read. Keys that were not read at the end are unexpected.
+/// A block that is being read. Keys that were not read at the end have no effect, or are unexpected.
 pub(super) struct Reader<'a> {
     block: &'a Block,
     path: String,
@@ -224,7 +244,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Returns the keys that were not read.
-    fn unexpected(&self) -> Vec<&'a str> {
+    fn unread(&self) -> Vec<&'a str> {
         let keys = self.block.items.iter().map(|item| item.key.as_str());
         keys.filter(|key| !self.read_keys.contains(key)).collect()
     }
@@ -232,17 +252,23 @@ impl<'a> Reader<'a> {
     /// Accepts the keys that were not read, as keys without effect. Nomad does not check them in blocks that may occur
     /// several times.
     fn pass_over(self) {
-        let paths: Vec<String> = self
-            .unexpected()
-            .into_iter()
-            .map(|key| self.full(key))
-            .collect();
-        self.findings.inert.extend(paths);
+        for key in self.unread() {
+            let path = self.full(key);
+            self.findings.inert.insert(path);
+        }
     }
 
-    /// Reports the keys that were not read, with Nomad's message.
+    /// Accepts the keys that were not read if Nomad has them. Reports the others, with Nomad's message.
     pub(super) fn finish(self) {
-        let unexpected = self.unexpected();
+        let mut unexpected = Vec::new();
+        for key in self.unread() {
+            let path = self.full(key);
+            if !key.contains('.') && is_accepted(&path) {
+                self.findings.inert.insert(path);
+            } else {
+                unexpected.push(key);
+            }
+        }
         if !unexpected.is_empty() {
             let path = if self.path.is_empty() {
                 String::new()
@@ -255,38 +281,18 @@ impl<'a> Reader<'a> {
     }
 }
 
+/// Returns whether the followed version has a key or a block. What was removed since the oldest one is accepted, too.
+fn is_accepted(path: &str) -> bool {
+    let (followed, block) = (version::followed(), format!("{path}."));
+    let mut keys = Key::all().filter(|key| key.path == path || key.path.starts_with(&block));
+    TOLERATED.contains(&path)
+        || keys.any(|key| key.is_supported_by(&followed) || key.is_supported_by(&version::OLDEST))
+}
+
 /// Parses durations in Go's format: `10s`, `1h30m`, `1.5s`, `100ms`. They cannot be negative.
 pub(super) fn parse_duration(text: &str) -> Option<Duration> {
-    if text == "0" {
-        return Some(Duration::ZERO);
-    }
-    let mut rest = text;
-    let mut total = 0.0_f64;
-    while !rest.is_empty() {
-        let digits = rest
-            .find(|c: char| !c.is_ascii_digit() && c != '.')
-            .filter(|length| *length > 0)?;
-        let (number, after) = rest.split_at(digits);
-        let letters = after
-            .find(|c: char| c.is_ascii_digit() || c == '.')
-            .unwrap_or(after.len());
-        let (unit, after) = after.split_at(letters);
-        let seconds = match unit {
-            "ns" => 1e-9,
-            "us" | "µs" | "μs" => 1e-6,
-            "ms" => 1e-3,
-            "s" => 1.0,
-            "m" => 60.0,
-            "h" => 3600.0,
-            _ => return None,
-        };
-        total += number.parse::<f64>().ok()? * seconds;
-        rest = after;
-    }
-    if text.is_empty() {
-        return None;
-    }
-    Duration::try_from_secs_f64(total).ok()
+    let nanos = duration::parse(text).ok()?;
+    u64::try_from(nanos).ok().map(Duration::from_nanos)
 }
 
 #[cfg(test)]

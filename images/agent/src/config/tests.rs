@@ -160,3 +160,26 @@ fn configurations_that_nomad_refuses_are_refused() {
         "`b` has no `=`",
     );
 }
+
+#[test]
+fn keys_without_an_effect_are_those_of_the_followed_version() {
+    crate::version::follow_in_this_test(1, 10, 1);
+    for (text, inert) in [
+        ("server { start_timeout = 1 }", Some("server.start_timeout")),
+        ("rpc { accept_backlog = 1 }", Some("rpc")),
+        ("client { stats { a = 1 } }", Some("client.stats")),
+        ("vault { task_token_ttl = 1 }", Some("vault.task_token_ttl")),
+        ("vault { role = 1 }", Some("vault.role")),
+        ("client { node_max_allocs = 1 }", None),
+        ("client { gc = 1 }", None),
+        ("telemetry { typo = 1 }", None),
+        ("client.gc_interval = 1", None),
+        ("plugin raw_exec { config { no_cgroups = true } }", None),
+    ] {
+        match (read(&[("a.hcl", CLIENT), ("b.hcl", text)]), inert) {
+            (Ok(config), Some(key)) => assert_eq!(Vec::from_iter(config.inert), [key]),
+            (Err(error), None) => assert!(error.0[0].contains("unexpected keys"), "{error}"),
+            (result, _) => panic!("{text}: {:?}", result.err()),
+        }
+    }
+}

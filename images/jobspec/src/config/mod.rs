@@ -1,6 +1,7 @@
 //! What the simulated agent and the harness both need to read an agent's configuration.
 
 pub mod hcl;
+pub mod keys;
 pub mod values;
 
 /// The keys of a block in the files that belong to one of Nomad's types. The code that reads this JSON

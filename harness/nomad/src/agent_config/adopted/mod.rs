@@ -3,10 +3,10 @@
 
 use std::net::Ipv4Addr;
 
+use rehearse_jobspec::config::keys::Key;
 use semver::Version;
 
 use super::hcl::{Tree, list, quote};
-use super::keys::Key;
 use super::{
     CLIENT_COMPUTE_MHZ, CLIENT_DISK_MB, CLIENT_MEMORY_MB, DATA_DIR, DISK_FREE_IGNORED,
     HTTP_CONNECTIONS_MAX, TLS_DIR,

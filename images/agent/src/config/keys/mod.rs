@@ -1,7 +1,5 @@
-//! All keys of Nomad's agent configuration since 1.8: those that have an effect here, and those that
-//! are only accepted.
+//! Reads the keys of Nomad's agent configuration that have an effect here.
 
-mod inert;
 mod resolve;
 
 use std::path::PathBuf;
@@ -9,13 +7,13 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use semver::Version;
 
-use self::inert::{INERT_SERVER, inert_blocks};
 use super::hcl::Block;
 use super::reader::{ConfigRemarks, Reader};
-use super::{AutopilotOptions, ClientOptions, ServerOptions, later};
-use crate::cloud;
+use super::{AutopilotOptions, ClientOptions, ServerOptions};
 use crate::rpc::TlsSettings;
+use crate::{cloud, version};
 
 /// The values in the files, before defaults are added and values are compared with each other.
 #[derive(Debug, Default)]
@@ -67,25 +65,10 @@ pub(super) fn read(block: &Block, findings: &mut ConfigRemarks) -> Raw {
     let mut raw_exec = false;
     r.labelled("plugin", |label, r| plugin(label, r, &mut raw_exec));
     raw.raw_exec = raw_exec;
-    inert_blocks(&mut r);
-    later::accept("", &mut r);
-    r.inert(&[
-        "plugin_dir",
-        "log_json",
-        "log_file",
-        "log_rotate_duration",
-        "log_rotate_bytes",
-        "log_rotate_max_files",
-        "log_include_location",
-        "enable_debug",
-        "enable_syslog",
-        "syslog_facility",
-        "leave_on_interrupt",
-        "leave_on_terminate",
-        "disable_update_check",
-        "disable_anonymous_signature",
-        "http_api_response_headers",
-    ]);
+    // These have no effect here, but their keys are checked.
+    for block in ["telemetry", "consul", "vault", "ui", "limits", "reporting"] {
+        r.block(block, |_| ());
+    }
     r.finish();
     raw
 }
@@ -107,24 +90,10 @@ fn texts(r: &mut Reader<'_>) -> Trio<String> {
 }
 
 fn acl(r: &mut Reader<'_>) -> bool {
-    r.inert(&[
-        "token_ttl",
-        "policy_ttl",
-        "role_ttl",
-        "replication_token",
-        "token_min_expiration_ttl",
-        "token_max_expiration_ttl",
-    ]);
     r.flag("enabled").unwrap_or(false)
 }
 
 fn tls(r: &mut Reader<'_>) -> TlsSettings {
-    r.inert(&[
-        "rpc_upgrade_mode",
-        "tls_cipher_suites",
-        "tls_min_version",
-        "tls_prefer_server_cipher_suites",
-    ]);
     let mut file = |key| r.text(key).map(PathBuf::from).unwrap_or_default();
     let (ca_file, cert_file, key_file) = (file("ca_file"), file("cert_file"), file("key_file"));
     TlsSettings {
@@ -140,11 +109,6 @@ fn tls(r: &mut Reader<'_>) -> TlsSettings {
 }
 
 fn autopilot(r: &mut Reader<'_>) -> AutopilotOptions {
-    r.inert(&[
-        "enable_redundancy_zones",
-        "disable_upgrade_migration",
-        "enable_custom_upgrades",
-    ]);
     AutopilotOptions {
         cleanup_dead_servers: r.flag("cleanup_dead_servers"),
         last_contact_threshold: r.duration("last_contact_threshold"),
@@ -162,7 +126,12 @@ fn plugin(label: &str, r: &mut Reader<'_>, raw_exec: &mut bool) {
         return;
     }
     r.block("config", |r| {
-        later::accept("plugin.raw_exec.config", r);
+        if version::followed() >= Version::new(1, 9, 2) {
+            r.inert(&["denied_host_uids", "denied_host_gids"]);
+        }
+        if version::followed() >= Version::new(1, 10, 0) {
+            r.inert(&["denied_envvars"]);
+        }
         *raw_exec = r.flag("enabled").unwrap_or(false);
     });
 }
@@ -207,8 +176,6 @@ fn discovery(text: &str) -> Option<String> {
 }
 
 fn server(r: &mut Reader<'_>) -> (bool, ServerOptions) {
-    r.inert(INERT_SERVER);
-    later::accept("server", r);
     let raft_protocol = r.count("raft_protocol").unwrap_or(3);
     if raft_protocol != 3 {
         r.problem("raft_protocol", "expected 3, the only one since Nomad 1.4");
@@ -297,42 +264,6 @@ fn scheduler(r: &mut Reader<'_>) -> serde_json::Value {
 }
 
 fn client(r: &mut Reader<'_>) -> (bool, ClientOptions) {
-    r.inert(&[
-        "state_dir",
-        "alloc_dir",
-        "alloc_mounts_dir",
-        "chroot_env",
-        "preferred_address_family",
-        "network_speed",
-        "disk_total_mb",
-        "disk_free_mb",
-        "reserved",
-        "reservable_cores",
-        "client_min_port",
-        "client_max_port",
-        "max_kill_timeout",
-        "gc_interval",
-        "gc_disk_usage_threshold",
-        "gc_inode_usage_threshold",
-        "gc_max_allocs",
-        "gc_parallel_destroys",
-        "no_host_uuid",
-        "disable_remote_exec",
-        "template",
-        "artifact",
-        "host_volume",
-        "host_network",
-        "cni_path",
-        "cni_config_dir",
-        "bridge_network_name",
-        "bridge_network_subnet",
-        "bridge_network_hairpin_mode",
-        "cgroup_parent",
-        "nomad_service_discovery",
-        "drain_on_shutdown",
-        "users",
-    ]);
-    later::accept("client", r);
     let mut servers = r.texts("servers").unwrap_or_default();
     servers.extend(join(r));
     let options = ClientOptions {

@@ -4,56 +4,50 @@
 //! written. Sources: `command/agent/config.go`, `config_parse.go` and `nomad/structs/config/*` at the
 //! tags from 1.1.2 to 2.0.5, and the release notes up to 2.1.1.
 
-use rehearse_jobspec::wildcard::Wildcards;
 use semver::Version;
 
+use crate::wildcard::Wildcards;
+
 /// A released version: major, minor, patch.
-pub(super) type Release = (u64, u64, u64);
+pub type Release = (u64, u64, u64);
 
 /// A key as a dotted path, with the first and the last version that reads it. `.*` at the end means
 /// all keys below it, in maps with keys that the user chooses. `*` elsewhere means any label.
 #[derive(Debug)]
-pub(super) struct Key {
-    pub(super) path: &'static str,
+pub struct Key {
+    pub path: &'static str,
     /// `None` if it is already in 1.1, the oldest supported version.
-    pub(super) first: Option<Release>,
+    pub first: Option<Release>,
     /// Patches of earlier minor versions that also have it.
-    pub(super) also: &'static [Release],
+    pub also: &'static [Release],
     /// `None` if it is still in the newest known version.
-    pub(super) last: Option<Release>,
+    pub last: Option<Release>,
 }
 
 impl Key {
     /// Returns the key with this path; `None` if no version of Nomad has it.
-    pub(super) fn find(path: &str) -> Option<&'static Self> {
+    pub fn find(path: &str) -> Option<&'static Self> {
         KEYS.iter().find(|key| key.names(path))
     }
 
-    /// Like [`Key::find`], for `--set`. The user's tokens for Consul and Vault are never taken from `--from`.
-    pub(super) fn find_to_set(path: &str) -> Option<&'static Self> {
-        let mut of_companions = OTHER_KEYS
-            .iter()
-            .filter(|_| crate::companion::Product::of(path).is_some());
-        Self::find(path).or_else(|| of_companions.find(|key| key.names(path)))
-    }
-
     /// Returns whether some version of Nomad reads the key with this path.
-    pub(super) fn is_known(path: &str) -> bool {
+    pub fn is_known(path: &str) -> bool {
         Self::all().any(|key| key.names(path))
     }
 
     /// Returns all keys that some version of Nomad reads.
-    pub(super) fn all() -> impl Iterator<Item = &'static Self> {
+    pub fn all() -> impl Iterator<Item = &'static Self> {
         KEYS.iter().chain(OTHER_KEYS)
     }
 
-    fn names(&self, path: &str) -> bool {
+    /// Returns whether a path is that of this key.
+    pub fn names(&self, path: &str) -> bool {
         // A label may contain dots, but is never empty.
         path.len() >= self.path.len() && Wildcards::Star.matches(self.path, path)
     }
 
     /// Returns whether `version` supports the key.
-    pub(super) fn is_supported_by(&self, version: &Version) -> bool {
+    pub fn is_supported_by(&self, version: &Version) -> bool {
         let release = (version.major, version.minor, version.patch);
         let is_backported = self.also.iter().any(|&(major, minor, patch)| {
             (major, minor) == (version.major, version.minor) && patch <= version.patch
@@ -110,7 +104,7 @@ const fn until(major: u64, minor: u64, patch: u64, path: &'static str) -> Key {
 
 /// Keys that Nomad reads, but that configure what a test cluster does not have (cloud accounts, folders, networks), or
 /// are older forms of other keys. Only those of Consul and Vault can be set.
-pub(super) const OTHER_KEYS: &[Key] = &[
+pub const OTHER_KEYS: &[Key] = &[
     key("audit.enabled"),
     key("audit.filter.*.endpoints"),
     key("audit.filter.*.operations"),
@@ -277,7 +271,7 @@ pub(super) const OTHER_KEYS: &[Key] = &[
 ];
 
 /// All keys that can be written or set, in the order of Nomad's documentation.
-pub(super) const KEYS: &[Key] = &[
+pub const KEYS: &[Key] = &[
     key("region"),
     key("datacenter"),
     key("name"),
