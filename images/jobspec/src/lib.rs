@@ -7,6 +7,7 @@
 pub mod clock;
 pub mod config;
 pub mod constraint;
+mod hcl1_tokens;
 pub mod jobspec;
 pub mod periodic;
 pub mod relay;

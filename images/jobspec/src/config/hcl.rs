@@ -4,10 +4,7 @@
 //! which parsers for HCL 2 refuse, and there are no expressions. `a "b" { }` means `a = { b = { } }`,
 //! as in HashiCorp's own decoder.
 
-use std::iter::Peekable;
-use std::str::CharIndices;
-
-use rehearse_hcl::text::block_comment_length;
+use crate::hcl1_tokens::{Token, Tokens, is_in_word};
 
 /// The maximum nesting depth of blocks and lists. Nomad's own configuration has five levels.
 const DEPTH_MAX: usize = 64;
@@ -111,89 +108,34 @@ pub struct SyntaxError {
 /// # Errors
 /// If the text is not valid HCL 1.
 pub fn parse(text: &str) -> Result<Block, SyntaxError> {
-    let mut parser = Parser {
-        text,
-        chars: text.char_indices().peekable(),
-        at: Position { line: 1, column: 1 },
-        depth: 0,
-    };
-    parser.items(None)
+    let tokens = Tokens::new(text);
+    Parser { tokens, depth: 0 }.items(Token::End)
 }
 
 struct Parser<'a> {
-    text: &'a str,
-    chars: Peekable<CharIndices<'a>>,
-    at: Position,
+    tokens: Tokens<'a>,
     /// The current nesting depth.
     depth: usize,
 }
 
 impl Parser<'_> {
-    fn peek(&mut self) -> Option<char> {
-        self.chars.peek().map(|(_, c)| *c)
+    fn at(&self) -> Position {
+        let Tokens { line, column, .. } = self.tokens;
+        Position { line, column }
     }
 
-    fn next(&mut self) -> Option<char> {
-        let (_, c) = self.chars.next()?;
-        if c == '\n' {
-            self.at.line += 1;
-            self.at.column = 1;
-        } else {
-            self.at.column += 1;
-        }
-        Some(c)
-    }
-
-    /// Returns the byte offset of the next character.
-    fn offset(&mut self) -> usize {
-        self.chars.peek().map_or(self.text.len(), |(at, _)| *at)
-    }
-
-    fn rest(&mut self) -> &str {
-        let from = self.offset();
-        &self.text[from..]
-    }
-
-    fn fail<T>(&self, problem: impl Into<String>) -> Result<T, SyntaxError> {
-        Err(SyntaxError {
-            at: self.at,
+    fn error(&self, problem: impl Into<String>) -> SyntaxError {
+        SyntaxError {
+            at: self.at(),
             problem: problem.into(),
-        })
-    }
-
-    fn unexpected<T>(&mut self, wanted: &str) -> Result<T, SyntaxError> {
-        let found = self
-            .peek()
-            .map_or_else(|| "the end of the file".to_owned(), |c| format!("`{c}`"));
-        self.fail(format!("expected {wanted}, found {found}"))
-    }
-
-    /// Skips white space and comments, and commas if `commas` is true.
-    fn skip(&mut self, commas: bool) -> Result<(), SyntaxError> {
-        loop {
-            match self.peek() {
-                Some(c) if c.is_whitespace() || (commas && c == ',') => {
-                    self.next();
-                }
-                Some('#') => self.skip_line(),
-                Some('/') if self.rest().starts_with("//") => self.skip_line(),
-                Some('/') if self.rest().starts_with("/*") => {
-                    let Some(length) = block_comment_length(self.rest()) else {
-                        return self.fail("comment is not closed");
-                    };
-                    let end = self.offset() + length;
-                    while self.offset() < end {
-                        self.next();
-                    }
-                }
-                _ => return Ok(()),
-            }
         }
     }
 
-    fn skip_line(&mut self) {
-        while self.peek().is_some_and(|c| c != '\n') {
-            self.next();
+    fn unexpected(&self, wanted: &str) -> SyntaxError {
+        match (self.tokens.peek(), self.tokens.rest.chars().next()) {
+            (Token::Invalid(problem), _) => self.error(problem),
+            (_, Some(c)) => self.error(format!("expected {wanted}, found `{c}`")),
+            (_, None) => self.error(format!("expected {wanted}, found the end of the file")),
         }
     }
 
@@ -203,206 +145,121 @@ impl Parser<'_> {
         read: impl FnOnce(&mut Self) -> Result<T, SyntaxError>,
     ) -> Result<T, SyntaxError> {
         if self.depth == DEPTH_MAX {
-            return self.fail(format!("nested deeper than {DEPTH_MAX} brackets"));
+            return Err(self.error(format!("nested deeper than {DEPTH_MAX} brackets")));
         }
-        self.next();
+        self.tokens.take();
         self.depth += 1;
         let inner = read(self)?;
         self.depth -= 1;
         Ok(inner)
     }
 
-    /// Parses items until `close`, which is consumed, or until the end of the file.
-    fn items(&mut self, close: Option<char>) -> Result<Block, SyntaxError> {
+    /// Parses items until `close`, which is not consumed.
+    fn items(&mut self, close: Token<'_>) -> Result<Block, SyntaxError> {
         let mut block = Block::default();
-        loop {
-            self.skip(!block.items.is_empty())?;
-            match (self.peek(), close) {
-                (None, None) => return Ok(block),
-                (Some(c), Some(close)) if c == close => {
-                    self.next();
-                    return Ok(block);
-                }
-                _ => {
-                    let item = self.item()?;
-                    block.put(item);
-                }
-            }
+        while self.tokens.peek() != close {
+            block.put(self.item()?);
+            while self.tokens.skip(',') {}
         }
+        Ok(block)
     }
 
     fn item(&mut self) -> Result<Item, SyntaxError> {
-        let at = self.at;
-        let mut keys = vec![self.key()?];
-        loop {
-            self.skip(false)?;
-            match self.peek() {
-                Some('=') => {
-                    self.next();
-                    self.skip(false)?;
-                    let value = self.value()?;
-                    return Ok(nest(keys, value, at));
-                }
-                Some('{') => {
-                    let block = self.within(|parser| parser.items(Some('}')))?;
-                    return Ok(nest(keys, Value::Block(block), at));
-                }
-                Some(c) if c == '"' || is_key(c) => {
-                    if keys.len() == DEPTH_MAX {
-                        return self.fail(format!("a block with more than {DEPTH_MAX} labels"));
-                    }
-                    keys.push(self.key()?);
-                }
-                _ => return self.unexpected("`=` or `{`"),
+        let at = self.at();
+        let mut keys = vec![self.key("a key")?];
+        while !self.tokens.skip('=') && self.tokens.peek() != Token::Sign('{') {
+            if keys.len() == DEPTH_MAX {
+                return Err(self.error(format!("a block with more than {DEPTH_MAX} labels")));
             }
+            keys.push(self.key("`=` or `{`")?);
         }
+        Ok(nest(keys, self.value()?, at))
     }
 
-    fn key(&mut self) -> Result<String, SyntaxError> {
-        match self.peek() {
-            Some('"') => self.quoted(),
-            Some(c) if is_key(c) => Ok(self.word()),
-            _ => self.unexpected("a key"),
-        }
-    }
-
-    fn word(&mut self) -> String {
-        let mut word = String::new();
-        while let Some(c) = self.peek().filter(|c| is_key(*c)) {
-            word.push(c);
-            self.next();
-        }
-        word
+    fn key(&mut self, wanted: &str) -> Result<String, SyntaxError> {
+        let key = match self.tokens.peek() {
+            Token::Text(text) => self.quoted(text)?,
+            Token::Word(word) if !word.contains('+') => word.to_owned(),
+            _ => return Err(self.unexpected(wanted)),
+        };
+        self.tokens.take();
+        Ok(key)
     }
 
     fn value(&mut self) -> Result<Value, SyntaxError> {
-        match self.peek() {
-            Some('"') => Ok(Value::Text(self.quoted()?)),
-            Some('<') => Ok(Value::Text(self.heredoc()?)),
-            Some('[') => self.within(Self::list),
-            Some('{') => Ok(Value::Block(self.within(|parser| parser.items(Some('}')))?)),
-            Some(c) if is_key(c) || c == '+' => self.literal(),
-            _ => self.unexpected("a value"),
-        }
+        let value = match self.tokens.peek() {
+            Token::Text(text) => Value::Text(self.quoted(text)?),
+            Token::Heredoc { mark, lines } => Value::Text(self.heredoc(mark, lines)?),
+            Token::Word(word @ ("true" | "false")) => Value::Bool(word == "true"),
+            Token::Word(word) => Value::Number(self.number(word)?),
+            Token::Sign('[') => Value::List(self.within(Self::list)?),
+            Token::Sign('{') => Value::Block(self.within(|inner| inner.items(Token::Sign('}')))?),
+            _ => return Err(self.unexpected("a value")),
+        };
+        self.tokens.take();
+        Ok(value)
     }
 
-    fn list(&mut self) -> Result<Value, SyntaxError> {
+    /// Parses values until `]`, which is not consumed.
+    fn list(&mut self) -> Result<Vec<Value>, SyntaxError> {
         let mut values = Vec::new();
         loop {
-            self.skip(true)?;
-            if self.peek() == Some(']') {
-                self.next();
-                return Ok(Value::List(values));
+            while self.tokens.skip(',') {}
+            if self.tokens.peek() == Token::Sign(']') {
+                return Ok(values);
             }
             values.push(self.value()?);
-            self.skip(false)?;
-            if !matches!(self.peek(), Some(',' | ']')) {
-                return self.unexpected("`,` or `]`");
+            if !matches!(self.tokens.peek(), Token::Sign(',' | ']')) {
+                return Err(self.unexpected("`,` or `]`"));
             }
         }
     }
 
-    fn literal(&mut self) -> Result<Value, SyntaxError> {
-        let at = self.at;
-        let mut word = String::new();
-        while let Some(c) = self.peek().filter(|c| is_key(*c) || *c == '+') {
-            word.push(c);
-            self.next();
-        }
-        match word.as_str() {
-            "true" => return Ok(Value::Bool(true)),
-            "false" => return Ok(Value::Bool(false)),
-            _ => {}
-        }
+    fn number(&self, word: &str) -> Result<f64, SyntaxError> {
         let number = match word.strip_prefix("0x") {
             Some(hex) => i64::from_str_radix(hex, 16).ok().map(|n| n as f64),
             None => word.parse().ok().filter(|n: &f64| n.is_finite()),
         };
-        number.map(Value::Number).ok_or_else(|| SyntaxError {
-            at,
-            problem: format!("expected a value, found `{word}` (texts are quoted)"),
-        })
+        let problem = format!("expected a value, found `{word}` (texts are quoted)");
+        number.ok_or_else(|| self.error(problem))
     }
 
-    fn quoted(&mut self) -> Result<String, SyntaxError> {
-        self.next();
-        let mut text = String::new();
-        loop {
-            match self.next() {
-                None | Some('\n') => return self.fail("text is not closed by `\"`"),
-                Some('"') => return Ok(text),
-                Some('\\') => {
-                    let escaped = self.next();
-                    text.push(self.escape(escaped)?);
-                }
-                Some(c) => text.push(c),
-            }
+    fn quoted(&self, written: &str) -> Result<String, SyntaxError> {
+        let (mut text, mut chars) = (String::new(), written.chars());
+        while let Some(c) = chars.next() {
+            text.push(match c {
+                '\\' => escape(&mut chars).ok_or_else(|| self.error("unknown escape in a text"))?,
+                _ => c,
+            });
         }
+        Ok(text)
     }
 
-    fn escape(&mut self, escaped: Option<char>) -> Result<char, SyntaxError> {
-        let digits = match escaped {
-            Some('n') => return Ok('\n'),
-            Some('t') => return Ok('\t'),
-            Some('r') => return Ok('\r'),
-            Some(c @ ('"' | '\\')) => return Ok(c),
-            Some('u') => 4,
-            Some('U') => 8,
-            Some('x') => 2,
-            _ => return self.fail("unknown escape in a text"),
-        };
-        let code: String = (0..digits).filter_map(|_| self.next()).collect();
-        u32::from_str_radix(&code, 16)
-            .ok()
-            .and_then(char::from_u32)
-            .map_or_else(|| self.fail("unknown escape in a text"), Ok)
+    fn heredoc(&self, mark: &str, text: &str) -> Result<String, SyntaxError> {
+        if !mark.chars().all(is_in_word) {
+            return Err(self.error("expected a word and a new line after `<<`"));
+        }
+        let margin = |line: &str| line.len() - line.trim_ascii_start().len();
+        let least = text.lines().map(margin).min();
+        let cut = least.filter(|_| mark.starts_with('-')).unwrap_or(0);
+        Ok(text.lines().flat_map(|line| [&line[cut..], "\n"]).collect())
     }
+}
 
-    fn heredoc(&mut self) -> Result<String, SyntaxError> {
-        if !self.rest().starts_with("<<") {
-            return self.unexpected("a value");
-        }
-        self.next();
-        self.next();
-        let indented = self.peek() == Some('-');
-        if indented {
-            self.next();
-        }
-        let mark = self.word();
-        if mark.is_empty() || self.next() != Some('\n') {
-            return self.fail("expected a word and a new line after `<<`");
-        }
-        let mut lines = Vec::new();
-        loop {
-            if self.peek().is_none() {
-                return self.fail(format!("text is not closed by `{mark}`"));
-            }
-            let line = self.line();
-            if line.trim() == mark {
-                break;
-            }
-            lines.push(line);
-        }
-        if indented {
-            let margin = |line: &String| line.len() - line.trim_start().len();
-            let least = lines.iter().map(margin).min().unwrap_or(0);
-            for line in &mut lines {
-                *line = line.split_off(least);
-            }
-        }
-        Ok(lines.iter().map(|line| format!("{line}\n")).collect())
-    }
-
-    fn line(&mut self) -> String {
-        let mut line = String::new();
-        while let Some(c) = self.next() {
-            if c == '\n' {
-                break;
-            }
-            line.push(c);
-        }
-        line
-    }
+/// Reads what follows a backslash.
+fn escape(chars: &mut std::str::Chars<'_>) -> Option<char> {
+    let digits = match chars.next()? {
+        'n' => return Some('\n'),
+        't' => return Some('\t'),
+        'r' => return Some('\r'),
+        c @ ('"' | '\\') => return Some(c),
+        'u' => 4,
+        'U' => 8,
+        'x' => 2,
+        _ => return None,
+    };
+    let code: String = (0..digits).map(|_| chars.next()).collect::<Option<_>>()?;
+    char::from_u32(u32::from_str_radix(&code, 16).ok()?)
 }
 
 /// Converts `a "b" { }` to `a = { b = { } }`.
@@ -419,10 +276,6 @@ fn nest(keys: Vec<String>, value: Value, at: Position) -> Item {
         value: Value::Block(Block { items: vec![item] }),
         at,
     })
-}
-
-fn is_key(c: char) -> bool {
-    c.is_alphanumeric() || matches!(c, '_' | '-' | '.')
 }
 
 /// Converts JSON, which Nomad also accepts, to the same tree.
@@ -510,6 +363,23 @@ mod tests {
         assert_eq!((error.at.line, error.at.column), (1, 5), "{error:?}");
         assert!(parse("a { b = 1").is_err());
         assert!(parse("a = \"b").is_err());
+    }
+
+    #[test]
+    fn texts_end_where_they_do_for_nomad() {
+        for (written, expected) in [
+            ("a = <<X\r\nb\r\nX\r\n", "b\n"),
+            ("a = <<-X\n b\n\u{a0}c\nX", " b\n\u{a0}c\n"),
+            (r#"a = "${b["c"]}" # d"#, r#"${b["c"]}"#),
+            (r#"a = "\u00e4\"\\""#, "ä\"\\"),
+        ] {
+            let block = parse(written).expect(written);
+            assert_eq!(block.get("a"), Some(&Value::Text(expected.into())));
+        }
+        for wrong in ["\"b\nc = 1", "\"\\u41\"", "<< X\nX\n", "<<X\n", "/* b"] {
+            let error = parse(&format!("\na = {wrong}")).expect_err(wrong);
+            assert_eq!(error.at, Position { line: 2, column: 5 }, "{wrong}");
+        }
     }
 
     #[test]

@@ -3,159 +3,55 @@
 //! HCL 1 has fewer rules. It allows commas between arguments, several arguments in a line, quoted
 //! names, and `=` before a block. The node or the task always replaces its `${...}`.
 
-use rehearse_hcl::text::block_comment_length;
-
 use super::fields::{Form, fields};
 use super::types::Type;
+use crate::hcl1_tokens::{Token, Tokens};
 
-/// The maximum depth of blocks.
+/// The maximum depth of blocks and lists.
 const MAX_DEPTH: usize = 30;
 
 /// Converts a file from HCL 1; `None` if it is not valid. Each argument stays in its line, if HCL 2 allows that.
 #[must_use]
 pub fn from_hcl1(text: &str) -> Option<String> {
     let mut writer = Writer {
-        tokens: tokens(text)?,
-        at: 0,
+        tokens: Tokens::new(text),
         out: String::new(),
         line: 1,
     };
     writer.write_items(&mut vec!["file".to_owned()], true)?;
-    (writer.at == writer.tokens.len()).then_some(writer.out)
+    (writer.tokens.peek() == Token::End).then_some(writer.out)
 }
 
-#[derive(Clone, Debug, PartialEq)]
-enum Token {
-    /// A name, a number or a boolean.
-    Word(String),
-    /// A text, as it is written in HCL 2.
-    Text(String),
-    /// A text with several lines, including its markers.
-    Heredoc(String),
-    Sign(char),
+/// Escapes what has a meaning only in HCL 2.
+fn without_templates(text: &str) -> String {
+    text.replace("${", "$${").replace("%{", "%%{")
 }
 
-/// A token with its line.
-type TokenWithLine = (Token, usize);
-
-fn tokens(text: &str) -> Option<Vec<TokenWithLine>> {
-    let (mut found, mut at, mut line) = (Vec::new(), 0, 1);
-    while let Some(next) = text[at..].chars().next() {
-        let rest = &text[at..];
-        let length = match next {
-            '#' => rest.find('\n').unwrap_or(rest.len()),
-            '/' if rest.starts_with("//") => rest.find('\n').unwrap_or(rest.len()),
-            '/' if rest.starts_with("/*") => block_comment_length(rest)?,
-            '"' => {
-                let (text, length) = quoted(rest)?;
-                found.push((Token::Text(text), line));
-                length
-            }
-            '<' if rest.starts_with("<<") => {
-                let (text, length) = heredoc(rest)?;
-                found.push((Token::Heredoc(text), line));
-                length
-            }
-            '{' | '}' | '[' | ']' | ',' | '=' => {
-                found.push((Token::Sign(next), line));
-                1
-            }
-            c if c.is_whitespace() => c.len_utf8(),
-            _ => {
-                let is_word_char =
-                    |c: char| c.is_alphanumeric() || matches!(c, '_' | '-' | '.' | '+');
-                let length = rest.find(|c| !is_word_char(c)).unwrap_or(rest.len());
-                if length == 0 {
-                    return None;
-                }
-                found.push((Token::Word(rest[..length].to_owned()), line));
-                length
-            }
-        };
-        line += rest[..length].matches('\n').count();
-        at += length;
-    }
-    Some(found)
-}
-
-/// Returns a quoted text, with everything escaped that has a meaning only in HCL 2. Quotes inside of
-/// `${...}` do not end the text.
-fn quoted(rest: &str) -> Option<(String, usize)> {
-    let (mut out, mut depth) = (String::from("\""), 0_usize);
-    let mut chars = rest.char_indices().skip(1).peekable();
-    loop {
-        let (at, c) = chars.next()?;
-        let opens = chars.peek().is_some_and(|(_, next)| *next == '{');
-        match c {
-            '"' if depth == 0 => return Some((out + "\"", at + 1)),
-            '"' => out.push_str("\\\""),
-            '\n' => return None,
-            '\\' => {
-                out.push('\\');
-                out.push(chars.next()?.1);
-            }
-            '$' if opens => {
-                chars.next();
-                depth += 1;
-                out.push_str("$${");
-            }
-            '%' if opens => out.push_str("%%"),
-            '}' => {
-                depth = depth.saturating_sub(1);
-                out.push('}');
-            }
-            other => out.push(other),
+/// Returns a text in quotes. Those that it contains inside of `${...}` are escaped.
+fn quoted(text: &str) -> String {
+    let (mut out, mut is_escaped) = (String::from('"'), false);
+    for c in without_templates(text).chars() {
+        if c == '"' && !is_escaped {
+            out.push('\\');
         }
+        out.push(c);
+        is_escaped = c == '\\' && !is_escaped;
     }
+    out + "\""
 }
 
-fn heredoc(rest: &str) -> Option<(String, usize)> {
-    let end = rest.find('\n')?;
-    let mark = rest[2..end].trim();
-    let name = mark.trim_start_matches('-');
-    if name.is_empty() || name.contains(char::is_whitespace) {
-        return None;
-    }
-    let mut length = end + 1;
-    for line in rest[end + 1..].split_inclusive('\n') {
-        if line.trim() == name {
-            let inner = &rest[end + 1..length];
-            let inner = inner.replace("${", "$${").replace("%{", "%%{");
-            return Some((
-                format!("<<{mark}\n{inner}{name}\n"),
-                length + line.trim_end().len(),
-            ));
-        }
-        length += line.len();
-    }
-    None
+fn is_in_name(c: char) -> bool {
+    c.is_alphanumeric() || matches!(c, '_' | '-')
 }
 
-struct Writer {
-    tokens: Vec<TokenWithLine>,
-    at: usize,
+struct Writer<'a> {
+    tokens: Tokens<'a>,
     out: String,
     /// The current line of the output.
     line: usize,
 }
 
-impl Writer {
-    fn peek(&self) -> Option<&Token> {
-        self.tokens.get(self.at).map(|token| &token.0)
-    }
-
-    fn next(&mut self) -> Option<Token> {
-        let token = self.tokens.get(self.at)?.0.clone();
-        self.at += 1;
-        Some(token)
-    }
-
-    fn skip_sign(&mut self, sign: char) -> bool {
-        let is_next = self.peek() == Some(&Token::Sign(sign));
-        self.at += usize::from(is_next);
-        is_next
-    }
-
+impl Writer<'_> {
     fn write(&mut self, text: &str) {
         self.line += text.matches('\n').count();
         self.out.push_str(text);
@@ -163,11 +59,10 @@ impl Writer {
 
     /// Begins a new line. Adds empty lines so that line numbers stay the same.
     fn begin_line(&mut self) {
-        let wanted = self.tokens.get(self.at).map_or(0, |token| token.1);
         if !self.out.is_empty() && !self.out.ends_with('\n') {
             self.write("\n");
         }
-        while self.line < wanted {
+        while self.line < self.tokens.line {
             self.write("\n");
         }
     }
@@ -177,60 +72,42 @@ impl Writer {
         if path.len() > MAX_DEPTH {
             return None;
         }
-        while let Some(token) = self.peek() {
-            if *token == Token::Sign('}') {
-                return Some(());
-            }
+        while !matches!(self.tokens.peek(), Token::End | Token::Sign('}')) {
             self.begin_line();
             self.write_item(path, in_block)?;
-            self.skip_sign(',');
+            self.tokens.skip(',');
         }
         Some(())
     }
 
     fn write_item(&mut self, path: &mut Vec<String>, in_block: bool) -> Option<()> {
-        let (name, is_name) = match self.next()? {
-            Token::Word(name) => {
-                let plain =
-                    !name.contains(['.', '+']) && !name.starts_with(|c: char| c.is_ascii_digit());
-                (name, plain)
-            }
-            Token::Text(text) => {
-                let inner = text.trim_matches('"').to_owned();
-                let starts = inner.starts_with(|c: char| c.is_alphabetic() || c == '_');
-                let plain = inner
-                    .chars()
-                    .all(|c| c.is_alphanumeric() || matches!(c, '_' | '-'));
-                (inner, starts && plain)
-            }
-            _ => return None,
+        let (Token::Word(name) | Token::Text(name)) = self.tokens.take() else {
+            return None;
         };
+        let is_name = name.starts_with(|c: char| c.is_alphabetic() || c == '_')
+            && name.chars().all(is_in_name);
         if !in_block {
-            let key = if is_name {
-                name.clone()
-            } else {
-                format!("\"{name}\"")
-            };
+            let key = if is_name { name } else { &quoted(name) };
             self.write(&format!("{key} = "));
-            self.skip_sign('=');
+            self.tokens.skip('=');
             return self.write_value(path, None);
         }
         if !is_name {
             return None;
         }
         let mut labels = String::new();
-        while let Some(Token::Text(label)) = self.peek().cloned() {
-            self.at += 1;
-            labels.push_str(&format!(" {label}"));
+        while let Token::Text(label) = self.tokens.peek() {
+            self.tokens.take();
+            labels.push_str(&format!(" {}", quoted(label)));
         }
-        let has_equals = self.skip_sign('=');
-        let is_object = self.peek() == Some(&Token::Sign('{'));
+        let has_equals = self.tokens.skip('=');
+        let is_object = self.tokens.peek() == Token::Sign('{');
         // The table does not contain the options of drivers.
         let in_driver_config = path.iter().any(|name| name == "config");
         let names: Vec<&str> = path.iter().map(String::as_str).collect();
         let form = fields(&names).filter(|_| !in_driver_config);
         let form = form
-            .and_then(|known| known.get(name.as_str()))
+            .and_then(|known| known.get(name))
             .map(|field| &field.form);
         let is_block = match form {
             Some(Form::Block { .. }) => true,
@@ -239,14 +116,14 @@ impl Writer {
             None => !has_equals && !self.has_invalid_names(),
         };
         if is_object && is_block {
-            self.at += 1;
+            self.tokens.take();
             self.write(&format!("{name}{labels} {{\n"));
-            path.push(name);
+            path.push(name.to_owned());
             self.write_items(path, true)?;
             path.pop();
             self.begin_line();
             self.write("}\n");
-            return self.skip_sign('}').then_some(());
+            return self.tokens.skip('}').then_some(());
         }
         if !labels.is_empty() || !has_equals && !is_object {
             return None;
@@ -261,57 +138,55 @@ impl Writer {
 
     /// Returns whether the following object has keys that are not valid names.
     fn has_invalid_names(&self) -> bool {
-        let mut depth = 0;
-        for (at, (token, _)) in self.tokens.iter().enumerate().skip(self.at) {
-            match token {
+        let (mut ahead, mut depth) = (self.tokens.clone(), 0);
+        loop {
+            match ahead.take() {
                 Token::Sign('{') => depth += 1,
-                Token::Sign('}') if depth == 1 => return false,
                 Token::Sign('}') => depth -= 1,
-                Token::Word(name) | Token::Text(name) if depth == 1 => {
-                    let has_equals = matches!(self.tokens.get(at + 1), Some((Token::Sign('='), _)));
-                    if has_equals
-                        && name
-                            .trim_matches('"')
-                            .contains(|c: char| !c.is_alphanumeric() && c != '_' && c != '-')
-                    {
-                        return true;
-                    }
+                Token::Word(name) | Token::Text(name)
+                    if depth == 1
+                        && !name.chars().all(is_in_name)
+                        && ahead.peek() == Token::Sign('=') =>
+                {
+                    return true;
                 }
                 _ => {}
             }
+            if depth <= 0 || ahead.rest.is_empty() {
+                return false;
+            }
         }
-        false
     }
 
     fn write_value(&mut self, path: &mut Vec<String>, wanted: Option<Type>) -> Option<()> {
-        let token = self.next()?;
+        let token = self.tokens.take();
         // HCL 1 accepts a single text as a list.
         let needs_brackets = matches!(wanted, Some(Type::Texts)) && token != Token::Sign('[');
         if needs_brackets {
             self.write("[");
         }
         match token {
-            Token::Word(word) => {
-                let is_value =
-                    matches!(word.as_str(), "true" | "false") || word.parse::<f64>().is_ok();
-                self.write(&if is_value {
-                    word
-                } else {
-                    format!("\"{word}\"")
-                });
+            Token::Word(word @ ("true" | "false")) => self.write(word),
+            Token::Word(word) if word.parse::<f64>().is_ok() => self.write(word),
+            Token::Word(text) | Token::Text(text) => self.write(&quoted(text)),
+            Token::Heredoc { mark, lines } => {
+                let (mark, lines) = (mark.trim(), without_templates(lines));
+                let name = mark.trim_start_matches('-');
+                self.write(&format!("<<{mark}\n{lines}{name}\n"));
             }
-            Token::Text(text) | Token::Heredoc(text) => self.write(&text),
-            Token::Sign('[') => {
+            Token::Sign('[') if path.len() <= MAX_DEPTH => {
+                path.push("config".to_owned());
                 self.write("[");
-                while !self.skip_sign(']') {
+                while !self.tokens.skip(']') {
                     self.write_value(path, None)?;
-                    let more = self.skip_sign(',');
+                    let more = self.tokens.skip(',');
                     // A text with several lines must be followed by a line break.
                     self.write(if more { ", " } else { "" });
-                    if !more && self.peek() != Some(&Token::Sign(']')) {
+                    if !more && self.tokens.peek() != Token::Sign(']') {
                         return None;
                     }
                 }
+                path.pop();
                 self.write("]");
             }
             Token::Sign('{') => {
@@ -321,11 +196,11 @@ impl Writer {
                 path.pop();
                 self.begin_line();
                 self.write("}");
-                if !self.skip_sign('}') {
+                if !self.tokens.skip('}') {
                     return None;
                 }
             }
-            Token::Sign(_) => return None,
+            Token::Sign(_) | Token::Invalid(_) | Token::End => return None,
         }
         if needs_brackets {
             self.write("]");
@@ -340,6 +215,11 @@ mod tests {
 
     use super::super::parse;
     use super::*;
+
+    #[test]
+    fn deep_lists_do_not_overflow_the_stack() {
+        assert_eq!(from_hcl1(&format!("a = {}", "[".repeat(100_000))), None);
+    }
 
     #[test]
     fn hcl_1_files_are_converted() {
