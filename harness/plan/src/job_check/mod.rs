@@ -21,7 +21,7 @@ use std::fmt;
 use hcl_edit::structure::Body;
 use rehearse_jobspec::hcl_text;
 use rehearse_jobspec::jobspec::releases::NEWEST;
-use rehearse_jobspec::jobspec::{self, JobspecError, Problem, Values};
+use rehearse_jobspec::jobspec::{self, JobspecError, LineIndex, Problem, Values};
 use rehearse_jobspec::types::Job;
 use semver::Version;
 use serde::Serialize;
@@ -174,8 +174,7 @@ impl Checked {
 struct FindingLog<'a> {
     file: &'a str,
     text: &'a str,
-    /// The position of each line. Without this list, large files with many findings would be slow.
-    line_starts: Vec<usize>,
+    lines: LineIndex<'a>,
     version: Option<&'a Version>,
     from: Version,
     until: Option<Version>,
@@ -184,11 +183,10 @@ struct FindingLog<'a> {
 
 impl<'a> FindingLog<'a> {
     fn new(file: &'a str, text: &'a str, options: &'a CheckOptions<'_>) -> Self {
-        let line_ends = text.match_indices('\n').map(|(at, _)| at + 1);
         Self {
             file,
             text,
-            line_starts: std::iter::once(0).chain(line_ends).collect(),
+            lines: LineIndex::new(text),
             version: options.version.as_ref(),
             from: OLDEST,
             until: None,
@@ -223,15 +221,10 @@ impl<'a> FindingLog<'a> {
         about: About,
         message: impl Into<String>,
     ) {
-        let line = self.line_starts.partition_point(|start| *start <= offset);
-        let line_start = self.line_starts[line - 1];
-        let before = self.text.get(line_start..offset).unwrap_or_default();
+        let (line, column) = self.lines.position(offset);
         self.findings.push(Finding {
             file: self.file.to_owned(),
-            place: Some(Position {
-                line,
-                column: before.chars().count() + 1,
-            }),
+            place: Some(Position { line, column }),
             severity,
             message: message.into(),
             about,

@@ -1,11 +1,10 @@
 //! Nomad's warnings about a job that it accepts anyway (`Warnings` in the responses for registering,
 //! planning and validating a job).
 
-use std::collections::BTreeSet;
-
+use rehearse_jobspec::jobspec::warnings::{promotes_only_some, without_shutdown_delay};
 use semver::Version;
 
-use crate::types::{Job, TaskGroup};
+use crate::types::Job;
 use crate::version;
 
 /// Returns the warnings about a job.
@@ -14,53 +13,13 @@ pub(super) fn of(job: &Job) -> Vec<String> {
     if version::followed() >= Version::new(2, 0, 1) {
         warnings.extend(job.task_groups.iter().flat_map(without_shutdown_delay));
     }
-    let updates = job.task_groups.iter().filter_map(|g| g.update.as_ref());
-    let promotes: Vec<_> = updates.map(|u| (u.auto_promote, u.canary == 0)).collect();
-    let all = promotes.iter().all(|(auto, none)| *auto || *none);
-    if promotes.iter().any(|(auto, _)| *auto) && !all {
+    if promotes_only_some(job) {
         let text = "auto_promote must be true for all groups to enable automatic promotion";
         warnings.push(text.to_owned());
     }
     if job.periodic.as_ref().is_some_and(|p| !p.spec.is_empty()) {
         let text = "cron is deprecated and may be removed in a future release. Use crons instead";
         warnings.push(text.to_owned());
-    }
-    warnings
-}
-
-/// Returns the warnings about a missing `shutdown_delay`. Without it, instances of a service get
-/// requests until their task has ended.
-fn without_shutdown_delay(group: &TaskGroup) -> Vec<String> {
-    let mut warnings = Vec::new();
-    let services = || group.services.iter().flatten();
-    let scoped: BTreeSet<&str> = services()
-        .map(|service| service.task_name.as_str())
-        .filter(|task| !task.is_empty())
-        .collect();
-    let name = &group.name;
-    for task in &group.tasks {
-        if task.shutdown_delay > 0 {
-            continue;
-        }
-        if scoped.contains(task.name.as_str()) {
-            warnings.push(format!(
-                "group {name:?} references task {:?} in a service definition, but the task has no shutdown_delay set",
-                task.name
-            ));
-        }
-        if task.services.iter().flatten().next().is_some() {
-            warnings.push(format!(
-                "task {:?} in group {name:?} defines services, but has no shutdown_delay set",
-                task.name
-            ));
-        }
-    }
-    let waits = group.shutdown_delay.is_some_and(|delay| delay > 0)
-        || group.tasks.iter().any(|task| task.shutdown_delay > 0);
-    if !waits && services().any(|service| service.task_name.is_empty()) {
-        warnings.push(format!(
-            "group {name:?} defines services, but neither the group nor any of its tasks have shutdown_delay set"
-        ));
     }
     warnings
 }

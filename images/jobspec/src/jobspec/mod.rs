@@ -19,11 +19,11 @@ mod job;
 mod kinds;
 mod launch;
 mod left_out;
+mod line_index;
 mod order;
 mod policies;
 mod reader;
 mod services;
-mod source;
 mod task;
 mod types;
 mod unsaid;
@@ -31,6 +31,8 @@ mod unset;
 mod validate;
 mod values;
 mod variables;
+#[doc(hidden)]
+pub mod warnings;
 
 use std::collections::BTreeMap;
 
@@ -39,12 +41,14 @@ pub use defaults::canonicalize;
 pub use encoding::decode;
 pub use hcl1::from_hcl1;
 pub use left_out::{add_missing, fill as add_missing_values};
+#[doc(hidden)]
+pub use line_index::LineIndex;
 pub use rehearse_hcl::duration;
 pub use types::Type;
 pub use unsaid::OmittedFields;
 pub use unset::placeholder_values;
 #[doc(hidden)]
-pub use validate::DISK_MB;
+pub use validate::{DISK_MB, located_refusals};
 pub use validate::{
     JobFileBlock, Refusal, escapes, ports, refusals, releases, stored_weight, validate,
 };

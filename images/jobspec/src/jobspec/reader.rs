@@ -13,14 +13,14 @@ use hcl_edit::structure::{Block, Body, Structure};
 
 use super::eval::{EvalFailure, Evaluator};
 use super::fields::fields;
-use super::source::Source;
+use super::line_index::LineIndex;
 use super::values::text_of;
 use super::{JobspecError, Problem, types};
 use crate::types::Nanos;
 
 /// A job file that is being read.
 pub(super) struct Reader<'a> {
-    pub(super) source: Source<'a>,
+    lines: LineIndex<'a>,
     pub(super) evaluator: Evaluator,
     /// The size of the text that `dynamic` blocks have created, in bytes.
     pub(super) expanded: usize,
@@ -32,7 +32,7 @@ impl<'a> Reader<'a> {
     /// Creates a reader for `text`.
     pub(super) fn new(text: &'a str) -> Self {
         Self {
-            source: Source::new(text),
+            lines: LineIndex::new(text),
             evaluator: Evaluator::new(text),
             expanded: 0,
             problems: RefCell::default(),
@@ -86,7 +86,7 @@ impl<'a> Reader<'a> {
         problems
             .into_iter()
             .map(|(offset, message, kind)| {
-                let (line, column) = self.source.position(offset);
+                let (line, column) = self.lines.position(offset);
                 JobspecError {
                     line,
                     column,

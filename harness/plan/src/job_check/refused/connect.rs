@@ -57,7 +57,7 @@ pub(super) fn validate(group: &Group<'_>, verdict: &mut Verdict) {
         let Some(connect) = service.block("connect") else {
             continue;
         };
-        if service.text("provider").as_deref() == Some("nomad") {
+        if service.str("provider") == Some("nomad") {
             let message = "`connect` needs a Consul service, but `provider` is nomad";
             verdict.refuse(connect.at, message);
             continue;
@@ -133,7 +133,7 @@ fn validate_native_service(
     group: &Group<'_>,
     verdict: &mut Verdict,
 ) {
-    if service.text("port").is_some_and(|port| port.is_empty()) {
+    if service.str("port") == Some("") {
         let message = "a Connect native service needs a `port`";
         verdict.refuse_if(verdict.since(&[(1, 9, 2)]), connect.at, message);
     }
@@ -294,7 +294,7 @@ fn validate_gateway(
         }
     }
     if let Some(mesh) = gateway.block("mesh") {
-        let has_none = service.text("port").is_some_and(|port| port.is_empty());
+        let has_none = service.str("port") == Some("");
         let message = "the service of a mesh gateway needs a `port`";
         let wrong = has_none && !group.networks().is_empty();
         verdict.refuse_if(wrong, mesh.at, message);
@@ -308,7 +308,7 @@ fn validate_gateway_proxy(proxy: &JobFileBlock, verdict: &mut Verdict) {
         verdict.refuse_if(wrong, proxy.place("envoy_dns_discovery_type"), message);
     }
     for address in proxy.blocks("envoy_gateway_bind_addresses") {
-        let has_none = address.text("address").is_some_and(|text| text.is_empty());
+        let has_none = address.str("address") == Some("");
         let message = "`envoy_gateway_bind_addresses` needs an `address`";
         verdict.refuse_if(has_none, address.at, message);
         let port = address.int("port", 0);

@@ -1,12 +1,9 @@
 //! Checks task groups: disk, networks and tasks.
 
-use rehearse_jobspec::jobspec::JobFileBlock;
 use rehearse_jobspec::jobspec::ports::{self, Port};
+use rehearse_jobspec::jobspec::{DISK_MB, JobFileBlock};
 
 use super::{Verdict, connect, services, task, volumes, warned};
-
-/// The default size of a group's disk, in MB.
-const DISK_MB: i64 = 300;
 
 /// The maximum length of a host name, and of each part of it.
 const HOST_NAME_MAX: usize = 254;
@@ -126,64 +123,29 @@ impl<'w> Group<'w> {
     }
 
     fn validate_ports(&self, verdict: &mut Verdict) {
-        let group_ports = Ports::of(self.networks().into_iter());
-        let mut ports_of_tasks = Vec::new();
+        let of_group = known_ports(self.block.blocks("network"));
+        let mut of_tasks = Vec::new();
         for task in &self.tasks {
-            let resources = task.blocks("resources");
-            let networks = resources.flat_map(|block| block.blocks("network"));
-            ports_of_tasks.push((task.label().to_owned(), Ports::of(networks)));
+            of_tasks.push((task.label(), known_ports(task::networks(task))));
         }
-        let ports_of_tasks: Vec<_> = ports_of_tasks
-            .iter()
-            .map(|(task, ports)| (task.as_str(), ports.list()))
-            .collect();
-        for (at, message) in ports::errors(&group_ports.list(), &ports_of_tasks) {
-            verdict.refuse(at, message);
-        }
+        verdict.refused.extend(ports::errors(&of_group, &of_tasks));
     }
 }
 
-/// Ports with known values.
-struct Ports(Vec<OwnedPort>);
-
-struct OwnedPort {
-    label: String,
-    value: i64,
-    to: i64,
-    host_network: String,
-    ignore_collision: bool,
-    at: usize,
-}
-
-impl Ports {
-    fn of<'w>(networks: impl Iterator<Item = &'w JobFileBlock>) -> Self {
-        let ports = networks.flat_map(|network| network.blocks("port"));
-        let known = ports.filter_map(|port| {
-            Some(OwnedPort {
-                label: port.label().to_owned(),
-                value: port.int("static", 0)?,
-                to: port.int("to", 0)?,
-                host_network: port.text("host_network")?,
-                ignore_collision: port.bool("ignore_collision")?,
-                at: port.at,
-            })
-        });
-        Self(known.collect())
-    }
-
-    fn list(&self) -> Vec<Port<'_>> {
-        let ports = self.0.iter();
-        ports
-            .map(|port| Port {
-                label: &port.label,
-                value: port.value,
-                to: port.to,
-                host_network: &port.host_network,
-                ignore_collision: port.ignore_collision,
-                at: port.at,
-            })
-            .collect()
-    }
+/// Returns the ports whose values are known.
+fn known_ports<'w>(networks: impl Iterator<Item = &'w JobFileBlock>) -> Vec<Port<'w>> {
+    let ports = networks.flat_map(|network| network.blocks("port"));
+    let known = ports.filter_map(|port| {
+        Some(Port {
+            label: port.label(),
+            value: port.int("static", 0)?,
+            to: port.int("to", 0)?,
+            host_network: port.str("host_network")?,
+            ignore_collision: port.bool("ignore_collision")?,
+            at: port.at,
+        })
+    });
+    known.collect()
 }
 
 fn validate_network(network: &JobFileBlock, verdict: &mut Verdict) {

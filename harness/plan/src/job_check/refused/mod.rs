@@ -5,7 +5,6 @@
 
 mod connect;
 mod group;
-mod places;
 mod resources;
 mod services;
 mod task;
@@ -162,10 +161,8 @@ fn check_with_version(file: &JobFileBlock, job: Option<&Job>, version: &Version)
         warned: Vec::new(),
     };
     if let (Some(job), Some(block)) = (job, file.block("job")) {
-        for refusal in jobspec::refusals(job, version) {
-            verdict
-                .refused
-                .extend(places::errors_with_places(block, &refusal));
+        for (at, message) in jobspec::located_refusals(job, block, version) {
+            verdict.refuse(at, crate::escape::words(&message));
         }
         warned::check_job(job, block, &mut verdict);
     }
@@ -177,7 +174,7 @@ fn check_with_version(file: &JobFileBlock, job: Option<&Job>, version: &Version)
 
 fn validate_job(job: &JobFileBlock, verdict: &mut Verdict) {
     // Without `name`, the label is the job's name. An empty `name` stays empty.
-    let is_empty = job.has("name") && job.text("name").is_some_and(|name| name.is_empty());
+    let is_empty = job.has("name") && job.str("name") == Some("");
     verdict.refuse_if(is_empty, job.place("name"), "`name` must not be empty");
     warned::check_affinities(job, verdict);
     let regions = job.block("multiregion");

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use rehearse_jobspec::jobspec::JobFileBlock;
 use rehearse_jobspec::jobspec::ports::{self, PortUser};
 
-use super::Verdict;
 use super::group::Group;
+use super::{Verdict, task};
 
 /// The maximum length of `notes` in Consul.
 const NOTES_MAX: usize = 255;
@@ -102,11 +102,7 @@ pub(super) fn validate_cluster(block: &JobFileBlock, what: &str, verdict: &mut V
 
 fn validate_check(check: &JobFileBlock, service: &JobFileBlock, verdict: &mut Verdict) {
     let kind = check.text("type").unwrap_or_default().to_lowercase();
-    if kind == "script"
-        && check
-            .text("command")
-            .is_some_and(|command| command.is_empty())
-    {
+    if kind == "script" && check.str("command") == Some("") {
         verdict.refuse(check.at, "a check of type script needs a `command`");
     }
     if let Some(status) = check.text("initial_status") {
@@ -238,7 +234,7 @@ fn validate_nomad_check(check: &JobFileBlock, service: &JobFileBlock, verdict: &
     for name in wrong {
         verdict.refuse(check.place(name), only(name));
     }
-    if check.text("address_mode").as_deref() == Some("driver") {
+    if check.str("address_mode") == Some("driver") {
         let message = only("address_mode = \"driver\"");
         verdict.refuse(check.place("address_mode"), message);
     }
@@ -249,7 +245,7 @@ fn validate_nomad_check(check: &JobFileBlock, service: &JobFileBlock, verdict: &
 }
 
 fn validate_group_service(service: &JobFileBlock, group: &Group<'_>, verdict: &mut Verdict) {
-    if service.text("address_mode").as_deref() == Some("driver") {
+    if service.str("address_mode") == Some("driver") {
         let message = "`address_mode = \"driver\"` is for services of a task, not of a group";
         verdict.refuse(service.place("address_mode"), message);
     }
@@ -265,7 +261,7 @@ fn validate_group_service(service: &JobFileBlock, group: &Group<'_>, verdict: &m
             let message = "a script check of a group's service needs a `task` to run in";
             verdict.refuse(check.at, message);
         }
-        if has_task && check.text("address_mode").as_deref() == Some("driver") {
+        if has_task && check.str("address_mode") == Some("driver") {
             let message = "`address_mode = \"driver\"` is for checks of a task's services";
             verdict.refuse(check.place("address_mode"), message);
         }
@@ -287,7 +283,7 @@ fn warn_of_unknown_port(service: &JobFileBlock, group: &Group<'_>, verdict: &mut
     // The client replaces `${NOMAD_PORT_x}`. Nomad adds ports with names like `connect-...`.
     let is_filled_in = port.contains("${") || port.starts_with("connect-");
     let networks = group.networks();
-    let of_tasks = group.tasks.iter().flat_map(networks_of_task);
+    let of_tasks = group.tasks.iter().copied().flat_map(task::networks);
     let all = networks.into_iter().chain(of_tasks);
     let labels: Vec<&str> = all
         .flat_map(|network| network.blocks("port"))
@@ -304,7 +300,7 @@ fn warn_of_unknown_port(service: &JobFileBlock, group: &Group<'_>, verdict: &mut
 
 fn validate_task_service(service: &JobFileBlock, task: &JobFileBlock, verdict: &mut Verdict) {
     for block in std::iter::once(service).chain(service.blocks("check")) {
-        if let Some(mode @ ("alloc" | "alloc_ipv6")) = block.text("address_mode").as_deref() {
+        if let Some(mode @ ("alloc" | "alloc_ipv6")) = block.str("address_mode") {
             let message =
                 format!("`address_mode = \"{mode}\"` is for services of a group, not of a task");
             verdict.refuse(block.place("address_mode"), message);
@@ -333,58 +329,32 @@ fn validate_task_service(service: &JobFileBlock, task: &JobFileBlock, verdict: &
     }
 }
 
-fn networks_of_task<'w>(task: &&'w JobFileBlock) -> Vec<&'w JobFileBlock> {
-    let resources = task.blocks("resources");
-    resources
-        .flat_map(|block| block.blocks("network"))
-        .collect()
-}
-
 /// Checks the ports in a task's services. They must be in the group's first network, or in the task's own.
 fn validate_task_ports(group: &Group<'_>, task: &JobFileBlock, verdict: &mut Verdict) {
     let networks = group.networks().into_iter().take(1);
-    let networks: Vec<_> = networks.chain(networks_of_task(&task)).collect();
+    let networks: Vec<_> = networks.chain(task::networks(task)).collect();
     let ports = networks.iter().flat_map(|network| network.blocks("port"));
     let labels: BTreeSet<&str> = ports.map(JobFileBlock::label).collect();
-    for service in task.blocks("service") {
-        let checks: Option<Vec<_>> = service.blocks("check").map(CheckPort::of).collect();
-        let (Some(checks), Some(port), Some(mode)) =
-            (checks, service.text("port"), service.text("address_mode"))
-        else {
-            continue;
-        };
-        let name = service.text("name").unwrap_or_default();
-        let checks = checks.iter().filter(|check| ports::needs_port(&check.kind));
-        let user = PortUser {
-            name: &name,
-            port: &port,
-            by_driver: mode == "driver",
-            checks: checks
-                .map(|check| (check.name.as_str(), check.port.as_str(), check.by_driver))
-                .collect(),
-            at: service.place("port"),
-        };
-        for (at, message) in ports::unknown_port_errors(&[user], &labels) {
-            verdict.refuse(at, message);
+    let services: Vec<_> = task.blocks("service").filter_map(port_user).collect();
+    let errors = ports::unknown_port_errors(&services, &labels);
+    verdict.refused.extend(errors);
+}
+
+/// Returns the ports that a service uses; `None` if any is unknown.
+fn port_user(service: &JobFileBlock) -> Option<PortUser<'_>> {
+    let mut checks = Vec::new();
+    for check in service.blocks("check") {
+        let by_driver = check.str("address_mode")? == "driver";
+        let (name, port) = (check.str("name")?, check.str("port")?);
+        if ports::needs_port(check.str("type")?) {
+            checks.push((name, port, by_driver));
         }
     }
-}
-
-/// The port settings of a check.
-struct CheckPort {
-    name: String,
-    kind: String,
-    port: String,
-    by_driver: bool,
-}
-
-impl CheckPort {
-    fn of(check: &JobFileBlock) -> Option<Self> {
-        Some(Self {
-            name: check.text("name")?,
-            kind: check.text("type")?,
-            port: check.text("port")?,
-            by_driver: check.text("address_mode")? == "driver",
-        })
-    }
+    Some(PortUser {
+        name: service.str("name").unwrap_or_default(),
+        port: service.str("port")?,
+        by_driver: service.str("address_mode")? == "driver",
+        checks,
+        at: service.place("port"),
+    })
 }

@@ -33,7 +33,7 @@ pub(super) fn validate(group: &Group<'_>, task: &JobFileBlock, verdict: &mut Ver
         validate_csi_plugin(plugin, verdict);
     }
     if let Some(lifecycle) = task.block("lifecycle") {
-        let has_no_hook = lifecycle.text("hook").is_some_and(|hook| hook.is_empty());
+        let has_no_hook = lifecycle.str("hook") == Some("");
         let wrong = has_no_hook && lifecycle.bool("sidecar") == Some(true);
         verdict.refuse_if(wrong, lifecycle.at, "`lifecycle` needs a `hook`");
     }
@@ -46,6 +46,12 @@ pub(super) fn validate(group: &Group<'_>, task: &JobFileBlock, verdict: &mut Ver
     for block in task.blocks("resources") {
         resources::validate(block, verdict);
     }
+}
+
+/// Returns the networks that a task defines in the old way.
+pub(super) fn networks(task: &JobFileBlock) -> impl Iterator<Item = &JobFileBlock> {
+    let resources = task.blocks("resources");
+    resources.flat_map(|block| block.blocks("network"))
 }
 
 /// Checks that a task's logs fit on its disk.
@@ -70,10 +76,7 @@ fn validate_logs(group: &Group<'_>, task: &JobFileBlock, verdict: &mut Verdict) 
 }
 
 fn validate_artifact(artifact: &JobFileBlock, verdict: &mut Verdict) {
-    if artifact
-        .text("source")
-        .is_some_and(|source| source.is_empty())
-    {
+    if artifact.str("source") == Some("") {
         let message = "source must be specified in `artifact`";
         verdict.refuse(artifact.place("source"), message);
     }
@@ -133,10 +136,9 @@ fn checksum_error(text: &str, verdict: &Verdict) -> Option<String> {
 }
 
 fn validate_template(template: &JobFileBlock, verdict: &mut Verdict) {
-    if template.text("change_mode").as_deref() == Some("script") {
+    if template.str("change_mode") == Some("script") {
         let script = template.block("change_script");
-        let has_command =
-            script.is_some_and(|script| script.text("command") != Some(String::new()));
+        let has_command = script.is_some_and(|script| script.str("command") != Some(""));
         let message = "`change_mode = \"script\"` needs a `change_script` with a `command`";
         let is_applicable = verdict.since(&[(1, 3, 5)]);
         verdict.refuse_if(
@@ -165,8 +167,7 @@ pub(super) fn validate_vault(vault: &JobFileBlock, verdict: &mut Verdict) {
             format!("invalid `change_mode` `{mode}` of `vault`: use noop, restart or signal");
         let known = ["", "noop", "restart", "signal"];
         verdict.refuse_if(!known.contains(&mode.as_str()), at, message);
-        let no_signal =
-            vault.has("change_signal") && vault.text("change_signal") == Some(String::new());
+        let no_signal = vault.has("change_signal") && vault.str("change_signal") == Some("");
         let message = "`change_mode = \"signal\"` needs a `change_signal`";
         verdict.refuse_if(mode == "signal" && no_signal, at, message);
     }
@@ -210,7 +211,7 @@ fn validate_consul(group: &Group<'_>, consul: &JobFileBlock, verdict: &mut Verdi
 }
 
 fn validate_csi_plugin(plugin: &JobFileBlock, verdict: &mut Verdict) {
-    if plugin.text("id").is_some_and(|id| id.is_empty()) {
+    if plugin.str("id") == Some("") {
         verdict.refuse(plugin.place("id"), "`csi_plugin` needs an `id`");
     }
     if let Some(kind) = plugin.text("type") {
@@ -311,9 +312,7 @@ fn validate_actions(task: &JobFileBlock, verdict: &mut Verdict) {
     let mut seen = BTreeSet::new();
     for action in task.blocks("action") {
         let name = action.label();
-        let no_command = action
-            .text("command")
-            .is_some_and(|command| command.is_empty());
+        let no_command = action.str("command") == Some("");
         verdict.refuse_if(no_command, action.at, "`action` needs a `command`");
         let wrong = name.is_empty()
             || name.len() > NAME_MAX
@@ -348,7 +347,7 @@ fn validate_secrets(group: &Group<'_>, task: &JobFileBlock, verdict: &mut Verdic
         );
         verdict.refuse_if(!is_name(name, "_"), secret.at, message);
         for field in ["provider", "path"] {
-            let is_empty = secret.text(field).is_some_and(|text| text.is_empty());
+            let is_empty = secret.str(field) == Some("");
             let message = format!("`secret` needs a `{field}`");
             verdict.refuse_if(is_empty, secret.place(field), message);
         }

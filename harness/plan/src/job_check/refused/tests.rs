@@ -804,3 +804,30 @@ fn the_first_version_that_accepts_a_job_does_not_depend_on_the_chosen_one() {
         assert_eq!(checked(&text, version).from, Version::new(2, 0, 6));
     }
 }
+
+#[test]
+fn an_error_is_reported_at_the_line_of_its_cause() {
+    for (at, part) in [
+        ("job", "priority = 101 # here"),
+        ("job", "update {\n canary = -1 # here\n}"),
+        ("group", "update { # here\n progress_deadline = \"1m\"\n}"),
+        ("group", "scaling { # here\n min = 2\n max = 1\n}"),
+        ("group", "disconnect {\n reconcile = \"x\" # here\n}"),
+        ("group", "restart {\n mode = \"x\" # here\n}"),
+        ("task", "resources {\n memory = 1 # here\n}"),
+        (
+            "group",
+            "service { # here\n name = \"a_\"\n}\nservice {\n name = \"b\"\n}\nservice { # here\n name = \"c_\"\n}",
+        ),
+    ] {
+        let text = with(at, part);
+        let marked = (1..)
+            .zip(text.lines())
+            .filter(|(_, line)| line.ends_with("# here"));
+        let expected: BTreeSet<usize> = marked.map(|(number, _)| number).collect();
+        let mut findings = checked(&text, None).findings;
+        findings.retain(|finding| finding.severity == Severity::Error);
+        let lines = findings.iter().map(|finding| finding.place.unwrap().line);
+        assert_eq!(BTreeSet::from_iter(lines), expected, "{findings:#?}");
+    }
+}

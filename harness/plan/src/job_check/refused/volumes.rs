@@ -45,10 +45,7 @@ fn validate_volume(
     group: &Group<'_>,
     verdict: &mut Verdict,
 ) {
-    if volume
-        .text("source")
-        .is_some_and(|source| source.is_empty())
-    {
+    if volume.str("source") == Some("") {
         verdict.refuse(volume.place("source"), "volume has an empty source");
     }
     if volume.bool("per_alloc") == Some(true) {
@@ -120,7 +117,7 @@ fn validate_host_volume(volume: &JobFileBlock, verdict: &mut Verdict) {
 }
 
 fn validate_csi_volume(volume: &JobFileBlock, group: &Group<'_>, verdict: &mut Verdict) {
-    match volume.text("attachment_mode").as_deref() {
+    match volume.str("attachment_mode") {
         Some("") => {
             let message = "CSI volumes must have an attachment mode";
             verdict.refuse(volume.place("attachment_mode"), message);

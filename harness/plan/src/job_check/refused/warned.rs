@@ -1,10 +1,10 @@
 //! Reports what servers accept, but warn of.
 
-use rehearse_jobspec::jobspec::{JobFileBlock, stored_weight};
-use rehearse_jobspec::types::{Job, SECOND, TaskGroup};
+use rehearse_jobspec::jobspec::{JobFileBlock, stored_weight, warnings};
+use rehearse_jobspec::types::{Job, SECOND};
 
 use super::group::Group;
-use super::{Severity, Verdict, places};
+use super::{Severity, Verdict};
 
 /// The default of the servers' `job_max_count`.
 const JOB_MAX_COUNT: i64 = 50_000;
@@ -14,9 +14,7 @@ fn check_total_count(job: &Job, block: &JobFileBlock, verdict: &mut Verdict) {
     let counts = job.task_groups.iter().map(|group| group.count);
     let total = counts.clone().fold(0, i64::saturating_add);
     if total > JOB_MAX_COUNT && verdict.since(&[(1, 11, 0)]) {
-        let largest = counts
-            .zip(places::groups(block))
-            .max_by_key(|(count, _)| *count);
+        let largest = counts.zip(block.groups()).max_by_key(|(count, _)| *count);
         let message = format!(
             "the counts of all groups add up to {total}: from Nomad 1.11.0 on, servers refuse more than \
              {JOB_MAX_COUNT}, unless their `job_max_count` is higher"
@@ -31,7 +29,7 @@ fn check_total_count(job: &Job, block: &JobFileBlock, verdict: &mut Verdict) {
 /// Reports warnings that depend on the whole job, with Nomad's default values.
 pub(super) fn check_job(job: &Job, block: &JobFileBlock, verdict: &mut Verdict) {
     check_total_count(job, block, verdict);
-    let groups = places::groups(block).map(|group| group.at);
+    let groups = block.groups().map(|group| group.at);
     for (group, at) in job.task_groups.iter().zip(groups) {
         let parallel = group
             .update
@@ -51,22 +49,14 @@ pub(super) fn check_job(job: &Job, block: &JobFileBlock, verdict: &mut Verdict) 
             let message = "with unlimited attempts and a `delay` below 5s in `reschedule`, a task that cannot start keeps the scheduler busy";
             verdict.warn(at, message);
         }
-        if verdict.since(&[(2, 0, 1)]) && lacks_shutdown_delay(group) {
+        if verdict.since(&[(2, 0, 1)]) && !warnings::without_shutdown_delay(group).is_empty() {
             let message = "Nomad warns about services whose tasks have no `shutdown_delay`: requests may still reach them when they end";
             verdict
                 .warned
                 .push((at, Severity::Note, message.to_owned()));
         }
     }
-    let updates = job
-        .task_groups
-        .iter()
-        .filter_map(|group| group.update.as_ref());
-    let some = updates.clone().any(|update| update.auto_promote);
-    let not_all = updates
-        .clone()
-        .any(|update| update.canary > 0 && !update.auto_promote);
-    if some && not_all {
+    if warnings::promotes_only_some(job) {
         let message = "`auto_promote` has no effect unless all groups with canaries have it";
         verdict.warn(block.at, message);
     }
@@ -77,23 +67,6 @@ pub(super) fn check_job(job: &Job, block: &JobFileBlock, verdict: &mut Verdict) 
         let message = "`cron` is deprecated: use `crons`, with a list";
         verdict.warn(periodic.place("cron"), message);
     }
-}
-
-/// Returns whether a task with a service may end while others still send requests to it.
-fn lacks_shutdown_delay(group: &TaskGroup) -> bool {
-    let services = group.services.as_deref().unwrap_or_default();
-    for task in &group.tasks {
-        let has_service = task.services.as_ref().is_some_and(|all| !all.is_empty())
-            || services
-                .iter()
-                .any(|service| service.task_name == task.name);
-        if has_service && task.shutdown_delay == 0 {
-            return true;
-        }
-    }
-    let has_delay = group.shutdown_delay.is_some_and(|delay| delay > 0)
-        || group.tasks.iter().any(|task| task.shutdown_delay > 0);
-    !has_delay && services.iter().any(|service| service.task_name.is_empty())
 }
 
 /// Warns of weights outside of the valid range, which Nomad converts to other values.
@@ -169,7 +142,7 @@ fn check_identity(identity: &JobFileBlock, verdict: &mut Verdict) {
         let message = "an identity without `ttl` never expires";
         verdict.warn(identity.at, message);
     }
-    let restarts = identity.text("change_mode").as_deref() == Some("restart");
+    let restarts = identity.str("change_mode") == Some("restart");
     if identity.bool("env") == Some(true) && !restarts {
         let message =
             "a task with `env = true` needs `change_mode = \"restart\"` to see a renewed identity";

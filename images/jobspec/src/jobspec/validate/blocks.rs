@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use hcl_edit::structure::{Body, Structure};
 
+use super::violations::Field;
 use crate::jobspec::duration;
 use crate::jobspec::reader::{Reader, start_of};
 use crate::jobspec::values::text_of;
@@ -31,6 +32,8 @@ struct Attribute {
     at: usize,
     /// `None` if the value is unknown.
     value: Option<hcl::Value>,
+    /// The value as a text, if it can be one.
+    text: Option<String>,
 }
 
 /// Reads the blocks of a file.
@@ -47,6 +50,7 @@ pub(in crate::jobspec) fn read_blocks(reader: &Reader<'_>, body: &Body) -> JobFi
                 found.attributes.push(Attribute {
                     name: attribute.key.to_string(),
                     at: start_of(&attribute.value),
+                    text: value.as_ref().and_then(|value| text_of(value).ok()),
                     value,
                 });
             }
@@ -116,6 +120,24 @@ impl JobFileBlock {
             .map_or(self.at, |attribute| attribute.at)
     }
 
+    /// Returns the position at the end of a path. The error has that of the last block on the way that is written.
+    pub(super) fn follow(&self, path: &[Field]) -> Result<usize, usize> {
+        let [(name, number), rest @ ..] = path else {
+            return Ok(self.at);
+        };
+        match self.blocks(name).nth(*number) {
+            Some(block) => block.follow(rest),
+            None if self.has(name) => Ok(self.place(name)),
+            None => Err(self.at),
+        }
+    }
+
+    /// Returns the groups of a job in Nomad's order. A task without a group gets its own, after the others.
+    #[doc(hidden)]
+    pub fn groups(&self) -> impl Iterator<Item = &JobFileBlock> {
+        self.blocks("group").chain(self.blocks("task"))
+    }
+
     /// Returns a value, or `default` if it is missing; `None` if it is unknown or has another type.
     fn value<T>(
         &self,
@@ -132,7 +154,14 @@ impl JobFileBlock {
     /// Returns a text; empty if it is missing. Like the following methods, returns `None` if the value is unknown.
     #[must_use]
     pub fn text(&self, name: &str) -> Option<String> {
-        self.value(name, String::new(), |value| text_of(value).ok())
+        self.str(name).map(str::to_owned)
+    }
+
+    /// Like [`JobFileBlock::text`], without a copy.
+    #[doc(hidden)]
+    pub fn str(&self, name: &str) -> Option<&str> {
+        self.attribute(name)
+            .map_or(Some(""), |attribute| attribute.text.as_deref())
     }
 
     /// Returns an integer.
@@ -180,12 +209,8 @@ impl JobFileBlock {
             .flatten()
             .filter_map(|(key, value)| Some((key.clone(), text_of(value).ok()?)));
         let from_blocks = self.blocks(name).flat_map(|block| &block.attributes);
-        let from_blocks = from_blocks.filter_map(|attribute| {
-            Some((
-                attribute.name.clone(),
-                text_of(attribute.value.as_ref()?).ok()?,
-            ))
-        });
+        let from_blocks = from_blocks
+            .filter_map(|attribute| Some((attribute.name.clone(), attribute.text.clone()?)));
         from_attribute.chain(from_blocks).collect()
     }
 }

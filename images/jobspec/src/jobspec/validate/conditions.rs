@@ -5,9 +5,9 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use super::{Findings, Rules, parse_uint_error};
+use super::{Rules, Violations, parse_uint_error};
 use crate::constraint::pattern_error;
-use crate::types::{Affinity, Constraint, Spread};
+use crate::types::{Affinity, Constraint, JobType, Spread};
 
 const OPERANDS: &[&str] = &[
     "=",
@@ -45,29 +45,41 @@ const TARGETS: &[&str] = &[
 ];
 const NAMED_TARGETS: &[&str] = &["${attr.", "${device.", "${meta."];
 
-pub(super) fn constraints(all: Option<&[Constraint]>, rules: Rules<'_>, found: &mut Findings) {
+pub(super) fn constraints(all: Option<&[Constraint]>, rules: Rules<'_>, found: &mut Violations) {
     for (i, constraint) in all.unwrap_or_default().iter().enumerate() {
         let title = format!("Constraint {} validation failed", i + 1);
-        found.push_titled(&title, constraint_errors(constraint, rules));
+        found.push_titled(
+            Some(("constraint", i)),
+            &title,
+            constraint_errors(constraint, rules),
+        );
     }
 }
 
-pub(super) fn affinities(all: Option<&[Affinity]>, found: &mut Findings) {
+pub(super) fn affinities(all: Option<&[Affinity]>, kind: JobType, found: &mut Violations) {
+    if kind == JobType::System && all.is_some() {
+        found.push_at("affinity", "System jobs may not have an affinity block");
+        return;
+    }
     for (i, affinity) in all.unwrap_or_default().iter().enumerate() {
         let title = format!("Affinity {} validation failed", i + 1);
-        found.push_titled(&title, affinity_errors(affinity));
+        found.push_titled(Some(("affinity", i)), &title, affinity_errors(affinity));
     }
 }
 
-pub(super) fn spreads(all: Option<&[Spread]>, found: &mut Findings) {
+pub(super) fn spreads(all: Option<&[Spread]>, kind: JobType, found: &mut Violations) {
+    if kind == JobType::System && all.is_some() {
+        found.push_at("spread", "System jobs may not have a spread block");
+        return;
+    }
     for (i, spread) in all.unwrap_or_default().iter().enumerate() {
         let title = format!("Spread {} validation failed", i + 1);
-        found.push_titled(&title, spread_errors(spread));
+        found.push_titled(Some(("spread", i)), &title, spread_errors(spread));
     }
 }
 
 /// Checks the value for an operator. `kind` is `constraint` or `affinity`.
-fn value_errors(operand: &str, value: &str, kind: &str, found: &mut Findings) {
+fn value_errors(operand: &str, value: &str, kind: &str, found: &mut Violations) {
     match operand {
         "set_contains" | "set_contains_all" | "set_contains_any" => {
             let text = match kind {
@@ -79,7 +91,7 @@ fn value_errors(operand: &str, value: &str, kind: &str, found: &mut Findings) {
         "regexp" => {
             if let Some(why) = pattern_error(value) {
                 let text = format!("Regular expression failed to compile: {why}");
-                found.0.push(text);
+                found.push(text);
             }
         }
         "version" | "semver" => {
@@ -90,7 +102,7 @@ fn value_errors(operand: &str, value: &str, kind: &str, found: &mut Findings) {
             let bad = value.split(',').find(|part| !condition.is_match(part));
             if let Some(bad) = bad {
                 let text = format!("{name} {kind} is invalid: Malformed constraint: {bad}");
-                found.0.push(text);
+                found.push(text);
             }
         }
         _ => found.push_if(
@@ -137,23 +149,23 @@ fn target_error(target: &str) -> Option<String> {
     (!known).then(|| format!("unknown attribute {target:?}: nodes have `${{attr...}}`, `${{meta...}}` and `${{node...}}`"))
 }
 
-fn constraint_errors(constraint: &Constraint, rules: Rules<'_>) -> Vec<String> {
-    let mut found = Findings::default();
+fn constraint_errors(constraint: &Constraint, rules: Rules<'_>) -> Violations {
+    let mut found = Violations::default();
     let operand = constraint.operand.as_str();
     found.push_if(operand.is_empty(), "Missing constraint operand");
     if OPERANDS.contains(&operand) {
         value_errors(operand, &constraint.r_target, "constraint", &mut found);
     } else if !WITHOUT_VALUE.contains(&operand) {
-        found.0.push(format!("Unknown constraint type {operand:?}"));
+        found.push(format!("Unknown constraint type {operand:?}"));
     }
     if operand == "distinct_property" && !constraint.r_target.is_empty() {
         let count: Result<u64, _> = constraint.r_target.parse();
         match count {
-            Ok(0) => found.0.push(
-                "Distinct Property must have an allowed count of 1 or greater: 0 < 1".to_owned(),
-            ),
+            Ok(0) => {
+                found.push("Distinct Property must have an allowed count of 1 or greater: 0 < 1")
+            }
             Ok(_) => {}
-            Err(_) => found.0.push(format!(
+            Err(_) => found.push(format!(
                 "Failed to convert RTarget {:?} to uint64: {}",
                 constraint.r_target,
                 parse_uint_error(&constraint.r_target)
@@ -165,20 +177,18 @@ fn constraint_errors(constraint: &Constraint, rules: Rules<'_>) -> Vec<String> {
         format!("Operator {operand:?} does not support an RTarget"),
     );
     if operand == "distinct_hosts" {
-        return found.0;
+        return found;
     }
     let checks_target = rules.since(&[(1, 11, 2)]);
     if !constraint.l_target.is_empty() {
         let error = checks_target.then(|| target_error(&constraint.l_target));
-        found.0.extend(error.flatten());
+        found.append(error.flatten().into_iter().collect());
     } else if checks_target {
-        let text = format!("{operand:?} needs an attribute");
-        found.0.push(text);
+        found.push(format!("{operand:?} needs an attribute"));
     } else {
-        let text = "No LTarget provided but is required by constraint";
-        found.0.push(text.to_owned());
+        found.push("No LTarget provided but is required by constraint");
     }
-    found.0
+    found
 }
 
 /// Returns the weight that Nomad stores for an affinity. It only keeps the lowest byte.
@@ -191,16 +201,14 @@ pub fn stored_weight(weight: i64) -> i8 {
     weight as i8
 }
 
-fn affinity_errors(affinity: &Affinity) -> Vec<String> {
-    let mut found = Findings::default();
+fn affinity_errors(affinity: &Affinity) -> Violations {
+    let mut found = Violations::default();
     let operand = affinity.operand.as_str();
     found.push_if(operand.is_empty(), "Missing affinity operand");
     if OPERANDS.contains(&operand) {
         value_errors(operand, &affinity.r_target, "affinity", &mut found);
     } else {
-        found
-            .0
-            .push(format!("Unknown affinity operator {operand:?}"));
+        found.push(format!("Unknown affinity operator {operand:?}"));
     }
     found.push_if(
         affinity.l_target.is_empty(),
@@ -212,11 +220,11 @@ fn affinity_errors(affinity: &Affinity) -> Vec<String> {
         !(-100..=100).contains(&weight),
         "Affinity weight must be within the range [-100,100]",
     );
-    found.0
+    found
 }
 
-fn spread_errors(spread: &Spread) -> Vec<String> {
-    let mut found = Findings::default();
+fn spread_errors(spread: &Spread) -> Violations {
+    let mut found = Violations::default();
     found.push_if(spread.attribute.is_empty(), "Missing spread attribute");
     found.push_if(
         !(1..=100).contains(&spread.weight),
@@ -242,5 +250,5 @@ fn spread_errors(spread: &Spread) -> Vec<String> {
         sum > 100,
         format!("Sum of spread target percentages must not be greater than 100%; got {sum}%"),
     );
-    found.0
+    found
 }

@@ -2,149 +2,136 @@
 
 use std::collections::HashMap;
 
-use super::{Findings, Rules, conditions, policies, ports, services, task};
+use super::{Rules, Violations, conditions, policies, ports, services, task};
 use crate::types::{Job, JobType, Scaling, TaskGroup};
 
-/// Returns errors in the combination of groups, with the number of each group.
-pub(super) fn errors_between_groups(job: &Job, rules: Rules<'_>) -> Vec<(usize, String)> {
-    let mut found = Vec::new();
+/// Returns errors in the combination of groups, in one list for each group.
+pub(super) fn errors_between_groups(job: &Job, rules: Rules<'_>) -> Vec<Violations> {
+    let mut all = Vec::new();
     let mut seen: HashMap<&str, usize> = HashMap::new();
     for (i, group) in job.task_groups.iter().enumerate() {
+        let mut found = Violations::default();
         if group.name.is_empty() {
-            found.push((i, format!("Job task group {} missing name", i + 1)));
+            found.push(format!("Job task group {} missing name", i + 1));
         } else if let Some(first) = seen.get(group.name.as_str()) {
-            let text = format!(
+            found.push(format!(
                 "Job task group {} redefines '{}' from group {}",
                 i + 1,
                 group.name,
                 first + 1
-            );
-            found.push((i, text));
+            ));
         }
         seen.entry(&group.name).or_insert(i);
         if group.shutdown_delay.is_some_and(|delay| delay < 0) {
-            let text = "ShutdownDelay must be a positive value";
-            found.push((i, text.to_owned()));
+            found.push_at("shutdown_delay", "ShutdownDelay must be a positive value");
         }
-        let text = policies::stop_after_disconnect(group, job.job_type, rules);
-        found.extend(text.map(|text| (i, text.to_owned())));
+        if let Some(text) = policies::stop_after_disconnect(group, job.job_type, rules) {
+            found.push_at("stop_after_client_disconnect", text);
+        }
         if job.job_type == JobType::System && group.count > 1 {
             let text = format!(
                 "Job task group {} has count {}. Count cannot exceed 1 with system scheduler",
                 group.name, group.count
             );
-            found.push((i, text));
+            found.push_at("count", text);
         }
-        let text = policies::disconnect_with_reschedule(group, rules);
-        found.extend(text.map(|text| (i, text.to_owned())));
+        if let Some(text) = policies::disconnect_with_reschedule(group, rules) {
+            found.push_at("max_client_disconnect", text);
+        }
+        all.push(found);
     }
-    found
+    all
 }
 
 /// Returns the errors of a group, including its tasks.
-pub(super) fn errors(group: &TaskGroup, kind: JobType, rules: Rules<'_>) -> Vec<String> {
-    let mut found = Findings(own_errors(group, kind, rules));
-    let between_tasks = errors_between_tasks(group);
-    found
-        .0
-        .extend(between_tasks.into_iter().map(|(_, text)| text));
+pub(super) fn errors(group: &TaskGroup, kind: JobType, rules: Rules<'_>) -> Violations {
+    let mut found = own_errors(group, kind, rules);
+    for (_, text) in errors_between_tasks(group) {
+        found.push(text);
+    }
     for task in &group.tasks {
         let title = format!("Task {} validation failed", task.name);
-        let mut errors = task::errors(task, group, kind, rules);
-        errors.extend(task::log_size_error(task));
-        found.push_titled(&title, errors);
+        found.push_titled(None, &title, task::errors(task, group, kind, rules));
     }
-    found.0
+    found
 }
 
 /// Returns the errors of a group, without its tasks.
-pub(super) fn own_errors(group: &TaskGroup, kind: JobType, rules: Rules<'_>) -> Vec<String> {
-    let mut found = Findings::default();
+pub(super) fn own_errors(group: &TaskGroup, kind: JobType, rules: Rules<'_>) -> Violations {
+    let mut found = Violations::default();
     found.push_if(group.name.is_empty(), "Missing task group name");
     found.push_if(
         group.name.contains('\0'),
         "Task group name contains null character",
     );
-    found.push_if(group.count < 0, "Task group count can't be negative");
+    if group.count < 0 {
+        found.push_at("count", "Task group count can't be negative");
+    }
     found.push_if(
         rules.is_job_only && group.tasks.is_empty(),
         "Missing tasks for task group",
     );
-    found.0.extend(policies::disconnect(group, kind, rules));
+    found.append(policies::disconnect(group, kind, rules));
     conditions::constraints(group.constraints.as_deref(), rules, &mut found);
-    if kind == JobType::System {
-        found.push_if(
-            group.affinities.is_some(),
-            "System jobs may not have an affinity block",
-        );
-    } else {
-        conditions::affinities(group.affinities.as_deref(), &mut found);
-    }
+    conditions::affinities(group.affinities.as_deref(), kind, &mut found);
     check_policies(group, kind, rules, &mut found);
     if rules.is_job_only {
         let errors = ports::group_errors(group);
-        found.push_titled("Task group network validation failed", errors);
+        found.push_titled(None, "Task group network validation failed", errors);
     }
-    found.push_titled(
-        "Task group service validation failed",
-        services::group_errors(group, rules),
-    );
+    let title = "Task group service validation failed";
+    found.push_titled(None, title, services::group_errors(group, rules));
     if let Some(scaling) = &group.scaling {
-        found.push_titled(
-            "Task group scaling policy validation failed",
-            scaling_errors(scaling, group.count),
-        );
+        let title = "Task group scaling policy validation failed";
+        let errors = scaling_errors(scaling, group.count);
+        found.push_titled(Some(("scaling", 0)), title, errors);
     }
-    found.0
+    found
 }
 
 /// Checks `restart`, `spread`, `reschedule`, `update` and `migrate`.
-fn check_policies(group: &TaskGroup, kind: JobType, rules: Rules<'_>, found: &mut Findings) {
+fn check_policies(group: &TaskGroup, kind: JobType, rules: Rules<'_>, found: &mut Violations) {
     match &group.restart_policy {
-        Some(policy) => found.push_combined(policies::restart(policy)),
-        None => found.0.push(format!(
+        Some(policy) => found.push_combined(Some("restart"), policies::restart(policy)),
+        None => found.push(format!(
             "Task Group {} should have a restart policy",
             group.name
         )),
     }
-    if kind == JobType::System {
-        found.push_if(
-            group.spreads.is_some(),
-            "System jobs may not have a spread block",
-        );
-    } else {
-        conditions::spreads(group.spreads.as_deref(), found);
-    }
+    conditions::spreads(group.spreads.as_deref(), kind, found);
     if let Some(policy) = &group.reschedule_policy {
         match kind {
-            JobType::System | JobType::Sysbatch if rules.since(&[(1, 11, 0)]) => found
-                .0
-                .push("System or sysbatch jobs should not have a reschedule policy".to_owned()),
-            JobType::System => found
-                .0
-                .push("System jobs should not have a reschedule policy".to_owned()),
-            _ => found.push_combined(policies::reschedule(policy, rules)),
+            JobType::System | JobType::Sysbatch if rules.since(&[(1, 11, 0)]) => {
+                let text = "System or sysbatch jobs should not have a reschedule policy";
+                found.push_at("reschedule", text);
+            }
+            JobType::System => {
+                let text = "System jobs should not have a reschedule policy";
+                found.push_at("reschedule", text);
+            }
+            _ => found.push_combined(Some("reschedule"), policies::reschedule(policy, rules)),
         }
     }
     let word = serde_json::json!(kind);
     if let Some(update) = &group.update {
-        found.push_if(
-            !matches!(kind, JobType::Service | JobType::System),
-            format!("Job type {word} does not allow update block"),
-        );
-        found.push_combined(policies::update(update));
+        if !matches!(kind, JobType::Service | JobType::System) {
+            let text = format!("Job type {word} does not allow update block");
+            found.push_at("update", text);
+        }
+        found.push_combined(Some("update"), policies::update(update));
     }
     if let Some(migrate) = &group.migrate {
         match kind {
-            JobType::Service => found.push_combined(policies::migrate(migrate)),
-            _ => found
-                .0
-                .push(format!("Job type {word} does not allow migrate block")),
+            JobType::Service => found.push_combined(Some("migrate"), policies::migrate(migrate)),
+            _ => {
+                let text = format!("Job type {word} does not allow migrate block");
+                found.push_at("migrate", text);
+            }
         }
     }
 }
 
-fn scaling_errors(scaling: &Scaling, count: i64) -> Vec<String> {
+fn scaling_errors(scaling: &Scaling, count: i64) -> Violations {
     // These are Nomad's defaults.
     let (min, max) = (scaling.min.unwrap_or(count), scaling.max.unwrap_or(-1));
     let wrong = [

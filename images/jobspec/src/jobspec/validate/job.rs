@@ -1,77 +1,68 @@
 //! Checks a job, without its groups.
 
-use super::{Findings, Rules, conditions};
+use super::{Rules, Violations, conditions};
+use crate::periodic::problems;
 use crate::types::{Job, JobType, Parameterized};
 
-pub(super) fn errors(job: &Job, rules: Rules<'_>) -> Vec<String> {
-    let mut found = Findings::default();
+pub(super) fn errors(job: &Job, rules: Rules<'_>) -> Violations {
+    let mut found = Violations::default();
     found.push_if(job.region.is_empty(), "Missing job region");
     found.push_if(job.id.is_empty(), "Missing job ID");
-    found.push_if(job.id.contains(' '), "Job ID contains a space");
-    found.push_if(job.id.contains('\0'), "Job ID contains a null character");
+    if job.id.contains(' ') {
+        found.push_at("id", "Job ID contains a space");
+    }
+    if job.id.contains('\0') {
+        found.push_at("id", "Job ID contains a null character");
+    }
     found.push_if(job.name.is_empty(), "Missing job name");
-    found.push_if(
-        job.name.contains('\0'),
-        "Job Name contains a null character",
-    );
+    if job.name.contains('\0') {
+        found.push_at("name", "Job Name contains a null character");
+    }
     found.push_if(job.namespace.is_empty(), "Job must be in a namespace");
     let datacenters = job.datacenters.as_deref().unwrap_or_default();
     found.push_if(datacenters.is_empty(), "Missing job datacenters");
-    found.push_if(
-        datacenters.iter().any(String::is_empty),
-        "Job datacenter must be non-empty string",
-    );
+    if datacenters.iter().any(String::is_empty) {
+        found.push_at("datacenters", "Job datacenter must be non-empty string");
+    }
     found.push_if(job.task_groups.is_empty(), "Missing job task groups");
     conditions::constraints(job.constraints.as_deref(), rules, &mut found);
-    if job.job_type == JobType::System {
-        found.push_if(
-            job.affinities.is_some(),
-            "System jobs may not have an affinity block",
-        );
-        found.push_if(
-            job.spreads.is_some(),
-            "System jobs may not have a spread block",
-        );
-    } else {
-        conditions::affinities(job.affinities.as_deref(), &mut found);
-        conditions::spreads(job.spreads.as_deref(), &mut found);
-    }
-    found.0
+    conditions::affinities(job.affinities.as_deref(), job.job_type, &mut found);
+    conditions::spreads(job.spreads.as_deref(), job.job_type, &mut found);
+    found
 }
 
-pub(super) fn priority_error(job: &Job) -> Option<String> {
-    let text = "job priority must be between [1, 100]";
-    (!(1..=100).contains(&job.priority)).then(|| text.to_owned())
-}
-
-/// Checks `periodic` and `parameterized`.
-pub(super) fn launch_errors(job: &Job) -> Vec<String> {
-    let mut found = Findings::default();
+/// Checks `periodic`, `parameterized` and `priority`, which Nomad reports after the groups.
+pub(super) fn launch_errors(job: &Job) -> Violations {
+    let mut found = Violations::default();
     let is_batch = matches!(job.job_type, JobType::Batch | JobType::Sysbatch);
     if let Some(periodic) = job.periodic.as_ref().filter(|periodic| periodic.enabled) {
-        found.push_if(
-            !is_batch,
-            "Periodic can only be used with \"batch\" or \"sysbatch\" scheduler",
-        );
-        found.push_combined(crate::periodic::problems(periodic));
+        if !is_batch {
+            let text = "Periodic can only be used with \"batch\" or \"sysbatch\" scheduler";
+            found.push_at("periodic", text);
+        }
+        found.push_combined(Some("periodic"), problems(periodic).into_iter().collect());
     }
     if let Some(parameterized) = &job.parameterized_job {
-        found.push_if(
-            !is_batch,
-            "Parameterized job can only be used with \"batch\" or \"sysbatch\" scheduler",
-        );
-        found.push_combined(parameterized_errors(parameterized));
+        if !is_batch {
+            let text =
+                "Parameterized job can only be used with \"batch\" or \"sysbatch\" scheduler";
+            found.push_at("parameterized", text);
+        }
+        found.push_combined(Some("parameterized"), parameterized_errors(parameterized));
     }
-    found.0
+    if !(1..=100).contains(&job.priority) {
+        found.push_at("priority", "job priority must be between [1, 100]");
+    }
+    found
 }
 
-fn parameterized_errors(parameterized: &Parameterized) -> Vec<String> {
-    let mut found = Findings::default();
+fn parameterized_errors(parameterized: &Parameterized) -> Violations {
+    let mut found = Violations::default();
     let payload = parameterized.payload.as_str();
-    found.push_if(
-        !matches!(payload, "optional" | "required" | "forbidden"),
-        format!("Unknown payload requirement: {payload:?}"),
-    );
+    if !matches!(payload, "optional" | "required" | "forbidden") {
+        let text = format!("Unknown payload requirement: {payload:?}");
+        found.push_at("payload", text);
+    }
     let optional: Vec<_> = parameterized.meta_optional.iter().flatten().collect();
     let required = parameterized.meta_required.iter().flatten();
     let both: Vec<_> = required
@@ -85,5 +76,5 @@ fn parameterized_errors(parameterized: &Parameterized) -> Vec<String> {
             both.join(" ")
         ),
     );
-    found.0
+    found
 }

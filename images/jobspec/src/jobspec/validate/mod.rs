@@ -15,12 +15,13 @@ pub mod ports;
 pub mod releases;
 mod services;
 mod task;
+mod violations;
 
 use semver::Version;
 
-use crate::multierror;
 use crate::types::Job;
 use crate::version::followed;
+use violations::Violations;
 
 pub use blocks::JobFileBlock;
 pub(super) use blocks::read_blocks;
@@ -28,32 +29,6 @@ pub use conditions::stored_weight;
 
 /// The size of an allocation's disk, which cannot be changed here.
 pub const DISK_MB: i64 = 300;
-
-/// Collects errors.
-#[derive(Default)]
-struct Findings(Vec<String>);
-
-impl Findings {
-    fn push_if(&mut self, wrong: bool, text: impl Into<String>) {
-        if wrong {
-            self.0.push(text.into());
-        }
-    }
-
-    /// Adds the errors of a part as one error.
-    fn push_combined(&mut self, errors: Vec<String>) {
-        if !errors.is_empty() {
-            self.0.push(multierror(&errors));
-        }
-    }
-
-    /// Adds the errors of a part as one error with a title.
-    fn push_titled(&mut self, title: &str, errors: Vec<String>) {
-        if !errors.is_empty() {
-            self.0.push(format!("{title}: {}", multierror(&errors)));
-        }
-    }
-}
 
 /// The rules for checking a job.
 #[derive(Clone, Copy)]
@@ -94,54 +69,79 @@ fn validate_for(job: &Job, version: &Version) -> Vec<String> {
         version,
         is_job_only: true,
     };
-    let mut found = Findings(job::errors(job, rules));
-    let between_groups = group::errors_between_groups(job, rules);
-    found
-        .0
-        .extend(between_groups.into_iter().map(|(_, text)| text));
+    let mut found = job::errors(job, rules);
+    for errors in group::errors_between_groups(job, rules) {
+        found.append(errors);
+    }
     for group in &job.task_groups {
         let title = format!("Task group {} validation failed", group.name);
-        found.push_titled(&title, group::errors(group, job.job_type, rules));
+        found.push_titled(None, &title, group::errors(group, job.job_type, rules));
     }
-    found.0.extend(job::launch_errors(job));
-    found.0.extend(job::priority_error(job));
-    found.0
+    found.append(job::launch_errors(job));
+    found.messages()
 }
 
 /// Returns the errors that servers of a version report for a job from a file. They are separate for
 /// each part of the job, without titles. Ports, and groups without tasks, must be checked in the file.
 #[must_use]
 pub fn refusals(job: &Job, version: &Version) -> Vec<Refusal> {
+    let mut found = Vec::new();
+    for (group, task, errors) in errors_by_part(job, version) {
+        for message in errors.messages() {
+            found.push(Refusal {
+                group,
+                task,
+                message,
+            });
+        }
+    }
+    found
+}
+
+/// Like [`refusals`], but returns each single error, with the byte offset of its cause. `written` is the block `job`.
+#[must_use]
+pub fn located_refusals(
+    job: &Job,
+    written: &JobFileBlock,
+    version: &Version,
+) -> Vec<(usize, String)> {
+    let groups: Vec<_> = written.groups().collect();
+    let mut found = Vec::new();
+    for (group, task, errors) in errors_by_part(job, version) {
+        for (path, message) in errors.flattened() {
+            let group = group.and_then(|number| groups.get(number).copied());
+            let task = task.and_then(|number| group?.blocks("task").nth(number));
+            let own = task.or(group).unwrap_or(written).follow(&path);
+            // A group inherits values that it does not set from its job.
+            let at = own.unwrap_or_else(|nearest| written.follow(&path).unwrap_or(nearest));
+            found.push((at, message));
+        }
+    }
+    found
+}
+
+/// Returns the errors of a job from a file, with the numbers of their group and task.
+fn errors_by_part(job: &Job, version: &Version) -> Vec<(Option<usize>, Option<usize>, Violations)> {
     let rules = Rules {
         version,
         is_job_only: false,
     };
-    let refused = |group, task, errors: Vec<String>| {
-        errors.into_iter().map(move |message| Refusal {
-            group,
-            task,
-            message,
-        })
-    };
-    let mut found: Vec<Refusal> = refused(None, None, job::errors(job, rules)).collect();
-    found.extend(refused(None, None, job::launch_errors(job)));
-    found.extend(refused(
-        None,
-        None,
-        job::priority_error(job).into_iter().collect(),
-    ));
-    for (group, message) in group::errors_between_groups(job, rules) {
-        found.extend(refused(Some(group), None, vec![message]));
+    let mut found = vec![
+        (None, None, job::errors(job, rules)),
+        (None, None, job::launch_errors(job)),
+    ];
+    for (at, errors) in (0..).zip(group::errors_between_groups(job, rules)) {
+        found.push((Some(at), None, errors));
     }
     for (at, group) in job.task_groups.iter().enumerate() {
         let errors = group::own_errors(group, job.job_type, rules);
-        found.extend(refused(Some(at), None, errors));
+        found.push((Some(at), None, errors));
         for (number, message) in group::errors_between_tasks(group) {
-            found.extend(refused(Some(at), number, vec![message]));
+            found.push((Some(at), number, Violations::from_iter([message])));
         }
         for (number, task) in group.tasks.iter().enumerate() {
             let errors = task::errors(task, group, job.job_type, rules);
-            found.extend(refused(Some(at), Some(number), errors));
+            found.push((Some(at), Some(number), errors));
         }
     }
     found

@@ -1,114 +1,91 @@
 //! Checks `restart`, `reschedule`, `update` and `migrate`.
 
-use super::{Findings, Rules};
+use super::{Rules, Violations};
 use crate::jobspec::duration::format as format_duration;
 use crate::types::{
     JobType, MigrateStrategy, Nanos, ReschedulePolicy, RestartPolicy, SECOND, TaskGroup,
     UpdateStrategy,
 };
 
-pub(super) fn restart(policy: &RestartPolicy) -> Vec<String> {
-    let mut found = Findings::default();
-    found.push_if(
-        !matches!(policy.mode.as_str(), "fail" | "delay"),
-        format!("Unsupported restart mode: {:?}", policy.mode),
-    );
+pub(super) fn restart(policy: &RestartPolicy) -> Violations {
+    let RestartPolicy { mode, attempts, .. } = policy;
+    let [interval, delay] = [policy.interval, policy.delay].map(format_duration);
+    let mut found = Violations::default();
+    if !matches!(policy.mode.as_str(), "fail" | "delay") {
+        found.push_at("mode", format!("Unsupported restart mode: {mode:?}"));
+    }
     // Without attempts, the mode `delay` would wait forever.
     if policy.attempts == 0 && policy.mode != "fail" {
-        found.0.push(format!(
-            "Restart policy {:?} with {} attempts is ambiguous",
-            policy.mode, policy.attempts
-        ));
+        let text = format!("Restart policy {mode:?} with {attempts} attempts is ambiguous");
+        found.push_at("attempts", text);
     }
-    found.push_if(
-        policy.interval < 5 * SECOND,
-        format!(
-            "Interval can not be less than 5s (got {})",
-            format_duration(policy.interval)
-        ),
-    );
-    found.push_if(
-        // In Go, this overflows too, and Nomad then accepts the policy.
-        policy.attempts.wrapping_mul(policy.delay) > policy.interval,
-        format!(
-            "Nomad can't restart the TaskGroup {} times in an interval of {} with a delay of {}",
-            policy.attempts,
-            format_duration(policy.interval),
-            format_duration(policy.delay)
-        ),
-    );
-    found.0
+    if policy.interval < 5 * SECOND {
+        let text = format!("Interval can not be less than 5s (got {interval})");
+        found.push_at("interval", text);
+    }
+    // In Go, this overflows too, and Nomad then accepts the policy.
+    if policy.attempts.wrapping_mul(policy.delay) > policy.interval {
+        let text = format!(
+            "Nomad can't restart the TaskGroup {attempts} times in an interval of {interval} with a delay of {delay}"
+        );
+        found.push_at("attempts", text);
+    }
+    found
 }
 
-pub(super) fn reschedule(policy: &ReschedulePolicy, rules: Rules<'_>) -> Vec<String> {
-    let mut found = Findings::default();
+pub(super) fn reschedule(policy: &ReschedulePolicy, rules: Rules<'_>) -> Violations {
+    let mut found = Violations::default();
     if !policy.unlimited && policy.attempts <= 0 {
-        return found.0;
+        return found;
     }
-    found.push_if(
-        policy.attempts > 0 && policy.interval <= 0,
-        "Interval must be a non zero value if Attempts > 0",
-    );
+    let attempts = policy.attempts;
+    let [interval, delay, max_delay] =
+        [policy.interval, policy.delay, policy.max_delay].map(format_duration);
+    if policy.attempts > 0 && policy.interval <= 0 {
+        let text = "Interval must be a non zero value if Attempts > 0";
+        found.push_at("interval", text);
+    }
     if policy.unlimited && policy.attempts > 0 {
-        found.0.push(format!(
-            "Reschedule Policy with Attempts = {}, Interval = {}, and Unlimited = true is ambiguous",
-            policy.attempts,
-            format_duration(policy.interval)
-        ));
-        found
-            .0
-            .push("If Attempts >0, Unlimited cannot also be set to true".to_owned());
+        found.push(format!("Reschedule Policy with Attempts = {attempts}, Interval = {interval}, and Unlimited = true is ambiguous"));
+        found.push("If Attempts >0, Unlimited cannot also be set to true");
     }
-    let before = found.0.len();
+    let before = found.count();
     let least = if rules.since(&[(2, 0, 6)]) { 1 } else { 5 };
-    found.push_if(
-        policy.delay < least * SECOND,
-        format!(
-            "Delay cannot be less than {least}s (got {})",
-            format_duration(policy.delay)
-        ),
-    );
-    let function = policy.delay_function.as_str();
-    found.push_if(
-        !matches!(function, "constant" | "exponential" | "fibonacci"),
-        format!(
-            "Invalid delay function {function:?}, must be one of [\"constant\" \"exponential\" \"fibonacci\"]"
-        ),
-    );
-    found.push_if(
-        function != "constant" && policy.max_delay < least * SECOND,
-        // Nomad's message contains the other delay.
-        format!(
-            "Max Delay cannot be less than {least}s (got {})",
-            format_duration(policy.delay)
-        ),
-    );
-    found.push_if(
-        function != "constant" && policy.max_delay < policy.delay,
-        format!(
-            "Max Delay cannot be less than Delay {} (got {})",
-            format_duration(policy.delay),
-            format_duration(policy.max_delay)
-        ),
-    );
-    if policy.unlimited {
-        return found.0;
+    if policy.delay < least * SECOND {
+        let text = format!("Delay cannot be less than {least}s (got {delay})");
+        found.push_at("delay", text);
     }
-    found.push_if(
-        policy.interval < 15 * SECOND,
-        format!(
-            "Interval cannot be less than 15s (got {})",
-            format_duration(policy.interval)
-        ),
-    );
-    if found.0.len() == before {
+    let function = policy.delay_function.as_str();
+    if !matches!(function, "constant" | "exponential" | "fibonacci") {
+        let text = format!(
+            "Invalid delay function {function:?}, must be one of [\"constant\" \"exponential\" \"fibonacci\"]"
+        );
+        found.push_at("delay_function", text);
+    }
+    // Nomad's message contains the other delay.
+    if function != "constant" && policy.max_delay < least * SECOND {
+        let text = format!("Max Delay cannot be less than {least}s (got {delay})");
+        found.push_at("max_delay", text);
+    }
+    if function != "constant" && policy.max_delay < policy.delay {
+        let text = format!("Max Delay cannot be less than Delay {delay} (got {max_delay})");
+        found.push_at("max_delay", text);
+    }
+    if policy.unlimited {
+        return found;
+    }
+    if policy.interval < 15 * SECOND {
+        let text = format!("Interval cannot be less than 15s (got {interval})");
+        found.push_at("interval", text);
+    }
+    if found.count() == before {
         check_attempts(policy, &mut found);
     }
-    found.0
+    found
 }
 
 /// Checks that the attempts fit into the interval with their delays.
-fn check_attempts(policy: &ReschedulePolicy, found: &mut Findings) {
+fn check_attempts(policy: &ReschedulePolicy, found: &mut Violations) {
     let viable = viable_attempts(policy);
     if viable.all {
         return;
@@ -118,18 +95,20 @@ fn check_attempts(policy: &ReschedulePolicy, found: &mut Findings) {
         _ => format!(", and delay ceiling {}", format_duration(policy.max_delay)),
     };
     let and = if ceiling.is_empty() { " and" } else { "," };
-    found.0.push(format!(
+    let text = format!(
         "Nomad can only make {} attempts in {} with initial delay {}{and} delay function {:?}{ceiling}",
         viable.possible,
         format_duration(policy.interval),
         format_duration(policy.delay),
         policy.delay_function
-    ));
-    found.0.push(format!(
+    );
+    found.push_at("attempts", text);
+    let text = format!(
         "Set the interval to at least {} to accommodate {} attempts",
         format_duration(to_seconds(viable.interval)),
         policy.attempts
-    ));
+    );
+    found.push_at("interval", text);
 }
 
 /// How many attempts fit into an interval.
@@ -226,111 +205,86 @@ fn to_seconds(nanos: Nanos) -> Nanos {
     nanos.checked_add(half).unwrap_or(nanos) / SECOND * SECOND
 }
 
-pub(super) fn migrate(strategy: &MigrateStrategy) -> Vec<String> {
-    let mut found = Findings::default();
-    let (min, deadline): (Nanos, Nanos) = (strategy.min_healthy_time, strategy.healthy_deadline);
-    found.push_if(
-        strategy.max_parallel < 0,
-        format!(
-            "MaxParallel must be >= 0 but found {}",
-            strategy.max_parallel
-        ),
-    );
+pub(super) fn migrate(strategy: &MigrateStrategy) -> Violations {
+    let mut found = Violations::default();
+    let parallel = strategy.max_parallel;
+    let min = format_duration(strategy.min_healthy_time);
+    let deadline = format_duration(strategy.healthy_deadline);
+    if parallel < 0 {
+        let text = format!("MaxParallel must be >= 0 but found {parallel}");
+        found.push_at("max_parallel", text);
+    }
     match strategy.health_check.as_str() {
         "checks" | "task_states" => {}
-        "" => found.push_if(strategy.max_parallel > 0, "Missing HealthCheck"),
-        other => found.0.push(format!("Invalid HealthCheck: {other:?}")),
+        "" => found.push_if(parallel > 0, "Missing HealthCheck"),
+        other => found.push_at("health_check", format!("Invalid HealthCheck: {other:?}")),
     }
-    found.push_if(
-        min < 0,
-        format!(
-            "MinHealthyTime is {} and must be >= 0",
-            format_duration(min)
-        ),
-    );
-    found.push_if(
-        deadline < 0,
-        format!(
-            "HealthyDeadline is {} and must be >= 0",
-            format_duration(deadline)
-        ),
-    );
-    found.push_if(
-        min > deadline,
-        "MinHealthyTime must be less than HealthyDeadline",
-    );
-    found.0
+    if strategy.min_healthy_time < 0 {
+        let text = format!("MinHealthyTime is {min} and must be >= 0");
+        found.push_at("min_healthy_time", text);
+    }
+    if strategy.healthy_deadline < 0 {
+        let text = format!("HealthyDeadline is {deadline} and must be >= 0");
+        found.push_at("healthy_deadline", text);
+    }
+    if strategy.min_healthy_time > strategy.healthy_deadline {
+        let text = "MinHealthyTime must be less than HealthyDeadline";
+        found.push_at("min_healthy_time", text);
+    }
+    found
 }
 
-pub(super) fn update(strategy: &UpdateStrategy) -> Vec<String> {
-    let mut found = Findings::default();
-    let (min, healthy, progress) = (
-        strategy.min_healthy_time,
-        strategy.healthy_deadline,
-        strategy.progress_deadline,
-    );
+pub(super) fn update(strategy: &UpdateStrategy) -> Violations {
+    let mut found = Violations::default();
+    let min = format_duration(strategy.min_healthy_time);
+    let healthy = format_duration(strategy.healthy_deadline);
+    let progress = format_duration(strategy.progress_deadline);
+    let stagger = format_duration(strategy.stagger);
     let (parallel, canary) = (strategy.max_parallel, strategy.canary);
     let check = strategy.health_check.as_str();
-    found.push_if(
-        !matches!(check, "checks" | "task_states" | "manual"),
-        format!("Invalid health check given: {check:?}"),
-    );
-    found.push_if(
-        parallel < 0,
-        format!("Max parallel can not be less than zero: {parallel} < 0"),
-    );
-    found.push_if(
-        canary < 0,
-        format!("Canary count can not be less than zero: {canary} < 0"),
-    );
-    found.push_if(
-        canary == 0 && strategy.auto_promote,
-        "Auto Promote requires a Canary count greater than zero",
-    );
-    found.push_if(
-        min < 0,
-        format!(
-            "Minimum healthy time may not be less than zero: {}",
-            format_duration(min)
-        ),
-    );
-    found.push_if(
-        healthy <= 0,
-        format!(
-            "Healthy deadline must be greater than zero: {}",
-            format_duration(healthy)
-        ),
-    );
-    found.push_if(
-        progress < 0,
-        format!(
-            "Progress deadline must be zero or greater: {}",
-            format_duration(progress)
-        ),
-    );
-    let comparison = |a, b| format!("{} > {}", format_duration(a), format_duration(b));
-    found.push_if(
-        min >= healthy,
-        format!(
-            "Minimum healthy time must be less than healthy deadline: {}",
-            comparison(min, healthy)
-        ),
-    );
-    found.push_if(
-        progress != 0 && healthy >= progress,
-        format!(
-            "Healthy deadline must be less than progress deadline: {}",
-            comparison(healthy, progress)
-        ),
-    );
-    found.push_if(
-        strategy.stagger <= 0,
-        format!(
-            "Stagger must be greater than zero: {}",
-            format_duration(strategy.stagger)
-        ),
-    );
-    found.0
+    if !matches!(check, "checks" | "task_states" | "manual") {
+        let text = format!("Invalid health check given: {check:?}");
+        found.push_at("health_check", text);
+    }
+    if parallel < 0 {
+        let text = format!("Max parallel can not be less than zero: {parallel} < 0");
+        found.push_at("max_parallel", text);
+    }
+    if canary < 0 {
+        let text = format!("Canary count can not be less than zero: {canary} < 0");
+        found.push_at("canary", text);
+    }
+    if canary == 0 && strategy.auto_promote {
+        let text = "Auto Promote requires a Canary count greater than zero";
+        found.push_at("auto_promote", text);
+    }
+    if strategy.min_healthy_time < 0 {
+        let text = format!("Minimum healthy time may not be less than zero: {min}");
+        found.push_at("min_healthy_time", text);
+    }
+    if strategy.healthy_deadline <= 0 {
+        let text = format!("Healthy deadline must be greater than zero: {healthy}");
+        found.push_at("healthy_deadline", text);
+    }
+    if strategy.progress_deadline < 0 {
+        let text = format!("Progress deadline must be zero or greater: {progress}");
+        found.push_at("progress_deadline", text);
+    }
+    if strategy.min_healthy_time >= strategy.healthy_deadline {
+        let text =
+            format!("Minimum healthy time must be less than healthy deadline: {min} > {healthy}");
+        found.push_at("min_healthy_time", text);
+    }
+    if strategy.progress_deadline != 0 && strategy.healthy_deadline >= strategy.progress_deadline {
+        let text =
+            format!("Healthy deadline must be less than progress deadline: {healthy} > {progress}");
+        found.push_at("healthy_deadline", text);
+    }
+    if strategy.stagger <= 0 {
+        let text = format!("Stagger must be greater than zero: {stagger}");
+        found.push_at("stagger", text);
+    }
+    found
 }
 
 /// Checks `stop_after_client_disconnect`, which is ignored since 1.10.0.
@@ -366,8 +320,8 @@ pub(super) fn disconnect_with_reschedule(
 
 /// Checks `disconnect` and the older fields that it replaces. They are ignored since 1.10.0, and could
 /// not be combined with it before.
-pub(super) fn disconnect(group: &TaskGroup, kind: JobType, rules: Rules<'_>) -> Vec<String> {
-    let mut found = Findings::default();
+pub(super) fn disconnect(group: &TaskGroup, kind: JobType, rules: Rules<'_>) -> Violations {
+    let mut found = Violations::default();
     let lost = group.max_client_disconnect;
     let stop = group.stop_after_client_disconnect;
     let ignored = rules.since(&[(1, 10, 0)]);
@@ -376,13 +330,13 @@ pub(super) fn disconnect(group: &TaskGroup, kind: JobType, rules: Rules<'_>) -> 
             lost.is_some() && stop.is_some(),
             "Task group cannot be configured with both max_client_disconnect and stop_after_client_disconnect",
         );
-        found.push_if(
-            lost.is_some_and(|after| after < 0),
-            "max_client_disconnect cannot be negative",
-        );
+        if lost.is_some_and(|after| after < 0) {
+            let text = "max_client_disconnect cannot be negative";
+            found.push_at("max_client_disconnect", text);
+        }
     }
     let Some(new) = &group.disconnect else {
-        return found.0;
+        return found;
     };
     let new_lost = new.lost_after.unwrap_or(0);
     let both = [
@@ -401,22 +355,27 @@ pub(super) fn disconnect(group: &TaskGroup, kind: JobType, rules: Rules<'_>) -> 
         ),
     ];
     for (_, (old, new)) in both.iter().filter(|(both, _)| *both && !ignored) {
-        found.0.push(format!(
+        found.push(format!(
             "`{old}` cannot be used with `{new}` in `disconnect`"
         ));
     }
     if let Some(after) = new.stop_on_client_after {
-        found.push_if(after < 0, "`stop_on_client_after` cannot be negative");
-        found.push_if(
-            !matches!(kind, JobType::Service | JobType::Batch),
-            "`stop_on_client_after` is for service and batch jobs",
-        );
-        found.push_if(
-            new_lost != 0,
-            "`stop_on_client_after` cannot be used with `lost_after`",
-        );
+        if after < 0 {
+            let text = "`stop_on_client_after` cannot be negative";
+            found.push_at("disconnect.stop_on_client_after", text);
+        }
+        if !matches!(kind, JobType::Service | JobType::Batch) {
+            let text = "`stop_on_client_after` is for service and batch jobs";
+            found.push_at("disconnect.stop_on_client_after", text);
+        }
+        if new_lost != 0 {
+            let text = "`stop_on_client_after` cannot be used with `lost_after`";
+            found.push_at("disconnect.stop_on_client_after", text);
+        }
     }
-    found.push_if(new_lost < 0, "`lost_after` cannot be negative");
+    if new_lost < 0 {
+        found.push_at("disconnect.lost_after", "`lost_after` cannot be negative");
+    }
     let rule = new.reconcile.as_str();
     let known = [
         "",
@@ -425,9 +384,9 @@ pub(super) fn disconnect(group: &TaskGroup, kind: JobType, rules: Rules<'_>) -> 
         "keep_replacement",
         "longest_running",
     ];
-    found.push_if(
-        !known.contains(&rule),
-        format!("invalid `reconcile` {rule:?}"),
-    );
-    found.0
+    if !known.contains(&rule) {
+        let text = format!("invalid `reconcile` {rule:?}");
+        found.push_at("disconnect.reconcile", text);
+    }
+    found
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::Findings;
+use super::Violations;
 use crate::types::{Network, Service, ServiceCheck, Task, TaskGroup};
 
 /// The highest port.
@@ -34,15 +34,15 @@ struct UsedPorts<'a> {
 
 impl<'a> UsedPorts<'a> {
     /// Adds a port. Returns conflicts with earlier ones.
-    fn add(&mut self, port: &Port<'a>, owner: &str) -> Vec<String> {
-        let mut found = Findings::default();
+    fn add(&mut self, port: &Port<'a>, owner: &str) -> Violations {
+        let mut found = Violations::default();
         let Port { label, value, .. } = *port;
         found.push_if(
             self.labels.contains(label),
             format!("Port label {label} already in use by taskgroup network"),
         );
         if value == 0 {
-            return found.0;
+            return found;
         }
         let network = match port.host_network {
             "" => "default",
@@ -53,7 +53,7 @@ impl<'a> UsedPorts<'a> {
                 !port.ignore_collision,
                 format!("Static port {value} already reserved by {other}"),
             ),
-            None if value > PORT_MAX => found.0.push(format!(
+            None if value > PORT_MAX => found.push(format!(
                 "Port {label} ({value}) cannot be greater than {PORT_MAX}"
             )),
             None => {
@@ -61,7 +61,7 @@ impl<'a> UsedPorts<'a> {
                 self.fixed.insert((network, value), owner);
             }
         }
-        found.0
+        found
     }
 }
 
@@ -72,7 +72,7 @@ pub fn errors(group: &[Port<'_>], tasks: &[(&str, Vec<Port<'_>>)]) -> Vec<(usize
     let mut found = Vec::new();
     let mut seen = UsedPorts::default();
     for port in group {
-        let mut errors = Findings(seen.add(port, "taskgroup network"));
+        let mut errors = seen.add(port, "taskgroup network");
         seen.labels.insert(port.label);
         let (label, to) = (port.label, port.to);
         errors.push_if(
@@ -83,12 +83,12 @@ pub fn errors(group: &[Port<'_>], tasks: &[(&str, Vec<Port<'_>>)]) -> Vec<(usize
             to > PORT_MAX,
             format!("Port {label:?} cannot be mapped to a port ({to}) greater than {PORT_MAX}"),
         );
-        found.extend(errors.0.into_iter().map(|text| (port.at, text)));
+        found.extend(errors.messages().into_iter().map(|text| (port.at, text)));
     }
     for (task, ports) in tasks {
         for port in ports {
             let errors = seen.add(port, task);
-            found.extend(errors.into_iter().map(|text| (port.at, text)));
+            found.extend(errors.messages().into_iter().map(|text| (port.at, text)));
         }
     }
     found
@@ -118,7 +118,7 @@ pub fn unknown_port_errors(
 ) -> Vec<(usize, String)> {
     let mut found = Vec::new();
     for service in services {
-        let mut errors = Findings::default();
+        let mut errors = Violations::default();
         let mut named = BTreeSet::new();
         let is_driver_port = service.by_driver && is_number(service.port);
         if !service.port.is_empty() && !is_driver_port {
@@ -128,25 +128,25 @@ pub fn unknown_port_errors(
             let port = if port.is_empty() { service.port } else { *port };
             match port.parse::<i64>() {
                 _ if port.is_empty() => {
-                    errors.0.push(format!("check {check:?} is missing a port"));
+                    errors.push(format!("check {check:?} is missing a port"));
                 }
                 Ok(number) if *by_driver => errors.push_if(
                     number <= 0,
                     format!("check {check:?} has invalid numeric port {number}"),
                 ),
-                Ok(number) => errors.0.push(format!(
+                Ok(number) => errors.push(format!(
                     "check {check:?} cannot use a numeric port {number} without setting address_mode=\"driver\""
                 )),
                 Err(_) => drop(named.insert(port)),
             }
         }
         for port in named.difference(labels) {
-            errors.0.push(format!(
+            errors.push(format!(
                 "port label {port:?} referenced by services {} does not exist",
                 service.name
             ));
         }
-        found.extend(errors.0.into_iter().map(|text| (service.at, text)));
+        found.extend(errors.messages().into_iter().map(|text| (service.at, text)));
     }
     found
 }
@@ -177,7 +177,7 @@ fn task_ports(task: &Task) -> Vec<Port<'_>> {
 }
 
 /// Returns the errors in the ports of a group and its tasks.
-pub(super) fn group_errors(group: &TaskGroup) -> Vec<String> {
+pub(super) fn group_errors(group: &TaskGroup) -> Violations {
     let tasks = group.tasks.iter();
     let tasks: Vec<_> = tasks
         .map(|task| (task.name.as_str(), task_ports(task)))
@@ -187,7 +187,7 @@ pub(super) fn group_errors(group: &TaskGroup) -> Vec<String> {
 }
 
 /// Returns the errors in the ports that a task's services use.
-pub(super) fn service_errors(task: &Task, group: &TaskGroup) -> Vec<String> {
+pub(super) fn service_errors(task: &Task, group: &TaskGroup) -> Violations {
     let ports = network_ports(group.networks.as_deref());
     let ports = ports.into_iter().chain(task_ports(task));
     let labels = ports.map(|port| port.label).collect();

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use super::{Findings, Rules, ports};
+use super::{Rules, Violations, ports};
 use crate::jobspec::duration;
 use crate::types::{SECOND, Service, ServiceCheck, TaskGroup};
 
@@ -13,8 +13,8 @@ use crate::types::{SECOND, Service, ServiceCheck, TaskGroup};
 const MIN_TIME: i64 = SECOND;
 
 /// Returns the errors in the services of a group.
-pub(super) fn group_errors(group: &TaskGroup, rules: Rules<'_>) -> Vec<String> {
-    let mut found = Findings::default();
+pub(super) fn group_errors(group: &TaskGroup, rules: Rules<'_>) -> Violations {
+    let mut found = Violations::default();
     let in_tasks = group
         .tasks
         .iter()
@@ -22,7 +22,7 @@ pub(super) fn group_errors(group: &TaskGroup, rules: Rules<'_>) -> Vec<String> {
     let all: Vec<_> = group.services.iter().flatten().chain(in_tasks).collect();
     for (i, service) in group.services.iter().flatten().enumerate() {
         let title = format!("Service[{i}] {} validation failed", service.name);
-        found.push_titled(&title, errors(service));
+        found.push_titled(Some(("service", i)), &title, errors(service));
         let known = |name: &str| group.tasks.iter().any(|task| task.name == name);
         let checks = service.checks.iter().flatten();
         for check in checks.filter(|check| !check.task_name.is_empty()) {
@@ -45,7 +45,7 @@ pub(super) fn group_errors(group: &TaskGroup, rules: Rules<'_>) -> Vec<String> {
         all.iter().any(|service| Some(&service.provider) != first),
         "Multiple service providers used: task group services must use the same provider",
     );
-    found.0
+    found
 }
 
 /// Returns services with the same name, port and owner. They would have the same ID.
@@ -75,12 +75,12 @@ fn duplicates(group: &TaskGroup) -> Vec<String> {
 }
 
 /// Returns the errors in a task's services.
-pub(super) fn task_errors(services: Option<&[Service]>) -> Vec<String> {
-    let mut found = Findings::default();
+pub(super) fn task_errors(services: Option<&[Service]>) -> Violations {
+    let mut found = Violations::default();
     let mut seen = BTreeSet::new();
     for (i, service) in services.unwrap_or_default().iter().enumerate() {
         let title = format!("service[{i}] {:?} validation failed", service.name);
-        found.push_titled(&title, errors(service));
+        found.push_titled(Some(("service", i)), &title, errors(service));
         found.push_if(
             !seen.insert((&service.name, &service.port_label)),
             format!("service {:?} is duplicate", service.name),
@@ -93,11 +93,11 @@ pub(super) fn task_errors(services: Option<&[Service]>) -> Vec<String> {
             );
         }
     }
-    found.0
+    found
 }
 
-fn errors(service: &Service) -> Vec<String> {
-    let mut found = Findings::default();
+fn errors(service: &Service) -> Violations {
+    let mut found = Violations::default();
     found.push_if(
         !is_name(&service.name),
         format!(
@@ -124,19 +124,19 @@ fn errors(service: &Service) -> Vec<String> {
     for check in service.checks.iter().flatten() {
         let needs_port = ports::needs_port(&check.check_type);
         if needs_port && service.port_label.is_empty() && check.port_label.is_empty() {
-            found.0.push(format!(
+            found.push(format!(
                 "Check {} invalid: check requires a port but neither check nor service {:?} have a port",
                 check.name, service.name
             ));
         } else if let Some(why) = check_error(check, is_consul) {
-            found.0.push(if is_consul {
+            found.push(if is_consul {
                 format!("Check {} invalid: {why}", check.name)
             } else {
                 why
             });
         }
     }
-    found.0
+    found
 }
 
 /// Returns whether a name is a valid host name (RFC 1123). Variables in `${...}` may have any value.

@@ -1,14 +1,14 @@
 //! Converts byte offsets in a job file to line and column numbers, which begin with 1.
 
 /// The text of a job file, with the positions of its lines.
-pub(super) struct Source<'a> {
+pub struct LineIndex<'a> {
     text: &'a str,
     line_starts: Vec<usize>,
 }
 
-impl<'a> Source<'a> {
+impl<'a> LineIndex<'a> {
     /// Finds the lines of `text`.
-    pub(super) fn new(text: &'a str) -> Self {
+    pub fn new(text: &'a str) -> Self {
         let line_starts = std::iter::once(0)
             .chain(text.match_indices('\n').map(|(at, _)| at + 1))
             .collect();
@@ -16,7 +16,7 @@ impl<'a> Source<'a> {
     }
 
     /// Returns the line and column of a byte offset. Columns are counted in characters.
-    pub(super) fn position(&self, offset: usize) -> (usize, usize) {
+    pub fn position(&self, offset: usize) -> (usize, usize) {
         let line = self.line_starts.partition_point(|start| *start <= offset);
         let start = self.line_starts[line - 1];
         let column = self
@@ -33,10 +33,10 @@ mod tests {
 
     #[test]
     fn offsets_become_lines_and_columns_from_one() {
-        let source = Source::new("job \"ä\" {\n  count = 1\n}\n");
-        assert_eq!(source.position(0), (1, 1));
+        let lines = LineIndex::new("job \"ä\" {\n  count = 1\n}\n");
+        assert_eq!(lines.position(0), (1, 1));
         // `ä` has two bytes, but is one column.
-        assert_eq!(source.position(7), (1, 7));
-        assert_eq!(source.position(13), (2, 3));
+        assert_eq!(lines.position(7), (1, 7));
+        assert_eq!(lines.position(13), (2, 3));
     }
 }
