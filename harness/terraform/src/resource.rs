@@ -372,7 +372,10 @@ fn add_dynamic_blocks(
         return;
     }
     let mut size = rehearse_hcl::limits::Size::default();
-    for (key, value) in keys_and_values(collection) {
+    let Ok(Ok(pairs)) = rehearse_hcl::loops::pairs(collection, &site) else {
+        return;
+    };
+    for (key, value) in pairs {
         let element = Value::Object(BTreeMap::from([
             ("key".to_owned(), key),
             ("value".to_owned(), value),
@@ -394,26 +397,6 @@ fn add_dynamic_blocks(
             scope.too_large(site, message);
             return;
         }
-    }
-}
-
-/// Returns what the iterator of a `dynamic` block contains for each element.
-fn keys_and_values(collection: Value) -> Vec<(Value, Value)> {
-    match collection {
-        Value::Tuple(elements) | Value::List(elements) => elements
-            .into_iter()
-            .enumerate()
-            .map(|(index, element)| (Value::whole(index), element))
-            .collect(),
-        Value::Set(elements) => elements
-            .into_iter()
-            .map(|element| (element.clone(), element))
-            .collect(),
-        Value::Object(members) | Value::Map(members) => members
-            .into_iter()
-            .map(|(name, value)| (Value::String(name), value))
-            .collect(),
-        _ => Vec::new(),
     }
 }
 

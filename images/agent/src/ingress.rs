@@ -24,7 +24,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use crate::clock;
 use crate::rpc::{Pool, RpcError, Tls, TlsSettings};
 use crate::task;
-use crate::workload::{asked_to_end, listen, say};
+use crate::workload::{asked_to_end, listen, run_task, say};
 
 /// How long the agent may block a query for the service's instances.
 const WAIT: &str = "60s";
@@ -78,23 +78,9 @@ struct Registered {
 #[must_use]
 pub fn run(args: &[String]) -> ExitCode {
     let prepared = parse(args, &|name| std::env::var(name).ok());
-    let (api, service, port) = match prepared {
-        Ok(prepared) => prepared,
-        Err(problem) => {
-            say(&format!("error: {problem}\n{USAGE}"));
-            return ExitCode::from(2);
-        }
-    };
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build();
-    match runtime {
-        Ok(runtime) => runtime.block_on(serve(api, service, port)),
-        Err(error) => {
-            say(&format!("error: no runtime: {error}"));
-            ExitCode::FAILURE
-        }
-    }
+    run_task(prepared, USAGE, |(api, service, port)| {
+        serve(api, service, port)
+    })
 }
 
 fn parse(

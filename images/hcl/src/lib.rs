@@ -13,7 +13,8 @@ pub mod eval;
 pub mod functions;
 pub mod language;
 pub mod limits;
-mod loops;
+#[doc(hidden)]
+pub mod loops;
 mod number;
 mod operators;
 pub mod order;

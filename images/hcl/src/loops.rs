@@ -11,7 +11,7 @@ use super::source::{Origin, Site};
 use super::value::{Unknown, Value};
 
 /// Returns the pairs for a `for`; `Err` if they are unknown.
-pub(super) fn pairs(
+pub fn pairs(
     collection: Value,
     site: &Site,
 ) -> Result<Result<Vec<(Value, Value)>, Unknown>, EvalError> {

@@ -45,3 +45,15 @@ pub fn multierror(errors: &[String]) -> String {
     text.push_str("\n\n");
     text
 }
+
+/// Removes all nulls. For the API, a null means the same as a missing value.
+pub fn drop_nulls(value: &mut serde_json::Value) {
+    match value {
+        serde_json::Value::Array(items) => items.iter_mut().for_each(drop_nulls),
+        serde_json::Value::Object(fields) => {
+            fields.retain(|_, value| !value.is_null());
+            fields.values_mut().for_each(drop_nulls);
+        }
+        _ => {}
+    }
+}

@@ -47,8 +47,7 @@ pub fn run(args: &[String]) -> ExitCode {
     crate::allow_all_open_files();
     let serve = || -> io::Result<String> {
         let secret = Sha256::digest(std::fs::read(SECRET_FILE)?).into();
-        let mut runtime = tokio::runtime::Builder::new_current_thread();
-        runtime.enable_all().build()?.block_on(async {
+        crate::task::runtime()?.block_on(async {
             let listener = TcpListener::bind((Ipv4Addr::UNSPECIFIED, PORT)).await?;
             let relay = Relay { network, secret };
             match relay.serve(listener).await {}

@@ -15,7 +15,7 @@ use tokio::task::JoinSet;
 use crate::clock;
 use crate::task;
 use crate::upstreams::{self, Upstream};
-use crate::workload::{Whoami, listen, say, whoami};
+use crate::workload::{Whoami, listen, run_task, say, whoami};
 
 const USAGE: &str =
     "usage: stand-in [-version V] [-ports LABEL,LABEL] [-upstreams PORT=FILE,...] [-exits]
@@ -47,23 +47,7 @@ struct Options {
 /// Runs the program. `args` are the arguments after `stand-in`.
 #[must_use]
 pub fn run(args: &[String]) -> ExitCode {
-    let options = match parse(args) {
-        Ok(options) => options,
-        Err(problem) => {
-            say(&format!("error: {problem}\n{USAGE}"));
-            return ExitCode::from(2);
-        }
-    };
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build();
-    match runtime {
-        Ok(runtime) => runtime.block_on(serve(&options)),
-        Err(error) => {
-            say(&format!("error: no runtime: {error}"));
-            ExitCode::FAILURE
-        }
-    }
+    run_task(parse(args), USAGE, async |options| serve(&options).await)
 }
 
 fn parse(args: &[String]) -> Result<Options, String> {

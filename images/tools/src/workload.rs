@@ -70,17 +70,24 @@ struct Options {
 /// Runs the workload. `args` are the arguments after `workload`.
 #[must_use]
 pub fn run(args: &[String]) -> ExitCode {
-    let options = match parse(args) {
+    run_task(parse(args), USAGE, serve)
+}
+
+/// Runs one of the programs for sample jobs, or says what is wrong with its arguments.
+#[doc(hidden)]
+pub fn run_task<T>(
+    options: Result<T, String>,
+    usage: &str,
+    serve: impl AsyncFnOnce(T) -> ExitCode,
+) -> ExitCode {
+    let options = match options {
         Ok(options) => options,
         Err(problem) => {
-            say(&format!("error: {problem}\n{USAGE}"));
+            say(&format!("error: {problem}\n{usage}"));
             return ExitCode::from(2);
         }
     };
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build();
-    match runtime {
+    match crate::task::runtime() {
         Ok(runtime) => runtime.block_on(serve(options)),
         Err(error) => {
             say(&format!("error: no runtime: {error}"));

@@ -2,6 +2,7 @@
 
 use super::Spot;
 
+pub(crate) use rehearse_jobspec::drop_nulls;
 use serde_json::Value;
 
 /// Returns the items of a list; an empty slice if there is no list.
@@ -27,18 +28,6 @@ pub(super) fn remove_fields(value: &mut Value, names: &[&str]) {
         for name in names {
             fields.remove(*name);
         }
-    }
-}
-
-/// Removes all nulls. For the API, a null means the same as a missing value.
-pub(crate) fn drop_nulls(value: &mut Value) {
-    match value {
-        Value::Array(items) => items.iter_mut().for_each(drop_nulls),
-        Value::Object(fields) => {
-            fields.retain(|_, value| !value.is_null());
-            fields.values_mut().for_each(drop_nulls);
-        }
-        _ => {}
     }
 }
 

@@ -64,7 +64,7 @@ pub fn read_with_problems(given: Option<Value>) -> Result<(Job, Vec<String>), Ap
         None | Some(Value::Null) => return Err(ApiError::bad("Job must be specified")),
         Some(given) => given,
     };
-    drop_nulls(&mut given);
+    rehearse_jobspec::drop_nulls(&mut given);
     let unknown_type = given["Type"].as_str().filter(|kind| !TYPES.contains(kind));
     let unknown_type = unknown_type.map(|kind| format!("Invalid job type: {kind:?}"));
     if unknown_type.is_some() {
@@ -152,18 +152,6 @@ fn checks_not_simulated(job: &Job) -> Vec<String> {
         }
     }
     found
-}
-
-/// Removes `null`, which Go writes for missing values.
-fn drop_nulls(value: &mut Value) {
-    match value {
-        Value::Object(fields) => {
-            fields.retain(|_, value| !value.is_null());
-            fields.values_mut().for_each(drop_nulls);
-        }
-        Value::Array(items) => items.iter_mut().for_each(drop_nulls),
-        _ => {}
-    }
 }
 
 /// Collects the paths in `given` that are missing in the parsed job.

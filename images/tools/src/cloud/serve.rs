@@ -276,10 +276,7 @@ pub(super) fn serve(folder: &Path) -> Result<String, CloudError> {
         key_file: folder.join(KEY_FILE),
         ..TlsSettings::default()
     })?;
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .map_err(CloudError::Runtime)?;
+    let runtime = crate::task::runtime().map_err(CloudError::Runtime)?;
     runtime.block_on(async {
         let mut terminate = signal(SignalKind::terminate()).map_err(CloudError::Runtime)?;
         let mut interrupt = signal(SignalKind::interrupt()).map_err(CloudError::Runtime)?;

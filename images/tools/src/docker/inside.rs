@@ -72,10 +72,7 @@ pub(super) struct Reply {
 }
 
 pub(super) fn run(work: impl Future<Output = io::Result<()>>) -> Result<(), String> {
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build();
-    let runtime = runtime.map_err(|error| format!("no runtime: {error}"))?;
+    let runtime = crate::task::runtime().map_err(|error| format!("no runtime: {error}"))?;
     runtime.block_on(work).map_err(|error| error.to_string())
 }
 

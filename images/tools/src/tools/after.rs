@@ -95,10 +95,7 @@ pub(super) fn run(args: &[String]) -> Result<Infallible, AfterError> {
         command: program.clone(),
         source,
     };
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .map_err(failed)?;
+    let runtime = crate::task::runtime().map_err(failed)?;
     if options.dns {
         Command::new(crate::BUILT_IN)
             .args(["docker", "dns"])

@@ -34,11 +34,7 @@ pub fn run(args: &[String]) -> ExitCode {
         return crate::usage("wrong arguments", "expected `unit FOLDER -- COMMAND`\n");
     };
     // A supervisor closes it when this process is in its control groups, which the agent must inherit.
-    let runtime = io::read_to_string(io::stdin()).and_then(|_| {
-        tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build()
-    });
+    let runtime = io::read_to_string(io::stdin()).and_then(|_| crate::task::runtime());
     match runtime.and_then(|runtime| runtime.block_on(serve(Path::new(folder), program, args))) {
         Ok(code) => code.into(),
         Err(error) => super::report(Err(error)),

@@ -82,20 +82,9 @@ pub(super) fn decode_edited<T: DeserializeOwned>(
         serde_json::from_slice(bytes).map_err(undecodable)?
     };
     if nulls == Nulls::Absent {
-        drop_nulls(&mut value);
+        rehearse_jobspec::drop_nulls(&mut value);
     }
     edit(&mut value);
     let value = serde_json::from_value(value).map_err(undecodable)?;
     Ok(reply.map(|_| value))
-}
-
-fn drop_nulls(value: &mut Value) {
-    match value {
-        Value::Object(map) => {
-            map.retain(|_, inner| !inner.is_null());
-            map.values_mut().for_each(drop_nulls);
-        }
-        Value::Array(items) => items.iter_mut().for_each(drop_nulls),
-        _ => {}
-    }
 }

@@ -56,10 +56,7 @@ struct Proxy {
 pub(super) fn run(args: &[String]) -> Result<(), String> {
     let options = parse(args).ok_or(USAGE)?;
     crate::allow_all_open_files();
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build();
-    let runtime = runtime.map_err(|error| format!("no runtime: {error}"))?;
+    let runtime = crate::task::runtime().map_err(|error| format!("no runtime: {error}"))?;
     let places = (Path::new(ENGINE_SOCKET), Path::new(CLIENTS_DIR));
     runtime.block_on(async {
         let failed = |error: std::io::Error| error.to_string();
