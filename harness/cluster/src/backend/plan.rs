@@ -429,12 +429,10 @@ mod tests {
 
     #[test]
     fn a_port_in_use_is_not_offered() {
-        let held = TcpListener::bind(("127.0.0.1", 0)).unwrap();
-        let port = held.local_addr().unwrap().port();
-        assert!(
-            TcpListener::bind(("127.0.0.1", port)).is_err(),
-            "the port is in use"
-        );
-        assert!(!free_ports(PORTS.len()).contains(&port));
+        let mut listeners = PORTS.filter_map(|port| TcpListener::bind(("127.0.0.1", port)).ok());
+        let held = listeners.next().expect("a port of the range is free");
+        let offered = free_ports(PORTS.len());
+        assert!(!offered.is_empty());
+        assert!(!offered.contains(&held.local_addr().unwrap().port()));
     }
 }

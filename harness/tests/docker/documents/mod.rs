@@ -317,10 +317,12 @@ async fn wrong_output_in_a_document_is_found() {
     let terminal = Terminal::new(folder.path(), "docs", Agents::Simulated { time_scale: 1 });
     let lies = "```console\n$ export A=1 && cd jobs\n$ echo $A; basename \"$PWD\"\n1\njobs\n$ echo 2\n3\n```\n\
                 <!-- not run: long -->\n```sh\nfalse\n```\n```sh\nfalse\n```\n\
-                <!-- run: ends with 1 -->\n```sh\nfalse\n```\n<!-- run: interrupted: echo -->\n```sh\necho on; sleep 100\n```\n";
+                <!-- run: ends with 1 -->\n```sh\nfalse\n```\n<!-- run: interrupted: echo -->\n```sh\necho on; exec sleep 100\n```\n";
     let mut results = Results::default();
     let steps = page::read(lies).unwrap();
+    let began = std::time::Instant::now();
     terminal.run_all("lies", &steps, &mut results).await;
+    assert!(began.elapsed().as_secs() < 100, "it was not interrupted");
     assert_eq!((results.run, results.compared), (6, 2), "{results:?}");
     assert_eq!(results.not_run["long"], 1);
     assert_eq!(results.wrong.len(), 2, "{:?}", results.wrong);

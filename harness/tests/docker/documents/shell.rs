@@ -6,6 +6,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use tokio::io::AsyncReadExt as _;
+use tokio::signal::unix::{SignalKind, signal};
 
 /// Time limit for a command.
 const LONGEST: Duration = Duration::from_secs(150);
@@ -49,6 +50,9 @@ impl Shell {
 
     /// Runs a command. Returns exit code and output.
     pub async fn run(&self, command: &str, interrupted: bool) -> (i32, String) {
+        if interrupted {
+            let_children_be_interrupted();
+        }
         let mut shell = tokio::process::Command::new("bash");
         shell
             .args(["-c", ONE_COMMAND, "bash", command])
@@ -87,5 +91,16 @@ impl Shell {
                 (-1, format!("{text}\n(no end within {LONGEST:?})"))
             }
         }
+    }
+}
+
+/// A script ignores SIGINT for what it starts with `&`, and children inherit that. They do not inherit a handler, so
+/// this sets one if the signal is ignored.
+fn let_children_be_interrupted() {
+    let mut probe = std::process::Command::new("sh");
+    let status = probe.args(["-c", "kill -INT $$"]).status();
+    if status.expect("sh is there").success() {
+        // The handler stays for the life of the process.
+        drop(signal(SignalKind::interrupt()).expect("a handler"));
     }
 }
