@@ -32,6 +32,8 @@ mod former_names;
 pub mod interrupt;
 #[doc(hidden)]
 pub mod journal;
+#[doc(hidden)]
+pub mod listing;
 pub mod measure;
 #[doc(hidden)]
 pub mod owner;

@@ -163,6 +163,10 @@ pub(super) fn read_all(jobs: &[Job]) -> Result<Files, Failure> {
     for job in jobs {
         files.jobs.extend(job.read_into(&mut files.given)?);
     }
+    let paths: Vec<_> = jobs.iter().map(|job| &job.path).collect();
+    for line in files.left_out(&paths) {
+        super::test_host::print(&line);
+    }
     Ok(files)
 }
 

@@ -5,9 +5,10 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use libtest_mimic::{Arguments, Failed, Trial};
+use rehearse_nomad::listing::{self, Depth};
 
 use crate::Rehearsal;
-use crate::scenario::ENDING;
+use crate::scenario::{self, ENDING};
 
 /// Makes a test of each file `NAME.scenario.hcl` in a folder and below it, for `cargo test` and for nextest. Each runs on
 /// a new cluster, and fails unless its scenario passes. A second argument may change each [`Rehearsal`].
@@ -46,7 +47,10 @@ pub fn run_scenario_tests(folder: &Path, change: fn(Rehearsal) -> Rehearsal) -> 
     let mut arguments = Arguments::from_args();
     // Scenarios measure times, which other clusters would change.
     arguments.test_threads.get_or_insert(1);
-    let problem = match trials(folder, "", change) {
+    for line in scenario::left_out(folder, Depth::All) {
+        eprintln!("{line}");
+    }
+    let problem = match trials(folder, change) {
         Ok(trials) if !trials.is_empty() => {
             return libtest_mimic::run(&arguments, trials).exit_code();
         }
@@ -60,26 +64,12 @@ pub fn run_scenario_tests(folder: &Path, change: fn(Rehearsal) -> Rehearsal) -> 
     ExitCode::FAILURE
 }
 
-fn trials(
-    folder: &Path,
-    prefix: &str,
-    change: fn(Rehearsal) -> Rehearsal,
-) -> io::Result<Vec<Trial>> {
+fn trials(folder: &Path, change: fn(Rehearsal) -> Rehearsal) -> io::Result<Vec<Trial>> {
     let mut found = Vec::new();
-    for entry in folder.read_dir()? {
-        let entry = entry?;
-        let name = entry.file_name().to_string_lossy().into_owned();
-        // E.g. the lock files of editors.
-        if name.starts_with('.') {
-            continue;
-        }
-        if entry.file_type()?.is_dir() {
-            found.extend(trials(&entry.path(), &format!("{prefix}{name}::"), change)?);
-        } else if let Some(name) = name.strip_suffix(ENDING) {
-            let (name, path) = (
-                format!("{prefix}{name}"),
-                entry.path().display().to_string(),
-            );
+    for path in listing::files(folder, Depth::All).map_err(|(_, error)| error)? {
+        let relative = path.strip_prefix(folder).unwrap_or(&path).to_string_lossy();
+        if let Some(name) = relative.strip_suffix(ENDING) {
+            let (name, path) = (name.replace('/', "::"), path.display().to_string());
             found.push(Trial::test(name.clone(), move || {
                 run(name, change(Rehearsal::new(path)))
             }));

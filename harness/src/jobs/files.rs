@@ -3,12 +3,14 @@
 use std::path::{Path, PathBuf};
 
 use futures::stream::{self, StreamExt as _};
+use rehearse_nomad::listing::is_ignored;
 
 use super::launch::{self, JobCluster, JobInputs};
 use super::{Candidate, UserJob, ValuesFor};
 use crate::adapt::{self, ClusterFeatures, Shape};
 use crate::failure::Failure;
 use crate::grammar::suggest;
+use crate::job_check::JobText;
 use crate::spec::Role;
 use crate::target::docker::ClusterRequest;
 
@@ -37,6 +39,15 @@ impl Files {
             }
         }
         Ok(Self { jobs, given })
+    }
+
+    /// Returns lines that name what was left out of the folders among these paths.
+    pub fn left_out(&self, paths: &[impl AsRef<Path>]) -> Vec<String> {
+        let jobs = self.jobs.iter().map(|job| &job.source);
+        paths
+            .iter()
+            .flat_map(|path| JobText::left_out(path.as_ref(), jobs.clone()))
+            .collect()
     }
 
     /// Adapts the specification of a cluster to the jobs, e.g. its datacenter. Options on the command line win.
@@ -161,6 +172,7 @@ fn files(patterns: &[String]) -> Result<Vec<PathBuf>, Failure> {
                 .map_err(|error| Failure::input(format!("`--job {pattern}`: {error}")))?
                 .filter_map(Result::ok)
                 .filter(|path| path.is_file())
+                .filter(|path| !is_ignored(path) || is_ignored(Path::new(pattern)))
                 .collect()
         };
         if new.is_empty() {
@@ -179,11 +191,18 @@ mod tests {
     #[test]
     fn paths_win_over_patterns_and_each_file_is_found_once() {
         let folder = tempfile::tempdir().expect("a folder");
-        for name in ["a.nomad.hcl", "b.nomad.hcl", "c[1].hcl", "note.txt"] {
+        for name in [
+            "a.nomad.hcl",
+            "b.nomad.hcl",
+            "c[1].hcl",
+            "note.txt",
+            "a.nomad.hcl~",
+            "._a.nomad.hcl",
+        ] {
             std::fs::write(folder.path().join(name), "").expect("a file");
         }
         let at = |name: &str| folder.path().join(name).display().to_string();
-        let found = files(&[at("b.nomad.hcl"), at("*.nomad.hcl"), at("c[1].hcl")]);
+        let found = files(&[at("b.nomad.hcl"), at("*.nomad.*"), at("c[1].hcl")]);
         let found = found.expect("all are there");
         let names: Vec<String> = found
             .iter()

@@ -22,7 +22,7 @@ const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(60);
 
 /// Jobs that scenarios watch.
 pub struct Watched {
-    pub(crate) files: Files,
+    pub files: Files,
     /// IDs of jobs that already run on the cluster.
     pub(crate) ids: Vec<String>,
     pub(crate) next_versions: Vec<UserJob>,

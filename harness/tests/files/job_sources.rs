@@ -1,4 +1,4 @@
-//! `job check` and `lint` find jobs on standard input, in Terraform's resources and in packs.
+//! `job check` and `lint` find jobs in folders, on standard input, in Terraform's resources and in packs.
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
@@ -9,6 +9,10 @@ crate::tests! {
     a_mistake_in_a_resource_is_reported_where_it_was_written: [],
     a_pack_is_rendered_by_the_users_program: [],
     a_template_is_recognised: [],
+    a_broken_job_in_a_folder_is_refused: [],
+    other_files_in_a_folder_are_named_and_do_not_fail_it: [],
+    a_job_that_terraform_does_not_use_is_named: [],
+    a_folder_of_scenarios_is_read_like_one_of_jobs: [],
 }
 
 const JOB: &str = "job \"web\" {\n  group \"g\" {\n    COUNT\n    task \"t\" {\n      driver = \"raw_exec\"\n      \
@@ -102,5 +106,70 @@ fn a_template_is_recognised() {
             code == Some(expected) && text.contains("levant render a.nomad"),
             "{text}"
         );
+    }
+}
+
+fn a_broken_job_in_a_folder_is_refused() {
+    let good = JOB.replace("COUNT", "");
+    let wide: String = good.chars().flat_map(|c| [c, '\0']).collect();
+    for (name, broken) in [
+        ("jobs/api.json", r#"{"ID": "a", "TaskGroups": [{},]}"#),
+        ("jobs/api.json", "\u{feff}{\r\n\"Job\": {\"ID\": \"a\""),
+        ("jobs/api.json", r#"{"Job": {"ID": "a", "Groups": []}}"#),
+        ("jobs/more/api.hcl", "job api {\n"),
+        ("jobs/api.hcl", &wide),
+        ("jobs/api.hcl", "# a\rjob \"api\" {\r"),
+    ] {
+        let files = [("jobs/web.nomad", good.as_str()), (name, broken)];
+        let (code, text) = shell(&files, "rehearse job check jobs");
+        assert!(code == Some(2) && text.contains(name), "{broken}: {text}");
+    }
+}
+
+fn other_files_in_a_folder_are_named_and_do_not_fail_it() {
+    let good = JOB.replace("COUNT", "");
+    let files = [
+        ("jobs/web.nomad", good.as_str()),
+        ("jobs/web.nomad~", "job \""),
+        ("jobs/._web.nomad", "job \""),
+        ("jobs/a.json", r#"{"Job": {"Name": "of another program"},}"#),
+        ("jobs/b.hcl", "job = [\n"),
+    ];
+    let line = "ln -s gone jobs/c.hcl; ln -s . jobs/d; rehearse job check jobs";
+    let (code, text) = shell(&files, line);
+    let expected = "warning: left out what cannot be read: `jobs/c.hcl`\n\
+                    note: left out links to folders: `jobs/d`\n\
+                    note: left out files without a job: `jobs/a.json`, `jobs/b.hcl`\n\
+                    ok: jobs/web.nomad";
+    assert!(code == Some(0) && text.starts_with(expected), "{text}");
+}
+
+fn a_job_that_terraform_does_not_use_is_named() {
+    let main = "resource \"nomad_job\" \"web\" {\n  jobspec = file(\"web.nomad\")\n}\n";
+    let (web, api) = (JOB.replace("COUNT", ""), JOB.replace("COUNT", "cont = 1"));
+    let files = [
+        ("tf/main.tf", main),
+        ("tf/web.nomad", &web),
+        ("tf/api.nomad", &api),
+    ];
+    let (code, text) = shell(&files, "rehearse job check tf");
+    let warning = "no `nomad_job` resource uses: `tf/api.nomad`\n";
+    assert!(code == Some(0) && text.contains(warning), "{text}");
+    let (code, text) = shell(&files, "rehearse job check tf tf/api.nomad");
+    assert!(code == Some(2) && !text.contains("left out"), "{text}");
+}
+
+fn a_folder_of_scenarios_is_read_like_one_of_jobs() {
+    let files = [
+        ("scenarios/a.hcl", "scenario \"a\" {}"),
+        ("scenarios/team/b.scenario.hcl", "scenario \"b\" {}"),
+    ];
+    for command in ["scenario check", "run --list"] {
+        let line = format!("ln -s me@laptop 'scenarios/.#c.scenario.hcl'; rehearse {command}");
+        let (code, text) = shell(&files, &line);
+        assert_eq!(code, Some(0), "{text}");
+        for (name, _) in files {
+            assert_eq!(text.matches(name).count(), 1, "{text}");
+        }
     }
 }

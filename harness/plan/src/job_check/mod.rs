@@ -10,6 +10,7 @@ mod meaning;
 mod migration;
 mod port_labels;
 mod reach;
+mod recognise;
 mod refused;
 mod sources;
 pub mod unrendered;
@@ -31,7 +32,8 @@ use crate::terraform::aws::AwsCluster;
 use crate::{advisories, escape};
 
 pub use self::file::{FileError, SIZE_MAX, read};
-pub(crate) use self::json::is_job as is_json_job;
+#[doc(hidden)]
+pub use self::recognise::is_job_file;
 pub use self::sources::{JobText, SourceError};
 
 /// The former name of [`CheckOptions`].

@@ -5,8 +5,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use rehearse_jobspec::jobspec::Values;
+use rehearse_nomad::listing::{self, Depth, Reason};
 
-use super::{FileError, Finding, Position, read};
+use super::{FileError, Finding, Position, is_job_file, read};
 use crate::lint::{JobFile, JobFileError};
 use crate::terraform::provenance::LineSites;
 use crate::terraform::source::Site;
@@ -67,7 +68,7 @@ impl JobText {
                 read(path)?,
             )]);
         }
-        let mut jobs = if path.join("metadata.hcl").is_file() {
+        let mut jobs = if is_pack(path) {
             of_pack(path, values)?
         } else {
             of_terraform_folder(path, values, environment)?
@@ -84,6 +85,27 @@ impl JobText {
         } else {
             Ok(jobs)
         }
+    }
+
+    /// Returns lines that name what [`JobText::read_all`] leaves out of a folder. `jobs` are all that were read.
+    #[doc(hidden)]
+    pub fn left_out<'a>(
+        folder: &Path,
+        jobs: impl Iterator<Item = &'a Self> + Clone,
+    ) -> Vec<String> {
+        if is_pack(folder) {
+            return Vec::new();
+        }
+        let has_resources = jobs.clone().any(|job| job.written.is_some());
+        listing::left_out(folder, |path| match is_job_file(path) {
+            Ok(true) if has_resources => {
+                let is_read = jobs
+                    .clone()
+                    .any(|job| Path::new(&job.name) == path || job.comes_from(path));
+                (!is_read).then_some(Reason::NoResource)
+            }
+            other => other.err(),
+        })
     }
 
     fn of_file(name: &str, text: String) -> Self {
@@ -181,13 +203,17 @@ impl JobText {
     }
 }
 
+fn is_pack(folder: &Path) -> bool {
+    folder.join("metadata.hcl").is_file()
+}
+
 fn of_terraform_folder(
     folder: &Path,
     values: &Values,
     environment: &BTreeMap<String, String>,
 ) -> Result<Vec<JobText>, SourceError> {
-    let names = std::fs::read_dir(folder).into_iter().flatten().flatten();
-    let mut names = names.map(|entry| entry.file_name().to_string_lossy().into_owned());
+    let files = listing::files(folder, Depth::Top).unwrap_or_default();
+    let mut names = files.iter().map(|path| path.to_string_lossy());
     if !names.any(|name| {
         [".tf", ".tf.json", ".tofu"]
             .iter()

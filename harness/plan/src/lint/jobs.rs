@@ -4,6 +4,7 @@
 use std::path::{Path, PathBuf};
 
 use rehearse_jobspec::jobspec::Values;
+use rehearse_nomad::listing::{self, Depth};
 
 use super::subject::{FoundVersion, Subject};
 use super::{Effect, Hit, Rule, Severity};
@@ -118,35 +119,22 @@ pub enum JobFileError {
 
 impl JobFile {
     /// Reads a job file, or all in a folder and its subfolders (`*.nomad.hcl`, `*.nomad`, `*.nomad.json`, and
-    /// other `*.json` and `*.hcl` that contain a job). Hidden folders are skipped.
+    /// other `*.json` and `*.hcl` that contain a job). Hidden files and backups are skipped.
     ///
     /// # Errors
     ///
     /// If the file, the folder, or anything below it cannot be read.
     pub fn find(path: &Path) -> Result<Vec<Self>, JobFileError> {
-        let failed = |source| JobFileError::Folder {
-            path: path.to_owned(),
-            source,
-        };
-        if !path.is_dir() {
-            let text = job_check::read(path)?;
-            let path = path.to_owned();
-            return Ok(vec![Self { path, text }]);
+        let mut paths = vec![path.to_owned()];
+        if path.is_dir() {
+            paths = listing::files(path, Depth::All)
+                .map_err(|(path, source)| JobFileError::Folder { path, source })?;
+            paths.retain(|path| job_check::is_job_file(path) == Ok(true));
         }
-        let entries = std::fs::read_dir(path).map_err(failed)?;
-        let mut entries = entries.collect::<Result<Vec<_>, _>>().map_err(failed)?;
-        entries.sort_by_key(std::fs::DirEntry::file_name);
         let mut found = Vec::new();
-        for entry in entries {
-            let name = entry.file_name().to_string_lossy().into_owned();
-            let is_folder = entry.file_type().map_err(failed)?.is_dir();
-            let endings = [".nomad.hcl", ".nomad", ".nomad.json"];
-            let is_job = endings.iter().any(|end| name.ends_with(end))
-                || ((name.ends_with(".json") || name.ends_with(".hcl"))
-                    && contains_job(&entry.path()));
-            if !name.starts_with('.') && (is_folder || is_job) {
-                found.extend(Self::find(&entry.path())?);
-            }
+        for path in paths {
+            let text = job_check::read(&path)?;
+            found.push(Self { path, text });
         }
         Ok(found)
     }
@@ -229,12 +217,6 @@ fn not_checked(site: &Site, message: String) -> job_check::Finding {
     }
 }
 
-fn contains_job(path: &Path) -> bool {
-    path.is_file()
-        && job_check::read(path)
-            .is_ok_and(|text| job_check::is_json_job(&text) || has_job_block(&text))
-}
-
 /// Returns whether the file is a template that the configuration renders before it becomes a job.
 fn is_template(path: &Path, configuration: &Configuration) -> bool {
     let Some(name) = path.file_name().map(|name| name.to_string_lossy()) else {
@@ -280,14 +262,4 @@ fn hit(finding: &job_check::Finding) -> Hit {
         (site.line, site.column) = (place.line, place.column);
     }
     Hit::new(&site, finding.message.clone())
-}
-
-/// Also finds the job in a file with a syntax error, which must not be skipped.
-fn has_job_block(text: &str) -> bool {
-    let mut lines = rehearse_jobspec::without_mark(text).lines();
-    lines.any(|line| {
-        line.trim_start()
-            .strip_prefix("job")
-            .is_some_and(|rest| rest.trim_start().starts_with('"'))
-    })
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use rehearse_jobspec::wildcard::Wildcards;
+use rehearse_nomad::listing::{self, Depth, Reason};
 
 use super::incident::{self, OUTAGES};
 use super::problem::ScriptError;
@@ -291,18 +292,12 @@ pub fn built_in() -> Vec<Scenario> {
 /// [`LibraryError::Read`].
 pub fn scripts(folder: &Path) -> Result<Vec<Script>, LibraryError> {
     let mut found = built_in_scripts();
-    let failed = |source| LibraryError::Read {
-        path: folder.to_owned(),
-        source,
+    let files = match listing::files(folder, Depth::Top) {
+        Err((_, error)) if error.kind() == std::io::ErrorKind::NotFound => return Ok(found),
+        files => files.map_err(|(path, source)| LibraryError::Read { path, source })?,
     };
-    let entries = match std::fs::read_dir(folder) {
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(found),
-        entries => entries.map_err(failed)?,
-    };
-    for entry in entries {
-        let path = entry.map_err(failed)?.path();
-        let name = path.file_name().unwrap_or_default().to_string_lossy();
-        if name.ends_with(ENDING) {
+    for path in files {
+        if path.to_string_lossy().ends_with(ENDING) {
             let script = Script::at(&path)?;
             found.retain(|other| other.name != script.name);
             found.push(script);
@@ -310,6 +305,27 @@ pub fn scripts(folder: &Path) -> Result<Vec<Script>, LibraryError> {
     }
     found.sort_by(|a, b| a.name.cmp(&b.name));
     Ok(found)
+}
+
+/// Returns lines that name the scenarios which are left out if a folder is read to this depth.
+#[must_use]
+pub fn left_out(folder: &Path, depth: Depth) -> Vec<String> {
+    listing::left_out(folder, |path| {
+        let name = path.to_string_lossy();
+        if !path.is_file() || !(name.ends_with(".hcl") || name.ends_with(".scenario")) {
+            return None;
+        }
+        let text = rehearse_hcl::source::read_text(path).unwrap_or_default();
+        if !name.ends_with(ENDING) {
+            let mut lines = rehearse_hcl::without_mark(&text).lines();
+            let is_scenario = lines.any(|line| line.trim_start().starts_with("scenario \""));
+            return is_scenario.then_some(Reason::WrongEnding);
+        }
+        // The project's own folder has these in subfolders, and their names select them.
+        let mut built_in = APP_SCRIPTS.iter().chain(BUG_SCRIPTS);
+        let is_below = depth == Depth::Top && path.parent() != Some(folder);
+        (is_below && built_in.all(|(_, known)| *known != text)).then_some(Reason::InSubfolder)
+    })
 }
 
 /// Returns the scripts that match the patterns, in the order of the patterns and without duplicates; without

@@ -6,8 +6,10 @@ use std::process::ExitCode;
 use clap::ValueEnum;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::values::report_missing;
+use nomad_harness::job_check::is_job_file;
 use nomad_harness::lint::{self, Finding, JobFile, Severity};
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::listing::{self, Reason};
 
 use crate::context::Context;
 use crate::options::values::SourceArgs;
@@ -102,6 +104,12 @@ fn jobs(args: &Args) -> Result<Vec<JobFile>, Failure> {
     let dir = Some(&args.source.dir).filter(|dir| dir.is_dir());
     let mut jobs: Vec<JobFile> = Vec::new();
     for path in dir.into_iter().chain(&args.job) {
+        // A Terraform folder usually has policies and agents' files.
+        let names_all = args.notes || args.job.contains(path);
+        output::each_message(&listing::left_out(path, |file| {
+            let reason = is_job_file(file).err();
+            reason.filter(|reason| names_all || *reason != Reason::NoJob)
+        }));
         for job in JobFile::find(path).map_err(Failure::input)? {
             if !jobs.iter().any(|known| known.path == job.path) {
                 jobs.push(job);

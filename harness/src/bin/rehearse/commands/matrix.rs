@@ -11,6 +11,7 @@ use nomad_harness::report::Verdict;
 use nomad_harness::runs::{self, SCENARIO_FOLDER, Selection};
 use nomad_harness::terraform::source::read_text;
 use nomad_harness::{escape, scenario};
+use rehearse_nomad::listing::Depth;
 use serde_json::json;
 
 use crate::context::Context;
@@ -119,6 +120,7 @@ fn read(file: &Path) -> Result<Vec<CellPlan>, Failure> {
 Failure::input(format!("cannot read `{name}`: {error}")).hint(
 r#"printf 'cells "nomad" {\n  archs = ["amd64"]\n  versions = ["1.11.3"]\n  scenarios = ["job-rollout"]\n}\n' >>matrix.hcl"#)
 })?;
+    output::each_message(&scenario::left_out(Path::new(SCENARIO_FOLDER), Depth::Top));
     let scenarios: Vec<String> = Selection::default()
         .find()?
         .into_iter()

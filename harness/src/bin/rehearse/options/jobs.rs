@@ -11,6 +11,7 @@ use nomad_harness::own_job::{Application, UserRequest};
 use nomad_harness::scenario::duration_or_seconds;
 
 use crate::options::job_variables;
+use crate::print::output;
 
 /// Options that name the user's own job files.
 #[derive(clap::Args)]
@@ -52,6 +53,7 @@ impl JobArgs {
     /// Finds and reads the files.
     pub fn read(&self) -> Result<Jobs, Failure> {
         let files = Files::find(&self.files.job_files, self.files.given()?)?;
+        output::each_message(&files.left_out(&self.files.job_files));
         Ok(Jobs {
             files,
             within: self.job_timeout,
@@ -112,13 +114,9 @@ impl WatchArgs {
             ..Application::default()
         };
         let new_version = self.new_version.as_deref();
-        Watched::find(
-            names,
-            self.files.given()?,
-            new_version,
-            tests,
-            existing_cluster,
-        )
-        .map(Some)
+        let given = self.files.given()?;
+        let watched = Watched::find(names, given, new_version, tests, existing_cluster)?;
+        output::each_message(&watched.files.left_out(names));
+        Ok(Some(watched))
     }
 }

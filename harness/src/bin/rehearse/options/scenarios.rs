@@ -1,14 +1,17 @@
 //! The arguments that name scenarios.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use nomad_harness::failure::Failure;
-use nomad_harness::runs::Selection;
-use nomad_harness::scenario::Scenario;
+use nomad_harness::runs::{SCENARIO_FOLDER, Selection};
+use nomad_harness::scenario::{self, Scenario};
 use nomad_harness::terraform::VariableOption;
+use rehearse_nomad::listing::Depth;
 
 use super::values::variable;
 use crate::command_line::hints::LONG_DASHES;
+use crate::print::output;
 
 /// Options that select scenarios and set their variables.
 #[derive(Default, clap::Args)]
@@ -53,7 +56,20 @@ impl Which {
         Ok(named.map(|(_, scenario)| scenario).collect())
     }
 
+    /// Names the scenarios that are left out of the selected folders.
+    fn name_left_out(&self) {
+        let default = self.is_all().then_some(SCENARIO_FOLDER);
+        for folder in self.patterns.iter().map(String::as_str).chain(default) {
+            // A folder `app` usually has the application's code.
+            if folder != scenario::APP {
+                output::each_message(&scenario::left_out(Path::new(folder), Depth::Top));
+            }
+        }
+    }
+
     pub fn selection(&self, has_jobs: bool) -> Selection {
+        static NAMED: std::sync::Once = std::sync::Once::new();
+        NAMED.call_once(|| self.name_left_out());
         Selection {
             has_jobs,
             patterns: self.patterns.clone(),

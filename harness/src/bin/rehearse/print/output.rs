@@ -89,6 +89,13 @@ pub fn message(line: &str) {
     print_message(&paint::err(escape::line(line)));
 }
 
+/// Prints each line as a [`message`].
+pub fn each_message(lines: &[String]) {
+    for line in lines {
+        message(line);
+    }
+}
+
 fn print_message(text: &str) {
     let _ignored = LIVE_LINES.suspend(|| writeln!(std::io::stderr().lock(), "{text}"));
 }

@@ -73,28 +73,31 @@ pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
     for caution in known.flat_map(advisories::cautions) {
         output::message(&format!("warning: {caution}"));
     }
-    let mut checked = Vec::new();
-    let mut shown = Vec::new();
+    let mut jobs = Vec::new();
     let mut unread = Vec::new();
     for file in &args.files {
         match JobText::read_all(file, &values, &terraform_environment()) {
-            Ok(jobs) => {
-                for job in jobs {
-                    let values = job.values.as_ref().unwrap_or(&values);
-                    let mut outcome = job_check::check_with(&job.name, &job.text, &options, values);
-                    shown.push(format!(
-                        "{}{}",
-                        findings(&mut outcome, &job),
-                        result(&outcome)
-                    ));
-                    checked.push(outcome);
-                }
-            }
+            Ok(found) => jobs.extend(found),
             Err(error) => unread.push((with_causes(&error), None)),
         }
     }
+    for file in &args.files {
+        output::each_message(&JobText::left_out(file, jobs.iter()));
+    }
     if !unread.is_empty() {
         return Err(Failure::in_files(unread));
+    }
+    let mut checked = Vec::new();
+    let mut shown = Vec::new();
+    for job in jobs {
+        let values = job.values.as_ref().unwrap_or(&values);
+        let mut outcome = job_check::check_with(&job.name, &job.text, &options, values);
+        shown.push(format!(
+            "{}{}",
+            findings(&mut outcome, &job),
+            result(&outcome)
+        ));
+        checked.push(outcome);
     }
     match context.format {
         Format::Json => output::json(&checked),

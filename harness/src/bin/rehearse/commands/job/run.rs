@@ -65,6 +65,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         jobs: UserJob::read(&args.file, &given, values_for)?,
         given,
     };
+    output::each_message(&files.left_out(&[&args.file]));
     let name = context.or_only_cluster(args.cluster.clone());
     if let Err(broken) = context.check_complete(&name).await {
         output::message(&format!("warning: {}", broken.one_line()));

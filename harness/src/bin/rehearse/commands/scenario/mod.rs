@@ -11,6 +11,7 @@ use nomad_harness::runs::SCENARIO_FOLDER;
 use nomad_harness::scenario::{self, Scenario};
 use nomad_harness::step::Step;
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::listing::Depth;
 
 use crate::context::Context;
 use crate::options::scenarios::Which;
@@ -243,6 +244,7 @@ fn own_file(path: PathBuf) -> PathBuf {
 }
 
 fn files_in(folder: &Path) -> Result<Vec<PathBuf>, Failure> {
+    output::each_message(&scenario::left_out(folder, Depth::Top));
     let scripts = scenario::scripts(folder);
     let scripts = scripts.map_err(|error| Failure::input(with_causes(&error)))?;
     let own = scripts.into_iter().filter(|script| script.folder.is_some());

@@ -1,0 +1,57 @@
+//! Decides which files of a folder are jobs. A job with a mistake is one, too, so that it is refused.
+
+use std::io::ErrorKind;
+use std::path::Path;
+use std::sync::LazyLock;
+
+use regex::Regex;
+use rehearse_nomad::listing::Reason;
+use serde::de::IgnoredAny;
+
+use super::{FileError, json, read};
+
+/// The first line of a block `job`, or the beginning of a job as `nomad job run -output` writes it.
+static BEGINNING: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"(?mR)^\s*job(\s*"|\s+[\w-]+\s*\{)|\A\s*\{\s*"Job"\s*:\s*\{[^{}]*"ID""#)
+        .expect("a valid pattern")
+});
+
+/// Returns whether a file is a job.
+///
+/// # Errors
+/// Why it is none, if its name would allow one.
+pub fn is_job_file(path: &Path) -> Result<bool, Reason> {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let ends_with = |endings: &[&str]| endings.iter().any(|end| name.ends_with(end));
+    if ends_with(&[".nomad.hcl", ".nomad", ".nomad.json"]) {
+        return Ok(!path.is_dir());
+    }
+    if !ends_with(&[".hcl", ".json"]) {
+        return Ok(false);
+    }
+    let text = text_of(path).ok_or(Reason::Unreadable)?;
+    let text = rehearse_jobspec::without_mark(&text);
+    let is_broken = ends_with(&[".json"])
+        && text.contains("\"TaskGroups\"")
+        && serde_json::from_str::<IgnoredAny>(text).is_err();
+    if is_broken || json::is_job(text) || BEGINNING.is_match(text) {
+        Ok(true)
+    } else if name == "rehearse.hcl" || ends_with(&[".scenario.hcl", ".tf.json"]) {
+        Ok(false)
+    } else {
+        Err(Reason::NoJob)
+    }
+}
+
+/// Of a file in UTF-16, it returns the characters that are ASCII.
+fn text_of(path: &Path) -> Option<String> {
+    // A pipe may never end.
+    match path.is_file().then(|| read(path))? {
+        Err(FileError::Read { source, .. }) if source.kind() == ErrorKind::InvalidData => {
+            let mut bytes = std::fs::read(path).ok()?;
+            bytes.retain(|byte| (1..128).contains(byte));
+            String::from_utf8(bytes).ok()
+        }
+        result => result.ok(),
+    }
+}
