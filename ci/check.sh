@@ -1,11 +1,13 @@
 #!/usr/bin/env bash
-# Checks the formatting, and runs the lints for Rust, the shell scripts and the GitHub workflows. Warnings are errors.
+# Checks the formatting, and runs the lints for Rust, shell, Python and the GitHub workflows. Warnings are errors.
+# It finds the scripts by itself, and skips only those in ci/check-exceptions.txt.
 #
 #   ci/check.sh [format | clippy]   runs all checks, or only those that compile nothing, or only clippy
 #
-# A check whose tool is missing is left out with a warning, or fails if REHEARSE_REQUIRE contains `all`. shellcheck and
-# actionlint are installed from conda-forge if they are not on PATH.
+# A check whose tool is missing is left out with a warning, or fails if REHEARSE_REQUIRE contains `all`. shellcheck,
+# ruff, mypy and actionlint are installed from conda-forge if they are not on PATH.
 set -euo pipefail
+shopt -s extglob
 cd "$(dirname "$0")/.."
 . ci/lib/conda.sh
 
@@ -25,15 +27,57 @@ find_program() {
   echo "$place/bin/$1"
 }
 
+# Prints the project's files, also those that are not committed yet.
+all_files() {
+  if [ -e .git ]; then
+    git -c core.quotePath=false ls-files --cached --others --exclude-standard
+  else
+    find . -name target -prune -o -type f -print | cut -c3-
+  fi
+}
+
+# Prints the scripts that a tool checks, each ended by a null byte. $1: the tool; $2: a pattern for their endings, and
+# for the program in the first line of a file without an ending; $3: a pattern for paths to skip.
+scripts_for() {
+  all_files | grep -E "\.($2)\$|(^|/)[^./]+\$" | while IFS= read -r file; do
+    if [[ ! -f $file || $file =~ ${3:-^$} ]] || grep -qxF "$1 $file" ci/check-exceptions.txt; then
+      continue
+    fi
+    if [[ ${file##*/} == *.* ]] || head -n 1 "$file" | grep -qE "^#!.*[/ ]($2)( |\$)"; then
+      printf '%s\0' "$file"
+    fi
+  done
+}
+
+check_python() {
+  local ruff mypy python='py|python3?'
+  if ruff=$(find_program ruff 0.16.9); then
+    # The rules are named, because the default differs between versions.
+    scripts_for ruff "$python" | xargs -0 "$ruff" check --isolated --no-cache --quiet --select E4,E7,E9,F,B
+  else
+    missing "ruff is not installed: Python was not checked"
+  fi
+  if mypy=$(find_program mypy 2.3.0); then
+    set -- "$mypy"
+    # The first line of our copy names the folder in which it was installed, which has been renamed.
+    command -v mypy >/dev/null || set -- "${mypy%/*}/python" -m mypy
+    # One at a time, because scripts in different folders may have the same name.
+    scripts_for mypy "$python" '(^|/)(tests/|test_[^/]*$)' |
+      xargs -0 -n 1 "$@" --strict --no-error-summary --cache-dir=/dev/null
+  else
+    missing "mypy is not installed: the types in Python were not checked"
+  fi
+}
+
 check_format() {
+  local shims=harness/first-boot/src/shims
+  check_python
   if shellcheck=$(find_program shellcheck 0.11.0); then
     # Left out: notes about `$` in single quotes, `\` in echo, and `tr a-z A-Z`, which these scripts use on purpose.
-    "$shellcheck" --external-sources --exclude=SC2016,SC2018,SC2019,SC2028 .ci/run ci/{.,*,vm/live}/*.sh \
-      jobs/shop/*.sh examples/*/*.sh harness/scenario/src/step/upgrade_check/*.sh \
-      harness/first-boot/src/{collect,real/*}.sh harness/cluster/src/engine/gateway/*.sh \
-      terraform/scripts/*.sh harness/tests/machines/guest/*.sh harness/live/src/cluster/scripts/*.sh
+    scripts_for shellcheck 'sh|bash' "^$shims/[^/]*\.sh\$" |
+      xargs -0 "$shellcheck" --external-sources --exclude=SC2016,SC2018,SC2019,SC2028
     # The shims are the parts of one script. They match with patterns in variables, and store names of commands.
-    cat harness/first-boot/src/shims/{base,packages,release,fetch,cloud,role,agents,own_agent,real,main}.sh |
+    cat "$shims"/{base,!(base|main),main}.sh |
       "$shellcheck" --severity=warning --exclude=SC2163,SC2164,SC2209,SC2254 -
   else
     missing "shellcheck is not installed: the shell scripts were not checked"
