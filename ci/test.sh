@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs the tests that a plain `cargo test` leaves out. They run with nextest, which is installed if necessary.
 #
-#   ci/test.sh                     runs all tests that can run here, except the nightly ones
+#   ci/test.sh                     runs all tests that can run here, except the long ones of ci/nightly.sh
 #   ci/test.sh JOB [ARGUMENT...]   installs what a job of ci/test-jobs.txt needs, which takes root, and runs its tests
 #                                  with these arguments of nextest. A test that cannot run fails, unless REHEARSE_REQUIRE
 #                                  has `-NEED`

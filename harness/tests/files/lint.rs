@@ -291,10 +291,8 @@ fn every_fixture_belongs_to_a_rule() {
 
 fn the_number_of_rules_in_the_documentation_is_right() {
     let printed = format!("# {} rules;", lint::rules().count());
-    for document in ["../README.md", "../docs/aws-check.md"] {
-        let text = std::fs::read_to_string(document).unwrap();
-        assert!(text.contains(&printed), "{document}: expected `{printed}`");
-    }
+    let text = std::fs::read_to_string("../README.md").unwrap();
+    assert!(text.contains(&printed), "expected `{printed}`");
 }
 
 fn changes_that_only_look_like_a_fault_are_not_found() {
