@@ -69,7 +69,7 @@ const KINDS: &[Kind] = &[
         format!("locals {{\n  l0 = \"1\"\n{}}}\n", repeat(n, link))
             + &format!("output \"last\" {{\n  value = local.l{n}\n}}\n")
     }),
-    // One map may have 5,000 entries.
+    // The parser compares each key of a map with all others, so each map stays small.
     terraform("parts of large maps", |n| {
         let size = if n > 5_000 { 1_000 } else { n };
         let entries = repeat(size, |i| format!("    k{i} = {{ name = \"{i}\" }}\n"));

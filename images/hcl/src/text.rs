@@ -20,8 +20,8 @@ pub fn block_comment_length(text: &str) -> Option<usize> {
 /// noticeable.
 const DEPTH_MAX: usize = 10;
 
-/// The most entries of one written map. The parser compares each key with all others.
-const ENTRIES_MAX: usize = 5_000;
+/// The most entries of one written map. The parser compares each key with all others, so this many take minutes.
+const ENTRIES_MAX: usize = 100_000;
 
 #[doc(hidden)]
 pub const NOT_UTF8: &str = "this value is not UTF-8 (perhaps Latin-1): save the file as UTF-8";
@@ -628,7 +628,7 @@ mod tests {
         let error =
             parse_body(&format!("\na = f({{\n{}}})", entries(ENTRIES_MAX + 1))).unwrap_err();
         assert!(
-            error.line == 2 && error.message.contains("more than 5000 entries"),
+            error.line == 2 && error.message.contains("more than 100000 entries"),
             "{error}"
         );
     }
