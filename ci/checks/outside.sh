@@ -33,6 +33,8 @@ build() {
     awk '/^\[/ { on = /^\[profile\.dev(\]|\.package\.("\*"|sha2|ring))/ } on' Cargo.toml
   } >"$scratch/user/Cargo.toml"
   cd "$scratch/user"
+  # This released module must not need the feature `cli`, which the example leaves out.
+  echo 'const _: &str = nomad_harness::settings::PREFIX;' >>tests/shop/main.rs
   export CARGO_TARGET_DIR=$target RUSTC_WORKSPACE_WRAPPER=clippy-driver
   local built name tree
   built=$(cargo test --quiet --no-run --message-format json-render-diagnostics)

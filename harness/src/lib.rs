@@ -24,7 +24,6 @@ pub mod up;
 
 #[doc(hidden)]
 pub mod matrix;
-#[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod settings;
 
