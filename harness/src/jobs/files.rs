@@ -65,8 +65,8 @@ impl Files {
     ) -> Result<(), Failure> {
         let production = &mut self.given.production;
         production.has_client_count = request.fixed_count(Role::Client).is_some();
-        production.has_secrets = !request.companions.secrets.is_empty();
-        production.has_keys = !request.companions.keys.is_empty();
+        production.secrets = request.companions.secrets.clone();
+        production.consul_keys = request.companions.keys.keys().cloned().collect();
         if !self.jobs.is_empty()
             && let Some(version) = request.engine.named_version().await
         {

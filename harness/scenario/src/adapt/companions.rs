@@ -1,9 +1,8 @@
 //! Gives real Consul and Vault what a job's templates need, unless the user has filled them.
 
-use serde_json::{Map, Value, json};
-
+use super::items::Items;
 use super::json::{list, tasks, text};
-use super::queries::{self, MARK_KEY, Query};
+use super::queries::{self, Query};
 use super::template_data::made_up_key;
 use super::{Changes, Fact, FittedJob, Production};
 use crate::companion::{Companion, Product, SecretError, Store};
@@ -36,12 +35,13 @@ pub async fn fill_companions(
             }
         }
     }
-    for query in queries::of_job(job) {
+    let all = queries::of_job(job);
+    for query in &all {
         let path = query.path();
         match (query.call.function.as_str(), consul, vault) {
             _ if path.is_empty() || query.is_optional(path) => {}
             ("key", Some(consul), _)
-                if !production.has_keys
+                if query.may_make_up_path(&production.consul_keys, &all)
                     && consul
                         .fill_key(path, &made_up_key(&query.call, &query.template))
                         .await? =>
@@ -53,7 +53,7 @@ pub async fn fill_companions(
                 );
             }
             ("secret", _, Some(vault)) => {
-                match fill_secret(vault, &query, production, changes).await {
+                match fill_secret(vault, query, &all, production, changes).await {
                     Ok(()) => {}
                     Err(SecretError::Api(error)) => return Err(error),
                     Err(error) => changes.mistake(query.spot(), error.to_string()),
@@ -68,41 +68,24 @@ pub async fn fill_companions(
 async fn fill_secret(
     vault: &Companion,
     query: &Query<'_>,
+    all: &[Query<'_>],
     production: &Production,
     changes: &mut Changes,
 ) -> Result<(), SecretError> {
-    let (path, data) = (query.path(), &query.call.answer["Data"]);
-    let (read, store) = match data.get("data") {
-        Some(inner) => (inner, Some(Store::V2)),
-        None if data.get("metadata").is_some() => (&Value::Null, Some(Store::V2)),
-        None => (data, data.is_object().then_some(Store::V1)),
-    };
-    let mut read = read.as_object().cloned().unwrap_or_default();
-    // A template that goes through all keys names none.
-    read.remove(MARK_KEY);
-    if let Some(key) = read.keys().next()
+    let (path, store) = (query.path(), query.store());
+    if let Some(key) = query.items().keys().next()
         && store == Some(Store::V1)
         && path.split('/').nth(1) == Some("data")
     {
         changes.mistake(query.block.with_text(key), format!("a template reads `.Data.{key}`, but `{path}` is in a store of version 2, which has it in `.Data.data.{key}`"));
     }
-    let fill = |existing: &mut Map<String, Value>| {
-        if queries::is_made_up(existing, &json!(read)) && !production.has_secrets {
-            for (key, value) in read {
-                existing.entry(key).or_insert(value);
-            }
-            queries::mark(existing);
-            changes.assume(
-                query.spot(),
-                Fact::Secret(path.to_owned()),
-                format!("Vault secret `{path}`: made up"),
-            );
-        } else if !existing.is_empty() {
-            query.check_keys(
-                read.keys(),
-                &Vec::from_iter(existing.keys().map(String::as_str)),
-                changes,
-            );
+    let given = &production.secrets;
+    let fill = |items: &mut Items| {
+        if (!items.is_empty() || query.may_make_up_path(given.keys(), all))
+            && let Some(what) = query.complete(items, given, all, changes)
+        {
+            let what = format!("Vault secret `{path}`: {what}");
+            changes.assume(query.spot(), Fact::Secret(path.to_owned()), what);
         }
     };
     vault.change_secret(path, store, fill).await

@@ -43,7 +43,7 @@ pub struct ClusterFeatures {
     pub(super) services: BTreeSet<String>,
 }
 
-/// What the user has said about production. Nothing is made up beside it.
+/// What the user has said about production.
 #[derive(Clone, Default)]
 pub struct Production {
     /// The clients of host volumes, by their names.
@@ -54,8 +54,8 @@ pub struct Production {
     /// The values of `--fact`.
     pub facts: Vec<String>,
     pub has_client_count: bool,
-    pub has_secrets: bool,
-    pub has_keys: bool,
+    pub secrets: Variables,
+    pub consul_keys: Vec<String>,
 }
 
 impl std::fmt::Debug for Production {

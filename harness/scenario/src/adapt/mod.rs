@@ -12,6 +12,7 @@ mod containers;
 mod exec;
 mod fact;
 mod features;
+mod items;
 mod job_file;
 pub mod json;
 mod left_out;

@@ -1,13 +1,14 @@
 //! Creates the Nomad variables that a job's templates need before the job is registered, and removes them
 //! after it is purged.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
+use super::items::{self, Items};
 use super::json::text;
-use super::queries::{self, MARK_KEY};
-use super::template_data::{MADE_UP, Variables};
+use super::queries;
+use super::template_data::Variables;
 use super::{AdaptedJob, ClusterFeatures, Fact, FittedJob};
 use crate::nomad::{Api, ApiError, Query};
 
@@ -15,23 +16,6 @@ use crate::nomad::{Api, ApiError, Query};
 const CREATED_VARIABLES: &str = "rehearse_variables";
 /// The key with the number of its policies.
 const POLICIES: &str = "rehearse_policies";
-
-/// Returns the keys that a template reads from a variable, each with a made-up value.
-fn keys_read(query: &queries::Query<'_>) -> BTreeMap<String, String> {
-    const METHODS: [&str; 7] = [
-        "Tuples", "Keys", "Values", "Parent", "Metadata", "ItemsMap", MARK_KEY,
-    ];
-    let keys = query
-        .call
-        .answer
-        .as_object()
-        .into_iter()
-        .flatten()
-        .filter(|(key, _)| !METHODS.contains(&key.as_str()));
-    // `.password.Value` means the same as `.password`.
-    keys.map(|(key, value)| (key.clone(), value.as_str().unwrap_or(MADE_UP).to_owned()))
-        .collect()
-}
 
 fn variable_queries(job: &Value) -> Vec<queries::Query<'_>> {
     let mut all = queries::of_job(job);
@@ -49,13 +33,12 @@ pub(super) fn needed_variables<'j>(jobs: impl IntoIterator<Item = &'j FittedJob>
         variables
             .entry(query.path().to_owned())
             .or_default()
-            .extend(keys_read(&query));
+            .extend(query.variable_items());
     }
     variables
 }
 
-/// Checks a job's templates against the variables that exist. If the user has given none, the missing ones are made up.
-/// This can be repeated.
+/// Checks a job's templates against the variables that exist. What is missing is made up. This can be repeated.
 pub async fn provide_variables(
     api: &Api,
     fitted: &mut FittedJob,
@@ -64,32 +47,23 @@ pub async fn provide_variables(
     let FittedJob { job, changes, .. } = fitted;
     let id = text(job, "ID").to_owned();
     let (mut created, mut granted) = (BTreeSet::new(), BTreeSet::new());
-    for query in variable_queries(job) {
-        let (path, read) = (query.path(), keys_read(&query));
-        let existing = read_variable(api, path)
-            .await?
-            .and_then(|items| items.as_object().cloned())
-            .unwrap_or_default();
-        let is_ours = features.production.variables.is_empty()
-            && queries::is_made_up(&existing, &json!(read));
-        if existing.is_empty() && (!is_ours || query.is_optional(path)) {
-            // The client decides whether the template can do without it.
+    let (all, given) = (variable_queries(job), &features.production.variables);
+    for query in &all {
+        let path = query.path();
+        let before = read_variable(api, path).await?;
+        if before.is_empty() && !query.may_make_up_path(given.keys(), &all) {
             continue;
         }
-        if is_ours {
-            add_items(api, path, &read).await?;
-            changes.assume(
-                query.spot(),
-                Fact::Variable(path.to_owned()),
-                format!("Nomad variable `{path}`: made up"),
-            );
+        if !given.contains_key(path) && items::is_made_up(&before, &query.items()) {
             created.insert(path.to_owned());
-        } else {
-            query.check_keys(
-                read.keys(),
-                &Vec::from_iter(existing.keys().map(String::as_str)),
-                changes,
-            );
+        }
+        let mut items = before.clone();
+        if let Some(what) = query.complete(&mut items, given, &all, changes) {
+            let what = format!("Nomad variable `{path}`: {what}");
+            changes.assume(query.spot(), Fact::Variable(path.to_owned()), what);
+        }
+        if items != before {
+            write_variable(api, path, &items).await?;
         }
         if may_read(path, &id, query.group, query.task)
             || features
@@ -106,15 +80,12 @@ pub async fn provide_variables(
                 "",
                 format!("a policy lets it read `{path}`, because your cluster has no ACLs"),
             );
-        } else if is_ours {
+        } else {
             changes.assume(
                 query.spot(),
                 Fact::Policy(id.clone(), path.to_owned()),
                 format!("a policy lets it read `{path}`"),
             );
-        } else {
-            changes.mistake(query.spot(), format!("the task may not read the variable `{path}` without an ACL policy: use `nomad/jobs/{id}`, or give your policy with `--acl-policy {id}=FILE`"));
-            continue;
         }
         granted.insert(path.to_owned());
     }
@@ -145,29 +116,6 @@ async fn needs_policy(api: &Api, job: &str) -> Result<bool, ApiError> {
         }
     }
     Ok(true)
-}
-
-/// Adds the keys that a variable does not have yet.
-async fn add_items(
-    api: &Api,
-    path: &str,
-    items: &BTreeMap<String, String>,
-) -> Result<(), ApiError> {
-    let existing = read_variable(api, path).await?;
-    let mut wanted = existing
-        .as_ref()
-        .and_then(Value::as_object)
-        .cloned()
-        .unwrap_or_default();
-    for (key, value) in items {
-        wanted.entry(key).or_insert(json!(value));
-    }
-    queries::mark(&mut wanted);
-    let wanted = Value::Object(wanted);
-    if existing.as_ref() == Some(&wanted) {
-        return Ok(());
-    }
-    write_variable(api, path, &wanted).await
 }
 
 /// Lets a job read these paths, and lists in its metadata what must be removed with it.
@@ -212,13 +160,14 @@ pub async fn create_variables(
     given: &Variables,
 ) -> Result<(), ApiError> {
     let mut created = BTreeSet::new();
-    for (path, items) in &adapted.variables {
-        if read_variable(api, path).await?.is_none_or(|existing| {
-            existing
-                .as_object()
-                .is_some_and(|existing| queries::is_made_up(existing, &json!(items)))
-        }) {
-            add_items(api, path, items).await?;
+    for (path, read) in &adapted.variables {
+        let (before, read) = (read_variable(api, path).await?, items::of_texts(read));
+        if items::is_made_up(&before, &read) {
+            let mut items = before.clone();
+            items::add_made_up(&mut items, read);
+            if items != before {
+                write_variable(api, path, &items).await?;
+            }
             created.insert(path.clone());
         }
     }
@@ -234,10 +183,8 @@ pub async fn create_variables(
 /// [`ApiError`].
 pub async fn create_given_variables(api: &Api, given: &Variables) -> Result<(), ApiError> {
     for (path, items) in given {
-        let mut wanted = read_variable(api, path).await?.unwrap_or_else(|| json!({}));
-        for (key, value) in items {
-            wanted[key] = json!(value);
-        }
+        let mut wanted = read_variable(api, path).await?;
+        wanted.extend(items::of_texts(items));
         write_variable(api, path, &wanted).await?;
     }
     Ok(())
@@ -273,18 +220,19 @@ fn ignore_not_found<T>(answer: Result<T, ApiError>) -> Result<(), ApiError> {
     }
 }
 
-async fn read_variable(api: &Api, path: &str) -> Result<Option<Value>, ApiError> {
+/// A variable that does not exist has no items.
+async fn read_variable(api: &Api, path: &str) -> Result<Items, ApiError> {
     match api
         .get_value(&format!("var/{path}"), &Query::default())
         .await
     {
-        Ok(mut reply) => Ok(Some(reply.value["Items"].take())),
-        Err(error) if error.status() == Some(404) => Ok(None),
+        Ok(reply) => Ok(items::of_object(&reply.value["Items"])),
+        Err(error) if error.status() == Some(404) => Ok(Items::new()),
         Err(error) => Err(error),
     }
 }
 
-async fn write_variable(api: &Api, path: &str, items: &Value) -> Result<(), ApiError> {
+async fn write_variable(api: &Api, path: &str, items: &Items) -> Result<(), ApiError> {
     let body = json!({ "Path": path, "Items": items });
     let written = api
         .put::<Value>(&format!("var/{path}"), &Query::default(), &body)

@@ -2,10 +2,10 @@
 
 use rehearse_jobspec::template::{self, Call};
 use rehearse_jobspec::types::Template;
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 use super::json::{blocks, list, services, tasks, text};
-use super::template_data::{MADE_UP, known_env, service_name};
+use super::template_data::{known_env, service_name};
 use super::{Changes, ClusterFeatures, Fact, FittedJob, Spot, has_word};
 
 /// A call in a template.
@@ -104,50 +104,6 @@ impl Query<'_> {
             is_tested && has_word(action, name)
         })
     }
-
-    /// Records a mistake for each key that the template needs, and that the user's variable or secret lacks.
-    pub(super) fn check_keys<'k>(
-        &self,
-        read: impl Iterator<Item = &'k String>,
-        existing: &[&str],
-        changes: &mut Changes,
-    ) {
-        for key in read.filter(|key| !existing.contains(&key.as_str()) && !self.is_optional(key)) {
-            let why = format!(
-                "a template reads the key `{key}`, but `{}` has only `{}`",
-                self.path(),
-                existing.join("`, `")
-            );
-            changes.mistake(self.block.with_text(key), why);
-        }
-    }
-}
-
-/// The key that marks made-up items, if none of their values does.
-pub(super) const MARK_KEY: &str = "EXAMPLE";
-
-fn has_mark(items: &Map<String, Value>) -> bool {
-    items
-        .values()
-        .any(|value| value.to_string().contains(MADE_UP))
-}
-
-/// Marks the items of a variable or a secret as made up.
-pub(super) fn mark(items: &mut Map<String, Value>) {
-    if !has_mark(items) {
-        items.insert(MARK_KEY.to_owned(), MADE_UP.into());
-    }
-}
-
-/// Returns whether a variable or a secret has only items that were made up, for an earlier job or as in `own`.
-pub(super) fn is_made_up(items: &Map<String, Value>, own: &Value) -> bool {
-    const USUAL: [&str; 4] = ["1", "8080", "127.0.0.1", "http://127.0.0.1:8080"];
-    let is_unchanged = items.iter().all(|(key, value)| {
-        own[key] == *value
-            || value.to_string().contains(MADE_UP)
-            || USUAL.iter().any(|usual| value == usual)
-    });
-    items.is_empty() || has_mark(items) && is_unchanged
 }
 
 /// Checks that each task that reads a secret gets a token for it.
@@ -257,20 +213,5 @@ impl Registration {
         let (tag, _) = query.path().rsplit_once('.')?;
         let has_tag = self.tags.contains(&format!("\"{tag}\"")) || self.tags.contains("${");
         (!has_tag).then(|| format!("the service `{name}` has no tag `{tag}` ({place})"))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_marked_items_count_as_made_up() {
-        let mut items = Map::from_iter([("port".to_owned(), "8080".into())]);
-        assert!(!is_made_up(&items, &Value::Null));
-        mark(&mut items);
-        assert!(is_made_up(&items, &Value::Null));
-        items.insert("user".to_owned(), "shop".into());
-        assert!(!is_made_up(&items, &Value::Null));
     }
 }

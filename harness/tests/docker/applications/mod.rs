@@ -449,7 +449,7 @@ async fn nomad_judges_the_users_policy() {
     for (namespace, expected, line) in [
         ("shop", 0, "1 passed"),
         ("default", 30, "which it may not read"),
-        ("", 30, "without an ACL policy"),
+        ("", 31, "an ACL policy lets this task read `db`"),
     ] {
         let rules = format!(
             "namespace \"{namespace}\" {{ variables {{ path \"db\" {{ capabilities = [\"read\"] }} }} }}"
