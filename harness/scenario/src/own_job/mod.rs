@@ -5,6 +5,7 @@ mod additions;
 mod application;
 mod endpoint;
 mod lines;
+mod measures;
 mod replacement;
 
 use std::time::Duration;

@@ -198,6 +198,9 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
     let (result, before) = run_and_heal(scenario, &scene, &mut lookout, &mut report).await;
     let allocations = judge(scenario, &scene, lookout, meter, result, &mut report).await;
     report.measures = scene.measures();
+    if let Some(application) = &scene.request.application {
+        application.add_plain_measures(scenario, &mut report.measures);
+    }
     let keeps_jobs =
         scene.request.keeps_jobs || scene.request.keep_failed && report.verdict != Verdict::Passed;
     clean_up(&scene, keeps_jobs, before, &mut report).await;
