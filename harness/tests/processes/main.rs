@@ -7,6 +7,8 @@ mod killed;
 #[path = "../needs/mod.rs"]
 mod needs;
 mod options;
+#[path = "../released/sessions.rs"]
+mod released;
 mod shrink;
 
 use std::path::PathBuf;
@@ -34,6 +36,7 @@ fn main() {
             fleet::tests(),
             killed::tests(),
             options::tests(),
+            released::tests(),
             shrink::tests(),
         ],
     )

@@ -1,5 +1,5 @@
-//! Commands and files of every release must keep working. `flags.txt` has a paragraph for version 0.1.0, and one for
-//! what was added up to commit 80a7fefd. Do not change it or `stored/`; only add to them after a release.
+//! Commands and files of every release must keep working. README.md says how to add a release. `sessions.rs` starts
+//! clusters, so it is a part of the tests in `processes/`.
 
 pub mod flags;
 pub mod stored;

@@ -2,13 +2,14 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use nomad_harness::report::{Report, Verdict};
 use nomad_harness::target::aws::{Done, Journal};
 use nomad_harness::target::docker::StateRoot;
 
 crate::tests! {
     a_cluster_folder_opens: [],
     a_heal_journal_opens: [],
-    a_report_can_be_compared: [],
+    the_report_of_each_release_opens: [],
 }
 
 const STORED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released/stored");
@@ -51,14 +52,32 @@ fn a_heal_journal_opens() {
     assert_eq!(left, expected);
 }
 
-fn a_report_can_be_compared() {
-    let report = format!("{STORED}/result.json");
-    let compared = Command::new(env!("CARGO_BIN_EXE_rehearse"))
-        .args(["compare", &report, &report, "--format", "json"])
-        .output()
-        .unwrap();
-    let errors = String::from_utf8_lossy(&compared.stderr);
-    assert_eq!(compared.status.code(), Some(0), "{errors}");
-    let compared = String::from_utf8(compared.stdout).unwrap();
-    assert!(compared.contains("mutual-tls-refusals"), "{compared}");
+fn the_report_of_each_release_opens() {
+    let folder = tempfile::tempdir().unwrap();
+    let page = folder.path().join("page.html");
+    // The first is of d1cb1e89.
+    for (file, scenario) in [
+        ("result.json", "mutual-tls-refusals"),
+        ("659847d4/result.json", "job-rollout"),
+        ("80a7fefd/result.json", "job-rollout"),
+        ("c44f6623/result.json", "job-rollout"),
+    ] {
+        let path = format!("{STORED}/{file}");
+        let report: Report = serde_json::from_slice(&fs::read(&path).unwrap()).expect(file);
+        assert_eq!(report.verdict, Verdict::Passed, "{file}");
+        let compared = Command::new(env!("CARGO_BIN_EXE_rehearse"))
+            .args(["compare", &path, &path, "--format", "json", "--html"])
+            .arg(&page)
+            .output()
+            .unwrap();
+        let errors = String::from_utf8_lossy(&compared.stderr);
+        assert_eq!(compared.status.code(), Some(0), "{file}: {errors}");
+        let json = String::from_utf8(compared.stdout).unwrap();
+        assert!(json.contains(scenario), "{file}: {json}");
+        for measure in &report.measures {
+            assert!(json.contains(&measure.name), "{file}: {json}");
+        }
+        assert!(fs::read_to_string(&page).unwrap().contains(scenario));
+        fs::remove_file(&page).unwrap();
+    }
 }

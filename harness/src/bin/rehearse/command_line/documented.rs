@@ -116,6 +116,17 @@ fn every_command_in_the_documentation_is_valid() {
 }
 
 #[test]
+fn every_command_in_the_manual_of_a_release_is_valid() {
+    let manuals = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released/manuals.txt");
+    let manuals = std::fs::read_to_string(manuals).expect("the file exists");
+    let commands: Vec<&str> = manuals.lines().filter_map(command).collect();
+    assert!(commands.len() > 100, "only {} commands", commands.len());
+    for command in commands {
+        assert_eq!(error_of(command), None, "{command}");
+    }
+}
+
+#[test]
 fn an_unknown_command_is_found() {
     let text =
         "```sh\neval \"$(rehearse env)\"\nrehearse lounch 'a b'  # no\n```\nrehearse outside\n";
