@@ -68,6 +68,13 @@ pub struct Journal<E> {
     last: u64,
 }
 
+impl<E> Drop for Journal<E> {
+    fn drop(&mut self) {
+        // A program that another thread is just starting has a copy of the file, which would keep the lock.
+        drop(self.file.unlock());
+    }
+}
+
 impl<E: Numbered> Journal<E> {
     /// Opens the journal, and creates it if necessary.
     ///
@@ -234,4 +241,25 @@ fn read<E: Numbered>(text: &str, path: &Path) -> Result<Read<E>, JournalError> {
         }
     }
     Ok((open, last, whole))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_copy_of_the_file_does_not_keep_the_lock() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("journal");
+        let file = File::create(&path).unwrap();
+        file.lock().unwrap();
+        let _inherited = file.try_clone().unwrap();
+        drop(Journal::<()> {
+            path: path.clone(),
+            file,
+            open: BTreeMap::new(),
+            last: 0,
+        });
+        File::open(&path).unwrap().try_lock().unwrap();
+    }
 }
