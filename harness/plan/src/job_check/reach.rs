@@ -12,7 +12,7 @@ use rehearse_jobspec::wildcard::Wildcards;
 use super::meaning::value_position;
 use super::{About, FindingLog, Severity};
 use crate::spec::Role;
-use crate::terraform::aws::{AgentFiles, AwsCluster, Direction, Machine, Peer};
+use crate::terraform::aws::{AgentFiles, AwsCluster, Direction, Machine, Peer, words_of};
 
 /// Checks a job's ports and drivers against the machines that run clients.
 pub(super) fn check_against_clients(
@@ -140,8 +140,9 @@ fn missing_driver(driver: &str, client: &Machine) -> Option<(Severity, String)> 
         return (!offered).then(|| (Severity::Error, message.to_owned()));
     }
     let (_, words) = PROGRAMS.iter().find(|(name, _)| *name == driver)?;
-    client.user_data.text.as_ref()?;
-    let script = client.user_data.words().as_str().to_lowercase();
+    let script = words_of(client.user_data.text.as_ref()?)
+        .as_str()
+        .to_lowercase();
     let known = client.user_data.unknown.is_empty();
     let mut plain = script.split_whitespace().filter(|text| !is_encoded(text));
     if !known || plain.any(|text| words.iter().any(|word| text.contains(word))) {
