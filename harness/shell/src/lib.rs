@@ -17,7 +17,7 @@ use std::ops::Range;
 
 pub use self::syntax::Mistake;
 use self::tokens::is_in_name;
-pub use self::words::Words;
+pub use self::words::{Words, without_comment};
 
 pub const SHELLS: &[&str] = &["sh", "bash", "ash", "dash", "ksh", "zsh"];
 

@@ -118,7 +118,7 @@ impl FromIterator<Self> for Words {
 }
 
 /// Removes a comment of HCL, YAML or systemd.
-fn without_comment(line: &str) -> &str {
+pub fn without_comment(line: &str) -> &str {
     let (line, mut is_quoted, mut previous) = (line.trim(), false, ' ');
     for (at, sign) in line.char_indices() {
         let is_mark = sign == '#' || line[at..].starts_with("//") || (at, sign) == (0, ';');

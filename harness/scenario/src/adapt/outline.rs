@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use rehearse_jobspec::jobspec::JobFileBlock;
+use rehearse_shell::without_comment;
 use serde::{Deserialize, Serialize};
 
 use crate::finding::Place;
@@ -148,7 +149,7 @@ impl Outline {
         let lines = self.lines.get(range).unwrap_or_default().iter();
         let found = lines.filter(|(_, line)| {
             let code = without_comment(line);
-            !code.trim().is_empty() && has_word(code, text)
+            !code.is_empty() && has_word(code, text)
         });
         found.map(|(place, _)| place.as_str()).collect()
     }
@@ -180,20 +181,6 @@ impl Outline {
         // Lines that an expression has made share its place.
         (first == last).then(|| lines.collect())
     }
-}
-
-/// A comment must follow a blank, because the line may be one of a template, with a URL.
-fn without_comment(line: &str) -> &str {
-    let (mut is_quoted, mut previous) = (false, ' ');
-    for (at, letter) in line.char_indices() {
-        is_quoted ^= letter == '"' && previous != '\\';
-        let is_mark = letter == '#' || line[at..].starts_with("//");
-        if is_mark && !is_quoted && previous.is_whitespace() {
-            return &line[..at];
-        }
-        previous = letter;
-    }
-    line
 }
 
 /// Returns whether a text contains another one, and not only as a part of a longer name or number.
