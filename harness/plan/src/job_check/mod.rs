@@ -6,6 +6,7 @@
 
 mod file;
 mod json;
+mod large_maps;
 mod meaning;
 mod migration;
 mod port_labels;
@@ -302,6 +303,7 @@ pub fn check_with(file: &str, text: &str, options: &CheckOptions<'_>, values: &V
     } else {
         parse(&mut log).and_then(|body| {
             versions::record_versions(&body, &mut log);
+            large_maps::warn(&body, &mut log);
             check_body(&body, options, &values, &mut log)
         })
     };

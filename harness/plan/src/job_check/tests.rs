@@ -579,6 +579,16 @@ fn new_blocks_determine_the_first_version() {
 }
 
 #[test]
+fn a_large_map_is_accepted_with_a_warning() {
+    let entries: String = (0..5_001).map(|key| format!("k{key} = 1\n")).collect();
+    let text = format!("locals {{\nmap = {{\n{entries}}}\n}}\n{PLAIN}");
+    let messages = messages_of(&text, &CheckOptions::default());
+    assert_eq!(messages.len(), 1, "{messages:?}");
+    let wanted = "warning: a.nomad.hcl:2:7: this map has 5001 entries";
+    assert!(messages[0].starts_with(wanted), "{messages:?}");
+}
+
+#[test]
 fn latin_1_is_accepted_and_reported_with_its_line() {
     let text = PLAIN.replace("  group", "  # caf\u{fffd}\n  group");
     let messages = messages_of(&text, &CheckOptions::default());
