@@ -33,6 +33,10 @@ pub enum Kind {
     BootNotTested,
     /// The value that a setting had before `--from` changed it.
     Original,
+    /// Where an agent of a live cluster runs. The subjects are the agent, its name in Nomad, and its instance.
+    Machine,
+    /// What has happened to the other jobs of a live cluster.
+    OtherJobs,
     /// The jobs that the run is about.
     Jobs,
     /// The line at a place of the cause. The text is empty if it may be secret.
@@ -70,6 +74,8 @@ impl Kind {
             Self::BootAssumed => "the boot assumed: ",
             Self::BootNotTested => "the boot did not test: ",
             Self::Original => "before `--from` changed them, ",
+            Self::Machine => "in Nomad, ",
+            Self::OtherJobs => "other jobs: ",
             Self::Jobs => "jobs: ",
             Self::Line => "line: ",
             Self::Seen => "seen: ",
@@ -82,7 +88,9 @@ impl Kind {
     fn continues(self, previous: Self) -> bool {
         match self {
             Self::NoRequests | Self::OnlyChecks => previous == Self::Tested,
-            Self::BootAssumed | Self::BootNotTested | Self::Original => previous == self,
+            Self::BootAssumed | Self::BootNotTested | Self::Original | Self::Machine => {
+                previous == self
+            }
             _ => false,
         }
     }

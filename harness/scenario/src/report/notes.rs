@@ -24,7 +24,7 @@ pub(super) fn findings_of(report: &Report) -> Vec<Finding> {
                 subjects: setting_and_agents(entry, report).unwrap_or_default(),
                 ..Kind::Original.with(entry)
             })),
-            None => findings.extend(read(note)),
+            None => findings.extend(machines(note).unwrap_or_else(|| read(note))),
         }
     }
     findings
@@ -53,6 +53,20 @@ pub(crate) fn read(note: &str) -> Vec<Finding> {
         finding = kind.with(rest).of_job(job);
     }
     vec![finding]
+}
+
+/// Reads a note such as ``in Nomad, server-1 is `a`, client-1 is `b` ``.
+fn machines(note: &str) -> Option<Vec<Finding>> {
+    let mut findings = Vec::new();
+    for entry in note.strip_prefix(Kind::Machine.prefix())?.split([',', ';']) {
+        let (agent, rest) = entry.trim().split_once(" is `")?;
+        let names = [agent, rest.split('`').next()?].map(|name| Subject::Machine(name.to_owned()));
+        findings.push(Finding {
+            subjects: names.into(),
+            ..Kind::Machine.with(entry.trim())
+        });
+    }
+    Some(findings)
 }
 
 /// Reads an entry such as `acl.enabled was false on all servers`.

@@ -140,7 +140,9 @@ pub(crate) fn details_of_cause(findings: &[Finding]) -> Vec<String> {
 }
 
 /// The findings that have no place of their own in a summary or on a page.
-pub(super) const MINOR: [Kind; 5] = [
+pub(super) const MINOR: [Kind; 7] = [
+    Kind::OtherJobs,
+    Kind::Machine,
     Kind::NotTested,
     Kind::BootAssumed,
     Kind::BootNotTested,

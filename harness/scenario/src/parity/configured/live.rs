@@ -1,11 +1,12 @@
 //! Prepares the agents of two runs for a comparison in which a side is a live cluster.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::slice;
 
 use crate::agent_config::originals;
-use crate::finding::Finding;
+use crate::finding::{Finding, Kind, Subject};
 use crate::parity::config::{Agent, Setting, compare_settings};
+use crate::report::ranges;
 
 /// Gives the settings that `--from` has changed their original values. Returns their keys.
 pub(super) fn restore_originals(
@@ -32,8 +33,9 @@ pub(super) fn restore_originals(
 }
 
 /// Returns the other side's agents, each with the name of the first side's agent that is most like it. The numbers of
-/// live agents say nothing about their configuration. An agent that is left over is dropped.
-pub(super) fn matched(here: &[Agent], there: &[Agent]) -> Vec<Agent> {
+/// live agents say nothing about their configuration. An agent that is left over is dropped. Also returns their own
+/// names, by the new ones.
+pub(super) fn matched(here: &[Agent], there: &[Agent]) -> (Vec<Agent>, BTreeMap<String, String>) {
     let mut candidates = Vec::new();
     for ours in here {
         for theirs in there.iter().filter(|agent| agent.role == ours.role) {
@@ -43,10 +45,12 @@ pub(super) fn matched(here: &[Agent], there: &[Agent]) -> Vec<Agent> {
         }
     }
     candidates.sort_by_key(|(differences, ours, theirs)| (*differences, ours.name != theirs.name));
+    let mut own_names = BTreeMap::new();
     let mut taken = BTreeSet::new();
     let mut renamed: Vec<Agent> = Vec::new();
     for (_, ours, theirs) in candidates {
         if renamed.iter().all(|agent| agent.name != ours.name) && taken.insert(&theirs.name) {
+            own_names.insert(ours.name.clone(), theirs.name.clone());
             renamed.push(Agent {
                 name: ours.name.clone(),
                 ..theirs.clone()
@@ -54,5 +58,36 @@ pub(super) fn matched(here: &[Agent], there: &[Agent]) -> Vec<Agent> {
         }
     }
     renamed.sort_by(|left, right| left.name.cmp(&right.name));
-    renamed
+    (renamed, own_names)
+}
+
+/// Names agents of a live cluster, with what Nomad and AWS call the first few.
+pub(super) fn called(mut agents: Vec<&str>, findings: &[Finding]) -> String {
+    const DETAILED_MAX: usize = 3;
+    agents.sort_by_key(|name| {
+        (
+            name.rsplit_once('-').map(|(role, _)| role),
+            name.len(),
+            *name,
+        )
+    });
+    let mut machines = Vec::new();
+    for finding in findings.iter().filter(|found| found.kind == Kind::Machine) {
+        match finding.subjects.as_slice() {
+            [Subject::Machine(agent), ..] if !agents.contains(&agent.as_str()) => {}
+            [_, Subject::Machine(node), Subject::Machine(id)] => {
+                machines.push(format!("`{node}` on {id}"))
+            }
+            [_, Subject::Machine(node)] => machines.push(format!("`{node}`")),
+            _ => {}
+        }
+    }
+    if machines.len() > DETAILED_MAX {
+        machines.splice(DETAILED_MAX.., ["and others".to_owned()]);
+    }
+    if machines.is_empty() {
+        ranges(agents)
+    } else {
+        format!("{} ({})", ranges(agents), machines.join(", "))
+    }
 }

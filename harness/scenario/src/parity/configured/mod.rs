@@ -179,13 +179,14 @@ impl ReportPair<'_> {
         };
         let [mut own, mut other] =
             [own, other].map(|configuration| to_agents(configuration, &is_inert));
+        let mut own_names = BTreeMap::new();
         if is_live(here) || is_live(there) {
             for (findings, agents) in self.findings.into_iter().zip([&mut own, &mut other]) {
                 found
                     .restored
                     .extend(live::restore_originals(findings, agents, &is_inert));
             }
-            other = live::matched(&own, &other);
+            (other, own_names) = live::matched(&own, &other);
         }
         let outcome = config::compare_settings(&own, &other, &|_, _| None);
         for agent in own.iter().chain(&other) {
@@ -195,7 +196,16 @@ impl ReportPair<'_> {
             }
         }
         for difference in &outcome.differences {
-            self.add_difference(difference, [&own, &other], found);
+            let names = difference.agents.iter();
+            let names = if is_live(there) {
+                let names = names.map(|name| own_names.get(name).unwrap_or(name).as_str());
+                live::called(names.collect(), self.findings[1])
+            } else if is_live(here) {
+                live::called(names.map(String::as_str).collect(), self.findings[0])
+            } else {
+                ranges(names.map(String::as_str))
+            };
+            self.add_difference(difference, &names, [&own, &other], found);
         }
         self.compare_timers([&own, &other], found);
     }
@@ -258,10 +268,10 @@ impl ReportPair<'_> {
     fn add_difference(
         &self,
         difference: &Difference,
+        names: &str,
         agents: [&[Agent]; 2],
         found: &mut Mismatches,
     ) {
-        let names = ranges(difference.agents.iter().map(String::as_str));
         let of = format!("{} of {names}", difference.key);
         let raw_values = [&difference.here, &difference.there].map(|side| side.value.as_deref());
         let values = raw_values.map(display_value);

@@ -482,4 +482,11 @@ fn the_numbers_of_live_agents_do_not_matter() {
         drifts(&compared(&local, &[live(in_pools(["gpu", "web", "gpu"]))])),
         ["configuration: client.node_pool of client-3: web | gpu"]
     );
+    // Its counterpart in the local run is `client-1`.
+    let mut odd = live(in_pools(["web", "web", "big"]));
+    odd.notes = vec!["in Nomad, client-1 is `ip-1`, client-3 is `ip-3`".to_owned()];
+    assert_eq!(
+        drifts(&compared(&local, &[odd])),
+        ["configuration: client.node_pool of client-3 (`ip-3`): gpu | big"]
+    );
 }
