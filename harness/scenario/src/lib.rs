@@ -12,6 +12,8 @@ mod former_types;
 #[doc(hidden)]
 pub mod grammar;
 #[doc(hidden)]
+pub mod guard;
+#[doc(hidden)]
 pub mod own_job;
 #[doc(hidden)]
 pub mod parity;

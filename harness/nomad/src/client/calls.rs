@@ -147,7 +147,21 @@ impl Api {
     /// # Errors
     /// [`ApiError`]; 500 with a list of problems if the job is invalid.
     pub async fn register(&self, job: &Value) -> Result<JobRegistered, ApiError> {
-        let mut body = json!({ "Job": job });
+        self.register_at(json!({ "Job": job }), None).await
+    }
+
+    /// Sends a registration. With an index, Nomad refuses it unless that is still the job's `JobModifyIndex`; 0 stands
+    /// for a job that does not exist.
+    #[doc(hidden)]
+    pub async fn register_at(
+        &self,
+        mut body: Value,
+        index: Option<u64>,
+    ) -> Result<JobRegistered, ApiError> {
+        if let Some(index) = index {
+            body["EnforceIndex"] = true.into();
+            body["JobModifyIndex"] = index.into();
+        }
         if let Some(program) = &self.program {
             replace_program_path(&mut body, program);
         }

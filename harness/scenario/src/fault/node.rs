@@ -3,10 +3,13 @@
 
 use std::time::Duration;
 
+use serde_json::{Value, json};
+
 use super::{Effect, FaultWord};
 use crate::directory::Directory;
+use crate::guard::drain_mark;
 use crate::nomad::types::DrainSpec;
-use crate::nomad::{Api, ApiError};
+use crate::nomad::{Api, ApiError, Query};
 use crate::poll::{self, Look};
 use crate::probe::look::answer;
 use crate::spec::AgentName;
@@ -93,7 +96,10 @@ pub async fn drain(
 ) -> Result<(), ControlError> {
     record_client_drain(target, agent, "drain").await?;
     update_node(target, agent, "drain", |api, id| async move {
-        api.drain(&id, Some(spec), false).await.map(drop)
+        let body = json!({ "DrainSpec": spec, "Meta": drain_mark(&api.node(&id).await?) });
+        api.put::<Value>(&format!("node/{id}/drain"), &Query::default(), &body)
+            .await
+            .map(drop)
     })
     .await
 }

@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::restore::restore_job;
 use crate::adapt;
 use crate::directory::Directory;
+use crate::guard::Ownership;
 use crate::nomad::ApiError;
 use crate::poll::{self, Look, PollError};
 use crate::step::Scene;
@@ -27,11 +28,22 @@ pub(super) async fn remove(scene: &Scene<'_>) -> Vec<String> {
     let mut notes = Vec::new();
     for left in &scene.jobs() {
         let (job, agents) = (&left.id, agents.of_region(left.region.as_deref()));
+        let index = match owner(scene, &agents, job).await {
+            Ok(Ownership::Ours(index)) => index,
+            Ok(Ownership::Theirs(_)) => {
+                scene.mark_job_removed(left).await;
+                continue;
+            }
+            Err(error) => {
+                notes.push(format!("`{job}` is still as the run left it: {error}"));
+                continue;
+            }
+        };
         if let Some(before) = &left.before {
             notes.push(
-                match restore_job(&agents, job, before, scene.target.is_live()).await {
+                match restore_job(&agents, job, before, index, scene.target.is_live()).await {
                     Ok(()) => {
-                        scene.mark_job_removed(left);
+                        scene.mark_job_removed(left).await;
                         format!("`{job}` existed before the run: registered it again as it was")
                     }
                     Err(error) => {
@@ -43,7 +55,7 @@ pub(super) async fn remove(scene: &Scene<'_>) -> Vec<String> {
         }
         match remove_job(&agents, job).await {
             Ok(note) => {
-                scene.mark_job_removed(left);
+                scene.mark_job_removed(left).await;
                 notes.extend(note);
             }
             Err(note) => notes.push(note),
@@ -51,11 +63,35 @@ pub(super) async fn remove(scene: &Scene<'_>) -> Vec<String> {
         // The jobs that a periodic or parameterized job created remain when it is removed.
         notes.extend(purge_all(&agents, &format!("{job}/")).await);
     }
+    let run = scene
+        .guard()
+        .map(|guard| guard.lease.changes().run)
+        .unwrap_or_default();
     for agents in agents.by_region() {
         // The writer removes its jobs itself, unless it was interrupted.
-        notes.extend(purge_all(&agents, WRITER_JOB_PREFIX).await);
+        let problems = purge_all(&agents, &format!("{WRITER_JOB_PREFIX}{run}")).await;
+        if let Some(guard) = scene.guard().filter(|_| problems.is_empty()) {
+            guard
+                .lease
+                .record(|changes| changes.has_writer = false)
+                .await;
+        }
+        notes.extend(problems);
     }
     notes
+}
+
+async fn owner(scene: &Scene<'_>, agents: &Directory, job: &str) -> Result<Ownership, PollError> {
+    let Some(guard) = scene.guard() else {
+        return Ok(Ownership::Ours(None));
+    };
+    poll::eventually(2 * STOPPED_WITHIN, INTERVAL, "reading it", || async {
+        let checked = agents.ask(|api| async move { guard.check_job(&api, job, false).await });
+        checked
+            .await
+            .map_or_else(|error| Look::failed(&error), Look::Done)
+    })
+    .await
 }
 
 /// Stops and purges all jobs whose IDs have this prefix. Returns what could not be removed.

@@ -62,7 +62,7 @@ pub use rehearse_nomad::interrupt::{Interrupt, Interrupter};
 pub use request::{AgentFiles, RunRequest, TestInputs};
 pub use undo::UndoScope;
 #[doc(hidden)]
-pub use undo::{UndoOutcome, undo_leftovers};
+pub use undo::{UndoOutcome, undo_jobs, undo_leftovers};
 
 use configuration::ConfigurationReader;
 use machine::LoadMeter;
@@ -306,6 +306,9 @@ async fn run_and_heal(
         let why = format!("the cluster was not healthy before the first step: {unfit}");
         return (StepsResult::Inconclusive { why }, States::default());
     }
+    if let Some(guard) = scene.guard() {
+        guard.watch(scene);
+    }
     // This needs a container next to each agent. Only the first fault has to wait for it, not the steps
     // before.
     let before = residue::read_states(scene.target, scenario).shared();
@@ -347,7 +350,24 @@ async fn clean_up(scene: &Scene<'_>, keeps_jobs: bool, before: States, report: &
         }
     };
     let (residue, jobs) = futures::join!(residue::compare(scene, before), jobs);
-    report.cluster_fit &= residue.is_clean;
+    let mut differences = Vec::new();
+    if let Some(guard) = scene.guard() {
+        differences.extend(guard.wait_until_restored(scene).await);
+        if !residue.is_clean {
+            differences.push("the network of a machine has changed".to_owned());
+        }
+        if !keeps_jobs {
+            differences.extend(
+                guard
+                    .lease
+                    .changes()
+                    .to_undo()
+                    .iter()
+                    .map(|what| format!("`heal` must {what}")),
+            );
+        }
+    }
+    report.cluster_fit &= residue.is_clean && differences.is_empty();
     report.add_notes(residue.notes.into_iter().chain(jobs));
     // If the cluster is already known to be broken, waiting for it would only take time.
     if report.cluster_fit
@@ -356,6 +376,10 @@ async fn clean_up(scene: &Scene<'_>, keeps_jobs: bool, before: States, report: &
         report.cluster_fit = false;
         let note = format!("the cluster is not as healthy as before: {unfit}");
         report.add_notes([note]);
+        differences.push(unfit.last_seen().to_owned());
+    }
+    if let Some(guard) = scene.guard() {
+        guard.complete(report, &differences);
     }
 }
 
@@ -384,8 +408,9 @@ async fn run_steps<'t>(
         ledger: scene.ledger.clone(),
     };
     let (recorder, interrupt) = (scene.recorder.clone(), scene.request.interrupt.clone());
+    let guard = scene.guard().cloned();
     let cut = async move {
-        let cut = watch.wait_for_early_end(interrupt).await;
+        let cut = watch.wait_for_early_end(interrupt, guard.as_deref()).await;
         record_early_end(&recorder, &cut)
     };
     let scene = &scene.cut_by(cut.boxed().shared());

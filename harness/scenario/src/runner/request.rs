@@ -5,10 +5,12 @@ use std::fs::File;
 use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::{Folder, Interrupt, MachineLoad, Options};
 use crate::finding::Finding;
+use crate::guard::Guard;
 use crate::own_job::Application;
 use crate::report::notes;
 use crate::secrets::RunSecrets;
@@ -41,6 +43,8 @@ pub struct RunRequest {
     pub command_variables: Option<BTreeMap<String, String>>,
     /// The IDs of the existing jobs that the run may replace; `None` for all.
     pub replaceable_jobs: Option<Vec<String>>,
+    /// Protects what other people have on a live cluster.
+    pub guard: Option<Arc<Guard>>,
     /// The user's secrets. The run adds the tokens of its cluster.
     pub secrets: RunSecrets,
     /// The user's configurations that an upgrade must accept.
@@ -69,6 +73,7 @@ impl From<Options> for RunRequest {
             may_be_secret: |_, _| true,
             command_variables: None,
             replaceable_jobs: None,
+            guard: None,
             secrets: RunSecrets::default(),
             agent_files: Vec::new(),
             unsupported: Vec::new(),

@@ -14,17 +14,19 @@ const WITHIN: Duration = Duration::from_secs(15);
 const ROLLED_OUT_WITHIN: Duration = Duration::from_secs(15 * 60);
 const INTERVAL: Duration = Duration::from_millis(200);
 
-/// Registers a job as it was before, and waits until it runs. On a live cluster, its whole rollout must succeed.
+/// Registers a job as it was before, and waits until it runs. On a live cluster, its whole rollout must succeed. With
+/// an `index`, Nomad refuses if the job has changed since.
 pub(super) async fn restore_job(
     agents: &Directory,
     id: &str,
     job: &Value,
+    index: Option<u64>,
     is_live: bool,
 ) -> Result<(), PollError> {
     let what = format!("registering `{id}`");
     let version = poll::eventually(WITHIN, INTERVAL, &what, || async {
         let registered = agents.ask(|api| async move {
-            register(&api, id, job).await?;
+            register(&api, id, job, index).await?;
             Ok(api.job(id).await?.version)
         });
         registered
@@ -52,16 +54,14 @@ pub(super) async fn restore_job(
 }
 
 /// Registers a job together with the text of its file, if Nomad still has that.
-async fn register(api: &Api, id: &str, job: &Value) -> Result<(), ApiError> {
+async fn register(api: &Api, id: &str, job: &Value, index: Option<u64>) -> Result<(), ApiError> {
     let path = format!("job/{}/submission", segment(id));
     let version = Query::default().param("version", job["Version"].to_string());
-    let Ok(submission) = api.get_value(&path, &version).await else {
-        return api.register(job).await.map(drop);
-    };
-    let body = json!({ "Job": job, "Submission": submission.value });
-    api.put::<Value>("jobs", &Query::default(), &body)
-        .await
-        .map(drop)
+    let mut body = json!({ "Job": job });
+    if let Ok(submission) = api.get_value(&path, &version).await {
+        body["Submission"] = submission.value;
+    }
+    api.register_at(body, index).await.map(drop)
 }
 
 async fn look_for_allocation(api: &Api, id: &str) -> Result<Look<()>, ApiError> {

@@ -3,14 +3,18 @@
 
 use std::sync::Arc;
 
+use serde_json::Value;
+
+use crate::guard::{self, Guard, Ownership};
 use crate::journal::{self, JournalError};
+use crate::nomad::{Api, ApiError};
 use crate::spec::AgentName;
 use crate::step::journal::{Change, Journal, RunChange, RunEntry};
 use crate::step::{Ledger, Left, Scene, heal_all};
 use crate::target::Target;
 use crate::timeline::Recorder;
 
-use super::{fitness, jobs};
+use super::{RunRequest, fitness, jobs};
 
 /// Which changes to undo.
 #[derive(Clone, Copy, Debug)]
@@ -95,6 +99,84 @@ pub async fn undo_leftovers(
         left,
         notes,
     })
+}
+
+/// Removes or restores the jobs in a guard's lease. A job that was replaced comes from the `journal` if it is there, and
+/// otherwise from Nomad's own history. The result leaves out jobs that somebody else has changed.
+pub async fn undo_jobs(
+    target: &dyn Target,
+    guard: &Arc<Guard>,
+    journal: &[RunEntry],
+) -> Result<UndoOutcome, ApiError> {
+    let mut scene = Scene::new(target, Recorder::new(None), Ledger::default(), 0);
+    scene.request = Arc::new(RunRequest {
+        guard: Some(guard.clone()),
+        ..RunRequest::default()
+    });
+    let (mut outcome, mut ours) = (UndoOutcome::default(), Vec::new());
+    for (id, job) in &guard.lease.changes().jobs {
+        let mut left = Left {
+            id: id.clone(),
+            region: None,
+            before: None,
+        };
+        if let Ownership::Theirs(_) = scene
+            .agents
+            .ask(|api| async move { guard.check_job(&api, id, false).await })
+            .await?
+        {
+            scene.mark_job_removed(&left).await;
+            continue;
+        }
+        ours.push(id.clone());
+        if let Some(version) = job.replaced {
+            left.before = scene
+                .agents
+                .ask(|api| replaced_job(api, id, version, journal))
+                .await?;
+            if left.before.is_none() {
+                outcome.notes.push(format!("Nomad no longer has version {version} of `{id}`: heal on the computer of the run, or deploy the job again"));
+                continue;
+            }
+        }
+        scene.adopt_job(left);
+    }
+    outcome.notes.extend(jobs::remove(&scene).await);
+    for id in ours {
+        let is_left = guard.lease.changes().jobs.contains_key(&id);
+        let list = if is_left {
+            &mut outcome.left
+        } else {
+            &mut outcome.undone
+        };
+        list.push(RunChange::Other(Change::Submit {
+            id,
+            region: None,
+            before: None,
+        }));
+    }
+    Ok(outcome)
+}
+
+async fn replaced_job(
+    api: Api,
+    wanted: &str,
+    version: u64,
+    journal: &[RunEntry],
+) -> Result<Option<Value>, ApiError> {
+    for entry in journal {
+        if let RunChange::Other(Change::Submit { id, before, .. }) = &entry.change
+            && id == wanted
+        {
+            return Ok(before.clone());
+        }
+    }
+    let mut job = guard::versions(&api, wanted).await?.remove(&version);
+    if let Some(job) = job.as_mut().filter(|job| job["Stop"] != true) {
+        // The history has the status from the time of the registration.
+        job["Status"] = "running".into();
+    }
+    Ok(job)
 }
 
 /// Adds a change to the scene, as if its own steps had made it.

@@ -8,6 +8,7 @@ use futures::future::join_all;
 
 use super::Interrupt;
 use crate::cause_of_end;
+use crate::guard::Guard;
 use crate::poll;
 use crate::spec::AgentName;
 use crate::step::Ledger;
@@ -27,6 +28,8 @@ const LOG_LINES: usize = 3;
 pub(super) enum EarlyEnd {
     /// It was interrupted.
     Interrupted,
+    /// Its guard has stopped it, for this reason.
+    Stopped(String),
     /// An agent's process ended unexpectedly.
     Died {
         agent: AgentName,
@@ -41,6 +44,7 @@ impl fmt::Display for EarlyEnd {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Interrupted => f.write_str("interrupted"),
+            Self::Stopped(why) => f.write_str(why),
             Self::Died {
                 how,
                 emulator_failed: true,
@@ -51,6 +55,13 @@ impl fmt::Display for EarlyEnd {
     }
 }
 
+async fn alarm(guard: Option<&Guard>) -> Option<String> {
+    while guard?.alarm().is_none() {
+        poll::rest(INTERVAL / 10).await;
+    }
+    guard?.alarm()
+}
+
 /// Watches the agents' processes.
 pub(super) struct Watch<'t> {
     pub(super) target: &'t dyn Target,
@@ -59,10 +70,15 @@ pub(super) struct Watch<'t> {
 
 impl Watch<'_> {
     /// Waits until the run must end early, and returns the reason.
-    pub(super) async fn wait_for_early_end(&self, interrupt: Interrupt) -> EarlyEnd {
+    pub(super) async fn wait_for_early_end(
+        &self,
+        interrupt: Interrupt,
+        guard: Option<&Guard>,
+    ) -> EarlyEnd {
         tokio::select! {
             biased;
             () = interrupt.raised() => EarlyEnd::Interrupted,
+            Some(why) = alarm(guard) => EarlyEnd::Stopped(why),
             died = self.first_death() => died,
         }
     }

@@ -79,6 +79,10 @@ fn setting(scene: &Scene<'_>) -> Setting {
     Setting {
         slowness: engine.slowness,
         time_scale: engine.time_scale,
+        run: scene
+            .guard()
+            .map(|guard| guard.lease.changes().run)
+            .unwrap_or_default(),
         losses: scene.losses.clone(),
     }
 }

@@ -87,7 +87,8 @@ impl Step {
     }
 
     /// Returns the step's choice of agents, if it has one.
-    pub(crate) fn agents_mut(&mut self) -> Option<&mut Pick> {
+    #[doc(hidden)]
+    pub fn agents_mut(&mut self) -> Option<&mut Pick> {
         match self {
             Self::With { inner, .. } => inner.agents_mut(),
             Self::Cluster(cluster) => cluster.carried.as_mut()?.own_agents(),

@@ -94,11 +94,7 @@ pub(super) async fn run(
     spec: &DrainSpec,
 ) -> Result<String, StepError> {
     let picked = scene.pick(on).await?;
-    for agent in &picked {
-        scene
-            .record_fault(Fault::Drain.into(), agent, Fault::Drain.name())
-            .await?;
-    }
+    scene.record_faults(Fault::Drain.into(), &picked).await?;
     let drained = join_all(picked.iter().map(|agent| async move {
         let unchecked = Unchecked::before(scene, Fault::Drain.into(), agent).await;
         fault::drain(scene.target, agent, spec).await?;

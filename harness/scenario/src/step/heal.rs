@@ -71,7 +71,14 @@ async fn heal(scene: &Scene<'_>, injection: &ActiveFault) -> Result<Option<Strin
         scene.ledger.disturb(agent);
     }
     recorder.record(Kind::Healing, Some(agent), fault.name());
-    (fault.0.heal)(scene.target, agent).await?;
+    if let Some(guard) = scene.guard()
+        && !fault.can_end_contact()
+        && guard.is_node_theirs(&scene.untouched(), agent).await
+    {
+        scene.target.record_drain(agent, false).await?;
+    } else {
+        (fault.0.heal)(scene.target, agent).await?;
+    }
     scene.mark_healed(injection);
     recorder.record(Kind::Healed, Some(agent), fault.name());
     Ok(trace)

@@ -102,9 +102,7 @@ pub(super) async fn inject_into(
             ),
         });
     }
-    for agent in picked {
-        scene.record_fault(fault, agent, fault.name()).await?;
-    }
+    scene.record_faults(fault, picked).await?;
     let (target, recorder) = (scene.target, &scene.recorder);
     let injections = join_all(picked.iter().map(|agent| async move {
         let mut unchecked = Unchecked::before(scene, fault, agent).await;

@@ -43,6 +43,21 @@ impl std::fmt::Display for StepPosition {
 }
 
 impl Step {
+    async fn run_guarded(
+        &self,
+        scene: &Scene<'_>,
+        place: &StepPosition,
+    ) -> Result<String, StepError> {
+        if let Some(guard) = scene.guard() {
+            guard.before_step(scene, self.plain()).boxed().await?;
+        }
+        let outcome = self.run(scene, place).await;
+        if let Some(guard) = scene.guard() {
+            guard.after_step(scene, self.plain()).boxed().await;
+        }
+        outcome
+    }
+
     /// Runs the step and records its result. Returns what was observed at the end.
     ///
     /// # Errors
@@ -60,10 +75,10 @@ impl Step {
                 tokio::select! {
                     biased;
                     error = scene.wait_until_cut() => Err(error),
-                    outcome = self.run(scene, &place) => outcome,
+                    outcome = self.run_guarded(scene, &place) => outcome,
                 }
             } else {
-                self.run(scene, &place).await
+                self.run_guarded(scene, &place).await
             };
             match &outcome {
                 Ok(seen) => {

@@ -27,6 +27,11 @@ pub(super) const FORM: Form = Form {
 };
 
 pub(super) async fn run(scene: &Scene<'_>, job: &str) -> Result<String, StepError> {
+    if let Some(guard) = scene.guard() {
+        guard
+            .require_own_job(&scene.untouched(), job, false)
+            .await?;
+    }
     let what = format!("promoting the canaries of `{job}`");
     let deployment = write(scene, &what, Resend::Always, |api| async move {
         api.latest_deployment(job).await

@@ -18,6 +18,7 @@ use crate::companion::Product;
 use crate::directory::Directory;
 use crate::fault::{AnyFault, Fault};
 use crate::finding::Finding;
+use crate::guard::Guard;
 use crate::journal::JournalError;
 use crate::measure::Measure;
 use crate::pick::{Pick, PickError};
@@ -143,6 +144,34 @@ impl<'t> Scene<'t> {
             before_first_fault: first.boxed().shared(),
             ..self.clone()
         }
+    }
+
+    pub(crate) fn guard(&self) -> Option<&Arc<Guard>> {
+        self.request.guard.as_ref()
+    }
+
+    /// Records a fault for all these agents. On a live cluster, it fails unless the fault may be injected now.
+    pub(super) async fn record_faults(
+        &self,
+        fault: AnyFault,
+        agents: &[AgentName],
+    ) -> Result<(), StepError> {
+        if let Some(guard) = self.guard() {
+            self.before_first_fault.clone().await;
+            guard.check_health(self).boxed().await?;
+        }
+        let working = self.untouched();
+        for agent in agents {
+            self.record_fault(fault, agent, fault.name()).await?;
+        }
+        if let Some(guard) = self.guard() {
+            guard
+                .add_nodes(&working, fault, agents)
+                .boxed()
+                .await
+                .map_err(StepError::inconclusive)?;
+        }
+        Ok(())
     }
 
     /// Records a fault that is about to be injected. In the timeline it is called `word`.
@@ -404,9 +433,15 @@ impl<'t> Scene<'t> {
     }
 
     /// Marks a job as removed, or as replaced by the earlier one.
-    pub(crate) fn mark_job_removed(&self, left: &Left) {
+    pub(crate) async fn mark_job_removed(&self, left: &Left) {
         if let Some(journal) = &self.journal {
             journal.mark_job_removed(left);
+        }
+        if let Some(guard) = self.guard() {
+            guard
+                .lease
+                .record(|changes| changes.jobs.retain(|id, _| *id != left.id))
+                .await;
         }
     }
 

@@ -6,6 +6,7 @@ use serde_json::Value;
 use super::write::{Resend, write};
 use super::{Form, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
+use crate::guard::Ownership;
 use crate::nomad::types::JobRegistered;
 use crate::nomad::{Api, ApiError, Query, segment};
 use crate::scenario::is_built_in_job;
@@ -63,10 +64,8 @@ pub(super) async fn run(
             scene.target.fit_sample_job(&mut job);
         }
         let id = job.get("ID").and_then(Value::as_str).unwrap_or_default();
-        if let Err(error) = claim(target_scene, &api, id).await? {
-            return Ok(Err(error));
-        }
-        Ok(Ok((id.to_owned(), api.register(&job).await?)))
+        let sent = send(target_scene, &api, id, &job).await?;
+        Ok(sent.map(|reply| (id.to_owned(), reply)))
     })
     .await??;
     target_scene.await_deployment(&id, reply.job_modify_index);
@@ -81,10 +80,7 @@ pub(super) async fn register(
 ) -> Result<String, StepError> {
     let what = format!("registering `{id}`");
     let reply = write(scene, &what, Resend::Always, |api| async move {
-        if let Err(error) = claim(scene, &api, id).await? {
-            return Ok(Err(error));
-        }
-        Ok(Ok(api.register(job).await?))
+        send(scene, &api, id, job).await
     })
     .await??;
     scene.await_deployment(id, reply.job_modify_index);
@@ -116,6 +112,35 @@ fn describe_registration(id: &str, reply: &JobRegistered) -> String {
     seen
 }
 
+/// Registers a job, unless it is somebody else's.
+async fn send(
+    scene: &Scene<'_>,
+    api: &Api,
+    id: &str,
+    job: &Value,
+) -> Result<Result<JobRegistered, StepError>, ApiError> {
+    if let Err(error) = claim(scene, api, id).await? {
+        return Ok(Err(error));
+    }
+    let Some(guard) = scene.guard() else {
+        return api.register(job).await.map(Ok);
+    };
+    let index = match guard.check_job(api, id, true).await? {
+        Ownership::Ours(index) => index,
+        Ownership::Theirs(why) => return Ok(Err(StepError::Inconclusive { why })),
+    };
+    let registered = api
+        .register_at(serde_json::json!({ "Job": job }), index)
+        .await;
+    match &registered {
+        Ok(_) => guard.after_write(&scene.untouched(), id).await,
+        // Nomad has refused it, so a new version would be somebody else's.
+        Err(error) if !error.is_retryable() => guard.set_being_written(id, false).await,
+        Err(_) => {}
+    }
+    registered.map(Ok)
+}
+
 /// Records a job before it is registered, together with the one that it replaces.
 async fn claim(scene: &Scene<'_>, api: &Api, id: &str) -> Result<Result<(), StepError>, ApiError> {
     // At a second attempt, the existing job may be ours.
@@ -131,6 +156,9 @@ async fn claim(scene: &Scene<'_>, api: &Api, id: &str) -> Result<Result<(), Step
             "someone else has registered a job `{id}` during the run, so it was left alone"
         );
         return Ok(Err(StepError::Inconclusive { why }));
+    }
+    if let Some(guard) = scene.guard() {
+        guard.add_job(id, existing.as_ref()).await;
     }
     Ok(scene.record_job(id, existing).map_err(StepError::from))
 }

@@ -161,6 +161,8 @@ pub(crate) enum StopReason {
 pub(crate) struct Setting {
     pub(crate) slowness: Slowness,
     pub(crate) time_scale: TimeScale,
+    /// On a live cluster, the word by which the run knows its jobs.
+    pub(crate) run: String,
     /// Gets the requests to the user's services that have failed.
     pub(crate) losses: Losses,
 }

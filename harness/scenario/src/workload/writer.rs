@@ -75,7 +75,7 @@ pub(super) async fn run(context: Context, rate: u32, not_ready: oneshot::Sender<
         Ok(datacenter) => datacenter,
         Err(error) => return failed_to_start(&error),
     };
-    let run = uuid::Uuid::new_v4().simple().to_string()[..6].to_owned();
+    let run = context.setting.run.clone() + &uuid::Uuid::new_v4().simple().to_string()[..6];
     let began = Instant::now();
     drop(not_ready);
     let lanes: Vec<_> = (0..servers.len())

@@ -1,0 +1,180 @@
+//! What runs on a cluster at one moment, in all namespaces.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+
+use crate::nomad::types::{AllocStub, Deployment, Job};
+use crate::nomad::{Api, ApiError, Query};
+use crate::owner::now_secs;
+use crate::spec::AgentName;
+
+/// A task that has been restarted this often, and whose allocation has changed within so many seconds, keeps crashing.
+const CRASHES: (u64, u64) = (2, 120);
+/// How many jobs a sentence names.
+const NAMES_MAX: usize = 12;
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct JobName {
+    pub namespace: String,
+    pub id: String,
+}
+
+impl fmt::Display for JobName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "`{}` (namespace `{}`)", self.id, self.namespace)
+    }
+}
+
+/// Joins the first items with commas, and counts the rest.
+pub fn listed(items: impl IntoIterator<Item = impl ToString>) -> String {
+    let items = Vec::from_iter(items.into_iter().map(|item| item.to_string()));
+    match items.split_at_checked(NAMES_MAX) {
+        Some((first, rest @ [_, ..])) => format!("{} and {} more", first.join(", "), rest.len()),
+        _ => items.join(", "),
+    }
+}
+
+#[derive(Clone, Default)]
+pub struct CountedJob {
+    pub(super) job: Job,
+    /// Their nodes have the names of the agents.
+    pub(super) allocations: Vec<AllocStub>,
+    pub(super) is_being_deployed: bool,
+}
+
+impl CountedJob {
+    pub fn running(&self) -> impl Iterator<Item = &AllocStub> {
+        self.allocations.iter().filter(|alloc| alloc.is_running())
+    }
+
+    /// Counts the instances that run on other nodes than these. One and its replacement count once.
+    pub(super) fn instances_outside(&self, nodes: &BTreeSet<AgentName>) -> usize {
+        let mut instances = BTreeSet::new();
+        for alloc in self.running() {
+            if !nodes.contains(&AgentName(alloc.node_name.clone())) {
+                instances.insert((
+                    &alloc.name,
+                    (self.job.job_type == "system").then_some(&alloc.node_name),
+                ));
+            }
+        }
+        instances.len()
+    }
+
+    pub(super) fn instances(&self) -> usize {
+        self.instances_outside(&BTreeSet::new())
+    }
+
+    pub(super) fn is_batch(&self) -> bool {
+        ["batch", "sysbatch"].contains(&self.job.job_type.as_str())
+    }
+
+    pub(super) fn keeps_crashing(&self) -> bool {
+        self.running().any(|alloc| {
+            let changed = alloc.modify_time.unsigned_abs() / 1_000_000_000;
+            changed + CRASHES.1 > now_secs()
+                && alloc
+                    .task_states
+                    .values()
+                    .any(|task| task.restarts >= CRASHES.0)
+        })
+    }
+}
+
+#[derive(Clone, Default)]
+pub struct Census {
+    pub jobs: BTreeMap<JobName, CountedJob>,
+    /// The state of each agent's node, e.g. `ready and eligible`.
+    pub(super) nodes: BTreeMap<AgentName, String>,
+    pub(super) voters: usize,
+}
+
+#[derive(Deserialize)]
+struct InNamespace<T> {
+    #[serde(rename = "Namespace", default)]
+    namespace: String,
+    #[serde(flatten)]
+    item: T,
+}
+
+async fn list<T: DeserializeOwned>(
+    api: &Api,
+    path: &str,
+    query: Query,
+) -> Result<Vec<InNamespace<T>>, ApiError> {
+    let answer = api
+        .get::<Option<_>>(path, &query.param("namespace", "*"))
+        .await?;
+    Ok(answer.value.unwrap_or_default())
+}
+
+impl Census {
+    /// Records the jobs that are not dead, the nodes and the servers.
+    pub async fn take(api: &Api) -> Result<Self, ApiError> {
+        let mut census = Self::whole(api).await?;
+        census
+            .jobs
+            .retain(|_, counted| counted.job.status != "dead");
+        Ok(census)
+    }
+
+    pub(super) async fn whole(api: &Api) -> Result<Self, ApiError> {
+        let mut census = Self::of_jobs(api, true).await?;
+        for InNamespace { namespace, item } in
+            list::<Deployment>(api, "deployments", Query::default()).await?
+        {
+            if let Some(job) = census.jobs.get_mut(&JobName {
+                namespace,
+                id: item.job_id,
+            }) {
+                // The first deployment of a job stops no allocation.
+                job.is_being_deployed |= item.job_version > 0
+                    && !["successful", "failed", "cancelled"].contains(&item.status.as_str());
+            }
+        }
+        for node in api.nodes().await? {
+            let state = format!("{} and {}", node.status, node.scheduling_eligibility);
+            census.nodes.insert(AgentName(node.name), state);
+        }
+        let peers = api.raft_configuration().await?.servers;
+        census.voters = peers.iter().filter(|peer| peer.voter).count();
+        Ok(census)
+    }
+
+    /// Reads only jobs and allocations. The states of the tasks would be most of the answer.
+    pub(super) async fn of_jobs(api: &Api, with_tasks: bool) -> Result<Self, ApiError> {
+        let query = Query::default().param("task_states", with_tasks.to_string());
+        // These are read first, so that an owner's change is seen no later than its effect.
+        let allocations = list::<AllocStub>(api, "allocations", query).await?;
+        let mut census = Self::default();
+        for InNamespace {
+            namespace,
+            item: job,
+        } in list::<Job>(api, "jobs", Query::default()).await?
+        {
+            let name = JobName {
+                namespace,
+                id: job.id.clone(),
+            };
+            census.jobs.insert(
+                name,
+                CountedJob {
+                    job,
+                    ..CountedJob::default()
+                },
+            );
+        }
+        for InNamespace { namespace, item } in allocations {
+            if let Some(job) = census.jobs.get_mut(&JobName {
+                namespace,
+                id: item.job_id.clone(),
+            }) {
+                job.allocations.push(item);
+            }
+        }
+        Ok(census)
+    }
+}

@@ -1,0 +1,295 @@
+//! Guards the state in which a run has found a live cluster. It checks the cluster's health before each fault, ends the
+//! run if other people's jobs suffer, lets it undo only what is still its own, and compares the end with the beginning.
+
+mod census;
+mod changes;
+mod jobs;
+mod lease;
+mod nodes;
+mod others;
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use tokio::task::JoinSet;
+
+pub use self::census::{Census, JobName, listed};
+pub use self::changes::Changes;
+pub(crate) use self::changes::{drain_mark, versions};
+pub(crate) use self::jobs::Ownership;
+pub use self::lease::{LEASE, Lease, LeaseError, Purpose};
+use self::others::Others;
+use crate::directory::Directory;
+use crate::finding::Kind;
+use crate::poll::{self, Look};
+use crate::probe::look::answer;
+use crate::report::{FullReport, Verdict};
+use crate::spec::AgentName;
+use crate::step::{Scene, Step, StepError};
+use crate::workload::Workload;
+
+const INTERVAL: Duration = Duration::from_secs(1);
+/// After an election, autopilot needs 10 s to call all servers healthy.
+const HEALTHY_WITHIN: Duration = Duration::from_secs(20);
+/// How long the cluster may take to be as before. Other jobs may have to pull their images first.
+const RESTORED_WITHIN: Duration = Duration::from_secs(180);
+
+#[derive(Default)]
+struct State {
+    others: Others,
+    /// What other jobs have lost beyond the announced.
+    harm: Option<String>,
+    /// A sentence for each thing of the run that somebody else has changed.
+    foreign: BTreeSet<String>,
+    watch: JoinSet<()>,
+}
+
+/// Guards one run.
+pub struct Guard {
+    pub(crate) lease: Arc<Lease>,
+    before: Census,
+    state: Mutex<State>,
+}
+
+impl Guard {
+    /// `before` has only the jobs of others.
+    pub fn new(lease: Arc<Lease>, before: Census) -> Arc<Self> {
+        let state = Mutex::new(State {
+            others: Others::of(&before),
+            ..State::default()
+        });
+        Arc::new(Self {
+            lease,
+            before,
+            state,
+        })
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns a sentence for each thing that was not undone, because somebody else has changed it.
+    pub fn left_to_others(&self) -> Vec<String> {
+        self.state().foreign.iter().cloned().collect()
+    }
+
+    /// Watches the other jobs until [`Guard::wait_until_restored`].
+    pub(crate) fn watch(self: &Arc<Self>, scene: &Scene<'_>) {
+        let (guard, agents) = (Arc::downgrade(self), scene.everywhere());
+        let (ledger, recorder) = (scene.ledger.clone(), scene.recorder.clone());
+        self.state().watch.spawn(async move {
+            while let Some(guard) = guard.upgrade() {
+                let (began, servers) = (Instant::now(), agents.without(&ledger.touched()));
+                if let Ok(census) = servers
+                    .ask(|api| async move { Census::of_jobs(&api, false).await })
+                    .await
+                {
+                    guard.take_in(&census, &ledger.ever_touched(), recorder.elapsed());
+                }
+                drop(guard);
+                // A large cluster is asked less often.
+                poll::rest((4 * began.elapsed()).clamp(INTERVAL, 3 * INTERVAL)).await;
+            }
+        });
+    }
+
+    fn take_in(&self, census: &Census, hit: &BTreeSet<AgentName>, at: Duration) {
+        let mut state = self.state();
+        let harm = state.others.update(census, hit, at);
+        state.harm = state.harm.take().or(harm);
+    }
+
+    /// Returns why the run must end at once.
+    pub(crate) fn alarm(&self) -> Option<String> {
+        if self.lease.is_lost() {
+            return Some(
+                "the run was stopped, because somebody has removed its lease or taken it over"
+                    .to_owned(),
+            );
+        }
+        self.state().harm.clone()
+    }
+
+    pub(crate) async fn before_step(
+        &self,
+        scene: &Scene<'_>,
+        step: &Step,
+    ) -> Result<(), StepError> {
+        match step {
+            Step::Start {
+                workload: Workload::Writer { .. },
+            } => self.lease.record(|changes| changes.has_writer = true).await,
+            Step::TransferLeadership { .. } => self.check_health(scene).await?,
+            _ => {}
+        }
+        for id in self.written_by(step) {
+            self.require_own_job(&scene.untouched(), &id, true).await?;
+        }
+        Ok(())
+    }
+
+    pub(crate) async fn after_step(&self, scene: &Scene<'_>, step: &Step) {
+        for id in self.written_by(step) {
+            self.after_write(&scene.untouched(), &id).await;
+        }
+        if step.inner().is_empty() {
+            // Without a leader, this has to wait for a later step.
+            let (agents, touched) = (scene.untouched(), scene.ledger.touched());
+            drop(tokio::time::timeout(3 * INTERVAL, self.reopen_nodes(&agents, &touched)).await);
+        }
+    }
+
+    /// Fails unless a fault may be injected now.
+    pub(crate) async fn check_health(&self, scene: &Scene<'_>) -> Result<(), StepError> {
+        let healthy = poll::eventually(HEALTHY_WITHIN, INTERVAL / 4, "health", || {
+            self.look_at_health(scene)
+        })
+        .await;
+        let unhealthy = healthy.err().map(|error| {
+            format!(
+                "the fault was not injected, because the cluster is not healthy: {}",
+                error.last_seen()
+            )
+        });
+        self.alarm()
+            .or(unhealthy)
+            .map_or(Ok(()), |why| Err(StepError::Inconclusive { why }))
+    }
+
+    /// Checks everything that the run's own faults do not explain.
+    async fn look_at_health(&self, scene: &Scene<'_>) -> Look<()> {
+        let hit = scene.ledger.ever_touched();
+        let agents = scene.agents.without(&scene.ledger.touched());
+        for server in agents.servers() {
+            if let Err(error) = server.api.stale().timeout(5 * INTERVAL).leader().await {
+                return Look::NotYet(format!("`{}` does not answer ({error})", server.info.name));
+            }
+        }
+        if agents.servers().next().is_none() {
+            return Look::Done(());
+        }
+        for node in answer!(
+            agents
+                .ask(|api| async move { api.stale().nodes().await })
+                .await
+        ) {
+            let (agent, state) = (
+                AgentName(node.name),
+                format!("{} and {}", node.status, node.scheduling_eligibility),
+            );
+            let is_closed = node.scheduling_eligibility != "eligible"
+                && !self.lease.changes().nodes.contains_key(&agent);
+            if is_closed || node.status != "ready" && !hit.contains(&agent) {
+                return Look::NotYet(format!("the node of `{agent}` is {state}"));
+            }
+        }
+        if scene
+            .agents
+            .servers()
+            .all(|server| !hit.contains(&server.info.name))
+        {
+            let health = answer!(
+                agents
+                    .ask(|api| async move { api.autopilot_health().await })
+                    .await
+            );
+            let voters = health
+                .servers
+                .iter()
+                .filter(|server| server.healthy && server.voter)
+                .count();
+            if voters < self.before.voters {
+                return Look::NotYet(format!(
+                    "{voters} of {} servers are healthy",
+                    self.before.voters
+                ));
+            }
+            // This computer may have been asleep for longer than a lease lasts.
+            if let Err(error) = self.lease.renew().await {
+                return Look::NotYet(error.to_string());
+            }
+        }
+        Look::Done(())
+    }
+
+    /// Waits until the servers, the nodes and the other jobs are as before. Returns what still differs.
+    pub(crate) async fn wait_until_restored(&self, scene: &Scene<'_>) -> Option<String> {
+        self.state().watch.abort_all();
+        let agents = scene.untouched();
+        let restored = poll::eventually(RESTORED_WITHIN, INTERVAL, "restored", || async {
+            match self.compare(scene, &agents).await {
+                // Waiting does not end a fault that could not be healed, or a colleague's drain.
+                Look::NotYet(seen) | Look::Silent(seen)
+                    if !scene.ledger.active().is_empty() || !self.left_to_others().is_empty() =>
+                {
+                    Look::Never(seen)
+                }
+                look => look,
+            }
+        });
+        restored
+            .await
+            .err()
+            .map(|error| error.last_seen().to_owned())
+    }
+
+    async fn compare(&self, scene: &Scene<'_>, agents: &Directory) -> Look<()> {
+        answer!(self.reopen_nodes(agents, &scene.ledger.touched()).await);
+        let now = answer!(
+            agents
+                .ask(|api| async move { Census::whole(&api).await })
+                .await
+        );
+        let (mut differences, hit) = (Vec::new(), scene.ledger.ever_touched());
+        if now.voters < self.before.voters {
+            differences.push(format!(
+                "{} of {} servers vote",
+                now.voters, self.before.voters
+            ));
+        }
+        for (agent, before) in &self.before.nodes {
+            let state = now.nodes.get(agent).map_or("gone", String::as_str);
+            if state != before {
+                differences.push(format!("the node of `{agent}` is {state}"));
+            }
+        }
+        self.take_in(&now, &hit, scene.recorder.elapsed());
+        differences.extend(self.state().others.missing());
+        match (differences.is_empty(), hit.is_empty()) {
+            (true, _) => Look::Done(()),
+            // There is nothing to recover from.
+            (_, true) => Look::Never(listed(differences)),
+            _ => Look::NotYet(listed(differences)),
+        }
+    }
+
+    /// Says what has happened to the other jobs. With `differences` from the beginning, the run does not pass.
+    pub(crate) fn complete(&self, report: &mut FullReport, differences: &[String]) {
+        report.findings.splice(0..0, self.state().others.findings());
+        let mut reasons = self.left_to_others();
+        // Somebody else's change can explain any failure.
+        let overrules = !reasons.is_empty() || report.verdict == Verdict::Passed;
+        reasons.extend(self.alarm());
+        if !differences.is_empty() {
+            reasons.push(format!(
+                "the cluster is not as it was before the run: {}",
+                differences.join("; ")
+            ));
+        }
+        report.cluster_fit &= reasons.is_empty();
+        if overrules && !reasons.is_empty() {
+            report
+                .findings
+                .retain(|finding| ![Kind::Cause, Kind::Line].contains(&finding.kind));
+            report.verdict = Verdict::Inconclusive;
+            let earlier = report.reason.replace(reasons[0].clone());
+            reasons.extend(earlier.filter(|earlier| !reasons.contains(earlier)));
+        }
+        reasons.retain(|reason| Some(reason) != report.reason.as_ref());
+        report
+            .findings
+            .extend(reasons.into_iter().map(|reason| Kind::Problem.with(reason)));
+    }
+}

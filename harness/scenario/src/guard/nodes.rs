@@ -1,0 +1,125 @@
+//! Makes the nodes that a run has hit eligible again, unless somebody else has drained them since.
+
+use std::collections::BTreeSet;
+
+use super::Guard;
+use super::changes::{OwnNode, is_eligible};
+use crate::directory::Directory;
+use crate::fault::{AnyFault, Fault};
+use crate::nomad::{Api, ApiError};
+use crate::spec::AgentName;
+
+impl Guard {
+    /// Records the nodes that a fault may make ineligible.
+    pub(crate) async fn add_nodes(
+        &self,
+        agents: &Directory,
+        fault: AnyFault,
+        hit: &[AgentName],
+    ) -> Result<(), ApiError> {
+        let closes = fault.is_one_of(&[Fault::Drain, Fault::Ineligible]);
+        let stops = fault.is_one_of(&[Fault::Stop, Fault::Restart]);
+        // Without a server, no node can change.
+        if !closes && !stops || agents.servers().next().is_none() {
+            return Ok(());
+        }
+        let mut added = Vec::new();
+        for stub in &agents
+            .ask(|api| async move { api.stale().nodes().await })
+            .await?
+        {
+            if let Some(agent) = hit.iter().find(|agent| agent.as_str() == stub.name) {
+                let node = agents
+                    .ask(|api| async move { api.stale().node(&stub.id).await })
+                    .await?;
+                added.push((agent.clone(), OwnNode::of(&node)));
+            }
+        }
+        if added.is_empty() {
+            return Ok(());
+        }
+        let recorded = self.lease.record(|changes| {
+            for (agent, node) in added {
+                let node = changes.nodes.entry(agent).or_insert(node);
+                node.is_closed |= closes;
+                node.is_stopping |= stops;
+            }
+        });
+        recorded.await;
+        Ok(())
+    }
+
+    /// Returns whether somebody else has drained a node since the run did.
+    pub(crate) async fn is_node_theirs(&self, agents: &Directory, agent: &AgentName) -> bool {
+        let Some(own) = &self.lease.changes().nodes.remove(agent) else {
+            return false;
+        };
+        let node = agents
+            .ask(|api| async move { api.stale().node(&own.id).await })
+            .await;
+        node.is_ok_and(|node| !own.is_ours(&node))
+    }
+
+    /// Makes the recorded nodes eligible, except those that `still_have_faults`. Returns those that were not.
+    pub async fn reopen_nodes(
+        &self,
+        agents: &Directory,
+        still_have_faults: &BTreeSet<AgentName>,
+    ) -> Result<Vec<AgentName>, ApiError> {
+        let mut reopened = Vec::new();
+        for (agent, own) in &self.lease.changes().nodes {
+            if still_have_faults.contains(agent) {
+                if own.is_stopping {
+                    self.record_stop(agents, agent, own).await?;
+                }
+                continue;
+            }
+            if agents
+                .ask(|api| async move { self.reopen(&api, agent, own).await })
+                .await?
+            {
+                reopened.push(agent.clone());
+            }
+            self.lease
+                .record(|changes| changes.nodes.retain(|other, _| other != agent))
+                .await;
+        }
+        Ok(reopened)
+    }
+
+    /// Records what the stop of an agent has done to its node. Any later drain is somebody else's.
+    async fn record_stop(
+        &self,
+        agents: &Directory,
+        agent: &AgentName,
+        own: &OwnNode,
+    ) -> Result<(), ApiError> {
+        let node = agents
+            .ask(|api| async move { api.node(&own.id).await })
+            .await?;
+        if own.is_ours(&node) {
+            self.lease
+                .record(|changes| changes.nodes.extend([(agent.clone(), OwnNode::of(&node))]))
+                .await;
+        }
+        Ok(())
+    }
+
+    async fn reopen(&self, api: &Api, agent: &AgentName, own: &OwnNode) -> Result<bool, ApiError> {
+        match api.node(&own.id).await {
+            Err(error) if error.status() == Some(404) => {}
+            Err(error) => return Err(error),
+            Ok(node) if is_eligible(&node) => {}
+            Ok(node) if own.is_ours(&node) => {
+                return api.drain(&own.id, None, true).await.map(|_| true);
+            }
+            Ok(_) => {
+                let why = format!(
+                    "somebody else has taken the node of `{agent}` out of use, so it stays ineligible"
+                );
+                self.state().foreign.insert(why);
+            }
+        }
+        Ok(false)
+    }
+}

@@ -1,0 +1,272 @@
+//! Follows other people's jobs through a run. A dry run announces the loss of what runs on the nodes that a scenario
+//! hits. Any other loss is harm.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use super::census::{Census, CountedJob, JobName, listed};
+use crate::finding::{Finding, Kind};
+use crate::nomad::types::AllocStub;
+use crate::plural::counted;
+use crate::spec::AgentName;
+
+/// A longer time without an answer is mentioned.
+const UNSEEN_MAX: Duration = Duration::from_secs(10);
+
+struct Followed {
+    before: CountedJob,
+    /// Why its losses say nothing about the run.
+    excuse: Option<&'static str>,
+    /// The nodes of the allocations that have stopped or were restarted, by the allocations' IDs.
+    stopped: BTreeMap<String, String>,
+    instances: usize,
+    fewest: usize,
+    too_few_for: Duration,
+}
+
+impl Followed {
+    fn has_too_few(&self) -> bool {
+        self.excuse.is_none() && !self.before.is_batch() && self.instances < self.before.instances()
+    }
+
+    fn update(&mut self, now: &CountedJob) {
+        let by_id = BTreeMap::from_iter(now.allocations.iter().map(|alloc| (&alloc.id, alloc)));
+        for alloc in self.before.running() {
+            let goes_on = by_id.get(&alloc.id).is_some_and(|now| {
+                let has_finished = self.before.is_batch()
+                    && now.client_status == "complete"
+                    && !now.is_told_to_stop();
+                has_finished || now.is_running() && restarts(now) <= restarts(alloc)
+            });
+            if !goes_on {
+                self.stopped
+                    .insert(alloc.id.clone(), alloc.node_name.clone());
+            }
+        }
+        self.instances = now.instances();
+        self.fewest = self.fewest.min(self.instances);
+    }
+
+    fn is_harmed(&self, now: &CountedJob, hit: &BTreeSet<AgentName>) -> bool {
+        // Nomad may have replaced such an allocation since the last look.
+        let has_lost_one = now.allocations.iter().any(|alloc| {
+            (alloc.client_status == "lost" || alloc.desired_status == "evict")
+                && self.stopped.contains_key(&alloc.id)
+                && !hit.contains(&AgentName(alloc.node_name.clone()))
+        });
+        has_lost_one
+            || self.has_too_few() && now.instances_outside(hit) < self.before.instances_outside(hit)
+    }
+
+    fn describe(&self) -> Option<String> {
+        let (mut parts, before) = (Vec::new(), self.before.instances());
+        if !self.stopped.is_empty() {
+            let nodes = listed(BTreeSet::from_iter(self.stopped.values()));
+            parts.push(format!(
+                "lost {} on {nodes}",
+                counted(self.stopped.len(), "allocation")
+            ));
+        }
+        if let Some(excuse) = self.excuse {
+            parts.push(format!("was not guarded, because {excuse}"));
+        } else if self.fewest < before && !self.before.is_batch() {
+            let (seconds, fewest) = (self.too_few_for.as_secs_f64().ceil(), self.fewest);
+            parts.push(format!(
+                "had too few for about {seconds} s ({fewest} of {before} at worst, {} now)",
+                self.instances
+            ));
+        } else if !parts.is_empty() && !self.before.is_batch() {
+            parts.push("was never seen with too few".to_owned());
+        }
+        (!parts.is_empty()).then(|| parts.join(", and "))
+    }
+}
+
+fn restarts(alloc: &AllocStub) -> u64 {
+    alloc.task_states.values().map(|task| task.restarts).sum()
+}
+
+#[derive(Default)]
+pub(super) struct Others {
+    jobs: BTreeMap<JobName, Followed>,
+    /// The time of the last answer, since the start of the run.
+    seen_at: Duration,
+    longest_unseen: Duration,
+}
+
+impl Others {
+    pub(super) fn of(census: &Census) -> Self {
+        let mut others = Self::default();
+        for (name, job) in &census.jobs {
+            let excuse = if job.is_being_deployed {
+                Some("it was being deployed")
+            } else {
+                job.keeps_crashing()
+                    .then_some("its tasks kept restarting before the run")
+            };
+            let followed = Followed {
+                before: job.clone(),
+                excuse,
+                stopped: BTreeMap::new(),
+                instances: job.instances(),
+                fewest: job.instances(),
+                too_few_for: Duration::ZERO,
+            };
+            others.jobs.insert(name.clone(), followed);
+        }
+        others
+    }
+
+    /// Takes in what runs `at` this time of the run. Returns the harm outside of the nodes that it has `hit`.
+    pub(super) fn update(
+        &mut self,
+        census: &Census,
+        hit: &BTreeSet<AgentName>,
+        at: Duration,
+    ) -> Option<String> {
+        let elapsed = at.saturating_sub(std::mem::replace(&mut self.seen_at, at));
+        self.longest_unseen = self.longest_unseen.max(elapsed);
+        let mut harmed = Vec::new();
+        for (name, job) in &mut self.jobs {
+            if job.has_too_few() {
+                job.too_few_for += elapsed;
+            }
+            let unchanged = census
+                .jobs
+                .get(name)
+                .filter(|now| now.job.job_modify_index == job.before.job.job_modify_index);
+            let Some(now) = unchanged else {
+                job.excuse = Some("it was changed during the run");
+                continue;
+            };
+            job.update(now);
+            if job.is_harmed(now, hit) {
+                harmed.push(name);
+            }
+        }
+        (!harmed.is_empty()).then(|| {
+            format!("other jobs lost allocations on nodes that the run had not hit, so it did not go on: {}", listed(harmed))
+        })
+    }
+
+    /// Describes the jobs that have fewer instances than before.
+    pub(super) fn missing(&self) -> impl Iterator<Item = String> {
+        let jobs = self.jobs.iter().filter(|(_, job)| job.has_too_few());
+        jobs.map(|(name, job)| {
+            format!(
+                "{name} runs {} of {}",
+                job.instances,
+                counted(job.before.instances(), "allocation")
+            )
+        })
+    }
+
+    pub(super) fn findings(&self) -> Vec<Finding> {
+        let hurt = self
+            .jobs
+            .values()
+            .filter(|job| !job.stopped.is_empty())
+            .count();
+        let mut texts = vec![match self.jobs.len() {
+            0 => "there were none".to_owned(),
+            all => format!("{hurt} of {all} lost an allocation"),
+        }];
+        if self.longest_unseen > UNSEEN_MAX && !self.jobs.is_empty() {
+            texts[0] += &format!(
+                "; for {} s, no server could tell how they were",
+                self.longest_unseen.as_secs()
+            );
+        }
+        for (name, job) in &self.jobs {
+            texts.extend(job.describe().map(|fate| format!("{name} {fate}")));
+        }
+        texts
+            .into_iter()
+            .map(|text| Kind::OtherJobs.with(text))
+            .collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns a census with one job, whose allocations run on these nodes.
+    fn census(kind: &str, index: u64, nodes: &[&str]) -> Census {
+        let mut counted = CountedJob::default();
+        (counted.job.job_type, counted.job.job_modify_index) = (kind.to_owned(), index);
+        for node in nodes {
+            counted.allocations.push(AllocStub {
+                id: (*node).to_owned(),
+                name: if kind == "system" { "db[0]" } else { node }.to_owned(),
+                node_name: (*node).to_owned(),
+                desired_status: "run".to_owned(),
+                client_status: "running".to_owned(),
+                ..AllocStub::default()
+            });
+        }
+        let name = JobName {
+            namespace: "team".to_owned(),
+            id: "db".to_owned(),
+        };
+        Census {
+            jobs: [(name, counted)].into(),
+            ..Census::default()
+        }
+    }
+
+    #[test]
+    fn only_a_loss_on_a_node_that_was_not_hit_is_harm() {
+        let hit = [AgentName("a".to_owned())].into();
+        for (kind, index, left, is_harm, missing) in [
+            ("service", 1, "b", false, 1),
+            ("service", 1, "a", true, 1),
+            ("system", 1, "a", true, 1),
+            ("service", 2, "a", false, 0),
+            ("batch", 1, "a", false, 0),
+        ] {
+            let mut others = Others::of(&census(kind, 1, &["a", "b"]));
+            let harm = others.update(&census(kind, index, &[left]), &hit, Duration::ZERO);
+            assert_eq!(
+                (harm.is_some(), others.missing().count()),
+                (is_harm, missing),
+                "{kind} {index} {left}"
+            );
+        }
+    }
+
+    #[test]
+    fn an_allocation_that_was_pushed_out_is_harm_even_if_it_is_replaced_at_once() {
+        for (desired, is_harm) in [("evict", true), ("stop", false)] {
+            let mut now = census("service", 1, &["a", "b"]);
+            now.jobs.values_mut().next().unwrap().allocations[0].desired_status =
+                desired.to_owned();
+            let harm = Others::of(&census("service", 1, &["a"])).update(
+                &now,
+                &BTreeSet::new(),
+                Duration::ZERO,
+            );
+            assert_eq!(harm.is_some(), is_harm);
+        }
+    }
+
+    #[test]
+    fn the_report_says_how_long_a_job_had_too_few() {
+        let hit = [AgentName("a".to_owned())].into();
+        let mut others = Others::of(&census("service", 1, &["a", "b"]));
+        for (second, nodes) in [(2, &["b"][..]), (10, &["b", "c"]), (30, &["b", "c"])] {
+            others.update(
+                &census("service", 1, nodes),
+                &hit,
+                Duration::from_secs(second),
+            );
+        }
+        assert_eq!(
+            crate::finding::to_notes(&others.findings()),
+            [
+                "other jobs: 1 of 1 lost an allocation; for 20 s, no server could tell how they were",
+                "other jobs: `db` (namespace `team`) lost 1 allocation on a, and had too few for about 8 s (1 of 2 at worst, 2 now)"
+            ]
+        );
+    }
+}
