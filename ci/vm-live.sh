@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Tests what the containers of harness/tests/machines replace: one real Nomad agent under real systemd, with `exec` and
-# without `raw_exec`, in the virtual machine of ci/vm.sh. Needs root on Debian or Ubuntu, and `micromamba`.
+# Tests what harness/tests/machines lacks: `iptables`, and a real Nomad agent with `exec` and without `raw_exec`,
+# in the virtual machine of ci/vm.sh. Needs root on Debian or Ubuntu, and `micromamba`.
 #
 #   ci/vm-live.sh PROGRAM REPORTS   PROGRAM: `rehearse` for amd64; REPORTS: the folder for the report and Nomad's log
 #

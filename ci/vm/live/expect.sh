@@ -19,8 +19,8 @@ expect() {
 
 not() { ! "$@"; }
 
-# Runs one of the scripts that `rehearse` sends to machines.
-send() { sh -s <"/share/scripts/$1.sh"; }
+# Runs one of the scripts that `rehearse` sends to machines, without its permit.
+send() { cat /share/scripts/{agent,"$1"}.sh | sh -s; }
 
 # api_has PATH TEXT
 api_has() { [[ $(curl -sf --max-time 10 "http://127.0.0.1:4646/v1/$1") == *"$2"* ]]; }

@@ -4,8 +4,7 @@ set -euo pipefail
 # shellcheck source=ci/vm/live/expect.sh
 . /share/expect.sh
 
-heal=$(cat /share/scripts/heal.sh)
-export heal peers='10.9.0.2 10.9.0.3'
+export peers='10.9.0.2 10.9.0.3'
 
 # Prints which packets arrive, for each address of the neighbour. UDP shows each direction by itself.
 open_ways() {
@@ -39,17 +38,10 @@ check_filter() {
   before=$(send network)
   expect "$1: heal works if nothing was done" send heal
   send isolate
-  expect "$1: isolate can run twice" send isolate
   expect "$1: only the peers are cut off, in both directions" test "$(open_ways)" = "to 1 from 1"
   expect "$1: the filter is visible" test "$(send network)" != "$before"
-  expect "$1: a timer will remove it" systemctl is-active --quiet rehearse-heal.timer
   send heal
   expect "$1: heal restores the network" is_healed
-  expect "$1: heal removes the timer" not systemctl is-active --quiet rehearse-heal.timer
-
-  send isolate
-  systemctl start rehearse-heal.service
-  eventually "$1: the timer's service restores the network" is_healed
 }
 
 # So the script itself must turn on the check of source addresses.

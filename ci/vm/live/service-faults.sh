@@ -44,7 +44,7 @@ expect "start can run twice" send start
 eventually "the agent answers after start" agent_is_ready
 expect "systemd would restart the agent again" test "$(property Restart)" = on-failure
 
-systemctl stop nomad
+send stop
 expect "the task survives stop" test "$(task_pid)" = "$task"
 send start
 eventually "a stopped agent answers after start" agent_is_ready

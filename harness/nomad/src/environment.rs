@@ -96,11 +96,11 @@ impl AwsEnvironment {
         let is_true = |key: &str| text(key).is_some_and(|value| value.eq_ignore_ascii_case("true"));
         let ignored = is_true("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS");
         let mut endpoints = BTreeMap::new();
-        for service in ["ec2", "ssm", "sts"] {
+        for service in ["ec2", "ssm", "sts", "auto_scaling"] {
             if let Some(url) = text(&format!("AWS_ENDPOINT_URL_{}", service.to_uppercase()))
                 && !ignored
             {
-                endpoints.insert(service.to_owned(), url);
+                endpoints.insert(service.replace('_', ""), url);
             }
         }
         Self {

@@ -1,13 +1,16 @@
 //! Undoes what a killed run has left on a live cluster: first on the machines, and then, once Nomad answers again, its
-//! drains and jobs.
+//! drains and jobs. The journals of this computer, the machines and the lease each know a part of it.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use rehearse_live::attach::{AttachError, Attached, Folder, NomadCluster, Operator, Survey};
 use rehearse_nomad::journal;
+use rehearse_scenario::guard::{Changes, Guard, Lease, LeaseError, Purpose, listed};
 
 use crate::aws::InstanceState;
 use crate::causes::with_causes;
+use crate::directory::Directory;
 use crate::failure::Failure;
 use crate::fault::Fault;
 use crate::poll::{self, Look};
@@ -15,7 +18,7 @@ use crate::runner::{self, UndoOutcome, UndoScope};
 use crate::spec::AgentName;
 use crate::step::journal::{Change, RunChange, RunEntry};
 use crate::target::Target as _;
-use crate::target::aws::{Done, Entry, Machines};
+use crate::target::aws::{Done, Entry, LeverError, Machines};
 
 /// How long Nomad may take to answer after its machines were started.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(180);
@@ -25,6 +28,8 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(180);
 pub struct Healed {
     pub healed: Vec<String>,
     pub left: Vec<String>,
+    /// What was not undone, because somebody else has changed it since.
+    pub kept: Vec<String>,
     pub notes: Vec<String>,
 }
 
@@ -38,8 +43,29 @@ impl Healed {
     }
 }
 
-/// Returns a line for each change that `heal` would undo.
-pub fn to_undo(folder: &Folder, machines: Option<&Machines>) -> Result<Vec<String>, Failure> {
+/// Returns a line for each change that [`heal_by_address`] would undo.
+pub async fn to_undo_by_address(survey: &Survey) -> Result<Vec<String>, Failure> {
+    to_undo(&survey.folder, None, Some(survey)).await
+}
+
+/// Returns a line for each change that [`heal_on_aws`] would undo.
+pub async fn to_undo_on_aws(attached: &Attached) -> Result<Vec<String>, Failure> {
+    let (machines, survey) = (attached.machines()?, attached.survey_again(&[]).await);
+    let (found, _) = machines.find_unrecorded(&attached.discovery).await;
+    let mut lines = Vec::from_iter(found.iter().map(|(agent, done)| unrecorded(agent, done)));
+    lines.extend(to_undo(&attached.folder, Some(&machines), survey.as_ref().ok()).await?);
+    if let Err(AttachError::Environment { .. }) = survey {
+        lines
+            .push("look for the drains and jobs of other computers, once Nomad answers".to_owned());
+    }
+    Ok(lines)
+}
+
+async fn to_undo(
+    folder: &Folder,
+    machines: Option<&Machines>,
+    survey: Option<&Survey>,
+) -> Result<Vec<String>, Failure> {
     let entries = machines.map(Machines::unhealed).unwrap_or_default();
     let mut lines: Vec<String> = entries.iter().map(description).collect();
     for RunEntry { change, .. } in journal::look(&folder.run_journal())? {
@@ -56,6 +82,20 @@ pub fn to_undo(folder: &Folder, machines: Option<&Machines>) -> Result<Vec<Strin
             _ => {}
         }
     }
+    let mut more = own_changes(folder)?.unwrap_or_default().to_undo();
+    if let Some(survey) = survey {
+        more.extend(
+            Lease::check(&survey.api, Purpose::Heal)
+                .await
+                .map_err(lease_failure)?
+                .to_undo(),
+        );
+    }
+    for line in more {
+        if !lines.contains(&line) {
+            lines.push(line);
+        }
+    }
     Ok(lines)
 }
 
@@ -64,17 +104,80 @@ pub async fn heal_by_address(operator: &Operator, forget: bool) -> Result<Healed
     let survey = Survey::of_address(operator).await?;
     let _lock = survey.lock()?;
     let mut outcome = Healed::default();
-    if survey.folder.has_changes() {
-        let cluster = survey.connect(&survey.recorded_namespace()?).await?;
-        undo_run(&cluster, &survey.folder, forget, &mut outcome).await?;
-    }
+    heal_in_nomad(&survey, None, forget, &mut outcome).await?;
     Ok(outcome)
 }
 
 /// Heals the cluster on these machines.
 pub async fn heal_on_aws(attached: &Attached, forget: bool) -> Result<Healed, Failure> {
     let machines = attached.machines()?;
+    let mut survey = attached.survey_again(&[]).await;
+    if let Ok(survey) = &survey
+        && let Err(held @ LeaseError::Held(_)) = Lease::check(&survey.api, Purpose::Heal).await
+    {
+        return Err(lease_failure(held));
+    }
+    machines.cancel_commands().await;
+    let (found, unsearched) = machines.find_unrecorded(&attached.discovery).await;
     let mut outcome = Healed::default();
+    let drains = undo_journal(attached, &machines, forget, &mut outcome).await?;
+    for (agent, done) in &found {
+        match machines.undo_unrecorded(agent, done).await {
+            Ok(()) => outcome.healed.push(unrecorded(agent, done)),
+            Err(error) => outcome.left.push(format!(
+                "{}: {}",
+                unrecorded(agent, done),
+                with_hint(&error)
+            )),
+        }
+    }
+    if !unsearched.is_empty() {
+        outcome.notes.push(format!(
+            "note: no script runs on these machines, so faults of other computers were not looked for: {}",
+            listed(&unsearched)
+        ));
+    }
+    leave_faults_to_machines(&attached.folder)?;
+    let has_run = !journal::look::<RunEntry>(&attached.folder.run_journal())?.is_empty();
+    let needs_nomad = has_run || attached.folder.changes_file().exists() || !drains.is_empty();
+    if needs_nomad || !found.is_empty() {
+        survey = wait_for_nomad(attached, &drains).await;
+    }
+    let healed = match survey {
+        Ok(survey) => {
+            heal_in_nomad(&survey, Some((&machines, &drains)), forget, &mut outcome).await
+        }
+        Err(error @ AttachError::Environment { .. }) if !found.is_empty() => Err(error.into()),
+        Err(error) if needs_nomad => Err(error.into()),
+        // Nothing explains why Nomad does not answer.
+        Err(error)
+            if !attached.is_declared && outcome.healed.is_empty() && outcome.left.is_empty() =>
+        {
+            return Err(error.into());
+        }
+        Err(error) => {
+            outcome.notes.push(format!(
+                "note: Nomad was not asked for the drains and jobs of other computers: {}",
+                with_causes(&error)
+            ));
+            Ok(())
+        }
+    };
+    if let Err(failure) = healed {
+        outcome
+            .left
+            .push(format!("the run's drains and jobs: {}", failure.one_line()));
+    }
+    Ok(outcome)
+}
+
+/// Undoes the entries of the machines' journal. Returns its drains, which need Nomad.
+async fn undo_journal(
+    attached: &Attached,
+    machines: &Machines,
+    forget: bool,
+    outcome: &mut Healed,
+) -> Result<Vec<Entry>, Failure> {
     let mut drains = Vec::new();
     // An entry that must not be touched does not prevent the others from being healed.
     for entry in machines.unhealed() {
@@ -87,10 +190,7 @@ pub async fn heal_on_aws(attached: &Attached, forget: bool) -> Result<Healed, Fa
             None => machines
                 .undo(&entry)
                 .await
-                .map_err(|error| match error.hint() {
-                    Some(hint) => format!("{} (hint: {hint})", with_causes(&error)),
-                    None => with_causes(&error),
-                }),
+                .map_err(|error| with_hint(&error)),
         };
         match undone {
             Ok(()) => outcome.healed.push(description(&entry)),
@@ -103,55 +203,175 @@ pub async fn heal_on_aws(attached: &Attached, forget: bool) -> Result<Healed, Fa
             Err(why) => outcome.left.push(format!("{}: {why}", description(&entry))),
         }
     }
-    leave_faults_to_machines(&attached.folder)?;
-    let has_run = !journal::look::<RunEntry>(&attached.folder.run_journal())?.is_empty();
-    if (has_run || !drains.is_empty())
-        && let Err(failure) =
-            heal_in_nomad(attached, &machines, &drains, forget, &mut outcome).await
-    {
-        outcome
-            .left
-            .push(format!("the run's drains and jobs: {}", failure.one_line()));
-    }
-    Ok(outcome)
+    Ok(drains)
 }
 
-async fn heal_in_nomad(
-    attached: &Attached,
-    machines: &Machines,
-    drains: &[Entry],
-    forget: bool,
-    outcome: &mut Healed,
-) -> Result<(), Failure> {
-    let drained: Vec<AgentName> = drains.iter().map(|entry| entry.agent.clone()).collect();
+async fn wait_for_nomad(attached: &Attached, drains: &[Entry]) -> Result<Survey, AttachError> {
+    // Without the lease's list of nodes, a drain is undone by the name of its agent.
+    let mut drained = Vec::from_iter(drains.iter().map(|entry| entry.agent.clone()));
+    drained.retain(|_| !attached.folder.changes_file().exists());
     let survey = poll::eventually(
         ANSWERS_WITHIN,
         Duration::from_secs(1),
         "Nomad answers",
         || async {
             match attached.survey_again(&drained).await {
-                Ok(survey) => Look::Done(survey),
-                Err(error @ AttachError::Access(_)) => Look::Never(with_causes(&error)),
+                Err(error @ AttachError::Access(_)) => Look::Done(Err(error)),
                 Err(error) => Look::NotYet(with_causes(&error)),
+                // A server that has just started needs a moment until it can decrypt variables.
+                Ok(survey) => match Lease::check(&survey.api, Purpose::Lever).await {
+                    Err(LeaseError::Api(error)) => Look::NotYet(error.to_string()),
+                    _ => Look::Done(Ok(survey)),
+                },
             }
         },
     );
-    let survey = survey.await.map_err(Failure::environment)?;
+    survey.await.map_err(|error| AttachError::Environment {
+        problem: error.to_string(),
+        hint: "nomad server members".to_owned(),
+    })?
+}
+
+/// The drains in the journal of the machines, if there are machines.
+type Drains<'a> = Option<(&'a Machines, &'a [Entry])>;
+
+async fn heal_in_nomad(
+    survey: &Survey,
+    drains: Drains<'_>,
+    forget: bool,
+    outcome: &mut Healed,
+) -> Result<(), Failure> {
     let cluster = survey.connect(&survey.recorded_namespace()?).await?;
-    for entry in drains {
-        match Fault::Drain.heal(&cluster, &entry.agent).await {
-            Ok(()) => {
-                machines.forget(entry)?;
-                outcome.healed.push(description(entry));
+    let lease = Lease::take(
+        &survey.api,
+        &Directory::of(&cluster),
+        &super::who("heal"),
+        Purpose::Heal,
+    )
+    .await;
+    let lease = lease.map_err(lease_failure)?;
+    let mut healer = Healer {
+        survey,
+        cluster,
+        lease,
+        forget,
+        outcome,
+    };
+    let healed = healer.undo_all(drains).await;
+    healed.and(healer.lease.release().await.map_err(lease_failure))
+}
+
+struct Healer<'a> {
+    survey: &'a Survey,
+    cluster: NomadCluster,
+    lease: Arc<Lease>,
+    forget: bool,
+    outcome: &'a mut Healed,
+}
+
+impl Healer<'_> {
+    async fn undo_all(&mut self, drains: Drains<'_>) -> Result<(), Failure> {
+        let folder = &self.survey.folder;
+        let (own, stored) = (own_changes(folder)?, self.lease.changes());
+        // Of the same run, this computer's copy is the newer one.
+        if !stored.is_empty()
+            && own.as_ref().is_none_or(|own| own.run != stored.run)
+            && !self.undo_lease(&[]).await?
+        {
+            return Ok(());
+        }
+        if let Some(own) = own.clone() {
+            self.lease.continue_with(own, folder.changes_file());
+            let is_done = self
+                .undo_lease(&journal::look(&folder.run_journal())?)
+                .await?;
+            if !is_done {
+                return Ok(());
             }
-            Err(error) => {
-                outcome
-                    .left
-                    .push(format!("{}: {}", description(entry), with_causes(&error)))
+            strike(folder, |change| {
+                matches!(change, RunChange::Other(_)) || is_known_to_machines(change)
+            })?;
+        }
+        // What is left now comes from a release that had no lease.
+        if let Some((machines, entries)) = drains {
+            for entry in entries {
+                if own.is_none() {
+                    if let Err(error) = Fault::Drain.heal(&self.cluster, &entry.agent).await {
+                        self.outcome.left.push(format!(
+                            "{}: {}",
+                            description(entry),
+                            with_causes(&error)
+                        ));
+                        continue;
+                    }
+                    self.outcome.healed.push(description(entry));
+                }
+                machines.forget(entry)?;
             }
         }
+        undo_run(&self.cluster, folder, self.forget, self.outcome).await
     }
-    undo_run(&cluster, &survey.folder, forget, outcome).await
+
+    /// Undoes the changes in the lease. Returns whether none is left.
+    async fn undo_lease(&mut self, journal: &[RunEntry]) -> Result<bool, Failure> {
+        let (namespace, mut elsewhere) = (self.lease.changes().namespace, None);
+        if namespace != self.cluster.namespace() {
+            elsewhere = Some(self.survey.connect(&namespace).await?);
+        }
+        let cluster = elsewhere.as_ref().unwrap_or(&self.cluster);
+        let guard = Guard::new(self.lease.clone(), Default::default());
+        let reopened = guard
+            .reopen_nodes(&Directory::of(cluster), &Default::default())
+            .await;
+        for agent in reopened.map_err(AttachError::from)? {
+            self.outcome
+                .healed
+                .push(format!("`{agent}`: make the node eligible"));
+        }
+        let mut undone = runner::undo_jobs(cluster, &guard, journal)
+            .await
+            .map_err(AttachError::from)?;
+        undone.left.clear();
+        self.outcome.add_undone(undone);
+        self.outcome.kept.extend(guard.left_to_others());
+        let left = self.lease.changes().to_undo();
+        if self.forget {
+            self.lease.record(Changes::forget_jobs).await;
+            self.outcome
+                .healed
+                .extend(left.iter().map(|line| format!("forget: {line}")));
+        } else {
+            self.outcome.left.extend(left);
+        }
+        Ok(self.lease.changes().is_empty())
+    }
+}
+
+fn own_changes(folder: &Folder) -> Result<Option<Changes>, Failure> {
+    let file = folder.changes_file();
+    Changes::read(&file).map_err(|error| {
+        Failure::environment(format!("cannot read `{}`: {error}", file.display()))
+            .hint("remove the file: the lease in Nomad has the same list")
+    })
+}
+
+fn lease_failure(error: LeaseError) -> Failure {
+    super::lease_failure(error, "run this again")
+}
+
+fn with_hint(error: &LeverError) -> String {
+    match error.hint() {
+        Some(hint) => format!("{} (hint: {hint})", with_causes(error)),
+        None => with_causes(error),
+    }
+}
+
+fn unrecorded(agent: &AgentName, done: &Done) -> String {
+    format!(
+        "`{agent}` ({}, found on the machine): {}",
+        done.verb(),
+        done.undoing().unwrap_or_default()
+    )
 }
 
 async fn undo_run(

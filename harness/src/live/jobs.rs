@@ -6,14 +6,13 @@ use std::time::Duration;
 use rehearse_live::attach::{AttachError, TaskPorts};
 use serde_json::Value;
 
-use super::{Session, needs};
+use super::{PlannedRun, Session, needs};
 use crate::escape;
 use crate::failure::Failure;
 use crate::jobs::{check_region, named_namespace, refused};
-use crate::nomad::{ApiError, Query, cause};
+use crate::nomad::{ApiError, cause};
 use crate::probe::Condition;
-use crate::scenario::{Scenario, is_built_in_job};
-use crate::spec::AgentName;
+use crate::scenario::is_built_in_job;
 use crate::step::Step;
 
 /// Nomad's default for `progress_deadline`, after which it fails the deployment itself.
@@ -40,15 +39,23 @@ impl From<ApiError> for Stop {
 }
 
 impl Session<'_> {
-    /// Returns why the scenario's jobs cannot run here, and adds notes on what happens to other jobs.
+    /// Returns why the scenario's jobs cannot run here, and adds notes. The jobs that it replaces leave `others`.
     pub(super) async fn check_jobs(
         &mut self,
-        scenario: &mut Scenario,
-        notes: &mut Vec<String>,
+        PlannedRun {
+            scenario,
+            notes,
+            others,
+            ..
+        }: &mut PlannedRun,
     ) -> Result<Option<String>, Failure> {
         match self.try_jobs(&scenario.all_steps(), notes).await {
             Ok(replacing) => {
                 for submitted in replacing {
+                    let namespace = self.cluster.nomad().namespace();
+                    others
+                        .jobs
+                        .retain(|job, _| job.id != submitted.id || job.namespace != namespace);
                     if !scenario.steps.contains(&submitted.step) {
                         return Ok(Some(format!(
                             "the job `{}` exists, and only a `submit` outside of other steps can replace it",
@@ -105,9 +112,6 @@ impl Session<'_> {
                 }
             }
         }
-        if steps.iter().any(|step| needs::drains(step)) {
-            notes.push(self.note_on_drain(&ids).await?);
-        }
         if steps.iter().any(|step| needs::sends_requests(step)) {
             self.cluster
                 .nomad_mut()
@@ -130,10 +134,10 @@ impl Session<'_> {
             }
             _ => return Ok(None),
         };
-        let id = job["ID"].as_str().unwrap_or_default().to_owned();
         if is_sample {
             self.target().fit_sample_job(&mut job);
         }
+        let id = job["ID"].as_str().unwrap_or_default().to_owned();
         check_region(&id, &job, self.survey.region()).map_err(Stop::Error)?;
         let named = match step {
             Step::Submit { hcl, .. } if !is_sample => named_namespace(&self.api(), hcl).await?,
@@ -215,39 +219,6 @@ impl Session<'_> {
         } else {
             Ok(Some(why))
         }
-    }
-
-    /// Names the jobs on the nodes that may be drained. Which node it is shows only during the run.
-    async fn note_on_drain(&self, own: &BTreeSet<String>) -> Result<String, ApiError> {
-        let query = Query::default()
-            .param("namespace", "*")
-            .param("task_states", "false");
-        let allocations = self
-            .api()
-            .get::<Option<Vec<Value>>>("allocations", &query)
-            .await?;
-        let mut others = BTreeSet::new();
-        for allocation in allocations.value.unwrap_or_default() {
-            let [job, namespace, node, status] = ["JobID", "Namespace", "NodeName", "ClientStatus"]
-                .map(|key| allocation[key].as_str().unwrap_or_default());
-            if !["pending", "running"].contains(&status)
-                || !self.target().runs_tasks(&AgentName(node.to_owned()))
-            {
-                continue;
-            }
-            if namespace != self.cluster.nomad().namespace() {
-                others.insert(format!("`{job}` (namespace `{namespace}`)"));
-            } else if !own.contains(job) {
-                others.insert(format!("`{job}`"));
-            }
-        }
-        if others.is_empty() {
-            return Ok("the drain moves no other job".to_owned());
-        }
-        Ok(format!(
-            "the drain may move or stop these other jobs: {}",
-            Vec::from_iter(others).join(", ")
-        ))
     }
 }
 

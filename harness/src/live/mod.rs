@@ -2,25 +2,34 @@
 
 mod heal;
 mod jobs;
+mod lever;
 mod needs;
+mod own_names;
 mod plan;
+mod reach;
+mod risk;
 
 use std::path::Path;
+use std::sync::Arc;
 
-use rehearse_live::attach::{AttachError, Folder, Live};
+use rehearse_live::attach::{AttachError, Folder, Live, refuse_production};
 pub use rehearse_live::attach::{Attached, Description, MachineSearch, Operator, Survey};
+use rehearse_scenario::guard::{Census, Changes, Guard, LEASE, Lease, LeaseError, Purpose};
 
-pub use self::heal::{Healed, heal_by_address, heal_on_aws, to_undo};
+pub use self::heal::{Healed, heal_by_address, heal_on_aws, to_undo_by_address, to_undo_on_aws};
+pub use self::lever::Health;
 pub use self::plan::PlannedRun;
+use self::risk::OnStop;
 use crate::causes::with_causes;
+use crate::directory::Directory;
 use crate::failure::Failure;
-use crate::fault::Fault;
 use crate::finding::Kind;
 use crate::jobs::{Watched, WrittenJobs};
 use crate::nomad::Api;
 use crate::own_job::Application;
 use crate::runner::{self, Interrupt};
 use crate::runs::{Reporter, ScenarioRun};
+use crate::spec::AgentName;
 use crate::target::aws::{Done, Entry};
 use crate::target::{ControlError, Target};
 
@@ -30,6 +39,10 @@ pub struct Request<'a> {
     /// The IDs of existing jobs that a run may replace.
     pub replaceable: &'a [String],
     pub allow_commands: bool,
+    /// Whether the user has named the scenarios.
+    pub has_names: bool,
+    /// Whether `stop` may stop machines on a cluster with other jobs.
+    pub stop_machines: bool,
     pub is_dry_run: bool,
     /// The command that undoes what a run has left.
     pub heal_command: &'a str,
@@ -53,6 +66,12 @@ pub struct Session<'a> {
     request: Request<'a>,
     application: Option<Application>,
     has_acls: bool,
+    has_variables: bool,
+    /// What ran there before the next scenario.
+    census: Census,
+    settings: Vec<(AgentName, OnStop)>,
+    /// Is part of the names of the run's own jobs.
+    run_word: String,
 }
 
 impl<'a> Session<'a> {
@@ -61,7 +80,17 @@ impl<'a> Session<'a> {
         let machines = attached.machines()?;
         machines.permit(&attached.discovery)?;
         refuse_leftovers(&attached.folder, &request)?;
-        let survey = attached.survey().await?;
+        let survey = match attached.survey().await {
+            Ok(survey) => survey,
+            Err(error) => {
+                // Another run may be the reason why an agent is missing.
+                if let Ok(survey) = attached.survey_again(&[]).await {
+                    check_lease(&survey, &request).await?;
+                }
+                return Err(error.into());
+            }
+        };
+        check_lease(&survey, &request).await?;
         if !request.is_dry_run && !attached.is_declared {
             survey.check_listed()?;
         }
@@ -74,6 +103,7 @@ impl<'a> Session<'a> {
     pub async fn by_address(survey: Survey, request: Request<'a>) -> Result<Self, Failure> {
         let lock = survey.lock()?;
         refuse_leftovers(&survey.folder, &request)?;
+        check_lease(&survey, &request).await?;
         if !request.is_dry_run {
             survey.check_listed()?;
         }
@@ -105,13 +135,72 @@ impl<'a> Session<'a> {
             })?;
         }
         survey.save(cluster.nomad().namespace(), request.is_dry_run)?;
-        Ok(Self {
+        let mut settings = Vec::new();
+        if cluster.machines().is_some() {
+            settings = risk::read_settings(target).await;
+        }
+        let mut session = Self {
+            has_variables: Lease::is_possible(&survey.api)
+                .await
+                .map_err(AttachError::from)?,
+            census: Census::default(),
+            settings,
+            run_word: format!("{:06x}", rand::random::<u32>() >> 8),
             cluster,
             survey,
             request,
             application,
             has_acls: agent["config"]["ACL"]["Enabled"] == true,
-        })
+        };
+        session.take_census().await?;
+        Ok(session)
+    }
+
+    async fn take_census(&mut self) -> Result<(), Failure> {
+        let agents = Directory::of(self.target());
+        let census = agents
+            .ask(|api| async move { Census::take(&api).await })
+            .await;
+        self.census = census.map_err(AttachError::from)?;
+        if !self.census.jobs.is_empty() && !self.request.stop_machines {
+            self.cluster
+                .keep_machines_on("other jobs run here, so that needs `--stop-machines`");
+        }
+        refuse_production_jobs(&self.census)
+    }
+
+    /// Returns a line for each job that is there: where its allocations run.
+    pub fn other_jobs(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        for (name, job) in &self.census.jobs {
+            let mut nodes = Vec::from_iter(job.running().map(|alloc| alloc.node_name.as_str()));
+            let count = nodes.len();
+            nodes.sort_by_key(|node| (node.len(), *node));
+            nodes.dedup();
+            lines.push(match count {
+                0 => format!("{name} has no running allocation"),
+                1 => format!("{name} has 1 allocation on {}", nodes[0]),
+                _ => format!(
+                    "{name} has {count} allocations on {}",
+                    crate::report::ranges(nodes)
+                ),
+            });
+        }
+        lines
+    }
+
+    /// Says what happens if this computer is lost.
+    pub fn safety_lines(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        if self.cluster.machines().is_some() {
+            lines.push("If the run dies, each fault on a running machine ends by itself within two minutes.");
+        }
+        lines.push(if self.has_variables {
+            "The drains and jobs of a dead run stay until `rehearse heal`, which works from any computer."
+        } else {
+            "This Nomad has no variables, so nothing keeps out a run from another computer, and only this one can heal drains and jobs."
+        });
+        lines.into_iter().map(str::to_owned).collect()
     }
 
     fn target(&self) -> &dyn Target {
@@ -134,11 +223,34 @@ impl<'a> Session<'a> {
         runs: Vec<ScenarioRun>,
         reporting: &Reporting<'_>,
     ) -> Result<Vec<String>, Failure> {
+        let (agents, who) = (Directory::of(self.target()), who("run"));
+        let lease = Lease::take(&self.survey.api, &agents, &who, Purpose::Run).await;
+        let lease = lease.map_err(|error| lease_failure(error, self.request.heal_command))?;
+        let changes = Changes::new(&self.run_word, self.cluster.nomad().namespace());
+        lease.continue_with(changes, self.survey.folder.changes_file());
+        let not_run = self.run_each(runs, reporting, &lease).await;
+        if let Some(machines) = self.cluster.machines() {
+            machines.cancel_commands().await;
+        }
+        if let Err(error) = lease.release().await {
+            reporting.reporter.message(&format!(
+                "the variable `{LEASE}` keeps other runs out for two more minutes: {error}"
+            ));
+        }
+        not_run
+    }
+
+    async fn run_each(
+        &mut self,
+        runs: Vec<ScenarioRun>,
+        reporting: &Reporting<'_>,
+        lease: &Arc<Lease>,
+    ) -> Result<Vec<String>, Failure> {
         let mut not_run = Vec::new();
         for (number, run) in runs.into_iter().enumerate() {
             if reporting.interrupt.is_raised() || !not_run.is_empty() {
                 not_run.push(run.scenario.name);
-            } else if !self.run(number, &run, reporting).await? {
+            } else if !self.run(number, &run, reporting, lease).await? {
                 not_run.push(
                     "further scenarios, because the jobs did not start or the cluster was not fully restored".to_owned(),
                 );
@@ -159,8 +271,14 @@ impl<'a> Session<'a> {
         number: usize,
         run: &ScenarioRun,
         reporting: &Reporting<'_>,
+        lease: &Arc<Lease>,
     ) -> Result<bool, Failure> {
+        self.take_census().await?;
         let mut plan = self.plan(run).await?;
+        if !plan.effects.is_empty() {
+            let announced = format!("announced: {}", plan.effects.join(" "));
+            plan.request.findings.push(Kind::Note.with(announced));
+        }
         plan.request.secrets.add_all(reporting.reporter.secrets());
         let (target, reporter) = (self.target(), reporting.reporter);
         let request = runner::RunRequest {
@@ -169,7 +287,7 @@ impl<'a> Session<'a> {
             keep_failed: reporting.keep_failed,
             interrupt: reporting.interrupt.clone(),
             listener: reporter.printer().listener(&run.scenario.name, target),
-            findings: Vec::from_iter(plan.notes.iter().map(|note| Kind::Note.with(note))),
+            guard: Some(Guard::new(lease.clone(), plan.others)),
             ..plan.request
         };
         let report = match plan.skipped {
@@ -195,6 +313,50 @@ impl<'a> Session<'a> {
         }
         Ok(may_go_on && !self.survey.folder.has_changes())
     }
+}
+
+async fn check_lease(survey: &Survey, request: &Request<'_>) -> Result<(), Failure> {
+    let checked = Lease::check(&survey.api, Purpose::Run).await;
+    checked
+        .map(drop)
+        .map_err(|error| lease_failure(error, request.heal_command))
+}
+
+fn lease_failure(error: LeaseError, heal_command: &str) -> Failure {
+    let purge = format!("nomad var purge -namespace default {LEASE}");
+    let hint = match error {
+        LeaseError::Api(error) => return AttachError::from(error).into(),
+        LeaseError::Held(_) => {
+            format!("wait for it, or stop it with `{purge}`; if it has died: {heal_command}")
+        }
+        LeaseError::Leftovers(_) => heal_command.to_owned(),
+        LeaseError::Unknown => format!("{purge}    # if no run is using the cluster"),
+    };
+    Failure::input(crate::escape::line(&error.to_string())).hint(hint)
+}
+
+/// Describes this process for the people whom its lease keeps waiting.
+fn who(command: &str) -> String {
+    let id = nix::unistd::getuid();
+    let user = nix::unistd::User::from_uid(id)
+        .ok()
+        .flatten()
+        .map_or(id.to_string(), |user| user.name);
+    let host = nix::unistd::gethostname().unwrap_or_default();
+    format!(
+        "`rehearse {command}` of {user} on {}",
+        host.to_string_lossy()
+    )
+}
+
+fn refuse_production_jobs(census: &Census) -> Result<(), Failure> {
+    for job in census.jobs.keys() {
+        refuse_production(
+            &format!("cluster runs the job `{}`, and its namespace", job.id),
+            &job.namespace,
+        )?;
+    }
+    Ok(())
 }
 
 fn refuse_leftovers(folder: &Folder, request: &Request<'_>) -> Result<(), Failure> {
@@ -225,7 +387,8 @@ async fn read_jobs(
 async fn undo(cluster: &dyn Target, entry: &Entry) -> Result<(), ControlError> {
     let agent = &entry.agent;
     match entry.done {
-        Done::Drain => Fault::Drain.heal(cluster, agent).await,
+        // The lease has it, if it is still to be undone.
+        Done::Drain => cluster.record_drain(agent, false).await,
         Done::Stop | Done::Kill | Done::Reboot => cluster.start(agent).await,
         Done::Pause => cluster.resume(agent).await,
         Done::Isolate { .. } => cluster.heal(agent).await,

@@ -155,8 +155,8 @@ pub(super) fn injects(step: &Step, wanted: Fault) -> bool {
     matches!(step, Step::Inject { fault, .. } if *fault == wanted)
 }
 
-pub(super) fn drains(step: &Step) -> bool {
-    matches!(step, Step::Drain { .. }) || injects(step, Fault::Drain)
+pub(super) fn expects_same_allocations(step: &Step) -> bool {
+    matches!(condition(step), Some(Condition::SameAllocations { .. }))
 }
 
 pub(super) fn sends_requests(step: &Step) -> bool {

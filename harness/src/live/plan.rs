@@ -1,28 +1,46 @@
 //! Works out, without changing anything, what a scenario would do to a live cluster, or why it cannot run there. The
 //! dry run prints this, and the real run follows it.
 
-use super::Session;
+use rehearse_live::attach::Abilities;
+use rehearse_scenario::guard::Census;
+
 use super::needs::{self, Facts, injects};
+use super::reach::{Agents, Reach};
+use super::risk::{OnStop, Risk};
+use super::{Session, own_names};
+use crate::escape;
 use crate::failure::Failure;
 use crate::fault::Fault;
+use crate::finding::Kind;
 use crate::jobs::WithJobs;
 use crate::nomad::segment;
 use crate::runner::RunRequest;
 use crate::runs::ScenarioRun;
 use crate::scenario::Scenario;
-use crate::spec::Role;
+use crate::spec::{AgentName, Role};
 use crate::step::Step;
-use crate::target::Capability;
+use crate::target::{AgentInfo, Capability};
 
 /// What a run would do.
 pub struct PlannedRun {
     /// With the user's jobs, if there are any.
     pub scenario: Scenario,
     pub(super) request: RunRequest,
-    /// What it does to the cluster, and what it assumes.
-    pub notes: Vec<String>,
+    /// What is there that is not the run's.
+    pub(super) others: Census,
+    /// Sentences on what it does to the machines and to other jobs.
+    pub effects: Vec<String>,
+    /// How it differs from a local run.
+    pub(super) notes: Vec<String>,
     /// Why it cannot run.
     pub skipped: Option<String>,
+}
+
+impl PlannedRun {
+    /// Returns what it assumes, and how it differs from a local run.
+    pub fn notes(&self) -> Vec<String> {
+        crate::finding::to_notes(&self.request.findings)
+    }
 }
 
 impl Session<'_> {
@@ -33,19 +51,111 @@ impl Session<'_> {
         self.cluster
             .nomad_mut()
             .set_sample_clients(run.scenario.clients);
+        // A user's scenario may name its jobs anywhere, also in a command.
+        let mut suffix = String::new();
+        if is_built_in && plan.request.application.is_none() {
+            suffix = format!("-{}", self.run_word);
+            own_names::add_suffix(&mut plan.scenario.steps, &suffix);
+        }
+        self.cluster.nomad_mut().set_sample_suffix(suffix);
         plan.skipped = (self.missing_capability(&plan.scenario).await)
             .or_else(|| plan.scenario.missing_on(self.target()))
             .or_else(|| needs::obstacle(&plan.scenario, is_built_in, &self.facts()));
         if plan.skipped.is_none() {
-            plan.skipped = self.check_jobs(&mut plan.scenario, &mut plan.notes).await?;
+            plan.skipped = self.check_jobs(&mut plan).await?;
+        }
+        if plan.skipped.is_none() {
+            plan.skipped = self.weigh(&mut plan, run);
+        }
+        if plan.skipped.is_some() {
+            plan.request.findings.clear();
+            return Ok(plan);
         }
         for step in plan.scenario.all_steps() {
             plan.notes.extend(self.note_on(step));
         }
         let mut seen = std::collections::BTreeSet::new();
-        plan.notes
-            .retain(|note| plan.skipped.is_none() && seen.insert(note.clone()));
+        let notes = plan
+            .notes
+            .drain(..)
+            .filter(|note| seen.insert(note.clone()));
+        plan.request
+            .findings
+            .extend(notes.map(|note| Kind::Note.with(note)));
         Ok(plan)
+    }
+
+    /// Describes what the scenario puts at risk, or returns why it does not run.
+    fn weigh(&self, plan: &mut PlannedRun, run: &ScenarioRun) -> Option<String> {
+        let (steps, no_machines) = (plan.scenario.all_steps(), Abilities::default());
+        let risk = Risk {
+            reach: Reach::of(
+                &plan.scenario.steps,
+                self.agents(run.is_built_in() && plan.request.application.is_none()),
+            ),
+            abilities: self.cluster.abilities().unwrap_or(&no_machines),
+            settings: &self.settings,
+            others: &plan.others,
+        };
+        if let Some(why) = risk.obstacle() {
+            return Some(why);
+        }
+        if let Some(agent) = risk.on_stop(OnStop::Drains).first()
+            && run.is_built_in()
+            && steps
+                .iter()
+                .any(|step| needs::expects_same_allocations(step))
+        {
+            return Some(format!(
+                "`{agent}` has `drain_on_shutdown`, so a restart would stop all its allocations, and the scenario expects them to stay"
+            ));
+        }
+        if let Some(why) = risk.why_drastic().filter(|_| !self.request.has_names) {
+            let name = escape::shell(&run.argument);
+            return Some(format!(
+                "other jobs run here, and it {why}. To run it all the same, name it: rehearse run {name}"
+            ));
+        }
+        plan.effects = risk.sentences();
+        for step in steps {
+            match step {
+                Step::TransferLeadership { to } => {
+                    plan.effects.push(format!("It makes {to} the leader."))
+                }
+                Step::Exec { on, .. } => plan
+                    .effects
+                    .push(format!("It runs a command as root on {on}.")),
+                _ => {}
+            }
+        }
+        if plan.effects.is_empty() {
+            plan.effects
+                .push("It changes no machine and no node.".to_owned());
+        }
+        None
+    }
+
+    fn agents(&self, has_only_samples: bool) -> Agents {
+        let target = self.target();
+        let names = |wanted: &dyn Fn(&AgentInfo) -> bool| -> Vec<AgentName> {
+            target
+                .agents()
+                .iter()
+                .filter(|agent| wanted(agent))
+                .map(|agent| agent.name.clone())
+                .collect()
+        };
+        let nodes = names(&|agent| target.runs_tasks(&agent.name));
+        Agents {
+            servers: names(&|agent| agent.role == Role::Server),
+            clients: names(&|agent| agent.role == Role::Client),
+            own_nodes: if has_only_samples {
+                self.cluster.nomad().sample_clients()
+            } else {
+                nodes.clone()
+            },
+            nodes,
+        }
     }
 
     fn prepare(&self, run: &ScenarioRun, is_built_in: bool) -> PlannedRun {
@@ -61,7 +171,7 @@ impl Session<'_> {
             mut scenario,
             mut request,
         } = WithJobs::of(&run.scenario, application, Vec::new());
-        let mut notes = crate::finding::to_notes(&request.findings);
+        let mut notes = Vec::new();
         request.replaceable_jobs = Some(self.request.replaceable.to_vec());
         let nomad = self.cluster.nomad();
         let variables = nomad.variables();
@@ -92,6 +202,8 @@ impl Session<'_> {
         PlannedRun {
             scenario,
             request,
+            others: self.census.clone(),
+            effects: Vec::new(),
             notes,
             skipped: None,
         }
@@ -122,19 +234,11 @@ impl Session<'_> {
     }
 
     fn facts(&self) -> Facts {
-        let target = self.target();
+        let (target, agents) = (self.target(), self.agents(false));
         Facts {
             has_acls: self.has_acls,
-            servers: target
-                .agents()
-                .iter()
-                .filter(|agent| agent.role == Role::Server)
-                .count(),
-            nodes: target
-                .agents()
-                .iter()
-                .filter(|agent| target.runs_tasks(&agent.name))
-                .count(),
+            servers: agents.servers.len(),
+            nodes: agents.nodes.len(),
             unreachable_server: self.unreachable(Role::Server),
             unreachable_client: self.unreachable(Role::Client),
             restarts_services: target.capabilities().contains(&Capability::KeepTasks),
@@ -153,7 +257,7 @@ impl Session<'_> {
             Some(format!("this step is not undone: {step}"))
         } else if injects(step, Fault::Kill) || injects(step, Fault::Pause) {
             Some(
-                "`kill` and `pause` hit only the agent, so a client's tasks keep running"
+                "`kill` and `pause` hit only the agent, so a client's tasks keep running until Nomad gives up its node"
                     .to_owned(),
             )
         } else if restarts
@@ -163,8 +267,8 @@ impl Session<'_> {
                 .contains(&Capability::KeepTasks)
         {
             Some("`restart` restarts the service `nomad`, not the machine".to_owned())
-        } else if injects(step, Fault::Stop) {
-            let why = self.cluster.why_machines_stay_on()?;
+        } else if injects(step, Fault::Stop) && self.facts().restarts_services {
+            let why = self.cluster.abilities()?.why_machines_stay_on.as_ref()?;
             Some(format!(
                 "`stop` stops the service `nomad`, not the machine: {why}"
             ))

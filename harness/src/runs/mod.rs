@@ -40,8 +40,9 @@ pub const SCENARIO_FOLDER: &str = "scenarios";
 
 /// Options that confirm something dangerous. They must be typed with each command, so no file and no variable can set
 /// them.
-pub(crate) const CONFIRMATIONS: [&str; 5] = [
+pub(crate) const CONFIRMATIONS: [&str; 6] = [
     "yes",
+    "stop-machines",
     "replace-job",
     "restart-engine-with",
     "allow-commands",

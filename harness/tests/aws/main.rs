@@ -270,7 +270,8 @@ async fn scripts_are_in_the_journal_before_they_run_and_stay_there_if_refused() 
     let moto = moto.with_ssm(&ssm);
     moto.run_ok(&["lever", "isolate", "server-3", "--yes"])
         .await;
-    let (script, journal) = ssm.scripts().remove(0);
+    // The first script of a fault is its permit.
+    let (script, journal) = (ssm.scripts().remove(1).0, ssm.scripts().remove(0).1);
     assert!(
         script.contains("table inet rehearse") && script.contains("10."),
         "{script}"
@@ -280,19 +281,20 @@ async fn scripts_are_in_the_journal_before_they_run_and_stay_there_if_refused() 
         "it was written first: {journal}"
     );
     moto.run_ok(&["lever", "kill", "client-2", "--yes"]).await;
-    assert!(ssm.scripts()[1].0.contains("Restart=no"));
+    assert!(ssm.scripts()[3].0.contains("signal=KILL"));
     let out = moto.run_ok(&["heal", "--yes"]).await;
     assert!(
         out.contains("`client-2`") && out.contains("`server-3`"),
         "{out}"
     );
-    let scripts = ssm.scripts();
+    let mut scripts = ssm.scripts();
+    scripts.drain(..scripts.len() - 2);
     assert!(
-        scripts[2].0.contains("systemctl start nomad"),
+        scripts[0].0.contains("systemctl start nomad"),
         "the newest first: {scripts:?}"
     );
     assert!(
-        scripts[3].0.contains("delete table inet rehearse"),
+        scripts[1].0.contains("delete table inet rehearse"),
         "{scripts:?}"
     );
 

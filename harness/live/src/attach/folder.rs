@@ -72,9 +72,16 @@ impl Folder {
         self.0.join("run.journal")
     }
 
+    /// Returns the copy of what the run has recorded in its lease. It exists only while there is something to undo.
+    pub fn changes_file(&self) -> PathBuf {
+        self.0.join("changes.json")
+    }
+
     /// Returns whether a journal has changes that are not undone.
     pub fn has_changes(&self) -> bool {
-        has_entries(&self.machine_journal()) || has_entries(&self.run_journal())
+        has_entries(&self.machine_journal())
+            || has_entries(&self.run_journal())
+            || self.changes_file().exists()
     }
 
     pub(super) fn record(&self) -> Result<Option<Record>, AttachError> {

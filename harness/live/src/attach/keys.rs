@@ -1,7 +1,7 @@
 //! The certificates and the token for Nomad's API: from Terraform's outputs, and otherwise from `NOMAD_*`.
 
 use std::collections::BTreeMap;
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use base64::Engine as _;
@@ -21,6 +21,8 @@ pub struct Keys {
     /// The variables that give the `nomad` command the same access. None is empty.
     variables: BTreeMap<String, String>,
     config: ApiConfig,
+    /// Whether a load balancer ends TLS, and the agents behind it speak plain HTTP.
+    is_behind_balancer: bool,
 }
 
 impl Keys {
@@ -78,7 +80,24 @@ impl Keys {
             key_pem: read_optional("operator's key", variables.get("NOMAD_CLIENT_KEY"))?,
             token: variables.get("NOMAD_TOKEN").cloned().map(Token::new),
         };
-        Ok(Self { variables, config })
+        Ok(Self {
+            variables,
+            config,
+            is_behind_balancer: false,
+        })
+    }
+
+    /// From now on, speaks to the agents as the configuration of one of them says.
+    pub(super) fn follow(&mut self, agent: &serde_json::Value) {
+        self.is_behind_balancer = self.uses_tls() && agent["TLSConfig"]["EnableHTTP"] == false;
+    }
+
+    /// Returns whether a request would take the token over the internet as plain text, although the user chose TLS.
+    pub(super) fn would_expose_token(&self, ip: Ipv4Addr) -> bool {
+        self.is_behind_balancer
+            && self.config.token.is_some()
+            && !ip.is_private()
+            && !ip.is_loopback()
     }
 
     pub(super) fn variables(&self) -> &BTreeMap<String, String> {
@@ -156,6 +175,7 @@ impl Keys {
 
     fn uses_tls(&self) -> bool {
         match self.url() {
+            _ if self.is_behind_balancer => false,
             Ok(Some(url)) => url.scheme() == "https",
             _ => !self.config.ca_pem.is_empty(),
         }
@@ -215,4 +235,22 @@ fn read_file(what: &'static str, path: &Path) -> Result<String, AccessError> {
 
 fn unreadable(what: &'static str, path: PathBuf) -> impl FnOnce(std::io::Error) -> AccessError {
     move |source| AccessError::File { what, path, source }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn behind_a_balancer_that_ends_tls_the_token_stays_out_of_the_internet() {
+        let variables = [("NOMAD_ADDR", "https://lb.test"), ("NOMAD_TOKEN", "t")];
+        let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned()));
+        for has_tls in [true, false] {
+            let mut keys = Keys::read(&Access::default(), &variables.clone().into()).unwrap();
+            keys.follow(&serde_json::json!({ "TLSConfig": { "EnableHTTP": has_tls } }));
+            assert_eq!(keys.uses_tls(), has_tls);
+            assert_eq!(keys.would_expose_token([203, 0, 113, 1].into()), !has_tls);
+            assert!(!keys.would_expose_token([10, 0, 0, 1].into()));
+        }
+    }
 }

@@ -26,6 +26,8 @@ use crate::spec::{AgentName, Role};
 pub struct MachineSearch {
     pub description: Option<Description>,
     pub tag: Option<(String, String)>,
+    /// Whether to keep the machines on which Nomad lists no agent, under their IDs. A fault may be the reason.
+    pub is_for_healing: bool,
 }
 
 /// A state or outputs of Terraform.
@@ -138,14 +140,22 @@ impl Attached {
         // Nomad may not answer until the changes are undone.
         let (roster, survey) = match folder.record_of_changes()? {
             Some(record) => (record.roster, None),
-            None => {
-                let mut survey = survey(&attachment, &machines, &folder, &ssh, operator).await?;
-                survey.roster.number_agents();
-                (survey.roster.clone(), Some(survey))
-            }
+            None => match survey(&attachment, &machines, &folder, &ssh, operator).await {
+                Ok(mut survey) => {
+                    survey.roster.number_agents();
+                    (survey.roster.clone(), Some(survey))
+                }
+                Err(AttachError::Environment { .. }) if source.is_for_healing => {
+                    (Roster::default(), None)
+                }
+                Err(error) => return Err(error),
+            },
         };
         attachment.nomad_version = roster.version();
         attachment.agents = attached_agents(&roster, &machines);
+        if source.is_for_healing {
+            attachment.agents.extend(unlisted(&roster, &machines));
+        }
         let discovery = discover(&attachment, &aws).await?;
         Ok(Self {
             shell: Shell::find(&discovery, &ssh).await,
@@ -184,9 +194,9 @@ impl Attached {
         survey.save(survey.namespace(), is_dry_run)
     }
 
-    /// Returns why no script can run on the machines; `None` if one can.
-    pub fn without_scripts(&self) -> Option<String> {
-        self.shell.problem.clone()
+    /// Returns why no script can run on an agent's machine; `None` if one can.
+    pub fn without_scripts(&self, agent: &AgentName) -> Option<String> {
+        self.shell.unreached.get(agent).cloned()
     }
 
     /// Returns the list of machines, for users.
@@ -240,6 +250,12 @@ impl Attached {
         attachment
             .agents
             .retain(|agent| running.contains(&agent.instance_id) || needed.contains(&agent.name));
+        for agent in &mut attachment.agents {
+            if survey.server_on(&agent.instance_id).is_some() {
+                agent.role = Role::Server;
+            }
+        }
+        attachment.agents.sort_by_key(|agent| agent.role);
         survey.roster.name_agents_as_in(&attachment)?;
         Ok(survey)
     }
@@ -309,7 +325,10 @@ fn without_agents(
         .regions
         .first()
         .filter(|_| managed.regions.len() == 1);
-    let Some(region) = of_state.or(operator.environment.aws.region.as_ref()) else {
+    let Some(region) = of_state
+        .cloned()
+        .or_else(|| crate::aws::region(&operator.environment.aws))
+    else {
         return Err(AttachError::input(
             "the cluster's AWS region is not known",
             "export AWS_REGION=eu-central-1",
@@ -317,7 +336,7 @@ fn without_agents(
     };
     Ok(Attachment {
         name,
-        aws_region: region.clone(),
+        aws_region: region,
         nomad_version: String::new(),
         tag: source.tag.clone().unwrap_or_default(),
         agents: Vec::new(),
@@ -381,6 +400,23 @@ fn attached_agents(roster: &Roster, machines: &[Instance]) -> Vec<AttachedAgent>
     agents
 }
 
+/// Returns the machines that the roster lacks. They count as clients until Nomad says otherwise.
+fn unlisted(roster: &Roster, machines: &[Instance]) -> Vec<AttachedAgent> {
+    let listed = roster.machine_ids();
+    let others = machines
+        .iter()
+        .filter(|machine| !listed.contains(&machine.id));
+    let agents = others.filter_map(|machine| {
+        Some(AttachedAgent {
+            name: AgentName(machine.id.clone()),
+            role: Role::Client,
+            instance_id: machine.id.clone(),
+            private_ip: machine.private_ip?,
+        })
+    });
+    agents.collect()
+}
+
 /// Asks Nomad for its agents, and matches them with these machines.
 async fn survey(
     attachment: &Attachment,
@@ -389,14 +425,14 @@ async fn survey(
     ssh: &Arc<Ssh>,
     operator: &Operator,
 ) -> Result<Survey, AttachError> {
-    let keys = Keys::read(&attachment.access, &operator.variables)?;
+    let mut keys = Keys::read(&attachment.access, &operator.variables)?;
     let (api, entrance) = if keys.url()?.is_some() {
         (by_address(&keys)?.0, None)
     } else {
         let route = entrance(machines, &keys, ssh).await?;
         (route.api.clone(), Some(route))
     };
-    let mut roster = ask(&api, &keys).await?;
+    let mut roster = ask(&api, &mut keys).await?;
     roster.match_with(machines)?;
     Ok(Survey {
         name: attachment.name.clone(),

@@ -24,9 +24,11 @@ pub use self::folder::Folder;
 pub use self::keys::Keys;
 pub use self::machines::{Attached, Description, MachineSearch};
 pub use self::nomad_cluster::{NomadCluster, TaskPorts};
-use self::roster::{Roster, refuse_production};
+use self::roster::Roster;
+pub use self::roster::refuse_production;
 use self::route::Route;
 pub(crate) use self::ssh::{Host, Ssh};
+pub use crate::cluster::abilities::{Abilities, Group};
 use crate::cluster::{Access, Journal, LiveCluster, Machines};
 use crate::environment::Environment;
 use crate::nomad::Api;
@@ -79,9 +81,9 @@ pub struct Survey {
 impl Survey {
     /// Asks the cluster at `NOMAD_ADDR`. While it has changes to undo, its agents keep the names in the journal.
     pub async fn of_address(operator: &Operator) -> Result<Self, AttachError> {
-        let keys = Keys::read(&Access::default(), &operator.variables)?;
+        let mut keys = Keys::read(&Access::default(), &operator.variables)?;
         let (api, name) = by_address(&keys)?;
-        let mut roster = ask(&api, &keys).await?;
+        let mut roster = ask(&api, &mut keys).await?;
         let ids = roster.machine_ids();
         let first = ids
             .first()
@@ -115,6 +117,13 @@ impl Survey {
     /// Returns the region of Nomad.
     pub fn region(&self) -> &str {
         &self.roster.region
+    }
+
+    /// Returns Nomad's ID of the server on this machine.
+    pub fn server_on(&self, instance_id: &str) -> Option<&str> {
+        let mut servers = self.roster.servers();
+        let server = servers.find(|server| server.instance_id.as_deref() == Some(instance_id))?;
+        Some(&server.id)
     }
 
     /// Returns the namespace of jobs that name none.
@@ -172,8 +181,9 @@ fn by_address(keys: &Keys) -> Result<(Api, String), AttachError> {
     Ok((keys.api()?, host))
 }
 
-async fn ask(api: &Api, keys: &Keys) -> Result<Roster, AttachError> {
+async fn ask(api: &Api, keys: &mut Keys) -> Result<Roster, AttachError> {
     let roster = Roster::ask(api).await?;
+    keys.follow(&api.agent_self_whole().await?["config"]);
     if let Some(wanted) = keys
         .variable("NOMAD_REGION")
         .filter(|wanted| *wanted != roster.region)
@@ -225,11 +235,21 @@ impl Live {
         }
     }
 
-    /// Returns why the fault `stop` stops only the service.
-    pub fn why_machines_stay_on(&self) -> Option<&str> {
+    /// Returns what works on the machines, if there are any.
+    pub fn abilities(&self) -> Option<&Abilities> {
         match self {
-            Self::Aws(cluster) => cluster.why_machines_stay_on(),
+            Self::Aws(cluster) => Some(&cluster.abilities),
             Self::Nomad(..) => None,
+        }
+    }
+
+    /// Makes the fault `stop` stop only the service, wherever a script can do that.
+    pub fn keep_machines_on(&mut self, why: &str) {
+        if let Self::Aws(cluster) = self {
+            cluster
+                .abilities
+                .why_machines_stay_on
+                .get_or_insert(why.to_owned());
         }
     }
 }

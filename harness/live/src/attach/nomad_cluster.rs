@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use futures::future::join_all;
+use rehearse_nomad::finding::{Finding, Kind, Subject, to_notes};
 use serde_json::Value;
 
 use super::roster::{Agent, Roster};
@@ -47,6 +48,8 @@ pub struct NomadCluster {
     ssh: Arc<Ssh>,
     journal: Option<PathBuf>,
     sample_clients: usize,
+    /// The end of the sample jobs' IDs.
+    sample_suffix: String,
     /// The agents whose machines have no Python; `None` if that is not known.
     without_python: Option<Vec<AgentName>>,
     /// The path of the built-in program, if the cluster is a local one.
@@ -74,6 +77,7 @@ impl NomadCluster {
             ssh: Arc::default(),
             journal: None,
             sample_clients: SAMPLE_CLIENTS,
+            sample_suffix: String::new(),
             without_python: None,
             program: None,
         })
@@ -185,6 +189,17 @@ impl NomadCluster {
     /// Lets the sample jobs of the next scenario use this many clients, if that is more than usual.
     pub fn set_sample_clients(&mut self, count: usize) {
         self.sample_clients = count.max(SAMPLE_CLIENTS);
+    }
+
+    /// Adds this to the IDs of the next scenario's sample jobs.
+    pub fn set_sample_suffix(&mut self, suffix: String) {
+        self.sample_suffix = suffix;
+    }
+
+    /// Returns the agents on which sample jobs run.
+    pub fn sample_clients(&self) -> Vec<AgentName> {
+        let clients = first_clients(&self.roster, self.sample_clients).0;
+        clients.iter().map(|client| client.name.clone()).collect()
     }
 
     /// Lets the sample jobs use the built-in program at this path. Local clusters have it, but no Python.
@@ -351,6 +366,11 @@ impl Target for NomadCluster {
 
     fn fit_sample_job(&self, job: &mut Value) {
         let clients = first_clients(&self.roster, self.sample_clients);
+        for key in ["ID", "Name"] {
+            if let Value::String(name) = &mut job[key] {
+                *name += &self.sample_suffix;
+            }
+        }
         clients.place(job, &self.roster.region);
         if self.program.is_none() {
             clients.replace_program(job);
@@ -358,18 +378,11 @@ impl Target for NomadCluster {
     }
 
     fn notes(&self) -> Vec<String> {
+        to_notes(&self.findings())
+    }
+
+    fn findings(&self) -> Vec<Finding> {
         let mut notes = Vec::new();
-        let renamed = self
-            .roster
-            .agents
-            .iter()
-            .filter(|agent| agent.nomad_name != agent.name.as_str());
-        let names: Vec<_> = renamed
-            .map(|agent| format!("{} is `{}`", agent.name, agent.nomad_name))
-            .collect();
-        if !names.is_empty() {
-            notes.push(format!("in Nomad, {}", names.join(", ")));
-        }
         if let Some(newer) = self
             .roster
             .agents
@@ -386,7 +399,30 @@ impl Target for NomadCluster {
                 "`{server}` cannot be reached from here, so another agent answered in its place"
             ));
         }
-        notes
+        let mut findings = Vec::from_iter(notes.iter().map(|note| Kind::Note.with(note)));
+        for Agent {
+            name,
+            nomad_name,
+            instance_id,
+            ..
+        } in &self.roster.agents
+        {
+            let mut finding = Kind::Machine.with(format!("{name} is `{nomad_name}`"));
+            finding.subjects = vec![
+                Subject::Machine(name.to_string()),
+                Subject::Machine(nomad_name.clone()),
+            ];
+            match instance_id {
+                Some(id) => findings.push(
+                    finding
+                        .followed_by(format_args!(" on {id}"))
+                        .about(Subject::Machine(id.clone())),
+                ),
+                None if nomad_name != name.as_str() => findings.push(finding),
+                None => {}
+            }
+        }
+        findings
     }
 
     fn journal(&self) -> Option<PathBuf> {

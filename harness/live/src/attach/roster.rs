@@ -83,7 +83,7 @@ struct DynamicPorts {
 }
 
 /// Refuses a name that looks like production.
-pub(super) fn refuse_production(what: &str, name: &str) -> Result<(), AttachError> {
+pub fn refuse_production(what: &str, name: &str) -> Result<(), AttachError> {
     if names_production(name) {
         return Err(production(&format!("the {what} `{name}`")));
     }
@@ -119,6 +119,10 @@ impl Roster {
                 roster
                     .agents
                     .push(Agent::of_member(member, &roster.region)?);
+            } else {
+                roster
+                    .left_out
+                    .push(format!("the server `{}` is down or has left", member.name));
             }
         }
         if roster.agents.is_empty() {

@@ -65,6 +65,12 @@ impl Route {
     pub(super) async fn try_directly(&mut self, keys: &Keys, roster: Option<&Roster>) {
         let mut problems = Vec::new();
         for ip in self.agent.host().addresses {
+            if keys.would_expose_token(ip) {
+                problems.push(format!(
+                    "the agent has no TLS, so the token is not sent to its public address {ip}"
+                ));
+                continue;
+            }
             for port in self.ports.clone() {
                 let address = SocketAddr::from((ip, port));
                 let tried = match connect(address).await {

@@ -9,7 +9,7 @@ use serde::Deserialize;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
-use super::shared_files::{Section, sections};
+use super::shared_files::{Profile, Section};
 use super::wire::Wire;
 use crate::environment::AwsEnvironment;
 
@@ -180,22 +180,14 @@ async fn from_files(
     environment: &AwsEnvironment,
 ) -> Result<Result<Credentials, String>, CredentialsError> {
     let name = environment.profile.as_deref().unwrap_or("default");
-    let mut settings = Section::new();
-    let mut exists = false;
+    let profile = Profile::read(environment);
     let files = [&environment.config_file, &environment.credentials_file];
     let shown: Vec<String> = files
         .iter()
         .filter_map(|file| file.as_ref().map(|path| format!("`{}`", path.display())))
         .collect();
     let shown = shown.join(" and ");
-    for path in files.into_iter().flatten() {
-        let text = std::fs::read_to_string(path).unwrap_or_default();
-        if let Some(section) = sections(&text).remove(name) {
-            exists = true;
-            settings.extend(section);
-        }
-    }
-    if !exists {
+    if profile.in_config.is_none() && profile.in_credentials.is_none() {
         if environment.profile.is_some() {
             let profile = name.to_owned();
             return Err(CredentialsError::NoProfile {
@@ -205,45 +197,57 @@ async fn from_files(
         }
         return Ok(Err(format!("no profile `{name}` in {shown}")));
     }
-    // AWS's tools use the role first, even if the profile has keys: those belong to its source.
-    let not_read = |by: &str| CredentialsError::NotRead {
-        profile: name.to_owned(),
-        by: by.to_owned(),
-    };
-    if settings.contains_key("role_arn") {
-        return Err(not_read("role_arn"));
+    // The order is botocore's. With another one, requests would be signed as somebody else.
+    needs_command(
+        &profile,
+        name,
+        &["role_arn", "sso_account_id", "sso_role_name"],
+    )?;
+    if let Some(keys) = from_section(profile.in_credentials.as_ref(), name)? {
+        return Ok(Ok(keys));
     }
-    let access_key_id = settings.get("aws_access_key_id").cloned();
-    let secret_access_key = settings.get("aws_secret_access_key").cloned();
-    match (access_key_id, secret_access_key) {
-        (Some(access_key_id), Some(secret_access_key)) => {
-            return Ok(Ok(Credentials {
-                access_key_id,
-                secret_access_key,
-                session_token: settings.get("aws_session_token").cloned(),
-                expires: None,
-                source: format!("profile `{name}`"),
-            }));
-        }
-        (Some(_), None) => {
-            let missing = format!("profile `{name}` has no `aws_secret_access_key`");
-            return Err(CredentialsError::Half { missing });
-        }
-        _ => {}
-    }
-    if let Some(command) = settings.get("credential_process") {
+    needs_command(&profile, name, &["login_session"])?;
+    if let Some(command) = profile.get("credential_process") {
         return from_process(name, command).await.map(Ok);
     }
-    let indirect = [
-        "sso_session",
-        "sso_account_id",
-        "login_session",
-        "credential_source",
-    ];
-    if let Some(by) = indirect.into_iter().find(|key| settings.contains_key(*key)) {
-        return Err(not_read(by));
+    if let Some(keys) = from_section(profile.in_config.as_ref(), name)? {
+        return Ok(Ok(keys));
     }
+    needs_command(&profile, name, &["sso_session", "credential_source"])?;
     Ok(Err(format!("profile `{name}` has no keys")))
+}
+
+/// Returns an error if the profile has one of these settings, which only the command `aws` can use.
+fn needs_command(profile: &Profile, name: &str, keys: &[&str]) -> Result<(), CredentialsError> {
+    match keys.iter().find(|key| profile.get(key).is_some()) {
+        Some(key) => Err(CredentialsError::NotRead {
+            profile: name.to_owned(),
+            by: (*key).to_owned(),
+        }),
+        None => Ok(()),
+    }
+}
+
+/// Reads the keys of one file. They are never mixed with those of the other.
+fn from_section(
+    section: Option<&Section>,
+    name: &str,
+) -> Result<Option<Credentials>, CredentialsError> {
+    let get = |key: &str| section?.get(key).cloned();
+    let Some(access_key_id) = get("aws_access_key_id") else {
+        return Ok(None);
+    };
+    let Some(secret_access_key) = get("aws_secret_access_key") else {
+        let missing = format!("profile `{name}` has no `aws_secret_access_key`");
+        return Err(CredentialsError::Half { missing });
+    };
+    Ok(Some(Credentials {
+        access_key_id,
+        secret_access_key,
+        session_token: get("aws_security_token").or(get("aws_session_token")),
+        expires: None,
+        source: format!("profile `{name}`"),
+    }))
 }
 
 /// The format of credentials from programs and from the instance metadata service.
@@ -458,6 +462,35 @@ mod tests {
             .unwrap_err()
             .to_string();
         assert!(error.contains("exit status: 3: sorry"), "{error}");
+    }
+
+    /// The expected identities are those that botocore chooses.
+    #[tokio::test]
+    async fn of_several_identities_in_a_profile_the_one_of_botocore_is_used() {
+        let keys = |id: &str| format!("aws_access_key_id = {id}\naws_secret_access_key = s\n");
+        let process =
+            "credential_process = echo\n  '{\"AccessKeyId\":\"P\",\"SecretAccessKey\":\"s\"}'\n";
+        let sign_on = "sso_session = w\nsso_account_id = 1\nsso_role_name = r\n";
+        let indented = "  AWS_ACCESS_KEY_ID: A\r\n  aws_secret_access_key: s\r\n";
+        for (credentials, config, expected) in [
+            (keys("A"), sign_on.to_owned(), "X"),
+            (keys("A"), process.to_owned(), "A"),
+            (String::new(), keys("C") + process, "P"),
+            (keys("A"), keys("C") + "aws_session_token = of-c\n", "A"),
+            (indented.to_owned(), keys("C"), "A"),
+            (format!("[profile p]\n{}", keys("B")), keys("C"), "C"),
+            (format!("[DEFAULT]\n{}", keys("D")), keys("C"), "D"),
+        ] {
+            let config = format!("[profile p]\nregion = eu-west-3\n{config}");
+            let (folder, mut environment) =
+                environment(&format!("\u{feff}[p]\n{credentials}"), &config);
+            environment.profile = Some("p".to_owned());
+            environment.command = command(folder.path(), PRINTS);
+            let found = find_credentials(&environment).await.unwrap();
+            assert_eq!(found.access_key_id, expected, "{credentials}{config}");
+            assert_ne!(found.session_token.as_deref(), Some("of-c"));
+            assert_eq!(crate::aws::region(&environment).unwrap(), "eu-west-3");
+        }
     }
 
     /// Creates a program that is used as `aws`. It prints credentials with its own arguments as the

@@ -11,6 +11,9 @@ use super::{Aws, AwsError, Service};
 /// The tag that AWS gives to the machines of an autoscaling group.
 pub(crate) const GROUP_TAG: &str = "aws:autoscaling:groupName";
 
+/// Marks a machine that we have stopped, so that `heal` finds it from any computer.
+pub(crate) const STOPPED_TAG: &str = "rehearse:stopped";
+
 /// The state of a machine, with EC2's names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum InstanceState {
@@ -95,18 +98,36 @@ impl Aws {
         Ok(found)
     }
 
-    /// Returns whether one of these machines is a spot instance.
-    pub(crate) async fn has_spot_instance(&self, ids: &[&str]) -> Result<bool, AwsError> {
-        let wanted = numbered("InstanceId", ids.iter().copied());
+    /// Adds [`STOPPED_TAG`] to a machine, or removes it.
+    pub(crate) async fn tag_as_stopped(&self, id: &str, is_stopped: bool) -> Result<(), AwsError> {
+        let action = if is_stopped {
+            "CreateTags"
+        } else {
+            "DeleteTags"
+        };
+        let parameters = [
+            ("ResourceId.1", id),
+            ("Tag.1.Key", STOPPED_TAG),
+            ("Tag.1.Value", "true"),
+        ];
+        let parameters = parameters.map(|(key, value)| (key.to_owned(), value.to_owned()));
+        self.query(Service::Ec2, action, &parameters)
+            .await
+            .map(drop)
+    }
+
+    /// Returns why a machine has last changed its state, if EC2 says so.
+    pub(crate) async fn state_reason(&self, id: &str) -> Option<String> {
+        let wanted = numbered("InstanceId", [id]);
         let xml = self
             .query(Service::Ec2, "DescribeInstances", &wanted)
-            .await?;
-        let document = roxmltree::Document::parse(&xml);
-        Ok(document.is_ok_and(|document| {
-            document
-                .descendants()
-                .any(|item| text(item, "instanceLifecycle") == "spot")
-        }))
+            .await
+            .ok()?;
+        let document = roxmltree::Document::parse(&xml).ok()?;
+        let reason = document
+            .descendants()
+            .find_map(|item| child(item, "stateReason"))?;
+        Some(text(reason, "message").to_owned()).filter(|message| !message.is_empty())
     }
 
     /// Checks the permissions to stop and start these machines, without doing it.
@@ -181,7 +202,10 @@ impl Aws {
     }
 }
 
-fn numbered<'a>(name: &str, values: impl IntoIterator<Item = &'a str>) -> Vec<(String, String)> {
+pub(super) fn numbered<'a>(
+    name: &str,
+    values: impl IntoIterator<Item = &'a str>,
+) -> Vec<(String, String)> {
     values
         .into_iter()
         .enumerate()

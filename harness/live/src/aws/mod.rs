@@ -9,6 +9,7 @@
 mod credentials;
 mod ec2;
 mod error;
+mod hazards;
 mod shared_files;
 mod ssm;
 mod sts;
@@ -25,9 +26,10 @@ use crate::environment::AwsEnvironment;
 use crate::poll;
 
 pub use credentials::{Credentials, CredentialsError};
-pub(crate) use ec2::GROUP_TAG;
+pub(crate) use ec2::{GROUP_TAG, STOPPED_TAG};
 pub use ec2::{Instance, InstanceState};
 pub use error::AwsError;
+pub(crate) use shared_files::region;
 pub use ssm::Invocation;
 pub use sts::Caller;
 
@@ -147,7 +149,10 @@ impl Aws {
     /// Returns the address of a service.
     #[must_use]
     pub fn endpoint(&self, service: Service) -> String {
-        let word = service.word();
+        self.endpoint_of(service.word())
+    }
+
+    fn endpoint_of(&self, word: &str) -> String {
         let given = self.environment.endpoints.get(word);
         let given = given.or(self.environment.endpoint.as_ref());
         let given = given.or_else(|| self.configured.get(word));
@@ -179,6 +184,18 @@ impl Aws {
             Service::Sts => "2011-06-15",
             _ => "2016-11-15",
         };
+        self.query_named((service, service.word()), version, action, parameters)
+            .await
+    }
+
+    /// [`Service`] is released and cannot grow, so a part of EC2 that has its own address comes with its own name.
+    async fn query_named(
+        &self,
+        service: (Service, &str),
+        version: &str,
+        action: &str,
+        parameters: &[(String, String)],
+    ) -> Result<String, AwsError> {
         let head = [("Action", action), ("Version", version)];
         let head = head.map(|(key, value)| (key.to_owned(), value.to_owned()));
         let body = head
@@ -203,7 +220,7 @@ impl Aws {
             ("x-amz-target", format!("AmazonSSM.{action}")),
         ];
         let text = self
-            .call(Service::Ssm, action, &headers, &body.to_string())
+            .call((Service::Ssm, "ssm"), action, &headers, &body.to_string())
             .await?;
         serde_json::from_str(&text).map_err(|error| AwsError::Unreadable {
             action: action.to_owned(),
@@ -214,12 +231,12 @@ impl Aws {
     /// Signs and sends a request until there is a final answer.
     async fn call(
         &self,
-        service: Service,
+        (service, name): (Service, &str),
         action: &str,
         headers: &[(&'static str, String)],
         body: &str,
     ) -> Result<String, AwsError> {
-        let endpoint = self.endpoint(service);
+        let endpoint = self.endpoint_of(name);
         let mut pause = self.patience.pause;
         let mut tries = 0;
         let mut renewed = false;
@@ -228,14 +245,7 @@ impl Aws {
             let credentials = self.credentials().await?;
             let answered = self
                 .wire
-                .post(
-                    &endpoint,
-                    service,
-                    &self.region,
-                    &credentials,
-                    headers,
-                    body,
-                )
+                .post(&endpoint, name, &self.region, &credentials, headers, body)
                 .await;
             let error = match answered {
                 Ok(Answer { status, text }) if (200..300).contains(&status) => return Ok(text),

@@ -1,62 +1,122 @@
 //! Reads the files that AWS's own tools share: `~/.aws/config` and `~/.aws/credentials`.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use crate::environment::AwsEnvironment;
 
 /// The settings of one section. Nested settings have keys such as `ec2.endpoint_url`.
 pub(super) type Section = BTreeMap<String, String>;
 
-/// Parses a file into sections. The key of a profile is its name; other sections have their complete
-/// heading, e.g. `services local`.
-pub(super) fn sections(text: &str) -> BTreeMap<String, Section> {
+/// Reads a file into sections, by their headings. The syntax is that of Python's `configparser`, which AWS's tools use.
+fn sections(file: Option<&Path>) -> BTreeMap<String, Section> {
+    let bytes = file
+        .and_then(|file| std::fs::read(file).ok())
+        .unwrap_or_default();
+    let text = rehearse_jobspec::jobspec::decode(bytes.clone())
+        .unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned());
     let mut found: BTreeMap<String, Section> = BTreeMap::new();
-    let mut current = None;
-    let mut parent = String::new();
-    for line in text.lines() {
+    let mut heading = String::new();
+    // The last key that is not nested, with its indentation.
+    let mut parent: Option<(String, usize)> = None;
+    for line in rehearse_jobspec::without_mark(&text).lines() {
         let trimmed = line.trim();
         if trimmed.is_empty() || trimmed.starts_with(['#', ';']) {
             continue;
         }
-        if let Some(heading) = trimmed.strip_prefix('[') {
-            let heading = heading.split(']').next().unwrap_or_default().trim();
-            let name = match heading.split_once(char::is_whitespace) {
-                Some(("profile", name)) => name.trim(),
-                _ => heading,
-            };
-            current = Some(name.trim_matches('"').to_owned()).filter(|name| !name.is_empty());
+        if let Some(rest) = trimmed.strip_prefix('[') {
+            let words = rest
+                .split(']')
+                .next()
+                .unwrap_or_default()
+                .replace(['"', '\''], "");
+            heading = Vec::from_iter(words.split_whitespace()).join(" ");
+            found.entry(heading.clone()).or_default();
+            parent = None;
             continue;
         }
-        let (Some(section), Some((key, value))) = (&current, line.split_once('=')) else {
-            continue;
-        };
-        let value = value.split(" #").next().unwrap_or_default().trim();
+        let section = found.entry(heading.clone()).or_default();
+        let indentation = line.len() - line.trim_start().len();
+        let (key, value) = trimmed.split_once(['=', ':']).unwrap_or((trimmed, ""));
         let mut key = key.trim().to_lowercase();
-        if line.starts_with(char::is_whitespace) {
-            key = format!("{parent}.{key}");
-        } else {
-            parent.clone_from(&key);
+        match &parent {
+            Some((outer, depth)) if indentation > *depth => match section.get_mut(outer) {
+                Some(begun) if !begun.is_empty() => {
+                    *begun += &format!(" {trimmed}");
+                    continue;
+                }
+                _ => key = format!("{outer}.{key}"),
+            },
+            _ => parent = Some((key.clone(), indentation)),
         }
-        let section = found.entry(section.clone()).or_default();
+        let value = value.split(" #").next().unwrap_or_default().trim();
         section.insert(key, value.to_owned());
     }
     found
+}
+
+/// The chosen profile, as each file has it.
+pub(super) struct Profile {
+    pub(super) in_config: Option<Section>,
+    pub(super) in_credentials: Option<Section>,
+}
+
+impl Profile {
+    pub(super) fn read(environment: &AwsEnvironment) -> Self {
+        let name = environment.profile.as_deref().unwrap_or("default");
+        let long = format!("profile {name}");
+        let config = sections(environment.config_file.as_deref());
+        let credentials = sections(environment.credentials_file.as_deref());
+        let mut profile = Self {
+            in_config: section(&config, &long)
+                .or(section(&config, name).filter(|_| name == "default")),
+            in_credentials: section(&credentials, name),
+        };
+        // AWS's tools ignore a heading in the form of the other file. It counts here only if they find no identity.
+        let identities = [
+            "aws_access_key_id",
+            "credential_process",
+            "role_arn",
+            "sso_account_id",
+            "login_session",
+        ];
+        if identities.iter().all(|key| profile.get(key).is_none()) {
+            profile.in_config = profile.in_config.or(section(&config, name));
+            profile.in_credentials = profile.in_credentials.or(section(&credentials, &long));
+        }
+        profile
+    }
+
+    pub(super) fn get(&self, key: &str) -> Option<&String> {
+        let files = [&self.in_credentials, &self.in_config];
+        files
+            .into_iter()
+            .flatten()
+            .find_map(|section| section.get(key))
+    }
+}
+
+/// Returns a section with the settings of `[DEFAULT]`, which count for all.
+fn section(file: &BTreeMap<String, Section>, heading: &str) -> Option<Section> {
+    let mut settings = file.get("DEFAULT").cloned().unwrap_or_default();
+    settings.extend(file.get(heading)?.clone());
+    Some(settings)
+}
+
+/// Returns the region of the environment, or else that of the profile.
+pub(crate) fn region(environment: &AwsEnvironment) -> Option<String> {
+    let given = environment.region.clone();
+    given.or_else(|| Profile::read(environment).get("region").cloned())
 }
 
 /// Returns the addresses of AWS services from a profile, by the names of the services. The key `""` is
 /// for all others. Profiles for replacements of AWS need them, because their keys are not valid on AWS.
 pub(super) fn endpoints(environment: &AwsEnvironment) -> BTreeMap<String, String> {
     let mut found = BTreeMap::new();
-    let text = environment
-        .config_file
-        .as_ref()
-        .map(std::fs::read_to_string);
-    let (Some(Ok(text)), false) = (text, environment.ignore_endpoints) else {
-        return found;
-    };
-    let sections = sections(&text);
+    let sections = sections(environment.config_file.as_deref());
     let name = environment.profile.as_deref().unwrap_or("default");
-    let Some(profile) = sections.get(name) else {
+    let profile = section(&sections, &format!("profile {name}")).or(section(&sections, name));
+    let Some(profile) = profile.filter(|_| !environment.ignore_endpoints) else {
         return found;
     };
     let ignored = profile.get("ignore_configured_endpoint_urls");
@@ -72,7 +132,7 @@ pub(super) fn endpoints(environment: &AwsEnvironment) -> BTreeMap<String, String
     let services = services.into_iter().flatten();
     found.extend(services.filter_map(|(key, url)| {
         let service = key.strip_suffix(".endpoint_url")?;
-        Some((service.to_owned(), url.clone()))
+        Some((service.replace('_', ""), url.clone()))
     }));
     found
 }

@@ -75,12 +75,29 @@ impl Aws {
         script: &str,
         seconds: u64,
     ) -> Result<String, AwsError> {
+        self.send_to_all(&[id], script, seconds).await
+    }
+
+    /// Asks Systems Manager not to deliver a command any more. AWS does not promise that this works.
+    pub(crate) async fn cancel_command(&self, command: &str) -> Result<(), AwsError> {
+        self.json("CancelCommand", &json!({ "CommandId": command }))
+            .await
+            .map(drop)
+    }
+
+    /// Like [`Aws::send_command`], for up to 50 machines.
+    pub(crate) async fn send_to_all(
+        &self,
+        ids: &[&str],
+        script: &str,
+        seconds: u64,
+    ) -> Result<String, AwsError> {
         let body = json!({
-            "InstanceIds": [id],
+            "InstanceIds": ids,
             "DocumentName": "AWS-RunShellScript",
             "Comment": "rehearse",
-            // How long the command may wait for the machine. The minimum of AWS is 30.
-            "TimeoutSeconds": seconds.max(30),
+            // The minimum. AWS tries to deliver the command for this time plus `executionTimeout`.
+            "TimeoutSeconds": 30,
             "Parameters": {
                 "commands": script.lines().collect::<Vec<_>>(),
                 "executionTimeout": [seconds.to_string()],

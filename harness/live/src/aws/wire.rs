@@ -9,7 +9,6 @@ use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 use time::macros::format_description;
 
-use super::Service;
 use super::credentials::Credentials;
 use super::error::AwsError;
 use crate::environment::AwsEnvironment;
@@ -66,7 +65,7 @@ impl Wire {
     pub(super) async fn post(
         &self,
         endpoint: &str,
-        service: Service,
+        service: &str,
         region: &str,
         credentials: &Credentials,
         headers: &[(&'static str, String)],
@@ -96,7 +95,7 @@ impl Wire {
         let long = format_description!("[year][month][day]T[hour][minute][second]Z");
         let now = time::OffsetDateTime::now_utc().format(&long);
         let now = now.expect("a time of this era");
-        let signed = sign::headers(&request, &keys, region, service.word(), &now);
+        let signed = sign::headers(&request, &keys, region, service, &now);
         let mut builder = self.http.post(url.clone()).body(body.to_owned());
         for (name, value) in headers.iter().map(|(name, value)| (*name, value)) {
             builder = builder.header(name, value);

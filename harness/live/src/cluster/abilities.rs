@@ -1,135 +1,194 @@
-//! Finds out which faults work on a cluster's machines, without changing them.
+//! Finds out which faults work on each machine, and what else they would cause. It changes nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use futures::future::join_all;
-
 use super::{Discovery, Machines, NEED_SSM, capabilities, scripts};
-use crate::aws::GROUP_TAG;
+use crate::aws::{GROUP_TAG, Instance};
 use crate::spec::AgentName;
 use crate::target::Capability;
 
+const NEED_SERVICE: [Capability; 3] = [Capability::Kill, Capability::Pause, Capability::KeepTasks];
+
 /// What can be done to the machines.
 #[derive(Default)]
-pub(super) struct Abilities {
+pub struct Abilities {
+    /// What works on at least one machine.
     pub(super) capabilities: BTreeSet<Capability>,
-    /// The capabilities that other live clusters have, and why this one does not.
-    pub(super) lacking: BTreeMap<Capability, String>,
+    /// For each capability of other live clusters, the agents that lack it here, and why.
+    pub(super) lacking: BTreeMap<Capability, BTreeMap<AgentName, String>>,
     /// Why EC2 must not stop the machines.
-    pub(super) why_machines_stay_on: Option<String>,
+    pub why_machines_stay_on: Option<String>,
     /// The agents whose machines have no Python; `None` if that is not known.
     pub(super) without_python: Option<Vec<AgentName>>,
+    /// Whether each machine has an instance store, where that is known.
+    pub instance_stores: BTreeMap<AgentName, bool>,
+    /// Also if the volumes could not be read.
+    pub may_have_encrypted_volumes: bool,
+    /// The autoscaling group of each machine that has one.
+    pub groups: BTreeMap<AgentName, Group>,
 }
 
-/// What [`scripts::INSPECT`] printed on each machine.
-struct Inspection(Vec<(AgentName, String)>);
-
-impl Inspection {
-    async fn of(machines: &Machines) -> Result<Self, String> {
-        machines.shell().way()?;
-        let agents = machines.attachment().agents.iter();
-        let runs =
-            agents.map(
-                async |agent| match machines.run(&agent.name, scripts::INSPECT).await {
-                    Ok(ran) => Ok((agent.name.clone(), ran.output)),
-                    Err(error) => Err(format!(
-                        "no script runs as root on `{}`: {error}",
-                        agent.name
-                    )),
-                },
-            );
-        let outputs: Result<_, _> = join_all(runs).await.into_iter().collect();
-        outputs.map(Self)
-    }
-
-    /// Returns the agents whose machines did not print this word.
-    fn without(&self, word: &str) -> Vec<AgentName> {
-        let lacking = self
-            .0
-            .iter()
-            .filter(|(_, output)| !output.lines().any(|line| line == word));
-        lacking.map(|(agent, _)| agent.clone()).collect()
-    }
+/// An autoscaling group.
+pub struct Group {
+    /// Its name.
+    pub name: String,
+    /// Whether it replaces a machine that fails a load balancer's check, if that is known.
+    pub follows_balancer: Option<bool>,
 }
 
 impl Abilities {
     /// Returns what works if the machines are like those of `terraform/`.
-    pub(super) fn assumed(without_scripts: Option<String>) -> Self {
+    pub(super) fn assumed(machines: &Machines, without_scripts: Option<String>) -> Self {
         let mut abilities = Self {
-            capabilities: capabilities(true),
+            capabilities: capabilities(without_scripts.is_none()),
             ..Self::default()
         };
         if let Some(why) = without_scripts {
-            abilities.remove(&NEED_SSM, &why);
+            for agent in &machines.attachment().agents {
+                abilities.remove(&agent.name, &NEED_SSM, &why);
+            }
         }
         abilities
     }
 
     pub(super) async fn inspect(machines: &Machines, discovery: &Discovery) -> Self {
-        let mut abilities = Self::assumed(None);
+        let mut abilities = Self::assumed(machines, None);
         abilities.capabilities.insert(Capability::KeepTasks);
-        abilities.why_machines_stay_on = why_ec2_must_not_stop(machines, discovery).await;
-        match Inspection::of(machines).await {
-            Ok(inspection) => abilities.take_in(&inspection),
-            Err(why) => {
-                abilities.remove(&NEED_SSM, &why);
-                abilities.remove(&[Capability::KeepTasks], &why);
+        let agents = machines.attachment().agents.iter();
+        let all: Vec<_> = agents
+            .filter_map(|agent| Some((&agent.name, discovery.instance(&agent.name)?)))
+            .collect();
+        abilities.ask_aws(machines, &all).await;
+        abilities.ask_machines(machines, &all).await;
+        for (agent, _) in &all {
+            if let Some(jump_host) = &machines.shell().jump_host {
+                let why = format!("`ssh` reaches the other machines through `{jump_host}`");
+                abilities.remove(agent, &[Capability::Isolate], &why);
+                abilities.why_machines_stay_on = Some(why);
+            }
+            if let Some(why) = abilities.why_machines_stay_on.clone()
+                && !abilities.has_service(agent)
+            {
+                abilities.remove(agent, &[Capability::StopStart], &why);
             }
         }
-        if let Some(agent) = &machines.shell().jump_host {
-            let why = format!("`ssh` reaches the other machines through `{agent}`");
-            abilities.remove(&[Capability::Isolate], &why);
-            abilities.why_machines_stay_on = Some(why);
-        }
-        if let Some(why) = abilities.why_machines_stay_on.clone()
-            && !abilities.capabilities.contains(&Capability::KeepTasks)
-        {
-            abilities.remove(&[Capability::StopStart], &why);
+        for (capability, agents) in &abilities.lacking {
+            if agents.len() == all.len() {
+                abilities.capabilities.remove(capability);
+            }
         }
         abilities
     }
 
-    fn take_in(&mut self, inspection: &Inspection) {
-        self.without_python = Some(inspection.without("python"));
-        if let Some(agent) = inspection.without("active").first() {
-            let why = format!("on `{agent}`, Nomad does not run as the systemd service `nomad`");
-            self.remove(
-                &[Capability::Kill, Capability::Pause, Capability::KeepTasks],
-                &why,
-            );
-        }
-        if let Some(agent) = inspection.without("enabled").first() {
-            let why = format!(
-                "the service `nomad` is not enabled on `{agent}`, so it would not start after a boot"
-            );
-            self.why_machines_stay_on = Some(why);
-        }
+    /// Returns why something does not work on an agent's machine.
+    pub fn lacks(&self, agent: &AgentName, capability: Capability) -> Option<&String> {
+        self.lacking.get(&capability)?.get(agent)
     }
 
-    fn remove(&mut self, capabilities: &[Capability], why: &str) {
+    /// Returns whether an agent can be stopped without its machine.
+    pub fn has_service(&self, agent: &AgentName) -> bool {
+        self.capabilities.contains(&Capability::KeepTasks)
+            && self.lacks(agent, Capability::KeepTasks).is_none()
+    }
+
+    /// Returns whether the fault `stop` stops an agent's whole machine.
+    pub fn stops_machine(&self, agent: &AgentName) -> bool {
+        self.why_machines_stay_on.is_none() || !self.has_service(agent)
+    }
+
+    async fn ask_machines(&mut self, machines: &Machines, all: &[(&AgentName, &Instance)]) {
+        let mut failed = machines.shell().unreached.clone();
+        let (agents, reached): (Vec<_>, Vec<_>) = all
+            .iter()
+            .copied()
+            .filter(|(agent, _)| !failed.contains_key(agent))
+            .unzip();
+        let mut without_python = Vec::new();
+        for (agent, output) in agents
+            .into_iter()
+            .zip(machines.read_all(&reached, scripts::INSPECT).await)
+        {
+            let words: Vec<&str> = match &output {
+                Ok(output) => output.lines().collect(),
+                Err(error) => {
+                    failed.insert(
+                        agent.clone(),
+                        format!("no script runs as root on `{agent}`: {error}"),
+                    );
+                    continue;
+                }
+            };
+            if !words.contains(&"python") {
+                without_python.push(agent.clone());
+            }
+            if !words.contains(&"agent") {
+                let why = format!(
+                    "on `{agent}`, the agent is not a process of the systemd service `nomad`"
+                );
+                self.remove(agent, &NEED_SERVICE, &why);
+            }
+            if !words.contains(&"enabled") {
+                self.why_machines_stay_on = Some(format!(
+                    "the service `nomad` is not enabled on `{agent}`, so it would not start after a boot"
+                ));
+            }
+        }
+        for (agent, why) in &failed {
+            self.remove(agent, &NEED_SSM, why);
+            self.remove(agent, &NEED_SERVICE, why);
+        }
+        self.without_python = failed.is_empty().then_some(without_python);
+    }
+
+    async fn ask_aws(&mut self, machines: &Machines, all: &[(&AgentName, &Instance)]) {
+        let (aws, ids) = (machines.aws(), machines.attachment().instance_ids());
+        let groups = all
+            .iter()
+            .filter_map(|(_, machine)| machine.tags.get(GROUP_TAG));
+        let checks = aws
+            .health_checks(groups.map(String::as_str).collect())
+            .await;
+        let types = all
+            .iter()
+            .map(|(_, machine)| machine.instance_type.as_str());
+        let stores = aws.instance_stores(types.collect()).await;
+        for &(agent, machine) in all {
+            if let Some(has_store) = stores.get(&machine.instance_type) {
+                self.instance_stores
+                    .insert(agent.clone(), has_store.eq_ignore_ascii_case("true"));
+            }
+            if let Some(name) = machine.tags.get(GROUP_TAG).cloned() {
+                let follows_balancer = checks.get(&name).map(|checks| {
+                    checks
+                        .split(',')
+                        .any(|check| ["ELB", "VPC_LATTICE"].contains(&check.trim()))
+                });
+                self.groups.insert(
+                    agent.clone(),
+                    Group {
+                        name,
+                        follows_balancer,
+                    },
+                );
+            }
+        }
+        self.may_have_encrypted_volumes = !aws.has_only_plain_volumes(&ids).await;
+        self.why_machines_stay_on = if let Some(Group { name, .. }) = self.groups.values().next() {
+            Some(format!(
+                "the autoscaling group `{name}` would terminate a stopped machine"
+            ))
+        } else if aws.has_spot_instance(&ids).await {
+            Some("a spot instance may not start again".to_owned())
+        } else {
+            let refusal = aws.may_stop_and_start(&ids).await.err();
+            refusal.map(|error| error.to_string())
+        };
+    }
+
+    fn remove(&mut self, agent: &AgentName, capabilities: &[Capability], why: &str) {
         for capability in capabilities {
-            self.capabilities.remove(capability);
-            self.lacking.insert(*capability, why.to_owned());
+            let agents = self.lacking.entry(*capability).or_default();
+            agents.insert(agent.clone(), why.to_owned());
         }
     }
-}
-
-async fn why_ec2_must_not_stop(machines: &Machines, discovery: &Discovery) -> Option<String> {
-    for machine in discovery
-        .seen
-        .iter()
-        .filter_map(|seen| seen.instance.as_ref())
-    {
-        if let Some(group) = machine.tags.get(GROUP_TAG) {
-            return Some(format!(
-                "the autoscaling group `{group}` would terminate a stopped machine"
-            ));
-        }
-    }
-    let (aws, ids) = (machines.aws(), machines.attachment().instance_ids());
-    if aws.has_spot_instance(&ids).await.unwrap_or(false) {
-        return Some("a spot instance may not start again".to_owned());
-    }
-    let error = aws.may_stop_and_start(&ids).await.err()?;
-    Some(error.to_string())
 }

@@ -1,14 +1,14 @@
 //! A cluster on AWS that was created with Terraform. It is only used here, never created or removed.
 //!
 //! To *stop* an agent, EC2 stops its machine, which takes a minute. *Kill*, *pause* and *isolate* run
-//! scripts on the machine with Systems Manager or `ssh`, and are only available if these reach all machines.
+//! scripts on the machine with Systems Manager or `ssh`. Such a fault ends by itself if this process does.
 //! Each change is recorded in the heal journal first.
 //!
 //! Not supported: blocking one direction or one port, removing data, other certificates and keys,
 //! limiting processors. If an agent's process ends unexpectedly, this is only noticed if its machine
 //! stops.
 
-mod abilities;
+pub(crate) mod abilities;
 pub(crate) mod attachment;
 mod descriptions;
 pub(crate) mod discovery;
@@ -19,15 +19,17 @@ mod scripts;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use rehearse_nomad::finding::Finding;
+use tokio::sync::Semaphore;
 
 use self::abilities::Abilities;
 use self::descriptions::Descriptions;
 use crate::attach::NomadCluster;
-use crate::aws::InstanceState;
+use crate::aws::{AwsError, Instance, InstanceState};
 use crate::nomad::{Api, ApiError};
 use crate::spec::AgentName;
 use crate::target::{
@@ -103,10 +105,12 @@ pub fn capabilities(with_ssm: bool) -> BTreeSet<Capability> {
 pub struct LiveCluster {
     machines: Machines,
     nomad: NomadCluster,
-    abilities: Abilities,
+    pub(crate) abilities: Abilities,
     without_ssm: Option<String>,
     descriptions: Descriptions,
-    /// The states of agents' processes that were killed or frozen while their machines are running.
+    /// Limits the scripts that read from all machines at once.
+    readers: Semaphore,
+    /// The states of agents' processes that scripts have seen end or freeze while their machines are running.
     processes: Mutex<BTreeMap<AgentName, AgentState>>,
 }
 
@@ -129,10 +133,12 @@ impl LiveCluster {
     }
 
     pub(crate) fn of(machines: Machines, discovery: &Discovery, nomad: NomadCluster) -> Self {
+        machines.renew_faults();
         Self {
+            abilities: Abilities::assumed(&machines, discovery.without_ssm()),
             machines,
             nomad,
-            abilities: Abilities::assumed(discovery.without_ssm()),
+            readers: Semaphore::new(machines::AT_ONCE),
             without_ssm: discovery.without_ssm(),
             descriptions: Descriptions::default(),
             processes: Mutex::default(),
@@ -154,11 +160,6 @@ impl LiveCluster {
         &mut self.nomad
     }
 
-    /// Returns why `stop` leaves the machines running, and stops only the service.
-    pub(crate) fn why_machines_stay_on(&self) -> Option<&str> {
-        self.abilities.why_machines_stay_on.as_deref()
-    }
-
     /// Returns the machines.
     #[must_use]
     pub fn machines(&self) -> &Machines {
@@ -177,10 +178,54 @@ impl LiveCluster {
             .unwrap_or_else(PoisonError::into_inner)
     }
 
-    async fn stop_service(&self, agent: &AgentName) -> Result<(), ControlError> {
-        self.processes().insert(agent.clone(), OFF);
-        let stopped = self.machines.stop_service(agent).await;
-        stopped.map_err(failed("stop", agent))
+    /// Kills or stops an agent. It counts as ended only if the script has seen that.
+    async fn end_process(
+        &self,
+        action: &'static str,
+        agent: &AgentName,
+        script: &str,
+    ) -> Result<(), ControlError> {
+        if matches!(self.processes().get(agent), Some(AgentState::Exited { .. })) {
+            return Ok(());
+        }
+        let ended = self.machines.end_process(agent, script).await;
+        if let Ok(Some(code)) = ended {
+            self.processes().insert(
+                agent.clone(),
+                AgentState::Exited {
+                    code,
+                    oom_killed: false,
+                },
+            );
+        } else {
+            // The script may have done half of its work. If this fails, too, the journal keeps the entry.
+            drop(self.machines.start(agent).await);
+        }
+        ended.map(drop).map_err(failed(action, agent))
+    }
+
+    /// Fails if the fault that was just undone had not lasted until then.
+    fn check_lasted(&self, agent: &AgentName) -> Result<(), ControlError> {
+        if self.machines.take_early_end(agent) {
+            return Err(failed("count the fault of", agent)(EndedEarly));
+        }
+        Ok(())
+    }
+
+    async fn described(&self, agent: &AgentName) -> Result<Option<Instance>, Arc<AwsError>> {
+        let described = self.descriptions.get(|| self.machines.look_later()).await?;
+        let attached = self.machines.attachment().agent(agent);
+        Ok(attached.and_then(|agent| described.get(&agent.instance_id).cloned()))
+    }
+
+    /// Runs a script that only reads, and returns its output.
+    async fn read(&self, agent: &AgentName, script: &str) -> Result<String, LeverError> {
+        let _turn = self.readers.acquire().await;
+        let machine = match self.described(agent).await {
+            Ok(Some(machine)) => machine,
+            _ => self.machines.machine_to_heal(agent).await?,
+        };
+        Ok(self.machines.courier.run(&machine, script).await?.output)
     }
 
     fn peers(&self, names: &[AgentName]) -> Vec<Ipv4Addr> {
@@ -204,10 +249,11 @@ where
     }
 }
 
-const KILLED: AgentState = AgentState::Exited {
-    code: 137,
-    oom_killed: false,
-};
+#[derive(Debug, thiserror::Error)]
+#[error("it was over too early: somebody else has healed it, or this computer could not renew it")]
+struct EndedEarly;
+
+/// EC2 knows no exit code.
 const OFF: AgentState = AgentState::Exited {
     code: 0,
     oom_killed: false,
@@ -243,6 +289,10 @@ impl Target for LiveCluster {
         self.nomad.notes()
     }
 
+    fn findings(&self) -> Vec<Finding> {
+        self.nomad.findings()
+    }
+
     fn journal(&self) -> Option<PathBuf> {
         self.nomad.journal()
     }
@@ -256,19 +306,27 @@ impl Target for LiveCluster {
     }
 
     async fn lacks(&self, capability: Capability) -> Option<String> {
-        self.abilities.lacking.get(&capability).cloned()
+        if self.capabilities().contains(&capability) {
+            return None;
+        }
+        self.abilities
+            .lacking
+            .get(&capability)?
+            .values()
+            .next()
+            .cloned()
     }
 
     async fn state(&self, agent: &AgentName) -> Result<AgentState, ControlError> {
-        let described = self.descriptions.get(|| self.machines.look_later()).await;
-        let described = described.map_err(failed("get the state of", agent))?;
-        let attached = self.machines.attachment().agent(agent);
-        let state = attached.and_then(|agent| Some(described.get(&agent.instance_id)?.state));
-        Ok(match state {
-            Some(InstanceState::Running) => {
-                let changed = self.processes().get(agent).cloned();
-                changed.unwrap_or(AgentState::Running)
-            }
+        if let Some(seen) = self.processes().get(agent) {
+            return Ok(seen.clone());
+        }
+        let machine = self
+            .described(agent)
+            .await
+            .map_err(failed("get the state of", agent))?;
+        Ok(match machine.map(|machine| machine.state) {
+            Some(InstanceState::Running) => AgentState::Running,
             Some(InstanceState::Terminated | InstanceState::ShuttingDown) | None => {
                 AgentState::Gone
             }
@@ -277,26 +335,28 @@ impl Target for LiveCluster {
     }
 
     async fn kill(&self, agent: &AgentName) -> Result<(), ControlError> {
-        self.processes().insert(agent.clone(), KILLED);
-        let killed = self.machines.kill(agent).await;
-        // The state is also kept after an error. Healing then starts the process again, which does no
-        // harm.
-        killed.map_err(failed("kill", agent))
+        self.end_process("kill", agent, scripts::KILL).await
     }
 
     async fn stop(&self, agent: &AgentName) -> Result<(), ControlError> {
-        if self.why_machines_stay_on().is_some() {
-            return self.stop_service(agent).await;
+        if !self.abilities.stops_machine(agent)
+            || self.abilities.lacks(agent, Capability::StopStart).is_some()
+        {
+            return self.end_process("stop", agent, scripts::STOP).await;
         }
         let stopped = self.machines.stop(agent).await;
         self.descriptions.clear();
         stopped.map_err(failed("stop", agent))?;
+        self.processes().remove(agent);
         self.nomad.disconnect(agent).await;
         Ok(())
     }
 
     async fn stop_keeping_tasks(&self, agent: &AgentName, _: Duration) -> Result<(), ControlError> {
-        self.stop_service(agent).await
+        if self.abilities.lacks(agent, Capability::KeepTasks).is_some() {
+            return self.stop(agent).await;
+        }
+        self.end_process("stop", agent, scripts::STOP).await
     }
 
     async fn start(&self, agent: &AgentName) -> Result<(), ControlError> {
@@ -305,12 +365,17 @@ impl Target for LiveCluster {
         let machine = started.map_err(failed("start", agent))?;
         self.processes().remove(agent);
         let reconnected = self.nomad.reconnect(agent, &machine, self.machines.waits());
-        reconnected.await.map_err(failed("start", agent))
+        reconnected.await.map_err(failed("start", agent))?;
+        self.check_lasted(agent)
     }
 
     async fn pause(&self, agent: &AgentName) -> Result<(), ControlError> {
-        self.processes().insert(agent.clone(), AgentState::Paused);
         let paused = self.machines.pause(agent).await;
+        if paused.is_ok() {
+            self.processes().insert(agent.clone(), AgentState::Paused);
+        } else {
+            drop(self.machines.resume(agent).await);
+        }
         paused.map_err(failed("pause", agent))
     }
 
@@ -320,7 +385,7 @@ impl Target for LiveCluster {
             .await
             .map_err(failed("resume", agent))?;
         self.processes().remove(agent);
-        Ok(())
+        self.check_lasted(agent)
     }
 
     async fn isolate(&self, agent: &AgentName, peers: &[AgentName]) -> Result<(), ControlError> {
@@ -342,14 +407,14 @@ impl Target for LiveCluster {
     }
 
     async fn network_state(&self, agent: &AgentName) -> Result<String, ControlError> {
-        let ran = self.machines.run(agent, scripts::NETWORK).await;
-        ran.map(|ran| ran.output)
+        self.read(agent, scripts::NETWORK)
+            .await
             .map_err(failed("read the network of", agent))
     }
 
     async fn logs(&self, agent: &AgentName, lines: usize) -> Result<String, ControlError> {
-        let ran = self.machines.run(agent, &scripts::logs(lines)).await;
-        ran.map(|ran| ran.output)
+        self.read(agent, &scripts::logs(lines))
+            .await
             .map_err(failed("read the log of", agent))
     }
 

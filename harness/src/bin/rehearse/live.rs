@@ -84,7 +84,17 @@ impl AttachArgs {
 
     /// Reads the description of the cluster, and asks AWS for its machines.
     pub async fn discover(&self, context: &Context) -> Result<Attached, Failure> {
+        self.find(context, false).await
+    }
+
+    /// Like [`Self::discover`], but Nomad need not answer.
+    pub async fn discover_for_healing(&self, context: &Context) -> Result<Attached, Failure> {
+        self.find(context, true).await
+    }
+
+    async fn find(&self, context: &Context, is_for_healing: bool) -> Result<Attached, Failure> {
         let source = MachineSearch {
+            is_for_healing,
             description: self.attach.as_deref().map(read).transpose()?,
             tag: self.attach_tag.clone(),
         };
@@ -220,13 +230,21 @@ impl Listing {
     }
 
     fn add_plans(&mut self, plans: &[PlannedRun]) {
-        self.add("would", &plans.iter().map(description).collect::<Vec<_>>());
-        let mut notes: Vec<&String> = plans.iter().flat_map(|plan| &plan.notes).collect();
+        self.json["would"] = plans.iter().map(description).collect();
+        for plan in plans {
+            self.lines.push(format!("would    {}", description(plan)));
+            self.lines.extend(
+                plan.effects
+                    .iter()
+                    .map(|effect| format!("           {effect}")),
+            );
+        }
+        let mut notes: Vec<String> = plans.iter().flat_map(PlannedRun::notes).collect();
         notes.sort();
         notes.dedup();
         self.lines
             .extend(notes.iter().map(|note| format!("note     {note}")));
-        let scenarios = plans.iter().map(|plan| json!({ "name": plan.scenario.name, "skipped": plan.skipped, "notes": plan.notes }));
+        let scenarios = plans.iter().map(|plan| json!({ "name": plan.scenario.name, "skipped": plan.skipped, "effects": plan.effects, "notes": plan.notes() }));
         self.json["scenarios"] = scenarios.collect();
     }
 
@@ -267,6 +285,8 @@ pub struct LiveRun<'a> {
     pub attach: &'a AttachArgs,
     pub watched: Option<&'a Watched>,
     pub replaceable: &'a [String],
+    pub has_names: bool,
+    pub stop_machines: bool,
     pub allow_commands: bool,
     pub reports: &'a Path,
     pub keep_failed: bool,
@@ -285,6 +305,8 @@ impl LiveRun<'_> {
             watched: self.watched,
             replaceable: self.replaceable,
             allow_commands: self.allow_commands,
+            has_names: self.has_names,
+            stop_machines: self.stop_machines,
             is_dry_run: !self.attach.yes,
             heal_command: &heal_command,
             local_program: None,
@@ -309,12 +331,15 @@ impl LiveRun<'_> {
                 plans.push(session.plan(run).await?);
             }
             listing.add("nomad", &session.agent_lines());
+            listing.add("others", &session.other_jobs());
             listing.add_plans(&plans);
+            listing.add("safety", &session.safety_lines());
             listing.print(context.format);
             return Ok(ExitCode::SUCCESS);
         }
         let mut session = session?;
         listing.add("nomad", &session.agent_lines());
+        listing.add("safety", &session.safety_lines());
         listing.lines.iter().for_each(|line| output::progress(line));
         let reporter = Reporter::open(
             self.reports,

@@ -2,12 +2,13 @@
 //! is recorded in the heal journal before it is made. The entry is removed when the change is undone.
 
 mod error;
+mod scripted;
 mod shell;
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::net::Ipv4Addr;
+use std::collections::BTreeMap;
+use std::mem::discriminant;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
@@ -15,16 +16,17 @@ use time::format_description::well_known::Rfc3339;
 use super::attachment::Attachment;
 use super::discovery::{Discovery, Refused, instances, refusal};
 use super::journal::{Done, Entry, Journal};
-use super::scripts;
-use crate::aws::{Aws, AwsError, Instance, InstanceState};
+use super::scripts::Scripted;
+use crate::aws::{Aws, AwsError, Instance, InstanceState, STOPPED_TAG};
 use crate::poll::{self, Look};
 use crate::spec::AgentName;
 
 pub use self::error::LeverError;
 pub(crate) use self::shell::Shell;
+pub(super) use self::shell::{AT_ONCE, Courier};
 
 /// EC2's answers lag behind its changes. AWS names no limit: this is a guess.
-const STOP_SHOWS_WITHIN: Duration = Duration::from_secs(20);
+const CHANGE_SHOWS_WITHIN: Duration = Duration::from_secs(20);
 
 /// How long actions on AWS may take.
 #[derive(Clone, Copy, Debug)]
@@ -53,10 +55,9 @@ impl Default for Waits {
 /// The machines of an attached cluster.
 pub struct Machines {
     attachment: Attachment,
-    aws: Arc<Aws>,
-    waits: Waits,
+    pub(super) courier: Courier,
     journal: Mutex<Journal>,
-    shell: Shell,
+    faults: Mutex<scripted::Faults>,
 }
 
 impl std::fmt::Debug for Machines {
@@ -73,19 +74,24 @@ impl Machines {
     pub fn new(attachment: Attachment, aws: Arc<Aws>, waits: Waits, journal: Journal) -> Self {
         Self {
             attachment,
-            aws,
-            waits,
+            courier: Courier {
+                aws,
+                waits,
+                shell: Shell::default(),
+                pending: journal.path().with_file_name("commands"),
+            },
             journal: Mutex::new(journal),
-            shell: Shell::default(),
+            faults: Mutex::default(),
         }
     }
 
-    pub(crate) fn with_shell(self, shell: Shell) -> Self {
-        Self { shell, ..self }
+    pub(crate) fn with_shell(mut self, shell: Shell) -> Self {
+        self.courier.shell = shell;
+        self
     }
 
     pub(super) fn aws(&self) -> &Aws {
-        &self.aws
+        &self.courier.aws
     }
 
     /// Returns the description of the cluster.
@@ -97,7 +103,7 @@ impl Machines {
     /// Returns the timeouts.
     #[must_use]
     pub fn waits(&self) -> &Waits {
-        &self.waits
+        &self.courier.waits
     }
 
     fn journal(&self) -> MutexGuard<'_, Journal> {
@@ -108,6 +114,13 @@ impl Machines {
     #[must_use]
     pub fn unhealed(&self) -> Vec<Entry> {
         self.journal().unhealed()
+    }
+
+    /// Returns whether the journal has a change of this kind.
+    fn has(&self, agent: &AgentName, kind: &Done) -> bool {
+        let mut entries = self.unhealed().into_iter();
+        entries
+            .any(|entry| entry.agent == *agent && discriminant(&entry.done) == discriminant(kind))
     }
 
     fn id(&self, agent: &AgentName) -> Result<String, LeverError> {
@@ -150,14 +163,14 @@ impl Machines {
     /// # Errors
     /// The error of AWS.
     pub async fn look(&self) -> Result<BTreeMap<String, Instance>, AwsError> {
-        instances(&self.attachment, &self.aws).await
+        instances(&self.attachment, &self.courier.aws).await
     }
 
     /// Like [`Machines::look`], for a task of its own.
     pub(super) fn look_later(
         &self,
     ) -> impl Future<Output = Result<BTreeMap<String, Instance>, AwsError>> + use<> {
-        let (attachment, aws) = (self.attachment.clone(), self.aws.clone());
+        let (attachment, aws) = (self.attachment.clone(), self.courier.aws.clone());
         async move { instances(&attachment, &aws).await }
     }
 
@@ -203,14 +216,37 @@ impl Machines {
 
     /// Waits until a machine has this state.
     async fn until(&self, agent: &AgentName, state: InstanceState) -> Result<Instance, LeverError> {
-        let id = self.id(agent)?;
+        self.until_or_stopped(agent, state, None).await
+    }
+
+    /// EC2 accepts a start that cannot work, and lets the machine fall back to `stopped`. Only its reason tells that
+    /// from an answer that lags behind, so `old_reason` is the one from before the start.
+    async fn until_or_stopped(
+        &self,
+        agent: &AgentName,
+        state: InstanceState,
+        old_reason: Option<String>,
+    ) -> Result<Instance, LeverError> {
+        let (id, since) = (self.id(agent)?, Instant::now());
         let what = format!("`{agent}` (`{id}`) is {state}");
-        let found = poll::eventually(self.waits.power, self.waits.interval, &what, || async {
+        let found = poll::eventually(self.waits().power, self.waits().interval, &what, || async {
             match self.look().await {
                 Ok(mut found) => match found.remove(&id) {
                     Some(instance) if instance.state == state => Look::Done(instance),
                     Some(instance) if instance.state == InstanceState::Terminated => {
                         Look::Never("it is terminated".to_owned())
+                    }
+                    Some(instance) if instance.state == InstanceState::Stopped => {
+                        let reason = self.aws().state_reason(&id).await;
+                        if (reason.is_none() || reason == old_reason)
+                            && since.elapsed() < CHANGE_SHOWS_WITHIN
+                        {
+                            return Look::NotYet("it is stopped".to_owned());
+                        }
+                        Look::Never(format!(
+                            "EC2 has not started it ({}). If its disk has a key of your own, you need `kms:CreateGrant`",
+                            reason.as_deref().unwrap_or("it gives no reason")
+                        ))
                     }
                     Some(instance) => Look::NotYet(format!("it is {}", instance.state)),
                     None => Look::Never(
@@ -231,8 +267,18 @@ impl Machines {
     pub async fn stop(&self, agent: &AgentName) -> Result<(), LeverError> {
         let machine = self.machine(agent).await?;
         self.about_to(agent, Done::Stop)?;
-        self.aws.stop_instance(&machine.id).await?;
+        self.tag_as_stopped(&machine.id, true).await;
+        self.aws().stop_instance(&machine.id).await?;
         self.until(agent, InstanceState::Stopped).await.map(drop)
+    }
+
+    /// Without the permission for this, only the journal knows of the stop.
+    async fn tag_as_stopped(&self, id: &str, is_stopped: bool) {
+        if let Err(error) = self.aws().tag_as_stopped(id, is_stopped).await {
+            tracing::warn!(
+                "cannot change the tag `{STOPPED_TAG}`, by which other computers heal `{id}`: {error}"
+            );
+        }
     }
 
     /// Returns how much longer EC2 may report a machine as running that was just asked to stop.
@@ -240,7 +286,7 @@ impl Machines {
         let mut entries = self.unhealed().into_iter();
         let stop = entries.find(|entry| entry.agent == *agent && entry.done == Done::Stop)?;
         let age = OffsetDateTime::now_utc() - OffsetDateTime::parse(&stop.at, &Rfc3339).ok()?;
-        STOP_SHOWS_WITHIN.checked_sub(age.try_into().ok()?)
+        CHANGE_SHOWS_WITHIN.checked_sub(age.try_into().ok()?)
     }
 
     /// Starts an agent's machine if it is stopped, or the service on it if it is running. If it is
@@ -249,7 +295,9 @@ impl Machines {
     /// # Errors
     /// [`LeverError`].
     pub async fn start(&self, agent: &AgentName) -> Result<Instance, LeverError> {
-        let mut machine = self.machine(agent).await?;
+        let mut machine = self.machine_to_heal(agent).await.inspect_err(|_| {
+            self.stop_renewing(agent, Scripted::Kill);
+        })?;
         if let (InstanceState::Running, Some(rest)) =
             (machine.state, self.stop_may_show_within(agent))
         {
@@ -260,32 +308,40 @@ impl Machines {
                 }
             };
             // If it still runs after that, the request to stop it never arrived.
-            machine = poll::eventually(rest, self.waits.interval, "a stop", look)
+            machine = poll::eventually(rest, self.waits().interval, "a stop", look)
                 .await
                 .unwrap_or(machine);
         }
         if machine.state == InstanceState::Stopping {
             machine = self.until(agent, InstanceState::Stopped).await?;
         }
-        let killed = self
-            .unhealed()
-            .iter()
-            .any(|entry| entry.agent == *agent && entry.done == Done::Kill);
+        let killed = self.has(agent, &Done::Kill);
         let was_off = machine.state != InstanceState::Running;
         if was_off {
             // A `pending` machine is already starting, and EC2 refuses a second start.
+            let mut old_reason = None;
             if machine.state == InstanceState::Stopped {
-                self.aws.start_instance(&machine.id).await?;
+                old_reason = self.aws().state_reason(&machine.id).await;
+                self.aws().start_instance(&machine.id).await?;
             }
-            machine = self.until(agent, InstanceState::Running).await?;
+            machine = self
+                .until_or_stopped(agent, InstanceState::Running, old_reason)
+                .await?;
+            self.stop_renewing(agent, Scripted::Kill);
+            self.stop_renewing(agent, Scripted::Pause);
         } else if killed {
-            self.run_script(&machine, scripts::START).await?;
+            self.undo_scripted(agent, Scripted::Kill).await?;
+            if self.has(agent, &Done::Pause) {
+                self.resume(agent).await?;
+            }
+        }
+        if machine.tags.contains_key(STOPPED_TAG) {
+            self.tag_as_stopped(&machine.id, false).await;
         }
         // A process that was not restarted may still be frozen.
-        let is_new = was_off || killed;
         self.record_undone(agent, |done| match done {
             Done::Stop | Done::Kill | Done::Reboot => true,
-            Done::Pause => is_new,
+            Done::Pause => was_off,
             _ => false,
         })?;
         Ok(machine)
@@ -300,7 +356,7 @@ impl Machines {
         let runs = self.machine(agent).await?.state == InstanceState::Running;
         let machine = self.start(agent).await?;
         if runs {
-            self.run_script(&machine, scripts::START).await?;
+            self.undo_scripted(agent, Scripted::Kill).await?;
         }
         Ok(machine)
     }
@@ -326,7 +382,7 @@ impl Machines {
     pub async fn reboot(&self, agent: &AgentName) -> Result<(), LeverError> {
         let machine = self.machine(agent).await?;
         self.about_to(agent, Done::Reboot)?;
-        self.aws.reboot_instance(&machine.id).await?;
+        self.aws().reboot_instance(&machine.id).await?;
         self.until(agent, InstanceState::Running).await?;
         self.record_undone(agent, |done| *done == Done::Reboot)
     }
@@ -338,67 +394,7 @@ impl Machines {
     pub async fn terminate(&self, agent: &AgentName) -> Result<(), LeverError> {
         let machine = self.machine(agent).await?;
         self.about_to(agent, Done::Terminate)?;
-        Ok(self.aws.terminate_instance(&machine.id).await?)
-    }
-
-    /// Kills an agent's process. It is not restarted until [`Machines::start`].
-    ///
-    /// # Errors
-    /// [`LeverError`].
-    pub async fn kill(&self, agent: &AgentName) -> Result<(), LeverError> {
-        let machine = self.machine(agent).await?;
-        self.about_to(agent, Done::Kill)?;
-        self.run_script(&machine, scripts::KILL).await.map(drop)
-    }
-
-    /// Stops an agent's service, but not its machine. This is undone like a kill.
-    pub(super) async fn stop_service(&self, agent: &AgentName) -> Result<(), LeverError> {
-        let machine = self.machine(agent).await?;
-        self.about_to(agent, Done::Kill)?;
-        self.run_script(&machine, scripts::STOP).await.map(drop)
-    }
-
-    /// Freezes an agent's process.
-    ///
-    /// # Errors
-    /// [`LeverError`].
-    pub async fn pause(&self, agent: &AgentName) -> Result<(), LeverError> {
-        let machine = self.machine(agent).await?;
-        self.about_to(agent, Done::Pause)?;
-        self.run_script(&machine, scripts::PAUSE).await.map(drop)
-    }
-
-    /// Lets a frozen process continue.
-    ///
-    /// # Errors
-    /// [`LeverError`].
-    pub async fn resume(&self, agent: &AgentName) -> Result<(), LeverError> {
-        let machine = self.machine(agent).await?;
-        self.run_script(&machine, scripts::RESUME).await?;
-        self.record_undone(agent, |done| *done == Done::Pause)
-    }
-
-    /// Drops packets between an agent's machine and these addresses, in addition to those that are
-    /// already blocked.
-    ///
-    /// # Errors
-    /// [`LeverError`].
-    pub async fn isolate(&self, agent: &AgentName, peers: &[Ipv4Addr]) -> Result<(), LeverError> {
-        let machine = self.machine(agent).await?;
-        let peers = add_blocked_peers(self.unhealed(), agent, peers);
-        let script = scripts::isolate(&peers);
-        self.about_to(agent, Done::Isolate { peers })?;
-        self.run_script(&machine, &script).await.map(drop)
-    }
-
-    /// Undoes all calls of [`Machines::isolate`].
-    ///
-    /// # Errors
-    /// [`LeverError`].
-    pub async fn rejoin(&self, agent: &AgentName) -> Result<(), LeverError> {
-        let machine = self.machine(agent).await?;
-        self.run_script(&machine, scripts::HEAL).await?;
-        self.record_undone(agent, |done| matches!(done, Done::Isolate { .. }))
+        Ok(self.aws().terminate_instance(&machine.id).await?)
     }
 
     /// Undoes one entry of the journal. A drain must be undone by the fault `drain`, which uses Nomad's
@@ -426,44 +422,5 @@ impl Machines {
     /// [`LeverError::Journal`].
     pub fn forget(&self, entry: &Entry) -> Result<(), LeverError> {
         Ok(self.journal().healed(entry.number)?)
-    }
-}
-
-/// Adds the addresses that are already blocked for an agent, because the script replaces the whole
-/// filter.
-fn add_blocked_peers(unhealed: Vec<Entry>, agent: &AgentName, peers: &[Ipv4Addr]) -> Vec<Ipv4Addr> {
-    let mut all: BTreeSet<Ipv4Addr> = peers.iter().copied().collect();
-    for entry in unhealed {
-        if let Done::Isolate { peers } = entry.done
-            && entry.agent == *agent
-        {
-            all.extend(peers);
-        }
-    }
-    all.into_iter().collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::spec::Role;
-
-    #[test]
-    fn a_second_isolation_keeps_the_first_one_of_the_same_agent() {
-        let name = |number| AgentName::new(Role::Server, number);
-        let ip = |last| Ipv4Addr::new(10, 0, 0, last);
-        let entry = |number: u16, done| Entry {
-            number: number.into(),
-            at: String::new(),
-            agent: name(number),
-            instance_id: format!("i-{number}"),
-            done,
-        };
-        let peers = |last| Done::Isolate {
-            peers: vec![ip(last)],
-        };
-        let unhealed = vec![entry(1, peers(4)), entry(2, peers(5)), entry(1, Done::Kill)];
-        let cut = add_blocked_peers(unhealed, &name(1), &[ip(6), ip(4)]);
-        assert_eq!(cut, [ip(4), ip(6)]);
     }
 }

@@ -1,25 +1,32 @@
 //! Runs scripts as root on machines: with Systems Manager where it reaches them, and otherwise with `ssh`.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
+use futures::{StreamExt as _, stream};
 
-use super::{LeverError, Machines};
+use super::{LeverError, Machines, Waits};
 use crate::attach::{Host, Ssh};
-use crate::aws::{Instance, InstanceState, Invocation};
+use crate::aws::{Aws, Instance, InstanceState, Invocation};
 use crate::cluster::{Discovery, Seen};
 use crate::poll::{self, Look};
 use crate::spec::AgentName;
+
+/// The limit of AWS for the machines of one command.
+const MACHINES_PER_COMMAND: usize = 50;
+/// How many machines are waited for at the same time. AWS throttles more.
+pub(in crate::cluster) const AT_ONCE: usize = 8;
 
 /// How scripts reach the machines.
 #[derive(Clone, Default)]
 pub(crate) struct Shell {
     /// The IDs of the machines that need `ssh`.
     ssh: BTreeMap<String, Arc<Ssh>>,
-    /// Why scripts do not reach all machines.
-    pub(crate) problem: Option<String>,
+    /// The agents that scripts do not reach, and why.
+    pub(crate) unreached: BTreeMap<AgentName, String>,
     /// An agent from whose machine the connections of `ssh` come.
     pub(crate) jump_host: Option<AgentName>,
 }
@@ -36,18 +43,19 @@ impl Shell {
             .seen
             .iter()
             .filter(|seen| !reached.contains(&seen.agent.instance_id));
-        let logins = others.map(
-            async |Seen { agent, .. }| match discovery.instance(&agent.name) {
-                Some(machine) if machine.state == InstanceState::Running => {
-                    let login = ssh.login(&Host::of(machine)).await;
-                    let login = login
-                        .map_err(|error| format!("`ssh` to `{}` fails: {error}", agent.name))?;
-                    Ok((machine.id.clone(), login))
-                }
-                _ => Err(format!("`ssh` was not tried on `{}`", agent.name)),
-            },
-        );
-        for login in join_all(logins).await {
+        let logins =
+            others.clone().map(
+                async |Seen { agent, .. }| match discovery.instance(&agent.name) {
+                    Some(machine) if machine.state == InstanceState::Running => {
+                        let login = ssh.login(&Host::of(machine)).await;
+                        let login = login
+                            .map_err(|error| format!("`ssh` to `{}` fails: {error}", agent.name))?;
+                        Ok((machine.id.clone(), login))
+                    }
+                    _ => Err(format!("`ssh` was not tried on `{}`", agent.name)),
+                },
+            );
+        for (login, seen) in join_all(logins).await.into_iter().zip(others) {
             match login {
                 Ok((id, login)) => {
                     shell.ssh.insert(id, ssh.clone());
@@ -59,16 +67,18 @@ impl Shell {
                     }
                 }
                 Err(why) => {
-                    shell.problem.get_or_insert(format!("{without_ssm}; {why}"));
+                    shell
+                        .unreached
+                        .insert(seen.agent.name.clone(), format!("{without_ssm}; {why}"));
                 }
             }
         }
         shell
     }
 
-    /// Returns what runs the scripts, or why nothing can.
+    /// Returns what runs the scripts, or why they do not reach all machines.
     pub(crate) fn way(&self) -> Result<&'static str, String> {
-        match &self.problem {
+        match self.unreached.values().next() {
             Some(problem) => Err(problem.clone()),
             None if self.ssh.is_empty() => Ok("Systems Manager"),
             None => Ok("ssh"),
@@ -77,8 +87,55 @@ impl Shell {
 }
 
 impl Machines {
+    /// Runs a script that only reads on many machines, with as few commands as possible. Returns what each has printed.
+    pub(in crate::cluster) async fn read_all(
+        &self,
+        machines: &[&Instance],
+        script: &str,
+    ) -> Vec<Result<String, LeverError>> {
+        let courier = &self.courier;
+        let mut ids: Vec<&str> = machines.iter().map(|machine| machine.id.as_str()).collect();
+        ids.retain(|id| !courier.uses_ssh(id));
+        let mut commands = BTreeMap::new();
+        for ids in ids.chunks(MACHINES_PER_COMMAND) {
+            // AWS refuses the whole command for the sake of one machine. Each then gets its own.
+            if let Ok(command) = courier
+                .aws
+                .send_to_all(ids, script, courier.seconds())
+                .await
+            {
+                commands.extend(ids.iter().map(|id| (*id, command.clone())));
+            }
+        }
+        let outputs = stream::iter(machines).map(async |machine| {
+            let ended = match commands.get(machine.id.as_str()) {
+                Some(command) => courier.wait_for(command, &machine.id).await?,
+                None => courier.run_to_end(machine, script).await?,
+            };
+            Ok(successful(ended, machine)?.output)
+        });
+        outputs.buffered(AT_ONCE).collect().await
+    }
+
+    /// Cancels the commands whose end this computer has not seen.
+    #[doc(hidden)]
+    pub async fn cancel_commands(&self) {
+        for file in self
+            .courier
+            .pending
+            .read_dir()
+            .into_iter()
+            .flatten()
+            .flatten()
+        {
+            self.courier
+                .cancel(&file.file_name().to_string_lossy())
+                .await;
+        }
+    }
+
     pub(in crate::cluster) fn shell(&self) -> &Shell {
-        &self.shell
+        &self.courier.shell
     }
 
     /// Runs a script on an agent's machine. It is an error if the script fails.
@@ -87,7 +144,7 @@ impl Machines {
     /// [`LeverError`].
     pub async fn run(&self, agent: &AgentName, script: &str) -> Result<Invocation, LeverError> {
         let machine = self.machine(agent).await?;
-        self.run_script(&machine, script).await
+        self.courier.run(&machine, script).await
     }
 
     /// Runs a script on an agent's machine and returns its result, even if it fails.
@@ -96,28 +153,52 @@ impl Machines {
     /// [`LeverError`].
     pub async fn exec(&self, agent: &AgentName, script: &str) -> Result<Invocation, LeverError> {
         let machine = self.machine(agent).await?;
-        self.run_to_end(&machine, script).await
+        self.courier.run_to_end(&machine, script).await
+    }
+}
+
+fn successful(ended: Invocation, machine: &Instance) -> Result<Invocation, LeverError> {
+    if ended.status == "Success" {
+        return Ok(ended);
+    }
+    let message = [&ended.errors, &ended.output]
+        .into_iter()
+        .find_map(|text| text.lines().next_back())
+        .unwrap_or("no output");
+    Err(LeverError::Script {
+        instance_id: machine.id.clone(),
+        status: ended.status.clone(),
+        code: ended.code,
+        said: message.to_owned(),
+    })
+}
+
+/// Takes scripts to the machines. A task can own a copy.
+#[derive(Clone)]
+pub(in crate::cluster) struct Courier {
+    pub(super) aws: Arc<Aws>,
+    pub(super) waits: Waits,
+    pub(super) shell: Shell,
+    /// A folder with an empty file for each command that is on its way, named after its ID.
+    pub(super) pending: PathBuf,
+}
+
+impl Courier {
+    pub(super) fn uses_ssh(&self, id: &str) -> bool {
+        self.shell.ssh.contains_key(id)
     }
 
-    pub(super) async fn run_script(
+    fn seconds(&self) -> u64 {
+        self.waits.script.as_secs().max(1)
+    }
+
+    /// Runs a script. It is an error if the script fails.
+    pub(in crate::cluster) async fn run(
         &self,
         machine: &Instance,
         script: &str,
     ) -> Result<Invocation, LeverError> {
-        let ended = self.run_to_end(machine, script).await?;
-        if ended.status == "Success" {
-            return Ok(ended);
-        }
-        let message = [&ended.errors, &ended.output]
-            .into_iter()
-            .find_map(|text| text.lines().next_back())
-            .unwrap_or("no output");
-        Err(LeverError::Script {
-            instance_id: machine.id.clone(),
-            status: ended.status.clone(),
-            code: ended.code,
-            said: message.to_owned(),
-        })
+        successful(self.run_to_end(machine, script).await?, machine)
     }
 
     async fn run_to_end(&self, machine: &Instance, script: &str) -> Result<Invocation, LeverError> {
@@ -133,12 +214,34 @@ impl Machines {
                 said: error.to_string(),
             });
         }
-        let seconds = self.waits.script.as_secs().max(1);
-        let command = self.aws.send_command(id, script, seconds).await?;
+        let command = self.aws.send_command(id, script, self.seconds()).await?;
+        let file = self.file_of(&command);
+        // Without the file, a fault that arrives late still lacks its permit.
+        drop(std::fs::create_dir_all(&self.pending).and_then(|()| std::fs::write(&file, "")));
+        let ended = self.wait_for(&command, id).await;
+        match ended {
+            Ok(_) => drop(std::fs::remove_file(file)),
+            Err(_) => self.cancel(&command).await,
+        }
+        ended
+    }
+
+    fn file_of(&self, command: &str) -> PathBuf {
+        self.pending.join(command.replace('/', "-"))
+    }
+
+    async fn cancel(&self, command: &str) {
+        if let Err(error) = self.aws.cancel_command(command).await {
+            tracing::warn!("cannot cancel the command {command}: {error}");
+        }
+        drop(std::fs::remove_file(self.file_of(command)));
+    }
+
+    async fn wait_for(&self, command: &str, id: &str) -> Result<Invocation, LeverError> {
         let what = format!("the script on `{id}` has run");
-        let interval = self.waits.interval.min(Duration::from_secs(1));
+        let interval = self.waits.interval.min(Duration::from_millis(500));
         let ended = poll::eventually(self.waits.script, interval, &what, || async {
-            match self.aws.command(&command, id).await {
+            match self.aws.command(command, id).await {
                 Ok(Some(invocation)) if invocation.is_over() => Look::Done(invocation),
                 Ok(Some(invocation)) => {
                     Look::NotYet(format!("its status is `{}`", invocation.status))

@@ -1,4 +1,5 @@
 #!/bin/sh
+# The filters of earlier releases have this timer, and the script /run/rehearse-heal.sh.
 systemctl stop rehearse-heal.timer 2> /dev/null || true
 systemctl reset-failed rehearse-heal.timer rehearse-heal.service 2> /dev/null || true
 if command -v nft > /dev/null; then nft delete table inet rehearse 2> /dev/null || true; fi

@@ -1,10 +1,5 @@
 #!/bin/sh
-# Needs the variables `peers`, with addresses between spaces, and `heal`, with the text of heal.sh.
-set -eu
-sh -c "${heal:?}"
-printf '%s\n' "$heal" > /run/rehearse-heal.sh
-# The filter removes itself after an hour, in case nobody else can.
-systemd-run --quiet --unit=rehearse-heal --on-active=60m /bin/sh /run/rehearse-heal.sh
+# Needs the variable `peers`, with addresses between spaces.
 if command -v nft > /dev/null; then
   nft -f - << EOF
 table inet rehearse {

@@ -2,30 +2,86 @@
 //! something also work if nothing was done.
 
 use std::net::Ipv4Addr;
+use std::time::Duration;
 
-/// Kills the agent's own process, but not its tasks, and prevents systemd from restarting it.
+use crate::escape;
+
+macro_rules! about_agent {
+    ($file:literal) => {
+        concat!(include_str!("agent.sh"), include_str!($file))
+    };
+}
+
+/// Kills the agent's own process, but not its tasks, and prevents systemd from restarting it. Prints `exit CODE`.
 pub(super) const KILL: &str = include_str!("kill.sh");
 
-/// Stops the service, as an operator does.
-pub(super) const STOP: &str = "systemctl stop nomad\n";
-
-/// Prints a word for each thing that the other scripts and the sample jobs need. It changes nothing.
-pub(super) const INSPECT: &str = include_str!("inspect.sh");
-
-/// Starts the service, and lets systemd restart it again from then on.
-pub(super) const START: &str = include_str!("start.sh");
+/// Stops the service, as an operator does. Prints `exit CODE`.
+pub(super) const STOP: &str = include_str!("stop.sh");
 
 /// Freezes the agent's own process.
 pub(super) const PAUSE: &str = include_str!("pause.sh");
 
-/// Lets the process continue. This has no effect if the service is not running.
-pub(super) const RESUME: &str = include_str!("resume.sh");
+/// Prints a word for each thing that the other scripts and the sample jobs need, and for each fault of ours. It changes
+/// nothing.
+pub(super) const INSPECT: &str = about_agent!("inspect.sh");
 
 /// Makes the agent read its files again.
-pub(super) const RELOAD: &str = include_str!("reload.sh");
+pub(super) const RELOAD: &str = about_agent!("reload.sh");
+
+/// A fault that a script makes. `permit.sh` explains the order of its commands.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Scripted {
+    /// Also a stop of the service.
+    Kill,
+    Pause,
+    Isolate,
+}
+
+impl Scripted {
+    /// Without a `lifetime`, the permit does not expire.
+    pub(super) fn grant(self, token: u64, lifetime: Option<Duration>) -> String {
+        let expire = self.script(&format!("has_expired || exit 0\n{}", self.undo_commands()));
+        let seconds = lifetime.unwrap_or_default().as_secs();
+        self.script(&format!(
+            "grant {token} {seconds} {}\n",
+            escape::shell(&expire)
+        ))
+    }
+
+    pub(super) fn inject(self, token: u64, commands: &str) -> String {
+        self.script(&format!("begin_fault {token}\n{commands}"))
+    }
+
+    pub(super) fn extend(self, token: u64, lifetime: Duration) -> String {
+        self.script(&format!("extend {token} {}\n", lifetime.as_secs()))
+    }
+
+    /// The script prints `over` if the agent's process did not have the fault any more.
+    pub(super) fn undo(self) -> String {
+        self.script(&self.undo_commands())
+    }
+
+    fn undo_commands(self) -> String {
+        let commands = match self {
+            Self::Kill => include_str!("start.sh"),
+            Self::Pause => include_str!("resume.sh"),
+            Self::Isolate => HEAL,
+        };
+        format!("begin_undo\n{commands}end_undo\n")
+    }
+
+    fn script(self, commands: &str) -> String {
+        let name = match self {
+            Self::Kill => "kill",
+            Self::Pause => "pause",
+            Self::Isolate => "isolate",
+        };
+        format!("FAULT={name}\n{}{commands}", about_agent!("permit.sh"))
+    }
+}
 
 /// Removes the packet filter of any kind, and fails if it still exists.
-pub(super) const HEAL: &str = include_str!("heal.sh");
+const HEAL: &str = include_str!("heal.sh");
 
 /// Shows the packet filters and routes, to compare them before a fault and after it was healed.
 pub(super) const NETWORK: &str = include_str!("network.sh");
@@ -35,11 +91,8 @@ pub(super) const NETWORK: &str = include_str!("network.sh");
 /// cannot be used, because existing connections survive a change of them.
 pub(super) fn isolate(peers: &[Ipv4Addr]) -> String {
     let peers: Vec<String> = peers.iter().map(Ipv4Addr::to_string).collect();
-    let (peers, heal) = (peers.join(" "), rehearse_nomad::escape::shell(HEAL));
-    format!(
-        "peers='{peers}'\nheal={heal}\n{}",
-        include_str!("isolate.sh")
-    )
+    let peers = peers.join(" ");
+    format!("{HEAL}peers='{peers}'\n{}", include_str!("isolate.sh"))
 }
 
 /// Returns a script that prints the last lines of the agent's log.
@@ -49,10 +102,7 @@ pub(super) fn logs(lines: usize) -> String {
 
 /// Returns a script that runs a user's command. Each word is quoted.
 pub(super) fn exec(words: &[String]) -> String {
-    let quoted: Vec<String> = words
-        .iter()
-        .map(|word| rehearse_nomad::escape::shell(word))
-        .collect();
+    let quoted: Vec<String> = words.iter().map(|word| escape::shell(word)).collect();
     format!("exec {} 2>&1\n", quoted.join(" "))
 }
 
@@ -65,9 +115,8 @@ mod tests {
         let peers = [Ipv4Addr::new(10, 0, 0, 4), Ipv4Addr::new(10, 0, 0, 5)];
         let words = ["echo".to_owned(), "it's".to_owned()];
         let made = [isolate(&peers), logs(20), exec(&words)];
-        let fixed = [
-            KILL, STOP, INSPECT, START, PAUSE, RESUME, RELOAD, HEAL, NETWORK,
-        ];
+        let (grant, undo) = (Scripted::Isolate.grant(1, None), Scripted::Kill.undo());
+        let fixed = [KILL, STOP, INSPECT, PAUSE, RELOAD, NETWORK, &grant, &undo];
         for script in made.iter().map(String::as_str).chain(fixed) {
             let checked = std::process::Command::new("sh")
                 .args(["-n", "-c", script])
@@ -111,16 +160,5 @@ mod tests {
         let chain = "[ $1 = -S ] && echo '-N REHEARSE'";
         let programs = [("iptables", chain), ("ip", quiet), ("systemctl", quiet)];
         assert_eq!(run_with(&programs, HEAL).status.code(), Some(9));
-    }
-
-    #[test]
-    fn a_pause_can_be_healed_without_a_running_service() {
-        for (running, killed) in [("return 3", 0), ("return 0", 1)] {
-            let systemctl = format!("[ $1 = kill ] && echo killed; {running}");
-            let ended = run_with(&[("systemctl", &systemctl)], RESUME);
-            assert!(ended.status.success(), "{ended:?}");
-            let output = String::from_utf8_lossy(&ended.stdout);
-            assert_eq!(output.lines().count(), killed, "{output}");
-        }
     }
 }

@@ -1,2 +1,4 @@
 #!/bin/sh
-systemctl kill --signal=STOP --kill-who=main nomad
+agent=$(agent_process)
+kill -STOP "$agent"
+within 10 has_state "$agent" T || fail "the agent's process $agent is not frozen"

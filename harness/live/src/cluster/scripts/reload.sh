@@ -1,2 +1,3 @@
 #!/bin/sh
-systemctl kill --signal=HUP --kill-who=main nomad
+agent=$(agent_process)
+kill -HUP "$agent"

@@ -61,7 +61,11 @@ const HEADINGS: &[(&str, &str, &str)] = &[
         "real-packages allow-host allow-failed-boot boot-image leave-out only-region open-ports static-join var-file assume download",
     ),
     ("Upgrades", "", "snapshot agent-config"),
-    ("On AWS", "", "attach attach-tag ssh-config replace-job yes"),
+    (
+        "On AWS",
+        "",
+        "attach attach-tag ssh-config replace-job stop-machines yes",
+    ),
     (
         fleet::HEADING,
         "",

@@ -15,7 +15,8 @@ use crate::print::output::{self, Format};
 /// Undo the faults of `inject`, and what a killed run left on a cluster.
 ///
 /// Every fault is written to the cluster's heal journal before it is injected. This undoes all
-/// entries that are left, the newest first. Running it twice is harmless. On AWS, a terminated
+/// entries that are left, the newest first. On a live cluster, it also finds what runs on other computers
+/// have left. Running it twice is harmless. On AWS, a terminated
 /// machine cannot be healed: `terraform apply` creates a new one, and `--forget` removes the entry.
 #[derive(clap::Args)]
 pub struct Args {
@@ -39,7 +40,9 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
             dry_run(&args, context).await?.print(context.format);
             return Ok(ExitCode::SUCCESS);
         }
-        Where::Aws => live::heal_on_aws(&attach.discover(context).await?, args.forget).await?,
+        Where::Aws => {
+            live::heal_on_aws(&attach.discover_for_healing(context).await?, args.forget).await?
+        }
         Where::Nomad => live::heal_by_address(&attach.operator(context), args.forget).await?,
         Where::Docker | Where::Process => heal_local(&args, context).await?,
     };
@@ -57,12 +60,12 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
 
 async fn dry_run(args: &Args, context: &Context) -> Result<Listing, Failure> {
     if args.target == Where::Aws {
-        let attached = args.attach.discover(context).await?;
-        let would = live::to_undo(&attached.folder, Some(&attached.machines()?))?;
+        let attached = args.attach.discover_for_healing(context).await?;
+        let would = live::to_undo_on_aws(&attached).await?;
         return Ok(Listing::of_machines(&attached).would(would));
     }
     let survey = Survey::of_address(&args.attach.operator(context)).await?;
-    Ok(Listing::of_address(&survey).would(live::to_undo(&survey.folder, None)?))
+    Ok(Listing::of_address(&survey).would(live::to_undo_by_address(&survey).await?))
 }
 
 /// Heals a cluster on this machine.
@@ -81,9 +84,16 @@ async fn heal_local(args: &Args, context: &Context) -> Result<Healed, Failure> {
     Ok(outcome)
 }
 
-fn report(format: Format, Healed { healed, left, .. }: &Healed) {
+fn report(
+    format: Format,
+    Healed {
+        healed, left, kept, ..
+    }: &Healed,
+) {
     match format {
-        Format::Json => output::json(&serde_json::json!({ "healed": healed, "left": left })),
+        Format::Json => {
+            output::json(&serde_json::json!({ "healed": healed, "left": left, "kept": kept }))
+        }
         Format::Text => {
             for line in healed {
                 output::line(&format!("healed   {line}"));
@@ -91,7 +101,10 @@ fn report(format: Format, Healed { healed, left, .. }: &Healed) {
             for line in left {
                 output::line(&format!("left     {line}"));
             }
-            if healed.is_empty() && left.is_empty() {
+            for line in kept {
+                output::line(&format!("kept     {line}"));
+            }
+            if healed.is_empty() && left.is_empty() && kept.is_empty() {
                 output::text("no faults to undo: the heal journal is empty");
             }
         }

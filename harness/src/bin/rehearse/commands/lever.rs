@@ -1,9 +1,11 @@
 //! `rehearse lever`.
 
+use std::io::IsTerminal as _;
 use std::process::ExitCode;
 
 use clap::ValueEnum;
 use nomad_harness::failure::Failure;
+use nomad_harness::live::Health;
 use nomad_harness::spec::AgentName;
 use nomad_harness::target::aws::{LeverError, Machines};
 
@@ -14,7 +16,8 @@ use crate::print::output::{self, Format};
 /// Stop, kill or isolate one machine of a live AWS cluster.
 ///
 /// Without `--yes`, only shows the machine and whether the action is allowed. `rehearse heal` undoes
-/// the action.
+/// the action: it does not end by itself. An unhealthy cluster gives a warning. At a terminal, an action that
+/// costs the servers their majority asks first.
 #[derive(clap::Args)]
 pub struct Args {
     /// What to do.
@@ -27,6 +30,9 @@ pub struct Args {
     target: Where,
     #[command(flatten)]
     attach: AttachArgs,
+    /// Refuse a fault unless the cluster is known to be healthy, and its servers keep their majority.
+    #[arg(long)]
+    require_healthy: bool,
 }
 
 /// The actions.
@@ -54,7 +60,7 @@ enum Action {
 
 impl Action {
     /// Returns whether the action makes a fault that only a script can make and undo. It is refused unless
-    /// scripts reach every machine. Actions that undo a fault are always tried.
+    /// scripts reach the machine. Actions that undo a fault are always tried.
     fn needs_scripts(self) -> bool {
         matches!(self, Self::Kill | Self::Pause | Self::Isolate)
     }
@@ -69,7 +75,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         .hint("rehearse stop NAME server-2"));
     }
     let attached = args.attach.discover(context).await?;
-    let agent = AgentName(args.agent);
+    let agent = AgentName(args.agent.clone());
     let Some(machine) = attached.attachment.agent(&agent) else {
         let known: Vec<&str> = attached
             .attachment
@@ -87,10 +93,15 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         .as_ref()
         .map_or("", |value| value.get_name())
         .to_owned();
-    let without_scripts = attached.without_scripts();
+    let without_scripts = attached.without_scripts(&agent);
     let has_scripts = without_scripts.is_none();
     let unavailable = without_scripts.filter(|_| args.lever.needs_scripts());
     attached.save_names(!args.attach.yes)?;
+    if !matches!(args.lever, Action::Start | Action::Resume | Action::Rejoin)
+        && unavailable.is_none()
+    {
+        check_health(&args, &Health::before_hitting(machine, &attached).await?)?;
+    }
     if !args.attach.yes {
         let machine = format!("`{agent}` (`{}`)", machine.instance_id);
         let would = match &unavailable {
@@ -117,6 +128,34 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         Format::Text => output::line(&line),
     }
     Ok(ExitCode::SUCCESS)
+}
+
+fn check_health(args: &Args, health: &Health) -> Result<(), Failure> {
+    if args.require_healthy && !health.problems.is_empty() {
+        let problem = format!("nothing was changed: {}", health.problems.join("; "));
+        return Err(Failure::input(nomad_harness::escape::line(&problem))
+            .hint("nomad operator autopilot health; nomad node status"));
+    }
+    for problem in &health.problems {
+        output::message(&format!("warning: {problem}"));
+    }
+    if health.drains_itself && matches!(args.lever, Action::Stop | Action::Reboot) {
+        output::message(
+            "warning: `drain_on_shutdown` empties the node, and it stays ineligible until `nomad node eligibility -enable`",
+        );
+    }
+    if health.costs_majority
+        && args.attach.yes
+        && std::io::stdin().is_terminal()
+        && std::io::stderr().is_terminal()
+    {
+        output::message("Type `yes` to leave the cluster without a leader.");
+        let answer = std::io::stdin().lines().next().and_then(Result::ok);
+        if answer.unwrap_or_default().trim() != "yes" {
+            return Err(Failure::input("nothing was changed"));
+        }
+    }
+    Ok(())
 }
 
 /// Performs the action. Returns details for the message. Without scripts, `start` can only start the machine,

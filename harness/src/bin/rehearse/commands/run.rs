@@ -51,6 +51,10 @@ pub struct Args {
     /// repeated.
     #[arg(long, value_name = "ID")]
     replace_job: Vec<String>,
+    /// Let the fault `stop` stop whole machines although other jobs run on the cluster. Otherwise it stops only the
+    /// service `nomad` there.
+    #[arg(long)]
+    stop_machines: bool,
     /// Run on this cluster, and keep it [default: new clusters, removed afterwards]. If a job of
     /// yours has the same ID as a scenario's job, it is replaced during the run and registered
     /// again after it.
@@ -151,6 +155,8 @@ pub async fn run(mut args: Args, context: &Context) -> Result<ExitCode, Failure>
             attach: &args.attach,
             watched: watched.as_ref(),
             replaceable: &args.replace_job,
+            has_names: !args.which.is_all(),
+            stop_machines: args.stop_machines,
             allow_commands: args.allow_commands,
             reports: &args.report,
             keep_failed: args.keep_failed,

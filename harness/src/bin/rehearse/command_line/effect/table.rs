@@ -150,7 +150,7 @@ pub(super) const IGNORED: &[Rule] = &[
     Rule {
         commands: &["run", "heal"],
         when: |given| !given.is_live(),
-        options: These(&["ssh-config replace-job"]),
+        options: These(&["ssh-config replace-job stop-machines"]),
         why: "on a local cluster: it is for a live one, as with `--target aws`",
     },
     Rule {

@@ -55,7 +55,10 @@ const WITHOUT_RULE: &[(&str, &str)] = &[
     ("sweep", "images"),
     ("plan", "run boot-image timeout once"),
     ("lint", "job sarif notes rules fail-on"),
-    ("lever", "target attach attach-tag ssh-config yes"),
+    (
+        "lever",
+        "target attach attach-tag ssh-config yes require-healthy",
+    ),
     ("inject", "cluster"),
     ("heal", "target yes forget"),
     ("matrix", "file when gitlab"),

@@ -1,0 +1,293 @@
+//! The faults that scripts make. During a run, each ends by itself soon after this process stops renewing it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::Ipv4Addr;
+use std::sync::{MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use futures::{StreamExt as _, stream};
+use tokio::task::JoinSet;
+
+use super::{AT_ONCE, Courier, LeverError, Machines};
+use crate::aws::{Instance, InstanceState, STOPPED_TAG};
+use crate::cluster::scripts::{self, Scripted};
+use crate::cluster::{Discovery, Done, Entry};
+use crate::poll;
+use crate::spec::AgentName;
+
+/// How long a fault outlives its last renewal. The machine's timer adds up to 11 s.
+const LIFETIME: Duration = Duration::from_secs(90);
+const RENEW_EVERY: Duration = Duration::from_secs(20);
+/// How long a packet filter stays that nobody renews. It may cut off the only way to remove it.
+const FILTER_LIFETIME: Duration = Duration::from_secs(60 * 60);
+
+/// What this process knows of its faults.
+#[derive(Default)]
+pub(super) struct Faults {
+    /// Otherwise they stay until they are undone, like those of `lever`.
+    are_renewed: bool,
+    /// The task that renews each fault whose effect was seen. It ends when it is dropped.
+    renewals: BTreeMap<(AgentName, Scripted), JoinSet<()>>,
+    /// The machines as EC2 described them before their faults.
+    machines: BTreeMap<AgentName, Instance>,
+    /// The agents whose fault was over when it was to be undone.
+    ended_early: BTreeSet<AgentName>,
+}
+
+impl Machines {
+    fn faults(&self) -> MutexGuard<'_, Faults> {
+        self.faults.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// From now on, faults last only as long as this value renews them.
+    pub(in crate::cluster) fn renew_faults(&self) {
+        self.faults().are_renewed = true;
+    }
+
+    /// Returns whether a fault of this agent has ended before it was undone, and forgets that.
+    pub(in crate::cluster) fn take_early_end(&self, agent: &AgentName) -> bool {
+        self.faults().ended_early.remove(agent)
+    }
+
+    /// Kills an agent's process. It is not restarted until [`Machines::start`].
+    ///
+    /// # Errors
+    /// [`LeverError`].
+    pub async fn kill(&self, agent: &AgentName) -> Result<(), LeverError> {
+        self.end_process(agent, scripts::KILL).await.map(drop)
+    }
+
+    /// Kills or stops an agent with one of these scripts. Returns the exit code, if the script has seen its end.
+    pub(in crate::cluster) async fn end_process(
+        &self,
+        agent: &AgentName,
+        script: &str,
+    ) -> Result<Option<i64>, LeverError> {
+        let output = self
+            .inject(agent, Done::Kill, Scripted::Kill, script)
+            .await?;
+        self.faults()
+            .renewals
+            .remove(&(agent.clone(), Scripted::Pause));
+        Ok(output
+            .lines()
+            .find_map(|line| line.strip_prefix("exit ")?.parse().ok()))
+    }
+
+    /// Freezes an agent's process.
+    ///
+    /// # Errors
+    /// [`LeverError`].
+    pub async fn pause(&self, agent: &AgentName) -> Result<(), LeverError> {
+        self.inject(agent, Done::Pause, Scripted::Pause, scripts::PAUSE)
+            .await
+            .map(drop)
+    }
+
+    /// Lets a frozen process continue.
+    ///
+    /// # Errors
+    /// [`LeverError`].
+    pub async fn resume(&self, agent: &AgentName) -> Result<(), LeverError> {
+        self.undo_scripted(agent, Scripted::Pause).await?;
+        self.record_undone(agent, |done| *done == Done::Pause)
+    }
+
+    /// Drops packets between an agent's machine and these addresses, in addition to those that are
+    /// already blocked.
+    ///
+    /// # Errors
+    /// [`LeverError`].
+    pub async fn isolate(&self, agent: &AgentName, peers: &[Ipv4Addr]) -> Result<(), LeverError> {
+        let peers = add_blocked_peers(self.unhealed(), agent, peers);
+        let script = scripts::isolate(&peers);
+        self.inject(agent, Done::Isolate { peers }, Scripted::Isolate, &script)
+            .await
+            .map(drop)
+    }
+
+    /// Undoes all calls of [`Machines::isolate`].
+    ///
+    /// # Errors
+    /// [`LeverError`].
+    pub async fn rejoin(&self, agent: &AgentName) -> Result<(), LeverError> {
+        self.undo_scripted(agent, Scripted::Isolate).await?;
+        self.record_undone(agent, |done| matches!(done, Done::Isolate { .. }))
+    }
+
+    /// Returns what the script has printed.
+    async fn inject(
+        &self,
+        agent: &AgentName,
+        done: Done,
+        fault: Scripted,
+        script: &str,
+    ) -> Result<String, LeverError> {
+        let machine = self.machine(agent).await?;
+        self.about_to(agent, done)?;
+        self.faults()
+            .machines
+            .insert(agent.clone(), machine.clone());
+        let is_renewed = self.faults().are_renewed;
+        let lifetime = match fault {
+            _ if is_renewed => Some(LIFETIME),
+            Scripted::Isolate => Some(FILTER_LIFETIME),
+            Scripted::Kill | Scripted::Pause => None,
+        };
+        let token = rand::random();
+        self.courier
+            .run(&machine, &fault.grant(token, lifetime))
+            .await?;
+        let mut renewal = JoinSet::new();
+        if is_renewed {
+            renewal.spawn(renew(self.courier.clone(), machine.clone(), fault, token));
+        }
+        let ran = self
+            .courier
+            .run(&machine, &fault.inject(token, script))
+            .await?;
+        self.faults()
+            .renewals
+            .insert((agent.clone(), fault), renewal);
+        Ok(ran.output)
+    }
+
+    /// Ends the renewals first, so that the machine's timer does the work if this fails.
+    pub(super) async fn undo_scripted(
+        &self,
+        agent: &AgentName,
+        fault: Scripted,
+    ) -> Result<(), LeverError> {
+        let was_active = self.stop_renewing(agent, fault);
+        let machine = self.machine_to_heal(agent).await?;
+        let ran = self.courier.run(&machine, &fault.undo()).await?;
+        if was_active && ran.output.lines().any(|line| line == "over") {
+            self.faults().ended_early.insert(agent.clone());
+        }
+        Ok(())
+    }
+
+    /// Returns whether the fault was active.
+    pub(super) fn stop_renewing(&self, agent: &AgentName, fault: Scripted) -> bool {
+        self.faults()
+            .renewals
+            .remove(&(agent.clone(), fault))
+            .is_some()
+    }
+
+    /// Like [`Machines::machine`], but what `ssh` has done can be undone without AWS, whose keys may have expired.
+    pub(in crate::cluster) async fn machine_to_heal(
+        &self,
+        agent: &AgentName,
+    ) -> Result<Instance, LeverError> {
+        let answer = self.machine(agent).await;
+        match (answer, self.faults().machines.get(agent)) {
+            (Err(LeverError::Aws(_)), Some(known))
+                if self.courier.uses_ssh(&known.id) && !self.has(agent, &Done::Stop) =>
+            {
+                Ok(known.clone())
+            }
+            (answer, _) => answer,
+        }
+    }
+
+    /// Looks on the machines for faults that the journal lacks, because another computer has made them. Also returns the
+    /// agents whose machines could not be searched.
+    #[doc(hidden)]
+    pub async fn find_unrecorded(
+        &self,
+        discovery: &Discovery,
+    ) -> (Vec<(AgentName, Done)>, Vec<AgentName>) {
+        let searches = stream::iter(&self.attachment.agents)
+            .map(async |agent| (&agent.name, self.faults_on(&agent.name, discovery).await));
+        let (mut found, mut unsearched) = (Vec::new(), Vec::new());
+        for (agent, faults) in searches.buffered(AT_ONCE).collect::<Vec<_>>().await {
+            match faults {
+                Some(faults) => found.extend(faults.into_iter().map(|done| (agent.clone(), done))),
+                None if self.has(agent, &Done::Stop) => {}
+                None => unsearched.push(agent.clone()),
+            }
+        }
+        found.retain(|(agent, done)| !self.has(agent, done));
+        (found, unsearched)
+    }
+
+    async fn faults_on(&self, agent: &AgentName, discovery: &Discovery) -> Option<Vec<Done>> {
+        let machine = discovery.instance(agent)?;
+        if machine.tags.contains_key(STOPPED_TAG) {
+            return Some(vec![Done::Stop]);
+        }
+        if machine.state != InstanceState::Running || self.shell().unreached.contains_key(agent) {
+            return None;
+        }
+        let output = self
+            .courier
+            .run(machine, scripts::INSPECT)
+            .await
+            .ok()?
+            .output;
+        let mut faults = vec![Done::Isolate { peers: Vec::new() }, Done::Pause, Done::Kill];
+        faults.retain(|done| output.lines().any(|line| line == done.verb()));
+        Some(faults)
+    }
+
+    /// Undoes a fault from [`Machines::find_unrecorded`].
+    #[doc(hidden)]
+    pub async fn undo_unrecorded(&self, agent: &AgentName, done: &Done) -> Result<(), LeverError> {
+        match done {
+            Done::Kill => self.undo_scripted(agent, Scripted::Kill).await,
+            Done::Pause => self.resume(agent).await,
+            Done::Isolate { .. } => self.rejoin(agent).await,
+            _ => self.start(agent).await.map(drop),
+        }
+    }
+}
+
+async fn renew(courier: Courier, machine: Instance, fault: Scripted, token: u64) {
+    let granted = Instant::now();
+    loop {
+        poll::rest(RENEW_EVERY).await;
+        let script = fault.extend(token, granted.elapsed() + LIFETIME);
+        // One that hangs must not hold up the next. If all fail, the undo finds that the fault has ended early.
+        drop(tokio::time::timeout(RENEW_EVERY, courier.run(&machine, &script)).await);
+    }
+}
+
+/// Adds the addresses that are already blocked for an agent, because the script replaces the whole
+/// filter.
+fn add_blocked_peers(unhealed: Vec<Entry>, agent: &AgentName, peers: &[Ipv4Addr]) -> Vec<Ipv4Addr> {
+    let mut all: BTreeSet<Ipv4Addr> = peers.iter().copied().collect();
+    for entry in unhealed {
+        if let Done::Isolate { peers } = entry.done
+            && entry.agent == *agent
+        {
+            all.extend(peers);
+        }
+    }
+    all.into_iter().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::spec::Role;
+
+    #[test]
+    fn a_second_isolation_keeps_the_first_one_of_the_same_agent() {
+        let name = |number| AgentName::new(Role::Server, number);
+        let ip = |last| Ipv4Addr::new(10, 0, 0, last);
+        let entry = |number: u16, done| Entry {
+            number: number.into(),
+            at: String::new(),
+            agent: name(number),
+            instance_id: format!("i-{number}"),
+            done,
+        };
+        let peers = |last| Done::Isolate {
+            peers: vec![ip(last)],
+        };
+        let unhealed = vec![entry(1, peers(4)), entry(2, peers(5)), entry(1, Done::Kill)];
+        let cut = add_blocked_peers(unhealed, &name(1), &[ip(6), ip(4)]);
+        assert_eq!(cut, [ip(4), ip(6)]);
+    }
+}

@@ -1,0 +1,105 @@
+//! Looks at a cluster's health before `lever` takes one more agent away.
+
+use rehearse_live::attach::{AttachError, Attached, Survey};
+use rehearse_scenario::guard::{Census, Lease, Purpose};
+
+use super::risk::{OnStop, read_settings};
+use crate::causes::with_causes;
+use crate::failure::Failure;
+use crate::nomad::ApiError;
+use crate::spec::Role;
+use crate::target::aws::AttachedAgent;
+
+/// What the user should know before an action.
+#[derive(Default)]
+pub struct Health {
+    /// What is wrong with the cluster, or why that is not known.
+    pub problems: Vec<String>,
+    pub costs_majority: bool,
+    /// Whether the agent drains its node when it is stopped.
+    pub drains_itself: bool,
+}
+
+impl Health {
+    /// Fails if the cluster is one for production, or a run is using it.
+    pub async fn before_hitting(
+        agent: &AttachedAgent,
+        attached: &Attached,
+    ) -> Result<Self, Failure> {
+        let survey = match attached.survey_again(&[]).await {
+            Ok(survey) => survey,
+            Err(error) => return Ok(Self::unknown(&error)),
+        };
+        let (mut health, census) =
+            match futures::try_join!(Self::read(&survey, agent), Census::take(&survey.api)) {
+                Ok(answers) => answers,
+                Err(error) => return Ok(Self::unknown(&error.into())),
+            };
+        Lease::check(&survey.api, Purpose::Lever)
+            .await
+            .map_err(|error| super::lease_failure(error, "rehearse heal"))?;
+        super::refuse_production_jobs(&census)?;
+        if agent.role == Role::Client {
+            let settings = read_settings(&survey.connect(survey.namespace()).await?).await;
+            health.drains_itself = settings.contains(&(agent.name.clone(), OnStop::Drains));
+        }
+        Ok(health)
+    }
+
+    fn unknown(error: &AttachError) -> Self {
+        let problems = vec![format!(
+            "the cluster's health is not known: {}",
+            with_causes(error)
+        )];
+        Self {
+            problems,
+            ..Self::default()
+        }
+    }
+
+    async fn read(survey: &Survey, agent: &AttachedAgent) -> Result<Self, ApiError> {
+        let (mut health, api) = (Self::default(), &survey.api);
+        let mut voters = api.autopilot_health().await?.servers;
+        voters.retain(|server| server.voter);
+        let healthy = Vec::from_iter(
+            voters
+                .iter()
+                .filter(|server| server.healthy)
+                .map(|server| server.id.as_str()),
+        );
+        // Autopilot removes a dead server, and calls the rest healthy.
+        let members = api.members().await?;
+        let expected = members
+            .own()
+            .filter_map(|member| member.tags.get("expect")?.parse().ok())
+            .fold(voters.len(), usize::max);
+        if healthy.len() < expected {
+            health.problems.push(format!(
+                "only {} of {expected} servers are healthy",
+                healthy.len()
+            ));
+        }
+        if survey
+            .server_on(&agent.instance_id)
+            .is_some_and(|id| healthy.contains(&id))
+            && 2 * (healthy.len() - 1) <= voters.len()
+        {
+            health.costs_majority = true;
+            health.problems.push(format!(
+                "without `{}`, the servers lose their majority",
+                agent.name
+            ));
+        }
+        for node in api
+            .nodes()
+            .await?
+            .iter()
+            .filter(|node| node.status != "ready")
+        {
+            health
+                .problems
+                .push(format!("the node `{}` is {}", node.name, node.status));
+        }
+        Ok(health)
+    }
+}

@@ -1,0 +1,272 @@
+//! Works out from a scenario's steps which agents it may hit, and how many at once. It asks nothing itself.
+
+use std::collections::BTreeSet;
+
+use crate::fault::{AnyFault, Fault};
+use crate::pick::Pick;
+use crate::report::ranges;
+use crate::spec::{AgentName, Role};
+use crate::step::Step;
+
+/// The agents of a cluster.
+pub(super) struct Agents {
+    pub(super) servers: Vec<AgentName>,
+    pub(super) clients: Vec<AgentName>,
+    /// Also servers may have nodes.
+    pub(super) nodes: Vec<AgentName>,
+    /// Where the run's own jobs may be placed.
+    pub(super) own_nodes: Vec<AgentName>,
+}
+
+/// So many of these agents. Which ones may show only during the run.
+#[derive(Clone, Default)]
+pub(super) struct Choice {
+    pub(super) among: Vec<AgentName>,
+    pub(super) count: usize,
+    pub(super) words: String,
+    /// The same for faults that hit the same agents.
+    number: usize,
+    /// Whether they are hit one after the other.
+    is_in_turn: bool,
+}
+
+impl Choice {
+    fn at_most_of(&self, agents: &[AgentName]) -> usize {
+        let possible = self.among.iter().filter(|agent| agents.contains(agent));
+        possible.count().min(self.count)
+    }
+}
+
+#[derive(Clone)]
+pub(super) struct Hit {
+    pub(super) fault: AnyFault,
+    pub(super) on: Choice,
+    /// Whether a `stop` is only for the agent.
+    pub(super) keeps_tasks: bool,
+}
+
+impl Hit {
+    pub(super) fn is_one_of(&self, faults: &[Fault]) -> bool {
+        faults.iter().any(|fault| self.fault == *fault)
+    }
+
+    pub(super) fn is_about_node(&self) -> bool {
+        self.is_one_of(&[Fault::Drain, Fault::Ineligible])
+    }
+}
+
+pub(super) struct Reach {
+    pub(super) agents: Agents,
+    pub(super) hits: Vec<Hit>,
+    pub(super) loses_majority: bool,
+    active: Vec<Hit>,
+    last: Choice,
+    each: Choice,
+    choices: usize,
+}
+
+impl Reach {
+    pub(super) fn of(steps: &[Step], agents: Agents) -> Self {
+        let mut reach = Self {
+            agents,
+            hits: Vec::new(),
+            loses_majority: false,
+            active: Vec::new(),
+            last: Choice::default(),
+            each: Choice::default(),
+            choices: 0,
+        };
+        reach.follow_in_order(steps);
+        reach
+    }
+
+    /// Returns the nodes whose allocations may stop or move, and how many of these nodes at most.
+    pub(super) fn nodes(&self) -> (BTreeSet<&AgentName>, usize) {
+        let hits = self
+            .hits
+            .iter()
+            .filter(|hit| hit.fault != Fault::Ineligible);
+        let mut nodes: BTreeSet<_> = hits.clone().flat_map(|hit| &hit.on.among).collect();
+        nodes.retain(|agent| self.agents.nodes.contains(agent));
+        let count = count(hits, &self.agents.nodes, true).min(nodes.len());
+        (nodes, count)
+    }
+
+    pub(super) fn hits_all_clients(&self) -> bool {
+        let nodes = &self.agents.nodes;
+        !nodes.is_empty() && count(self.hits.iter(), nodes, true) >= nodes.len()
+    }
+
+    fn follow_in_order(&mut self, steps: &[Step]) {
+        for step in steps {
+            self.follow(step, false);
+            self.active.retain(|hit| hit.fault != Fault::Restart);
+        }
+    }
+
+    fn follow(&mut self, step: &Step, keeps_tasks: bool) {
+        let fault = match step {
+            Step::With { options, inner } => return self.follow(inner, options.keep_tasks),
+            Step::Parallel { steps } => {
+                return steps.iter().for_each(|step| self.follow(step, false));
+            }
+            Step::ForEach { agents, steps } => return self.follow_for_each(agents, steps),
+            Step::InRegion { steps, .. } => return self.follow_in_order(steps),
+            // Only the faults of servers are followed to their end.
+            Step::Heal {
+                of: Some(Role::Client),
+                ..
+            } => None,
+            Step::Heal { fault, .. } => return self.active.retain(|hit| hit.fault != *fault),
+            Step::Restart { .. } => Some(Fault::Restart.into()),
+            Step::Drain { .. } => Some(Fault::Drain.into()),
+            _ => step.injected(),
+        };
+        let on = step.clone().agents_mut().map(|pick| self.choose(pick));
+        if let Some((fault, on)) = fault.zip(on) {
+            let hit = Hit {
+                fault,
+                on,
+                keeps_tasks,
+            };
+            self.hits.push(hit.clone());
+            if !hit.is_about_node() {
+                self.active.push(hit);
+                self.check_majority(false);
+            }
+        }
+    }
+
+    fn follow_for_each(&mut self, agents: &Pick, steps: &[Step]) {
+        let mut each = self.choose(agents);
+        each.is_in_turn = true;
+        each.words += ", one after the other";
+        let outer = std::mem::replace(&mut self.each, each);
+        self.follow_in_order(steps);
+        // What a turn has not healed adds up.
+        self.check_majority(true);
+        self.each = outer;
+    }
+
+    fn check_majority(&mut self, over_all_turns: bool) {
+        let servers = &self.agents.servers;
+        self.loses_majority |=
+            2 * count(self.active.iter(), servers, over_all_turns) >= servers.len();
+    }
+
+    fn choose(&mut self, pick: &Pick) -> Choice {
+        let Agents {
+            servers,
+            clients,
+            own_nodes,
+            ..
+        } = &self.agents;
+        let (among, count) = match pick {
+            Pick::Each => return self.each.clone(),
+            Pick::Last => {
+                return Choice {
+                    words: if self.last.count == 1 {
+                        "the same machine"
+                    } else {
+                        "the same machines"
+                    }
+                    .to_owned(),
+                    ..self.last.clone()
+                };
+            }
+            Pick::Leader | Pick::Follower | Pick::Any(Role::Server) => (servers.clone(), 1),
+            Pick::Followers => (servers.clone(), servers.len().saturating_sub(1)),
+            Pick::Minority => (servers.clone(), servers.len().saturating_sub(1) / 2),
+            Pick::Majority => (servers.clone(), servers.len() / 2 + 1),
+            Pick::All(Role::Server) => (servers.clone(), servers.len()),
+            Pick::Any(Role::Client) => (clients.clone(), 1),
+            Pick::All(Role::Client) => (clients.clone(), clients.len()),
+            Pick::Everyone => (
+                [&servers[..], clients].concat(),
+                servers.len() + clients.len(),
+            ),
+            Pick::Named(names) => (names.clone(), names.len()),
+            Pick::NodeRunning { .. } => (own_nodes.clone(), 1),
+        };
+        let names = ranges(among.iter().map(AgentName::as_str));
+        let words = match pick {
+            _ if count >= among.len() => names,
+            Pick::Leader | Pick::Follower | Pick::Followers => format!("{pick} among {names}"),
+            _ => format!("{count} of {names}"),
+        };
+        self.choices += 1;
+        self.last = Choice {
+            among,
+            count,
+            words,
+            number: self.choices,
+            is_in_turn: false,
+        };
+        self.last.clone()
+    }
+}
+
+/// Returns how many of these agents the hits reach at most.
+fn count<'h>(
+    hits: impl Iterator<Item = &'h Hit>,
+    agents: &[AgentName],
+    over_all_turns: bool,
+) -> usize {
+    let (mut choices, mut possible, mut sum) = (BTreeSet::new(), BTreeSet::new(), 0);
+    for Hit { on, .. } in hits.filter(|hit| choices.insert(hit.on.number)) {
+        let limit = if on.is_in_turn && !over_all_turns {
+            1
+        } else {
+            usize::MAX
+        };
+        sum += on.at_most_of(agents).min(limit);
+        possible.extend(on.among.iter().filter(|agent| agents.contains(agent)));
+    }
+    sum.min(possible.len())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_scenario_is_judged_by_what_it_hits_at_once() {
+        let scenarios = crate::scenario::built_in();
+        let names =
+            |role, count| Vec::from_iter((1..=count).map(|number| AgentName::new(role, number)));
+        for (name, servers, loses_majority, nodes) in [
+            ("job-rollout", 3, false, 0),
+            ("leader-failover", 3, false, 0),
+            ("leader-failover", 2, true, 0),
+            ("rolling-restart", 3, false, 0),
+            ("quorum-loss-and-recovery", 5, true, 0),
+            ("spot-notice", 3, false, 1),
+            ("zone-loss", 3, false, 1),
+            ("system-job-and-new-client", 3, false, 2),
+            ("all-clients-restart", 3, false, 3),
+            ("cluster-stop-start", 3, true, 3),
+        ] {
+            let clients = names(Role::Client, 3);
+            let agents = Agents {
+                servers: names(Role::Server, servers),
+                nodes: clients.clone(),
+                own_nodes: clients.clone(),
+                clients,
+            };
+            let scenario = scenarios
+                .iter()
+                .find(|scenario| scenario.name == name)
+                .unwrap();
+            let reach = Reach::of(&scenario.steps, agents);
+            assert_eq!(
+                (
+                    reach.loses_majority,
+                    reach.nodes().1,
+                    reach.hits_all_clients()
+                ),
+                (loses_majority, nodes, nodes == 3),
+                "{name}"
+            );
+        }
+    }
+}

@@ -1,0 +1,289 @@
+//! Says in sentences what a scenario does to the machines and to other people's jobs.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use futures::future::join_all;
+use rehearse_live::attach::{Abilities, Group};
+use rehearse_scenario::guard::{Census, listed};
+
+use super::reach::{Hit, Reach};
+use crate::fault::Fault;
+use crate::report::ranges;
+use crate::spec::{AgentName, Role};
+use crate::target::{Capability, Target};
+
+/// What an agent's settings make it do when it is stopped.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum OnStop {
+    Drains,
+    LeavesRaft,
+    Unknown,
+}
+
+/// Asks each agent for these settings.
+pub(super) async fn read_settings(target: &dyn Target) -> Vec<(AgentName, OnStop)> {
+    let answers = target.agents().iter().map(async |agent| {
+        let api = target.api(&agent.name);
+        if api.is_shared() {
+            None
+        } else {
+            api.agent_self_whole().await.ok()
+        }
+    });
+    let mut settings = Vec::new();
+    for (agent, answer) in target.agents().iter().zip(join_all(answers).await) {
+        let config = &answer.unwrap_or_default()["config"];
+        let leaves = config["LeaveOnInt"] == true || config["LeaveOnTerm"] == true;
+        for (applies, effect) in [
+            (config.is_null(), OnStop::Unknown),
+            (
+                leaves && config["Client"]["Drain"].is_object(),
+                OnStop::Drains,
+            ),
+            (leaves && agent.role == Role::Server, OnStop::LeavesRaft),
+        ] {
+            if applies {
+                settings.push((agent.name.clone(), effect));
+            }
+        }
+    }
+    settings
+}
+
+/// One scenario on one cluster.
+pub(super) struct Risk<'a> {
+    pub(super) reach: Reach,
+    pub(super) abilities: &'a Abilities,
+    pub(super) settings: &'a [(AgentName, OnStop)],
+    pub(super) others: &'a Census,
+}
+
+impl Risk<'_> {
+    /// Returns why a fault does not work on a machine that it may hit.
+    pub(super) fn obstacle(&self) -> Option<String> {
+        for hit in &self.reach.hits {
+            let needs = hit.fault.released().and_then(|fault| fault.needs());
+            for capability in needs
+                .into_iter()
+                .chain(hit.keeps_tasks.then_some(Capability::KeepTasks))
+            {
+                if let Some(why) = hit
+                    .on
+                    .among
+                    .iter()
+                    .find_map(|agent| self.abilities.lacks(agent, capability))
+                {
+                    return Some(format!("it needs `{}`: {why}", capability.word()));
+                }
+            }
+        }
+        None
+    }
+
+    /// Returns why the scenario must be asked for by name, if other people's jobs run here.
+    pub(super) fn why_drastic(&self) -> Option<&'static str> {
+        if self.others.jobs.is_empty() {
+            None
+        } else if self.reach.loses_majority {
+            Some("loses the majority of the servers")
+        } else if self.reach.hits_all_clients() {
+            Some("hits all clients")
+        } else if !self.stopped_machines().is_empty() {
+            Some("stops a machine")
+        } else if self
+            .groups()
+            .values()
+            .any(|group| group.follows_balancer == Some(true))
+        {
+            Some("may make an autoscaling group replace a machine")
+        } else {
+            None
+        }
+    }
+
+    pub(super) fn sentences(&self) -> Vec<String> {
+        let mut actions = Vec::from_iter(self.reach.hits.iter().map(|hit| self.action(hit)));
+        actions.dedup();
+        let mut sentences = Vec::new();
+        if !actions.is_empty() {
+            sentences.push(format!("It {}.", actions.join(", then ")));
+        }
+        if self.reach.loses_majority {
+            sentences.push(
+                "The servers lose their majority, so for a while no job can be placed or changed."
+                    .to_owned(),
+            );
+        }
+        sentences.extend(self.on_stopped_machines());
+        sentences.extend(self.on_settings());
+        for Group {
+            name,
+            follows_balancer,
+        } in self.groups().into_values()
+        {
+            match follows_balancer {
+                Some(true) => sentences.push(format!(
+                    "The autoscaling group `{name}` uses a load balancer's health check, so it may replace a machine whose agent is down."
+                )),
+                None => sentences.push(format!(
+                    "The health check of the autoscaling group `{name}` could not be read. That of a load balancer may replace the machine."
+                )),
+                Some(false) => {}
+            }
+        }
+        if !self.others.jobs.is_empty() && !actions.is_empty() {
+            sentences.push(self.on_other_jobs());
+        }
+        sentences
+    }
+
+    /// Returns the agents that may be stopped, and then do this.
+    pub(super) fn on_stop(&self, effect: OnStop) -> Vec<&AgentName> {
+        self.agents_where(|hit, agent| {
+            hit.is_one_of(&[Fault::Stop, Fault::Restart])
+                && self.settings.contains(&(agent.clone(), effect))
+        })
+    }
+
+    fn agents_where(&self, matches: impl Fn(&Hit, &AgentName) -> bool) -> Vec<&AgentName> {
+        let Reach { agents, hits, .. } = &self.reach;
+        let all = agents.servers.iter().chain(&agents.clients);
+        all.filter(|agent| {
+            hits.iter()
+                .any(|hit| hit.on.among.contains(agent) && matches(hit, agent))
+        })
+        .collect()
+    }
+
+    fn stops_machine(&self, hit: &Hit, agent: &AgentName) -> bool {
+        match hit.fault.released() {
+            Some(Fault::Stop) if hit.keeps_tasks && self.reach.agents.nodes.contains(agent) => {
+                false
+            }
+            Some(Fault::Stop) => self.abilities.stops_machine(agent),
+            Some(Fault::Restart) => !self.abilities.has_service(agent),
+            _ => false,
+        }
+    }
+
+    fn stopped_machines(&self) -> Vec<&AgentName> {
+        self.agents_where(|hit, agent| self.stops_machine(hit, agent))
+    }
+
+    fn groups(&self) -> BTreeMap<&str, &Group> {
+        let agents = self.agents_where(|_, _| true).into_iter();
+        let groups = agents.filter_map(|agent| self.abilities.groups.get(agent));
+        groups.map(|group| (group.name.as_str(), group)).collect()
+    }
+
+    fn action(&self, hit: &Hit) -> String {
+        let agents = &hit.on.words;
+        let part = if hit
+            .on
+            .among
+            .iter()
+            .any(|agent| self.stops_machine(hit, agent))
+        {
+            "the machine of"
+        } else {
+            "the service `nomad` on"
+        };
+        match hit.fault.released() {
+            Some(Fault::Kill) => format!("kills the agent on {agents}"),
+            Some(Fault::Pause) => format!("freezes the agent on {agents}"),
+            Some(Fault::Stop) => format!("stops {part} {agents}"),
+            Some(Fault::Restart) => format!("restarts {part} {agents}"),
+            Some(Fault::Isolate | Fault::Partition) => {
+                format!("blocks the way to the other machines on {agents}")
+            }
+            Some(Fault::Detach) => format!("blocks the way to the servers on {agents}"),
+            Some(Fault::Drain) => format!("drains {agents}"),
+            Some(Fault::Ineligible) => format!("keeps new work away from {agents}"),
+            _ => format!("injects `{}` into {agents}", hit.fault),
+        }
+    }
+
+    fn on_stopped_machines(&self) -> Vec<String> {
+        let (stopped, agents) = (self.stopped_machines(), &self.reach.agents);
+        if stopped.is_empty() {
+            return Vec::new();
+        }
+        let mut sentences = Vec::new();
+        let certain = self.agents_where(|hit, agent| {
+            self.stops_machine(hit, agent) && hit.on.count >= hit.on.among.len()
+        });
+        if certain.len() > 1 && certain.len() == agents.servers.len() + agents.clients.len() {
+            sentences.push(format!("It stops all {} machines.", certain.len()));
+        }
+        sentences.push("A stopped machine cannot start by itself: if this computer is lost, run `rehearse heal` on another.".to_owned());
+        for (has_store, which) in [(Some(&true), "the"), (None, "any")] {
+            let mut erased = stopped.clone();
+            erased.retain(|agent| self.abilities.instance_stores.get(*agent) == has_store);
+            if !erased.is_empty() {
+                sentences.push(format!(
+                    "The stop erases {which} instance store of {}.",
+                    names(&erased)
+                ));
+            }
+        }
+        if self.abilities.may_have_encrypted_volumes {
+            sentences.push("If a disk is encrypted with a key of your own, its machine starts again only with `kms:CreateGrant`.".to_owned());
+        }
+        sentences
+    }
+
+    fn on_settings(&self) -> Vec<String> {
+        let mut sentences = Vec::new();
+        for (effect, what) in [
+            (
+                OnStop::Drains,
+                "`drain_on_shutdown` empties the node and leaves it ineligible. The run makes it eligible again, which Nomad would not",
+            ),
+            (
+                OnStop::LeavesRaft,
+                "`leave_on_interrupt` or `leave_on_terminate` may take the server out of Raft. If too many leave, only `peers.json` brings the cluster back",
+            ),
+            (
+                OnStop::Unknown,
+                "the settings could not be read. With `drain_on_shutdown`, a stop would empty the node",
+            ),
+        ] {
+            let agents = self.on_stop(effect);
+            if !agents.is_empty() {
+                sentences.push(format!("On {}, {what}.", names(&agents)));
+            }
+        }
+        sentences
+    }
+
+    fn on_other_jobs(&self) -> String {
+        let (nodes, at_most) = self.reach.nodes();
+        let (mut jobs, mut by_node) = (BTreeSet::new(), BTreeMap::<&str, usize>::new());
+        for (name, job) in &self.others.jobs {
+            for alloc in job
+                .running()
+                .filter(|alloc| nodes.contains(&AgentName(alloc.node_name.clone())))
+            {
+                *by_node.entry(&alloc.node_name).or_default() += 1;
+                jobs.insert(name);
+            }
+        }
+        let mut counts = Vec::from_iter(by_node.into_values());
+        counts.sort_unstable();
+        match counts.iter().rev().take(at_most).sum::<usize>() {
+            0 => "No allocation of another job would stop or move.".to_owned(),
+            1 => format!(
+                "One allocation would stop or move, of these other jobs: {}.",
+                listed(jobs)
+            ),
+            count => format!(
+                "Up to {count} allocations would stop or move, of these other jobs: {}.",
+                listed(jobs)
+            ),
+        }
+    }
+}
+
+fn names(agents: &[&AgentName]) -> String {
+    ranges(agents.iter().map(|agent| agent.as_str()))
+}
