@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Installs what harness/tests/machines needs, once, and prints the path of the Python that runs it.
-# The first call needs root on Debian or Ubuntu, Docker and `micromamba`.
+# The first call needs root on Debian or Ubuntu, and `micromamba`.
 #
-#   ci/machines.sh           into $XDG_CACHE_HOME/rehearse (~/.cache/rehearse), and an image into Docker
+#   ci/machines.sh           into $XDG_CACHE_HOME/rehearse (~/.cache/rehearse)
 #   ci/machines.sh --paths   prints NAME=VALUE for each thing instead
 #
 # Exit code: 0 if everything is installed, 2 for wrong arguments.
@@ -16,22 +16,19 @@ if [ $# != 0 ] && [ "$*" != --paths ]; then
   exit 2
 fi
 
-packages=(python3 openssh-server sudo iproute2 curl procps nftables tini)
+packages=(python3 openssh-server sudo iproute2 curl procps nftables systemd haproxy openssl)
 version=$(sha256sum <<<"$debian_suite ${packages[*]}" | cut -c 1-12)
-image=plain-test-machine:$version
-archive=$(rehearse_cache)/machine-$version.tar
+image=$(rehearse_cache)/machine-$version
 
 install_if_missing ssh openssh-client
 install_if_missing curl curl
-if ! docker image inspect "$image" >/dev/null 2>&1; then
-  if [ ! -e "$archive" ]; then
-    echo "building $archive from Debian's packages" >&2
-    mkdir -p "${archive%/*}"
-    trap 'rm -f "$archive.$$"' EXIT
-    debian_bootstrap "$archive.$$" --format=tar --include="${packages[*]}" --customize-hook='rm "$1"/etc/ssh/ssh_host_*'
-    mv "$archive.$$" "$archive"
-  fi
-  docker import "$archive" "$image" >/dev/null
+install_if_missing ip iproute2
+if [ ! -e "$image" ]; then
+  echo "building $image from Debian's packages" >&2
+  mkdir -p "${image%/*}"
+  trap 'rm -rf --one-file-system "$image.$$"' EXIT
+  debian_bootstrap "$image.$$" --format=directory --include="${packages[*]}" --customize-hook='rm "$1"/etc/ssh/ssh_host_*'
+  mv --no-target-directory "$image.$$" "$image"
 fi
 moto=$(ci/moto.sh)
 nomad=$(ci/nomad.sh)

@@ -22,14 +22,14 @@
 #   vault-VERSION        the scenarios for Vault, on this version
 #   packages             `cargo package`; installs the command from the packages and from git, and runs it
 #   recipes              builds a release archive, and runs the recipes of docs/in-ci.md in a clean Debian; needs root
-#   live                 every scenario that can run on a live cluster, on the test machines; needs root at first
+#   live                 on the test machines: every scenario that can run there, and the loss of the run; needs root
 #   library              examples/cargo-test on real Nomad, and its shared tests 20 times under each runner
 #   testcontainers       the test of this optional feature, for which many crates are compiled again
 #   shop                 the application in jobs/shop on real Nomad, with requests through its proxy
 #   terraform            changes of terraform/, and roll.sh, on a simulated AWS API
 #   macos                compiles the command for macOS
 #   vm                   faults in a virtual machine that is like a laptop; needs root or sudo
-#   vm-live              in the same machine: what a live cluster needs of systemd and of the driver `exec`
+#   vm-live              in the same machine: what a live cluster needs of `iptables` and of the driver `exec`
 #   units                in the same machine: whether systemd still starts units as the boot expects
 #
 # The reports of a part are in target/rehearsals/nightly/PART. Exit code: 0 if all parts passed, 2 for an unknown part.

@@ -15,7 +15,7 @@ from moto.ec2.models.instances import Instance
 from moto.iam.models import iam_backends
 from moto.ssm.models import ssm_backends
 
-from docker import Network
+from network import Network
 
 
 def use_public_network(network: Network, new_addresses: bool) -> None:

@@ -29,14 +29,14 @@ class Cluster:
         self.wait("status/leader", bool)
 
     def wait_for_agents(self) -> None:
-        self.wait("operator/autopilot/health", lambda health: len(health["Voters"]) == len(self.servers))
+        self.wait("operator/autopilot/health", lambda health: sum(s["Voter"] for s in health["Servers"]) == len(self.servers))
         self.wait("nodes", lambda nodes: [node["Status"] for node in nodes] == ["ready"] * len(self.clients))
 
     def wait(self, path: str, is_ready: Callable[[Any], bool]) -> None:
         deadline = time.monotonic() + WAIT_SECONDS
         while time.monotonic() < deadline:
             try:
-                seen = self.get(path)
+                seen = self.call(path)
                 if is_ready(seen):
                     return
             except (OSError, http.client.HTTPException) as error:
@@ -47,15 +47,21 @@ class Cluster:
             lines += [f"{machine.hostname}:", machine.run("journalctl", "-u", "nomad", "-n", "10")]
         raise Failure("\n".join(lines))
 
-    def get(self, path: str) -> Any:
+    def try_call(self, path: str, body: Any) -> Any:
+        try:
+            return self.call(path, body)
+        except (OSError, http.client.HTTPException) as error:
+            return {"error": str(error)}
+
+    def call(self, path: str, body: Any = None) -> Any:
         token = Path(self.outputs.get("token_file", ""))
         connection = self.connect()
         headers = {"X-Nomad-Token": token.read_text()} if token.is_file() else {}
-        connection.request("GET", f"/v1/{path}", headers=headers)
+        connection.request("PUT" if body else "GET", f"/v1/{path}", body and json.dumps(body), headers)
         response = connection.getresponse()
         if response.status != 200:
             raise http.client.HTTPException(response.status, response.read())
-        return json.load(response)
+        return json.loads(response.read() or "null")
 
     def connect(self) -> http.client.HTTPConnection:
         if "ca_file" not in self.outputs:

@@ -14,6 +14,7 @@ from werkzeug import Request, Response
 from werkzeug.serving import make_server
 
 from systems_manager import Refused, SystemsManager
+from trouble import trouble
 
 ADDRESS_SERVICES = ("ipv4.icanhazip.com", "checkip.amazonaws.com")
 
@@ -51,6 +52,8 @@ class Endpoint:
         arguments = json.loads(body) if action else dict(parse_qsl(body.decode(errors="replace")))
         with self.lock:
             self.record({"Action": action} | arguments)
+            if trouble.expired_keys:
+                return Response("<Error><Code>RequestExpired</Code><Message>It has expired.</Message></Error>", 400)
             if action not in self.systems_manager.actions:
                 return Response.from_app(self.moto, request.environ, buffered=True)
             try:

@@ -4,7 +4,7 @@ from moto.ec2.models.instances import Instance
 from moto.ec2.models.security_groups import SecurityGroupRule
 
 import account
-from docker import Network
+from network import Network
 
 
 def rules(instance: Instance, private: Network, public: Network) -> str:

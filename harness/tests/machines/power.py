@@ -1,12 +1,13 @@
-"""Makes moto stop and start the containers. As on EC2, a call returns at once, and the state follows."""
+"""Makes moto stop and start the machines. As on EC2, a call returns at once, and the state follows."""
 
 from collections.abc import Callable
 from threading import Thread
 
 from moto.ec2.exceptions import EC2ClientError
-from moto.ec2.models.instances import Instance, InstanceState
+from moto.ec2.models.instances import Instance, InstanceState, StateReason
 
 from machine import Machine
+from trouble import trouble
 
 CODES = {"pending": 0, "running": 16, "stopping": 64, "stopped": 80}
 
@@ -20,7 +21,9 @@ def connect(machines: dict[str, Machine]) -> None:
 
     def start(instance: Instance) -> InstanceState:
         before = require(instance, "stopped", "pending", "running")
-        if before.name == "stopped":
+        if before.name == "stopped" and trouble.unusable_disk_key:
+            instance._state_reason = StateReason("Client.InternalError: Client error on launch", "Client.InternalError")
+        elif before.name == "stopped":
             change(instance, "pending", [instance.nics[0].start, machines[instance.id].start], "running")
         return before
 

@@ -3,9 +3,10 @@
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
-use serde_json::Value;
-use tokio::io::{AsyncBufReadExt as _, BufReader};
-use tokio::process::{Child, Command};
+use serde_json::{Value, json};
+use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader, Lines};
+use tokio::process::{Child, ChildStderr, ChildStdin, ChildStdout, Command};
+use tokio::sync::Mutex;
 
 use crate::Sandbox;
 use crate::needs::find;
@@ -17,6 +18,8 @@ pub const TASK_PORTS: &str =
 /// A running cluster. It is removed when this is dropped, because the input of its process closes.
 pub struct Machines {
     process: Child,
+    /// Its input and output, until it is removed.
+    control: Option<Mutex<(ChildStdin, Lines<BufReader<ChildStdout>>)>>,
     pub sandbox: Sandbox,
     variables: Vec<(String, String)>,
 }
@@ -26,8 +29,8 @@ pub fn in_repository(path: &str) -> PathBuf {
 }
 
 impl Machines {
-    /// Applies `terraform/`: TLS, ACLs, Systems Manager, and public addresses that change. `exec` does not work in
-    /// containers.
+    /// Applies `terraform/`: TLS, ACLs, Systems Manager, and public addresses that change. `exec` does not work on
+    /// these machines.
     pub async fn of_our_terraform() -> Self {
         Self::start(
             "terraform",
@@ -42,13 +45,9 @@ impl Machines {
         .await
     }
 
-    /// Applies a configuration with none of these. Each test needs its own range of addresses.
-    pub async fn private(cidr: &str) -> Self {
-        Self::start(
-            "harness/tests/machines/private-cluster",
-            &["-var", &format!("cidr={cidr}")],
-        )
-        .await
+    /// Applies a configuration with none of these.
+    pub async fn private(options: &[&str]) -> Self {
+        Self::start("harness/tests/machines/private-cluster", options).await
     }
 
     async fn start(configuration: &str, options: &[&str]) -> Self {
@@ -66,6 +65,7 @@ impl Machines {
         let mut lines = BufReader::new(process.stdout.take().unwrap()).lines();
         assert_eq!(lines.next_line().await.unwrap().as_deref(), Some("ready"));
         let mut machines = Self {
+            control: Some(Mutex::new((process.stdin.take().unwrap(), lines))),
             process,
             sandbox,
             variables: Vec::new(),
@@ -74,11 +74,13 @@ impl Machines {
             let (name, value) = line.split_once('=').unwrap();
             machines.variables.push((name.to_owned(), value.to_owned()));
         }
+        machines.start_team().await;
         machines
     }
 
     /// Removes the machines. The operator's folder stays.
     pub async fn remove(&mut self) {
+        self.control = None;
         assert!(self.process.wait().await.unwrap().success());
     }
 
@@ -97,6 +99,9 @@ impl Machines {
             "nomad" => Command::new(find::nomad().unwrap()),
             _ => self.sandbox.rehearse(),
         };
+        if self.control.is_some() {
+            command = in_their_network(command.as_std());
+        }
         for (name, _) in std::env::vars()
             .filter(|(name, _)| name.starts_with("AWS_") || name.starts_with("NOMAD_"))
         {
@@ -133,43 +138,135 @@ impl Machines {
         serde_json::from_str(&self.expect(line, 0, &[]).await).unwrap()
     }
 
-    /// Runs these steps, and kills the run with SIGKILL after the last one.
-    pub async fn kill_run_after(&self, steps: &str, options: &str) {
-        let wait = "hold { lasting = \"10m\" }";
-        self.write(
-            "killed.scenario.hcl",
-            &format!(
-                "scenario \"killed\" {{\ndescription = \"it is killed\"\n{steps}\n{wait}\n}}\n"
-            ),
+    /// Returns a command line for another computer, which has nothing in its state folder.
+    pub fn colleague(&self, line: &str) -> Command {
+        let mut command = self.command(line);
+        let folder = tempfile::tempdir_in(self.sandbox.folder.path()).unwrap();
+        command.env("XDG_STATE_HOME", folder.keep());
+        command
+    }
+
+    /// Writes a scenario with these steps, and returns the command line that runs it.
+    pub fn scenario(&self, steps: &str, options: &str) -> String {
+        let text = format!("scenario \"own\" {{\ndescription = \"a test\"\n{steps}\n}}\n");
+        self.write("own.scenario.hcl", &text);
+        format!("rehearse run own.scenario.hcl --verbose --yes {options}")
+    }
+
+    /// Runs these steps, and returns when the run waits after the last one.
+    pub async fn run_until_after(&self, steps: &str, options: &str) -> Waiting<'_> {
+        let signal = format!("go-{}", rand::random::<u32>());
+        let wait = format!(
+            "call {{\nat = \"server-1\"\npath = \"/v1/namespace/{signal}\"\nwithin = \"10m\"\n}}"
         );
-        let mut command = self.command(&format!(
-            "rehearse run killed.scenario.hcl --verbose --yes {options}"
-        ));
-        let mut run = command.stderr(Stdio::piped()).spawn().unwrap();
+        let mut command = self.command(&self.scenario(&format!("{steps}\n{wait}"), options));
+        let mut run = command
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .spawn()
+            .unwrap();
         let mut lines = BufReader::new(run.stderr.take().unwrap()).lines();
         let mut printed = String::new();
-        while !printed.contains("wait 600 s") {
+        while !printed.contains(&signal) {
             let line = lines.next_line().await.unwrap();
             printed += &(line.unwrap_or_else(|| panic!("the run ended early:\n{printed}")) + "\n");
         }
-        run.kill().await.unwrap();
+        Waiting {
+            machines: self,
+            run,
+            lines,
+            signal,
+        }
     }
 
-    /// Runs a script as root on each machine, not through `rehearse`. Returns what each has printed.
-    pub async fn on_each(&self, script: &str) -> Vec<String> {
-        let machines: Vec<Value> = serde_json::from_str(&self.read("machines.json")).unwrap();
-        let mut outputs = Vec::new();
-        for machine in machines {
-            let mut docker = Command::new("docker");
-            docker.args([
-                "exec",
-                machine["container"].as_str().unwrap(),
-                "sh",
-                "-c",
-                script,
-            ]);
-            outputs.push(self.sandbox.texts(docker).await.1.trim().to_owned());
+    pub fn lose_state_folder(&self) {
+        std::fs::remove_dir_all(self.sandbox.folder.path().join("rehearse")).unwrap();
+    }
+
+    /// See `tests/machines/README.md`.
+    pub async fn request(&self, request: Value) -> Value {
+        let (input, output) = &mut *self.control.as_ref().unwrap().lock().await;
+        input
+            .write_all(format!("{request}\n").as_bytes())
+            .await
+            .unwrap();
+        serde_json::from_str(&output.next_line().await.unwrap().unwrap()).unwrap()
+    }
+
+    /// Runs a script as root, not through `rehearse`. The servers are the machines 0 to 2. Returns what each has printed.
+    pub async fn on(&self, machines: std::ops::Range<usize>, script: &str) -> Vec<String> {
+        let outputs = self
+            .request(json!({ "on": Vec::from_iter(machines), "script": script }))
+            .await;
+        serde_json::from_value(outputs).unwrap()
+    }
+
+    /// Reads from Nomad's API. If that fails, the answer has the key `error`.
+    pub async fn get(&self, path: &str) -> Value {
+        self.request(json!({ "nomad": path })).await
+    }
+
+    pub async fn put(&self, path: &str, body: Value) {
+        let answer = self.request(json!({ "nomad": path, "body": body })).await;
+        assert!(answer["error"].is_null(), "{path}: {answer}");
+    }
+
+    /// See `tests/machines/trouble.py`.
+    pub async fn set_trouble(&self, name: &str, value: impl Into<Value>) {
+        self.request(json!({ "trouble": name, "value": value.into() }))
+            .await;
+    }
+}
+
+fn in_their_network(inner: &std::process::Command) -> Command {
+    let mut command = Command::new("nsenter");
+    command
+        .args(["--net=network", "--"])
+        .arg(inner.get_program())
+        .kill_on_drop(true);
+    for (name, value) in inner.get_envs() {
+        match value {
+            Some(value) => command.env(name, value),
+            None => command.env_remove(name),
+        };
+    }
+    command
+}
+
+/// A run that waits for the test.
+pub struct Waiting<'m> {
+    machines: &'m Machines,
+    run: Child,
+    lines: Lines<BufReader<ChildStderr>>,
+    /// The namespace for which it waits.
+    signal: String,
+}
+
+impl Waiting<'_> {
+    /// Sends SIGKILL.
+    pub async fn kill(mut self) {
+        self.run.kill().await.unwrap();
+    }
+
+    /// Lets it go on. It must end with this code and print this text.
+    pub async fn finish(self, code: i32, text: &str) {
+        self.machines
+            .put("namespace", json!({ "Name": self.signal }))
+            .await;
+        self.ends_by_itself(code, text).await;
+    }
+
+    pub async fn ends_by_itself(mut self, code: i32, text: &str) {
+        let mut printed = String::new();
+        while let Some(line) = self.lines.next_line().await.unwrap() {
+            printed += &(line + "\n");
         }
-        outputs
+        let output = self.run.wait_with_output().await.unwrap();
+        printed += &String::from_utf8_lossy(&output.stdout);
+        assert!(
+            output.status.code() == Some(code) && printed.contains(text),
+            "expected {code} and {text:?}: {}\n{printed}",
+            output.status
+        );
     }
 }

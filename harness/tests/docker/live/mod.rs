@@ -1,11 +1,11 @@
 //! `--target aws` and `--target nomad`, on machines that have nothing of ours: see `tests/machines/README.md`.
 
+pub mod lost;
 mod machines;
 pub mod sample;
+pub mod shared;
+mod team;
 
-use std::time::Duration;
-
-use nomad_harness::poll::{self, Look};
 use serde_json::Value;
 
 use self::machines::{Machines, TASK_PORTS, in_repository};
@@ -13,114 +13,56 @@ use crate::Sandbox;
 use crate::needs::find;
 
 crate::tests! {
-    our_terraform_gives_the_same_results_here_and_live_on_nomad_itself: [Nomad, Routes, Machines],
-    a_private_cluster_is_tested_and_healed_through_ssh_on_nomad_itself: [Nomad, Routes, Machines],
-    an_address_is_enough_and_the_users_job_comes_back_on_nomad_itself: [Nomad, Routes, Machines],
-    every_offered_scenario_passes_with_our_terraform_on_nomad_itself: [Nomad, Routes, Machines, Nightly],
-    every_offered_scenario_passes_on_a_private_cluster_on_nomad_itself: [Nomad, Routes, Machines, Nightly],
+    our_terraform_gives_the_same_results_here_and_live_on_nomad_itself: [Nomad, Docker, Namespaces, Machines],
+    a_private_cluster_is_tested_and_healed_through_ssh_on_nomad_itself: [Nomad, Docker, Namespaces, Machines],
+    an_address_is_enough_and_the_users_job_comes_back_on_nomad_itself: [Nomad, Docker, Namespaces, Machines],
+    every_offered_scenario_passes_with_our_terraform_on_nomad_itself: [Nomad, Docker, Namespaces, Machines, Nightly],
+    every_offered_scenario_passes_with_drain_on_shutdown_on_nomad_itself: [Nomad, Docker, Namespaces, Machines, Nightly],
     simulated_agents_at_an_address_say_so_and_production_is_refused: [Agents],
 }
 
 const AWS: &str = "--target aws --attach infra";
 
-/// Afterwards, no server works.
-const EACH_KIND_OF_FAULT: &str = r#"
-submit { job = builtin.whoami }
-expect "deployment" {
-  job    = "whoami"
-  within = "90s"
-}
-inject "drain" { on = "client-1" }
-inject "ineligible" { on = "client-2" }
-inject "detach" { on = "client-3" }
-inject "isolate" { on = "server-1" }
-inject "pause" { on = "server-1" }
-inject "kill" { on = "server-2" }
-inject "stop" { on = "server-3" }
-"#;
-
-/// Prints `active` on a machine without any trace of a run.
-const TRACES: &str = "systemctl is-active nomad; ps -o stat= -C nomad | grep T; ip route show type blackhole; \
-                      nft list tables | grep rehearse; pgrep -f 'workload[.]py'; \
-                      find /run /tmp /usr/local -name '*rehearse*.conf' -o -name rehearse-heal.sh -o -name 'rehearse-*' -type s";
-
-async fn a_killed_run_is_healed(machines: &Machines) {
-    machines.kill_run_after(EACH_KIND_OF_FAULT, AWS).await;
-    let traces = machines.on_each(TRACES).await;
-    assert!(
-        traces[..3].iter().all(|traces| traces != "active"),
-        "{traces:?}"
-    );
-    machines
-        .expect(
-            &format!("rehearse run job-rollout {AWS} --yes"),
-            2,
-            &[&format!("rehearse heal {AWS}")],
-        )
-        .await;
-    machines
-        .expect(
-            &format!("rehearse heal {AWS}"),
-            0,
-            &["would    remove the job `whoami`"],
-        )
-        .await;
-    let healed = machines
-        .expect(&format!("rehearse heal {AWS} --yes"), 0, &[])
-        .await;
-    assert_eq!(healed.matches("healed ").count(), 8, "{healed}");
-    // A client that was cut off stops its tasks when it has found the servers again.
-    let clean = poll::eventually(
-        Duration::from_secs(120),
-        Duration::from_secs(1),
-        "no traces",
-        async || {
-            let traces = machines.on_each(TRACES).await;
-            if traces == ["active"; 6] {
-                Look::Done(())
-            } else {
-                Look::NotYet(format!("{traces:?}"))
-            }
-        },
-    );
-    clean.await.unwrap();
-    // This needs three voters, three eligible nodes, and no job `whoami`. Autopilot takes a while to add servers again.
-    let whole = poll::eventually(
-        Duration::from_secs(120),
-        Duration::from_secs(1),
-        "the cluster is whole",
-        async || {
-            let dry_run = machines.command(&format!("rehearse run leader-failover {AWS}"));
-            let (_, out, err) = machines.sandbox.texts(dry_run).await;
-            if out.contains("would    run `leader-failover`") {
-                Look::Done(())
-            } else {
-                Look::NotYet(out + &err)
-            }
-        },
-    );
-    whole.await.unwrap();
-}
-
-async fn offered(machines: &Machines) -> Vec<String> {
+/// Returns the scenarios that would run. `patterns` are their names, or empty.
+async fn offered(machines: &Machines, patterns: &str) -> Vec<String> {
     let dry_run = machines
-        .json(&format!("rehearse run {AWS} --format json"))
+        .json(&format!(
+            "rehearse run {patterns} {AWS} --stop-machines --format json"
+        ))
         .await;
     let scenarios = dry_run["scenarios"].as_array().unwrap().iter();
     let offered = scenarios.filter(|scenario| scenario["skipped"].is_null());
     let names: Vec<_> = offered
         .map(|scenario| scenario["name"].as_str().unwrap().to_owned())
         .collect();
-    assert!(names.len() >= 25, "{dry_run:#}");
+    assert!(names.len() >= 20, "{dry_run:#}");
     names
 }
 
 async fn our_terraform_gives_the_same_results_here_and_live_on_nomad_itself() {
     let mut machines = Machines::of_our_terraform().await;
-    offered(&machines).await;
-    let inspect =
-        std::fs::read_to_string(in_repository("harness/live/src/cluster/scripts/inspect.sh"))
-            .unwrap();
+    let unasked = offered(&machines, "").await;
+    for (name, is_offered) in [
+        ("client-loss", true),
+        ("rolling-restart", true),
+        ("quorum-loss-and-recovery", false),
+        ("all-clients-restart", false),
+        ("system-job-and-new-client", false),
+    ] {
+        assert_eq!(
+            unasked.iter().any(|offered| offered == name),
+            is_offered,
+            "{name}"
+        );
+    }
+    assert_eq!(
+        machines.read("calls.jsonl").matches("SendCommand").count(),
+        1
+    );
+    let scripts = in_repository("harness/live/src/cluster/scripts");
+    let inspect = ["agent.sh", "inspect.sh"]
+        .map(|name| std::fs::read_to_string(scripts.join(name)).unwrap())
+        .concat();
     for line in machines.read("calls.jsonl").lines() {
         let call: Value = serde_json::from_str(line).unwrap();
         let action = call["Action"].as_str().unwrap();
@@ -138,10 +80,14 @@ async fn our_terraform_gives_the_same_results_here_and_live_on_nomad_itself() {
         .expect(
             &format!("{run} {AWS} --yes --report live"),
             0,
-            &["2 passed", "Nomad 1.11.3 (aws)"],
+            &[
+                "2 passed",
+                "Nomad 1.11.3 (aws)",
+                "other jobs: 0 of 5 lost an allocation",
+            ],
         )
         .await;
-    a_killed_run_is_healed(&machines).await;
+    lost::a_killed_run_is_healed(&machines, true).await;
     machines.remove().await;
 
     let mut local = machines.command(&format!(
@@ -155,7 +101,7 @@ async fn our_terraform_gives_the_same_results_here_and_live_on_nomad_itself() {
 }
 
 async fn a_private_cluster_is_tested_and_healed_through_ssh_on_nomad_itself() {
-    let mut machines = Machines::private("10.77.0.0/16").await;
+    let mut machines = Machines::private(&[]).await;
     machines.write(
         "careless",
         &format!(
@@ -185,7 +131,7 @@ async fn a_private_cluster_is_tested_and_healed_through_ssh_on_nomad_itself() {
         .expect_of(by_tag, 0, &["1 passed", "kill, pause, isolate (ssh)"])
         .await;
 
-    a_killed_run_is_healed(&machines).await;
+    lost::a_killed_run_is_healed(&machines, false).await;
     assert!(
         !machines.read("calls.jsonl").contains("StopInstances"),
         "an autoscaling group would replace the machine"
@@ -194,7 +140,7 @@ async fn a_private_cluster_is_tested_and_healed_through_ssh_on_nomad_itself() {
 }
 
 async fn an_address_is_enough_and_the_users_job_comes_back_on_nomad_itself() {
-    let mut machines = Machines::private("10.78.0.0/16").await;
+    let mut machines = Machines::private(&[]).await;
     machines.write("site.nomad.hcl", include_str!("site.nomad.hcl"));
     machines.expect("nomad namespace apply web", 0, &[]).await;
     machines
@@ -205,7 +151,7 @@ async fn an_address_is_enough_and_the_users_job_comes_back_on_nomad_itself() {
 
     let expected = [
         "run `node-drain`",
-        "other jobs: `site` (namespace `web`)",
+        "`logs` (namespace `team`), `site` (namespace `web`).",
         "run `leadership-transfer`",
         "skip `leader-failover`",
     ];
@@ -253,7 +199,7 @@ async fn an_address_is_enough_and_the_users_job_comes_back_on_nomad_itself() {
         .await;
 
     a_job_stays_in_the_namespace_that_it_names(&machines).await;
-    a_killed_drain_is_healed_by_address(&machines).await;
+    lost::the_journals_alone_are_enough(&machines).await;
     machines.remove().await;
 }
 
@@ -269,46 +215,29 @@ async fn a_job_stays_in_the_namespace_that_it_names(machines: &Machines) {
         .await;
 }
 
-async fn a_killed_drain_is_healed_by_address(machines: &Machines) {
-    machines
-        .kill_run_after(
-            "submit { job = builtin.whoami }\ninject \"drain\" { on = \"client-1\" }",
-            "--target nomad",
-        )
-        .await;
-    machines
-        .expect("nomad node status", 0, &["ineligible"])
-        .await;
-    machines
-        .expect("rehearse heal --target nomad --yes", 0, &[])
-        .await;
-    assert!(
-        !machines
-            .expect("nomad node status", 0, &[])
-            .await
-            .contains("ineligible")
-    );
-    machines
-        .expect("nomad job status", 0, &["No running jobs"])
-        .await;
-}
-
 async fn every_offered_scenario_passes(mut machines: Machines) {
-    let names = offered(&machines).await.join(" ");
-    let status = machines
-        .command(&format!("rehearse run {names} {AWS} --yes --strict"))
-        .status()
-        .await;
+    let (before, mut failed) = (machines.state().await, Vec::new());
+    for name in offered(&machines, "*").await {
+        let mut run = machines.command(&format!(
+            "rehearse run {name} {AWS} --stop-machines --yes --strict"
+        ));
+        if !run.status().await.unwrap().success() {
+            failed.push(name);
+        }
+        machines.returns_to(&before).await;
+    }
     machines.remove().await;
-    assert!(status.unwrap().success());
+    assert!(failed.is_empty(), "{failed:?}");
 }
 
 async fn every_offered_scenario_passes_with_our_terraform_on_nomad_itself() {
     every_offered_scenario_passes(Machines::of_our_terraform().await).await;
 }
 
-async fn every_offered_scenario_passes_on_a_private_cluster_on_nomad_itself() {
-    every_offered_scenario_passes(Machines::private("10.79.0.0/16").await).await;
+async fn every_offered_scenario_passes_with_drain_on_shutdown_on_nomad_itself() {
+    let machines = Machines::private(&[]).await;
+    machines.set_drain_on_shutdown().await;
+    every_offered_scenario_passes(machines).await;
 }
 
 async fn simulated_agents_at_an_address_say_so_and_production_is_refused() {

@@ -29,7 +29,7 @@ install_package() {
       install -m 644 /machine/guest/nomad.service /usr/lib/systemd/system
       ;;
     docker | docker-ce)
-      printf '[Service]\nExecStart=/bin/sleep infinity\n' >/usr/lib/systemd/system/docker.service
+      printf '[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n' >/usr/lib/systemd/system/docker.service
       ;;
   esac
 }

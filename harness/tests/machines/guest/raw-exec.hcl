@@ -1,4 +1,4 @@
-# Instead of `exec`, which needs namespaces and control groups.
+# Instead of `exec`, which needs the controllers of control groups.
 plugin "raw_exec" {
   config {
     enabled = true

@@ -16,6 +16,10 @@ variable "workers" {
   default = 3
 }
 
+variable "health_check" {
+  default = "EC2"
+}
+
 variable "environment" {
   default = "staging"
 }
@@ -79,6 +83,13 @@ resource "aws_security_group" "api" {
     to_port     = 4646
     cidr_blocks = [local.vpn]
   }
+
+  ingress {
+    protocol    = "tcp"
+    from_port   = 443
+    to_port     = 443
+    cidr_blocks = [local.vpn]
+  }
 }
 
 resource "aws_instance" "control" {
@@ -108,6 +119,7 @@ resource "aws_autoscaling_group" "workers" {
   min_size            = var.workers
   max_size            = var.workers
   desired_capacity    = var.workers
+  health_check_type   = var.health_check
   vpc_zone_identifier = [aws_subnet.private.id]
 
   launch_template {

@@ -1,0 +1,291 @@
+//! A run beside other people, who go on working.
+
+use serde_json::{Value, json};
+
+use super::AWS;
+use super::machines::Machines;
+use super::team::{FAULTS, SECRET, job, until};
+
+crate::tests! {
+    other_peoples_work_is_left_as_it_was_on_nomad_itself: [Nomad, Docker, Namespaces, Machines],
+    the_machines_own_settings_are_respected_on_nomad_itself: [Nomad, Docker, Namespaces, Machines, Nightly],
+}
+
+const NOMAD: &str = "--target nomad";
+
+async fn other_peoples_work_is_left_as_it_was_on_nomad_itself() {
+    let mut machines = Machines::private(&[]).await;
+    let before = machines.state().await;
+    a_second_run_is_refused_and_anybody_can_stop_the_first(&machines).await;
+    a_loss_that_was_not_announced_stops_the_run(&machines).await;
+    a_colleagues_drain_stays(&machines).await;
+    machines.returns_to(&before).await;
+    a_hotfix_stays(&machines).await;
+
+    machines.put("namespace", json!({ "Name": "prod" })).await;
+    machines
+        .expect(&format!("rehearse run node-drain {NOMAD}"), 0, &[])
+        .await;
+    machines
+        .put("jobs", job("prod", "checkout", "service", 1))
+        .await;
+    for line in [
+        format!("run node-drain {NOMAD}"),
+        format!("lever kill client-1 {AWS}"),
+    ] {
+        machines
+            .expect(
+                &format!("rehearse {line} --yes"),
+                2,
+                &["`checkout`", "looks like production"],
+            )
+            .await;
+    }
+    machines.remove().await;
+}
+
+async fn a_second_run_is_refused_and_anybody_can_stop_the_first(machines: &Machines) {
+    let run = machines
+        .run_until_after(r#"inject "ineligible" { on = "client-1" }"#, NOMAD)
+        .await;
+    for line in [
+        format!("run job-rollout {NOMAD}"),
+        format!("heal {NOMAD}"),
+        format!("lever kill server-1 {AWS}"),
+    ] {
+        let second = machines.colleague(&format!("rehearse {line} --yes"));
+        machines
+            .expect_of(
+                second,
+                2,
+                &["another run is using this cluster: `rehearse run` of "],
+            )
+            .await;
+    }
+    machines
+        .expect("nomad var purge rehearse/lease", 0, &[])
+        .await;
+    run.ends_by_itself(31, "somebody has removed its lease")
+        .await;
+}
+
+async fn a_loss_that_was_not_announced_stops_the_run(machines: &Machines) {
+    let run = machines
+        .run_until_after(r#"inject "pause" { on = "client-1" }"#, AWS)
+        .await;
+    let other = format!("node/{}/drain", machines.node_ids().await[1]);
+    machines
+        .put(&other, json!({ "DrainSpec": { "Deadline": -1 } }))
+        .await;
+    until(["active"; 6], async || machines.on(0..6, FAULTS).await).await;
+    machines.put(&other, json!({ "MarkEligible": true })).await;
+    run.ends_by_itself(
+        31,
+        "other jobs: `db-2` (namespace `team`) lost 1 allocation on client-2",
+    )
+    .await;
+}
+
+async fn a_colleagues_drain_stays(machines: &Machines) {
+    let run = machines
+        .run_until_after(r#"inject "drain" { on = "client-1" }"#, NOMAD)
+        .await;
+    let node = machines.node_ids().await.remove(0);
+    machines
+        .expect(
+            &format!("nomad node drain -enable -detach -yes {node}"),
+            0,
+            &[],
+        )
+        .await;
+    run.finish(
+        31,
+        "somebody else has taken the node of `client-1` out of use",
+    )
+    .await;
+    assert_eq!(
+        machines.get(&format!("node/{node}")).await["SchedulingEligibility"],
+        "ineligible"
+    );
+    machines
+        .put(
+            &format!("node/{node}/drain"),
+            json!({ "MarkEligible": true }),
+        )
+        .await;
+}
+
+async fn a_hotfix_stays(machines: &Machines) {
+    let deploy = async |release: &str| {
+        let mut web = job("default", "web", "service", 1);
+        web["Job"]["Meta"] = json!({ "release": release });
+        machines.put("jobs", web).await;
+        until(true, async || {
+            machines.get("job/web").await["Stable"].take()
+        })
+        .await;
+    };
+    let release = async || machines.get("job/web").await["Meta"]["release"].take();
+    let task = "task \"t\" {\ndriver = \"raw_exec\"\nconfig {\ncommand = \"/bin/sleep\"\nargs = [\"600\"]\n}\n}";
+    machines.write("web.nomad.hcl", &format!("job \"web\" {{\n{task}\n}}\n"));
+    let replace = || {
+        machines.run_until_after(
+            r#"submit { job = "web.nomad.hcl" }"#,
+            "--target nomad --replace-job web",
+        )
+    };
+    let heal = "rehearse heal --target nomad --yes";
+
+    deploy("monday").await;
+    let run = replace().await;
+    assert_eq!(release().await, Value::Null);
+    let lease = machines.get("var/rehearse/lease").await.to_string();
+    assert!(lease.contains("web") && !lease.contains(SECRET), "{lease}");
+    run.kill().await;
+    machines.lose_state_folder();
+    machines.expect(heal, 0, &["healed   the job `web`"]).await;
+    assert_eq!(release().await, "monday");
+
+    let run = replace().await;
+    deploy("hotfix").await;
+    run.finish(31, "somebody else has changed the job `web`")
+        .await;
+    assert_eq!(release().await, "hotfix");
+
+    replace().await.kill().await;
+    deploy("second hotfix").await;
+    machines
+        .expect(
+            heal,
+            0,
+            &["kept     somebody else has changed the job `web`"],
+        )
+        .await;
+    assert_eq!(release().await, "second hotfix");
+}
+
+async fn the_machines_own_settings_are_respected_on_nomad_itself() {
+    let mut machines = Machines::private(&["-var", "health_check=ELB"]).await;
+    let before = machines.state().await;
+    machines.set_drain_on_shutdown().await;
+    let expected = [
+        "skip `all-clients-restart`: `client-1` has `drain_on_shutdown`",
+        "On client-1..3, `drain_on_shutdown` empties the node",
+        "The autoscaling group `batch-workers` uses a load balancer's health check",
+    ];
+    machines
+        .expect(
+            &format!("rehearse run all-clients-restart cluster-stop-start {AWS}"),
+            0,
+            &expected,
+        )
+        .await;
+
+    an_agent_that_a_script_has_started_gets_the_faults(&machines).await;
+    assert_eq!(machines.state().await, before);
+    machines
+        .run_until_after(r#"inject "stop" { on = "client-2" }"#, AWS)
+        .await
+        .kill()
+        .await;
+    machines.lose_state_folder();
+    machines
+        .expect(
+            &format!("rehearse heal {AWS} --yes"),
+            0,
+            &["`client-2`: make the node eligible"],
+        )
+        .await;
+    machines.returns_to(&before).await;
+
+    let run = machines
+        .run_until_after(r#"inject "kill" { on = "client-1" }"#, AWS)
+        .await;
+    machines.set_trouble("expired_keys", true).await;
+    run.finish(0, "1 passed").await;
+    machines.set_trouble("expired_keys", false).await;
+
+    let run = machines
+        .run_until_after(r#"inject "kill" { on = "client-1" }"#, AWS)
+        .await;
+    machines.on(3..6, "systemctl start nomad").await;
+    run.finish(31, "it was over too early").await;
+    machines.returns_to(&before).await;
+
+    a_balancer_may_end_tls(&machines).await;
+    one_machine_without_scripts_costs_only_its_own_faults(&machines).await;
+    no_fault_hits_a_cluster_that_has_lost_a_server(&machines).await;
+    machines.remove().await;
+}
+
+async fn an_agent_that_a_script_has_started_gets_the_faults(machines: &Machines) {
+    machines
+        .on(3..6, "sed -i 's/^exec //' /usr/bin/nomad")
+        .await;
+    // The first restart brings the script, and the second must get past it.
+    let restart = machines.scenario(
+        "restart { on = all(client) }\nrestart { on = \"client-1\" }",
+        AWS,
+    );
+    machines
+        .expect(&restart, 0, &["other jobs: 5 of 5 lost an allocation"])
+        .await;
+    let faults = "inject \"kill\" { on = \"client-1\" }\ninject \"pause\" { on = \"client-2\" }";
+    let run = machines.run_until_after(faults, AWS).await;
+    let mut agents = machines
+        .on(
+            3..6,
+            "pgrep -cf '^/machine/nomad agent'; pgrep -r T -cf '^/machine/nomad agent'",
+        )
+        .await;
+    agents.sort();
+    assert_eq!(agents, ["0\n0", "1\n0", "1\n1"]);
+    run.finish(0, "1 passed").await;
+}
+
+async fn a_balancer_may_end_tls(machines: &Machines) {
+    let script = "cd /root; openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=balancer \
+                  -addext subjectAltName=IP:10.77.1.100 -addext basicConstraints=CA:FALSE -keyout tls.pem.key -out tls.pem; \
+                  printf 'listen api\\n bind :443 ssl crt tls.pem\\n server agent 127.0.0.1:4646\\n' > balancer.cfg; \
+                  haproxy -n 100 -D -f balancer.cfg && cat tls.pem";
+    machines.write("balancer.pem", &machines.on(0..1, script).await[0]);
+    let mut run = machines.command(&machines.scenario("inject \"pause\" { on = follower }", AWS));
+    run.envs([
+        ("NOMAD_ADDR", "https://10.77.1.100"),
+        ("NOMAD_CACERT", "balancer.pem"),
+    ]);
+    machines.expect_of(run, 0, &["1 passed"]).await;
+}
+
+async fn one_machine_without_scripts_costs_only_its_own_faults(machines: &Machines) {
+    machines.on(5..6, "rm /etc/sudoers.d/*").await;
+    let expected = [
+        "run `leader-failover`",
+        "skip `client-loss`: it needs `kill`: no script runs as root on",
+    ];
+    machines
+        .expect(
+            &format!("rehearse run leader-failover client-loss {AWS}"),
+            0,
+            &expected,
+        )
+        .await;
+}
+
+async fn no_fault_hits_a_cluster_that_has_lost_a_server(machines: &Machines) {
+    let steps = "exec {\non = \"server-3\"\ncommand = [\"systemctl\", \"stop\", \"nomad\"]\n}\ninject \"kill\" { on = \"server-2\" }";
+    let refusal = "the fault was not injected, because the cluster is not healthy: `server-3` does not answer";
+    machines
+        .expect(&machines.scenario(steps, AWS), 31, &[refusal])
+        .await;
+    let lever = format!("rehearse lever kill server-2 {AWS}");
+    let problems = [
+        "only 2 of 3 servers are healthy",
+        "without `server-2`, the servers lose their majority",
+    ];
+    machines.expect(&lever, 0, &problems).await;
+    machines
+        .expect(&format!("{lever} --yes --require-healthy"), 2, &problems)
+        .await;
+    assert_eq!(machines.on(0..2, FAULTS).await, ["active"; 2]);
+}
