@@ -256,7 +256,7 @@ impl Guard {
             }
         }
         self.take_in(&now, &hit, scene.recorder.elapsed());
-        differences.extend(self.state().others.missing());
+        differences.extend(self.state().others.differences());
         match (differences.is_empty(), hit.is_empty()) {
             (true, _) => Look::Done(()),
             // There is nothing to recover from.

@@ -19,6 +19,8 @@ struct Followed {
     excuse: Option<&'static str>,
     /// The nodes of the allocations that have stopped or were restarted, by the allocations' IDs.
     stopped: BTreeMap<String, String>,
+    /// Whether a task of one of these still runs. A client that was away learns only later that it must end it.
+    has_lingering_task: bool,
     instances: usize,
     fewest: usize,
     too_few_for: Duration,
@@ -43,6 +45,14 @@ impl Followed {
                     .insert(alloc.id.clone(), alloc.node_name.clone());
             }
         }
+        self.has_lingering_task = now.allocations.iter().any(|alloc| {
+            self.stopped.contains_key(&alloc.id)
+                && alloc.is_told_to_stop()
+                && alloc
+                    .task_states
+                    .values()
+                    .any(|task| task.state == "running")
+        });
         self.instances = now.instances();
         self.fewest = self.fewest.min(self.instances);
     }
@@ -108,6 +118,7 @@ impl Others {
                 before: job.clone(),
                 excuse,
                 stopped: BTreeMap::new(),
+                has_lingering_task: false,
                 instances: job.instances(),
                 fewest: job.instances(),
                 too_few_for: Duration::ZERO,
@@ -149,16 +160,20 @@ impl Others {
         })
     }
 
-    /// Describes the jobs that have fewer instances than before.
-    pub(super) fn missing(&self) -> impl Iterator<Item = String> {
-        let jobs = self.jobs.iter().filter(|(_, job)| job.has_too_few());
-        jobs.map(|(name, job)| {
-            format!(
-                "{name} runs {} of {}",
-                job.instances,
-                counted(job.before.instances(), "allocation")
-            )
-        })
+    /// Describes the jobs that run fewer instances than before, or an old one beside its replacement.
+    pub(super) fn differences(&self) -> Vec<String> {
+        let mut differences = Vec::new();
+        for (name, job) in &self.jobs {
+            if job.has_too_few() {
+                let before = counted(job.before.instances(), "allocation");
+                differences.push(format!("{name} runs {} of {before}", job.instances));
+            } else if job.has_lingering_task && job.excuse.is_none() {
+                differences.push(format!(
+                    "{name} still runs an allocation that should have ended"
+                ));
+            }
+        }
+        differences
     }
 
     pub(super) fn findings(&self) -> Vec<Finding> {
@@ -228,7 +243,7 @@ mod tests {
             let mut others = Others::of(&census(kind, 1, &["a", "b"]));
             let harm = others.update(&census(kind, index, &[left]), &hit, Duration::ZERO);
             assert_eq!(
-                (harm.is_some(), others.missing().count()),
+                (harm.is_some(), others.differences().len()),
                 (is_harm, missing),
                 "{kind} {index} {left}"
             );
@@ -247,6 +262,19 @@ mod tests {
                 Duration::ZERO,
             );
             assert_eq!(harm.is_some(), is_harm);
+        }
+    }
+
+    #[test]
+    fn a_lost_allocation_is_a_difference_until_its_task_has_ended() {
+        let mut others = Others::of(&census("service", 1, &["a"]));
+        for (state, differences) in [("running", 1), ("dead", 0)] {
+            let mut now = census("service", 1, &["a", "b"]);
+            let lost = &mut now.jobs.values_mut().next().unwrap().allocations[0];
+            lost.desired_status = "stop".to_owned();
+            lost.task_states.entry("main".to_owned()).or_default().state = state.to_owned();
+            others.update(&now, &BTreeSet::new(), Duration::ZERO);
+            assert_eq!(others.differences().len(), differences);
         }
     }
 
