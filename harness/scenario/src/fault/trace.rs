@@ -116,6 +116,8 @@ pub(super) async fn process_state(target: &dyn Target, agent: &AgentName) -> Opt
     Some(match target.state(agent).await.ok()? {
         AgentState::Running => "process running".to_owned(),
         AgentState::Paused => "process frozen".to_owned(),
+        // EC2 reports only that the machine has stopped.
+        AgentState::Exited { code: 0, .. } if target.is_live() => "process ended".to_owned(),
         AgentState::Exited { code, .. } => format!("process ended with exit code {code}"),
         AgentState::Gone => "process gone".to_owned(),
     })

@@ -42,6 +42,8 @@ struct State {
     harm: Option<String>,
     /// A sentence for each thing of the run that somebody else has changed.
     foreign: BTreeSet<String>,
+    /// The agents whose nodes were still ineligible when their faults were over.
+    reopened: BTreeSet<AgentName>,
     watch: JoinSet<()>,
 }
 
@@ -268,6 +270,12 @@ impl Guard {
     /// Says what has happened to the other jobs. With `differences` from the beginning, the run does not pass.
     pub(crate) fn complete(&self, report: &mut FullReport, differences: &[String]) {
         report.findings.splice(0..0, self.state().others.findings());
+        let reopened = listed(&self.state().reopened);
+        if !reopened.is_empty() {
+            report.findings.push(Kind::Warning.with(format!(
+                "{reopened} came back ineligible, as with `drain_on_shutdown`. The run has changed that; after a real restart, you would have to"
+            )));
+        }
         let mut reasons = self.left_to_others();
         // Somebody else's change can explain any failure.
         let overrules = !reasons.is_empty() || report.verdict == Verdict::Passed;

@@ -79,6 +79,7 @@ impl Guard {
                 .await?
             {
                 reopened.push(agent.clone());
+                self.state().reopened.insert(agent.clone());
             }
             self.lease
                 .record(|changes| changes.nodes.retain(|other, _| other != agent))

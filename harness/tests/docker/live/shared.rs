@@ -228,7 +228,14 @@ async fn an_agent_that_a_script_has_started_gets_the_faults(machines: &Machines)
         AWS,
     );
     machines
-        .expect(&restart, 0, &["other jobs: 5 of 5 lost an allocation"])
+        .expect(
+            &restart,
+            0,
+            &[
+                "other jobs: 5 of 5 lost an allocation",
+                "client-3 came back ineligible",
+            ],
+        )
         .await;
     let faults = "inject \"kill\" { on = \"client-1\" }\ninject \"pause\" { on = \"client-2\" }";
     let run = machines.run_until_after(faults, AWS).await;

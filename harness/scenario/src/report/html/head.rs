@@ -42,6 +42,10 @@ pub(super) fn head(report: &FullReport) -> String {
     if let Some(tested) = report.tested() {
         html.push_str(&labelled("why skipped", "Tested", &tested));
     }
+    // The first one sums up the others, which are among the notes.
+    if let Some(summary) = report.all(Kind::OtherJobs).next() {
+        html.push_str(&labelled("why skipped", "Other jobs", &summary.text));
+    }
     html.push_str("<dl class=\"facts\">\n");
     for (name, value) in facts(report) {
         html.push_str(&format!(
