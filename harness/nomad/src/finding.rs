@@ -13,7 +13,7 @@ pub enum Kind {
     Cause,
     /// A mistake that fails a run. The first one becomes its cause.
     Problem,
-    /// Why it is not known whether the machines would come up.
+    /// Why it is not known whether the machines would come up, or whether a job works.
     Doubt,
     /// A mistake that does not fail this run.
     Warning,
@@ -39,6 +39,10 @@ pub enum Kind {
     OtherJobs,
     /// The jobs that the run is about.
     Jobs,
+    /// Those of them that have passed, although the run has not.
+    PassedJobs,
+    /// For how long a job did not answer, if its file allows that.
+    Pause,
     /// The line at a place of the cause. The text is empty if it may be secret.
     Line,
     /// A fact about the instance that has failed.
@@ -62,6 +66,12 @@ impl Kind {
         }
     }
 
+    /// Returns a finding of this kind that lists jobs.
+    pub fn listing(self, jobs: &[String]) -> Finding {
+        let subjects = jobs.iter().cloned().map(Subject::Job);
+        subjects.fold(self.with(jobs.join(", ")), Finding::about)
+    }
+
     /// Returns what is printed before a text of this kind.
     pub fn prefix(self) -> &'static str {
         match self {
@@ -77,6 +87,8 @@ impl Kind {
             Self::Machine => "in Nomad, ",
             Self::OtherJobs => "other jobs: ",
             Self::Jobs => "jobs: ",
+            Self::PassedJobs => "passed: ",
+            Self::Pause => "pause: ",
             Self::Line => "line: ",
             Self::Seen => "seen: ",
             Self::Output => "output: ",
@@ -108,6 +120,10 @@ pub enum Subject {
         key: String,
         value: Option<Value>,
     },
+    /// The kind of an assumption.
+    Topic(String),
+    /// The value of `--fact` that confirms an assumption.
+    Fact(String),
 }
 
 /// A place in the user's files.
@@ -165,6 +181,18 @@ impl Finding {
     pub fn about(mut self, subject: Subject) -> Self {
         self.subjects.push(subject);
         self
+    }
+
+    /// Returns the jobs that it is about.
+    pub fn jobs(&self) -> impl Iterator<Item = &str> {
+        self.subjects.iter().filter_map(|subject| match subject {
+            Subject::Job(job) => Some(job.as_str()),
+            _ => None,
+        })
+    }
+
+    pub fn is_about(&self, job: &str) -> bool {
+        self.jobs().any(|other| other == job)
     }
 
     /// Makes it one about this job, and begins the text with the job's name.

@@ -53,24 +53,31 @@ pub enum Reason {
     NoResource,
     InSubfolder,
     WrongEnding,
+    Jinja,
     NoJob,
 }
 
 /// Returns one line for each reason why files of a folder are left out. `judge` returns `None` for a file that is
 /// read, or that is not worth naming.
 pub fn left_out(folder: &Path, judge: impl Fn(&Path) -> Option<Reason>) -> Vec<String> {
-    let mut paths: BTreeMap<Reason, Vec<PathBuf>> = BTreeMap::new();
     match files(folder, Depth::All) {
-        Ok(files) => {
-            for path in files {
-                let link = path.is_dir().then_some(Reason::LinkedFolder);
-                if let Some(reason) = link.or_else(|| judge(&path)) {
-                    paths.entry(reason).or_default().push(path);
-                }
-            }
+        Ok(files) => left_out_of(files, judge),
+        Err((path, _)) if folder.is_dir() => vec![line(Reason::Unreadable, &[path])],
+        Err(_) => Vec::new(),
+    }
+}
+
+/// Like [`left_out`], for files that are listed already.
+pub fn left_out_of(
+    files: Vec<PathBuf>,
+    mut judge: impl FnMut(&Path) -> Option<Reason>,
+) -> Vec<String> {
+    let mut paths: BTreeMap<Reason, Vec<PathBuf>> = BTreeMap::new();
+    for path in files {
+        let link = path.is_dir().then_some(Reason::LinkedFolder);
+        if let Some(reason) = link.or_else(|| judge(&path)) {
+            paths.entry(reason).or_default().push(path);
         }
-        Err((path, _)) if folder.is_dir() => drop(paths.insert(Reason::Unreadable, vec![path])),
-        Err(_) => {}
     }
     let lines = paths.iter().map(|(reason, paths)| line(*reason, paths));
     lines.collect()
@@ -83,6 +90,7 @@ fn line(reason: Reason, paths: &[PathBuf]) -> String {
         Reason::NoResource => "warning: left out jobs that no `nomad_job` resource uses",
         Reason::InSubfolder => "warning: left out scenarios in subfolders",
         Reason::WrongEnding => "warning: left out scenarios that do not end in `.scenario.hcl`",
+        Reason::Jinja => "warning: left out Jinja templates, which you must render first",
         Reason::NoJob => "note: left out files without a job",
     };
     let named = paths.iter().take(NAMED_MAX);

@@ -221,10 +221,10 @@ impl Rehearsal {
         }
         Ok(Some(Watched {
             files,
-            ids: Vec::new(),
             next_versions,
             tests,
             must_run: true,
+            ..Watched::default()
         }))
     }
 

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use super::UserJob;
 use super::launch::{JobCluster, JobInputs};
-use crate::adapt::{ChangeKind, Fact, FittedJob, JobChange};
+use crate::adapt::{self, ChangeKind, ClusterFeatures, Fact, FittedJob, JobChange, ParsedJob};
 use crate::escape;
 use crate::excerpt::may_be_secret;
 use crate::failure::Failure;
@@ -14,6 +15,46 @@ use crate::runner::{self, RunRequest};
 pub struct Candidate {
     pub fitted: FittedJob,
     pub(super) lines: Lines,
+    /// The warnings of `job check` that explain no failure.
+    pub(super) remarks: Vec<Finding>,
+}
+
+/// Returns for each job what a run would find wrong before it starts, as far as that needs no cluster.
+pub fn flaws(jobs: &[UserJob]) -> Vec<Vec<Finding>> {
+    let features = ClusterFeatures::default();
+    let lines = Vec::from_iter(jobs.iter().map(UserJob::lines));
+    let mut fitted = Vec::new();
+    for UserJob { file, .. } in jobs {
+        let parsed = file
+            .prepared
+            .job
+            .clone()
+            .map(ParsedJob::of)
+            .or_else(|| file.for_simulator().ok());
+        fitted.push(parsed.map(|job| job.fitted(&features)).unwrap_or_default());
+    }
+    adapt::check_services(
+        &mut Vec::from_iter(&mut fitted),
+        &features,
+        &|index, spot| lines[index].outline.place(spot).to_owned(),
+    );
+    let mut flaws = Vec::new();
+    for (fitted, lines) in fitted.into_iter().zip(lines) {
+        let job = Candidate {
+            fitted,
+            lines,
+            remarks: Vec::new(),
+        };
+        let changes = job
+            .changes(ChangeKind::Mistake)
+            .chain(job.changes(ChangeKind::Warning));
+        flaws.push(
+            changes
+                .map(|change| Kind::Warning.with(&change.what).at(job.place(change)))
+                .collect(),
+        );
+    }
+    flaws
 }
 
 impl Candidate {
@@ -28,7 +69,7 @@ impl Candidate {
             .iter()
             .filter_map(|change| match &change.kind {
                 ChangeKind::Assumption(fact) => Some((change, fact)),
-                ChangeKind::Harmless | ChangeKind::Mistake => None,
+                ChangeKind::Harmless | ChangeKind::Mistake | ChangeKind::Warning => None,
             })
     }
 
@@ -54,26 +95,38 @@ impl Candidate {
         })
     }
 
+    fn changes(&self, kind: ChangeKind) -> impl Iterator<Item = &JobChange> {
+        let all = self.fitted.changes.all().iter();
+        all.filter(move |change| change.kind == kind && !self.is_about_made_up_value(change))
+    }
+
+    fn finding(&self, kind: Kind, change: &JobChange) -> Finding {
+        kind.with(&change.what)
+            .naming(self.place(change))
+            .at_all(&change.other_place)
+    }
+
     pub fn mistakes(&self) -> Vec<Finding> {
-        let mut mistakes = Vec::new();
-        for change in self
-            .fitted
-            .changes
-            .all()
-            .iter()
-            .filter(|change| change.kind == ChangeKind::Mistake)
-        {
-            if !self.is_about_made_up_value(change) {
-                let mistake = Kind::Problem.with(&change.what).at_all(&change.other_place);
-                mistakes.push(mistake.naming(self.place(change)).of_job(self.fitted.id()));
-            }
-        }
-        mistakes
+        self.changes(ChangeKind::Mistake)
+            .map(|change| self.finding(Kind::Problem, change).of_job(self.fitted.id()))
+            .collect()
+    }
+
+    /// Puts what looks wrong beside the job's lines, where a diagnosis finds it.
+    pub(super) fn collect_warnings(&mut self) {
+        self.lines.warnings = self
+            .changes(ChangeKind::Warning)
+            .map(|change| self.finding(Kind::Warning, change))
+            .collect();
+    }
+
+    pub fn warnings(&self) -> Vec<Finding> {
+        [&self.lines.doubts[..], &self.lines.warnings, &self.remarks].concat()
     }
 
     /// Returns all that a report must say about the job, except for its mistakes.
     pub(super) fn findings(&self, given: &JobInputs) -> impl Iterator<Item = Finding> {
-        let mut findings = self.lines.doubts.clone();
+        let mut findings = self.warnings();
         findings.extend(self.assumptions(given));
         for difference in self.fitted.changes.differences() {
             findings.push(Kind::Changed.with(difference.to_string()));

@@ -8,6 +8,7 @@ use rehearse_nomad::listing::is_ignored;
 use super::launch::{self, JobCluster, JobInputs};
 use super::{Candidate, UserJob, ValuesFor};
 use crate::adapt::{self, ClusterFeatures, Shape};
+use crate::companion::Product;
 use crate::failure::Failure;
 use crate::grammar::suggest;
 use crate::job_check::JobText;
@@ -18,6 +19,7 @@ use crate::target::docker::ClusterRequest;
 pub const PARALLEL: usize = 32;
 
 /// Job files, and the values of their variables.
+#[derive(Default)]
 pub struct Files {
     /// The jobs, in the order of the options.
     pub jobs: Vec<UserJob>,
@@ -56,6 +58,16 @@ impl Files {
         Shape::of_files(self.jobs.iter().map(|job| &job.file)).apply(&mut request.spec, may_grow);
     }
 
+    /// Asks for real Consul and Vault, if the jobs use them.
+    pub fn add_companions(&self, request: &ClusterRequest) {
+        let used = Vec::from_iter(self.jobs.iter().flat_map(|job| job.profile().companions));
+        for product in [Product::Consul, Product::Vault] {
+            if used.contains(&product) {
+                request.companions.add_optional(product);
+            }
+        }
+    }
+
     /// Takes note of what the description of a new cluster says about production. Refuses the files that its Nomad
     /// would refuse, if its version is known already. `others` are checked, too.
     pub async fn check_for(
@@ -63,21 +75,29 @@ impl Files {
         request: &ClusterRequest,
         others: &[UserJob],
     ) -> Result<(), Failure> {
+        self.check_each(request, others).await.into_iter().collect()
+    }
+
+    /// Like [`Self::check_for`], with a result for each file.
+    pub(super) async fn check_each(
+        &mut self,
+        request: &ClusterRequest,
+        others: &[UserJob],
+    ) -> Vec<Result<(), Failure>> {
         let production = &mut self.given.production;
         production.has_client_count = request.fixed_count(Role::Client).is_some();
         production.secrets = request.companions.secrets.clone();
         production.consul_keys = request.companions.keys.keys().cloned().collect();
-        if !self.jobs.is_empty()
-            && let Some(version) = request.engine.named_version().await
-        {
-            for job in self.jobs.iter().chain(others) {
-                job.check(
-                    &version,
-                    request.engine.kind == crate::EngineKind::Simulator,
-                )?;
-            }
+        if self.jobs.is_empty() {
+            return Vec::new();
         }
-        Ok(())
+        let version = request.engine.named_version().await;
+        let is_simulated = request.engine.kind == crate::EngineKind::Simulator;
+        let results = self.jobs.iter().chain(others).map(|job| match &version {
+            Some(version) => job.check(version, is_simulated).map(drop),
+            None => job.check_rendered(),
+        });
+        results.collect()
     }
 
     /// Adapts the jobs to the cluster and to each other, and provides what they need. The results for the next
@@ -114,6 +134,7 @@ impl Files {
     ) -> Result<(), Failure> {
         launch::provide(site, &mut candidate.fitted, offer).await?;
         candidate.check(&self.given)?;
+        candidate.collect_warnings();
         // A job with a mistake is never registered, so nothing would remove its policies.
         if candidate.mistakes().is_empty() {
             launch::attach_policies(site, &mut candidate.fitted, offer).await?;
@@ -161,7 +182,7 @@ impl Files {
 }
 
 /// Finds the files that match the patterns, in their order and without duplicates.
-fn files(patterns: &[String]) -> Result<Vec<PathBuf>, Failure> {
+pub(super) fn files(patterns: &[String]) -> Result<Vec<PathBuf>, Failure> {
     let mut files: Vec<PathBuf> = Vec::new();
     for pattern in patterns {
         // A path first: its name may contain brackets.

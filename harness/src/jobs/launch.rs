@@ -199,7 +199,8 @@ pub(super) async fn fitted(
 ) -> Result<Candidate, Failure> {
     let (UserJob { source, file }, is_simulated) = (user_job, site.target.engine().simulated);
     let mut lines = user_job.lines();
-    lines.doubts = user_job.check(&site.target.record().version, is_simulated)?;
+    let remarks;
+    [lines.doubts, remarks] = user_job.check(&site.target.record().version, is_simulated)?;
     let JobText {
         name,
         text: written,
@@ -236,7 +237,11 @@ pub(super) async fn fitted(
     if let Some((_, what)) = unrendered::find(name, written) {
         fitted.changes.assume(Spot::default(), Fact::Rendered, what);
     }
-    Ok(Candidate { fitted, lines })
+    Ok(Candidate {
+        fitted,
+        lines,
+        remarks,
+    })
 }
 
 /// Asks Nomad whether it would accept a job without our changes.

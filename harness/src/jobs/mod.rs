@@ -5,6 +5,7 @@ mod files;
 pub(crate) mod image_arch;
 pub mod launch;
 mod progress;
+mod since;
 mod start;
 mod user_job;
 mod watched;
@@ -14,7 +15,7 @@ use std::time::Duration;
 
 use agent::jobspec::{JobspecError, Problem};
 
-pub use self::candidate::Candidate;
+pub use self::candidate::{Candidate, flaws};
 pub use self::files::Files;
 pub use self::progress::Ending;
 pub use self::start::{Jobs, Outcome, exit_code};

@@ -117,6 +117,12 @@ impl Jobs {
         outcome.differences = adapted.changes.differences();
         let assumptions = candidate.assumptions(given).into_iter();
         outcome.assumptions = assumptions.map(|assumed| assumed.text).collect();
+        outcome.details.extend(
+            candidate
+                .warnings()
+                .iter()
+                .map(|warning| format!("  {warning}")),
+        );
         if !candidate.mistakes().is_empty() {
             outcome.explain(candidate.explain(site, given, Duration::ZERO).await);
             return Ok(());
@@ -163,7 +169,8 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 impl Outcome {
     fn explain(&mut self, explanation: Option<(String, Vec<String>)>) {
         if let Some((cause, details)) = explanation {
-            (self.reason, self.details) = (Some(cause), details);
+            self.reason = Some(cause);
+            self.details.splice(0..0, details);
         }
     }
 

@@ -7,7 +7,7 @@ use agent::jobspec::{Values, ValuesFile};
 use semver::Version;
 
 use super::launch::JobInputs;
-use crate::adapt::JobFile;
+use crate::adapt::{JobFile, Profile};
 use crate::advisories;
 use crate::excerpt::Excerpts;
 use crate::failure::Failure;
@@ -38,21 +38,70 @@ impl UserJob {
         values_for: ValuesFor,
     ) -> Result<Vec<Self>, Failure> {
         let sources = JobText::read_all(path, &given.values, &given.terraform_environment);
-        let mut jobs = Vec::new();
-        for source in sources.map_err(Failure::input)? {
-            let file = JobFile::read(&source.text, |declared| match &source.values {
-                Some(values) => values.clone(),
-                None if values_for == ValuesFor::OneJob => given.values.clone(),
-                None => given.values.for_variables(declared),
-            });
-            if file.has_syntax_error
-                && let Some((_, message)) = unrendered::find(&source.name, &source.text)
-            {
-                return Err(Failure::input(format!("{}: {message}", source.name)));
+        let sources = sources.map_err(Failure::input)?.into_iter();
+        Ok(sources
+            .map(|source| Self::of(source, &given.values, values_for))
+            .collect())
+    }
+
+    pub fn of(source: JobText, values: &Values, values_for: ValuesFor) -> Self {
+        let file = JobFile::read(&source.text, |declared| match &source.values {
+            Some(values) => values.clone(),
+            None if values_for == ValuesFor::OneJob => values.clone().beside(&source.name),
+            None => values.for_variables(declared).beside(&source.name),
+        });
+        Self { source, file }
+    }
+
+    /// Refuses a template of Levant or Nomad Pack.
+    pub(super) fn check_rendered(&self) -> Result<(), Failure> {
+        match unrendered::find(self.name(), &self.source.text) {
+            Some((_, message)) if self.file.has_syntax_error => {
+                Err(Failure::input(format!("{}: {message}", self.name())))
             }
-            jobs.push(Self { source, file });
+            _ => Ok(()),
         }
-        Ok(jobs)
+    }
+
+    pub(super) fn profile(&self) -> Profile {
+        let mut profile = Profile::of(&self.file.to_json().unwrap_or_default());
+        if profile.id.is_empty() {
+            let label = self
+                .source
+                .text
+                .lines()
+                .find_map(|line| line.strip_prefix("job \"")?.split('"').next());
+            label.unwrap_or(self.name()).clone_into(&mut profile.id);
+        }
+        profile
+    }
+
+    /// Turns the refusal of its file into a finding.
+    pub(super) fn refusal(&self, version: &Version, failure: &Failure) -> Finding {
+        let mut finding = Kind::Problem.with(failure.one_line());
+        let mut errors = self.findings(version, &self.source.text).into_iter();
+        if let Some(error) =
+            errors.find(|error| error.severity == Severity::Error && error.about != About::Variable)
+        {
+            finding = finding.at_all(error.place.map(|place| self.source.site(place.line)));
+        }
+        if self.file.prepared.values.arguments != self.file.given.arguments {
+            finding = finding.with_remedy(
+                "; some of its variables have made-up values: ",
+                "set them with `--job-var`",
+            );
+        }
+        finding
+    }
+
+    fn findings(&self, version: &Version, text: &str) -> Vec<job_check::Finding> {
+        let options = CheckOptions {
+            version: Some(version.clone()),
+            ..CheckOptions::default()
+        };
+        // The check looks beside the job by itself, and says so.
+        let values = self.file.given.clone().with_folders(&[".".into()]);
+        job_check::check_with(self.name(), text, &options, &values).findings
     }
 
     /// Returns its file, or where else it comes from.
@@ -60,12 +109,14 @@ impl UserJob {
         &self.source.name
     }
 
-    /// Refuses the file if this version of Nomad would. Otherwise returns what may still make its tasks fail.
+    /// Refuses the file if this version of Nomad would. Otherwise returns what may still make its tasks fail, and the
+    /// other warnings.
     pub(super) fn check(
         &self,
         version: &Version,
         reads_hcl1: bool,
-    ) -> Result<Vec<Finding>, Failure> {
+    ) -> Result<[Vec<Finding>; 2], Failure> {
+        self.check_rendered()?;
         // What only Nomad Enterprise accepts is an assumption.
         let version = Version {
             build: "ent".parse().unwrap_or_default(),
@@ -77,14 +128,9 @@ impl UserJob {
         } else {
             &self.source.text
         };
-        let options = CheckOptions {
-            version: Some(version),
-            ..CheckOptions::default()
-        };
+        let mut remarks = Vec::new();
         let (mut errors, mut doubts, mut excerpts) = (Vec::new(), Vec::new(), Excerpts::default());
-        for mut finding in
-            job_check::check_with(self.name(), text, &options, &self.file.given).findings
-        {
+        for mut finding in self.findings(&version, text) {
             let in_text = finding.place;
             self.source.relocate(&mut finding);
             let (file, message) = (&finding.file, &finding.message);
@@ -103,15 +149,20 @@ impl UserJob {
                         excerpt,
                     ));
                 }
-                (Severity::Warning, About::Port | About::Driver, Some(place)) => {
+                (Severity::Warning, about, Some(place)) => {
                     let place = format!("{file}:{}", place.line);
-                    doubts.push(Kind::Warning.with(message).naming(&place));
+                    let list = if matches!(about, About::Port | About::Driver) {
+                        &mut doubts
+                    } else {
+                        &mut remarks
+                    };
+                    list.push(Kind::Warning.with(message).naming(&place));
                 }
                 _ => {}
             }
         }
         if errors.is_empty() {
-            return Ok(doubts);
+            return Ok([doubts, remarks]);
         }
         let failure = Failure::in_files(errors);
         Err(if self.file.is_hcl1 {

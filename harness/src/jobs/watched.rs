@@ -1,18 +1,22 @@
 //! `rehearse run --job`: runs scenarios with the user's own services instead of the sample service.
 
 use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
 
-use serde_json::Value;
+use rehearse_nomad::exit::Exit;
+use serde_json::{Value, json};
 
 use super::files::Files;
 use super::launch::{JobCluster, JobInputs};
-use super::{UserJob, ValuesFor};
+use super::since::Since;
+use super::{Candidate, UserJob, ValuesFor};
+use crate::adapt::{FittedJob, Profile};
 use crate::failure::Failure;
 use crate::finding::{Finding, Kind};
 use crate::nomad::{Api, ApiError};
 use crate::own_job::{Application, Lines, OwnJob};
 use crate::runner::RunRequest;
-use crate::scenario::Scenario;
+use crate::scenario::{JOB_START, Scenario};
 use crate::spec::Pull;
 use crate::target::Target;
 use crate::target::docker::{ClusterRequest, DockerCluster};
@@ -20,7 +24,11 @@ use crate::target::docker::{ClusterRequest, DockerCluster};
 /// How long a server may take to parse a large job.
 const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(60);
 
+/// The first Nomad whose templates can ask whether a variable exists.
+const TEMPLATE_CHANGES_SINCE: semver::Version = semver::Version::new(1, 7, 0);
+
 /// Jobs that scenarios watch.
+#[derive(Default)]
 pub struct Watched {
     pub files: Files,
     /// IDs of jobs that already run on the cluster.
@@ -30,6 +38,12 @@ pub struct Watched {
     pub(crate) tests: Application,
     /// Whether a scenario that has no place for them is an error.
     pub(crate) must_run: bool,
+    /// Whether the other jobs run if the file of one is refused.
+    pub is_app: bool,
+    pub(crate) has_refused: AtomicBool,
+    /// Whether a run will change their templates.
+    pub changes_templates: bool,
+    pub(crate) since: Option<Since>,
 }
 
 /// A scenario with the user's jobs.
@@ -42,9 +56,13 @@ impl WithJobs {
     /// Puts the jobs into a scenario. `findings` are about them, and count only if the scenario runs them.
     pub(crate) fn of(
         scenario: &Scenario,
-        application: Option<Application>,
+        mut application: Option<Application>,
         findings: Vec<Finding>,
     ) -> Self {
+        if let Some(application) = &mut application {
+            application.judges_each |= scenario.name == JOB_START;
+            application.judges_each &= application.jobs.len() > 1;
+        }
         let mut with_jobs = Self {
             scenario: scenario.clone(),
             request: RunRequest {
@@ -162,7 +180,7 @@ impl Watched {
             files,
             ids,
             tests,
-            must_run: false,
+            ..Self::default()
         })
     }
 
@@ -173,61 +191,72 @@ impl Watched {
 
     /// See [`Files::check_for`].
     pub async fn check_for(&mut self, request: &ClusterRequest) -> Result<(), Failure> {
-        self.files.check_for(request, &self.next_versions).await
+        let mut results = self.files.check_each(request, &self.next_versions).await;
+        let count = self.files.jobs.len();
+        if self.is_app && results[..count].iter().any(Result::is_ok) {
+            results.drain(..count);
+        }
+        results.into_iter().collect()
     }
 
-    /// Returns the IDs of the jobs that faults can be aimed at.
-    pub(crate) fn services(&self) -> Vec<String> {
-        if let Some(aim) = &self.tests.aim {
-            return vec![aim.clone()];
-        }
-        let mut ids = self.ids.clone();
-        for own in self
-            .files
-            .jobs
-            .iter()
-            .filter_map(|job| job.file.service_id())
-        {
+    /// Returns whether a file was refused, while the others ran.
+    pub fn has_refused(&self) -> bool {
+        self.has_refused.load(Ordering::Relaxed)
+    }
+
+    /// Describes the jobs of the files, and then those that run already.
+    pub fn profiles(&self) -> Vec<Profile> {
+        let mut all: Vec<Profile> = Vec::new();
+        for mut profile in self.files.jobs.iter().map(UserJob::profile) {
             // As on the cluster, a second job with this ID gets a number.
-            let numbered = (2..).map(|number| format!("{own}-{number}"));
-            ids.extend(
-                std::iter::once(own.clone())
-                    .chain(numbered)
-                    .find(|id| !ids.contains(id)),
-            );
-        }
-        ids
-    }
-
-    /// Returns the IDs of the jobs to roll out. One with a next version is among them, wherever the faults are aimed.
-    pub(crate) fn rollouts(&self) -> Vec<String> {
-        let mut ids = self.services();
-        for id in self
-            .next_versions
-            .iter()
-            .filter_map(|job| job.file.service_id())
-        {
-            if !ids.contains(&id) {
-                ids.push(id);
+            let (own, mut number) = (profile.id.clone(), 1);
+            while all.iter().any(|other| other.id == profile.id) {
+                number += 1;
+                profile.id = format!("{own}-{number}");
             }
+            all.push(profile);
         }
-        ids
+        for id in &self.ids {
+            let mut profile = Profile::of(&json!({ "ID": id }));
+            profile.has_several = true;
+            all.push(profile);
+        }
+        all
     }
 
-    /// Adapts the jobs and their next versions to a cluster. Also returns the findings about their changes.
+    /// Returns whether `app` disturbs a job.
+    pub(crate) fn is_aimed_at(&self, job: &Profile) -> bool {
+        job.is_service
+            && self.tests.aim.iter().all(|aim| *aim == job.id)
+            && self.changed().is_none_or(|ids| ids.contains(&job.id))
+    }
+
+    pub(crate) fn has_next(&self, id: &str) -> bool {
+        self.next_versions
+            .iter()
+            .any(|job| job.file.service_id().as_deref() == Some(id))
+    }
+
+    /// Adapts the jobs and their other versions to a cluster. Also returns the findings about their changes.
     pub(crate) async fn application(
         &self,
         cluster: &DockerCluster,
         progress: &(dyn Fn(&str) + Sync),
     ) -> Result<(Application, Vec<Finding>), Failure> {
         let site = JobCluster::look(cluster, TIMEOUT, progress).await?;
-        let mut first = self
-            .files
-            .fitted(&site, &self.next_versions)
-            .await?
-            .into_iter()
-            .collect::<Result<Vec<_>, _>>()?;
-        let mut next = first.split_off(self.files.jobs.len());
+        let (profiles, version) = (self.profiles(), &cluster.record().version);
+        let others = self
+            .since
+            .as_ref()
+            .map_or(&self.next_versions, |since| &since.old);
+        let mut results = self.files.fitted(&site, others).await?;
+        let others = results.split_off(self.files.jobs.len());
+        let (mut tests, mut findings) = (self.tests.clone(), Vec::new());
+        let mut first = self.despite_refusals(results, &profiles, version, &mut tests.mistakes)?;
+        let mut next = match &self.since {
+            Some(since) => start_with_old(&mut first, since.old_ids.iter().zip(others)),
+            None => others.into_iter().collect::<Result<_, _>>()?,
+        };
         for new in next
             .iter_mut()
             .filter(|_| cluster.record().spec.pull == Pull::Never)
@@ -236,8 +265,10 @@ impl Watched {
                 new.check_image_after(&old.fitted);
             }
         }
-        let (mut tests, mut findings) = (self.tests.clone(), Vec::new());
-        for candidate in first.iter().chain(&next) {
+        let is_history = |job: &Candidate| {
+            self.since.is_some() && next.iter().any(|new| new.fitted.id() == job.fitted.id())
+        };
+        for candidate in first.iter().filter(|job| !is_history(job)).chain(&next) {
             tests.mistakes.extend(candidate.mistakes());
             for finding in candidate.findings(&self.files.given) {
                 if !findings.contains(&finding) {
@@ -245,22 +276,94 @@ impl Watched {
                 }
             }
         }
+        let mut changes = std::collections::BTreeMap::new();
+        if self.changes_templates && *version >= TEMPLATE_CHANGES_SINCE {
+            for job in first.iter_mut().chain(&mut next) {
+                changes.insert(
+                    job.fitted.id().to_owned(),
+                    job.fitted.prepare_template_changes(),
+                );
+            }
+        }
         let mut versions = Versions::default();
-        versions.first.extend(
-            first
-                .into_iter()
-                .map(|candidate| (candidate.fitted.job, candidate.lines)),
-        );
+        versions
+            .first
+            .extend(first.into_iter().map(|job| (job.fitted.job, job.lines)));
         for id in &self.ids {
             versions
                 .first
                 .push((running(&site.api, id).await?, Lines::default()));
         }
-        for (file, candidate) in self.next_versions.iter().zip(next) {
-            versions.add_next(file.name(), candidate.fitted.job, candidate.lines)?;
+        for (index, job) in next.into_iter().enumerate() {
+            versions.add_next(
+                self.next_versions.get(index).map_or("", UserJob::name),
+                job.fitted.job,
+                job.lines,
+            )?;
         }
-        Ok((versions.into_application(&tests, cluster)?, findings))
+        let mut application = versions.into_application(&tests, cluster)?;
+        for (job, profile) in application.jobs.iter_mut().zip(&profiles) {
+            job.needs = profile.needs(&profiles);
+            job.template_changes = changes.remove(&job.id).unwrap_or_default();
+        }
+        Ok((application, findings))
     }
+
+    /// In `app`, a file that is refused becomes an empty job with a mistake.
+    fn despite_refusals(
+        &self,
+        results: Vec<Result<Candidate, Failure>>,
+        profiles: &[Profile],
+        version: &semver::Version,
+        mistakes: &mut Vec<Finding>,
+    ) -> Result<Vec<Candidate>, Failure> {
+        if !self.is_app || results.iter().all(Result::is_err) {
+            return results.into_iter().collect();
+        }
+        let mut jobs = Vec::new();
+        for ((result, file), Profile { id, .. }) in
+            results.into_iter().zip(&self.files.jobs).zip(profiles)
+        {
+            let mut job = match result {
+                Err(failure) if failure.code() == Exit::WrongInput => {
+                    self.has_refused.store(true, Ordering::Relaxed);
+                    mistakes.push(file.refusal(version, &failure).of_job(id));
+                    Candidate {
+                        fitted: FittedJob::default(),
+                        lines: file.lines(),
+                        remarks: Vec::new(),
+                    }
+                }
+                result => result?,
+            };
+            job.fitted.job["ID"] = json!(id);
+            jobs.push(job);
+        }
+        Ok(jobs)
+    }
+}
+
+/// Puts the old versions that can run in place of today's, and returns those.
+fn start_with_old<'i>(
+    jobs: &mut [Candidate],
+    old: impl Iterator<Item = (&'i String, Result<Candidate, Failure>)>,
+) -> Vec<Candidate> {
+    let mut next = Vec::new();
+    for (id, old) in old {
+        if let Ok(mut old) = old
+            && let Some(new) = jobs.iter_mut().find(|job| job.fitted.id() == id)
+            && old.mistakes().is_empty()
+            && new.mistakes().is_empty()
+            && !new.fitted.written.is_null()
+        {
+            old.fitted.job["ID"] = json!(id);
+            // After a change of a comment, Nomad would have nothing to roll out.
+            if old.fitted.job != new.fitted.job {
+                next.push(std::mem::replace(new, old));
+            }
+        }
+    }
+    next
 }
 
 /// Returns whether this is a pattern, standard input or a path, and so cannot be the ID of a job.

@@ -77,9 +77,10 @@ impl Watched {
 
     async fn parse(
         api: &Api,
-        UserJob { source, file }: &UserJob,
+        job @ UserJob { source, file }: &UserJob,
         namespace: &str,
     ) -> Result<Value, Failure> {
+        job.check_rendered()?;
         let JobText { name, text, .. } = source;
         let (mut job, named) = if let Some(job) = adapt::written_api_job(text) {
             let named = job["Namespace"].clone();

@@ -1,95 +1,107 @@
-//! `rehearse run app`: starts the jobs once, and then tries each fault on each service.
+//! `rehearse run app`: keeps the jobs running from one run to the next, and remembers which have failed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde_json::json;
 
-use super::ScenarioRun;
+use super::Part;
 use crate::directory::Directory;
 use crate::finding::Finding;
-use crate::jobs::Watched;
+
 use crate::nomad::types::AllocStub;
 use crate::own_job::{Application, JobsAtStart};
 use crate::poll::{self, Look};
-use crate::report::{Report, Verdict};
-use crate::scenario::{APP_SCENARIOS, JOB_START, Scenario};
+use crate::report::{FullReport, Verdict};
+use crate::scenario::Scenario;
 use crate::step::Step;
 use crate::target::Target;
 
 const MOVES_WITHIN: Duration = Duration::from_secs(120);
 const INTERVAL: Duration = Duration::from_millis(200);
 
-/// What a run is for.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum Part {
-    /// It is not one of `app`.
-    #[default]
-    Alone,
-    Start,
-    /// The rollout of this job.
-    Rollout(String),
-    /// A fault on a node of this job.
-    NodeFault(String),
-    Failover,
+/// What the runs so far have shown, on whichever cluster.
+#[derive(Clone, Default)]
+pub(super) struct JobResults {
+    /// The jobs that are not disturbed again.
+    pub(super) failed: BTreeSet<String>,
+    /// Those of them that are not started again.
+    not_started: BTreeSet<String>,
+    pub(super) rolled_out: BTreeSet<String>,
 }
 
-impl Part {
-    pub(crate) fn aim(&self) -> Option<&str> {
-        match self {
-            Self::Rollout(job) | Self::NodeFault(job) => Some(job),
-            Self::Alone | Self::Start | Self::Failover => None,
-        }
-    }
-
-    /// Aims the run at its job. The jobs in `rolled_out` have their next version already.
-    pub(crate) fn apply(
-        &self,
-        application: &mut Application,
-        rolled_out: &BTreeSet<String>,
-        target: &dyn Target,
-    ) {
-        if matches!(self, Self::Alone | Self::Start) {
-            return;
-        }
-        let clients = target
-            .agents()
-            .iter()
-            .filter(|agent| target.runs_tasks(&agent.name))
-            .count();
-        application.aim = self.aim().map(str::to_owned);
-        for job in &mut application.jobs {
-            if *self != Self::Rollout(job.id.clone()) {
-                job.end_rollout(rolled_out.contains(&job.id), clients);
+impl JobResults {
+    pub(super) fn add(&mut self, part: &Part, report: &FullReport) {
+        for job in report.jobs() {
+            if report.has_passed(job) {
+                if let Part::Rollout(_) = part {
+                    self.rolled_out.insert(job.to_owned());
+                }
+            } else if *part == Part::Start {
+                self.not_started.insert(job.to_owned());
+                self.failed.insert(job.to_owned());
+            } else if report.verdict == Verdict::Failed && report.cause_in(job).is_some() {
+                self.failed.insert(job.to_owned());
             }
         }
     }
-}
 
-/// Repeats the scenarios of `app` for each service. Other scenarios follow.
-pub fn for_each_service(mut runs: Vec<ScenarioRun>, watched: &Watched) -> Vec<ScenarioRun> {
-    let (services, [_, rollout, .., failover]) = (watched.services(), APP_SCENARIOS);
-    runs.sort_by_key(|run| (run.seed, app_position(run).unwrap_or(usize::MAX)));
-    let mut planned = Vec::new();
-    for run in runs {
-        let parts = match run.argument.as_str() {
-            _ if app_position(&run).is_none() => vec![Part::Alone],
-            JOB_START => vec![Part::Start],
-            _ if services.is_empty() => Vec::new(),
-            name if name == failover => vec![Part::Failover],
-            name if name == rollout => watched.rollouts().into_iter().map(Part::Rollout).collect(),
-            _ => services.iter().cloned().map(Part::NodeFault).collect(),
-        };
-        planned.extend(parts.into_iter().map(|part| ScenarioRun {
-            part,
-            ..run.clone()
-        }));
+    pub(super) fn leave_out_broken(&self, application: &mut Application) {
+        application
+            .jobs
+            .retain(|job| !self.not_started.contains(&job.id));
+        application
+            .mistakes
+            .retain(|mistake| !mistake.jobs().any(|job| self.not_started.contains(job)));
     }
-    planned
 }
 
-fn app_position(run: &ScenarioRun) -> Option<usize> {
-    APP_SCENARIOS.iter().position(|name| *name == run.argument)
+/// Chooses the client for a fault on the first of `aims`. Adds those of the `waiting` jobs that run there, too.
+/// Returns whether the job has instances that could take over, if it runs already.
+pub(super) async fn choose_node(
+    application: &mut Application,
+    aims: &mut Vec<String>,
+    waiting: &[String],
+    target: &dyn Target,
+) -> Option<bool> {
+    if application.at_start == JobsAtStart::Absent {
+        return None;
+    }
+    // The jobs on each client that should survive its loss, and those that have an only instance there.
+    let mut nodes = BTreeMap::<_, (BTreeSet<String>, Vec<String>)>::new();
+    for job in application.jobs.iter().filter(|job| job.is_service()) {
+        for (group, running) in running_by_group(&Directory::of(target), &job.id).await? {
+            // A system job may have only one client.
+            let is_single = running.len() == 1;
+            for alloc in running {
+                let (survivors, singles) = nodes.entry(alloc.node_name).or_default();
+                if is_single {
+                    singles.push(job.id.clone());
+                }
+                let is_due = aims.contains(&job.id) || waiting.contains(&job.id);
+                if is_due && (!is_single || job.has_canary(&group)) {
+                    survivors.insert(job.id.clone());
+                }
+            }
+        }
+    }
+    let first = application.jobs.iter().find(|job| aims.contains(&job.id))?;
+    nodes.retain(|_, (survivors, _)| survivors.contains(&first.id));
+    if nodes.is_empty() {
+        return Some(!first.is_system());
+    }
+    let (node, (survivors, singles)) =
+        nodes.into_iter().min_by_key(|(_, (survivors, singles))| {
+            let is_needed = |id: &String| application.has_tests() || first.needs.contains(id);
+            (
+                singles.iter().any(is_needed),
+                std::cmp::Reverse(survivors.len()),
+                singles.len(),
+            )
+        })?;
+    *aims = Vec::from_iter(survivors);
+    (application.node, application.singles_on_node) = (Some(node), singles);
+    Some(true)
 }
 
 /// The jobs that earlier runs have left running on a worker's cluster.
@@ -97,7 +109,6 @@ fn app_position(run: &ScenarioRun) -> Option<usize> {
 pub(super) struct RunningJobs {
     pub(super) application: Application,
     pub(super) findings: Vec<Finding>,
-    pub(super) rolled_out: BTreeSet<String>,
     /// The jobs and groups that were on several nodes at the start.
     spread: BTreeSet<(String, String)>,
 }
@@ -107,7 +118,7 @@ impl RunningJobs {
         Self {
             application,
             findings,
-            rolled_out: BTreeSet::new(),
+
             spread: BTreeSet::new(),
         }
     }
@@ -117,28 +128,47 @@ impl RunningJobs {
         mut self,
         part: &Part,
         scenario: &Scenario,
-        report: &Report,
+        report: &FullReport,
         target: &dyn Target,
     ) -> Option<Self> {
-        let last_step = scenario.steps.get(report.steps.last()?.number - 1)?;
-        let has_recovered = report.verdict == Verdict::Passed
-            || matches!(last_step, Step::StopAll | Step::Measure { .. });
-        let has_bad_version = report.verdict != Verdict::Passed
-            && self
-                .application
-                .jobs
-                .iter()
-                .any(|job| job.has_next() && *part == Part::Rollout(job.id.clone()));
-        if !has_recovered || has_bad_version || !report.cluster_fit || *part == Part::Failover {
+        let has_recovered = report.steps.iter().all(|step| {
+            step.verdict == Verdict::Passed
+                || matches!(
+                    scenario.steps.get(step.number - 1),
+                    Some(Step::StopAll | Step::Measure { .. })
+                )
+        });
+        let has_bad_version = self.application.jobs.iter().any(|job| {
+            job.has_next()
+                && !report.has_passed(&job.id)
+                && matches!(part, Part::Rollout(jobs) if jobs.contains(&job.id))
+        });
+        if !has_recovered && *part != Part::Start
+            || report.steps.is_empty()
+            || has_bad_version
+            || !report.cluster_fit
+            || *part == Part::Failover
+        {
             return None;
-        }
-        if let Part::Rollout(job) = part {
-            self.rolled_out.insert(job.clone());
         }
         // A run that has started the jobs itself has not seen them before its fault.
         let is_known = self.application.at_start == JobsAtStart::Running || *part == Part::Start;
         self.application.at_start = JobsAtStart::Running;
         let agents = Directory::of(target);
+        for job in &mut self.application.jobs {
+            let id = &job.id;
+            if *part == Part::Start && !report.has_passed(id) {
+                // It would keep crashing, and hold up drains. It may never have been registered.
+                let _absent = agents
+                    .ask(|api| async move { api.stop_job(id, false).await })
+                    .await;
+            } else {
+                job.require_open_ports(&agents).await;
+            }
+        }
+        self.application
+            .jobs
+            .retain(|job| *part != Part::Start || report.has_passed(&job.id));
         for job in self.application.jobs.iter().filter(|job| job.is_service()) {
             for (group, running) in running_by_group(&agents, &job.id).await? {
                 let key = (job.id.clone(), group);

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::boot::from_terraform::Coverage;
 use crate::boot::verdict::BootFinding as _;
 use crate::escape;
+use crate::finding::Kind;
 use crate::spec::{Adoption, CloudJoin, Role, Substitution};
 
 /// What differs for every configuration, with its keys.
@@ -31,15 +32,15 @@ const USUAL: &[(&str, &str)] = &[
 pub fn tested(coverage: &Coverage) -> String {
     let mut lines = Vec::new();
     if let Some(problem) = &coverage.problem {
-        lines.push(format!("warning: {}", problem.verdict()));
+        lines.push(Kind::Warning.with(problem.verdict()).to_string());
     }
     for finding in &coverage.assumed {
-        lines.push(format!("assumed: {}", finding.text));
+        lines.push(Kind::Assumed.with(&finding.text).to_string());
     }
-    lines.push(format!("tested: {}", coverage.tested.join("; ")));
+    lines.push(Kind::Tested.with(coverage.tested.join("; ")).to_string());
     if !coverage.not_tested.is_empty() {
         let gaps = Vec::from_iter(coverage.not_tested.iter().map(|gap| gap.text.as_str()));
-        lines.push(format!("not tested: {}", gaps.join("; ")));
+        lines.push(Kind::NotTested.with(gaps.join("; ")).to_string());
     }
     lines.join("\n")
 }

@@ -2,6 +2,7 @@
 //! and the reporter collects and writes the results.
 
 mod app;
+mod app_plan;
 mod cluster_slot;
 pub mod differences;
 mod from;
@@ -16,7 +17,7 @@ use std::collections::BTreeMap;
 
 use rehearse_nomad::exit::Exit;
 
-pub use self::app::{Part, for_each_service};
+pub use self::app_plan::{Part, plan_app};
 pub use self::from::{BootedConfiguration, checks_agent_files, runs_on_configuration};
 pub use self::new_clusters::{NewClusters, Size};
 use self::reporter::FILES;
@@ -83,7 +84,11 @@ impl ScenarioRun {
         let Some(script) = chosen.unwrap_or_default().pop() else {
             return false;
         };
-        script.folder.is_none() && self.part == Part::Start
+        script.folder.is_none()
+            && matches!(
+                self.part,
+                Part::Start | Part::Restart(_) | Part::Templates(_)
+            )
             || scenario::built_in_scripts()
                 .iter()
                 .any(|built_in| built_in.name == self.argument && built_in.text == script.text)
@@ -93,12 +98,18 @@ impl ScenarioRun {
     pub fn folder(&self, reports: &std::path::Path, options: &str) -> Result<Folder, Failure> {
         let folder = Folder::create(reports, &self.scenario.name)
             .map_err(|error| Failure::environment(error).hint("rehearse run --report DIR"))?;
-        let mut command = repeat_command(&self.argument, self.seed, options);
-        let aim = self
-            .part
-            .aim()
-            .map(|job| format!(" --aim {}", escape::shell(job)));
-        command.extend(aim.filter(|aim| !options.contains(aim)));
+        // By its own name, a scenario would ask more of the jobs than `app` does.
+        let name = if self.part == Part::Alone {
+            &self.argument
+        } else {
+            scenario::APP
+        };
+        let mut command = repeat_command(name, self.seed, options);
+        let aim = match self.part.aims() {
+            [job] if !options.contains(" --aim ") => Some(escape::shell(job)),
+            _ => None,
+        };
+        command.extend(aim.map(|job| format!(" --aim {job}")));
         Ok(folder.with_repeat_command(command))
     }
 }

@@ -54,6 +54,8 @@ pub struct Reporter {
     started_at: String,
     /// The reports so far, by the number of the run.
     reports: Mutex<BTreeMap<usize, FullReport>>,
+    /// The numbers of the planned runs that are not needed after all.
+    cancelled: Mutex<BTreeSet<usize>>,
     /// When the files were last written, and how long that took.
     written: Mutex<Option<(Instant, Duration)>>,
     /// Why the boot of `--from` proves too little.
@@ -76,7 +78,9 @@ pub struct Summary {
 
 impl Summary {
     pub fn has(&self, kind: Kind) -> bool {
-        !report::distinct(kind, &self.reports).is_empty()
+        self.reports
+            .iter()
+            .any(|report| report.all(kind).next().is_some())
     }
 
     /// Returns why these runs did not test everything on real Nomad.
@@ -118,6 +122,7 @@ impl Reporter {
             secrets,
             started_at: Recorder::new(None).started_at(),
             reports: Mutex::default(),
+            cancelled: Mutex::default(),
             written: Mutex::default(),
             weak_boot: OnceLock::new(),
         };
@@ -148,6 +153,30 @@ impl Reporter {
         }
         self.lock().insert(number, report);
         self.update_files();
+    }
+
+    pub(super) fn cancelled(&self) -> MutexGuard<'_, BTreeSet<usize>> {
+        self.cancelled
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Says which run begins, and how many there can still be.
+    pub(super) fn announce(&self, number: usize, run: &ScenarioRun) {
+        let cancelled = self.cancelled();
+        let (number, total) = (
+            number + 1 - cancelled.range(..number).count(),
+            self.planned.len() - cancelled.len(),
+        );
+        let jobs = match run.part.aims() {
+            [] => "all jobs".to_owned(),
+            jobs if jobs.len() > 5 => format!("{} jobs", jobs.len()),
+            jobs => jobs.join(", "),
+        };
+        self.printer.progress(&format!(
+            "run {number} of {total}: {} of {jobs}",
+            run.scenario.name
+        ));
     }
 
     /// Returns the report of the first run that has ended.
@@ -185,8 +214,18 @@ impl Reporter {
         for (number, run) in self.planned.iter().enumerate() {
             reports.push(match finished.get(&number) {
                 Some(report) => report.clone(),
+                None if self.cancelled().contains(&number) => continue,
                 None => {
-                    Report::not_started(&run.scenario, run.seed, &self.started_at, failure).into()
+                    let mut report = FullReport::from(Report::not_started(
+                        &run.scenario,
+                        run.seed,
+                        &self.started_at,
+                        failure,
+                    ));
+                    if !run.part.aims().is_empty() {
+                        report.findings.push(Kind::Jobs.listing(run.part.aims()));
+                    }
+                    report
                 }
             });
         }

@@ -1,15 +1,15 @@
 //! Worker pool: each worker owns a cluster and takes the next scenario from a shared queue. It prefers scenarios that
 //! its cluster already fits, so that few clusters are created.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures::future::join_all;
 
-use super::app::{Part, RunningJobs};
+use super::app::{self, JobResults, RunningJobs};
 use super::cluster_slot::{ClusterSlot, NoCluster};
-use super::{NewClusters, Reporter, ScenarioRun, Size, ignored_settings, passed};
+use super::{NewClusters, Part, Reporter, ScenarioRun, Size, ignored_settings, passed};
 use crate::docker::DockerEngine;
 use crate::docker::probe::EngineReport;
 use crate::environment::Environment;
@@ -18,6 +18,7 @@ use crate::finding::{Finding, Kind};
 use crate::host::Host;
 use crate::jobs::{Watched, WithJobs};
 use crate::process;
+use crate::report::FullReport;
 use crate::runner::{self, Folder, Interrupt, RunRequest};
 use crate::scenario::Scenario;
 use crate::target::docker::{DockerCluster, Lock};
@@ -108,15 +109,51 @@ struct Queue {
     runs: Mutex<VecDeque<(usize, Size, ScenarioRun)>>,
     /// Set when no further run may start.
     closed: AtomicBool,
+    /// By the seed of each repetition of `app`.
+    results: Mutex<BTreeMap<u64, JobResults>>,
 }
 
 impl Queue {
+    fn runs(&self) -> MutexGuard<'_, VecDeque<(usize, Size, ScenarioRun)>> {
+        self.runs.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn with_results<T>(&self, run: &ScenarioRun, action: impl FnOnce(&mut JobResults) -> T) -> T {
+        let mut all = self.results.lock().unwrap_or_else(PoisonError::into_inner);
+        action(all.entry(run.seed).or_default())
+    }
+
+    /// Takes note of a result of `app`, and cancels the runs that it has made unnecessary.
+    fn add_result(&self, run: &ScenarioRun, report: &FullReport, reporter: &Reporter) {
+        if run.part == Part::Alone {
+            return;
+        }
+        let failed = self.with_results(run, |results| {
+            results.add(&run.part, report);
+            results.failed.clone()
+        });
+        if run.part == Part::Start && !report.jobs().iter().any(|job| report.has_passed(job)) {
+            return self.close();
+        }
+        self.runs().retain_mut(|(number, _, later)| {
+            let is_same = later.argument == run.argument;
+            let is_done = |job: &String| {
+                failed.contains(job)
+                    || is_same && run.part.aims().contains(job) && report.has_passed(job)
+            };
+            let is_needed = later.seed != run.seed || later.part.retain(|job| !is_done(job));
+            if !is_needed {
+                reporter.cancelled().insert(*number);
+            }
+            is_needed
+        });
+    }
     /// Returns the next run that needs a cluster of this size, or the first one if there is none.
     fn take(&self, size: Option<&Size>) -> Option<(usize, Size, ScenarioRun)> {
         if self.closed.load(Ordering::Relaxed) {
             return None;
         }
-        let mut runs = self.runs.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut runs = self.runs();
         // The runs of `app` keep their order.
         let fits = runs
             .iter()
@@ -166,6 +203,7 @@ pub async fn run_all(
     let queue = Queue {
         runs: Mutex::new(queued),
         closed: AtomicBool::new(false),
+        results: Mutex::default(),
     };
     let workers = (0..jobs).map(|_| {
         let slot = ClusterSlot::new(options, docker.clone());
@@ -276,9 +314,8 @@ async fn run_one(
     options: &RunOptions<'_>,
     queue: &Queue,
     slot: &mut ClusterSlot<'_>,
-    (number, size, run): (usize, Size, ScenarioRun),
+    (number, size, mut run): (usize, Size, ScenarioRun),
 ) -> Result<bool, Failure> {
-    let folder = options.folder_for(&run)?;
     // A scenario of the user's may need its first steps, which would be left out for jobs that run already.
     let shares_jobs = run.part != Part::Alone
         && run.is_built_in()
@@ -293,39 +330,43 @@ async fn run_one(
         Ok(cluster) => cluster,
         Err(NoCluster::Interrupted) => {
             // Back into the queue, so that it is reported as not run.
-            let mut runs = queue.runs.lock().unwrap_or_else(PoisonError::into_inner);
-            runs.push_front((number, size, run));
+            queue.runs().push_front((number, size, run));
             return Ok(false);
         }
         Err(NoCluster::Failed(failure)) => return Err(failure),
     };
-    let mut findings = findings_on_cluster(options, cluster, &size, &run).await;
-    let with_jobs = Box::pin(with_jobs(options, &run, cluster, &mut jobs)).await?;
-    findings.extend(with_jobs.request.findings);
-    let request = RunRequest {
-        seed: run.seed,
-        folder: Some(folder),
-        keep_failed: options.keep_failed,
-        interrupt: options.interrupt.clone(),
-        listener: options
-            .reporter
-            .printer()
-            .listener(&run.scenario.name, cluster),
-        until: options.until,
-        keeps_jobs: shares_jobs,
-        is_last_on_cluster: options.is_trial
-            && matches!(options.clusters, ClusterSource::New { .. }),
-        findings,
-        ..with_jobs.request
-    };
+    if let Some(watched) = options.watched
+        && jobs.is_none()
+        && run.scenario.exact_cluster().clients != Some(0)
+        && !cluster.has_snapshot()
+    {
+        let progress = |line: &str| options.reporter.printer().progress(line);
+        jobs = Some(RunningJobs::new(
+            Box::pin(watched.application(cluster, &progress)).await?,
+        ));
+    }
+    let mut aimed = jobs.clone();
+    if let Some(aimed) = aimed.as_mut().filter(|_| run.part != Part::Alone) {
+        if !Box::pin(aim(queue, &mut run, aimed, cluster)).await {
+            options.reporter.cancelled().insert(number);
+            slot.jobs = jobs.filter(|_| shares_jobs);
+            return Ok(false);
+        }
+        options.reporter.announce(number, &run);
+    }
+    let mut with_jobs = Box::pin(with_jobs(options, &run.scenario, cluster, aimed)).await?;
+    with_jobs.request.keeps_jobs = shares_jobs;
+    let request = complete(with_jobs.request, options, cluster, &size, &run).await?;
     let report = runner::run_with(&with_jobs.scenario, cluster, request).await;
+    if must_skip_old_versions(options, queue, &run, &report, jobs.as_ref()) {
+        queue.runs().push_front((number, size, run));
+        return slot.remove().await.map(|()| false);
+    }
     options.reporter.add(number, report.clone());
     if !passed(&report) && options.keep_failed {
         return Ok(true);
     }
-    if run.part == Part::Start && !passed(&report) {
-        queue.close();
-    }
+    queue.add_result(&run, &report, options.reporter);
     if let Some(jobs) = jobs.filter(|_| shares_jobs) {
         slot.jobs = tokio::select! {
             jobs = jobs.after(&run.part, &with_jobs.scenario, &report, cluster) => jobs,
@@ -336,6 +377,102 @@ async fn run_one(
         give_up_cluster(options, queue, slot).await?;
     }
     Ok(false)
+}
+
+/// Aims a run of `app` at its jobs. Returns whether there is anything to disturb.
+async fn aim(
+    queue: &Queue,
+    run: &mut ScenarioRun,
+    jobs: &mut RunningJobs,
+    cluster: &DockerCluster,
+) -> bool {
+    let (application, results) = (
+        &mut jobs.application,
+        queue.with_results(run, |results| results.clone()),
+    );
+    results.leave_out_broken(application);
+    let mut waiting = Vec::new();
+    for (_, _, later) in &*queue.runs() {
+        if (&later.argument, later.seed) == (&run.argument, run.seed) {
+            waiting.extend_from_slice(later.part.aims());
+        }
+    }
+    let is_needed = match &mut run.part {
+        Part::NodeFault(aims) => app::choose_node(application, aims, &waiting, cluster)
+            .await
+            .unwrap_or(true),
+        part @ Part::Templates(_) => part.retain(|id| {
+            application
+                .jobs
+                .iter()
+                .any(|job| job.id == *id && !job.template_changes.is_empty())
+        }),
+        Part::Failover => application
+            .jobs
+            .iter()
+            .any(|job| job.is_service() && !results.failed.contains(&job.id)),
+        _ => true,
+    };
+    run.part.apply(application, &results.rolled_out, cluster);
+    is_needed
+}
+
+/// With `--since`, the change may be the one that mends a job. If its old version has not started, the start is
+/// repeated with the new one.
+fn must_skip_old_versions(
+    options: &RunOptions<'_>,
+    queue: &Queue,
+    run: &ScenarioRun,
+    report: &FullReport,
+    jobs: Option<&RunningJobs>,
+) -> bool {
+    let has_old = run.part == Part::Start
+        && options
+            .watched
+            .is_some_and(|watched| watched.since.is_some())
+        && !options.interrupt.is_raised();
+    let mut must_skip = false;
+    for job in jobs.iter().flat_map(|jobs| &jobs.application.jobs) {
+        if has_old
+            && job.has_next()
+            && report.cause_in(&job.id).is_some()
+            && queue.with_results(run, |results| results.rolled_out.insert(job.id.clone()))
+        {
+            options.reporter.message(&format!(
+                "note: the old version of `{}` does not start, so only the new one is tested",
+                job.id
+            ));
+            must_skip = true;
+        }
+    }
+    must_skip
+}
+
+/// Adds to a request what the command and the cluster decide.
+async fn complete(
+    request: RunRequest,
+    options: &RunOptions<'_>,
+    cluster: &DockerCluster,
+    size: &Size,
+    run: &ScenarioRun,
+) -> Result<RunRequest, Failure> {
+    let mut findings = findings_on_cluster(options, cluster, size, run).await;
+    findings.extend(request.findings);
+    Ok(RunRequest {
+        seed: run.seed,
+        folder: Some(options.folder_for(run)?),
+        keep_failed: options.keep_failed,
+        interrupt: options.interrupt.clone(),
+        listener: options
+            .reporter
+            .printer()
+            .listener(&run.scenario.name, cluster),
+        until: options.until,
+        is_last_on_cluster: options.is_trial
+            && matches!(options.clusters, ClusterSource::New { .. }),
+        findings,
+        ..request
+    })
 }
 
 async fn give_up_cluster(
@@ -374,25 +511,12 @@ async fn findings_on_cluster(
 /// Puts the user's jobs into a scenario, if there are any, and allows the commands that the user has allowed.
 async fn with_jobs(
     options: &RunOptions<'_>,
-    ScenarioRun { scenario, part, .. }: &ScenarioRun,
+    scenario: &Scenario,
     cluster: &DockerCluster,
-    jobs: &mut Option<RunningJobs>,
+    jobs: Option<RunningJobs>,
 ) -> Result<WithJobs, Failure> {
-    let progress = |line: &str| options.reporter.printer().progress(line);
-    if let Some(watched) = options.watched
-        && jobs.is_none()
-        && scenario.exact_cluster().clients != Some(0)
-        && !cluster.has_snapshot()
-    {
-        *jobs = Some(RunningJobs::new(
-            watched.application(cluster, &progress).await?,
-        ));
-    }
-    let mut with_jobs = match jobs.clone() {
-        Some(mut jobs) => {
-            part.apply(&mut jobs.application, &jobs.rolled_out, cluster);
-            WithJobs::of(scenario, Some(jobs.application), jobs.findings)
-        }
+    let mut with_jobs = match jobs {
+        Some(jobs) => WithJobs::of(scenario, Some(jobs.application), jobs.findings),
         None => WithJobs::of(scenario, None, Vec::new()),
     };
     if with_jobs.request.application.is_none()
@@ -520,6 +644,7 @@ mod tests {
         let queue = Queue {
             runs: Mutex::new(runs.into_iter().collect()),
             closed: AtomicBool::new(false),
+            results: Mutex::default(),
         };
         let taken = |size: Option<&Size>| queue.take(size).map(|(number, ..)| number);
         assert_eq!(taken(Some(&large)), Some(1));

@@ -65,6 +65,7 @@ fn main() {
         adopted::tests(),
         agent_files::tests(),
         applications::tests(),
+        applications::folders::tests(),
         applications::judged::tests(),
         as_written::tests(),
         as_written::judged::tests(),

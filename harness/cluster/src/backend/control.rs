@@ -681,6 +681,18 @@ impl Target for DockerCluster {
         self.count_ec2_refusals().await
     }
 
+    async fn unsaved_paths(&self, client: &AgentName, container: &str) -> Vec<String> {
+        match self.task_container(client, container).await {
+            Some(id) => self.docker.unsaved_paths(&id).await.unwrap_or_default(),
+            None => Vec::new(),
+        }
+    }
+
+    async fn is_empty_path(&self, client: &AgentName, container: &str, path: &str) -> Option<bool> {
+        let id = self.task_container(client, container).await?;
+        self.docker.is_empty_path(&id, path).await
+    }
+
     async fn listeners(
         &self,
         client: &AgentName,

@@ -93,20 +93,24 @@ impl DockerCluster {
         if self.shares_network() || self.agent(client).is_none() {
             return None;
         }
-        let mut container = self.container(client).to_owned();
-        if let Some(name) = task {
-            let tasks = self
-                .docker
-                .containers(&[(docker::CLIENT, Some(container.as_str()))])
-                .await
-                .ok()?;
-            container = tasks.into_iter().find(|task| task.name.ends_with(name))?.id;
-        }
+        let container = match task {
+            Some(name) => self.task_container(client, name).await?,
+            None => self.container(client).to_owned(),
+        };
         let listed = self
             .net_tool_of(client, &container, &["listening".to_owned()])
             .await
             .ok()?;
         listed.lines().map(|line| line.parse().ok()).collect()
+    }
+
+    /// Returns the ID of the container to which a client has given this name.
+    pub(super) async fn task_container(&self, client: &AgentName, name: &str) -> Option<String> {
+        self.agent(client)?;
+        let filter = [(docker::CLIENT, Some(self.container(client)))];
+        let mut tasks = self.docker.containers(&filter).await.ok()?;
+        tasks.retain(|task| task.name.ends_with(name));
+        Some(tasks.into_iter().min_by_key(|task| task.name.len())?.id)
     }
 
     pub(super) async fn runs(&self, container: &str) -> bool {

@@ -317,6 +317,18 @@ pub trait DockerEngine: Send + Sync {
         Ok(probe::EngineReport::default())
     }
 
+    /// Returns the files that a container has written outside of its mounts, and the folders of its unnamed volumes.
+    #[doc(hidden)]
+    async fn unsaved_paths(&self, _container: &str) -> Option<Vec<String>> {
+        None
+    }
+
+    /// Returns whether a file or a folder of a container is empty.
+    #[doc(hidden)]
+    async fn is_empty_path(&self, _container: &str, _path: &str) -> Option<bool> {
+        None
+    }
+
     /// Returns the address of a container in a network; `None` if it has none there.
     async fn address_in(
         &self,

@@ -64,6 +64,22 @@ pub(crate) fn path_of(product: Product) -> String {
 }
 
 impl Supply<'_> {
+    /// Finds a program on `PATH` or in the cache.
+    pub(crate) fn local_companion(
+        &self,
+        product: Product,
+        request: &EngineRequest,
+        arch: Arch,
+    ) -> Option<Source> {
+        let (context, name) = (self.context(arch), product.command());
+        let on_path = context
+            .environment
+            .find_program(name)
+            .filter(|_| binary::is_native(&context));
+        on_path
+            .or_else(|| request.releases().newest_cached(name, arch))
+            .map(Source::binary)
+    }
     pub(crate) async fn companion(
         &self,
         product: Product,

@@ -85,23 +85,26 @@ impl Api {
     }
 
     /// Returns the last lines that a task has written, without empty ones: those of standard output, then those of
-    /// standard error. What cannot be read is left out.
+    /// standard error. `select` chooses among those of each. What cannot be read is left out.
     #[doc(hidden)]
-    pub async fn last_task_output(&self, alloc: &str, task: &str) -> Vec<String> {
-        const BYTES: usize = 4096;
-        const LINES: usize = 10;
+    pub async fn last_task_output(
+        &self,
+        alloc: &str,
+        task: &str,
+        select: fn(Vec<String>) -> Vec<String>,
+    ) -> Vec<String> {
+        const BYTES: usize = 32 << 10;
         let mut found = Vec::new();
         for stream in [Stream::Stdout, Stream::Stderr] {
             let text = self
                 .end_of_task_output(alloc, task, stream, BYTES)
                 .await
                 .unwrap_or_default();
-            let lines: Vec<&str> = text
+            let lines = text
                 .lines()
-                .filter(|line| !line.trim().is_empty())
-                .collect();
-            let last = &lines[lines.len().saturating_sub(LINES)..];
-            found.extend(last.iter().map(|line| without_colours(line.trim_end())));
+                .map(str::trim_end)
+                .filter(|line| !line.is_empty());
+            found.extend(select(lines.map(without_colours).collect()));
         }
         found
     }

@@ -225,6 +225,21 @@ pub trait Target: Send + Sync {
     ) -> Option<Vec<std::net::SocketAddr>> {
         None
     }
+    /// Returns the files and folders that a task's container has written, and that end with it.
+    #[doc(hidden)]
+    async fn unsaved_paths(&self, _client: &AgentName, _container: &str) -> Vec<String> {
+        Vec::new()
+    }
+    /// Returns whether a file or a folder in a task's container is empty, if that can be read.
+    #[doc(hidden)]
+    async fn is_empty_path(
+        &self,
+        _client: &AgentName,
+        _container: &str,
+        _path: &str,
+    ) -> Option<bool> {
+        None
+    }
     /// Runs a shell script without a network. It gets these files, and the first or the next version as `nomad`.
     #[doc(hidden)]
     async fn run_alone(

@@ -111,6 +111,17 @@ pub struct Finding {
     pub about: About,
 }
 
+/// The end of a note about simulated agents. [`About`] is released, and cannot get a variant for them.
+const NOT_SIMULATED: &str = ": Nomad accepts it, but simulated agents do not";
+
+impl Finding {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_about_simulator(&self) -> bool {
+        self.message.ends_with(NOT_SIMULATED)
+    }
+}
+
 impl fmt::Display for Finding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let severity = match self.severity {
@@ -320,6 +331,23 @@ pub fn check_with(file: &str, text: &str, options: &CheckOptions<'_>, values: &V
     let mut findings = log.findings;
     findings.sort();
     findings.dedup();
+    if findings
+        .iter()
+        .any(|finding| finding.about == About::Variable)
+        && let Ok(body) = hcl_text::parse_job(log.text)
+    {
+        let made_up = jobspec::placeholder_values(&body, &values);
+        if !made_up.is_empty() {
+            // An error that goes away with a value only repeats that the value is missing.
+            values.arguments.extend(made_up);
+            let others = check_with(file, text, options, &values).findings;
+            findings.retain(|finding| {
+                finding.about != About::Values
+                    || others.iter().any(|other| other.place == finding.place)
+            });
+        }
+    }
+    unrendered::explain_error(&mut findings, log.text);
     Checked {
         file: file.to_owned(),
         drivers: job.as_ref().map(meaning::drivers).unwrap_or_default(),
@@ -355,7 +383,28 @@ fn check_body(
     values: &Values,
     log: &mut FindingLog<'_>,
 ) -> Option<Job> {
-    let (job, problems) = jobspec::parse_with_errors(log.text, body, values);
+    let (mut job, mut problems) = jobspec::parse_with_errors(log.text, body, values);
+    let values = &values.clone().beside(log.file);
+    if problems
+        .iter()
+        .any(|problem| problem.kind == Problem::Other)
+    {
+        let before = problems;
+        (job, problems) = jobspec::parse_with_errors(log.text, body, values);
+        if let Some(gone) = before.iter().find(|problem| !problems.contains(problem)) {
+            log.findings.push(Finding {
+                file: log.file.to_owned(),
+                place: Some(Position {
+                    line: gone.line,
+                    column: gone.column,
+                }),
+                severity: Severity::Warning,
+                message: "a file was found only beside the job, so run `nomad` in the job's folder"
+                    .to_owned(),
+                about: About::Values,
+            });
+        }
+    }
     add_parser_problems(&problems, body, log);
     // Parts that were parsed incompletely are not checked.
     let unevaluated = problems
@@ -401,7 +450,7 @@ fn add_parser_problems(problems: &[JobspecError], body: &Body, log: &mut Finding
             }
             Problem::NotSimulated | Problem::Unevaluated => {
                 (severity, about) = (Severity::Note, About::Rehearsal);
-                message = format!("{message}: Nomad accepts it, but simulated agents do not");
+                message += NOT_SIMULATED;
             }
             Problem::Other => {}
         }

@@ -23,10 +23,13 @@ static BEGINNING: LazyLock<Regex> = LazyLock::new(|| {
 pub fn is_job_file(path: &Path) -> Result<bool, Reason> {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let ends_with = |endings: &[&str]| endings.iter().any(|end| name.ends_with(end));
+    if ends_with(&[".nomad.j2", ".nomad.hcl.j2"]) {
+        return Err(Reason::Jinja);
+    }
     if ends_with(&[".nomad.hcl", ".nomad", ".nomad.json"]) {
         return Ok(!path.is_dir());
     }
-    if !ends_with(&[".hcl", ".json"]) {
+    if !ends_with(&[".hcl", ".json", ".job"]) {
         return Ok(false);
     }
     let text = text_of(path).ok_or(Reason::Unreadable)?;

@@ -24,6 +24,8 @@ pub struct JobText {
     pub values: Option<Values>,
     /// For a resource: the place of `jobspec`, and those of the job's lines as far as they are known.
     written: Option<(Site, Option<LineSites>)>,
+    /// For the first file of a folder: the folder, and lines that name what was left out of it.
+    listed: Option<(PathBuf, Vec<String>)>,
 }
 
 /// Why there are no jobs at a path.
@@ -74,9 +76,7 @@ impl JobText {
             of_terraform_folder(path, values, environment)?
         };
         if jobs.is_empty() {
-            for file in JobFile::find(path)? {
-                jobs.push(Self::of_file(&file.path.display().to_string(), file.text));
-            }
+            jobs = of_folder(path)?;
         }
         if jobs.is_empty() {
             Err(SourceError::NoJobs(
@@ -96,6 +96,10 @@ impl JobText {
         if is_pack(folder) {
             return Vec::new();
         }
+        let mut listed = jobs.clone().flat_map(|job| &job.listed);
+        if let Some((_, lines)) = listed.find(|(path, _)| path == folder) {
+            return lines.clone();
+        }
         let has_resources = jobs.clone().any(|job| job.written.is_some());
         listing::left_out(folder, |path| match is_job_file(path) {
             Ok(true) if has_resources => {
@@ -108,12 +112,13 @@ impl JobText {
         })
     }
 
-    fn of_file(name: &str, text: String) -> Self {
+    pub fn of_file(name: &str, text: String) -> Self {
         Self {
             name: name.to_owned(),
             text,
             values: None,
             written: None,
+            listed: None,
         }
     }
 
@@ -157,6 +162,7 @@ impl JobText {
                 ..Values::default()
             }),
             written: Some((site, configuration.provenance().of(text))),
+            listed: None,
         })
     }
 
@@ -201,6 +207,27 @@ impl JobText {
             finding.message = format!("`{}`: {}", self.name, finding.message);
         }
     }
+}
+
+fn of_folder(folder: &Path) -> Result<Vec<JobText>, JobFileError> {
+    let files = listing::files(folder, Depth::All)
+        .map_err(|(path, source)| JobFileError::Folder { path, source })?;
+    let mut paths = Vec::new();
+    let lines = listing::left_out_of(files, |path| {
+        let is_job = is_job_file(path);
+        if is_job == Ok(true) {
+            paths.push(path.to_owned());
+        }
+        is_job.err()
+    });
+    let (mut jobs, mut listed) = (Vec::new(), Some((folder.to_owned(), lines)));
+    for path in paths {
+        jobs.push(JobText {
+            listed: listed.take(),
+            ..JobText::of_file(&path.display().to_string(), read(&path)?)
+        });
+    }
+    Ok(jobs)
 }
 
 fn is_pack(folder: &Path) -> bool {

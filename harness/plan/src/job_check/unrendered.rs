@@ -1,8 +1,10 @@
-//! Recognises templates of Levant and Nomad Pack, which are not job files yet.
+//! Recognises templates of Levant, Nomad Pack, Jinja and Terraform, which are not job files yet.
 
 use std::sync::LazyLock;
 
 use regex::Regex;
+
+use super::{About, Finding, Severity};
 
 /// The beginning of an action. Tests of the shell and tables of TOML begin with `[[`, too.
 static ACTION: LazyLock<Regex> = LazyLock::new(|| {
@@ -31,6 +33,33 @@ pub fn find(file: &str, text: &str) -> Option<(usize, String)> {
         ),
     };
     Some((at, message))
+}
+
+static JINJA: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"\{%|^\s*\{[#{]|= *"?\{\{ *\w[\w.]* *(\}\}|\|)"#).expect("it is valid")
+});
+static PLACEHOLDER: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"^\s*%\{|\$\{ *[a-z_]+ *\}").expect("it is valid"));
+
+/// Names the language in which the line of the first error is written. Valid jobs have the same marks in their texts.
+pub(super) fn explain_error(findings: &mut Vec<Finding>, text: &str) {
+    let is_invalid = |finding: &&mut Finding| {
+        finding.severity == Severity::Error && matches!(finding.about, About::Names | About::Values)
+    };
+    let Some(error) = findings.iter_mut().find(is_invalid) else {
+        return;
+    };
+    let line = error
+        .place
+        .and_then(|place| text.lines().nth(place.line.saturating_sub(1)))
+        .unwrap_or_default();
+    if JINJA.is_match(line) {
+        error.message = "this is a Jinja template, not a job yet: render it first".to_owned();
+        *findings = vec![error.clone()];
+    } else if PLACEHOLDER.is_match(line) {
+        error.message +=
+            ". If Terraform renders this file, name the folder that has its `nomad_job`";
+    }
 }
 
 #[cfg(test)]

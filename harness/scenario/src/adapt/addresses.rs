@@ -36,6 +36,12 @@ pub(super) fn fit(group: &mut Value, changes: &mut Changes) {
             }
         }
     }
+    for port in ports(group).filter(|port| port["To"].as_i64() > Some(0)) {
+        let label = text(port, "Label");
+        if services(group).all(|(_, service)| !super::json::texts(service).contains(&label)) {
+            check_address(group, port, &Spot::default(), label, changes);
+        }
+    }
     if has_own_network(group) {
         check_containers(group, changes);
     }
@@ -69,6 +75,13 @@ fn check_address(
     if has_inner_address(service_or_check) {
         return;
     }
+    // A service without a check may only carry tags. With one, Nomad never calls it healthy.
+    let is_checked = !service_or_check["Type"].is_null()
+        || list(service_or_check, "Checks").iter().any(|check| {
+            check["Type"] != "script"
+                && text(check, "PortLabel").is_empty()
+                && !has_inner_address(check)
+        });
     let mut lasting: Vec<_> = tasks(group)
         .filter(|(_, task)| task["Lifecycle"].is_null() || task["Lifecycle"]["Sidecar"] == true)
         .collect();
@@ -92,13 +105,13 @@ fn check_address(
             && !has_own_network(group)
             && !is_published
         {
-            changes.mistake(task.join("config.ports"), format!("port `{label}` is not in `ports` of any task, so no request reaches a container"));
+            changes.flaw(is_checked, task.join("config.ports"), format!("port `{label}` is not in `ports` of any task, so no request reaches a container"));
         }
     } else if let Ok(number) = label.parse::<u64>()
         && (are_isolated || has_own_network(group))
         && !ports(group).any(|port| port["Value"] == number)
     {
-        changes.mistake(spot.join("port"), format!("port {number} is one of the client, which does not lead into the task's network: use the label of a port"));
+        changes.flaw(is_checked, spot.join("port"), format!("port {number} is one of the client, which does not lead into the task's network: use the label of a port"));
     }
 }
 
@@ -117,7 +130,9 @@ fn check_containers(group: &Value, changes: &mut Changes) {
                 changes.mistake(spot.join(key), format!("Docker refuses `{key}` for a container in the network of its group: set it in the group's `network`"));
             }
         } else if has_ports {
-            changes.mistake(spot.join("network_mode"), format!("`network_mode = \"{mode}\"` takes the container out of the group's network, to which its ports lead"));
+            let is_checked =
+                services(group).any(|(_, service)| !list(service, "Checks").is_empty());
+            changes.flaw(is_checked, spot.join("network_mode"), format!("`network_mode = \"{mode}\"` takes the container out of the group's network, to which its ports lead"));
         } else {
             changes.assume(
                 spot.join("network_mode"),

@@ -1,4 +1,4 @@
-//! The three types of changes to a job. [`Changes`] has no way to record one without its type.
+//! The types of changes to a job. [`Changes`] has no way to record one without its type.
 
 use super::{Difference, Fact, Spot};
 
@@ -9,6 +9,8 @@ pub enum ChangeKind {
     Harmless,
     /// The job works only if this is true in production.
     Assumption(Fact),
+    /// It looks wrong, but Nomad runs the job.
+    Warning,
     /// The job can work on no cluster, or contradicts what the user gave.
     Mistake,
 }
@@ -53,9 +55,23 @@ impl Changes {
         self.add(ChangeKind::Mistake, spot, why.into(), None);
     }
 
-    /// Adds a mistake that could also be mended at a place in another job.
-    pub(super) fn conflict(&mut self, spot: Spot, other_place: &str, why: String) {
-        self.add(ChangeKind::Mistake, spot, why, Some(other_place.to_owned()));
+    pub(super) fn warn(&mut self, spot: Spot, why: impl Into<String>) {
+        self.add(ChangeKind::Warning, spot, why.into(), None);
+    }
+
+    /// Adds a mistake if the job cannot work, and a warning otherwise.
+    pub(super) fn flaw(&mut self, is_fatal: bool, spot: Spot, why: String) {
+        self.conflict(is_fatal, spot, "", why);
+    }
+
+    /// Adds a flaw that could also be mended at a place in another job.
+    pub(super) fn conflict(&mut self, is_fatal: bool, spot: Spot, other_place: &str, why: String) {
+        let kind = if is_fatal {
+            ChangeKind::Mistake
+        } else {
+            ChangeKind::Warning
+        };
+        self.add(kind, spot, why, Some(other_place.to_owned()));
     }
 
     fn add(&mut self, kind: ChangeKind, spot: Spot, what: String, other_place: Option<String>) {
@@ -82,7 +98,7 @@ impl Changes {
                 place: change.spot.owner.clone(),
                 what: change.what.clone(),
             };
-            if change.kind != ChangeKind::Mistake
+            if !matches!(change.kind, ChangeKind::Mistake | ChangeKind::Warning)
                 && !change.what.is_empty()
                 && !differences.contains(&difference)
             {

@@ -47,10 +47,56 @@ pub(super) fn fit(
     for (index, written) in std::mem::take(constraints).into_iter().enumerate() {
         let spot = Spot::new(place, &format!("constraint[{index}].attribute"));
         let constraint = serde_json::from_value(written.clone()).ok();
-        if constraint.is_none_or(|constraint| stays(&constraint, spot, eligible, changes)) {
+        if let Some(pin) = constraint
+            .as_ref()
+            .and_then(|constraint| pin(constraint, &spot, eligible, changes))
+        {
+            constraints.push(pin);
+        } else if constraint.is_none_or(|constraint| stays(&constraint, spot, eligible, changes)) {
             constraints.push(written);
         }
     }
+}
+
+/// If a constraint names one machine of production, returns one that names a client here.
+fn pin(
+    constraint: &Constraint,
+    spot: &Spot,
+    eligible: &mut ClusterFeatures,
+    changes: &mut Changes,
+) -> Option<Value> {
+    let Constraint {
+        l_target,
+        operand,
+        r_target,
+    } = constraint;
+    if !names_one_machine(l_target, operand)
+        || eligible.satisfies(constraint)
+        || why_impossible(constraint, eligible).is_some()
+    {
+        return None;
+    }
+    // Jobs for the same machine get the same client, and `pi1` and `pi2` get different ones.
+    eligible.nodes.sort_by(|a, b| a.name.cmp(&b.name));
+    let named = Vec::from_iter(eligible.production.volume_clients.values().flatten());
+    let mut clients = Vec::from_iter(eligible.nodes.iter().map(|node| &node.name));
+    if clients.iter().any(|client| named.contains(client)) {
+        clients.retain(|client| named.contains(client));
+    }
+    let sum: usize = r_target.bytes().map(usize::from).sum();
+    let client = clients[sum.checked_rem(clients.len())?].clone();
+    eligible.nodes.retain(|node| node.name == client);
+    let fact = Fact::Constraint([l_target, operand, r_target].map(String::clone));
+    changes.assume(
+        spot.clone(),
+        fact,
+        format!("the machine `{r_target}`: `{client}` takes its place"),
+    );
+    Some(serde_json::json!({ "LTarget": "${node.unique.name}", "Operand": "=", "RTarget": client }))
+}
+
+pub(super) fn names_one_machine(attribute: &str, operand: &str) -> bool {
+    attribute.contains(".unique.") && EQUALS.contains(&operand)
 }
 
 fn stays(

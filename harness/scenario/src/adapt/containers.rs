@@ -147,6 +147,13 @@ pub(super) fn wrong_image(task: &Value, features: &ClusterFeatures) -> Option<St
             "the registry says that the image `{image}` does not exist"
         ));
     }
+    if image.is_empty() {
+        return Some("the task has no `image`".to_owned());
+    } else if image.contains("{{") {
+        return Some(format!(
+            "`{image}` is from a Jinja template: render the file first"
+        ));
+    }
     let is_template = image.contains("${") || image.contains("[[");
     (!is_template && !is_image_name(image.trim_start_matches("https://")))
         .then(|| format!("`{image}` is not a valid name of an image"))

@@ -1,7 +1,10 @@
 //! Everything that a run may have to assume about production, and the option with which the user supplies it.
 
 use crate::escape;
-use crate::finding::{Finding, Kind};
+use crate::finding::{Finding, Kind, Subject};
+
+/// The topic of tasks whose programs did not run.
+pub(crate) const STAND_INS: &str = "tasks work, although stand-ins ran in their place";
 
 /// Something that must be true in production.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -122,13 +125,45 @@ impl Fact {
 
     /// Returns whether one of these values of `--fact` confirms it.
     pub fn is_confirmed_by(&self, facts: &[String]) -> bool {
-        matches!(self.describe().1, Supply::Confirm(fact) if facts.contains(&fact))
+        self.confirmation()
+            .is_some_and(|fact| facts.contains(&fact))
+    }
+
+    fn confirmation(&self) -> Option<String> {
+        match (self, self.describe().1) {
+            (Self::HostVolume(name), _) => Some(format!("volume={name}")),
+            (_, Supply::Confirm(fact)) => Some(fact),
+            (_, Supply::Option(_)) => None,
+        }
+    }
+
+    /// Returns what all assumptions of its kind say. There are at most nine kinds.
+    #[rustfmt::skip]
+    fn topic(&self) -> &'static str {
+        use Fact::*;
+        match self {
+            Program(_) => STAND_INS,
+            Constraint([attribute, operator, _]) if super::constraints::names_one_machine(attribute, operator) => "jobs that are pinned to one machine may be down while it is drained",
+            Enterprise | Region(_) | Namespace(_) | Datacenter(_) | NodePool(_) | Constraint(_) | Clients(_) | Size(..) | SeparateJobs(_) => "the cluster has the namespaces and clients that the jobs ask for",
+            FreePort(_) | Network(_) | Dns | Route(_) | Connect | Service(_) => "networks, Connect and services of other jobs work",
+            HostPath(_) | HostVolume(_) | Storage(_) => "volumes and folders exist",
+            Consul | Vault => "what was imitated also works with Consul and Vault (`--consul`, `--vault`)",
+            JobVariable(..) => "variables of the files get values (`--job-var`)",
+            Variable(_) | Secret(_) | Key(_) | Policy(..) | VaultRole(_) | VaultEngine(_) => "templates get their values (`--nomad-var`, `--vault-secret`, `--consul-key`)",
+            Hcl1 | Rendered | DockerOption(_) | Login(_) | ImageArch(_) | Exec | Chroot(_) | User(_) | Owner(_) | Check(_) | Download | NotSimulated(_) => "settings and downloads that were left out work",
+        }
     }
 
     /// Returns the assumption, its place, and the option that supplies it.
     pub fn finding(&self, place: &str) -> Finding {
         let (statement, supply) = self.describe();
-        let finding = Kind::Assumed.with(statement).naming(place);
+        let mut finding = Kind::Assumed.with(statement).naming(place);
+        finding
+            .subjects
+            .push(Subject::Topic(self.topic().to_owned()));
+        finding
+            .subjects
+            .extend(self.confirmation().map(Subject::Fact));
         let remedy = match supply {
             Supply::Confirm(fact) => format!("If so, add `--fact {}`", escape::shell(&fact)),
             Supply::Option(option) if option.is_empty() => return finding,

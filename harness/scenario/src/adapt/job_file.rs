@@ -184,7 +184,11 @@ impl JobFile {
     /// Returns the job in the API's format, even if the file has errors.
     pub fn to_json(&self) -> Option<Value> {
         let written = self.prepared.job.clone();
-        written.or_else(|| Some(canonical_json(&self.job_despite_errors()?)))
+        written.or_else(|| {
+            let mut job = canonical_json(&self.job_despite_errors()?);
+            missing_parts::add(&mut job, self.blocks()?);
+            Some(job)
+        })
     }
 
     fn field(&self, name: &str) -> Option<String> {

@@ -42,6 +42,7 @@ fn volumes(group: &JobFileBlock) -> Value {
             "Source": block.text("source"),
             "ReadOnly": block.bool("read_only"),
             "PerAlloc": block.bool("per_alloc"),
+            "AccessMode": block.text("access_mode"),
         });
         volumes.insert(block.label().to_owned(), volume);
     }
@@ -59,8 +60,12 @@ fn volume_mount(block: &JobFileBlock) -> Value {
 fn services(of: &mut Value, written: &JobFileBlock) {
     let services = list_mut(of, "Services").iter_mut();
     for (service, written) in services.zip(written.blocks("service")) {
-        if written.block("connect").is_some() {
-            service["Connect"] = json!({});
+        if let Some(connect) = written.block("connect") {
+            let gateway = connect
+                .block("gateway")
+                .and_then(|gateway| gateway.block("terminating"));
+            service["Connect"] =
+                json!({ "Gateway": { "Terminating": gateway.map(|_| json!({})) } });
         }
         let sidecar = written
             .block("connect")
@@ -72,6 +77,8 @@ fn services(of: &mut Value, written: &JobFileBlock) {
         for block in proxy.blocks("upstreams") {
             upstreams.push(json!({
                 "DestinationName": block.text("destination_name"),
+                "Datacenter": block.text("datacenter"),
+                "DestinationPeer": block.text("destination_peer"),
                 "LocalBindPort": block.int("local_bind_port", 0),
             }));
         }

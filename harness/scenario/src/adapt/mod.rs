@@ -20,12 +20,14 @@ mod missing_parts;
 mod networks;
 mod outline;
 mod places;
+mod profile;
 mod programs;
 mod provided;
 pub(crate) mod queries;
 mod services;
 mod shape;
 mod tasks;
+mod template_change;
 mod template_data;
 mod together;
 mod upstreams;
@@ -48,19 +50,23 @@ pub use fact::Fact;
 pub use features::{ClusterFeatures, Production};
 pub use job_file::{JobFile, Prepared, prepare, written_api_job};
 pub use outline::{Outline, Spot};
+pub use profile::Profile;
 pub use provided::{
     create_given_variables, create_variables, provide_variables, remove_variables, write_policy,
 };
 pub use queries::check_services;
 pub use shape::Shape;
+pub use template_change::TemplateChange;
 pub use template_data::Variables;
 pub use together::{fit_to_each_other, fit_together};
 
 pub(crate) use containers::NETWORK_TASK;
+pub(crate) use fact::STAND_INS;
 pub(crate) use outline::has_word;
 pub(crate) use programs::path_in_task_dir;
 pub(crate) use tasks::is_stand_in;
-pub(crate) use volumes::volume_of_client;
+pub(crate) use upstreams::PROXY_TASK;
+pub(crate) use volumes::{volume_of_client, writable_volumes};
 
 use job_file::Content;
 use json::{list_mut, text};
@@ -260,7 +266,7 @@ fn canonical_json(job: &types::Job) -> Value {
 fn fit(mut job: Value, mut changes: Changes, features: &ClusterFeatures) -> FittedJob {
     let (written, mut stand_ins) = (job.clone(), Vec::new());
     containers::resolve_images(&mut job);
-    queries::check_vault_blocks(&job, &mut changes);
+    queries::check_templates(&job, &mut changes);
     let eligible = places::fit_job(&mut job, features, &mut changes);
     let (id, kind) = (text(&job, "ID").to_owned(), text(&job, "Type").to_owned());
     let whole = json!({ "Type": kind, "Constraints": job["Constraints"], "NodePool": "all" });

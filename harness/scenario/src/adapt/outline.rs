@@ -57,6 +57,9 @@ pub struct Outline {
     lines: Vec<(String, String)>,
     /// Positions in `lines`, by the owner and the path of a [`Spot`].
     settings: BTreeMap<String, BTreeMap<String, usize>>,
+    /// The places and the lines of each file that `file("...")` reads, by the place of that call.
+    #[serde(default)]
+    included: BTreeMap<String, Vec<(String, String)>>,
 }
 
 impl Outline {
@@ -78,6 +81,11 @@ impl Outline {
             .zip(text.lines())
             .map(|(number, line)| (place(number), line.to_owned()))
             .collect();
+        for (place, line) in &outline.lines {
+            outline
+                .included
+                .extend(included_lines(file, line).map(|lines| (place.clone(), lines)));
+        }
         let line_ends: Vec<usize> = text.match_indices('\n').map(|(at, _)| at).collect();
         outline.add(&Spot::default(), job, &line_ends);
         outline
@@ -147,6 +155,9 @@ impl Outline {
 
     fn places_with(&self, range: Range<usize>, text: &str) -> Vec<&str> {
         let lines = self.lines.get(range).unwrap_or_default().iter();
+        let lines = lines.flat_map(|line| {
+            std::iter::once(line).chain(self.included.get(&line.0).into_iter().flatten())
+        });
         let found = lines.filter(|(_, line)| {
             let code = without_comment(line);
             !code.is_empty() && has_word(code, text)
@@ -172,6 +183,16 @@ impl Outline {
         }
     }
 
+    /// Returns the places and the lines of a template's text.
+    pub(crate) fn template_lines(&self, template: &Spot) -> &[(String, String)] {
+        let range = self.range(&template.join("data")).unwrap_or_default();
+        match self.lines.get(range).and_then(<[_]>::split_first) {
+            Some(((_, first), rest)) if first.contains("<<") => rest,
+            Some(((place, _), _)) => self.included.get(place).map_or(&[], Vec::as_slice),
+            None => &[],
+        }
+    }
+
     /// Returns the lines of the file up to the one at this place.
     pub(crate) fn up_to(&self, place: &Place) -> Option<Vec<&str>> {
         let place = place.to_string();
@@ -192,4 +213,23 @@ pub(crate) fn has_word(text: &str, word: &str) -> bool {
             word.ends_with(is_in_name) && text[at + word.len()..].starts_with(is_in_name);
         !continues_name && !is_continued
     })
+}
+
+fn included_lines(job: &str, line: &str) -> Option<Vec<(String, String)>> {
+    let (name, _) = without_comment(line)
+        .split_once(" file(\"")?
+        .1
+        .split_once('"')?;
+    let paths = [name.into(), std::path::Path::new(job).with_file_name(name)];
+    let is_small = |file: std::fs::Metadata| file.is_file() && file.len() < 1 << 20;
+    let path = paths
+        .iter()
+        .find(|path| path.metadata().is_ok_and(is_small))?;
+    let text = std::fs::read_to_string(path).ok()?;
+    let lines = (1..).zip(text.lines());
+    Some(
+        lines
+            .map(|(number, line)| (format!("{}:{number}", path.display()), line.to_owned()))
+            .collect(),
+    )
 }

@@ -64,6 +64,30 @@ impl Query<'_> {
         self.block.with_text(self.path())
     }
 
+    /// Returns whether the task learns of a change without a restart.
+    pub(crate) fn reloads(&self) -> bool {
+        matches!(self.template.change_mode.as_str(), "signal" | "script")
+    }
+
+    /// Returns the mount that has only the template's file. A template replaces its file, which the mount does not follow.
+    pub(crate) fn stale_mount(&self) -> Option<Spot> {
+        let config = &self.task["Config"];
+        let volumes = list(config, "volumes")
+            .iter()
+            .filter_map(|volume| volume.as_str()?.split(':').next());
+        let mounts = list(config, "mount")
+            .iter()
+            .map(|mount| text(mount, "source"));
+        let file = self
+            .template
+            .dest_path
+            .replace("${NOMAD_TASK_DIR}", "local");
+        let source = volumes.chain(mounts).find(|source| {
+            source.trim_start_matches("./") == file.trim_start_matches(['.', '/'])
+        })?;
+        Some(Spot::new(&self.block.owner, "config").with_text(source))
+    }
+
     /// Returns the service that it asks for, if the template itself names one.
     pub(crate) fn service(&self) -> Option<&str> {
         let is_named = !self.path().is_empty()
@@ -73,6 +97,11 @@ impl Query<'_> {
                 .contains(&format!("\"{}", self.path()));
         (is_named && matches!(self.call.function.as_str(), "nomadService" | "service"))
             .then(|| service_name(self.path()))
+            // The agents register these themselves.
+            .filter(|name| {
+                self.call.function != "service"
+                    || !["consul", "nomad", "nomad-client"].contains(name)
+            })
     }
 
     /// Returns whether the template tests for a key or a path, or has a default for it.
@@ -106,9 +135,15 @@ impl Query<'_> {
     }
 }
 
-/// Checks that each task that reads a secret gets a token for it.
-pub(super) fn check_vault_blocks(job: &Value, changes: &mut Changes) {
+pub(crate) const STALE_MOUNT: &str =
+    "a file that is mounted alone keeps its old content when its template changes";
+
+/// Checks that each task gets a token for its secrets, and can see what it is told to reload.
+pub(super) fn check_templates(job: &Value, changes: &mut Changes) {
     for query in of_job(job) {
+        if let Some(mount) = query.stale_mount().filter(|_| query.reloads()) {
+            changes.warn(mount, format!("{STALE_MOUNT}: mount its folder"));
+        }
         if matches!(query.call.function.as_str(), "secret" | "pkiCert")
             && query.task["Vault"].is_null()
         {
@@ -134,6 +169,7 @@ pub(crate) fn registered_name(service: &Value, job: &Value, spot: &Spot) -> Stri
 struct Registration {
     name: String,
     is_in_nomad: bool,
+    is_in_mesh: bool,
     namespace: String,
     tags: String,
     place: String,
@@ -146,12 +182,14 @@ pub fn check_services(
     features: &ClusterFeatures,
     place: &dyn Fn(usize, &Spot) -> String,
 ) {
-    let mut registered = Vec::new();
+    let (mut registered, mut has_gateway) = (Vec::new(), false);
     for (index, job) in jobs.iter().map(|job| &job.written).enumerate() {
         for (spot, service) in list(job, "TaskGroups").iter().flat_map(services) {
+            has_gateway |= !service["Connect"]["Gateway"]["Terminating"].is_null();
             registered.push(Registration {
                 name: registered_name(service, job, &spot),
                 is_in_nomad: service["Provider"] == "nomad",
+                is_in_mesh: !service["Connect"].is_null(),
                 namespace: namespace(job).to_owned(),
                 tags: format!("{}{}", service["Tags"], service["CanaryTags"]),
                 place: place(index, &spot.join("provider")),
@@ -162,6 +200,23 @@ pub fn check_services(
         written, changes, ..
     } in jobs.iter_mut().map(|job| &mut **job)
     {
+        for (spot, name) in super::upstreams::destinations(written) {
+            let named = registered.iter().filter(|service| service.name == name);
+            match named.max_by_key(|service| service.is_in_mesh) {
+                None => changes.assume(spot, Fact::Service(name.to_owned()), ""),
+                Some(Registration {
+                    is_in_mesh: false,
+                    place,
+                    ..
+                }) if !has_gateway => {
+                    let why = format!(
+                        "the service `{name}` ({place}) has no `sidecar_service`, so this upstream reaches nothing"
+                    );
+                    changes.conflict(true, spot, place, why);
+                }
+                Some(_) => {}
+            }
+        }
         for query in of_job(written) {
             let Some(name) = query.service() else {
                 continue;
@@ -172,6 +227,9 @@ pub fn check_services(
                 .collect();
             match reasons.as_deref() {
                 Some([(service, why), ..]) => changes.conflict(
+                    // In place of Consul, Nomad's own catalog would find it.
+                    !features.has_consul()
+                        && (!service.is_in_nomad || query.call.function == "service"),
                     query.spot(),
                     &service.place,
                     format!("{why}, so the template finds nothing"),

@@ -117,7 +117,7 @@ fn register_with_nomad(service: &mut Value, spot: &Spot, changes: &mut Changes) 
 }
 
 /// Returns the names of Consul's DNS and the addresses of its API that a task's program gets, and what happens to each.
-fn uses_of_consul(task: &Value) -> BTreeSet<(String, &str)> {
+pub(super) fn uses_of_consul(task: &Value) -> BTreeSet<(String, &str)> {
     const KINDS: [&str; 5] = [".service.", ".node.", ".query.", ".virtual.", ".connect."];
     let mut uses = BTreeSet::new();
     for input in program_inputs(task) {
@@ -219,6 +219,10 @@ fn fit_checks(service: &mut Value, is_replaced: bool, spot: &Spot, changes: &mut
         }
         if !(kind == "http" && encrypted && !is_replaced) {
             check["Protocol"] = json!("");
+        }
+        if is_replaced && check["Interval"].as_u64() > Some(2 * SECOND) {
+            // A stand-in answers at once, so a longer wait would show nothing.
+            check["Interval"] = json!(2 * SECOND);
         }
         for time in ["Interval", "Timeout"] {
             let given = check[time].as_u64().unwrap_or(0);

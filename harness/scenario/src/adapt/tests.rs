@@ -826,6 +826,24 @@ fn typed_changes([in_job, in_group, in_task]: [&str; 3]) -> Vec<(ChangeKind, Str
 
 const CONTAINER: &str = "driver = \"docker\"\nconfig { image = \"a\" }";
 
+const UPSTREAM: &str = "service {\nconnect {\nsidecar_service {\nproxy {\nupstreams {\ndestination_name = \"my-api\"\nlocal_bind_port = 9000\n}\n}\n}\n}\n}";
+
+#[test]
+fn the_address_of_an_upstream_does_not_depend_on_another_variable() {
+    let env = "env { A = \"${NOMAD_UPSTREAM_ADDR_my_api}/${NOMAD_UPSTREAM_PORT_my-api}\" }";
+    let text = format!(
+        "job \"a\" {{\ngroup \"g\" {{\n{UPSTREAM}\ntask \"t\" {{\n{CONTAINER}\n{env}\n}}\n}}\n}}"
+    );
+    let job = read(&text, &Values::default())
+        .unwrap()
+        .fit(&features_with_containers())
+        .job;
+    assert_eq!(
+        job["TaskGroups"][0]["Tasks"][1]["Env"]["A"],
+        "127.0.0.1:9000/9000"
+    );
+}
+
 #[test]
 fn a_mistake_is_not_mended_and_has_its_line() {
     let template = |more: &str| {
@@ -835,6 +853,10 @@ fn a_mistake_is_not_mended_and_has_its_line() {
     };
     let service = "network {\nport \"http\" {}\n}\nservice {\nname = \"db\"\nport = \"http\"\n}";
     assert_eq!(typed_changes(["", "", CONTAINER]), []);
+    let checked = service.replace("service {", "service {\ncheck { type = \"tcp\" }");
+    assert!(
+        typed_changes(["", service, CONTAINER]).contains(&(ChangeKind::Warning, "13".to_owned()))
+    );
     for (parts, line) in [
         (
             [
@@ -845,7 +867,23 @@ fn a_mistake_is_not_mended_and_has_its_line() {
             "3",
         ),
         (["", "", "driver = \"dokcer\""], "6"),
-        (["", service, CONTAINER], "13"),
+        (["", &checked, CONTAINER], "14"),
+        (
+            [
+                "",
+                "update { canary = 1 }\nvolume \"v\" {\ntype = \"csi\"\nsource = \"v\"\naccess_mode = \"single-node-writer\"\n}",
+                CONTAINER,
+            ],
+            "8",
+        ),
+        (
+            [
+                "",
+                &format!("service {{ name = \"my-api\" }}\n{UPSTREAM}"),
+                CONTAINER,
+            ],
+            "10",
+        ),
         (["", "", &template("perms = \"600\"\ndata = \"a\"")], "13"),
         (
             ["", "", &template("data = \"{{ secret \\\"kv/a\\\" }}\"")],

@@ -97,7 +97,7 @@ fn check_static_ports(jobs: &mut [(&str, &mut FittedJob)], features: &ClusterFea
                     let spot = Spot::new(text(group, "Name"), "network.port")
                         .join(text(port, "Label"))
                         .join("static");
-                    changes.mistake(spot, format!("a group in {other} needs the static port {number} on the same clients, so Nomad cannot place all instances"));
+                    changes.flaw(features.has_all_clients(), spot, format!("a group in {other} needs the static port {number} on the same clients, so Nomad cannot place all instances"));
                 }
                 others.push((file, nodes.clone(), count));
             }

@@ -3,12 +3,12 @@
 use serde_json::{Value, json};
 
 use super::containers::NETWORK_TASK;
-use super::json::{list, list_mut, text};
+use super::json::{list, list_mut, services, text};
 use super::tasks::{DOCKER, PROGRAM};
 use super::{Changes, ClusterFeatures, Fact, Spot};
 
 /// The name of the task that replaces the proxy.
-const PROXY_TASK: &str = "rehearse-upstreams";
+pub(crate) const PROXY_TASK: &str = "rehearse-upstreams";
 
 /// An upstream service, and the local port on which it is expected.
 struct Upstream {
@@ -29,6 +29,22 @@ fn upstreams(group: &Value) -> Vec<Upstream> {
         if port != 0 && !found.iter().any(|known| known.port == port) {
             let service = text(upstream, "DestinationName").to_owned();
             found.push(Upstream { service, port });
+        }
+    }
+    found
+}
+
+/// Returns the services of its own datacenter that a job reaches through upstreams.
+pub(super) fn destinations(job: &Value) -> Vec<(Spot, &str)> {
+    let mut found = Vec::new();
+    for (spot, service) in list(job, "TaskGroups").iter().flat_map(services) {
+        for upstream in list(&service["Connect"]["SidecarService"]["Proxy"], "Upstreams") {
+            let name = text(upstream, "DestinationName");
+            if text(upstream, "Datacenter").is_empty()
+                && text(upstream, "DestinationPeer").is_empty()
+            {
+                found.push((spot.join("connect").with_text(name), name));
+            }
         }
     }
     found
@@ -134,11 +150,35 @@ fn set_env(group: &mut Value, all: &[Upstream]) {
         }
         for upstream in all {
             let name = upstream.service.replace(['-', '.'], "_");
-            let address = format!("127.0.0.1:{}", upstream.port);
-            task["Env"][format!("NOMAD_UPSTREAM_ADDR_{name}")] = json!(address);
-            task["Env"][format!("NOMAD_UPSTREAM_IP_{name}")] = json!("127.0.0.1");
-            task["Env"][format!("NOMAD_UPSTREAM_PORT_{name}")] = json!(upstream.port.to_string());
+            let (ip, port) = ("127.0.0.1", upstream.port.to_string());
+            for (part, value) in [
+                ("ADDR", &*format!("{ip}:{port}")),
+                ("IP", ip),
+                ("PORT", &port),
+            ] {
+                // Nomad fills in `env` in a random order, so one of its variables cannot rely on another.
+                for name in [&name, &upstream.service] {
+                    for field in ["Env", "Config"] {
+                        replace_in_texts(
+                            &mut task[field],
+                            &format!("${{NOMAD_UPSTREAM_{part}_{name}}}"),
+                            value,
+                        );
+                    }
+                }
+                task["Env"][format!("NOMAD_UPSTREAM_{part}_{name}")] = json!(value);
+            }
         }
+    }
+}
+
+fn replace_in_texts(value: &mut Value, from: &str, to: &str) {
+    let replace = |inner| replace_in_texts(inner, from, to);
+    match value {
+        Value::String(text) => *text = text.replace(from, to),
+        Value::Array(items) => items.iter_mut().for_each(replace),
+        Value::Object(fields) => fields.values_mut().for_each(replace),
+        _ => {}
     }
 }
 

@@ -23,6 +23,7 @@ pub(super) fn fit(
 ) -> Vec<Value> {
     let place = text(group, "Name").to_owned();
     let count = group["Count"].as_u64().unwrap_or(1);
+    let has_canary = group["Update"]["Canary"].as_u64() > Some(0);
     let Some(Value::Object(volumes)) = group.get_mut("Volumes") else {
         return Vec::new();
     };
@@ -33,7 +34,7 @@ pub(super) fn fit(
             note_missing(
                 volume,
                 &Spot::new(&place, "volume").join(name),
-                count,
+                (count, has_canary),
                 features,
                 changes,
             );
@@ -73,7 +74,7 @@ pub(super) fn fit(
 fn note_missing(
     volume: &Value,
     spot: &Spot,
-    count: u64,
+    (count, has_canary): (u64, bool),
     features: &ClusterFeatures,
     changes: &mut Changes,
 ) {
@@ -81,6 +82,10 @@ fn note_missing(
     if volume["Type"] != "host" {
         if volume["AccessMode"] == "single-node-writer" && count > 1 && volume["PerAlloc"] != true {
             changes.mistake(spot.join("access_mode"), format!("only one of the {count} instances can claim the volume `{source}`: use `per_alloc`"));
+        }
+        if volume["AccessMode"] == "single-node-writer" && has_canary && volume["ReadOnly"] != true
+        {
+            changes.mistake(spot.join("access_mode"), format!("a `canary` cannot claim the volume `{source}` while the old instance has it, so no rollout ends"));
         }
         changes.assume(spot.join("source"), Fact::Storage(source), "");
     } else if !features.production.volume_clients.contains_key(&source) {
@@ -141,16 +146,18 @@ fn wants_distinct_hosts(job_or_group: &Value) -> bool {
         .any(|constraint| constraint["Operand"] == "distinct_hosts")
 }
 
-/// Returns the folder of a container at which it can write to a volume that stays with its client.
-pub(crate) fn volume_of_client(task: &Value) -> Option<&str> {
-    let mut mounts = list(&task["Config"], "mount")
+/// Returns the mounts of the volumes to which a container can write.
+pub(crate) fn writable_volumes(task: &Value) -> impl Iterator<Item = &Value> {
+    let mounts = list(&task["Config"], "mount")
         .iter()
         .chain(list(&task["Config"], "mounts"));
-    let on_client = mounts.find(|mount| {
-        mount["type"] == "volume"
-            && mount["readonly"] != true
-            && !text(mount, "source").starts_with(SHARED_VOLUME)
-    })?;
+    mounts.filter(|mount| mount["type"] == "volume" && mount["readonly"] != true)
+}
+
+/// Returns the folder of one that stays with its client.
+pub(crate) fn volume_of_client(task: &Value) -> Option<&str> {
+    let on_client =
+        writable_volumes(task).find(|mount| !text(mount, "source").starts_with(SHARED_VOLUME))?;
     Some(text(on_client, "target"))
 }
 

@@ -43,11 +43,65 @@ impl Instance<'_> {
             .tasks()
             .filter(|task| owner.is_none_or(|owner| task.spot.owner == owner))
             .collect();
-        let doubt = self.group.version(self.alloc).lines.doubts.first().cloned();
-        doubt
+        let lines = &self.group.version(self.alloc).lines;
+        lines
+            .doubts
+            .first()
+            .cloned()
             .or_else(|| tasks.iter().find_map(|task| self.clue_in_services(task)))
+            .or_else(|| tasks.iter().find_map(|task| self.clue_in_line_number(task)))
             .or_else(|| tasks.iter().find_map(|task| self.clue_in_templates(task)))
             .or_else(|| tasks.iter().find_map(|task| self.clue_in_output(task)))
+            .or_else(|| lines.warnings.first().cloned())
+    }
+
+    fn clue_in_line_number(&self, task: &InstanceTask<'_>) -> Option<Finding> {
+        let output = task
+            .seen
+            .output
+            .as_ref()
+            .filter(|_| task.seen.lives().iter().any(|life| life.has_crashed))?;
+        let place = output
+            .iter()
+            .rev()
+            .take(4)
+            .filter(|line| !line.starts_with(' '))
+            .find_map(|line| self.template_line(task, line, true))?;
+        Some(problem("its output names a line of a template").naming(place))
+    }
+
+    /// Finds the line of a template that a message names by its number: as it was rendered, or as it is written.
+    pub(super) fn template_line(
+        &self,
+        task: &InstanceTask<'_>,
+        message: &str,
+        is_rendered: bool,
+    ) -> Option<&str> {
+        let mut templates = blocks(task.written, &task.spot, "Templates", "template");
+        templates.retain(|(spot, template)| {
+            self.outline().has(spot) && !(is_rendered && template["Envvars"] == true)
+        });
+        templates.iter().find_map(|(spot, template)| {
+            let name = regex::escape(text(template, "DestPath").rsplit('/').next()?);
+            let mut pattern = format!(r"\b{name}(?::|\W.*?\bline |.*template: :)(\d+)");
+            if templates.len() == 1 {
+                pattern += r"|(?:yaml: line |file, at line |template: :)(\d+)";
+            }
+            let found = regex::Regex::new(&pattern).ok()?.captures(message)?;
+            let number: usize = found.get(1).or(found.get(2))?.as_str().parse().ok()?;
+            let ((place, _), above) = self
+                .outline()
+                .template_lines(spot)
+                .get(..number)?
+                .split_last()?;
+            let moves_lines = |line: &str| {
+                ["{{-", "-}}", "{{ range", "{{range", "{{ if", "{{if", "[["]
+                    .iter()
+                    .any(|mark| line.contains(mark))
+            };
+            (!is_rendered || !above.iter().any(|(_, line)| moves_lines(line)))
+                .then_some(place.as_str())
+        })
     }
 
     fn clue_in_services(&self, task: &InstanceTask<'_>) -> Option<Finding> {
@@ -78,8 +132,8 @@ impl Instance<'_> {
             };
             let has_moved = task.seen.is_running() && (*moved_ms)? > task.seen.lives().last()?.start.at_ms - 1_000.0;
             let mode = &query.template.change_mode;
-            if let Some(mount) = mount_of_file(task.written, &query.template.dest_path).filter(|_| has_moved && mode != "restart") {
-                let place = self.place(&task.spot.join("config").with_text(mount));
+            if let Some(mount) = query.stale_mount().filter(|_| has_moved && mode != "restart") {
+                let place = self.place(&mount);
                 let text = format!("the addresses of `{name}` have changed, but a file that is mounted alone keeps its old content");
                 return Some(problem(text).with_remedy(": ", "mount its folder").naming(place));
             }
@@ -126,7 +180,12 @@ impl Instance<'_> {
             return Some(problem("a stand-in runs in place of its program").naming(place));
         }
         let has_crashed = task.seen.lives().iter().any(|life| life.has_crashed);
-        for (age, line) in task.seen.output.iter().flatten().rev().enumerate() {
+        let output = task.seen.output.as_ref()?;
+        for (age, line) in output[..=super::output::cause(output)?]
+            .iter()
+            .rev()
+            .enumerate()
+        {
             let lower = line.to_lowercase();
             if !(has_crashed && age == 0 || COMPLAINTS.iter().any(|word| lower.contains(word))) {
                 continue;
@@ -159,6 +218,19 @@ impl Instance<'_> {
                 let text = format!("its output names `{word}` ({}){remark}", places.join(", "));
                 return Some(problem(text).at_all(places));
             }
+            let mut words = line.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
+            if has_crashed
+                && age == 0
+                && let Some(name) = words.find(|word| {
+                    word.contains('_')
+                        && word.starts_with(char::is_uppercase)
+                        && *word == word.to_uppercase()
+                })
+                && self.outline().search(&task.spot.with_text(name)).is_empty()
+            {
+                let text = format!("the task sets no variable `{name}`");
+                return Some(problem(text).naming(self.place(&task.spot.join("env"))));
+            }
         }
         None
     }
@@ -182,6 +254,7 @@ impl Instance<'_> {
                     || word.chars().all(|letter| letter.is_ascii_uppercase())
             })
             .chain(quoted)
+            .chain(message.rsplit_once(": ").map(|(_, last)| last))
             .collect();
         words.extend(
             words
@@ -224,17 +297,4 @@ fn is_used(template: &Value, task: &Value) -> bool {
         || has_folder
         || path.to_lowercase().contains("alloc")
         || !list(task, "Artifacts").is_empty()
-}
-
-/// Returns the source of the mount that has only this file. A template replaces its file, which the mount does not follow.
-fn mount_of_file<'t>(task: &'t Value, path: &str) -> Option<&'t str> {
-    let volumes = list(&task["Config"], "volumes")
-        .iter()
-        .filter_map(|volume| volume.as_str()?.split(':').next());
-    let mounts = list(&task["Config"], "mount")
-        .iter()
-        .map(|mount| text(mount, "source"));
-    volumes
-        .chain(mounts)
-        .find(|source| source.trim_start_matches("./") == path)
 }

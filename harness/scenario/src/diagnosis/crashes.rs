@@ -5,8 +5,7 @@ use std::time::Duration;
 use super::instance::Instance;
 use super::requests::{Cause, Incident, Weight};
 use super::{Diagnosis, Finding, Group, Seen, problem, seconds, with_clue};
-use crate::adapt::NETWORK_TASK;
-use crate::adapt::Spot;
+use crate::adapt::{NETWORK_TASK, Spot, queries};
 use crate::failure_kind::FailureKind;
 use crate::own_job::{DEFAULT_KILL_TIMEOUT_NANOS, Setting};
 use crate::probe::service::shortened;
@@ -49,12 +48,14 @@ pub(super) fn incidents(seen: &Seen, group: &Group<'_>) -> Vec<Incident> {
         if life.has_crashed {
             let instance = Instance { seen, group, alloc };
             let crash = describe_crash(&instance, task, life.start, end);
-            let weight = weigh_crash(seen, group, alloc, end);
+            let weight = weigh_crash(&instance, task, end);
             found.push(
                 Incident::new(group, Cause::Crash, time, crash, weight)
                     .with_details(instance.details(false)),
             );
-        } else if let Some(request) = life.request.filter(|request| request.is_restart()) {
+        } else if let Some(request) = life.request.filter(|request| {
+            request.is_restart() && !request.message.starts_with("User requested")
+        }) {
             let restarted = group
                 .allocations
                 .iter()
@@ -79,13 +80,24 @@ pub(super) fn incidents(seen: &Seen, group: &Group<'_>) -> Vec<Incident> {
     found
 }
 
+/// Describes the first crash of an instance, once its output is known.
+pub(super) fn first_crash(instance: &Instance<'_>) -> Option<Finding> {
+    instance.alloc.tasks.iter().find_map(|(name, task)| {
+        task.output.as_ref()?;
+        let life = task.lives().into_iter().find(|life| life.has_crashed)?;
+        Some(describe_crash(instance, name, life.start, life.end?))
+    })
+}
+
 fn was_restarted_near(alloc: &Allocation, at_ms: f64) -> bool {
     let mut events = alloc.events();
     events.any(|event| event.is_restart() && (event.at_ms - at_ms).abs() < TOGETHER_MS)
 }
 
 /// A task may crash until what it needs has started, or when that is gone. Then the requests decide.
-fn weigh_crash(seen: &Seen, group: &Group<'_>, alloc: &Allocation, end: &TaskEvent) -> Weight {
+fn weigh_crash(instance: &Instance<'_>, task: &str, end: &TaskEvent) -> Weight {
+    let Instance { seen, group, alloc } = instance;
+    let has_failed = seen.has_failed_for(&group.job.id);
     let was_healthy = alloc.healthy_ms.is_some_and(|at| at < end.at_ms);
     let fails = if !group.job.is_service() {
         group
@@ -94,10 +106,75 @@ fn weigh_crash(seen: &Seen, group: &Group<'_>, alloc: &Allocation, end: &TaskEve
             .all(|other| other.status != "complete" || other.name != alloc.name)
     } else if was_healthy {
         seen.hits.iter().all(|hit| hit.at_ms > end.at_ms)
+            && (has_failed || !misses_single(instance, task, end.at_ms))
     } else {
-        seen.has_failed && alloc.healthy_ms.is_none()
+        (has_failed || was_signalled(alloc, task, end)) && alloc.healthy_ms.is_none()
     };
     if fails { Weight::Fails } else { Weight::Warns }
+}
+
+/// Returns whether Nomad had just stopped the only instance of another task that this one may need.
+fn misses_single(Instance { seen, group, .. }: &Instance<'_>, task: &str, at_ms: f64) -> bool {
+    let mut groups = seen.groups();
+    groups.retain(|other| {
+        other.job.is_single(other.name)
+            && (other.job.id == group.job.id || group.job.needs.contains(&other.job.id))
+    });
+    groups.iter().any(|other| {
+        lives(seen, other).iter().any(|(alloc, name, life)| {
+            let is_same = other.title() == group.title() && *name == task;
+            !is_same
+                && life.request.is_some_and(|stop| {
+                    stop.at_ms <= at_ms
+                        && other
+                            .next_start(alloc, stop.at_ms)
+                            .is_none_or(|start| at_ms < start + TOGETHER_MS)
+                })
+        })
+    })
+}
+
+fn was_signalled(alloc: &Allocation, task: &str, end: &TaskEvent) -> bool {
+    const SIGNAL_MS: f64 = 3_000.0;
+    let mut events = alloc.tasks[task].events.iter();
+    events.any(|event| event.kind == "Signaling" && (event.at_ms - end.at_ms).abs() < SIGNAL_MS)
+}
+
+/// Returns why a task that was told of a changed template goes on with the old values.
+pub(super) fn failed_reload(group: &Group<'_>) -> Option<Finding> {
+    let alloc = group.allocations.last()?;
+    let (version, name) = (group.version(alloc), &alloc.name);
+    let mut all = queries::of_job(&version.job);
+    all.retain(|query| query.group == group.name && query.reloads());
+    all.iter().find_map(|query| {
+        let task = alloc
+            .tasks
+            .get(query.task["Name"].as_str()?)
+            .filter(|task| task.is_running())?;
+        let event = task
+            .recent_events()
+            .next()
+            .filter(|event| event.at_ms > 0.0)?;
+        let (finding, spot) = match event.kind.as_str() {
+            "Task hook failed" if query.template.change_mode == "script" => (
+                problem(format!(
+                    "the `change_script` of `{name}` fails: {}",
+                    shortened(&event.message)
+                )),
+                query.block.join("change_script.command"),
+            ),
+            "Signaling" | "Task hook message" => (
+                problem(format!(
+                    "`{name}` was told to reload, but {}",
+                    queries::STALE_MOUNT
+                ))
+                .with_remedy(": ", "mount its folder"),
+                query.stale_mount()?,
+            ),
+            _ => return None,
+        };
+        Some(finding.naming(version.lines.outline.place(&spot)))
+    })
 }
 
 fn describe_crash(
@@ -118,7 +195,10 @@ fn describe_crash(
         );
         return problem(text).naming(place);
     }
-    let last = alloc.tasks[task].output.iter().flatten().last();
+    let last = alloc.tasks[task]
+        .output
+        .as_ref()
+        .and_then(|lines| lines.get(super::output::cause(lines)?));
     let output = last.map_or(String::new(), |line| format!(": `{}`", shortened(line)));
     let text = format!(
         "{title} exited with {}, {after} after its start{output}",
@@ -150,14 +230,9 @@ fn describe_crash(
 
 /// Returns the setting that has to do with the end of a program.
 fn why_ended(instance: &Instance<'_>, task: &str, end: &TaskEvent) -> Option<Finding> {
-    const SIGNAL_MS: f64 = 3_000.0;
     let Instance { group, alloc, .. } = instance;
     let spot = Spot::new(&format!("{}.{task}", group.name), "");
-    if alloc.tasks[task]
-        .events
-        .iter()
-        .any(|event| event.kind == "Signaling" && (event.at_ms - end.at_ms).abs() < SIGNAL_MS)
-    {
+    if was_signalled(alloc, task, end) {
         let place = instance.place(&spot.with_text("change_signal"));
         return Some(problem("a template had just sent it its `change_signal`").naming(place));
     }

@@ -1,12 +1,15 @@
 //! Data that did not move with its allocation.
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{Finding, Group, Seen, problem};
-use crate::adapt::{path_in_task_dir, volume_of_client};
+use super::{Diagnosis, Finding, Group, Seen, problem};
+use crate::adapt::{Spot, path_in_task_dir, volume_of_client, writable_volumes};
 use crate::nomad::{Api, ApiError, Query, segment};
 use crate::own_job::{Setting, list_field, text_field};
+use crate::report::allocations::Allocation;
+use crate::spec::AgentName;
+use crate::target::Target;
 
 /// How many folders of an allocation are listed.
 const FOLDERS_MAX: usize = 12;
@@ -76,8 +79,155 @@ pub(super) async fn written_files(
     Ok(files)
 }
 
+/// What a task has written into its container, which Nomad replaces at each restart.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Unsaved {
+    task: String,
+    path: String,
+    /// The folder of one of its volumes, if all of them are empty.
+    empty_volume: Option<String>,
+}
+
+/// Returns whether a path has a name that programs use for what must last.
+fn looks_like_data(path: &str) -> bool {
+    const NAMES: [&str; 9] = [
+        "aof", "chunks", "data", "database", "db", "rdb", "sqlite", "sqlite3", "wal",
+    ];
+    path.starts_with("/var/lib/")
+        || path
+            .split(['/', '.', '-', '_'])
+            .any(|word| NAMES.contains(&word))
+}
+
+pub(super) async fn unsaved(
+    target: &dyn Target,
+    alloc: &Allocation,
+    group: &Value,
+) -> Option<Unsaved> {
+    const PASSING: [&str; 9] = [
+        "__pycache__",
+        "cache",
+        "dev",
+        "etc",
+        "log",
+        "logs",
+        "run",
+        "temp",
+        "tmp",
+    ];
+    let client = &AgentName(alloc.node.clone());
+    for written in list_field(group, "Tasks") {
+        if written["Driver"] != "docker" {
+            continue;
+        }
+        let task = text_field(written, "Name").to_owned();
+        let container = &format!("{task}-{}", alloc.id);
+        let mut paths = target.unsaved_paths(client, container).await;
+        paths.retain(|path| {
+            !NO_DATA.iter().any(|end| path.ends_with(end))
+                && !path.split(['/', '.']).any(|word| PASSING.contains(&word))
+        });
+        paths.sort_by_key(|path| !looks_like_data(path));
+        for path in paths.into_iter().take(FOLDERS_MAX) {
+            if target.is_empty_path(client, container, &path).await != Some(false) {
+                continue;
+            }
+            let mut empty_volume = None;
+            for volume in Vec::from_iter(writable_volumes(written)) {
+                let folder = text_field(volume, "target");
+                let is_empty = target.is_empty_path(client, container, folder).await == Some(true);
+                empty_volume = is_empty.then(|| folder.to_owned());
+                if !is_empty {
+                    break;
+                }
+            }
+            return Some(Unsaved {
+                task,
+                path,
+                empty_volume,
+            });
+        }
+    }
+    None
+}
+
+/// Describes data that a group has lost. That fails it if the user's check has missed it, or if its file shows that
+/// its only instance should have kept it.
+pub(super) fn lost(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
+    let in_container = group
+        .allocations
+        .iter()
+        .find_map(|alloc| lost_with_container(seen, group, alloc));
+    let (finding, fails) = left_behind(seen, group)
+        .into_iter()
+        .chain(in_container)
+        .max_by_key(|(_, fails)| *fails)?;
+    Some(Diagnosis::new(
+        &group.job.id,
+        finding,
+        fails || seen.has_failed_check,
+    ))
+}
+
+fn lost_with_container(
+    seen: &Seen,
+    group: &Group<'_>,
+    alloc: &Allocation,
+) -> Option<(Finding, bool)> {
+    let Unsaved {
+        task,
+        path,
+        empty_volume,
+    } = seen.unsaved.get(&alloc.id)?.as_ref()?;
+    alloc
+        .tasks
+        .get(task)?
+        .lives()
+        .iter()
+        .find(|life| life.request.is_some())?;
+    let (version, is_data) = (group.version(alloc), looks_like_data(path));
+    let lost = problem(format!(
+        "data was lost: `{}` had written `{path}`, which ends with its container",
+        alloc.name
+    ));
+    let spot = Spot::new(&format!("{}.{task}", group.name), "");
+    let (finding, is_promised) = if let Some(folder) = empty_volume {
+        let lost = lost.followed_by(format!(", while its volume at `{folder}` stayed empty"));
+        let place = version.lines.outline.place(&spot.with_text(folder));
+        (
+            lost.with_remedy(": ", "mount the volume where the program writes")
+                .naming(place),
+            true,
+        )
+    } else if group.written(alloc)["EphemeralDisk"]["Sticky"] == true
+        && alloc.files.is_empty()
+        && writable_volumes(version.task(group.name, task))
+            .next()
+            .is_none()
+    {
+        let place = group.place(alloc, &Setting::EphemeralDisk);
+        (
+            lost.with_remedy(
+                ": ",
+                "write to `/alloc/data`, which its `ephemeral_disk` keeps",
+            )
+            .naming(place),
+            true,
+        )
+    } else {
+        (
+            lost.with_remedy(": ", "mount a volume there")
+                .naming(version.lines.outline.place(&spot)),
+            false,
+        )
+    };
+    // The next version may be the one that mends it.
+    let fails = is_data && is_promised && !group.job.has_next();
+    (is_data || is_promised).then_some((finding, fails))
+}
+
 /// Describes the first allocation of a group whose replacement did not get its data.
-pub(super) fn left_behind(seen: &Seen, group: &Group<'_>) -> Option<Finding> {
+fn left_behind(seen: &Seen, group: &Group<'_>) -> Option<(Finding, bool)> {
     group.allocations.iter().find_map(|old| {
         let mut later = group
             .allocations
@@ -98,13 +248,16 @@ pub(super) fn left_behind(seen: &Seen, group: &Group<'_>) -> Option<Finding> {
             } else {
                 "use a volume, or add `ephemeral_disk { migrate = true }` to its group"
             };
-            return Some(problem(text).with_remedy(": ", remedy).naming(place));
+            // Several tasks, and downloads, also use this folder for what is made at each start.
+            let is_own = matches!(list_field(written, "Tasks"), [task] if list_field(task, "Artifacts").is_empty());
+            let fails = is_own && group.job.is_single(group.name) && old.files.iter().any(|file| looks_like_data(file));
+            return Some((problem(text).with_remedy(": ", remedy).naming(place), fails));
         }
         let volume = list_field(written, "Tasks").iter().find_map(volume_of_client).filter(|_| !is_same_node)?;
         let text = format!(
             "data may be lost: `{name}` moved from `{}` to `{}`, but what it had written to `{volume}` stayed behind",
             old.node, new.node
         );
-        Some(problem(text).naming(group.place(new, &Setting::HostVolume)))
+        Some((problem(text).naming(group.place(new, &Setting::HostVolume)), false))
     })
 }

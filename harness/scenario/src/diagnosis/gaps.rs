@@ -7,7 +7,7 @@ use super::{Diagnosis, Finding, Group, Seen, problem, seconds};
 use crate::adapt::Spot;
 use crate::adapt::json::group_and_tasks;
 use crate::nomad::cause;
-use crate::own_job::{JobKind, OwnJob, Setting, count, list_field};
+use crate::own_job::{JobKind, OwnJob, Setting, list_field};
 use crate::report::allocations::Allocation;
 use crate::workload::Sent;
 
@@ -138,13 +138,8 @@ fn outage(seen: &Seen, group: &Group<'_>, alloc: &Allocation, at_ms: f64, when: 
             "{title} ran nowhere when {when}, because only that client has its host volume"
         );
         problem(text).naming(place)
-    } else if count(version.group(group.name)) == 1 && group.job.kind == JobKind::Service {
-        let place = group.place(alloc, &Setting::Count);
-        let or = if is_hit { "" } else { ", or use a `canary`" };
-        let text =
-            format!("{title} has one instance (`count`, {place}), so none answered when {when}");
-        let remedy = format!("run two or more{or}");
-        problem(text).at(place).with_remedy(": ", remedy)
+    } else if group.job.is_single(group.name) {
+        only_instance(group, alloc, when, is_hit, has_moved)
     } else if is_hit && before.iter().all(|other| other.node == alloc.node) {
         let mut place = group.place(alloc, &Setting::Affinity);
         let remedy = if version.lines.has(group.name, &Setting::Affinity) {
@@ -175,13 +170,47 @@ fn outage(seen: &Seen, group: &Group<'_>, alloc: &Allocation, at_ms: f64, when: 
             .naming(place)
     };
     let end = group.next_start(alloc, at_ms);
-    let is_cause = seen.has_failed && is_hit && !has_moved;
+    let is_cause = seen.has_failed_for(&group.job.id)
+        && is_hit
+        && !has_moved
+        && !seen.may_be_away(group.job, group.name);
     let weight = if is_cause {
         Weight::Fails
+    } else if seen.is_app && before.len() > 1 {
+        // Its requests may have been excused, because a single instance that it needs was away, too.
+        Weight::Warns
     } else {
         Weight::None
     };
     Incident::new(group, Cause::Outage, (at_ms, end), finding, weight)
+}
+
+fn only_instance(
+    group: &Group<'_>,
+    alloc: &Allocation,
+    when: &str,
+    is_hit: bool,
+    has_moved: bool,
+) -> Finding {
+    let (title, lines) = (group.title(), &group.version(alloc).lines);
+    if is_hit && !has_moved && lines.has(group.name, &Setting::Constraint) {
+        let text = format!(
+            "{title} ran nowhere when {when}, because its `constraint` allows no other client"
+        );
+        return problem(text).naming(group.place(alloc, &Setting::Constraint));
+    }
+    let place = group.place(alloc, &Setting::Count);
+    let text = format!("{title} has one instance (`count`, {place}), so none answered when {when}");
+    let or = if is_hit { "" } else { ", or use a `canary`" };
+    let mut volumes = list_field(group.written(alloc), "Tasks")
+        .iter()
+        .flat_map(crate::adapt::writable_volumes);
+    let remedy = if volumes.next().is_some() || lines.has(group.name, &Setting::HostVolume) {
+        "it has a volume, so let its users retry".to_owned()
+    } else {
+        format!("if it keeps no data, run two or more{or}")
+    };
+    problem(text).at(place).with_remedy(": ", remedy)
 }
 
 fn has_shutdown_delay(group_or_task: &Value) -> bool {
@@ -236,9 +265,9 @@ fn stop(group: &Group<'_>, alloc: &Allocation, at_ms: f64) -> Incident {
     Incident::new(group, cause, time, finding, Weight::None).of(alloc)
 }
 
-/// Returns why the scheduler finds no node for a job, if it does not.
-pub(super) fn unplaced(seen: &Seen) -> Option<Diagnosis> {
-    seen.jobs.iter().find_map(|job| {
+/// Returns why the scheduler finds no node for some jobs.
+pub(super) fn unplaced(seen: &Seen) -> impl Iterator<Item = Diagnosis> {
+    seen.jobs.iter().filter_map(|job| {
         let mut evaluations = seen
             .evaluations
             .iter()
@@ -249,7 +278,8 @@ pub(super) fn unplaced(seen: &Seen) -> Option<Diagnosis> {
         let (group, why) = failed
             .max_by_key(|evaluation| evaluation.modify_index)?
             .failed_tg_allocs
-            .first_key_value()?;
+            .iter()
+            .find(|(group, _)| !seen.may_be_away(job, group))?;
         let runs_nowhere =
             job.kind == JobKind::System && seen.allocations.iter().all(|alloc| alloc.job != job.id);
         if !runs_nowhere && !evaluations.any(|evaluation| evaluation.status == "blocked") {
@@ -269,7 +299,8 @@ pub(super) fn unplaced(seen: &Seen) -> Option<Diagnosis> {
 
 /// Returns the settings that ask for what the scheduler lacks. It names that only in a text.
 fn limiting_settings(job: &OwnJob, group: &str, why: &str) -> Finding {
-    const SETTINGS: [(&str, &str); 9] = [
+    const SETTINGS: [(&str, &str); 10] = [
+        ("node.unique", "constraint"),
         ("port", "static"),
         ("memory", "memory"),
         ("cpu", "cpu"),

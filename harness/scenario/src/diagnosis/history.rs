@@ -23,7 +23,7 @@ const INTERVAL: Duration = Duration::from_millis(250);
 const FILES_INTERVAL: Duration = Duration::from_secs(5);
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 /// More allocations than this are not recorded.
-const MOST: usize = 200;
+const MOST: usize = 1000;
 
 pub(crate) struct History {
     reader: Reader,
@@ -86,7 +86,7 @@ impl History {
             tasks.spawn(async move {
                 loop {
                     first.read_own_jobs().await;
-                    poll::rest(INTERVAL).await;
+                    poll::rest(INTERVAL.max(first.request.pause_between_looks())).await;
                 }
             });
             tasks.spawn(async move {
@@ -186,7 +186,9 @@ impl Reader {
                 let api = api.timeout(ANSWER_WITHIN);
                 // Finds a server that answers.
                 api.leader().await?;
-                Ok(api.last_task_output(alloc, task).await)
+                Ok(api
+                    .last_task_output(alloc, task, super::output::last_words)
+                    .await)
             });
             let lines = lines.await.unwrap_or_default();
             if let Some(task) = self

@@ -8,10 +8,10 @@ use std::time::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::adapt::json::{blocks, ports, services, tasks, text};
+use crate::adapt::json::{blocks, list, ports, services, tasks, text};
 use crate::adapt::{Spot, path_in_task_dir};
 use crate::companion::Product;
-use crate::own_job::request_of;
+use crate::own_job::{Endpoint, request_of};
 use crate::probe::http::{Port, Refusal};
 use crate::probe::request::Question;
 use crate::probe::service::{place, shortened};
@@ -28,6 +28,9 @@ const DOCKER_DNS: [u8; 4] = [127, 0, 0, 11];
 pub(super) struct Inspection {
     pub(super) at_ms: f64,
     pub(super) answers: Vec<Answer>,
+    /// The ports that accept no TCP, and need not.
+    #[serde(default)]
+    pub(super) closed: Vec<Answer>,
     /// The open addresses in the network of each running task. They are read only if a port does not answer.
     pub(super) listeners: BTreeMap<String, Vec<SocketAddr>>,
     /// What Nomad or Consul say of checks that fail.
@@ -49,6 +52,9 @@ pub(super) struct Answer {
     pub(super) took_ms: f64,
     /// The `timeout` and the `interval` of a check.
     pub(super) limits_ms: Option<(f64, f64)>,
+    /// Whether nothing says that the port must accept TCP.
+    #[serde(default)]
+    pub(super) is_optional: bool,
 }
 
 /// A file of a template. Its text may be secret, so it is not kept.
@@ -100,7 +106,13 @@ pub(super) async fn inspect(scene: &Scene<'_>, alloc: &Allocation, group: &Value
                 .extend(read_template(scene, alloc, name, text(template, "DestPath"), spot).await);
         }
     }
-    inspection.failing_checks = failing_checks(scene, alloc).await;
+    let has_script = services(group)
+        .flat_map(|(_, service)| list(service, "Checks"))
+        .any(|check| check["Type"] == "script");
+    inspection.failing_checks = failing_checks(scene, alloc, has_script).await;
+    let answers = inspection.answers.drain(..);
+    (inspection.closed, inspection.answers) =
+        answers.partition(|answer| answer.is_optional && answer.refusal.is_some());
     inspection
 }
 
@@ -137,7 +149,15 @@ async fn ask(
         .ask(&question, ANSWER_WITHIN)
         .await
         .err();
+    let application = scene.request.application.as_ref()?;
+    let is_own = |to: &Endpoint| to.service.job == alloc.job && to.service.port == label;
+    let is_optional = check.is_null()
+        && application
+            .endpoints()
+            .any(|to| is_own(to) && to.is_optional)
+        && !application.requests().any(|(to, _)| is_own(to));
     Some(Answer {
+        is_optional,
         spot,
         subject,
         refusal,
@@ -175,7 +195,7 @@ async fn read_template(
     })
 }
 
-async fn failing_checks(scene: &Scene<'_>, alloc: &Allocation) -> Vec<String> {
+async fn failing_checks(scene: &Scene<'_>, alloc: &Allocation, only_scripts: bool) -> Vec<String> {
     let path = &format!("client/allocation/{}/checks", alloc.id);
     let of_nomad = scene.agents.ask(|api| async move {
         api.timeout(ANSWER_WITHIN)
@@ -188,21 +208,20 @@ async fn failing_checks(scene: &Scene<'_>, alloc: &Allocation) -> Vec<String> {
         .into_iter()
         .flat_map(|all| all.values().cloned())
         .collect();
-    if let Some(consul) = scene
-        .agents
-        .companions()
-        .iter()
-        .find(|companion| companion.product == Product::Consul)
-    {
-        let all = consul.get("health/state/any").await.unwrap_or_default();
+    if let Some(consul) = scene.agents.companions().iter().find(|companion| {
+        companion.name == Product::Consul.on(Some(&AgentName(alloc.node.clone())))
+    }) {
+        // The servers get a new output only every five minutes.
+        let all = consul.get("agent/checks").await.unwrap_or_default();
         results.extend(
-            all.as_array()
+            all.as_object()
                 .into_iter()
-                .flatten()
+                .flat_map(|all| all.values())
                 .filter(|check| text(check, "ServiceID").contains(&alloc.id))
                 .cloned(),
         );
     }
+    results.retain(|result| !only_scripts || result["Type"] == "ttl");
     results.retain(|result| matches!(text(result, "Status"), "failure" | "critical" | "warning"));
     results
         .iter()

@@ -6,7 +6,7 @@ use super::inspect::Inspection;
 use super::{Group, Seen};
 use crate::adapt::json::{tasks, text};
 use crate::adapt::{NETWORK_TASK, Outline, Spot};
-use crate::finding::{Finding, Kind};
+use crate::finding::{Finding, Kind, Subject};
 use crate::probe::service::shortened;
 use crate::report::allocations::{Allocation, Task};
 
@@ -82,6 +82,7 @@ impl<'s> Instance<'s> {
         for task in self.tasks() {
             let mut lines = task.seen.output.clone().unwrap_or_default();
             lines.dedup();
+            lines.truncate(super::output::cause(&lines).map_or(0, |at| at + 1));
             for line in &lines[lines.len().saturating_sub(LAST_WORDS)..] {
                 details.push(Kind::Output.with(format!(
                     "{}: {}",
@@ -90,7 +91,11 @@ impl<'s> Instance<'s> {
                 )));
             }
         }
+        let job = Subject::Job(self.group.job.id.clone());
         details
+            .into_iter()
+            .map(|detail| detail.about(job.clone()))
+            .collect()
     }
 
     fn facts(&self) -> Vec<String> {

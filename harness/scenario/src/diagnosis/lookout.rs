@@ -1,10 +1,12 @@
 //! Watches the user's jobs while a step waits for them. The step may wait as long as Nomad does, so this ends it when
 //! the result is certain.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::inspect::inspect;
-use super::{Group, History, Seen, gaps};
+use super::instance::Instance;
+use super::{Finding, Group, History, Seen, crashes, data, gaps, observe, output};
 use crate::failure_kind::FailureKind;
 use crate::own_job::healthy_deadline;
 use crate::poll;
@@ -20,7 +22,24 @@ const REACTS_WITHIN: Duration = Duration::from_secs(10);
 /// before the run does.
 const INSPECT_AFTER_MS: f64 = 6_000.0;
 
+const INSPECT_AT_LEAST_EVERY_MS: f64 = 15_000.0;
+/// A program that keeps giving the same wrong answer for this long, and prints nothing new, is no longer starting.
+const UNCHANGED: Duration = Duration::from_secs(60);
+/// The beginning of a note about a likely cause. The kinds of events are released, so there is none for it.
+pub const SUSPECTED: &str = "suspected: ";
+
+/// Why an instance seems not to become healthy.
+struct Suspicion {
+    finding: Finding,
+    /// What its tasks have printed last.
+    output: Vec<String>,
+    /// Since when that has been the same, if it is more than a slow start.
+    since_ms: Option<f64>,
+}
+
 pub(crate) struct Lookout {
+    /// By the title of the group.
+    suspicions: BTreeMap<String, Suspicion>,
     pub(super) history: History,
     pub(super) seen: Seen,
     /// Since when the scheduler has found no node, while nothing else has changed.
@@ -29,20 +48,52 @@ pub(crate) struct Lookout {
 
 impl Lookout {
     pub(crate) async fn start(scene: &Scene<'_>, head_start: Duration) -> Self {
-        let jobs = scene
-            .request
-            .application
-            .iter()
-            .flat_map(|application| application.jobs.clone())
-            .collect();
+        let mut seen = Seen::default();
+        if let Some(application) = &scene.request.application {
+            (seen.jobs, seen.mistakes) = (application.jobs.clone(), application.mistakes.clone());
+            seen.is_app = application.is_app;
+        }
+        for mistake in &seen.mistakes {
+            scene
+                .recorder
+                .record(Kind::Note, None, format!("{SUSPECTED}{}", mistake.text));
+            for job in mistake.jobs() {
+                scene.drop_job(job, &mistake.text, false, true);
+            }
+        }
         Self {
             history: History::start(scene, head_start).await,
-            seen: Seen {
-                jobs,
-                ..Seen::default()
-            },
+            seen,
+            suspicions: BTreeMap::new(),
             blocked_since_ms: None,
         }
+    }
+
+    /// Returns what was suspected last, for a run that has not come to its end.
+    pub(crate) fn suspicions(&self) -> impl Iterator<Item = Finding> {
+        self.suspicions
+            .values()
+            .map(|suspicion| suspicion.finding.clone())
+    }
+
+    /// Looks at what the containers of single instances have written, before a step replaces them.
+    async fn read_containers(&mut self, scene: &Scene<'_>) {
+        self.seen.allocations = self.history.so_far();
+        let (now, mut found) = (millis(scene.recorder.elapsed()), Vec::new());
+        for group in self.seen.groups() {
+            for alloc in Vec::from_iter(group.running_at(now)) {
+                if group.job.is_single(group.name)
+                    && group.ready_ms(alloc, now).is_some()
+                    && !self.seen.unsaved.contains_key(&alloc.id)
+                {
+                    found.push((
+                        alloc.id.clone(),
+                        data::unsaved(scene.target, alloc, group.written(alloc)).await,
+                    ));
+                }
+            }
+        }
+        self.seen.unsaved.extend(found);
     }
 
     /// Runs a step.
@@ -52,6 +103,9 @@ impl Lookout {
         scene: &Scene<'_>,
         position: StepPosition,
     ) -> Result<String, StepError> {
+        if step.disturbs() || matches!(step, Step::Register { .. } | Step::Parallel { .. }) {
+            Box::pin(self.read_containers(scene)).await;
+        }
         let mut playing = step.play(scene, position);
         if self.seen.jobs.is_empty() || !waits_for_jobs(step, scene) {
             return playing.await;
@@ -62,35 +116,46 @@ impl Lookout {
                 outcome = &mut playing => return outcome,
                 () = poll::rest(INTERVAL) => {}
             }
-            let mut look = Box::pin(self.is_hopeless(scene));
-            let is_hopeless = tokio::select! {
+            let mut look = Box::pin(self.hopeless_jobs(scene));
+            let hopeless = tokio::select! {
                 outcome = &mut playing => {
                     // It may have started a container, which it must remove.
                     look.await;
                     return outcome;
                 }
-                is_hopeless = &mut look => is_hopeless,
+                hopeless = &mut look => hopeless,
             };
-            if is_hopeless {
-                let why = "the jobs cannot become healthy, so the run does not wait longer";
+            let why = "the jobs cannot become healthy, so the run does not wait longer";
+            if scene.spares_other_jobs(step) {
+                for job in hopeless {
+                    scene.drop_job(&job, why, true, true);
+                }
+            } else if !hopeless.is_empty() {
                 scene.recorder.record(Kind::StepFailed, None, why);
                 return Err(FailureKind::GivenUp.error(why.to_owned()));
             }
         }
     }
 
-    async fn is_hopeless(&mut self, scene: &Scene<'_>) -> bool {
+    async fn hopeless_jobs(&mut self, scene: &Scene<'_>) -> Vec<String> {
         let (now, patience) = (
             millis(scene.recorder.elapsed()),
             millis(scene.allowed(REACTS_WITHIN)),
         );
         (self.seen.allocations, self.seen.end_ms) = (self.history.so_far(), now);
-        let has_had_fault = !scene.ledger.ever_touched().is_empty();
-        if !has_had_fault {
-            if cannot_start(&self.seen, patience) {
-                return true;
-            }
+        let dropped = scene.dropped_jobs();
+        self.seen
+            .allocations
+            .retain(|alloc| !dropped.contains_key(&alloc.job));
+        if scene.ledger.ever_touched().is_empty() {
             self.inspect_late_instances(scene).await;
+            self.update_suspicions(scene).await;
+            let jobs = self.cannot_start(patience, millis(scene.allowed(UNCHANGED)));
+            if !jobs.is_empty() {
+                return jobs;
+            }
+        } else {
+            self.seen.hits = observe::hits(&scene.recorder.timeline());
         }
         let is_stopping = self
             .seen
@@ -106,15 +171,128 @@ impl Lookout {
         if is_calm {
             self.seen.read_evaluations(scene, None).await;
         }
-        let is_blocked = is_calm && gaps::unplaced(&self.seen).is_some();
+        let mut blocked = Vec::new();
+        for found in gaps::unplaced(&self.seen) {
+            blocked.extend(
+                found
+                    .finding
+                    .jobs()
+                    .filter(|job| !dropped.contains_key(*job))
+                    .map(str::to_owned),
+            );
+        }
+        let is_blocked = is_calm && !blocked.is_empty();
         self.blocked_since_ms = is_blocked.then(|| self.blocked_since_ms.unwrap_or(now));
         let is_hopeless = self
             .blocked_since_ms
             .is_some_and(|since| now > since + patience);
         if !is_hopeless {
             self.seen.evaluations.clear();
+            blocked.clear();
         }
-        is_hopeless
+        blocked
+    }
+
+    /// Prints each new suspicion at once.
+    async fn update_suspicions(&mut self, scene: &Scene<'_>) {
+        crate::runner::hide::in_allocations(scene.recorder.secrets(), &mut self.seen.allocations);
+        let (seen, now) = (&self.seen, self.seen.end_ms);
+        for group in &seen.groups() {
+            let Some(alloc) = group.unready(now).next() else {
+                self.suspicions.remove(&group.title());
+                continue;
+            };
+            let instance = Instance { seen, group, alloc };
+            let crash = crashes::first_crash(&instance).map(|crash| (crash, false));
+            let suspicion = crash.or_else(|| {
+                instance
+                    .suspicion()
+                    .filter(|_| now > alloc.created_ms + INSPECT_AFTER_MS)
+            });
+            let Some((mut finding, is_firm)) = suspicion else {
+                self.suspicions
+                    .entry(group.title())
+                    .and_modify(|old| old.since_ms = None);
+                continue;
+            };
+            finding.kind = crate::finding::Kind::Doubt;
+            finding.subjects = vec![crate::finding::Subject::Job(alloc.job.clone())];
+            let (finding, mut output) = (finding.after(SUSPECTED), Vec::new());
+            for task in alloc.tasks.keys().filter(|_| is_firm) {
+                let lines = scene.agents.ask(|api| async move {
+                    Ok(api
+                        .last_task_output(&alloc.id, task, output::last_words)
+                        .await)
+                });
+                output.extend(lines.await.unwrap_or_default());
+            }
+            // A log of the checks' own requests is no progress.
+            output.retain(|line| !line.contains("GET "));
+            let old = self.suspicions.get(&group.title());
+            if old.is_none_or(|old| old.finding.places != finding.places) {
+                scene.recorder.record(Kind::Note, None, &finding.text);
+            }
+            let same = old.filter(|old| {
+                old.finding.places == finding.places
+                    && output.iter().all(|line| old.output.contains(line))
+            });
+            let since_ms = is_firm.then(|| same.and_then(|old| old.since_ms).unwrap_or(now));
+            self.suspicions.insert(
+                group.title(),
+                Suspicion {
+                    finding,
+                    output,
+                    since_ms,
+                },
+            );
+        }
+    }
+
+    /// A task may crash or wait until another job is up. So nothing is certain while any instance can still become ready.
+    fn cannot_start(&self, patience_ms: f64, unchanged_ms: f64) -> Vec<String> {
+        let (groups, now) = (self.seen.groups(), self.seen.end_ms);
+        let ready = groups.iter().flat_map(|group| {
+            group
+                .allocations
+                .iter()
+                .filter_map(|alloc| group.ready_ms(alloc, now))
+        });
+        let settled_ms = ready.fold(0.0, f64::max);
+        let (mut stuck, mut is_starting) = (Vec::new(), false);
+        for group in &groups {
+            let since_ms = self
+                .suspicions
+                .get(&group.title())
+                .and_then(|suspicion| suspicion.since_ms);
+            let is_unchanged = since_ms
+                .is_some_and(|since| now > (since + unchanged_ms).max(settled_ms + patience_ms));
+            for alloc in group.unready(now) {
+                if is_beyond_help(alloc) {
+                    return vec![alloc.job.clone()];
+                }
+                let is_overdue = group.job.is_service()
+                    && now
+                        > alloc.created_ms
+                            + patience_ms
+                            + millis(healthy_deadline(group.written(alloc)));
+                // Its predecessors count, too. Otherwise, one of many broken jobs would always be starting.
+                let mut attempts = group.allocations.iter().filter(|other| {
+                    other.id == alloc.id
+                        || other.name == alloc.name
+                            && other.status == "failed"
+                            && !group.runs_main_tasks(alloc)
+                });
+                if is_unchanged
+                    || is_overdue
+                    || attempts.any(|alloc| is_stuck(group, alloc, (settled_ms, now), patience_ms))
+                {
+                    stuck.push(alloc.job.clone());
+                } else {
+                    is_starting = true;
+                }
+            }
+        }
+        if is_starting { Vec::new() } else { stuck }
     }
 
     async fn inspect_late_instances(&mut self, scene: &Scene<'_>) {
@@ -125,7 +303,8 @@ impl Lookout {
                     .inspections
                     .get(&alloc.id)
                     .map_or(0.0, |last| last.at_ms - alloc.created_ms);
-                if seen.end_ms - alloc.created_ms > INSPECT_AFTER_MS.max(2.0 * last)
+                if seen.end_ms - alloc.created_ms
+                    > last + last.clamp(INSPECT_AFTER_MS, INSPECT_AT_LEAST_EVERY_MS)
                     && group.runs_main_tasks(alloc)
                 {
                     inspections.push((
@@ -155,37 +334,6 @@ fn waits_for_jobs(step: &Step, scene: &Scene<'_>) -> bool {
         Step::Parallel { steps } => steps.iter().all(|step| waits_for_jobs(step, scene)),
         _ => false,
     }
-}
-
-/// A task may crash or wait until another job is up. So nothing is certain while any instance can still become ready.
-fn cannot_start(seen: &Seen, patience_ms: f64) -> bool {
-    let (groups, now) = (seen.groups(), seen.end_ms);
-    let ready = groups.iter().flat_map(|group| {
-        group
-            .allocations
-            .iter()
-            .filter_map(|alloc| group.ready_ms(alloc, now))
-    });
-    let settled_ms = ready.fold(0.0, f64::max);
-    let (mut stuck, mut starting) = (0, 0);
-    for group in &groups {
-        for alloc in group.unready(now) {
-            if is_beyond_help(alloc) {
-                return true;
-            }
-            let is_overdue = group.job.is_service()
-                && now
-                    > alloc.created_ms
-                        + patience_ms
-                        + millis(healthy_deadline(group.written(alloc)));
-            if is_overdue || is_stuck(group, alloc, (settled_ms, now), patience_ms) {
-                stuck += 1;
-            } else {
-                starting += 1;
-            }
-        }
-    }
-    stuck > 0 && starting == 0
 }
 
 /// Returns whether an instance fails whatever the other jobs do.

@@ -13,6 +13,7 @@ mod inspect;
 mod instance;
 mod lookout;
 mod observe;
+mod output;
 mod requests;
 mod unready;
 
@@ -22,6 +23,7 @@ use serde_json::Value;
 
 use self::history::History;
 pub(crate) use self::lookout::Lookout;
+pub use self::lookout::SUSPECTED;
 pub(crate) use self::observe::{Seen, observe};
 use crate::adapt::{NETWORK_TASK, is_stand_in};
 use crate::failure_kind::FailureKind;
@@ -31,6 +33,8 @@ use crate::report::allocations::Allocation;
 use crate::runner::RunRequest;
 use crate::scenario::Scenario;
 use crate::step::Step;
+use crate::workload::Sent;
+use crate::workload::load::Loss;
 
 /// A problem or a warning, with what supports it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,6 +48,12 @@ pub(crate) struct Diagnosis {
 impl Diagnosis {
     fn new(job: &str, mut finding: Finding, fails: bool) -> Self {
         finding.kind = if fails { Kind::Problem } else { Kind::Warning };
+        Self::note(job, finding)
+    }
+
+    /// Keeps the kind of the finding.
+    fn note(job: &str, mut finding: Finding) -> Self {
+        finding.subjects.clear();
         Self {
             finding: finding.about(Subject::Job(job.to_owned())),
             kind: FailureKind::MistakeInJob,
@@ -214,7 +224,7 @@ impl<'s> Group<'s> {
         });
         given_up
             .chain(waiting)
-            .filter(|_| seen.has_waited)
+            .filter(|_| seen.has_waited_for(&self.job.id))
             .min_by_key(|alloc| {
                 (
                     !alloc.is_unhealthy,
@@ -276,19 +286,78 @@ pub(crate) fn diagnose(seen: &Seen) -> Vec<Diagnosis> {
         .filter_map(|group| unready::explain(seen, group));
     let (mut findings, symptoms): (Vec<_>, Vec<_>) =
         unready.partition(|finding| finding.kind == FailureKind::CannotRun);
-    let unplaced = gaps::unplaced(seen);
-    findings.extend(unplaced.clone().filter(|_| seen.hits.is_empty()));
+    let unplaced = || {
+        gaps::unplaced(seen)
+            .filter(|found| found.finding.jobs().all(|job| seen.has_failed_for(job)))
+    };
+    findings.extend(unplaced().filter(|_| seen.hits.is_empty()));
+    let lost = groups.iter().filter_map(|group| data::lost(seen, group));
+    let (missed, lost): (Vec<_>, Vec<_>) = lost.partition(|_| seen.has_failed_check);
+    findings.extend(missed);
     findings.extend(requests::explain(&incidents, &seen.sent));
     findings.extend(symptoms);
     findings.extend(crashes::failed_deployments(seen));
-    findings.extend(unplaced.filter(|_| !seen.hits.is_empty()));
+    findings.extend(unplaced().filter(|_| !seen.hits.is_empty()));
+    findings.extend(lost);
     for group in &groups {
-        if let Some(loss) = data::left_behind(seen, group) {
-            findings.push(Diagnosis::new(&group.job.id, loss, seen.has_failed_check));
-        }
+        findings.extend(
+            crashes::failed_reload(group).map(|why| Diagnosis::new(&group.job.id, why, true)),
+        );
         findings.extend(crashes::killed_at_timeout(seen, group));
+        if !seen.has_failed_for(&group.job.id) {
+            findings.extend(unready::closed_ports(seen, group));
+        }
     }
+    findings.extend(seen.sent.iter().filter_map(pause));
+    add_dropped_jobs(seen, &mut findings);
     findings
+}
+
+fn pause(sent: &Sent) -> Option<Diagnosis> {
+    let service = &sent.to.service;
+    let text = format!(
+        "`{}` paused for {:.1} s",
+        service.name,
+        sent.gap_ms / 1000.0
+    );
+    (sent.loss == Loss::Any && !sent.failures.is_empty())
+        .then(|| Diagnosis::note(&service.job, Kind::Pause.with(text)))
+}
+
+/// Gives each job that has dropped out a cause, and tells those that need it.
+fn add_dropped_jobs(seen: &Seen, findings: &mut Vec<Diagnosis>) {
+    for mistake in seen.mistakes.iter().rev() {
+        findings.splice(
+            0..0,
+            mistake
+                .jobs()
+                .map(|job| Diagnosis::note(job, mistake.clone())),
+        );
+    }
+    for job in &seen.jobs {
+        let id = &job.id;
+        let is_own = |found: &Diagnosis| found.fails() && found.finding.is_about(id);
+        if let Some(dropped) = seen.dropped.get(id)
+            && !findings.iter().any(is_own)
+        {
+            let mut found = Diagnosis::new(id, problem(&dropped.why).of_job(id), true);
+            if dropped.timed {
+                found.kind = FailureKind::TooLate;
+            }
+            findings.push(found);
+        }
+        if let Some(needed) = job
+            .needs
+            .iter()
+            .find(|other| seen.dropped.get(*other).is_some_and(|job| job.has_waited))
+        {
+            let text = format!("`{id}` needs the job `{needed}`, which has failed");
+            match findings.iter_mut().find(|found| is_own(found)) {
+                Some(found) => found.finding.text.insert_str(0, &format!("{text}; ")),
+                None => findings.push(Diagnosis::new(id, problem(text), false)),
+            }
+        }
+    }
 }
 
 /// Returns how much of the user's application a run has tested.
@@ -338,6 +407,7 @@ pub(crate) fn tested(
         _ => None,
     });
     let requests = match loads.min() {
+        None if !application.requests.is_empty() => return vec![Kind::Tested.with(text)],
         Some(false) => return vec![Kind::Tested.with(text)],
         Some(true) if application.check.is_none() && has_http => Kind::OnlyChecks
             .with("only health checks were asked")

@@ -18,7 +18,7 @@ use crate::probe::request::Question;
 use crate::probe::{Condition, Request, service};
 use crate::report::allocations::Allocation;
 use crate::runner::hide;
-use crate::step::{Phase, Scene, Step};
+use crate::step::{DroppedJob, Phase, Scene, Step};
 use crate::timeline::{Kind, Timeline, millis};
 use crate::workload::Sent;
 
@@ -52,6 +52,17 @@ pub(crate) struct Seen {
     pub(super) has_failed: bool,
     /// Whether that was the user's check after the fault.
     pub(super) has_failed_check: bool,
+    /// The jobs that have failed while the others went on.
+    #[serde(default)]
+    pub(crate) dropped: BTreeMap<String, DroppedJob>,
+    /// What was wrong with some of them before the run.
+    #[serde(default)]
+    pub(super) mistakes: Vec<super::Finding>,
+    #[serde(default)]
+    pub(super) is_app: bool,
+    /// By the ID of the allocation.
+    #[serde(default)]
+    pub(super) unsaved: BTreeMap<String, Option<super::data::Unsaved>>,
 }
 
 /// A fault on an agent.
@@ -81,6 +92,7 @@ pub(crate) async fn observe(scene: &Scene<'_>, lookout: Lookout, failed: Option<
         end_ms: millis(scene.recorder.elapsed()),
         together_ms: millis(scene.target.engine().time_scale.exact(TOGETHER)),
         has_failed: failed.is_some(),
+        dropped: scene.dropped_jobs(),
         has_failed_check: matches!(
             failed,
             Some(Step::Check {
@@ -116,22 +128,35 @@ async fn look_at_jobs(
     let only = failed
         .and_then(awaited_job)
         .filter(|_| !seen.hits.is_empty());
-    if seen.has_waited && seen.evaluations.is_empty() {
+    let has_failed = seen.has_failed || !seen.dropped.is_empty();
+    if !seen.dropped.is_empty() || seen.has_waited && seen.evaluations.is_empty() {
         seen.read_evaluations(scene, only).await;
     }
-    if seen.has_failed {
+    if has_failed {
         for (to, request) in application.requests() {
             seen.wrong_answers
                 .extend(wrong_answer(agents, application, to, request).await);
         }
-        if seen.has_waited || !seen.wrong_answers.is_empty() {
-            seen.inspect_instances(scene).await;
-        }
+    }
+    seen.inspect_instances(scene).await;
+    if has_failed {
         seen.read_outputs(scene).await;
     }
 }
 
 impl Seen {
+    pub(super) fn has_failed_for(&self, job: &str) -> bool {
+        self.has_failed || self.dropped.contains_key(job)
+    }
+
+    pub(super) fn has_waited_for(&self, job: &str) -> bool {
+        self.has_waited || self.dropped.get(job).is_some_and(|job| job.has_waited)
+    }
+
+    /// Returns whether a group need not run while its client has a fault.
+    pub(super) fn may_be_away(&self, job: &OwnJob, group: &str) -> bool {
+        self.is_app && !self.hits.is_empty() && job.is_single(group) && !job.has_canary(group)
+    }
     pub(super) async fn read_evaluations(&mut self, scene: &Scene<'_>, only: Option<&str>) {
         self.evaluations.clear();
         for job in &self.jobs {
@@ -145,10 +170,20 @@ impl Seen {
         }
     }
 
-    /// Inspects one instance of each group.
+    /// Inspects one instance of each group that is in trouble, or that has a port without a check.
     async fn inspect_instances(&mut self, scene: &Scene<'_>) {
         let mut inspections = Vec::new();
         for group in self.groups() {
+            let is_suspect = self.has_waited_for(&group.job.id) || !self.wrong_answers.is_empty();
+            if !is_suspect
+                && !group
+                    .job
+                    .endpoints
+                    .iter()
+                    .any(|to| to.is_optional && to.group == group.name)
+            {
+                continue;
+            }
             let wrong = group.allocations.iter().copied().find(|alloc| {
                 self.wrong_answers
                     .iter()
@@ -162,7 +197,8 @@ impl Seen {
             };
             let is_alive = alloc.stop_ms.is_none() && group.runs_main_tasks(alloc);
             if is_alive || !self.inspections.contains_key(&alloc.id) {
-                let is_settled = is_alive
+                let is_settled = is_suspect
+                    && is_alive
                     && self.hits.is_empty()
                     && group.ready_ms(alloc, self.end_ms).is_some();
                 inspections.push((
@@ -206,7 +242,10 @@ impl Seen {
                 {
                     reads.push(async move {
                         let lines = scene.agents.ask(|api| async move {
-                            Ok(api.timeout(ANSWER_WITHIN).last_task_output(id, name).await)
+                            Ok(api
+                                .timeout(ANSWER_WITHIN)
+                                .last_task_output(id, name, super::output::last_words)
+                                .await)
                         });
                         task.output = lines.await.ok();
                     });
@@ -231,7 +270,7 @@ fn has_waited(step: &Step) -> bool {
     }
 }
 
-fn hits(timeline: &Timeline) -> Vec<Hit> {
+pub(super) fn hits(timeline: &Timeline) -> Vec<Hit> {
     let planned = [Fault::Drain.name(), Fault::Ineligible.name()];
     let hits = timeline.of(Kind::Injecting).filter_map(|event| {
         Some(Hit {

@@ -313,6 +313,7 @@ mod tests {
             is_check: false,
             loss: Loss::Nothing,
             is_breach: true,
+            gap_ms: 0.0,
             failures: vec![Failure {
                 sent_ms: 1.0,
                 ended_ms: 2.0,

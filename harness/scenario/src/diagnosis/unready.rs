@@ -37,6 +37,7 @@ pub(super) fn explain(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
         && seen
             .allocations
             .iter()
+            .filter(|other| other.job == alloc.job || !seen.dropped.contains_key(&alloc.job))
             .any(|other| other.is_unhealthy || other.status == "failed")
     {
         // The run has ended because of another instance, while this one was still starting.
@@ -46,12 +47,71 @@ pub(super) fn explain(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
     };
     Some(Diagnosis {
         kind,
-        details: instance.details(kind != FailureKind::CannotRun),
+        details: instance.details(kind.load_can_explain()),
         ..Diagnosis::new(&group.job.id, finding, true)
     })
 }
 
+/// Says which ports without a check were not asked, and warns if the program listens on another one.
+pub(super) fn closed_ports(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
+    let alloc = group
+        .allocations
+        .iter()
+        .rfind(|alloc| seen.inspections.contains_key(&alloc.id))?;
+    let instance = Instance { seen, group, alloc };
+    let inspection = instance.inspection()?;
+    let (answer, job) = (inspection.closed.first()?, &group.job.id);
+    if inspection.answers.is_empty()
+        && let Some(why) = instance.wrong_address(answer, inspection)
+    {
+        let why = why.after(format!(
+            "`{}` has no check, and accepts no TCP: ",
+            alloc.name
+        ));
+        return Some(Diagnosis::new(job, why, false));
+    }
+    let text = format!(
+        "port `{}` of {} has no check and accepts no TCP, so it was not asked",
+        answer.label,
+        group.title()
+    );
+    Some(Diagnosis::note(
+        job,
+        crate::finding::Kind::NotTested.with(text),
+    ))
+}
+
 impl Instance<'_> {
+    /// Returns what seems to keep it from becoming healthy, and whether that is more than a slow start.
+    pub(super) fn suspicion(&self) -> Option<(Finding, bool)> {
+        // On a busy machine, a template also waits a moment for what exists.
+        let mut waits = self.tasks().filter_map(|task| task.seen.missing_data());
+        let has_waited = waits.any(|event| self.seen.end_ms > event.at_ms + 5_000.0);
+        if let Some(why) = self
+            .start_error()
+            .or(self.missing_data().filter(|_| has_waited))
+        {
+            return Some((why, false));
+        }
+        let (inspection, written) = (self.inspection()?, self.group.written(self.alloc));
+        let is_patient = [self.group.name, ""].iter().any(|owner| {
+            self.outline()
+                .has(&Spot::new(owner, "update.healthy_deadline"))
+        });
+        for answer in &inspection.answers {
+            if let Some((why, kind)) = self.wrong_answer(answer, inspection) {
+                let why = why.after(format!("`{}` fails {}: ", self.alloc.name, answer.subject));
+                return Some((why, !is_patient && !kind.load_can_explain()));
+            }
+        }
+        let mut checks =
+            services(written).flat_map(|(_, service)| crate::adapt::json::list(service, "Checks"));
+        let script = checks.find(|check| check["Type"] == "script")?;
+        let has_run = inspection.at_ms
+            > self.alloc.started_ms()? + script["Interval"].as_f64()? / 1e6 + 1_000.0;
+        let (why, _) = self.given_up().filter(|_| has_run)?;
+        Some((why, !is_patient))
+    }
     fn start_error(&self) -> Option<Finding> {
         self.tasks().find_map(|task| {
             let event = task.seen.start_error()?;
@@ -67,6 +127,9 @@ impl Instance<'_> {
                 Some((_, places)) => ("", places),
                 None => ("", vec![self.place(&task.spot.join(setting))]),
             };
+            if let Some(place) = self.template_line(&task, &event.message, false) {
+                places = vec![place];
+            }
             for (template, written) in blocks(task.written, &task.spot, "Templates", "template") {
                 if event.message.contains("permission denied")
                     && event.message.contains(text(written, "DestPath"))
@@ -86,7 +149,9 @@ impl Instance<'_> {
             .find_map(|task| task.seen.missing_data().map(|event| (task, event)))?;
         let all = queries::of_job(&self.group.version(self.alloc).job).into_iter();
         let asked = all.filter(|query| {
-            query.block.owner == task.spot.owner && has_word(&event.message, query.path())
+            query.call.function != "nomadVarExists"
+                && query.block.owner == task.spot.owner
+                && has_word(&event.message, query.path())
         });
         let title = self.title(&task);
         let waiting = problem(format!("{title} never started, because a template"));
@@ -198,7 +263,9 @@ impl Instance<'_> {
             );
             return Some((problem(why).naming(place("timeout")), FailureKind::TooLate));
         };
-        let (refused, clue) = (problem(refusal.to_string()), self.clue(None));
+        // A page of HTML says no more than its status.
+        let answered = refusal.to_string();
+        let (refused, clue) = (problem(answered.split(": <").next()?), self.clue(None));
         Some(match (refusal, refusal.status()) {
             (_, Some(500..)) => (with_clue(refused, clue), FailureKind::NoAnswer),
             (_, Some(_)) => (
@@ -329,19 +396,34 @@ impl Instance<'_> {
                 problem(why).at(place)
             }
             (true, None, Some(output)) => {
-                let (spot, _) = checks
+                let (spot, check) = checks
                     .iter()
                     .min_by_key(|(_, check)| matches!(text(check, "Type"), "" | "http" | "tcp"))?;
                 let why = problem(format!("`{name}` accepts connections, but its check"))
-                    .naming(self.place(spot))
-                    .followed_by(format!(" fails: {output}"));
-                return Some((why, FailureKind::GivenUp));
+                    .naming(self.place(&spot.join("command")))
+                    .followed_by(format!(" fails: {output}").trim_end_matches([':', ' ']));
+                let kind = if check["Type"] == "script" {
+                    FailureKind::WrongAnswer
+                } else {
+                    FailureKind::GivenUp
+                };
+                return Some((why, kind));
             }
             (true, None, None) => {
                 problem("it answers, but has not for its whole `min_healthy_time`")
                     .naming(self.update_place("min_healthy_time"))
             }
-            (false, ..) => problem("it does not listen yet"),
+            (false, ..) => {
+                let refused = inspection
+                    .answers
+                    .iter()
+                    .find(|answer| answer.refusal.is_some())?;
+                problem(format!(
+                    "it does not listen yet for TCP, which {} needs",
+                    refused.subject
+                ))
+                .naming(self.place(&refused.spot))
+            }
         };
         let (deadline, place) = (seconds(deadline_ms), self.update_place("healthy_deadline"));
         let why = format!(

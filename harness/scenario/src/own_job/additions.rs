@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use super::replacement::{Replacement, SAMPLE_JOB_V2, is_sample_load, submits};
+use super::replacement::{Impact, Replacement, SAMPLE_JOB, SAMPLE_JOB_V2, is_sample_load, submits};
 use super::{Application, JobKind, JobsAtStart, OwnJob};
 use crate::fault::{AnyFault, Fault};
 use crate::pick::Pick;
 use crate::probe::Condition;
-use crate::scenario::{JOB_START, Scenario};
+use crate::scenario::{JOB_RESTART, JOB_START, JOB_TEMPLATE, Scenario};
 use crate::spec::Role;
-use crate::step::{Phase, Step, all_steps};
+use crate::step::{Disturbance, Phase, Step, all_steps};
 use crate::workload::Workload;
 use crate::workload::load::Loss;
 
@@ -19,6 +19,8 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
 const STARTS_WITHIN: Duration = Duration::from_secs(60);
 /// How long batch jobs may take, if there are no others.
 const ENDS_WITHIN: Duration = Duration::from_secs(600);
+/// How long a job without deployments is watched after its start.
+const WATCHED: Duration = Duration::from_secs(5);
 /// Requests per second, in scenarios that send none themselves, unless the variable `requests` is set.
 const RATE: u32 = 20;
 
@@ -38,6 +40,8 @@ pub(super) fn steps(application: &Application, scenario: &Scenario, submitted: u
 
     let loss = loss_by_faults(all);
     let mut replacement = Replacement::new(application, loss.max(Loss::NoGap));
+    let disturbances = disturbances(application, scenario);
+    replacement.impact = impact(action, disturbances.is_some());
     let is_running = application.at_start == JobsAtStart::Running;
     let mut steps = Vec::new();
     if !is_running {
@@ -50,8 +54,8 @@ pub(super) fn steps(application: &Application, scenario: &Scenario, submitted: u
         return start_only(application, &replacement, steps);
     }
     let needs_load = !all_steps(all).any(is_sample_load)
-        && (loss > Loss::Nothing || !application.requests.is_empty());
-    let is_tested = !application.requests.is_empty() || application.check.is_some();
+        && (loss > Loss::Nothing || disturbances.is_some() || !application.requests.is_empty());
+    let is_tested = application.has_tests() || application.is_app || disturbances.is_some();
     if needs_load || is_tested || is_running {
         steps.extend(replacement.all_answer(STARTS_WITHIN));
     }
@@ -73,16 +77,13 @@ pub(super) fn steps(application: &Application, scenario: &Scenario, submitted: u
     };
     let needs_stop = !loads.is_empty() && !judgement.contains(&Step::StopAll);
     steps.extend(loads);
+    replacement.is_disturbed = true;
     steps.extend(replacement.steps(action));
+    steps.extend(disturbances.map(|steps| Step::Parallel { steps }));
     steps.extend(missing_heals(all).filter(|_| is_tested));
-    let lasting = application
-        .services()
-        .filter_map(OwnJob::template_delay)
-        .max();
-    steps.extend(lasting.map(|lasting| Step::Hold {
-        that: None,
-        lasting,
-    }));
+    if replacement.impact != Impact::Tasks {
+        steps.extend(wait_for_templates(application));
+    }
     if is_tested {
         steps.extend(replacement.all_answer(STARTS_WITHIN));
         steps.extend(tests(application, &replacement, Phase::After));
@@ -92,6 +93,65 @@ pub(super) fn steps(application: &Application, scenario: &Scenario, submitted: u
     }
     steps.extend(replacement.steps(judgement));
     steps
+}
+
+fn wait_for_templates(application: &Application) -> Option<Step> {
+    let watched = application
+        .services()
+        .filter(|job| application.watches(job));
+    let lasting = watched.filter_map(OwnJob::template_delay).max()?;
+    Some(Step::Hold {
+        that: None,
+        lasting,
+    })
+}
+
+fn impact(action: &[Step], disturbs_tasks: bool) -> Impact {
+    if disturbs_tasks {
+        Impact::Tasks
+    } else if loss_by_faults(action) > Loss::Nothing {
+        Impact::Clients
+    } else if all_steps(action)
+        .any(|step| submits(step, SAMPLE_JOB_V2) || submits(step, SAMPLE_JOB))
+    {
+        Impact::Rollout
+    } else {
+        Impact::None
+    }
+}
+
+/// Returns the steps of the two scenarios whose scripts only start the jobs. One of the user may have their names.
+pub(super) fn disturbances(application: &Application, scenario: &Scenario) -> Option<Vec<Step>> {
+    let only_starts = scenario
+        .steps
+        .iter()
+        .all(|step| matches!(step, Step::Expect { .. }) || submits(step, SAMPLE_JOB));
+    if !only_starts || ![JOB_RESTART, JOB_TEMPLATE].contains(&scenario.name.as_str()) {
+        return None;
+    }
+    let mut steps = Vec::new();
+    for job in application
+        .services()
+        .filter(|job| application.is_aimed_at(job))
+    {
+        let (groups, templates) = match scenario.name.as_str() {
+            JOB_RESTART => (job.single_groups().map(str::to_owned).collect(), Vec::new()),
+            _ => (Vec::new(), job.template_changes.clone()),
+        };
+        if !groups.is_empty() || !templates.is_empty() {
+            let (job, within) = (job.id.clone(), 2 * STARTS_WITHIN + job.replacement_time);
+            steps.push(
+                Disturbance {
+                    job,
+                    groups,
+                    templates,
+                    within,
+                }
+                .into_step(),
+            );
+        }
+    }
+    Some(steps)
 }
 
 fn is_action(step: &Step) -> bool {
@@ -116,6 +176,13 @@ fn start_only(
         steps = register_batch_jobs(application);
     }
     steps.extend(run_batch_jobs(application, !has_services));
+    if has_services && !application.jobs.iter().all(OwnJob::has_deployments) {
+        steps.push(Step::Hold {
+            that: None,
+            lasting: WATCHED,
+        });
+        steps.extend(replacement.all_answer(STARTS_WITHIN));
+    }
     steps.extend(tests(application, replacement, Phase::Before));
     steps
 }

@@ -4,7 +4,7 @@ use hyper::Uri;
 
 use super::replacement::{self, SAMPLE_JOB};
 use super::{Endpoint, OwnJob, Setting, Version, additions, endpoint};
-use crate::finding::{Finding, Kind, Subject};
+use crate::finding::{Finding, Kind};
 use crate::grammar::suggest;
 use crate::probe::Request;
 use crate::scenario::Scenario;
@@ -21,8 +21,18 @@ pub struct Application {
     /// The job that faults and rollouts are aimed at.
     pub aim: Option<String>,
     pub at_start: JobsAtStart,
-    /// What is wrong with the jobs before they run. The run fails at once.
+    /// What is wrong with the jobs before they run. A job with a mistake is not registered.
     pub mistakes: Vec<Finding>,
+    /// Whether the run is a part of `app`, which asks of each job only what its file promises.
+    pub is_app: bool,
+    /// The jobs that such a run disturbs, in place of `aim`.
+    pub aims: Vec<String>,
+    /// The client that gets its fault, if that is known already.
+    pub node: Option<String>,
+    /// The jobs that have their only instance of a group on that client.
+    pub singles_on_node: Vec<String>,
+    /// Whether the other jobs go on if one fails.
+    pub judges_each: bool,
 }
 
 /// Whether a run starts the jobs itself.
@@ -150,6 +160,11 @@ impl Application {
                 "scenario `{name}` has a step that only works with its sample job ({step}), so it ignores your jobs"
             ));
         }
+        if additions::disturbances(self, scenario).is_some_and(|steps| steps.is_empty()) {
+            return Err(format!(
+                "scenario `{name}` finds nothing to disturb in your jobs"
+            ));
+        }
         let steps = additions::steps(self, scenario, submitted);
         Ok(Scenario {
             steps,
@@ -159,13 +174,25 @@ impl Application {
 
     /// Returns the jobs that a report is about.
     pub(crate) fn names(&self) -> Finding {
-        let names = match &self.aim {
-            Some(aim) => vec![aim.clone()],
-            None => self.jobs.iter().map(|job| job.id.clone()).collect(),
-        };
-        let mut jobs = Kind::Jobs.with(names.join(", "));
-        jobs.subjects.extend(names.into_iter().map(Subject::Job));
-        jobs
+        let aimed = self.jobs.iter().filter(|job| self.is_aimed_at(job));
+        Kind::Jobs.listing(&Vec::from_iter(aimed.map(|job| job.id.clone())))
+    }
+
+    pub(crate) fn is_aimed_at(&self, job: &OwnJob) -> bool {
+        match &self.aim {
+            Some(aim) => *aim == job.id,
+            None => self.aims.is_empty() || self.aims.contains(&job.id),
+        }
+    }
+
+    /// Returns whether a run watches a job while it disturbs the jobs that it is aimed at.
+    pub(super) fn watches(&self, job: &OwnJob) -> bool {
+        !self.is_app || self.is_aimed_at(job) || job.needs.iter().any(|id| self.aims.contains(id))
+    }
+
+    /// Returns whether the user has given a request or a check.
+    pub fn has_tests(&self) -> bool {
+        !self.requests.is_empty() || self.check.is_some()
     }
 
     /// Returns the jobs that run all the time.
@@ -213,18 +240,17 @@ impl Application {
 
     /// Returns the job on whose node faults are injected.
     pub(super) fn aimed_at(&self) -> Option<&OwnJob> {
-        self.services()
-            .find(|job| self.aim.as_ref().is_none_or(|aim| *aim == job.id))
+        self.services().find(|job| self.is_aimed_at(job))
     }
 
     /// Returns the jobs that a rollout updates.
     pub(super) fn updated(&self) -> impl Iterator<Item = &OwnJob> {
         let has_next = self.services().any(|job| job.next.is_some());
         self.services().filter(move |job| {
-            if has_next {
+            if has_next && !self.is_app {
                 job.next.is_some()
             } else {
-                self.aim.as_ref().is_none_or(|aim| *aim == job.id)
+                self.is_aimed_at(job)
             }
         })
     }

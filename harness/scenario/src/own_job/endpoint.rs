@@ -19,6 +19,9 @@ pub struct Endpoint {
     pub(crate) check: Question,
     /// Whether the port has a fixed number. Its users then need no catalog of services to find it.
     pub(crate) is_static: bool,
+    /// Whether nothing says that the port accepts TCP: it may be for UDP, or its service may only carry tags.
+    #[serde(default)]
+    pub(crate) is_optional: bool,
 }
 
 impl Endpoint {
@@ -30,6 +33,7 @@ impl Endpoint {
             check_port: service.port.clone(),
             check: request.map_or(Question::Open, Question::Http),
             is_static: false,
+            is_optional: false,
         }
     }
 
@@ -87,7 +91,9 @@ fn of_service_block(
     endpoint.service.name = text_field(service, "Name").to_owned();
     let checks = list_field(service, "Checks");
     let http_check = checks.iter().find(|check| request_of(check).is_some());
-    if !is_replaced && let Some(check) = http_check.or(checks.first()) {
+    let check = http_check.or(checks.iter().find(|check| check["Type"] != "script"));
+    endpoint.is_optional = check.is_none();
+    if !is_replaced && let Some(check) = check {
         endpoint.check = request_of(check).map_or(Question::Open, Question::Http);
         let label = text_field(check, "PortLabel");
         if find_port(group, label).is_some() {
@@ -113,6 +119,7 @@ fn of_port(job: &str, group: &Value, label: &str, is_replaced: bool) -> Endpoint
             Question::Open
         },
         is_static: static_number(group, label).is_some(),
+        is_optional: true,
     }
 }
 

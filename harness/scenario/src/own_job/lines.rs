@@ -38,6 +38,9 @@ pub struct Lines {
     /// What `job check` says of ports and drivers: Nomad accepts it, but it can make a task fail.
     #[serde(default)]
     pub doubts: Vec<Finding>,
+    /// What else looks wrong in the job.
+    #[serde(default)]
+    pub warnings: Vec<Finding>,
 }
 
 /// The place of a group, and those of the settings that it has.
@@ -86,6 +89,7 @@ impl Lines {
             groups,
             outline,
             doubts: Vec::new(),
+            warnings: Vec::new(),
         }
     }
 

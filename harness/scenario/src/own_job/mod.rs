@@ -81,6 +81,9 @@ pub struct Expected {
     pub(crate) must_end: bool,
     /// The services whose checks must pass.
     pub(crate) endpoints: Vec<Endpoint>,
+    /// How long after its start an instance is given to open the ports that have no check.
+    #[serde(default)]
+    pub(crate) grace: Duration,
 }
 
 /// A version of a job.
@@ -127,6 +130,11 @@ pub struct OwnJob {
     instances: usize,
     /// How long it may take to replace all its instances one after the other.
     replacement_time: Duration,
+    /// The IDs of the jobs whose services it uses.
+    #[serde(default)]
+    pub needs: Vec<String>,
+    #[serde(default)]
+    pub template_changes: Vec<crate::adapt::TemplateChange>,
 }
 
 impl OwnJob {
@@ -157,6 +165,8 @@ impl OwnJob {
             endpoints: endpoint::of_job(&job, stand_ins),
             instances,
             replacement_time: total_time,
+            needs: Vec::new(),
+            template_changes: Vec::new(),
             next: next.map(Version::without_lines),
             first: Version::without_lines(job),
         }
@@ -183,6 +193,10 @@ impl OwnJob {
         self.next.as_ref().unwrap_or(&self.first)
     }
 
+    pub fn is_system(&self) -> bool {
+        self.kind == JobKind::System
+    }
+
     pub fn has_next(&self) -> bool {
         self.next.is_some()
     }
@@ -192,9 +206,52 @@ impl OwnJob {
         if let Some(next) = self.next.take()
             && is_rolled_out
         {
-            *self =
-                Self::new(next.job, None, &[], clients).with_lines(next.lines, Lines::default());
+            *self = Self {
+                endpoints: self.endpoints_of(&next.job),
+                needs: std::mem::take(&mut self.needs),
+                template_changes: std::mem::take(&mut self.template_changes),
+                ..Self::new(next.job, None, &[], clients).with_lines(next.lines, Lines::default())
+            };
         }
+    }
+
+    /// Returns the services of its next version. One that must answer now must do so then.
+    fn endpoints_of(&self, next: &Value) -> Vec<Endpoint> {
+        let mut endpoints = endpoint::of_job(next, &[]);
+        for new in &mut endpoints {
+            new.is_optional &= self
+                .endpoints
+                .iter()
+                .all(|old| old.is_optional || old.service != new.service);
+        }
+        endpoints
+    }
+
+    /// From now on, the ports without a check that answer must keep doing so.
+    pub async fn require_open_ports(&mut self, agents: &crate::directory::Directory) {
+        for endpoint in self
+            .endpoints
+            .iter_mut()
+            .filter(|endpoint| endpoint.is_optional)
+        {
+            endpoint.is_optional = !crate::probe::own_services::is_open(agents, endpoint).await;
+        }
+    }
+
+    /// Returns whether a group has one instance. That promises to come back with its data, not to answer all the time.
+    pub fn is_single(&self, group: &str) -> bool {
+        self.kind == JobKind::Service && count(self.first.group(group)) == 1
+    }
+
+    fn single_groups(&self) -> impl Iterator<Item = &str> {
+        let groups = list_field(&self.first.job, "TaskGroups").iter();
+        groups
+            .map(|group| text_field(group, "Name"))
+            .filter(|name| self.is_single(name))
+    }
+
+    pub fn has_canary(&self, group: &str) -> bool {
+        self.last().group(group)["Update"]["Canary"].as_u64() > Some(0)
     }
 
     /// Returns how long Nomad lets its instances take to become healthy, one after the other.
@@ -249,7 +306,9 @@ impl OwnJob {
         let mut longest = None;
         for template in tasks.flat_map(|task| list_field(task, "Templates")) {
             let text = text_field(template, "EmbeddedTmpl").to_lowercase();
-            if template["ChangeMode"] != "noop" && (text.is_empty() || text.contains("service")) {
+            if template["ChangeMode"] != "noop"
+                && (text.is_empty() || text.replace(".service.", "").contains("service"))
+            {
                 let delay = time(&template["Wait"]["Min"]) + time(&template["Splay"]) + RESTART;
                 longest = longest.max(Some(delay.min(LONGEST)));
             }
@@ -273,7 +332,7 @@ impl OwnJob {
         let endpoints = if !answering {
             Vec::new()
         } else if is_updated && self.next.is_some() {
-            endpoint::of_job(job, &[])
+            self.endpoints_of(job)
         } else {
             self.endpoints.clone()
         };
@@ -284,6 +343,7 @@ impl OwnJob {
                 .collect(),
             has_deployments: self.has_deployments(),
             must_end: false,
+            grace: Duration::ZERO,
             endpoints,
         }
     }

@@ -60,6 +60,23 @@ pub(super) fn is_sample_load(step: &Step) -> bool {
     }
 }
 
+/// How long a program may take to open a port that has no check. The user's own test may need the port.
+const GRACE: Duration = Duration::from_secs(15);
+const GRACE_WITH_CHECK: Duration = Duration::from_secs(60);
+/// In `app`, the health checks share the scenario's rate, down to this many per second.
+const LOW_RATE: u32 = 5;
+
+/// What a scenario does to the instances of jobs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Impact {
+    None,
+    Rollout,
+    /// It restarts or signals their tasks.
+    Tasks,
+    /// It drains their clients, or injects faults there.
+    Clients,
+}
+
 /// Replaces steps, in the order in which they run.
 pub(super) struct Replacement<'a> {
     application: &'a Application,
@@ -67,6 +84,9 @@ pub(super) struct Replacement<'a> {
     jobs: Vec<&'a OwnJob>,
     /// What a load may lose if its script calls it tolerant.
     tolerated: Loss,
+    pub(super) impact: Impact,
+    /// Whether the steps that only start the jobs are over.
+    pub(super) is_disturbed: bool,
     is_submitted: bool,
     /// Whether the next version has been submitted.
     is_updated: bool,
@@ -82,6 +102,8 @@ impl<'a> Replacement<'a> {
             application,
             jobs: application.services().collect(),
             tolerated,
+            impact: Impact::None,
+            is_disturbed: false,
             is_submitted: false,
             is_updated: false,
             is_deployed: false,
@@ -253,6 +275,15 @@ impl<'a> Replacement<'a> {
         measured_as: Option<&str>,
     ) -> Vec<Step> {
         let is_of_jobs = that.job() == Some(SAMPLE_JOB);
+        let has_optional = self
+            .application
+            .endpoints()
+            .any(|endpoint| endpoint.is_optional);
+        let within = if has_optional && matches!(that, Condition::Service { .. }) {
+            within + self.grace()
+        } else {
+            within
+        };
         let within = if that.job().is_some() || matches!(that, Condition::Drained { .. }) {
             within
                 + self.extra_time(!self.is_deployed || matches!(that, Condition::Deployment { .. }))
@@ -308,16 +339,117 @@ impl<'a> Replacement<'a> {
                 .any(|updated| updated.id == job.id)
     }
 
+    fn grace(&self) -> Duration {
+        if self.application.check.is_some() {
+            GRACE_WITH_CHECK
+        } else {
+            GRACE
+        }
+    }
+
     fn runs(&self, job: &OwnJob, answering: bool) -> Condition {
+        let mut expected = job.expected(self.has_updated(job), answering);
+        expected.grace = self.grace();
+        for endpoint in &mut expected.endpoints {
+            endpoint.is_optional &= self
+                .application
+                .requests()
+                .all(|(to, _)| to.service != endpoint.service);
+        }
         Condition::OwnJob {
             job: job.id.clone(),
-            expected: job.expected(self.has_updated(job), answering),
+            expected,
         }
+    }
+
+    /// Like [`Self::runs`]. In `app`, a single instance may be away for as long as its client is.
+    fn survives(&self, job: &OwnJob, answering: bool) -> Condition {
+        let mut that = self.runs(job, answering);
+        if self.application.is_app
+            && self.is_disturbed
+            && self.impact == Impact::Clients
+            && let Condition::OwnJob { expected, .. } = &mut that
+        {
+            expected
+                .counts
+                .retain(|(group, _)| !job.is_single(group) || job.has_canary(group));
+            if job
+                .needs
+                .iter()
+                .any(|id| self.application.singles_on_node.contains(id))
+            {
+                expected.endpoints.clear();
+            }
+        }
+        that
+    }
+
+    /// Returns whether the scenario may take away the only instance of a group.
+    fn pauses(&self, job: &OwnJob, group: &str) -> bool {
+        match self.impact {
+            Impact::None => false,
+            Impact::Rollout => {
+                job.is_single(group)
+                    && !job.has_canary(group)
+                    && self.application.updated().any(|other| other.id == job.id)
+            }
+            Impact::Tasks => self.application.is_aimed_at(job),
+            Impact::Clients => job.is_single(group),
+        }
+    }
+
+    /// Returns whether lost requests to a service are only measured. The user's requests may go through a proxy.
+    fn may_pause(&self, to: &Endpoint, is_check: bool) -> bool {
+        let application = self.application;
+        let Some(own) = self.jobs.iter().find(|job| job.id == to.service.job) else {
+            return false;
+        };
+        if !application.is_app {
+            return is_check && self.pauses(own, &to.group);
+        }
+        let mut needed = self.jobs.iter().filter(|job| {
+            if is_check {
+                return own.needs.contains(&job.id);
+            }
+            job.id == own.id
+                || application.is_aimed_at(job)
+                || self.jobs.iter().any(|other| other.needs.contains(&job.id))
+        });
+        is_check && self.pauses(own, &to.group)
+            || needed.any(|job| match self.impact {
+                Impact::Clients if application.node.is_some() => {
+                    application.singles_on_node.contains(&job.id)
+                }
+                Impact::Clients => {
+                    application.is_aimed_at(job) && job.single_groups().next().is_some()
+                }
+                Impact::Tasks => application.is_aimed_at(job),
+                Impact::None | Impact::Rollout => {
+                    job.single_groups().any(|group| self.pauses(job, group))
+                }
+            })
+    }
+
+    /// Returns the services whose health checks are asked. In `app`, one stands for all single instances of its job.
+    fn checked_endpoints(&self) -> Vec<&'a Endpoint> {
+        let mut endpoints = Vec::new();
+        for job in self.jobs.iter().filter(|job| self.application.watches(job)) {
+            let (single, others): (Vec<_>, Vec<_>) = job.endpoints.iter().partition(|to| {
+                self.application.is_app && job.is_single(&to.group) && !job.has_canary(&to.group)
+            });
+            endpoints.extend(others);
+            endpoints.extend(single.into_iter().min_by_key(|to| to.is_optional));
+        }
+        endpoints
     }
 
     /// Returns the conditions that replace a condition for the sample job.
     fn conditions(&self, that: &Condition) -> Vec<Condition> {
-        let jobs = self.jobs.iter();
+        let is_for_all = !self.application.is_app || !self.is_disturbed;
+        let jobs = self
+            .jobs
+            .iter()
+            .filter(|job| is_for_all || self.application.is_aimed_at(job));
         match that {
             _ if that.job() != Some(SAMPLE_JOB) => vec![that.clone()],
             Condition::Version { .. }
@@ -355,7 +487,7 @@ impl<'a> Replacement<'a> {
                 .collect(),
             // Other conditions say nothing about the user's jobs. Expect as many instances as their files ask for.
             _ => jobs
-                .map(|job| self.runs(job, matches!(that, Condition::Service { .. })))
+                .map(|job| self.survives(job, matches!(that, Condition::Service { .. })))
                 .collect(),
         }
     }
@@ -364,7 +496,7 @@ impl<'a> Replacement<'a> {
     /// health checks.
     pub(super) fn loads(
         &mut self,
-        rate: u32,
+        mut rate: u32,
         loss: Loss,
         of_script: Option<&Question>,
     ) -> Vec<Step> {
@@ -379,8 +511,13 @@ impl<'a> Replacement<'a> {
             asked.extend(job.endpoints.first().map(|to| (to, Some(question.clone()))));
         }
         if asked.is_empty() {
-            asked.extend(application.endpoints().map(|to| (to, None)));
+            asked.extend(self.checked_endpoints().into_iter().map(|to| (to, None)));
+            if application.is_app {
+                rate = (rate / u32::try_from(asked.len()).unwrap_or(rate).max(1))
+                    .max(LOW_RATE.min(rate));
+            }
         }
+        let mut unlimited = Vec::new();
         let mut labels: Vec<String> = Vec::new();
         let mut steps = Vec::new();
         for (endpoint, question) in asked {
@@ -391,6 +528,17 @@ impl<'a> Replacement<'a> {
                 .find(|label| !labels.contains(label))
                 .unwrap_or_default();
             labels.push(label.clone());
+            let may_pause = self.may_pause(endpoint, question.is_none());
+            let loss = if may_pause { Loss::Any } else { loss };
+            let is_sparse = application.is_app
+                && question.is_none()
+                && rate <= LOW_RATE
+                && (may_pause || self.impact == Impact::None);
+            let rate = if is_sparse { load::SPARSE_RATE } else { rate };
+            // A port that is not asked has no measurements. If it is asked, its load sets the limit.
+            if may_pause || endpoint.is_optional && question.is_none() {
+                unlimited.push(format!("{label}requests_lost"));
+            }
             let load =
                 |to: &Endpoint| Load::of_user(to, question.clone(), label.clone(), rate, loss);
             let mut first = load(&self.current(endpoint));
@@ -399,6 +547,7 @@ impl<'a> Replacement<'a> {
         }
         for name in load::measure_names() {
             let each = labels.iter().map(|label| (format!("{label}{name}"), None));
+            let each = each.filter(|(name, _)| !unlimited.contains(name));
             self.measures.insert(name.to_owned(), each.collect());
         }
         steps
@@ -428,7 +577,10 @@ impl<'a> Replacement<'a> {
     fn adapt(&mut self, mut step: Step) -> Step {
         if let (Some(pick), Some(aim)) = (step.agents_mut(), self.application.aimed_at()) {
             match pick {
-                Pick::NodeRunning { job } if job == SAMPLE_JOB => job.clone_from(&aim.id),
+                Pick::NodeRunning { job } if job == SAMPLE_JOB => match &self.application.node {
+                    Some(node) => *pick = Pick::Named(vec![crate::spec::AgentName(node.clone())]),
+                    None => job.clone_from(&aim.id),
+                },
                 _ if *pick == CompanionPick::Beside(SAMPLE_JOB).into() => {
                     *pick = CompanionPick::Beside(&aim.id).into()
                 }

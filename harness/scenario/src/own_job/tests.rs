@@ -83,10 +83,8 @@ fn a_user_job_replaces_the_sample_with_limits_from_its_own_file() {
         }
         _ => None,
     });
-    let expected = [
-        ("shop_requests_lost", Some(0.0)),
-        ("shop_admin_requests_lost", Some(0.0)),
-    ];
+    // The port `admin` has no check. If it is asked, its load sets the limit.
+    let expected = [("shop_requests_lost", Some(0.0))];
     assert_eq!(lost.collect::<Vec<_>>(), expected);
 }
 

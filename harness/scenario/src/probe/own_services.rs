@@ -100,7 +100,33 @@ pub(super) async fn look_at_job(
             return done_if(has_begun && (is_over || !expected.must_end), in_words(&all));
         }
     }
-    pass_checks(agents, &running, &expected.endpoints).await
+    let is_new = running.iter().any(|alloc| age(alloc) < expected.grace);
+    let mut endpoints = expected.endpoints.clone();
+    endpoints.retain(|endpoint| is_new || !endpoint.is_optional);
+    pass_checks(agents, &running, &endpoints).await
+}
+
+/// Returns the time since the last event of an allocation's tasks. The clock of its client may be ahead.
+fn age(alloc: &AllocStub) -> Duration {
+    let events = alloc.task_states.values().flat_map(|task| &task.events);
+    let last = events.map(|event| event.time.unsigned_abs()).max();
+    let now = std::time::UNIX_EPOCH.elapsed().unwrap_or_default();
+    now.abs_diff(Duration::from_nanos(last.unwrap_or(0)))
+}
+
+/// Returns whether a service runs, and all its instances answer.
+pub(crate) async fn is_open(agents: &Directory, endpoint: &Endpoint) -> bool {
+    let instances = addresses(agents, endpoint).await.unwrap_or_default();
+    for (_, at) in &instances {
+        if Port::of(agents, *at)
+            .ask(&endpoint.check, ANSWER_WITHIN)
+            .await
+            .is_err()
+        {
+            return false;
+        }
+    }
+    !instances.is_empty()
 }
 
 /// Returns the allocations of a job, or of the jobs that it has started.

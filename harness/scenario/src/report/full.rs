@@ -5,7 +5,7 @@ use std::ops::{Deref, DerefMut};
 use serde::{Deserialize, Serialize};
 
 use super::{Report, notes};
-use crate::finding::{Finding, Kind, Subject};
+use crate::finding::{Finding, Kind};
 
 /// The content of `result.json`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -72,10 +72,38 @@ impl FullReport {
     }
 
     /// Returns the user's jobs that the run is about.
-    pub(super) fn jobs(&self) -> &[Subject] {
-        self.all(Kind::Jobs)
-            .next()
-            .map_or(&[], |jobs| &jobs.subjects)
+    pub fn jobs(&self) -> Vec<&str> {
+        self.all(Kind::Jobs).flat_map(Finding::jobs).collect()
+    }
+
+    /// Returns why a job has not passed, if the run has found that in the job itself.
+    pub fn cause_in(&self, job: &str) -> Option<&Finding> {
+        let kinds = [Kind::Cause, Kind::Problem, Kind::Doubt];
+        kinds
+            .into_iter()
+            .flat_map(|kind| self.all(kind))
+            .find(|finding| finding.is_about(job))
+    }
+
+    /// Returns whether one of its jobs has passed.
+    pub fn has_passed(&self, job: &str) -> bool {
+        self.verdict == super::Verdict::Passed
+            || self
+                .all(Kind::PassedJobs)
+                .any(|passed| passed.is_about(job))
+    }
+
+    /// If some jobs have failed, names the others. They must have got through all steps.
+    pub(crate) fn add_passed_jobs(&mut self) {
+        let mut jobs = Vec::from_iter(self.jobs().into_iter().map(str::to_owned));
+        jobs.retain(|job| self.cause_in(job).is_none());
+        if !jobs.is_empty()
+            && self
+                .all(Kind::Cause)
+                .any(|cause| cause.jobs().next().is_some())
+        {
+            self.findings.push(Kind::PassedJobs.listing(&jobs));
+        }
     }
 
     /// Returns the scenario's name, with the user's jobs if it ran any.

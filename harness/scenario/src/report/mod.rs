@@ -4,6 +4,7 @@
 pub(crate) mod allocations;
 #[doc(hidden)]
 pub mod app;
+mod assumptions;
 mod configuration;
 mod full;
 pub(crate) mod html;

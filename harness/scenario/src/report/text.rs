@@ -92,6 +92,13 @@ pub fn terminal_summary(reports: &[FullReport], with_changes: bool) -> String {
         if report.verdict != Verdict::Passed {
             lines.extend(failure_lines(report));
         }
+        lines.extend(details_of_cause(&report.findings));
+        for warning in report.notes_of(&[Kind::Doubt, Kind::Warning]) {
+            let warning = Vec::from_iter(warning.lines().map(str::trim)).join("; ");
+            if !lines.contains(&warning) {
+                lines.push(warning);
+            }
+        }
         lines.extend(note_lines(report));
         if with_changes {
             for change in report.all(Kind::Changed) {
@@ -110,7 +117,16 @@ pub fn terminal_summary(reports: &[FullReport], with_changes: bool) -> String {
         }
     }
     let assumptions = distinct(Kind::Assumed, reports);
-    lines.extend(assumptions.iter().map(ToString::to_string));
+    if with_changes
+        || assumptions.len() <= MAX_NOTES
+        || assumptions
+            .iter()
+            .any(|found| super::assumptions::topic(found).is_none())
+    {
+        lines.extend(assumptions.iter().map(ToString::to_string));
+    } else {
+        lines.extend(super::assumptions::lines(&assumptions));
+    }
     lines.extend(outages::lines(reports));
     lines.extend(time_spent(reports));
     lines.push(total_line(reports));
@@ -119,9 +135,36 @@ pub fn terminal_summary(reports: &[FullReport], with_changes: bool) -> String {
 
 /// Returns what stands below the reason of a failure: the marked lines of the file, facts, output, and other reasons.
 pub(crate) fn details_of_cause(findings: &[Finding]) -> Vec<String> {
+    let (mut lines, mut shown) = (Vec::new(), Vec::new());
+    let causes = findings
+        .iter()
+        .filter(|finding| finding.kind == Kind::Cause);
+    for reason in causes.chain(
+        findings
+            .iter()
+            .filter(|finding| finding.kind == Kind::Problem),
+    ) {
+        if reason.kind == Kind::Problem {
+            lines.push(reason.to_string());
+        }
+        // Reports of earlier versions do not say which job a detail is about.
+        for job in [None, reason.jobs().next()] {
+            if !shown.contains(&job) {
+                shown.push(job);
+                lines.extend(details_of_job(findings, job));
+            }
+        }
+    }
+    lines
+}
+
+pub(super) fn details_of_job(findings: &[Finding], job: Option<&str>) -> Vec<String> {
     let mut lines = Vec::new();
-    for kind in [Kind::Line, Kind::Seen, Kind::Output, Kind::Problem] {
-        for finding in findings.iter().filter(|finding| finding.kind == kind) {
+    for kind in [Kind::Line, Kind::Seen, Kind::Output] {
+        for finding in findings
+            .iter()
+            .filter(|finding| finding.kind == kind && finding.jobs().next() == job)
+        {
             match (kind, finding.places.first()) {
                 (Kind::Line, _) if finding.text.is_empty() => {}
                 (Kind::Line, Some(place)) => {
@@ -131,7 +174,7 @@ pub(crate) fn details_of_cause(findings: &[Finding]) -> Vec<String> {
                     lines.push(format!("    {place} | {text}"));
                     lines.push(format!("    {margin} | {marks}"));
                 }
-                (Kind::Problem, _) => lines.push(finding.to_string()),
+
                 _ => lines.push(format!("    {finding}")),
             }
         }
@@ -140,9 +183,11 @@ pub(crate) fn details_of_cause(findings: &[Finding]) -> Vec<String> {
 }
 
 /// The findings that have no place of their own in a summary or on a page.
-pub(super) const MINOR: [Kind; 7] = [
+pub(super) const MINOR: [Kind; 9] = [
     Kind::OtherJobs,
     Kind::Machine,
+    Kind::PassedJobs,
+    Kind::Pause,
     Kind::NotTested,
     Kind::BootAssumed,
     Kind::BootNotTested,
@@ -151,8 +196,7 @@ pub(super) const MINOR: [Kind; 7] = [
 ];
 
 fn note_lines(report: &FullReport) -> Vec<String> {
-    let mut lines = details_of_cause(&report.findings);
-    lines.extend(report.notes_of(&[Kind::Doubt, Kind::Warning]));
+    let mut lines = Vec::new();
     let plain_notes = report.notes_of(&MINOR);
     for note in plain_notes.iter().take(MAX_NOTES) {
         lines.push(format!("    note: {note}"));

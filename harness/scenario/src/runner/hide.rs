@@ -42,6 +42,9 @@ pub(super) fn in_findings(secrets: &RunSecrets, findings: &mut [Finding]) {
         for text in finding.remedy.iter_mut().chain([&mut finding.text]) {
             secrets.hide(text);
         }
+        finding
+            .subjects
+            .retain(|subject| !matches!(subject, Subject::Fact(fact) if secrets.are_in(fact)));
         for subject in &mut finding.subjects {
             match subject {
                 Subject::Job(name) => secrets.hide(name),

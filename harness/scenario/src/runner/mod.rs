@@ -42,11 +42,13 @@ use crate::report::{AgentReport, FullReport, Report, StepReport, Verdict};
 use crate::scenario::Scenario;
 use crate::spent;
 use crate::step::journal::Journal;
-use crate::step::{Ledger, Scene, Step, StepError, StepPosition, heal_all};
+use crate::step::{Ledger, Scene, Step, StepPosition, heal_all};
 use crate::target::Target;
 use crate::timeline::{Kind, Listener, Recorder, millis};
 use crate::workload::StopReason;
 
+#[doc(hidden)]
+pub use crate::diagnosis::SUSPECTED;
 pub use crate::former_types::{Undone, undo_remaining_changes};
 pub use folder::{Folder, FolderError, PAGE, write_whole};
 #[doc(hidden)]
@@ -225,6 +227,12 @@ async fn judge(
     let last = report.steps.last().filter(|_| report.steps_left_out == 0);
     let failed = last.filter(|step| step.verdict == Verdict::Failed);
     let failed = failed.and_then(|step| scenario.steps.get(step.number - 1));
+    let failed = failed.filter(|step| !scene.spares_other_jobs(step));
+    let is_complete =
+        failed.is_none() && matches!(steps, StepsResult::Passed | StepsResult::Failed { .. });
+    if matches!(steps, StepsResult::Inconclusive { .. }) {
+        report.findings.extend(lookout.suspicions());
+    }
     report.findings.splice(0..0, scene.take_findings());
     let seen = diagnosis::observe(scene, lookout, failed).await;
     report.findings.extend(diagnosis::tested(
@@ -239,6 +247,9 @@ async fn judge(
     };
     (report.verdict, report.reason) = recording.judge(&mut report.findings);
     own_jobs::add_lines_of_cause(&mut report.findings, &scene.request);
+    if is_complete && scene.judges_each_job() && recording.load.stall.is_none() {
+        report.add_passed_jobs();
+    }
     if let Err(error) = scene.request.test.store(&recording) {
         report.add_notes([format!("cannot store the recording: {error}")]);
     }
@@ -423,6 +434,7 @@ async fn run_steps<'t>(
     // When the time is over, the next fault and the steps that belong to it are skipped. The first fault and
     // the waits after a healing are always executed: without them, the run would prove nothing.
     let (mut time_is_over, mut had_fault) = (false, false);
+    let mut first_failure = None;
     let engine = scene.target.engine();
     for (index, step) in scenario.steps.iter().enumerate() {
         let step = step.in_time_of(engine.time_scale, engine.slowness);
@@ -439,6 +451,10 @@ async fn run_steps<'t>(
             report.steps_left_out += 1;
             continue;
         }
+        // The measurements of a job that has dropped out are missing.
+        if first_failure.is_some() && matches!(step, Step::Measure { .. }) {
+            break;
+        }
         let (started, started_ms) = (Instant::now(), millis(scene.recorder.elapsed()));
         let outcome = lookout
             .play(&step, scene, StepPosition::new(number, total))
@@ -447,13 +463,7 @@ async fn run_steps<'t>(
             Ok(seen) => (Verdict::Passed, seen, None),
             Err(error) => {
                 let seen = with_causes(&error);
-                let result = match error {
-                    StepError::Failed { why, timed } => StepsResult::Failed { why, timed },
-                    StepError::Inconclusive { why } if scene.is_not_simulated() => {
-                        StepsResult::Skipped { why }
-                    }
-                    StepError::Inconclusive { why } => StepsResult::Inconclusive { why },
-                };
+                let result = StepsResult::of(error, scene.is_not_simulated());
                 (result.verdict(), seen, Some(result))
             }
         };
@@ -465,11 +475,15 @@ async fn run_steps<'t>(
             started_ms,
             took_ms: millis(started.elapsed()),
         });
-        if let Some(result) = result {
-            return result;
+        match result {
+            Some(StepsResult::Failed { .. }) if scene.spares_other_jobs(&step) => {
+                first_failure = first_failure.or(result)
+            }
+            Some(result) => return result,
+            None => {}
         }
     }
-    StepsResult::Passed
+    first_failure.unwrap_or(StepsResult::Passed)
 }
 
 /// Records why a run ends early, and returns a description.

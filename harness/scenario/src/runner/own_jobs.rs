@@ -16,7 +16,15 @@ pub(super) fn begin(request: &RunRequest, report: &mut FullReport) -> bool {
     let mut mistakes = request.mistakes.clone();
     if let Some(application) = &request.application {
         report.findings.push(application.names());
-        mistakes.extend_from_slice(&application.mistakes);
+        let is_sound = |job: &str| {
+            !application
+                .mistakes
+                .iter()
+                .any(|mistake| mistake.is_about(job))
+        };
+        if !application.judges_each || !application.jobs.iter().any(|job| is_sound(&job.id)) {
+            mistakes.extend_from_slice(&application.mistakes);
+        }
     }
     let Some(first) = mistakes.first_mut() else {
         return false;
@@ -28,20 +36,34 @@ pub(super) fn begin(request: &RunRequest, report: &mut FullReport) -> bool {
     true
 }
 
-/// Adds the line at each place of the cause.
+/// Adds the line at each place of the cause, or of each job's cause.
 pub(super) fn add_lines_of_cause(findings: &mut Vec<Finding>, request: &RunRequest) {
-    let cause = findings.iter().find(|finding| finding.kind == Kind::Cause);
-    let Some((cause, application)) = cause.zip(request.application.as_ref()) else {
+    let Some(application) = &request.application else {
         return;
     };
-    for place in cause.places.clone() {
+    let mut causes: Vec<Finding> = Vec::new();
+    for finding in &*findings {
+        let is_first = application.judges_each
+            && causes
+                .iter()
+                .all(|cause| cause.subjects != finding.subjects);
+        if finding.kind == Kind::Cause || finding.kind == Kind::Problem && is_first {
+            causes.push(finding.clone());
+        }
+    }
+    for (cause, place) in causes
+        .iter()
+        .flat_map(|cause| std::iter::repeat(cause).zip(&cause.places))
+    {
         let jobs = application.jobs.iter();
         let mut versions = jobs.flat_map(|job| [&job.first, job.last()]);
-        if let Some(mut above) = versions.find_map(|version| version.lines.outline.up_to(&place)) {
+        if let Some(mut above) = versions.find_map(|version| version.lines.outline.up_to(place)) {
             let line = above
                 .pop()
                 .filter(|line| !(request.may_be_secret)(line, &above));
-            findings.push(Kind::Line.with(line.unwrap_or_default().trim()).at(place));
+            let mut line = Kind::Line.with(line.unwrap_or_default().trim()).at(place);
+            line.subjects.clone_from(&cause.subjects);
+            findings.push(line);
         }
     }
 }
@@ -79,5 +101,5 @@ pub async fn explain_start(
     findings[0].kind = Kind::Cause;
     add_lines_of_cause(&mut findings, &scene.request);
     super::hide::in_findings(&secrets, &mut findings);
-    Some((findings.remove(0).text, text::details_of_cause(&findings)))
+    Some((findings[0].text.clone(), text::details_of_cause(&findings)))
 }

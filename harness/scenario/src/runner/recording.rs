@@ -20,10 +20,27 @@ pub struct RunRecording {
 impl RunRecording {
     /// Returns the verdict and its reason, and adds what was found.
     pub fn judge(&self, findings: &mut Vec<Finding>) -> (Verdict, Option<String>) {
+        let mut diagnoses = diagnosis::diagnose(&self.seen);
+        let judges_each = !self.seen.dropped.is_empty();
+        let is_certain =
+            |found: &diagnosis::Diagnosis| found.fails() && !found.kind.load_can_explain();
+        // One job's mistake fails the run, but does not show that the others were late by their own fault.
+        if judges_each
+            && diagnoses.iter().any(is_certain)
+            && let Some(problem) = self.load.slow.first()
+        {
+            for found in diagnoses
+                .iter_mut()
+                .filter(|found| found.fails() && !is_certain(found))
+            {
+                found.finding.kind = Kind::Doubt;
+                found.finding.text += &format!("; but {problem}");
+            }
+        }
         let mut result = self
             .steps
             .clone()
-            .with_diagnoses(diagnosis::diagnose(&self.seen), findings)
+            .with_diagnoses(diagnoses, judges_each, findings)
             .explained_by(self.load.stall.clone());
         if let StepsResult::Failed { timed: true, .. } = result {
             result = result.explained_by(self.load.slow.first().cloned());

@@ -82,6 +82,14 @@ impl From<Options> for RunRequest {
     }
 }
 
+impl RunRequest {
+    /// Returns how often each of the user's jobs may be looked at, so that many of them do not keep the machine busy.
+    pub(crate) fn pause_between_looks(&self) -> Duration {
+        let jobs = self.application.iter().flat_map(|all| &all.jobs);
+        jobs.take(25).map(|_| Duration::from_millis(80)).sum()
+    }
+}
+
 impl Default for RunRequest {
     fn default() -> Self {
         Options::with_seed(0).into()

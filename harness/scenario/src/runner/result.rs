@@ -6,6 +6,7 @@ use crate::diagnosis::Diagnosis;
 use crate::failure_kind::FailureKind;
 use crate::finding::{Finding, Kind};
 use crate::report::Verdict;
+use crate::step::StepError;
 
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) enum StepsResult {
@@ -16,6 +17,13 @@ pub(super) enum StepsResult {
 }
 
 impl StepsResult {
+    pub(super) fn of(error: StepError, is_not_simulated: bool) -> Self {
+        match error {
+            StepError::Failed { why, timed } => Self::Failed { why, timed },
+            StepError::Inconclusive { why } if is_not_simulated => Self::Skipped { why },
+            StepError::Inconclusive { why } => Self::Inconclusive { why },
+        }
+    }
     pub(super) fn verdict(&self) -> Verdict {
         match self {
             Self::Passed => Verdict::Passed,
@@ -77,7 +85,12 @@ impl StepsResult {
     }
 
     /// Takes the mistakes in the user's jobs into account. The first one that fails a run becomes its cause.
-    pub(super) fn with_diagnoses(self, all: Vec<Diagnosis>, findings: &mut Vec<Finding>) -> Self {
+    pub(super) fn with_diagnoses(
+        self,
+        all: Vec<Diagnosis>,
+        judges_each: bool,
+        findings: &mut Vec<Finding>,
+    ) -> Self {
         let (mut failures, warnings): (Vec<_>, Vec<_>) =
             all.into_iter().partition(Diagnosis::fails);
         let (mut found, mut of_step) = (Vec::new(), None);
@@ -91,7 +104,10 @@ impl StepsResult {
                 } = self
                 {
                     // The details say more than the step does.
-                    if first.details.is_empty() && first.kind != FailureKind::CannotRun {
+                    if first.details.is_empty()
+                        && first.kind != FailureKind::CannotRun
+                        && !judges_each
+                    {
                         of_step = Some(Kind::Problem.with(why));
                     }
                     timed &= was_timed;
@@ -104,7 +120,15 @@ impl StepsResult {
             }
             result => result,
         };
-        found.extend(failures.into_iter().map(|failure| failure.finding));
+        for failure in failures {
+            let is_first = found
+                .iter()
+                .all(|other| other.subjects != failure.finding.subjects);
+            found.push(failure.finding);
+            if judges_each && is_first {
+                found.extend(failure.details);
+            }
+        }
         found.extend(of_step);
         found.extend(warnings.into_iter().map(|warning| warning.finding));
         findings.splice(0..0, found);

@@ -98,17 +98,24 @@ const SCRIPTS: &[(&str, &str)] = embedded!["scenarios", ".scenario.hcl":
 pub const APP: &str = "app";
 #[doc(hidden)]
 pub const JOB_START: &str = "job-start";
+#[doc(hidden)]
+pub const JOB_RESTART: &str = "job-restart";
+#[doc(hidden)]
+pub const JOB_TEMPLATE: &str = "job-template";
 /// What tests an application, in this order.
 #[doc(hidden)]
-pub const APP_SCENARIOS: [&str; 5] = [
+pub const APP_SCENARIOS: [&str; 7] = [
     JOB_START,
     "job-rollout",
+    JOB_RESTART,
+    JOB_TEMPLATE,
     "node-drain",
     "client-loss",
     "leader-failover",
 ];
-/// Without the user's jobs, it shows nothing that the others do not.
-const APP_SCRIPTS: &[(&str, &str)] = embedded!["scenarios/app", ".scenario.hcl": "job-start",];
+/// Without the user's jobs, they show nothing that the others do not.
+const APP_SCRIPTS: &[(&str, &str)] =
+    embedded!["scenarios/app", ".scenario.hcl": "job-start", "job-restart", "job-template",];
 
 pub(super) fn is_built_in_name(name: &str) -> bool {
     SCRIPTS
@@ -398,8 +405,9 @@ fn find_by_name(pattern: &str, known: &[Script]) -> Result<Vec<Script>, LibraryE
                 .cloned(),
         );
     }
-    if scripts.is_empty() && pattern == JOB_START {
+    if scripts.is_empty() {
         scripts = as_scripts(APP_SCRIPTS);
+        scripts.retain(|script| script.name == pattern);
     }
     if scripts.is_empty() && pattern == APP {
         for name in APP_SCENARIOS {

@@ -34,7 +34,9 @@ pub use format::format;
 pub use incident::{Incident, OUTAGES};
 pub(crate) use job_file::job_id;
 #[doc(hidden)]
-pub use library::{APP, APP_SCENARIOS, JOB_START, is_built_in_job, left_out};
+pub use library::{
+    APP, APP_SCENARIOS, JOB_RESTART, JOB_START, JOB_TEMPLATE, is_built_in_job, left_out,
+};
 pub use library::{LibraryError, Script, built_in, built_in_scripts, chosen, job_names, scripts};
 #[doc(hidden)]
 pub use need::ClusterNeed;

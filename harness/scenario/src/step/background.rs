@@ -41,6 +41,7 @@ pub(super) const STOP: Form = Form {
 pub(super) async fn start(scene: &Scene<'_>, workload: &Workload) -> String {
     add(
         scene,
+        None,
         workload.start_in(&scene.agents, &scene.recorder, setting(scene)),
     )
     .await
@@ -54,7 +55,7 @@ pub(super) async fn start_load(scene: &Scene<'_>, load: &Load) -> String {
         setting(scene),
         |context, not_ready| tokio::spawn(load::run(context, load.clone(), not_ready)),
     );
-    add(scene, running).await
+    add(scene, Some(&load.job), running).await
 }
 
 pub(super) async fn watch_rollout(scene: &Scene<'_>, job: &str, prefix: &str) -> String {
@@ -71,7 +72,7 @@ pub(super) async fn watch_rollout(scene: &Scene<'_>, job: &str, prefix: &str) ->
             tokio::spawn(watch)
         },
     );
-    add(scene, running).await
+    add(scene, Some(job), running).await
 }
 
 fn setting(scene: &Scene<'_>) -> Setting {
@@ -87,9 +88,9 @@ fn setting(scene: &Scene<'_>) -> Setting {
     }
 }
 
-async fn add(scene: &Scene<'_>, mut running: Running) -> String {
+async fn add(scene: &Scene<'_>, job: Option<&str>, mut running: Running) -> String {
     running.ready().await;
-    scene.add_workload(running);
+    scene.add_workload(job, running);
     "started".to_owned()
 }
 

@@ -121,7 +121,10 @@ pub(super) async fn run(
     let what = that.to_string();
     let agents = scene.agents_to_ask(&what)?;
     let start = Instant::now();
-    let interval = that.released().map_or(INTERVAL, interval);
+    let interval = that
+        .released()
+        .map_or(INTERVAL, interval)
+        .max(scene.request.pause_between_looks());
     let wait = poll::eventually(within, interval, &what, || {
         fresh::look_when_settled(scene, that, &agents)
     });

@@ -11,7 +11,9 @@ mod check_addresses;
 mod cluster;
 mod configure;
 mod dispatch;
+mod disturb;
 mod drain;
+mod dropped;
 mod error;
 mod evidence;
 mod exec;
@@ -77,6 +79,8 @@ pub use crate::former_types::Injection;
 pub use call::{Call, Certificate, TokenSent};
 pub use check::Phase;
 pub use cluster::ExactCluster;
+pub(crate) use disturb::Disturbance;
+pub(crate) use dropped::DroppedJob;
 pub use error::StepError;
 pub use form::{Choice, Form, Label, Object, Statement};
 pub use heal::heal_all;
@@ -699,6 +703,12 @@ steps! {
         When::Never => hold::never(scene, that.get(), *time).await,
     },
     says: f.write_str(&when.describe(that.get(), *time));
+
+    /// Restarts tasks of a job of the user, or changes their templates.
+    Disturb(disturbance: Disturbance),
+    jobs: [&disturbance.job],
+    does: Box::pin(disturbance.run(scene)).await,
+    says: write!(f, "{disturbance}");
 
     /// Gives agents other settings. Its JSON was released without a tag, so it must stay the last entry.
     #[serde(untagged)]

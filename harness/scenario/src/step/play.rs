@@ -71,14 +71,21 @@ impl Step {
             let scene = &scene.with_all_agents();
             let recorder = &scene.recorder;
             recorder.record(Kind::StepStarted, None, format!("{place}: {self}"));
+            let running = async {
+                let running = Box::pin(self.run_guarded(scene, &place));
+                match scene.job_of(self) {
+                    Some(job) => scene.for_job(&job, running).await,
+                    None => running.await,
+                }
+            };
             let outcome = if self.plain().entry().can_be_interrupted() {
                 tokio::select! {
                     biased;
                     error = scene.wait_until_cut() => Err(error),
-                    outcome = self.run_guarded(scene, &place) => outcome,
+                    outcome = running => outcome,
                 }
             } else {
-                self.run_guarded(scene, &place).await
+                running.await
             };
             match &outcome {
                 Ok(seen) => {

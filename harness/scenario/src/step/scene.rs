@@ -73,8 +73,11 @@ pub(super) struct SharedState {
     /// What steps have to say in the report.
     pub findings: Vec<Finding>,
     last: Vec<AgentName>,
-    /// Running workloads, each with its region if one was set by a step.
-    background: Vec<(Option<String>, Running)>,
+    /// Running workloads, each with its region if one was set by a step, and with the user's job that it watches.
+    background: Vec<(Option<String>, Option<String>, Running)>,
+    pub dropped: BTreeMap<String, super::DroppedJob>,
+    /// Whether a workload has failed that is not about one of the user's jobs.
+    pub has_common_breach: bool,
     measures: Vec<Measure>,
     jobs: Vec<Left>,
     snapshot: Option<Arc<[u8]>>,
@@ -513,8 +516,11 @@ impl<'t> Scene<'t> {
         self.lock().not_simulated
     }
 
-    pub(super) fn add_workload(&self, running: Running) {
-        self.lock().background.push((self.region.clone(), running));
+    pub(super) fn add_workload(&self, job: Option<&str>, running: Running) {
+        let job = job.filter(|_| self.judges_each_job()).map(str::to_owned);
+        self.lock()
+            .background
+            .push((self.region.clone(), job, running));
     }
 
     /// Stops all workloads, stores their measurements and returns their results.
@@ -524,13 +530,21 @@ impl<'t> Scene<'t> {
 
     pub(crate) async fn stop_workloads(&self, reason: StopReason) -> Vec<Outcome> {
         let running = std::mem::take(&mut self.lock().background);
-        let stops = running.into_iter().map(|(region, running)| async move {
-            let mut outcome = running.stop_because(reason).await;
-            for measure in &mut outcome.measures {
-                measure.name = measure_in(region.as_deref(), &measure.name);
-            }
-            outcome
-        });
+        let stops = running
+            .into_iter()
+            .map(|(region, job, running)| async move {
+                let mut outcome = running.stop_because(reason).await;
+                for breach in &outcome.breaches {
+                    match &job {
+                        Some(job) => self.drop_job(job, &breach.what, breach.timed, false),
+                        None => self.lock().has_common_breach = true,
+                    }
+                }
+                for measure in &mut outcome.measures {
+                    measure.name = measure_in(region.as_deref(), &measure.name);
+                }
+                outcome
+            });
         let outcomes = join_all(stops).await;
         for outcome in &outcomes {
             self.lock()

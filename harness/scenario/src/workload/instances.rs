@@ -171,17 +171,20 @@ impl<'l> Instances<'l> {
 
     /// Updates the list forever.
     pub(super) async fn keep_updated(&self) {
+        // Few health checks need no exact list, and many jobs would keep the servers busy.
+        let is_sparse = self.load.is_check && self.load.rate <= super::load::SPARSE_RATE;
+        let interval = if is_sparse { 5 * INTERVAL } else { INTERVAL };
         let list = async {
             loop {
                 // Without a leader, each attempt takes its whole time limit.
                 self.refresh_through(1).await;
-                poll::rest(INTERVAL).await;
+                poll::rest(interval).await;
             }
         };
         let check = async {
             loop {
                 self.check_new().await;
-                poll::rest(INTERVAL).await;
+                poll::rest(interval).await;
             }
         };
         let ((), ()) = tokio::join!(list, check);

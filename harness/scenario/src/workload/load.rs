@@ -21,6 +21,9 @@ use crate::probe::{own_services, service};
 /// How long to wait for a static port to accept a connection before the next instance is tried.
 const CONNECT_WITHIN: Duration = Duration::from_millis(500);
 
+/// Health checks per second that are enough to measure a pause.
+pub(crate) const SPARSE_RATE: u32 = 2;
+
 /// The syntax in scripts.
 pub(super) const WORD: Word<Workload> = Word {
     name: "load",
@@ -220,6 +223,19 @@ pub(crate) async fn run(context: Context, load: Load, not_ready: oneshot::Sender
     instances.refresh().await;
     instances.check_new().await;
     drop(not_ready);
+    if load.is_check
+        && load.endpoint.iter().any(|to| to.is_optional)
+        && instances.routable().is_empty()
+    {
+        let summary = format!(
+            "`{}` has no check and accepts no TCP, so it was not asked",
+            load.name()
+        );
+        return Outcome {
+            summary,
+            ..Outcome::default()
+        };
+    }
     let mut log = RequestLog::default();
     tokio::select! {
         () = instances.keep_updated() => {}

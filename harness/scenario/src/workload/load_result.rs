@@ -50,6 +50,9 @@ pub(crate) struct Sent {
     /// Whether more have failed than the scenario allows.
     pub(crate) is_breach: bool,
     pub(crate) failures: Vec<Failure>,
+    /// The longest time without an answer.
+    #[serde(default)]
+    pub(crate) gap_ms: f64,
     /// When each allocation first passed its check.
     pub(crate) ready_ms: BTreeMap<String, f64>,
 }
@@ -154,7 +157,7 @@ impl RequestLog {
             }
             Loss::NoGap | Loss::Any => {}
         }
-        self.keep_failures(context, load, instances, !breaches.is_empty());
+        self.keep_failures(context, load, instances, gap, !breaches.is_empty());
         let stops_count = are_real || load.endpoint.is_some() && !breaches.is_empty();
         let lost = unsent
             + if stops_count {
@@ -195,6 +198,7 @@ impl RequestLog {
         context: &Context,
         load: &Load,
         instances: &Instances<'_>,
+        gap: Duration,
         is_breach: bool,
     ) {
         let Some(to) = load.endpoint.clone() else {
@@ -220,6 +224,7 @@ impl RequestLog {
             loss: load.loss,
             is_breach,
             failures: refused.chain(unsent).collect(),
+            gap_ms: millis(gap),
             ready_ms: instances.ready_ms(),
         });
     }

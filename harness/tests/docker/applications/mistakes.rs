@@ -24,15 +24,15 @@ pub enum Expected {
     FailsIfCalm,
 }
 
-const ARGS: &str = "[\"workload\"]";
-const MORE: &str = "# more";
+pub const ARGS: &str = "[\"workload\"]";
+pub const MORE: &str = "# more";
 const SPREAD: &str = "spread {\n      attribute = \"${node.unique.id}\"";
 const SLOW: Change = (ARGS, "[\"workload\", \"-start-delay\", \"2s\"]");
 const HASTY: Change = ("shutdown_delay = \"2s\"", "");
-const SINGLE: Change = ("count          = 2", "count = 1");
-const BASH: Change = ("/usr/local/bin/rehearse-agent", "bash");
+pub const SINGLE: Change = ("count          = 2", "count = 1");
+pub const BASH: Change = ("/usr/local/bin/rehearse-agent", "bash");
 const RESTARTS: Change = (MORE, "restart {\n delay = \"1s\"\n attempts = 50\n }");
-const WRITES: Change = (
+pub const WRITES: Change = (
     ARGS,
     r#"["-c", "echo 1 >>$NOMAD_ALLOC_DIR/data/orders; exec rehearse-agent workload"]"#,
 );
@@ -63,7 +63,7 @@ pub const CASES: &[Case] = &[
         lines: &[
             &["`early.g[", "first answered", "early.nomad.hcl:3"],
             &["warning: `hasty.g[", "`shutdown_delay", "hasty.nomad.hcl:5"],
-            &["`single.g` has one instance", "`count`", "single.nomad.hcl:6"],
+            &["pause: `single` paused for"],
             &["warning: `stubborn.g[", "`kill_timeout`", "stubborn.nomad.hcl:27"],
             &["warning: data was lost", "`alloc/data/orders`", "writer.nomad.hcl:5"],
             &["exited with 1", "`fatal: planted`", "`min_healthy_time`, crash.nomad.hcl:3"],

@@ -1,5 +1,6 @@
 //! `run --job` with small jobs that each have one mistake. The run must name it, with its line.
 
+pub mod folders;
 pub mod judged;
 mod mistakes;
 
@@ -326,7 +327,7 @@ async fn app_tests_a_folder_and_stops_at_a_mistake() {
     .await;
     assert_eq!(code, 30, "{text}");
     assert_line(&text, &["`colour`", "has only `color`", "web.nomad.hcl:34"]);
-    assert_line(&text, &["1 failed, 4 not run"]);
+    assert_line(&text, &["1 failed, 5 not run"]);
 
     let (code, text) = run(
         &sandbox,
@@ -334,7 +335,7 @@ async fn app_tests_a_folder_and_stops_at_a_mistake() {
     )
     .await;
     assert_eq!(code, 31, "{text}");
-    assert_line(&text, &["web", "client-loss", "passed", "[1]"]);
+    assert_line(&text, &["web", "passed", "rollout, drain, client-loss"]);
     assert_line(&text, &["5 passed, with 1 assumption"]);
     assert_line(&text, &["`--strict`", "the assumptions above"]);
     assert_line(&text, &["warning: ", "while real requests fail"]);
@@ -391,7 +392,7 @@ async fn app_rolls_out_a_new_version_wherever_it_is_aimed() {
     )
     .await;
     assert_eq!(code, 30, "{text}");
-    assert_line(&text, &["api", "job-rollout", "failed", "next.hcl:"]);
+    assert_line(&text, &["api", "rollout", "failed", "next.hcl:"]);
 
     let batch = (
         "update {\n    min_healthy_time = \"1s\"\n  }",

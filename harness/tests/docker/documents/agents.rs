@@ -86,10 +86,16 @@ impl Agents {
 
     /// Returns patterns for text in the documentation that real Nomad prints differently, with their replacements.
     pub fn replacements(&self) -> Vec<(Regex, String)> {
+        // The README shows real Nomad.
+        const IN_README: &str = r"s  Nomad [0-9.]+ \(binary\)";
         let Self::Nomad { version, .. } = self else {
-            return Vec::new();
+            return vec![(
+                Regex::new(IN_README).unwrap(),
+                "s SIMULATED agent …".to_owned(),
+            )];
         };
         let pairs = [
+            (IN_README, format!("s Nomad {version} (binary)")),
             (
                 r"SIMULATED agent \(follows Nomad [0-9.]+\)",
                 format!("Nomad {version} (binary)"),

@@ -66,6 +66,8 @@ impl From<EvalError> for EvalFailure {
 pub(super) struct Evaluator {
     known: KnownValues,
     origin: Origin,
+    /// Where functions look for files. The first folder with which an expression has a value counts.
+    pub(super) folders: Vec<PathBuf>,
     /// Variables for the elements of `dynamic` blocks.
     elements: HashSet<String>,
     /// The size of all results so far, because a job keeps them all.
@@ -94,6 +96,7 @@ impl Evaluator {
         let mut evaluator = Self {
             known: KnownValues::default(),
             origin: Origin::whole(Arc::new(Source::new("", text))),
+            folders: vec![PathBuf::from(".")],
             elements: HashSet::new(),
             results: RefCell::default(),
             exceeded: OnceCell::new(),
@@ -159,8 +162,14 @@ impl Evaluator {
 
     /// Returns the value of an expression, which must come from this evaluator's text.
     pub(super) fn eval(&self, expression: &Expression) -> Result<hcl::Value, EvalFailure> {
-        let scope = Scope::of(&JOB_FILES, Some(&self.known), Path::new("."));
-        let value = self.within_limits(expression, &scope)?;
+        let mut results = self.folders.iter().map(|folder| {
+            self.within_limits(
+                expression,
+                &Scope::of(&JOB_FILES, Some(&self.known), folder),
+            )
+        });
+        let first = results.next().expect("there is always a folder");
+        let value = first.or_else(|error| results.find_map(Result::ok).ok_or(error))?;
         if let Some(unknown) = value.unknown("") {
             let cause = unknown.causes.first();
             let what = cause.map_or("it", |cause| cause.what.as_str());

@@ -1,7 +1,7 @@
 //! Reads `variable` and `locals` blocks, and determines the values of variables.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use hcl::Value;
@@ -128,7 +128,36 @@ impl Names for NoNames {
     fn note_file(&self, _: &Path) {}
 }
 
+/// [`Values`] is released and cannot get a field, so its folders are in `environment`. No variable has this name.
+const FOLDERS: &str = "=folders";
+
 impl Values {
+    /// Returns the folders in which `file()` looks, in this order.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn folders(&self) -> Vec<PathBuf> {
+        let all = self.environment.get(FOLDERS).map_or(".", String::as_str);
+        all.split('\0').map(PathBuf::from).collect()
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_folders(mut self, folders: &[PathBuf]) -> Self {
+        let names = Vec::from_iter(folders.iter().map(|folder| folder.to_string_lossy()));
+        self.environment
+            .insert(FOLDERS.to_owned(), names.join("\0"));
+        self
+    }
+
+    /// Lets `file()` also look beside a job's file.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn beside(self, job: &str) -> Self {
+        let mut folders = self.folders();
+        folders.splice(1..1, Path::new(job).parent().map(Path::to_owned));
+        self.with_folders(&folders)
+    }
+
     /// Returns whether a value is set for a variable.
     #[must_use]
     pub fn has_value(&self, name: &str) -> bool {
@@ -182,6 +211,7 @@ pub(super) fn evaluate_variables(
     let mut values = hcl::Map::new();
     let mut seen = BTreeSet::new();
     let mut unset = Vec::new();
+    reader.evaluator.folders = given.folders();
     // Simulated servers follow a version before 2.1.0.
     let exact = !reader.evaluator.is_on_client();
     let file = BlockReader::file(reader, body);
@@ -189,6 +219,11 @@ pub(super) fn evaluate_variables(
         let name = block.label();
         if !seen.insert(name.clone()) {
             block.report(format!("variable `{name}` is declared twice"));
+        }
+        if let Some(Err(_)) = block.attribute("description").map(evaluate_constant) {
+            let message =
+                "a `description` cannot use variables or functions: write `$${` for the text `${`";
+            block.report_at("description", message.to_owned());
         }
         match value_of(&block, &name, given, exact) {
             Ok(Some(value)) => drop(values.insert(name, value)),

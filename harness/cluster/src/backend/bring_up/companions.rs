@@ -1,13 +1,15 @@
 //! Gets Consul and Vault for a new cluster, and checks that it can have them.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
 
 use super::layout::main_program;
 use super::{Attempt, UpError};
 use crate::backend::companions::{CompanionError, CompanionRequest, Stored};
 use crate::companion::Product;
 use crate::docker::EngineFacts;
-use crate::engine::{BUILT_IN, EngineError, Program};
+use crate::engine::companion::{Installed, Source};
+use crate::engine::{BUILT_IN, EngineError, EngineKind, Program};
 use crate::spec::Arch;
 
 impl Attempt<'_> {
@@ -16,22 +18,46 @@ impl Attempt<'_> {
         facts: &EngineFacts,
         programs: &BTreeMap<Arch, Program>,
     ) -> Result<Option<Stored>, UpError> {
-        let CompanionRequest {
-            consul,
-            vault,
-            keys,
-            secrets,
-        } = self.companions;
+        let arch = facts.arch.parse().unwrap_or(self.spec.arch);
+        let may_add = !main_program(programs).info.simulated
+            && self.spec.adoption.is_none()
+            && self.spec.clients > 0;
+        let (request, mut consul, mut vault) = (self.companions, None, None);
+        for (product, installed) in [(Product::Consul, &mut consul), (Product::Vault, &mut vault)] {
+            if request.source(product).is_some() {
+                *installed = Some(self.get_companion(product, arch, programs).await?);
+            } else if may_add && request.optional().contains(&product) {
+                match self.get_companion(product, arch, programs).await {
+                    Ok(program) => {
+                        self.has_optional.store(true, Ordering::Relaxed);
+                        *installed = Some(program);
+                    }
+                    Err(why) => request.give_up(product, &why, self.progress),
+                }
+            }
+        }
+        let refuse = |why: &str| Err(CompanionError::Unusable(why.to_owned()).into());
+        if consul.is_none() && !request.keys.is_empty() {
+            return refuse("`--consul-key` needs `--consul`");
+        } else if vault.is_none() && !request.secrets.is_empty() {
+            return refuse("`--vault-secret` needs `--vault`");
+        } else if consul.is_none() && vault.is_none() {
+            return Ok(None);
+        }
+        let within = self.options.timeout.unwrap_or(super::wait::TIMEOUT);
+        Ok(Some(Stored::new(consul, vault, within)?))
+    }
+
+    async fn get_companion(
+        &self,
+        product: Product,
+        arch: Arch,
+        programs: &BTreeMap<Arch, Program>,
+    ) -> Result<Installed, UpError> {
         let nomad = main_program(programs);
         let refuse = |why: String| Err(CompanionError::Unusable(why).into());
         let oldest = CompanionRequest::IDENTITIES_SINCE;
-        if consul.is_none() && !keys.is_empty() {
-            return refuse("`--consul-key` needs `--consul`".to_owned());
-        } else if vault.is_none() && !secrets.is_empty() {
-            return refuse("`--vault-secret` needs `--vault`".to_owned());
-        } else if consul.is_none() && vault.is_none() {
-            return Ok(None);
-        } else if nomad.info.simulated {
+        if nomad.info.simulated {
             return Err(CompanionError::Simulated.into());
         } else if !self.spec.further_regions.is_empty() {
             return Err(CompanionError::Regions.into());
@@ -40,26 +66,21 @@ impl Attempt<'_> {
                 what: "Consul or Vault".to_owned(),
             }
             .into());
-        } else if vault.is_some() && nomad.version < oldest {
+        } else if product == Product::Vault && nomad.version < oldest {
             return refuse(format!(
                 "Vault needs Nomad {oldest} or later here, but this is {}",
                 nomad.version
             ));
-        } else if consul.is_some() && programs.values().any(|program| !program.tools) {
+        } else if product == Product::Consul && programs.values().any(|program| !program.tools) {
             return refuse(format!("Consul needs `{BUILT_IN}` in the agents' image"));
         }
-        let supply = self.supply(self.progress);
-        let arch = facts.arch.parse().unwrap_or(self.spec.arch);
-        let (mut of_consul, mut of_vault) = (None, None);
-        if let Some(source) = consul {
-            let installed = supply.companion(Product::Consul, source, self.request, arch);
-            of_consul = Some(installed.await?);
-        }
-        if let Some(source) = vault {
-            let installed = supply.companion(Product::Vault, source, self.request, arch);
-            of_vault = Some(installed.await?);
-        }
-        let within = self.options.timeout.unwrap_or(super::wait::TIMEOUT);
-        Ok(Some(Stored::new(of_consul, of_vault, within)?))
+        let (supply, name) = (self.supply(self.progress), product.command());
+        let named = self.companions.source(product).cloned();
+        let source = match named.or_else(|| supply.local_companion(product, self.request, arch)) {
+            Some(source) => source,
+            None if matches!(nomad.info.kind.parse(), Ok(EngineKind::Release)) => Source::default(),
+            None => return refuse(format!("`{name}` is not on PATH (`--{name}` downloads it)")),
+        };
+        Ok(Box::pin(supply.companion(product, &source, self.request, arch)).await?)
     }
 }

@@ -11,13 +11,13 @@ mod undo;
 mod wait;
 
 use std::panic::AssertUnwindSafe;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::StreamExt as _;
-use futures::future::BoxFuture;
+use futures::future::{BoxFuture, Shared};
 use semver::Version;
 use tokio::sync::{Notify, OnceCell};
 
@@ -87,7 +87,7 @@ impl ClusterRequest {
         let interrupt = interrupt.shared();
         let release = OnceLock::new();
         let attempt = |request| {
-            let interrupt = interrupt.clone().boxed();
+            let interrupt = interrupt.clone();
             Box::pin(self.attempt(request, environment, &docker, progress, &release, interrupt))
         };
         let error = match attempt(request.clone()).await {
@@ -124,7 +124,7 @@ impl ClusterRequest {
         docker: &Arc<dyn DockerEngine>,
         progress: &Progress,
         release: &OnceLock<Version>,
-        interrupt: BoxFuture<'_, ()>,
+        interrupt: Shared<BoxFuture<'_, ()>>,
     ) -> Result<DockerCluster, UpError> {
         let (spec, options) = (&self.whole_spec(), &self.options);
         spec.validate()?;
@@ -138,7 +138,7 @@ impl ClusterRequest {
         }
         let root = StateRoot::new(&environment.state_root);
         // It is held, so that no other `up` of the name runs.
-        let _lock = root.lock(&spec.name)?;
+        let lock = root.lock(&spec.name)?;
         let folder = root.cluster(&spec.name);
         let mut common = Common::new(spec, folder.path(), options.ephemeral);
         common
@@ -159,31 +159,30 @@ impl ClusterRequest {
             folder: &folder,
             common: &common,
             began: AtomicBool::new(false),
+            has_optional: AtomicBool::new(false),
             all_run: Notify::new(),
             token: Mutex::new(None),
             release,
         };
         // Without optimisation, each caller would copy this large future, and a test has only 2 MiB of stack.
-        let work = AssertUnwindSafe(Box::pin(attempt.run())).catch_unwind();
-        let outcome = tokio::select! {
-            outcome = work => outcome,
-            () = interrupt => Ok(Err(UpError::Interrupted { cluster: spec.name.clone() })),
-        };
-        let keep = options.keep && !matches!(outcome, Ok(Err(UpError::Interrupted { .. })));
-        match outcome {
-            Ok(Ok(cluster)) => Ok(cluster),
-            Ok(Err(error)) => {
-                if keep {
-                    attempt.keep().await;
-                } else {
-                    attempt.undo().await;
+        match Box::pin(attempt.run_or_undo(interrupt.clone().boxed())).await {
+            Err(error) if attempt.may_be_due_to_optional(&error) => {
+                drop(lock);
+                let optional = self.companions.optional().clone();
+                for product in optional {
+                    self.companions.give_up(product, &error, progress);
                 }
-                Err(error)
+                Box::pin(self.attempt(
+                    request.clone(),
+                    environment,
+                    docker,
+                    progress,
+                    release,
+                    interrupt,
+                ))
+                .await
             }
-            Err(panic) => {
-                attempt.undo().await;
-                std::panic::resume_unwind(panic)
-            }
+            outcome => outcome,
         }
     }
 }
@@ -205,6 +204,8 @@ struct Attempt<'a> {
     common: &'a Common,
     /// Whether something exists that must be removed after an error.
     began: AtomicBool,
+    /// Whether it has Consul or Vault without the user's asking.
+    has_optional: AtomicBool,
     /// Notified when the containers of all agents are running, or when one of them failed to start.
     all_run: Notify,
     /// The management token, as soon as it is known.
@@ -213,6 +214,26 @@ struct Attempt<'a> {
 }
 
 impl Attempt<'_> {
+    fn may_be_due_to_optional(&self, error: &UpError) -> bool {
+        self.has_optional.load(Ordering::Relaxed) && !matches!(error, UpError::Interrupted { .. })
+    }
+
+    async fn run_or_undo(&self, interrupt: BoxFuture<'_, ()>) -> Result<DockerCluster, UpError> {
+        let work = AssertUnwindSafe(Box::pin(self.run())).catch_unwind();
+        let outcome = tokio::select! {
+            outcome = work => outcome,
+            () = interrupt => Ok(Err(UpError::Interrupted { cluster: self.spec.name.clone() })),
+        };
+        match &outcome {
+            Ok(Ok(_)) => {}
+            Ok(Err(UpError::Interrupted { .. })) => self.undo().await,
+            Ok(Err(error)) if self.options.keep && !self.may_be_due_to_optional(error) => {
+                self.keep().await
+            }
+            _ => self.undo().await,
+        }
+        outcome.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+    }
     async fn run(&self) -> Result<DockerCluster, UpError> {
         let (facts, programs, extras) = Box::pin(self.prepare()).await?;
         let program = layout::main_program(&programs);

@@ -10,6 +10,7 @@ mod vault;
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use base64::Engine as _;
@@ -26,6 +27,7 @@ use crate::engine::AGENT_USER;
 use crate::engine::companion::{Installed, Source, path_of};
 use crate::nomad::{Api, ApiConfig, ApiError, SharedAddress, Token};
 use crate::poll::{Look, eventually};
+use crate::progress::{Event, Progress};
 use crate::spec::{AgentName, AgentPlan};
 use crate::tls::{Authority, Pair, TlsError};
 
@@ -41,6 +43,43 @@ pub struct CompanionRequest {
     pub vault: Option<Source>,
     pub keys: BTreeMap<String, String>,
     pub secrets: BTreeMap<String, BTreeMap<String, String>>,
+    /// Those that the user has turned off.
+    pub unwanted: Vec<Product>,
+    /// Those that run only if they can. Clones share this, so one that fails is tried and reported once.
+    optional: Arc<Mutex<Vec<Product>>>,
+}
+
+impl CompanionRequest {
+    /// Asks for a program that the user's jobs use, unless the user has decided about it.
+    pub fn add_optional(&self, product: Product) {
+        if self.source(product).is_none() && !self.unwanted.contains(&product) {
+            self.optional().push(product);
+        }
+    }
+
+    pub(super) fn source(&self, product: Product) -> Option<&Source> {
+        match product {
+            Product::Consul => self.consul.as_ref(),
+            Product::Vault => self.vault.as_ref(),
+        }
+    }
+
+    pub(super) fn optional(&self) -> MutexGuard<'_, Vec<Product>> {
+        self.optional.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Does without an optional program from now on, and says why.
+    pub(super) fn give_up(
+        &self,
+        product: Product,
+        why: &dyn std::error::Error,
+        progress: &Progress,
+    ) {
+        self.optional().retain(|other| *other != product);
+        let why = rehearse_nomad::causes::with_causes(why);
+        let why = why.lines().next().unwrap_or_default();
+        progress.report(Event::Note(format!("{product} is imitated: {why}")));
+    }
 }
 
 impl std::fmt::Debug for CompanionRequest {

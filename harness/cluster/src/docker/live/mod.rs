@@ -373,6 +373,40 @@ impl DockerEngine for Docker {
         ignore_not_found(outcome.map_err(|error| wrap("remove network", id, error)))
     }
 
+    async fn unsaved_paths(&self, container: &str) -> Option<Vec<String>> {
+        use std::path::Path;
+        let mut changed = self.changes(container).await.ok()?;
+        // The folders above each file are listed, too.
+        changed.sort_by(|a, b| Path::new(b).cmp(Path::new(a)));
+        changed.dedup_by(|folder, inner| Path::new(inner).starts_with(folder));
+        let found = self.client.inspect_container(container, None).await.ok()?;
+        for mount in found.mounts.unwrap_or_default() {
+            let (name, folder) = (mount.name.unwrap_or_default(), mount.destination?);
+            changed.retain(|path| !Path::new(path).starts_with(&folder));
+            if name.len() == 64 && name.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+                changed.push(folder);
+            }
+        }
+        changed.reverse();
+        Some(changed)
+    }
+
+    async fn is_empty_path(&self, container: &str, path: &str) -> Option<bool> {
+        // One header, and the two blocks that end an archive.
+        const EMPTY_ARCHIVE: usize = 3 * 512;
+        let options = query::DownloadFromContainerOptionsBuilder::new().path(path);
+        let mut pieces = self
+            .client
+            .download_from_container(container, Some(options.build()));
+        let mut size = 0;
+        while size <= EMPTY_ARCHIVE
+            && let Some(piece) = pieces.next().await
+        {
+            size += piece.ok()?.len();
+        }
+        Some(size <= EMPTY_ARCHIVE)
+    }
+
     async fn address_in(
         &self,
         container: &str,

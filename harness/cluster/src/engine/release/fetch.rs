@@ -73,6 +73,17 @@ impl ReleaseSource {
         versions
     }
 
+    /// Returns the newest release of Consul or Vault in the cache.
+    pub(crate) fn newest_cached(&self, name: &'static str, arch: Arch) -> Option<PathBuf> {
+        let entries = fs::read_dir(self.cache().ok()?.join("releases").join(name)).ok()?;
+        let programs = entries.flatten().filter_map(|entry| {
+            let version: Version = entry.file_name().to_str()?.parse().ok()?;
+            let program = unpack::cached(&self.folder(name, &version, arch).ok()?, name)?;
+            Some((version, program))
+        });
+        Some(programs.max()?.1)
+    }
+
     /// Checks that a server answers at the base address, within the connect timeout.
     ///
     /// # Errors

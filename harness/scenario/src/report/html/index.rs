@@ -14,8 +14,9 @@ pub fn index_page(runs: &[(&FullReport, Option<String>)]) -> String {
     let tally = verdict_counts(reports.clone());
     let simulated = runs.iter().any(|(report, _)| report.engine.simulated);
     let app = AppTable::of(reports.clone());
+    let tally = app.as_ref().map_or(tally, AppTable::tally);
     let title = app.as_ref().map_or("Rehearsal".to_owned(), |app| {
-        format!("Rehearsal of {}", app.jobs())
+        format!("Rehearsal of {}", app.title())
     });
     let mut body = format!(
         "<header class=\"hero {verdict}\">\n<p class=\"verdict\">{verdict}</p>\n\

@@ -49,7 +49,7 @@ async fn load_explains(steps: &[Step]) -> bool {
             .expect("it passes");
     }
     match last.play(&scene, StepPosition::new(2, 2)).await {
-        Err(StepError::Failed { timed, .. }) => timed,
+        Err(crate::step::StepError::Failed { timed, .. }) => timed,
         other => panic!("`{last}` did not fail: {other:?}"),
     }
 }

@@ -48,12 +48,12 @@ const HEADINGS: &[(&str, &str, &str)] = &[
     (
         "Consul and Vault",
         "",
-        "consul consul-binary consul-version consul-key vault vault-binary vault-version vault-secret",
+        "consul consul-binary consul-version consul-key no-consul vault no-vault vault-binary vault-version vault-secret",
     ),
     (
         "Your jobs",
         "job request",
-        "job-var job-var-file nomad-var host-volume acl-policy fact real-only job-timeout new-version request-header request-expect check aim pull",
+        "job-var job-var-file nomad-var host-volume acl-policy fact real-only job-timeout new-version since request-header request-expect check aim pull",
     ),
     (
         "From Terraform",

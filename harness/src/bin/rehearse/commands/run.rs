@@ -12,7 +12,7 @@ use nomad_harness::jobs::Watched;
 use nomad_harness::runner::AgentFiles;
 use nomad_harness::runs::Part;
 use nomad_harness::runs::{self, ClusterSource, Reporter, RunOptions, ScenarioRun, repeat_command};
-use nomad_harness::scenario::{Scenario, built_in};
+use nomad_harness::scenario::{JOB_TEMPLATE, Scenario, built_in};
 use rehearse_nomad::exit::Exit;
 
 use crate::command_line::repeat;
@@ -127,19 +127,15 @@ pub async fn run(mut args: Args, context: &Context) -> Result<ExitCode, Failure>
     let mut scenarios = read_scenarios(&mut args, context)?;
     check_combination(&args, live)?;
     check_commands(&args, &scenarios)?;
-    let mut watched = args.watched.read(args.on.is_some() || live)?;
-    if watched.is_some() {
-        add_client_upgrade(&mut scenarios);
-    }
+    let mut watched = read_jobs(&args, &mut scenarios, live)?;
     check_effects(&args, &scenarios, context)?;
     let first_seed = args.seed.unwrap_or_else(runs::random_seed);
     let mut runs = repeated(&scenarios, args.repeat, first_seed);
-    if args.which.selection(true).has_app() {
-        let Some(watched) = &watched else {
-            return Err(Failure::input("`app` tests your jobs, and none was given")
-                .hint("rehearse run app --job jobs/"));
-        };
-        runs = runs::for_each_service(runs, watched);
+    if let Some(watched) = watched.as_ref().filter(|watched| watched.is_app) {
+        if watched.changed().is_some_and(<[_]>::is_empty) {
+            return Ok(nothing_changed(&args, context));
+        }
+        runs = runs::plan_app(runs, watched, live);
     }
     if fleet.fleet {
         if watched.is_some() || args.on.is_some() {
@@ -181,6 +177,43 @@ pub async fn run(mut args: Args, context: &Context) -> Result<ExitCode, Failure>
         ));
     }
     run_here(&args, runs, watched.as_ref(), context).await
+}
+
+fn read_jobs(
+    args: &Args,
+    scenarios: &mut Vec<(String, Scenario)>,
+    live: bool,
+) -> Result<Option<Watched>, Failure> {
+    let (is_app, exists) = (
+        args.which.selection(true).has_app(),
+        args.on.is_some() || live,
+    );
+    let has = |name| {
+        scenarios
+            .iter()
+            .any(|(argument, scenario)| argument == name && scenario.name == name)
+    };
+    let Some(mut watched) = args.watched.read(exists, is_app)? else {
+        if is_app {
+            return Err(Failure::input("`app` tests your jobs, and none was given")
+                .hint("rehearse run app --job jobs/"));
+        }
+        return Ok(None);
+    };
+    // This writes variables, which must not stay on a cluster of the user.
+    watched.changes_templates = !exists && has(JOB_TEMPLATE);
+    add_client_upgrade(scenarios);
+    Ok(Some(watched))
+}
+
+fn nothing_changed(args: &Args, context: &Context) -> ExitCode {
+    // Later steps of a CI job expect the files.
+    Reporter::open(&args.report, &[], context.secrets(), Terminal::DETAILED);
+    match context.format {
+        output::Format::Json => output::json(&[(); 0]),
+        output::Format::Text => output::line("no job has changed, so there is nothing to rehearse"),
+    }
+    ExitCode::SUCCESS
 }
 
 /// Reads the scenarios. Each `--var` goes to the scenarios and to the configuration that declare it.
@@ -332,8 +365,16 @@ async fn run_here(
     watched: Option<&Watched>,
     context: &Context,
 ) -> Result<ExitCode, Failure> {
+    let is_app = watched.is_some_and(|watched| watched.is_app);
+    if let Some(changed) = watched.and_then(Watched::changed) {
+        output::progress(&format!("changed: {}", changed.join(", ")));
+    }
+    if is_app {
+        output::progress(&format!("runs planned: at most {}", runs.len()));
+    }
     let terminal = Terminal {
         mixed: args.jobs > 1,
+        is_brief: is_app,
         ..Terminal::new(context.format, args.steps)
     };
     let secrets = runs::secrets::with_jobs(context.secrets(), watched);
@@ -348,6 +389,9 @@ async fn run_here(
         Err(failure) => return args.fleet.finish(reporter, Err(failure), context),
     };
     if let ClusterSource::New { new, .. } = &mut prepared.clusters {
+        if let Some(watched) = watched {
+            watched.files.add_companions(&new.request);
+        }
         new.snapshot_settings.extend(
             prepared
                 .agent_files
@@ -358,7 +402,11 @@ async fn run_here(
     let options = RunOptions {
         agent_files: &prepared.agent_files,
         repeat_options: Some(&|scenario| {
-            repeat::options(&context.invocation.with_scenarios([scenario]))
+            if is_app {
+                repeat::options(&context.invocation)
+            } else {
+                repeat::options(&context.invocation.with_scenarios([scenario]))
+            }
         }),
         keep_failed: args.keep_failed,
         interrupt,
@@ -369,7 +417,11 @@ async fn run_here(
         ..RunOptions::new(&context.host(), &prepared.clusters, &reporter)
     };
     let outcome = runs::run_all(&options, runs).await;
-    args.fleet.finish(reporter, outcome, context)
+    let code = args.fleet.finish(reporter, outcome, context)?;
+    if watched.is_some_and(Watched::has_refused) {
+        return Ok(Exit::WrongInput.into());
+    }
+    Ok(code)
 }
 
 /// What runs on this machine need.

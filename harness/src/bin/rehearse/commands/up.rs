@@ -102,6 +102,9 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         .transpose()?;
     let mut jobs = args.jobs.read()?;
     jobs.files.check_for(&request, &[]).await?;
+    if terraform.is_none() {
+        jobs.files.add_companions(&request);
+    }
     let started = up::start(
         request,
         terraform.as_ref(),

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::builder::FalseyValueParser;
 use nomad_harness::Source;
+use nomad_harness::companion::Product;
 use nomad_harness::failure::Failure;
 use nomad_harness::target::docker::companions::CompanionRequest;
 use semver::Version;
@@ -13,6 +14,9 @@ pub struct CompanionArgs {
     /// Run real Consul beside Nomad: the one on PATH, or else the newest known release.
     #[arg(long, value_parser = FalseyValueParser::new())]
     consul: bool,
+    /// Imitate Consul, even if your jobs use it and the program is here.
+    #[arg(long, value_parser = FalseyValueParser::new())]
+    no_consul: bool,
     /// Run this Consul program.
     #[arg(long, value_name = "PATH")]
     consul_binary: Option<PathBuf>,
@@ -25,6 +29,9 @@ pub struct CompanionArgs {
     /// Run real Vault beside Nomad: the one on PATH, or else the newest known release.
     #[arg(long, value_parser = FalseyValueParser::new())]
     vault: bool,
+    /// Imitate Vault, even if your jobs use it and the program is here.
+    #[arg(long, value_parser = FalseyValueParser::new())]
+    no_vault: bool,
     /// Run this Vault program.
     #[arg(long, value_name = "PATH")]
     vault_binary: Option<PathBuf>,
@@ -52,6 +59,14 @@ impl CompanionArgs {
         let mut request = CompanionRequest::default();
         request.consul = source(self.consul, &self.consul_binary, &self.consul_version);
         request.vault = source(self.vault, &self.vault_binary, &self.vault_version);
+        if self.no_consul {
+            request.consul = None;
+            request.unwanted.push(Product::Consul);
+        }
+        if self.no_vault {
+            request.vault = None;
+            request.unwanted.push(Product::Vault);
+        }
         request.secrets =
             crate::options::job_variables::values_by_path("--vault-secret", &self.vault_secret)?;
         for text in &self.consul_key {

@@ -70,6 +70,14 @@ pub struct WatchArgs {
     /// `meta`].
     #[arg(long, requires = "job_files", value_name = "FILE")]
     new_version: Option<PathBuf>,
+    /// With `app`: roll out only the jobs that have changed since this commit of git, starting from their old versions.
+    #[arg(
+        long,
+        requires = "job_files",
+        conflicts_with = "new_version",
+        value_name = "REF"
+    )]
+    since: Option<String>,
     /// Send this request during the fault, e.g. `http://web/orders`. The host is a service of your jobs, which may be
     /// your proxy. A status of 400 or more is a failure. May be repeated [default: the jobs' health checks].
     #[arg(long, requires = "job_files", value_name = "URL")]
@@ -95,7 +103,7 @@ impl WatchArgs {
     }
 
     /// Finds the jobs, if any were named.
-    pub fn read(&self, existing_cluster: bool) -> Result<Option<Watched>, Failure> {
+    pub fn read(&self, existing_cluster: bool, is_app: bool) -> Result<Option<Watched>, Failure> {
         let names = &self.files.job_files;
         if names.is_empty() {
             return Ok(None);
@@ -115,7 +123,11 @@ impl WatchArgs {
         };
         let new_version = self.new_version.as_deref();
         let given = self.files.given()?;
-        let watched = Watched::find(names, given, new_version, tests, existing_cluster)?;
+        let mut watched = Watched::find(names, given, new_version, tests, existing_cluster)?;
+        watched.is_app = is_app;
+        if let Some(commit) = self.since.as_ref().filter(|_| is_app && !existing_cluster) {
+            watched.compare_with(commit, names)?;
+        }
         output::each_message(&watched.files.left_out(names));
         Ok(Some(watched))
     }

@@ -184,6 +184,25 @@ pub fn add_to_build_summary(text: &str) {
     }
 }
 
+/// In GitHub Actions, shows a message at a line of a file. `level` is `error` or `warning`.
+pub fn annotate(level: &str, file: &str, line: Option<usize>, message: &str) {
+    let variable = crate::context::variable;
+    if variable("GITHUB_ACTIONS").as_deref() == Some("true")
+        && let Ok(root) =
+            std::fs::canonicalize(variable("GITHUB_WORKSPACE").unwrap_or(".".to_owned()))
+        && let Ok(path) = std::fs::canonicalize(file)
+        && let Ok(path) = path.strip_prefix(root)
+    {
+        let [file, message] =
+            [&path.to_string_lossy(), message].map(|text| escape::line(text).replace('%', "%25"));
+        let (file, line) = (
+            file.replace(':', "%3A").replace(',', "%2C"),
+            line.unwrap_or(1),
+        );
+        print_message(&format!("::{level} file={file},line={line}::{message}"));
+    }
+}
+
 /// Returns the width of the terminal, or `None` if standard output is a file or a pipe: lines are not
 /// wrapped there.
 pub fn terminal_columns() -> Option<usize> {

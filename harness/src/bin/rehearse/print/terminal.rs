@@ -1,6 +1,7 @@
 //! Prints what happens during runs, and their summary. A terminal gets one live line for each running scenario, and
 //! keeps only faults and failures. A log gets the same, and all steps if one does not pass.
 
+use std::io::IsTerminal as _;
 use std::process::ExitCode;
 use std::sync::{Mutex, PoisonError};
 
@@ -8,6 +9,8 @@ use clap::builder::FalseyValueParser;
 use indicatif::ProgressBar;
 use nomad_harness::failure::Failure;
 use nomad_harness::progress::Progress;
+use nomad_harness::report::{FullReport, Verdict};
+use nomad_harness::runner::SUSPECTED;
 use nomad_harness::runs::{ONLY_CHECKS, Printer, Reporter, Summary, refused_by_strict};
 use nomad_harness::target::Target;
 use nomad_harness::timeline::{Kind, Listener};
@@ -31,6 +34,8 @@ pub struct Terminal {
     pub format: Format,
     /// Whether several runs print at the same time, so that each line must begin with its scenario.
     pub mixed: bool,
+    /// Whether only suspected causes are kept, because a table with all results follows.
+    pub is_brief: bool,
     pub steps: StepArgs,
 }
 
@@ -39,6 +44,7 @@ impl Terminal {
     pub const DETAILED: Self = Self {
         format: Format::Text,
         mixed: false,
+        is_brief: false,
         steps: StepArgs { verbose: true },
     };
 
@@ -47,6 +53,7 @@ impl Terminal {
         Self {
             format,
             mixed: false,
+            is_brief: false,
             steps,
         }
     }
@@ -82,12 +89,19 @@ impl Printer for Terminal {
         };
         // The lines that a log gets only if a step does not pass; `None` if all lines are printed.
         let held_back = Mutex::new((!self.steps.verbose).then(Vec::new));
+        let is_brief = self.is_brief && !self.steps.verbose;
         Some(Box::new(move |event| {
+            if event.kind == Kind::Note && event.detail.starts_with(SUSPECTED) {
+                return output::progress(&event.detail);
+            }
             let Some(line) = report::live_line(&engine, &agents, event) else {
                 return;
             };
             let line = format!("{prefix}{line}");
             match &live {
+                Some(live) if is_brief && event.kind == Kind::RunEnded => live.finish_and_clear(),
+                Some(_) if is_brief && event.kind != Kind::StepStarted => {}
+                None if is_brief => {}
                 Some(live) => show_on_terminal(live, event.kind, line),
                 None => log(
                     &mut held_back.lock().unwrap_or_else(PoisonError::into_inner),
@@ -140,7 +154,11 @@ pub fn print_summary(summary: &Summary, format: Format) {
         Format::Text => {
             let table = report::app::AppTable::of(reports);
             if summary.is_verbose || table.is_none() {
-                output::text(&report::terminal_summary(reports, summary.is_verbose));
+                let mut shown = reports.clone();
+                if !summary.is_verbose && std::io::stdout().is_terminal() {
+                    shown.iter_mut().for_each(keep_main_measures);
+                }
+                output::text(&report::terminal_summary(&shown, summary.is_verbose));
             }
             if let Some(table) = table {
                 output::text(&table.text(reports, output::table));
@@ -156,6 +174,31 @@ pub fn print_summary(summary: &Summary, format: Format) {
         Ok(page) => output::progress(&format!("page: {}", page.display())),
     }
     output::add_to_build_summary(&report::markdown_summary(reports));
+    let mut annotated = Vec::new();
+    for (kind, level) in [
+        (finding::Kind::Cause, "error"),
+        (finding::Kind::Problem, "error"),
+        (finding::Kind::Warning, "warning"),
+    ] {
+        for finding in report::distinct(kind, reports) {
+            if let Some(place) = finding.places.first()
+                && !annotated.contains(&(place, &finding.remedy))
+            {
+                annotated.push((place, &finding.remedy));
+                output::annotate(level, &place.file, place.line, &finding.text);
+            }
+        }
+    }
+}
+
+/// Of a run that has passed, keeps the measurements with limits, and three others.
+fn keep_main_measures(report: &mut FullReport) {
+    if report.verdict == Verdict::Passed {
+        let mut others = 0..3;
+        report.measures.retain(|measure| {
+            measure.at_most.or(measure.at_least).is_some() || others.next().is_some()
+        });
+    }
 }
 
 /// Writes the last reports, prints their summary, and returns the exit code.

@@ -1,6 +1,7 @@
 //! When options have no effect. The first rule that applies gives the reason.
 
 use nomad_harness::runs::checks_agent_files;
+use nomad_harness::scenario::APP;
 use nomad_harness::step::Step;
 use nomad_harness::target::Capability;
 
@@ -31,8 +32,7 @@ const TEXT_ONLY: &[&str] = &[
 const SHAPE: &str = "servers clients server-arch client-arch agent-arch region datacenter";
 pub(super) const AGENTS: &str = "arch data-size subnet pull set";
 pub(super) const PROGRAM: &str = "engine nomad-version nomad-binary releases release-key license time-scale plant upgrade-to image base-image";
-pub(super) const COMPANIONS: &str =
-    "consul consul-binary consul-version consul-key vault vault-binary vault-version vault-secret";
+pub(super) const COMPANIONS: &str = "consul consul-binary consul-version consul-key no-consul vault no-vault vault-binary vault-version vault-secret";
 /// How `--from` reads a configuration and runs its user data.
 const TERRAFORM: &str = "var-file assume download boot-image real-packages allow-host leave-out";
 /// How `--from` starts the agents.
@@ -42,6 +42,16 @@ const ATTACH: &str = "attach attach-tag";
 
 /// An option is an error if something else would run than what it names.
 pub(super) const REFUSED: &[Rule] = &[
+    Rule {
+        commands: &["run"],
+        when: |given| {
+            given.is_live()
+                || given.has("on")
+                || !given.values("patterns").iter().any(|name| *name == APP)
+        },
+        options: These(&["since"]),
+        why: "here: it is for `run app` on new clusters",
+    },
     Rule {
         commands: &["run"],
         when: Invocation::is_live,

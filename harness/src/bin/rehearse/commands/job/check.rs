@@ -8,8 +8,10 @@ use nomad_harness::causes::with_causes;
 use nomad_harness::escape;
 use nomad_harness::excerpt::Excerpts;
 use nomad_harness::failure::Failure;
+use nomad_harness::finding::Finding;
 use nomad_harness::from::values::{terraform_environment, unreadable};
 use nomad_harness::job_check::{self, About, CheckOptions, Checked, JobText, Severity};
+use nomad_harness::jobs::{UserJob, ValuesFor, flaws};
 use nomad_harness::terraform::aws::AwsCluster;
 use nomad_harness::terraform::{self, Inputs};
 use rehearse_nomad::exit::Exit;
@@ -89,14 +91,23 @@ pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
     }
     let mut checked = Vec::new();
     let mut shown = Vec::new();
-    for job in jobs {
+    let jobs = Vec::from_iter(
+        jobs.into_iter()
+            .map(|job| UserJob::of(job, &values, ValuesFor::SeveralJobs)),
+    );
+    let settings = context.settings.shown(&crate::context::variable);
+    let is_simulated = settings
+        .iter()
+        .any(|setting| setting.key == "engine" && setting.value == "simulator");
+    for (UserJob { source: job, .. }, flaws) in jobs.iter().zip(flaws(&jobs)) {
         let values = job.values.as_ref().unwrap_or(&values);
         let mut outcome = job_check::check_with(&job.name, &job.text, &options, values);
-        shown.push(format!(
-            "{}{}",
-            findings(&mut outcome, &job),
-            result(&outcome)
-        ));
+        outcome
+            .findings
+            .retain(|finding| is_simulated || !finding.is_about_simulator());
+        let lines = findings(&mut outcome, job) + &add_flaws(&mut outcome, flaws);
+        shown.push(lines + &result(&outcome));
+        outcome.findings.iter().for_each(annotate);
         checked.push(outcome);
     }
     match context.format {
@@ -109,6 +120,46 @@ pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
     } else {
         ExitCode::SUCCESS
     })
+}
+
+/// Adds what `run` finds before it starts a job. Nomad accepts all of that. Returns a line for each.
+fn add_flaws(checked: &mut Checked, flaws: Vec<Finding>) -> String {
+    let (mut lines, known) = (String::new(), checked.findings.len());
+    for Finding { places, text, .. } in flaws {
+        let line = places.first().and_then(|place| place.line);
+        let mut earlier = checked.findings[..known]
+            .iter()
+            .filter(|other| other.severity != Severity::Note);
+        if earlier.all(|other| other.place.map(|place| place.line) != line) {
+            let finding = job_check::Finding {
+                file: places
+                    .first()
+                    .map_or(&checked.file, |place| &place.file)
+                    .clone(),
+                place: line.map(|line| job_check::Position { line, column: 1 }),
+                severity: Severity::Warning,
+                message: text,
+                about: About::Values,
+            };
+            lines += &format!("{finding}\n");
+            checked.findings.push(finding);
+        }
+    }
+    lines
+}
+
+fn annotate(finding: &job_check::Finding) {
+    let level = match finding.severity {
+        Severity::Error => "error",
+        Severity::Warning => "warning",
+        Severity::Note => return,
+    };
+    output::annotate(
+        level,
+        &finding.file,
+        finding.place.map(|place| place.line),
+        &finding.message,
+    );
 }
 
 fn read_aws(dir: &Path, args: &Args) -> Result<AwsCluster, Failure> {
@@ -130,7 +181,7 @@ fn findings(checked: &mut Checked, job: &JobText) -> String {
     let lines = checked.findings.iter_mut().flat_map(|finding| {
         let before = finding
             .place
-            .filter(|_| finding.severity == Severity::Error);
+            .filter(|_| finding.severity == Severity::Error && finding.about != About::Variable);
         job.relocate(finding);
         // The number of the line would be another one.
         let place = before.filter(|place| finding.place.is_some_and(|now| now.line == place.line));

@@ -88,8 +88,8 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     for difference in candidate.fitted.changes.differences() {
         output::line(&format!("changed here: {difference}"));
     }
-    for assumption in candidate.assumptions(&files.given) {
-        output::line(&assumption.to_string());
+    for finding in [candidate.warnings(), candidate.assumptions(&files.given)].concat() {
+        output::line(&finding.to_string());
     }
     let began = Instant::now();
     let exit = if candidate.mistakes().is_empty() {

@@ -1,0 +1,96 @@
+//! What a job's file promises and needs. It decides which runs the job gets, and what its cluster has.
+
+use serde_json::Value;
+
+use super::json::{list, services, text};
+use super::services::uses_of_consul;
+use super::{queries, upstreams};
+use crate::companion::Product;
+use crate::own_job::count;
+
+#[derive(Clone, Debug, Default)]
+pub struct Profile {
+    pub id: String,
+    /// Whether it runs all the time.
+    pub is_service: bool,
+    /// Whether one of its groups has one instance.
+    pub has_single: bool,
+    /// Whether one has several instances, or canaries.
+    pub has_several: bool,
+    /// Whether a template does something to its task when its values change.
+    pub follows_changes: bool,
+    pub companions: Vec<Product>,
+    /// The names of its services, and of those that it asks for.
+    provides: Vec<String>,
+    uses: Vec<String>,
+}
+
+impl Profile {
+    /// Reads a job in the API's format.
+    pub fn of(job: &Value) -> Self {
+        let mut profile = Self {
+            id: text(job, "ID").to_owned(),
+            is_service: job.is_object() && !text(job, "Type").ends_with("batch"),
+            ..Self::default()
+        };
+        for group in list(job, "TaskGroups")
+            .iter()
+            .filter(|group| count(group) > 0)
+        {
+            let is_single = count(group) == 1 && job["Type"] != "system";
+            profile.has_single |= is_single;
+            profile.has_several |= !is_single || group["Update"]["Canary"].as_u64() > Some(0);
+            for (spot, service) in services(group) {
+                profile
+                    .provides
+                    .push(queries::registered_name(service, job, &spot));
+                if service["Provider"] != "nomad" {
+                    profile.companions.push(Product::Consul);
+                }
+            }
+            for task in list(group, "Tasks") {
+                if !task["Vault"].is_null() {
+                    profile.companions.push(Product::Vault);
+                }
+                for (_, host) in uses_of_consul(task) {
+                    profile.companions.push(Product::Consul);
+                    let name = host
+                        .split_once(".service.")
+                        .and_then(|(name, _)| name.rsplit('.').next());
+                    profile.uses.extend(name.map(str::to_owned));
+                }
+            }
+        }
+        for query in queries::of_job(job) {
+            profile.follows_changes |= query.template.change_mode != "noop";
+            profile.uses.extend(query.service().map(str::to_owned));
+            if !["nomad", "secret", "pki"]
+                .iter()
+                .any(|start| query.call.function.starts_with(start))
+            {
+                profile.companions.push(Product::Consul);
+            }
+        }
+        for (_, name) in upstreams::destinations(job) {
+            profile.uses.push(name.to_owned());
+        }
+        profile
+    }
+
+    /// Returns the IDs of the jobs whose services it uses, also through others.
+    pub fn needs(&self, all: &[Self]) -> Vec<String> {
+        let (mut needed, mut names) = (Vec::new(), self.uses.clone());
+        while let Some(name) = names.pop() {
+            for other in all {
+                // Of a file with a syntax error, only the job's name is known.
+                let has_it =
+                    other.provides.contains(&name) || other.provides.is_empty() && other.id == name;
+                if has_it && other.id != self.id && !needed.contains(&other.id) {
+                    needed.push(other.id.clone());
+                    names.extend_from_slice(&other.uses);
+                }
+            }
+        }
+        needed
+    }
+}

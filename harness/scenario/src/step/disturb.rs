@@ -1,0 +1,130 @@
+//! Restarts tasks of a job, or changes their templates, and waits until they run again.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::time::Duration;
+
+use futures::future::try_join_all;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use super::write::{Resend, write};
+use super::{AddedStep, Scene, Step, StepError, hold, operator};
+use crate::adapt::{NETWORK_TASK, PROXY_TASK, TemplateChange};
+use crate::nomad::types::AllocStub;
+use crate::poll::{self, Look};
+use crate::probe::look::answer;
+
+const INTERVAL: Duration = Duration::from_millis(500);
+/// A program that cannot cope usually ends within this time.
+const WATCHED: Duration = Duration::from_secs(3);
+/// Besides the restart that was asked for, a task may crash until the others are back.
+const RESTARTS_MAX: u64 = 3;
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Disturbance {
+    pub(crate) job: String,
+    /// The groups whose tasks are restarted.
+    pub(crate) groups: Vec<String>,
+    pub(crate) templates: Vec<TemplateChange>,
+    #[serde(with = "super::seconds")]
+    pub(crate) within: Duration,
+}
+
+impl Disturbance {
+    pub(crate) fn into_step(self) -> Step {
+        Step::carrying(AddedStep::Disturb(self))
+    }
+
+    pub(super) async fn run(&self, scene: &Scene<'_>) -> Result<String, StepError> {
+        let (what, within) = (&self.to_string(), scene.allowed(self.within));
+        let before = write(scene, what, Resend::Always, |api| async move {
+            api.job_allocations(&self.job).await
+        })
+        .await?;
+        let mut tasks = Vec::new();
+        for alloc in before.iter().filter(|alloc| alloc.is_running()) {
+            for (name, task) in &alloc.task_states {
+                if task.state == "running" && self.hits(&alloc.task_group, name) {
+                    tasks.push((alloc, name.as_str()));
+                }
+            }
+        }
+        let items = BTreeMap::from([("changed_by".to_owned(), "rehearse".to_owned())]);
+        for template in &self.templates {
+            operator::put_variable(scene, &template.variable, &items).await?;
+        }
+        let mut restarts = Vec::new();
+        for &(alloc, task) in tasks.iter().filter(|_| self.templates.is_empty()) {
+            restarts.push(write(
+                scene,
+                what,
+                Resend::IfNotApplied,
+                move |api| async move {
+                    let path = format!("client/allocation/{}/restart", alloc.id);
+                    api.timeout(within)
+                        .post_value(&path, &json!({ "TaskName": task }))
+                        .await
+                },
+            ));
+        }
+        try_join_all(restarts).await?;
+        let run_again = || poll::eventually(within, INTERVAL, what, || self.look(scene, &tasks));
+        run_again().await?;
+        hold::wait(WATCHED).await?;
+        Ok(run_again().await?)
+    }
+
+    fn hits(&self, group: &String, task: &str) -> bool {
+        self.groups.contains(group) && ![NETWORK_TASK, PROXY_TASK].contains(&task)
+            || self
+                .templates
+                .iter()
+                .any(|change| change.group == *group && change.task == task)
+    }
+
+    /// Checks that something has happened to each of these tasks, and that it runs.
+    async fn look(&self, scene: &Scene<'_>, tasks: &[(&AllocStub, &str)]) -> Look<String> {
+        let all = answer!(scene.agents.job_allocations(&self.job).await);
+        for &(old, name) in tasks {
+            let (before, title) = (
+                &old.task_states[name],
+                format!("task `{name}` of `{}`", old.name),
+            );
+            let now = all
+                .iter()
+                .find(|alloc| alloc.id == old.id)
+                .and_then(|alloc| alloc.task_states.get(name));
+            let Some(now) =
+                now.filter(|now| !now.failed && now.restarts <= before.restarts + RESTARTS_MAX)
+            else {
+                return Look::Never(format!("{title} has failed"));
+            };
+            let last = now.events.last();
+            if last == before.events.last() {
+                return Look::NotYet(format!("nothing has happened to {title}"));
+            }
+            let is_restarting = last.is_some_and(|event| {
+                ["Restart Signaled", "Terminated"].contains(&event.event_type.as_str())
+            });
+            if is_restarting || now.state == "pending" {
+                return Look::NotYet(format!("{title} does not run yet"));
+            }
+        }
+        Look::Done(format!(
+            "{} still running",
+            crate::plural::counted(tasks.len(), "task")
+        ))
+    }
+}
+
+impl fmt::Display for Disturbance {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let what = if self.templates.is_empty() {
+            "restart the tasks"
+        } else {
+            "change the templates"
+        };
+        write!(f, "{what} of `{}`", self.job)
+    }
+}

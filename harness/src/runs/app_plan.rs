@@ -1,0 +1,164 @@
+//! Plans the runs of `rehearse run app`: each job gets those that test what its file promises.
+
+use std::collections::BTreeSet;
+
+use super::ScenarioRun;
+use crate::adapt::Profile;
+use crate::jobs::Watched;
+use crate::own_job::Application;
+use crate::scenario::{APP_SCENARIOS, JOB_RESTART, JOB_START, JOB_TEMPLATE};
+use crate::target::Target;
+
+/// What a run is for, and the jobs that it disturbs.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum Part {
+    /// It is not one of `app`.
+    #[default]
+    Alone,
+    Start,
+    Rollout(Vec<String>),
+    Restart(Vec<String>),
+    Templates(Vec<String>),
+    /// A fault on a node of these jobs.
+    NodeFault(Vec<String>),
+    Failover,
+}
+
+impl Part {
+    pub(super) fn aims(&self) -> &[String] {
+        match self {
+            Self::Rollout(jobs)
+            | Self::Restart(jobs)
+            | Self::Templates(jobs)
+            | Self::NodeFault(jobs) => jobs,
+            Self::Alone | Self::Start | Self::Failover => &[],
+        }
+    }
+
+    /// Keeps some of its jobs. Returns whether the run is still needed.
+    pub(super) fn retain(&mut self, keep: impl Fn(&String) -> bool) -> bool {
+        match self {
+            Self::Rollout(jobs)
+            | Self::Restart(jobs)
+            | Self::Templates(jobs)
+            | Self::NodeFault(jobs) => {
+                jobs.retain(keep);
+                !jobs.is_empty()
+            }
+            Self::Alone | Self::Start | Self::Failover => true,
+        }
+    }
+
+    /// Aims the run at its jobs. Those in `rolled_out` have their next version already.
+    pub(crate) fn apply(
+        &self,
+        application: &mut Application,
+        rolled_out: &BTreeSet<String>,
+        target: &dyn Target,
+    ) {
+        if *self == Self::Alone {
+            return;
+        }
+        let clients = target
+            .agents()
+            .iter()
+            .filter(|agent| target.runs_tasks(&agent.name))
+            .count();
+        (application.aim, application.aims) = (None, self.aims().to_vec());
+        application.is_app = true;
+        // The user's tests judge all jobs together. A live cluster gets no fault after a failure.
+        application.judges_each = !application.has_tests() && !target.is_live();
+        for job in &mut application.jobs {
+            let keeps_next = *self == Self::Start
+                || matches!(self, Self::Rollout(jobs) if jobs.contains(&job.id));
+            if !keeps_next || rolled_out.contains(&job.id) {
+                job.end_rollout(rolled_out.contains(&job.id), clients);
+            }
+        }
+    }
+}
+
+/// Repeats or leaves out the scenarios of `app`. Other scenarios follow.
+pub fn plan_app(mut runs: Vec<ScenarioRun>, watched: &Watched, is_live: bool) -> Vec<ScenarioRun> {
+    let (all, [_, rollout, .., failover]) = (watched.profiles(), APP_SCENARIOS);
+    let aimed = Vec::from_iter(all.iter().filter(|job| watched.is_aimed_at(job)));
+    let is_one_by_one = is_live || watched.tests.has_tests();
+    let parts = |part: fn(Vec<String>) -> Part, is_wanted: &dyn Fn(&Profile) -> bool| {
+        Vec::from_iter(waves(&all, is_wanted, is_one_by_one).into_iter().map(part))
+    };
+    runs.sort_by_key(|run| (run.seed, position(run).unwrap_or(usize::MAX)));
+    let mut planned = Vec::new();
+    for run in runs {
+        let parts = match run.argument.as_str() {
+            _ if position(&run).is_none() => vec![Part::Alone],
+            JOB_START => vec![Part::Start],
+            name if name == rollout => parts(Part::Rollout, &|job| {
+                watched.is_aimed_at(job) || watched.has_next(&job.id)
+            }),
+            JOB_RESTART => parts(Part::Restart, &|job| {
+                watched.is_aimed_at(job) && job.has_single && !is_live
+            }),
+            JOB_TEMPLATE => parts(Part::Templates, &|job| {
+                watched.is_aimed_at(job) && job.follows_changes && watched.changes_templates
+            }),
+            // These would also disturb the jobs that have not changed.
+            _ if aimed.is_empty() || watched.since.is_some() => Vec::new(),
+            name if name == failover => vec![Part::Failover],
+            _ => aimed
+                .iter()
+                .filter(|job| job.has_several)
+                .map(|job| Part::NodeFault(vec![job.id.clone()]))
+                .collect(),
+        };
+        planned.extend(parts.into_iter().map(|part| ScenarioRun {
+            part,
+            ..run.clone()
+        }));
+    }
+    planned
+}
+
+fn position(run: &ScenarioRun) -> Option<usize> {
+    APP_SCENARIOS.iter().position(|name| *name == run.argument)
+}
+
+/// Divides jobs into sets that can be disturbed at the same time, because none of a set needs another.
+fn waves(
+    all: &[Profile],
+    is_wanted: &dyn Fn(&Profile) -> bool,
+    is_one_by_one: bool,
+) -> Vec<Vec<String>> {
+    // The jobs of each set, and those that they need.
+    let mut waves: Vec<(Vec<String>, Vec<String>)> = Vec::new();
+    for job in all.iter().filter(|job| is_wanted(job)) {
+        let needs = job.needs(all);
+        match waves.iter_mut().find(|(jobs, needed)| {
+            !is_one_by_one && !needed.contains(&job.id) && !needs.iter().any(|id| jobs.contains(id))
+        }) {
+            Some((jobs, needed)) => {
+                jobs.push(job.id.clone());
+                needed.extend(needs);
+            }
+            None => waves.push((vec![job.id.clone()], needs)),
+        }
+    }
+    waves.into_iter().map(|(jobs, _)| jobs).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn jobs_that_need_each_other_are_not_disturbed_together() {
+        let all = [("web", "api"), ("db", ""), ("api", "db"), ("wiki", "")].map(|(id, other)| {
+            let task = serde_json::json!({ "Env": { "TO": format!("{other}.service.consul") } });
+            Profile::of(&serde_json::json!({ "ID": id, "TaskGroups": [{ "Tasks": [task] }] }))
+        });
+        assert_eq!(
+            waves(&all, &|_| true, false),
+            [&["web", "wiki"][..], &["db"], &["api"]]
+        );
+        assert_eq!(waves(&all, &|_| true, true).len(), 4);
+    }
+}

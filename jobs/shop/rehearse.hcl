@@ -1,0 +1,9 @@
+# In this folder: rehearse run app --job . --check ./check.sh
+fact = ["node.class=app", "node.class=data", "volume=store"]
+
+run {
+  var            = ["requests=10"]
+  request        = ["http://proxy/orders"]
+  request_header = ["Host: shop.test"]
+  request_expect = "orders"
+}
