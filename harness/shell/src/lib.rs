@@ -4,6 +4,7 @@
 
 #![doc(hidden)]
 
+mod bash;
 mod syntax;
 #[cfg(test)]
 mod tests;
@@ -15,6 +16,7 @@ mod words;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+pub use self::bash::Syntax;
 pub use self::syntax::Mistake;
 use self::tokens::is_in_name;
 pub use self::words::{Words, without_comment};
@@ -32,6 +34,8 @@ pub struct Script {
     loop_values: Vec<String>,
     /// The bytes of comments, and of branches that never run.
     pub unused: Vec<Range<usize>>,
+    /// The byte after an `exit` that always runs.
+    end: Option<usize>,
     /// The line from which on it could not be read, and why.
     pub mistake: Option<(usize, Mistake)>,
 }

@@ -41,7 +41,13 @@ impl Script {
 
 fn read(text: &str, outer_shells: usize) -> Script {
     let mut parser = Parser::new(text);
-    let list = parser.script();
+    let mut list = parser.script();
+    let mut end = None;
+    if let Some(last) = list.chains.iter().position(|chain| is_exit(chain)) {
+        list.chains.truncate(last + 1);
+        end = Some(list.chains[last][0].span.end);
+        parser.mistake = None;
+    }
     let mut walk = Walk {
         text,
         line_ends: text.match_indices('\n').map(|(at, _)| at).collect(),
@@ -51,16 +57,54 @@ fn read(text: &str, outer_shells: usize) -> Script {
     };
     // The first round only finds the variables that have one value, and the functions whose output is used.
     walk.subshell(&list, Context::default());
+    walk.never_called = never_called(&walk.script, text);
     (walk.knows_variables, walk.script) = (true, Script::default());
     walk.list(&list, Context::default());
     walk.script.mistake = parser
         .mistake
         .map(|(at, mistake)| (walk.line_of(at), mistake));
     walk.script.unused.extend(parser.comments);
+    walk.script.unused.extend(end.map(|end| end..text.len()));
+    walk.script.end = end;
     walk.script
         .variables
         .extend(walk.variables.values.into_keys());
     walk.script
+}
+
+fn is_exit(chain: &[Link]) -> bool {
+    if let [link] = chain
+        && let [stage] = &link.stages[..]
+        && let Node::Simple(words) = &stage.node
+    {
+        return words.first().is_some_and(|word| word.text() == "exit");
+    }
+    false
+}
+
+/// Returns the functions that only their definition and comments name. A script may also compute a function's name.
+fn never_called(script: &Script, text: &str) -> BTreeSet<String> {
+    let may_call_any = script.commands().any(|command| {
+        let program = command.program();
+        program.contains('$') && program != "$@" || ["eval", "source", "."].contains(&program)
+    });
+    // Without `#!`, it may be a part of another script.
+    if may_call_any || !text.starts_with("#!") {
+        return BTreeSet::new();
+    }
+    let mut counts: HashMap<&str, usize> = HashMap::new();
+    let lines = text
+        .lines()
+        .filter(|line| !line.trim_start().starts_with('#'));
+    for word in lines.flat_map(|line| line.split(|c| !is_in_name(c))) {
+        *counts.entry(word).or_default() += 1;
+    }
+    let mut names = script.functions.clone();
+    names.retain(|name| counts.get(name.as_str()) == Some(&1));
+    for command in script.commands() {
+        names.remove(command.program());
+    }
+    names
 }
 
 #[derive(Default)]
@@ -73,6 +117,7 @@ struct Walk<'a> {
     knows_variables: bool,
     /// The programs and functions whose output is used.
     captured: BTreeSet<String>,
+    never_called: BTreeSet<String>,
     folder: Option<String>,
     umask: Option<u32>,
     script: Script,
@@ -269,6 +314,11 @@ impl Walk<'_> {
             }
             Node::Function(name, body) => {
                 self.script.functions.insert(name.clone());
+                if let Node::Group(list) = &body.node
+                    && self.never_called.contains(name)
+                {
+                    return self.drop_branch(list);
+                }
                 context.is_captured |= self.captured.contains(name) || !body.redirects.is_empty();
                 let folder = self.folder.take();
                 self.node(&body.node, command, context.uncertain());
