@@ -10,6 +10,7 @@
 #![doc(hidden)]
 
 mod address;
+mod arguments;
 mod assumptions;
 mod collector;
 mod data;

@@ -124,7 +124,10 @@ impl ModuleInstance {
     ) -> Option<Value> {
         let (states, dir) = (&self.shared.other_states, &self.shared.dir);
         states.outputs(attributes, dir, |name: &str| {
-            if self.shared.random_placeholders {
+            let assumed = self.shared.assumptions.get(&format!("{address}.outputs"));
+            if let Some(value) = assumed.and_then(|outputs| outputs.get(name)) {
+                value.clone()
+            } else if self.shared.random_placeholders {
                 Value::string(PLACEHOLDER)
             } else {
                 Value::Unknown(Unknown::of(

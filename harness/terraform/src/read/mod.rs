@@ -176,6 +176,13 @@ fn evaluate_once(
     let outputs = names
         .filter_map(|name| Some((name.clone(), root.output(name)?)))
         .collect();
+    // Terraform 0.11 converted more, and a placeholder has no type.
+    if outdated.is_empty() && !inputs.random_placeholders {
+        let resources = collector.resources.iter();
+        collector
+            .unevaluated
+            .extend(resources.flat_map(crate::arguments::refused));
+    }
     collector.unevaluated.sort();
     collector.unevaluated.dedup();
     let needed_early = root.values_needed_early();
