@@ -7,6 +7,7 @@ use std::sync::Arc;
 use rehearse_cluster::docker::DockerEngine;
 use rehearse_plan::aws::Image;
 
+use super::as_written::System;
 use super::container::{BootedWithDisk, ImageContent, boot_once};
 use super::{BootError, BootOptions, Booted, Subject, scripts, usual};
 
@@ -99,9 +100,15 @@ pub(crate) async fn boot_and_guess(
 ) -> Result<Attempt, BootError> {
     let image = subject.image.as_ref();
     let mut with_template = None;
-    if let Some(image) = image.filter(|image| image.is_needed(&subject.user_data)) {
+    let installs = scripts::installs_nomad(&subject.user_data);
+    // A template whose steps all run here is the machine's image. No guess may hide its mistakes from a verdict.
+    let is_final = options.started_is_enough
+        && image.is_some_and(|image| image.unread.is_empty() && image.doubt.is_none());
+    if let Some(image) = image.filter(|image| {
+        image.is_needed(&subject.user_data) || is_final && subject.is_agent && !installs
+    }) {
         let attempt = boot_with_template(docker, subject, options, image).await?;
-        if works(&attempt.0) {
+        if is_final || works(&attempt.0) {
             return Ok(attempt);
         }
         with_template = Some(attempt);
@@ -111,18 +118,25 @@ pub(crate) async fn boot_and_guess(
     let mentions_nomad = rehearse_plan::aws::words_of(&subject.user_data).mention(&["nomad"])
         || subject.user_data.is_empty();
     let agent_from_image = subject.is_agent && image.is_some();
-    let fails_silently = (mentions_nomad || agent_from_image) && has_no_config(&plain);
+    // A unit may start a Nomad that only the image has.
+    let lacks_program = options.started_is_enough
+        && !installs
+        && super::starts_agent(&plain)
+        && !plain.has_nomad()
+        && super::as_written::command_of(&plain.disk).is_none();
+    let fails_silently =
+        lacks_program || (mentions_nomad || agent_from_image) && has_no_config(&plain);
     if plain.is_well() && !fails_silently {
         return Ok((plain, None));
     }
     if let Some(image) = image.filter(|_| with_template.is_none()) {
         let attempt = boot_with_template(docker, subject, options, image).await?;
-        if works(&attempt.0) {
+        if is_final || works(&attempt.0) {
             return Ok(attempt);
         }
         with_template = Some(attempt);
     }
-    if scripts::installs_nomad(&subject.user_data) && plain.is_any_missing(CONSUL_PROGRAMS) {
+    if installs && plain.is_any_missing(CONSUL_PROGRAMS) {
         let booted = boot_once(docker, subject, options, ImageContent::Consul).await?;
         if works(&booted) {
             return Ok((booted, Some(ImageGuess::Consul)));
@@ -133,7 +147,6 @@ pub(crate) async fn boot_and_guess(
     let with_template =
         with_template.filter(|(booted, _)| !booted.is_well() && !plain.all_missing().is_empty());
     let needs_nomad = fails_silently || plain.is_nomad_missing();
-    let installs = scripts::installs_nomad(&subject.user_data);
     let needs_folder = !subject.is_stock
         && super::missing_agent_files(&plain)
             .iter()
@@ -166,7 +179,7 @@ async fn boot_with_nomad(
     let missing = usual::missing_files(&booted);
     if !missing.is_empty() {
         let subject = usual::with_files(subject, &missing);
-        let booted = boot_once(docker, &subject, options, ImageContent::Agent).await?;
+        let booted = boot_once(docker, &subject, options, ImageContent::Nomad).await?;
         return Ok((booted, Some(ImageGuess::UsualFiles(missing))));
     }
     if let Some(fallback) = fallback.filter(|_| has_no_config(&booted)) {
@@ -187,6 +200,8 @@ async fn boot_with_template(
     options: &BootOptions,
     image: &Arc<Image>,
 ) -> Result<Attempt, BootError> {
+    let system = System::of_template(subject).filter(|_| options.started_is_enough);
+    let subject = &system.map_or_else(|| subject.clone(), |system| system.apply(subject));
     let booted = boot_once(docker, subject, options, ImageContent::Template).await?;
     Ok((booted, Some(ImageGuess::Template(image.clone()))))
 }

@@ -30,6 +30,21 @@ echo $run > /rehearse/run
 rm -f /rehearse/failed.part /rehearse/failed.trace /rehearse/waits /rehearse/endless /rehearse/missing-files /rehearse/results.tar
 # Messages for the machine's log are also printed.
 ln -sf /proc/1/fd/1 /rehearse/journal
+# The machine's system chooses `sh` and `awk`. Another awk notes that it ran, unless it is the stricter one and succeeds.
+if [ -e /rehearse/workbench ] && [ $run = 1 ]; then
+  read -r sh awk < /rehearse/programs
+  [ "$sh" = bash ] || dash -c '[ -z "$BASH_VERSION" ]' 2> /dev/null || { sh=bash && : > /rehearse/lacks-dash; }
+  /bin/ln -sf "$(command -v "$sh")" /bin/sh
+  if [ -x "/usr/bin/$awk" ]; then
+    /bin/ln -sf "$awk" /usr/bin/awk
+  else
+    echo "#!/bin/sh
+/usr/bin/awk \"\$@\"; code=\$?
+case $awk\$code in gawk[01] | gawk141) ;; *) echo $awk > /rehearse/other-program ;; esac; exit \$code" > /rehearse/shims/awk
+    chmod 755 /rehearse/shims/awk
+  fi
+fi
+[ -e /rehearse/workbench ] || [ -e /rehearse/real-packages ] || rm -f /rehearse/absent /rehearse/needs-repository
 # Prepares an image that contains Nomad, its user and its folders, but no configuration.
 if [ -e /rehearse/preinstalled ] && [ $run = 1 ]; then
   apt-get install $(cat /rehearse/preinstalled) docker-ce
@@ -123,7 +138,7 @@ for part in /rehearse/parts/*; do
   cd /
   for user in ubuntu ec2-user admin; do
     case $part in *.once.*) ;; *) break ;; esac
-    [ -d /home/$user ] && cd /home/$user && variable=HOME=/home/$user && break
+    [ -d /home/$user ] && cd /home/$user && variable="HOME=/home/$user USER=$user" && break
   done
   case $part in *.early.*) variable=INSTANCE_ID=$(cat /rehearse/metadata/meta-data/instance-id) ;; esac
   flags=$(cat "/rehearse/flags/${part##*/}" 2> /dev/null)
@@ -139,6 +154,7 @@ for part in /rehearse/parts/*; do
   esac
   case $part in
     *.sh)
+      [ ! -e /rehearse/lacks-dash ] || echo dash > /rehearse/other-program
       grep '^+*rehearse:' /rehearse/stderr >> /rehearse/trace
       grep -v '^+*rehearse:' /rehearse/stderr >&2
       ;;
@@ -146,6 +162,7 @@ for part in /rehearse/parts/*; do
   if [ $code != 0 ] && [ $failed = 0 ]; then
     failed=$code
     cp /rehearse/part /rehearse/failed.part
+    [ ! -e /rehearse/inner ] || cp /rehearse/inner /rehearse/failed.inner
     cp /rehearse/trace /rehearse/failed.trace
     # Scripts often log through another process, which may still have their last lines.
     wait_for_background

@@ -41,8 +41,6 @@ pub(super) enum ImageContent {
     Consul,
     /// Also Nomad, with its user and folders.
     Nomad,
-    /// Also the usual configuration files of the agent.
-    Agent,
 }
 
 /// A [`Booted`], with the disk that the user data left. Only this crate may see the disk.
@@ -248,6 +246,7 @@ impl Container<'_> {
             text("trace", 0o666, ""),
             text("steps", 0o666, ""),
             text("part", 0o644, ""),
+            text("programs", 0o644, "dash gawk\n"),
             text("arch", 0o644, &subject.arch),
             text("failures", 0o666, ""),
             text("services/.keep", 0o644, ""),
@@ -261,7 +260,7 @@ impl Container<'_> {
         match self.image_content {
             ImageContent::Usual | ImageContent::Template => {}
             ImageContent::Consul => uploads.push(text("preinstalled", 0o644, "consul vault\n")),
-            ImageContent::Nomad | ImageContent::Agent => {
+            ImageContent::Nomad => {
                 uploads.push(text("preinstalled", 0o644, "nomad consul vault\n"));
             }
         }

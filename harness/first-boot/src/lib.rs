@@ -306,6 +306,12 @@ impl Booted {
         self.notes.extend(notes);
     }
 
+    fn has_nomad(&self) -> bool {
+        self.files
+            .iter()
+            .any(|file| file.program && file.path.ends_with("/nomad"))
+    }
+
     /// Returns whether Nomad's program or user was missing.
     fn is_nomad_missing(&self) -> bool {
         self.is_any_missing(&["nomad", "run-nomad", "run-consul"])

@@ -51,6 +51,13 @@ pub struct FailedStart {
     pub(crate) symptom: Symptom,
 }
 
+impl FailedStart {
+    #[must_use]
+    pub fn is_end_of_consul(&self) -> bool {
+        matches!(self.symptom, Symptom::ConsulEnded { .. })
+    }
+}
+
 #[derive(Serialize, Deserialize)]
 pub(crate) enum Symptom {
     NomadEnded { agent: AgentName, log: String },

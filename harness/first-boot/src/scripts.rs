@@ -121,7 +121,10 @@ impl BootScripts {
         let (scripts, files): (Vec<&Setup>, Vec<&Setup>) = provisioners
             .iter()
             .partition(|setup| matches!(setup, Setup::Script(_)));
-        for setup in image.iter().chain(files) {
+        let restart = image
+            .first()
+            .map(|_| Setup::Script(include_str!("image-built.sh").to_owned()));
+        for setup in image.iter().chain(&restart).chain(files) {
             all.add_setup(setup);
         }
         let hooks = parts(user_data)
@@ -169,16 +172,14 @@ impl BootScripts {
                     escape::shell(&format!("{folder}/{name}")),
                 );
                 format!(
-                    "#!/bin/sh\nto={to}\n{EXPAND_HOME}case $to in */) mkdir -p \"$to\" ;; *) mkdir -p \"$(dirname \"$to\")\" ;; esac\ncp {from} \"$to\"\n"
+                    "to={to}\n{EXPAND_HOME}case $to in */) mkdir -p \"$to\" ;; *) mkdir -p \"$(dirname \"$to\")\" ;; esac\ncp {from} \"$to\"\n"
                 )
             }
             Setup::Files { files, to } => {
                 let files = files.clone();
                 self.files.push(Upload { number, files });
                 let to = escape::shell(to);
-                format!(
-                    "#!/bin/sh\nto={to}\n{EXPAND_HOME}mkdir -p \"$to\"\ncp -r {folder}/. \"$to\"\n"
-                )
+                format!("to={to}\n{EXPAND_HOME}mkdir -p \"$to\"\ncp -r {folder}/. \"$to\"\n")
             }
         };
         // Provisioners do not run again when the user data changes.

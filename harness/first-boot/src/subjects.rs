@@ -15,7 +15,7 @@ use rehearse_plan::aws::{
 use rehearse_tools::cloud::Machine as CloudMachine;
 
 use super::Subject;
-use crate::as_written::distro_of;
+use crate::as_written::{distro_of, sh_and_awk};
 
 /// Returns the machines whose user data is completely known, with their positions, and why the others are omitted.
 /// `dir` is the configuration's folder. The Packer templates of images are searched there and in its parents.
@@ -47,7 +47,11 @@ pub(crate) fn subjects_and_skipped(
     let mut skipped = Vec::new();
     for (at, machine) in cluster.machines.iter().enumerate() {
         let image = Image::of(&images, machine);
-        let answers = cluster_answers.answers(machine);
+        let mut answers = cluster_answers.answers(machine);
+        answers.insert(
+            "programs".to_owned(),
+            sh_and_awk(machine, image.as_deref()).to_owned(),
+        );
         match user_data(machine, image.is_some()) {
             Ok(user_data) => subjects.push((
                 at,

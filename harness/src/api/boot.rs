@@ -35,10 +35,8 @@ impl Terraform {
         .await?;
         let cluster = Cluster::new(cluster, test.setup);
         let coverage = coverage.expect("it has a configuration");
-        if let Some(adoption) = &cluster.inner().record().spec.adoption {
-            print(&differences::text(adoption, &coverage, false));
-        }
-        let tested = differences::tested(&coverage);
+        let adoption = cluster.inner().record().spec.adoption.as_ref();
+        let tested = differences::tested(adoption.expect("it has agents"), &coverage, false);
         if let Some(why) = coverage.weakness() {
             return Err(Failure::not_passed(
                 Exit::Inconclusive,

@@ -1,7 +1,9 @@
 //! Runs the machines' user data, and boots their agents as they are written.
 
 use std::sync::Arc;
+use std::time::Duration;
 
+use rehearse_nomad::companion::Product;
 use rehearse_nomad::finding::{Finding, Kind};
 
 use super::{Terraform, user_data};
@@ -9,14 +11,17 @@ use crate::boot::as_written::AsWritten;
 use crate::boot::from_terraform::{
     BootResults, BootSummary, Coverage, Draft, FromError, FromOptions,
 };
+use crate::boot::recording::FailedStart;
 use crate::boot::verdict::BootFinding as _;
 use crate::docker::DockerEngine;
+use crate::engine::EngineKind;
 use crate::failure::Failure;
 use crate::host::Host;
 use crate::process::Runtime;
 use crate::progress::{Event, Progress};
 use crate::runner::AgentFiles;
 use crate::spec::Arch;
+use crate::target::docker::as_written::FilesError;
 use crate::target::docker::{ClusterRequest, DockerCluster, StateRoot, UpError, tear_down};
 
 impl Terraform {
@@ -35,7 +40,9 @@ impl Terraform {
             open_ports: settings.open_ports,
             static_join: settings.static_join,
             allow_failed_boot: settings.allow_failed_boot,
-            has_consul: request.companions.consul.is_some(),
+            has_consul: request.companions.consul.is_some()
+                || request.engine.kind != EngineKind::Simulator
+                    && !request.companions.unwanted.contains(&Product::Consul),
         };
         let mut draft = Draft::new(configuration, aws, notes, options)?;
         settings.values.add_downloads(draft.machines())?;
@@ -80,6 +87,7 @@ impl Terraform {
         host: &Host<'_>,
     ) -> Result<Vec<AgentFiles>, Failure> {
         (request.runtime, request.companions.consul) = (Some(Runtime::Docker), None);
+        request.companions.unwanted.push(Product::Consul);
         let (_, _, booted) = self.run_user_data(&request, host).await?;
         Ok(agent_files(&booted))
     }
@@ -156,7 +164,11 @@ impl ExecutedConfiguration {
         host: &Host<'_>,
     ) -> Result<Option<DockerCluster>, Failure> {
         request.validate().map_err(|error| self.verdict_or(error))?;
-        let started = self.start(request, host).await?;
+        let mut started = self.start(request, host).await?;
+        if request.companions.consul.is_none() && self.leave_out_consul(&started) {
+            self.remove_kept(request, host).await?;
+            started = Box::pin(self.start(request, host)).await?;
+        }
         store_recording(&self.results, host)?;
         match started {
             Ok(cluster) if settings.as_written => return Ok(Some(cluster)),
@@ -166,8 +178,43 @@ impl ExecutedConfiguration {
             {
                 return Err(FromError::Boot(problem).into());
             }
-            Err(problem) => self.coverage.problem = Some(problem),
+            Err(problem) => {
+                if self.has_failed_cluster {
+                    // The secured cluster has the same settings, and may take until its timeout.
+                    host.printer.message(&format!(
+                        "warning: {}",
+                        problem.text.lines().next().unwrap_or_default()
+                    ));
+                }
+                self.coverage.problem = Some(problem);
+            }
         }
+        self.remove_kept(request, host).await?;
+        Ok(None)
+    }
+
+    /// Gives up a Consul that nobody has asked for, if it may be why the start gave no verdict. Returns whether it did.
+    fn leave_out_consul(&mut self, started: &Result<DockerCluster, Finding>) -> bool {
+        if let Err(doubt) = started
+            && !doubt.is_fatal()
+            && self
+                .results
+                .recording
+                .failed_start
+                .as_ref()
+                .is_none_or(FailedStart::is_end_of_consul)
+            && let Some(machines) = self.machines.as_mut().ok().and_then(Arc::get_mut)
+            && machines.runs_consul()
+        {
+            let why = doubt.text.lines().next().unwrap_or_default();
+            machines.leave_out_consul(why.to_owned());
+            self.results.recording.failed_start = None;
+            return true;
+        }
+        false
+    }
+
+    async fn remove_kept(&self, request: &ClusterRequest, host: &Host<'_>) -> Result<(), Failure> {
         if request.options.keep && self.has_failed_cluster {
             let root = StateRoot::new(&host.environment.state_root);
             tear_down(
@@ -178,7 +225,7 @@ impl ExecutedConfiguration {
             )
             .await?;
         }
-        Ok(None)
+        Ok(())
     }
 
     /// After a failed boot, the secured cluster has settings that were guessed. Their errors must not hide the verdict.
@@ -191,8 +238,13 @@ impl ExecutedConfiguration {
                 | UpError::NotReady { .. }
         );
         let failure = Failure::from(error);
-        match &self.machines {
-            Err(problem) if is_about_settings => Failure::not_passed(
+        match self
+            .machines
+            .as_ref()
+            .err()
+            .or(self.coverage.problem.as_ref())
+        {
+            Some(problem) if is_about_settings => Failure::not_passed(
                 Failure::from(FromError::Boot(problem.clone())).code(),
                 format!(
                     "{}\n  the secured cluster does not start either: {}",
@@ -218,6 +270,7 @@ impl ExecutedConfiguration {
             let why = "emulated agents are not booted as written";
             return Ok(Err(Kind::Doubt.with(why)));
         }
+        let is_consul_unasked = request.companions.consul.is_none();
         let mut request = as_written(request, machines);
         request.options.ephemeral |= !machines.is_kept && !request.options.keep;
         let view = host.printer.view();
@@ -242,6 +295,11 @@ impl ExecutedConfiguration {
             Err(UpError::Ports { source, .. }) if !machines.has_started() => {
                 Err(Kind::Doubt.with(source.to_string()))
             }
+            Err(error @ UpError::Files(FilesError::Companion(_)))
+                if is_consul_unasked && !machines.has_started() =>
+            {
+                Err(Kind::Doubt.with(Failure::from(error).one_line()))
+            }
             Err(error) => {
                 let seen = machines.observe(error)?;
                 Err(machines.judge(self.results.recording.failed_start.insert(seen)))
@@ -254,6 +312,13 @@ impl ExecutedConfiguration {
 pub fn as_written(secured: &ClusterRequest, machines: &Arc<AsWritten>) -> ClusterRequest {
     let mut request = secured.clone();
     (request.spec, request.companions) = machines.cluster(&secured.spec, &secured.companions);
+    if machines.runs_consul() {
+        // Consul must form its own cluster first, and Nomad asks it only now and then.
+        request
+            .options
+            .timeout
+            .get_or_insert(Duration::from_secs(120));
+    }
     request.machines = Some(machines.clone());
     request.snapshot = None;
     request

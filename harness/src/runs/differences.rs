@@ -1,6 +1,6 @@
 //! Describes how a cluster that was started with `--from` differs from the one on AWS.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use crate::boot::from_terraform::Coverage;
 use crate::boot::verdict::BootFinding as _;
@@ -8,45 +8,61 @@ use crate::escape;
 use crate::finding::Kind;
 use crate::spec::{Adoption, CloudJoin, Role, Substitution};
 
-/// What differs for every configuration, with its keys.
-const USUAL: &[(&str, &str)] = &[
-    (
-        "addresses",
-        "advertise.http advertise.rpc advertise.serf client.network_interface",
-    ),
-    ("certificates", "tls.ca_file tls.cert_file tls.key_file"),
-    ("folders", "data_dir client.alloc_mounts_dir"),
-    ("gossip key", "server.encrypt"),
-    ("TLS and ACLs on", "tls.http tls.rpc acl.enabled"),
-    ("`raw_exec` on", "plugin.raw_exec.config.enabled"),
-    (
-        "sizes of clients",
-        "client.cpu_total_compute client.memory_total_mb client.disk_total_mb client.disk_free_mb",
-    ),
-    ("fingerprints", "client.options.fingerprint.denylist"),
-    ("limit of connections", "limits.http_max_conns_per_client"),
-    ("no update check", "disable_update_check"),
-];
+const LINES_OF_A_KIND: usize = 3;
+const CHARS_MAX: usize = 180;
 
-/// Returns the last lines, which say what was tested, and what was not.
-pub fn tested(coverage: &Coverage) -> String {
+/// Returns the verdict's reason, and what was tested. Unless `verbose`, it fits on one screen.
+pub fn tested(adoption: &Adoption, coverage: &Coverage, verbose: bool) -> String {
     let mut lines = Vec::new();
     if let Some(problem) = &coverage.problem {
         lines.push(Kind::Warning.with(problem.verdict()).to_string());
     }
-    for finding in &coverage.assumed {
-        lines.push(Kind::Assumed.with(&finding.text).to_string());
-    }
     lines.push(Kind::Tested.with(coverage.tested.join("; ")).to_string());
-    if !coverage.not_tested.is_empty() {
-        let gaps = Vec::from_iter(coverage.not_tested.iter().map(|gap| gap.text.as_str()));
-        lines.push(Kind::NotTested.with(gaps.join("; ")).to_string());
+    let mut gaps = Vec::from_iter(
+        coverage
+            .not_tested
+            .iter()
+            .map(|gap| cut(&gap.text, verbose)),
+    );
+    gaps.push("`terraform validate` (`rehearse lint --validate` runs it)".to_owned());
+    lines.push(Kind::NotTested.with(gaps.join("; ")).to_string());
+    let assumed = Vec::from_iter(coverage.assumed.iter().map(|finding| finding.text.clone()));
+    let mut more = 0;
+    for (label, texts) in [
+        ("advice", &coverage.advice),
+        ("assumed", &assumed),
+        ("note", &adoption.reading),
+    ] {
+        let shown = if verbose {
+            texts.len()
+        } else {
+            texts.len().min(LINES_OF_A_KIND)
+        };
+        more += texts.len() - shown;
+        lines.extend(
+            texts[..shown]
+                .iter()
+                .map(|text| format!("{label}: {}", cut(text, verbose))),
+        );
     }
+    lines.push(match more {
+        _ if verbose => text(adoption, coverage),
+        0 => "`--verbose` lists the settings that differ here".to_owned(),
+        _ => format!("`--verbose` lists {more} more of these, and the settings that differ here"),
+    });
     lines.join("\n")
 }
 
+fn cut(text: &str, verbose: bool) -> String {
+    let text = escape::line(text);
+    match text.char_indices().nth(CHARS_MAX) {
+        Some((end, _)) if !verbose => format!("{}...", &text[..end]),
+        _ => text,
+    }
+}
+
 /// Returns a text about what differs from the configuration.
-pub fn text(adoption: &Adoption, coverage: &Coverage, verbose: bool) -> String {
+fn text(adoption: &Adoption, coverage: &Coverage) -> String {
     let mut text = format!(
         "{} of {} agents are configured as in {}, except for the differences listed here",
         coverage.own_agents,
@@ -66,15 +82,7 @@ pub fn text(adoption: &Adoption, coverage: &Coverage, verbose: bool) -> String {
         );
         "closed here"
     };
-    for note in &adoption.reading {
-        text.push_str(&format!("\n  {}", escape::line(note)));
-    }
-    let closed = if verbose {
-        adoption.closed_there.clone()
-    } else {
-        vec![adoption.closed_there.join("; ")]
-    };
-    for closed in closed.iter().filter(|ports| !ports.is_empty()) {
+    for closed in &adoption.closed_there {
         let closed = escape::line(closed);
         text.push_str(&format!("\n  closed on AWS, {here}: {closed}"));
     }
@@ -98,27 +106,18 @@ pub fn text(adoption: &Adoption, coverage: &Coverage, verbose: bool) -> String {
             keys.join(", ")
         ));
     }
-    text + &changed_keys(adoption, verbose)
+    text + &changed_keys(adoption)
 }
 
-/// Returns one line for each key and role. Unless `verbose`, the usual differences share one line.
-fn changed_keys(adoption: &Adoption, verbose: bool) -> String {
+/// Returns one line for each key and role.  
+fn changed_keys(adoption: &Adoption) -> String {
     let mut lines: BTreeMap<(Role, &str), (usize, &Substitution)> = BTreeMap::new();
-    let mut usual = BTreeSet::new();
     for agent in &adoption.agents {
         for change in &agent.substitutions {
-            match USUAL
-                .iter()
-                .position(|(_, keys)| keys.split(' ').any(|key| key == change.key))
-            {
-                Some(at) if !verbose => usual.extend([at]),
-                _ => {
-                    lines
-                        .entry((agent.role, &change.key))
-                        .or_insert((0, change))
-                        .0 += 1
-                }
-            }
+            lines
+                .entry((agent.role, &change.key))
+                .or_insert((0, change))
+                .0 += 1;
         }
     }
     let mut text = String::new();
@@ -126,13 +125,6 @@ fn changed_keys(adoption: &Adoption, verbose: bool) -> String {
         let plural = if count == 1 { "" } else { "s" };
         let line = difference(change);
         text.push_str(&format!("\n  {count} {role}{plural}: {line}"));
-    }
-    if !usual.is_empty() {
-        let names: Vec<&str> = usual.into_iter().map(|at| USUAL[at].0).collect();
-        text.push_str(&format!(
-            "\n  changed in the secured cluster (see `--verbose`): {}",
-            names.join(", ")
-        ));
     }
     text
 }

@@ -87,13 +87,12 @@ impl BootedConfiguration {
         };
         self.described.call_once(|| {
             let mut coverage = self.coverage.clone().with_engine(cluster.record());
-            let changes = differences::text(adoption, &coverage, printer.is_verbose());
             // The result of the run has the warning.
             coverage.problem = None;
-            for line in changes
-                .lines()
-                .chain(differences::tested(&coverage).lines())
-            {
+            if let Some(limit) = coverage.replaced_join() {
+                printer.progress(&format!("the cluster has started, but {limit}"));
+            }
+            for line in differences::tested(adoption, &coverage, printer.is_verbose()).lines() {
                 printer.progress(line);
             }
         });

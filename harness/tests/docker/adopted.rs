@@ -12,7 +12,7 @@ crate::tests! {
     agents_without_tls_and_acls_get_both_and_the_difference_is_printed: [Docker],
     with_a_wrong_join_tag_agents_do_not_find_each_other: [Docker, Nightly],
     a_role_without_the_permission_for_discovery_is_refused_as_on_aws: [Docker, Nightly],
-    the_last_lines_say_what_was_tested: [Docker],
+    the_verdict_comes_first_and_fits_on_a_screen: [Docker],
 }
 
 /// Checks which connections between the agents' containers are closed.
@@ -259,9 +259,8 @@ async fn agents_get_the_configuration_that_their_user_data_writes() {
     let dir = scratch.path().to_str().unwrap();
     let out = sandbox.run_ok(&up("booted", dir)).await;
     for expected in [
-        "the configuration files of the agents come from their user data, which was executed here without network",
         "3 servers: bind_addr: \"192.0.2.10\" on AWS, ",
-        ": the machine's own address  /etc/nomad.d/nomad.hcl:5",
+        ": the machine's own address  ",
     ] {
         assert!(out.contains(expected), "{expected}\n{out}");
     }
@@ -287,18 +286,15 @@ async fn agents_get_the_configuration_that_their_user_data_writes() {
     sandbox.run_ok(&["down", "booted"]).await;
     sandbox.assert_nothing_left("booted").await;
 
-    // The fault: a script that fails. Its text does not contain the whole configuration, either.
+    // The fault: a script that fails.
     complete_by_commands(scratch.path(), "false\n");
     let (code, out, err) = sandbox
         .run(&[&up("unbooted", dir)[..], ONLY_SERVERS].concat())
         .await;
-    assert_eq!(code, 2, "{out}{err}");
-    for expected in [
-        "`/etc/nomad.d/nomad.hcl`: not read, because line ",
-        "its configuration was taken from the text of its user data: when executed here, it failed with exit code 1",
-    ] {
-        assert!(err.contains(expected), "{expected}\n{err}");
-    }
+    assert!(
+        code == 20 && err.contains("stops before it starts Nomad, at `false`"),
+        "{out}{err}"
+    );
     sandbox.assert_nothing_left("unbooted").await;
 }
 
@@ -366,21 +362,24 @@ async fn a_role_without_the_permission_for_discovery_is_refused_as_on_aws() {
     sandbox.assert_nothing_left("denied").await;
 }
 
-async fn the_last_lines_say_what_was_tested() {
+async fn the_verdict_comes_first_and_fits_on_a_screen() {
     let sandbox = Sandbox::new().await;
     let small = ["-var", "server_count=1", "-var", "client_count=1"];
     let out = sandbox
         .run_ok(&[&up("short", OURS)[..8], &small].concat())
         .await;
     sandbox.run_ok(&["down", "short"]).await;
-    let lines: Vec<&str> = out.lines().rev().collect();
+    let lines: Vec<&str> = out.lines().collect();
     assert!(
-        lines.len() <= 20 && lines[0].starts_with("not tested: real Nomad; "),
+        lines.len() <= 20
+            && lines[0].contains("is ready")
+            && !out.contains("advice")
+            && lines[5].starts_with("not tested: real Nomad; "),
         "{out}"
     );
     assert!(
-        lines[1].starts_with("tested: the user data and the start of 2 of 2 ")
-            && lines[1].contains("joining"),
+        lines[4].starts_with("tested: the user data and the start of 2 of 2 ")
+            && lines[4].contains("joining"),
         "{out}"
     );
 
@@ -406,8 +405,8 @@ async fn the_last_lines_say_what_was_tested() {
     );
     sandbox.run_ok(&["down", "short"]).await;
     assert!(
-        out.starts_with("0 of 1 agents")
-            && out.ends_with("no agent has it\n")
+        out.contains("tested: nothing of your agents")
+            && out.contains("no agent has it")
             && !out.contains("is ready"),
         "{out}"
     );

@@ -116,7 +116,15 @@ async fn agents_that_are_both_server_and_client_come_up_without_changes() {
     write(dir.path(), &format!("{LAB}{TOOLS}"));
     let from = dir.path().to_str().unwrap();
     let out = sandbox
-        .run_ok(&["up", "lab", "--from", from, "--engine", "simulator"])
+        .run_ok(&[
+            "up",
+            "lab",
+            "--verbose",
+            "--from",
+            from,
+            "--engine",
+            "simulator",
+        ])
         .await;
     for expected in [
         "`provider=aws` is not changed",
@@ -357,7 +365,15 @@ async fn a_configuration_for_terraform_0_11_comes_up_with_a_note_about_its_age()
     write_older(dir.path());
     let from = dir.path().to_str().unwrap();
     let out = sandbox
-        .run_ok(&["up", "older", "--from", from, "--engine", "simulator"])
+        .run_ok(&[
+            "up",
+            "older",
+            "--verbose",
+            "--from",
+            from,
+            "--engine",
+            "simulator",
+        ])
         .await;
     for expected in [
         "current Terraform refuses this configuration",

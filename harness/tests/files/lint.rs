@@ -25,6 +25,8 @@ crate::tests! {
     changes_that_only_look_like_a_fault_are_not_found: [],
     outgoing_rules_are_checked_like_incoming_ones: [],
     a_comment_accepts_a_finding: [],
+    only_what_would_not_work_fails_the_gate_and_it_comes_first: [],
+    terraform_itself_checks_the_other_arguments_if_asked: [Terraform],
     sarif_has_the_fields_that_code_hosts_read: [],
     the_option_jobs_adds_files_and_folders: [],
     null_for_raw_exec_means_the_default: [],
@@ -552,4 +554,64 @@ resource "aws_volume_attachment" "data" {
     let settings = "terraform {\n  required_version = \">= 1.5\"\n}\n";
     std::fs::write(scratch.path().join("versions.tf"), settings).unwrap();
     assert_eq!(found("provider-not-pinned"), ["versions.tf:1"]);
+}
+
+fn lint_command(dir: &Path, option: &str, path: &Path) -> (i32, String) {
+    let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_rehearse"));
+    command.env("REHEARSE_CONFIG", "").env("PATH", path);
+    let output = command.args(["lint", option]).arg(dir).output().unwrap();
+    let text = String::from_utf8([output.stdout, output.stderr].concat());
+    (output.status.code().unwrap(), text.unwrap())
+}
+
+fn only_what_would_not_work_fails_the_gate_and_it_comes_first() {
+    let scratch = edited(&fixtures().join("faults/metadata-v1.edit"));
+    let dir = scratch.path();
+    let (code, text) = lint_command(dir, "--validate", dir);
+    assert!(
+        code == 40 && text.contains("did not run: neither"),
+        "{text}"
+    );
+    let (code, text) = lint_command(dir, "--fail-on=broken", dir);
+    assert!(
+        code == 0 && text.contains("(2 places) [metadata-v1]"),
+        "{text}"
+    );
+    std::fs::write(
+        dir.join("z.tf"),
+        "resource \"aws_vpc\" \"z\" { cidr_block = [] }",
+    )
+    .unwrap();
+    let (code, text) = lint_command(dir, "--fail-on=broken", dir);
+    assert!(
+        code == 40 && text.lines().nth(1).unwrap().contains("z.tf:1"),
+        "{text}"
+    );
+}
+
+fn terraform_itself_checks_the_other_arguments_if_asked() {
+    let (scratch, terraform) = (
+        tempfile::tempdir().unwrap(),
+        crate::needs::find::terraform().unwrap(),
+    );
+    for (resource, exit, expected) in [
+        (
+            "\"terraform_data\" \"a\" { inptu = 1 }",
+            40,
+            "main.tf:1: Unsupported argument",
+        ),
+        (
+            "\"random_pet\" \"a\" {}",
+            0,
+            "did not run: Missing required provider",
+        ),
+    ] {
+        std::fs::write(
+            scratch.path().join("main.tf"),
+            format!("resource {resource}"),
+        )
+        .unwrap();
+        let (code, text) = lint_command(scratch.path(), "--validate", terraform.parent().unwrap());
+        assert!(code == exit && text.contains(expected), "{text}");
+    }
 }

@@ -119,9 +119,16 @@ fn the_file_of_the_package_stays_unless_a_command_removes_it() {
 }
 
 fn a_script_that_cannot_be_read_is_reported() {
-    for text in ["echo \"open", "if true; then", "done", &"$(".repeat(5000)] {
-        assert!(rules_with(text).contains(&"script-unreadable"), "{text}");
+    for text in [
+        "echo \"open",
+        "if true; then",
+        "done",
+        "while [[ 1 = 2]]; do :; done",
+    ] {
+        assert!(rules_with(text).contains(&"script-invalid"), "{text}");
     }
+    let deep = "{ ".repeat(500) + "true" + &"; }".repeat(500);
+    assert!(rules_with(&deep).contains(&"script-unreadable"));
 }
 
 fn units_are_read_with_their_sections_and_drop_ins() {

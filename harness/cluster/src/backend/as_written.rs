@@ -44,10 +44,14 @@ pub trait Machines: Send + Sync {
         gossip_key: &str,
     ) -> Result<Prepared, FilesError>;
 
+    /// Returns whether their own Consul agents run, too.
+    fn need_consul(&self) -> bool;
+
     /// Gets the logs of the agents, and of their Consul agents, if the cluster does not come up.
     fn failed(&self, logs: BTreeMap<AgentName, String>);
 }
 
+#[derive(Default)]
 pub struct Prepared {
     pub agents: BTreeMap<AgentName, OwnAgent>,
     /// The authority, and a certificate that the agents accept.
@@ -56,6 +60,8 @@ pub struct Prepared {
 }
 
 pub struct OwnAgent {
+    /// A machine that only runs Consul is planned as one of the last clients, to get an address, tags and ports.
+    pub runs_nomad: bool,
     /// A tar archive, with [`START_FILE`].
     pub files: Bytes,
     pub data_dir: String,

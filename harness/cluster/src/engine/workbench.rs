@@ -157,9 +157,9 @@ const NEEDED: &[&str] = &["sh", "bash", "cat", "grep", "sed", "head"];
 
 /// Additional programs that most machines have.
 const FOR_MACHINES: &[&str] = &[
-    "bc", "bzip2", "chroot", "column", "df", "du", "envsubst", "expand", "file", "free", "getopt",
-    "lscpu", "mknod", "numfmt", "patch", "perl", "pgrep", "printenv", "rev", "rsync", "truncate",
-    "unzip", "uptime", "xxd", "xz", "yes",
+    "bc", "bzip2", "chroot", "column", "dash", "df", "du", "envsubst", "expand", "file", "free",
+    "gawk", "getopt", "lscpu", "mawk", "mknod", "numfmt", "patch", "perl", "pgrep", "printenv",
+    "rev", "rsync", "truncate", "unzip", "uptime", "xxd", "xz", "yes",
 ];
 
 /// Returns the name of an image in which scripts run. `base` is an image of the user.
@@ -266,6 +266,8 @@ fn usual_files(arch: Arch) -> ImageRecipe {
         ),
         ("/etc/os-release", OS_RELEASE),
         ("/etc/lsb-release", LSB_RELEASE),
+        // A boot changes `sh` and `awk` only in this image.
+        ("/rehearse/workbench", ""),
         ("/etc/timezone", "Etc/UTC\n"),
     ] {
         recipe.file(file, 0o644, Content::Text(text.to_owned()));

@@ -149,10 +149,7 @@ pub fn consul_joins(booted: &Booted) -> Vec<String> {
         .filter(|file| file.path.contains("consul") && !file.program)
         .filter_map(|file| file.text.as_deref());
     let mut joins = Vec::new();
-    for line in texts.flat_map(str::lines) {
-        if line.trim_start().starts_with('#') {
-            continue;
-        }
+    for line in Words::from_iter(texts.map(Words::of_file)).lines() {
         for captures in cloud_join.captures_iter(line) {
             if let Some(join) = captures.name("a").or(captures.name("b")) {
                 joins.push(join.as_str().replace("\\\"", "\""));

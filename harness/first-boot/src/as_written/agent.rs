@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use rehearse_nomad::finding::{self, Finding};
 use rehearse_nomad::spec::Role;
-use rehearse_plan::aws::{Machine, cloud_config};
+use rehearse_plan::aws::{Machine, Places, Unreadable, cloud_config};
 use rehearse_shell::Words;
 use rehearse_terraform::source::Site;
 use rehearse_terraform::value::Value;
@@ -15,6 +15,7 @@ use super::doubts::{FailedCall, Stop};
 use super::lines::Lines;
 use super::start::{self, NoStart, Start};
 use crate::disk::Content;
+use crate::from_terraform::our_server;
 use crate::verdict::{self, BootFinding as _, problem};
 use crate::{End, Kind, Run, missing};
 
@@ -32,7 +33,7 @@ pub(super) struct Agent {
 }
 
 /// Returns how a machine starts its agent.
-pub(super) fn start_of(
+fn start_of(
     machine: &Machine,
     boot: &BootWithInputs,
     lines: &Lines,
@@ -41,24 +42,27 @@ pub(super) fn start_of(
     let (ran, name) = (&boot.ran, &machine.name);
     let stop = boot.cause_of_stop();
     let doubt = boot.doubt_about_script(stop, outside);
-    let why = match start::find(&ran.disk, boot.has_guessed_image) {
+    let starts_at_boot =
+        boot.has_guessed_image || ran.disk.noted("enabled-by-image").contains("nomad");
+    let of_image = failure_of_image(machine, boot, lines);
+    let why = match start::find(&ran.disk, starts_at_boot) {
         Ok(start) => {
-            return match cannot_work(machine, boot, lines) {
-                Some((text, place)) => {
-                    let finding = problem(machine, format!("`{name}` {text}"), &place);
-                    Err(with_earlier_failures(finding, boot, lines, None).excused_by(doubt))
-                }
-                None => Ok(start),
+            let Some((text, place)) = cannot_work(machine, boot, lines) else {
+                return Ok(start);
             };
+            let finding = problem(machine, format!("`{name}` {text}"), &place);
+            // No image and no later command mends a file that cannot be parsed.
+            let doubt = match &machine.agent.unreadable[..] {
+                [_, ..] if ran.is_well() => boot.skipped_step().or(boot.unanswered()),
+                _ => doubt,
+            };
+            return Err(of_image
+                .unwrap_or(with_earlier_failures(finding, boot, lines, None).excused_by(doubt)));
         }
-        Err(why) => why,
+        Err(why) => of_image.map_or(Ok(why), Err)?,
     };
-    let is_installed = ran
-        .files
-        .iter()
-        .any(|file| file.program && file.path.ends_with("/nomad"));
     let is_forgotten =
-        is_installed && ran.is_well() && matches!(why, NoStart::Never | NoStart::OnlyEnabled);
+        ran.has_nomad() && ran.is_well() && matches!(why, NoStart::Never | NoStart::OnlyEnabled);
     // A unit that systemd refuses has stopped the script, before any later line failed here.
     let last_line = ran
         .first
@@ -90,8 +94,50 @@ pub(super) fn start_of(
     let known = last_line.map(|(number, line)| lines.at(*number, line));
     let image = boot
         .own_image()
-        .filter(|_| !is_forgotten && stop != Stop::Grammar);
+        .filter(|_| !is_forgotten && stop == Stop::Other);
     Err(with_earlier_failures(finding, boot, lines, known).excused_by(doubt.or(image)))
+}
+
+/// Packer builds no image if a step of its template fails.
+pub(super) fn failure_of_image(
+    machine: &Machine,
+    boot: &BootWithInputs,
+    lines: &Lines,
+) -> Option<Finding> {
+    if !boot.has_failed_image() {
+        return None;
+    }
+    let (number, command) = boot.ran.first.line.clone().unwrap_or_default();
+    // Packer's variables and arguments are before the first command.
+    let command = regex::regex!(r"^(export \w+='.*?'; )*(set -- .*?; )?").replace(&command, "");
+    let text = format!(
+        "Packer does not build the image of `{}`: it stops at `{command}`",
+        machine.name
+    );
+    let place = lines
+        .source_of(boot.ran.disk.noted("failed.script"), number)
+        .filter(|site| site.line == number);
+    let finding = problem(
+        machine,
+        text,
+        &place.unwrap_or_else(|| lines.in_image(&command)),
+    )
+    .followed_by(last_words(&boot.ran.first, &command));
+    Some(
+        with_inner_line(finding, boot, lines)
+            .excused_by(boot.doubt_about_script(boot.cause_of_stop(), None)),
+    )
+}
+
+/// Adds the line at which a script of the image has stopped, after another script had started it.
+pub(super) fn with_inner_line(finding: Finding, boot: &BootWithInputs, lines: &Lines) -> Finding {
+    match boot.ran.disk.noted("failed.inner").lines().next() {
+        Some(line) if boot.image.is_some() => finding.with_line(
+            format!("that script stops at `{line}`"),
+            &lines.in_image(line),
+        ),
+        _ => finding,
+    }
 }
 
 fn early_stop(machine: &Machine, run: &Run, command: &str, place: &Site) -> Finding {
@@ -157,6 +203,7 @@ pub(super) fn with_earlier_failures(
     lines: &Lines,
     known: Option<Site>,
 ) -> Finding {
+    finding = with_inner_line(finding, boot, lines);
     let own = finding.text.len();
     if let Some((what, place)) =
         first_failure(boot, lines).filter(|(_, place)| Some(place) != known.as_ref())
@@ -253,19 +300,15 @@ fn cannot_work(machine: &Machine, boot: &BootWithInputs, lines: &Lines) -> Optio
     }
     let files = ran.agent_files();
     let is_made_up = files.iter().any(|(_, text)| boot.made_up.is_in(text));
-    match machine.agent.unreadable.first() {
-        _ if is_made_up => None,
-        Some(file) => {
-            let line = ran
-                .disk
-                .text(&file.path)
-                .and_then(|text| text.lines().nth(file.site.line.saturating_sub(1)));
-            let line = line
-                .map(str::trim)
-                .filter(|line| line.len() > 1)
-                .unwrap_or(&file.path);
-            Some((file.message(), lines.with(line)))
-        }
+    let is_certain = |file: &&Unreadable| {
+        !is_made_up
+            || boot
+                .wrong_line(&file.path)
+                .is_some_and(|line| !boot.made_up.is_in(line))
+    };
+    match machine.agent.unreadable.iter().find(is_certain) {
+        Some(file) => Some((file.message(), file.site.clone())),
+        None if is_made_up => None,
         None if machine.agent.role().is_none() || !crate::agent::enables_anything(&files) => {
             let text = "starts Nomad with no file that enables `server` or `client`";
             let part = files.first().map_or("nomad agent", |_| "nomad.d");
@@ -276,6 +319,77 @@ fn cannot_work(machine: &Machine, boot: &BootWithInputs, lines: &Lines) -> Optio
 }
 
 impl Agent {
+    /// Returns the machine before its agent has started.
+    pub fn new(
+        machine: &Machine,
+        boot: &Arc<BootWithInputs>,
+        places: &Places,
+        outside: Option<String>,
+        has_version: bool,
+    ) -> Self {
+        Self {
+            machine: machine.clone(),
+            boot: boot.clone(),
+            start: Start {
+                user: "root".to_owned(),
+                folder: "/".to_owned(),
+                ..Start::default()
+            },
+            lines: Lines::of(machine, boot.image.as_deref(), places),
+            outside,
+            has_version: has_version || boot.nomad_version().is_some(),
+            late: BTreeMap::new(),
+        }
+    }
+
+    pub fn started(mut self) -> Result<Self, Finding> {
+        if self.machine.address == our_server::ADDRESS {
+            self.start.arguments = ["agent", "-config", our_server::FILE]
+                .map(str::to_owned)
+                .to_vec();
+        } else {
+            self.start = start_of(
+                &self.machine,
+                &self.boot,
+                &self.lines,
+                self.outside.as_ref(),
+            )?;
+        }
+        Ok(self)
+    }
+
+    /// The Nomad that runs here may be the edition that needs none.
+    pub fn missing_licence(&self) -> Option<Finding> {
+        let disk = &self.boot.ran.disk;
+        let is_enterprise = disk.noted("nomad-version").contains("+ent")
+            || disk.noted("assumed").contains("nomad-enterprise");
+        let has_variable = self
+            .start
+            .environment
+            .keys()
+            .any(|name| name.starts_with("NOMAD_LICENSE"))
+            || self.machine.user_data.words().mention(&["NOMAD_LICENSE"]);
+        if !is_enterprise || !self.is_server() || has_variable {
+            return None;
+        }
+        let (why, place) = match self.path("server.license_path") {
+            Some(path) if disk.get(&path).is_some() => return None,
+            Some(path) => (
+                format!(": nothing creates {path}"),
+                self.machine.agent.get("server.license_path")?.site,
+            ),
+            None => (String::new(), self.machine.agent.site()?),
+        };
+        let text = format!(
+            "`{}` has Nomad Enterprise without a licence{why}",
+            self.machine.name
+        );
+        Some(
+            problem(&self.machine, text, &place)
+                .excused_by(self.boot.skipped_part().or(self.outside.clone())),
+        )
+    }
+
     pub fn is_server(&self) -> bool {
         self.machine.role == Some(Role::Server)
     }

@@ -34,6 +34,11 @@ const KINDS: [(&str, &str, &str, bool); 15] = [
 ];
 
 impl BootWithInputs {
+    pub(crate) fn nomad_version(&self) -> Option<semver::Version> {
+        let version = self.ran.disk.noted("nomad-version").split('+').next()?;
+        version.parse().ok().filter(|_| version != "0.0.0")
+    }
+
     pub(super) fn assumed(&self, kind: &str) -> Vec<String> {
         let notes = self
             .ran

@@ -1,14 +1,16 @@
 //! Reasons why a machine may work on AWS although it fails here. A failure counts only if there is none.
 
 use rehearse_nomad::agent_config::{self, KeyFaultKind};
+use rehearse_nomad::finding::{self, Finding};
 use rehearse_nomad::spec::PLACEHOLDER;
-use rehearse_plan::aws::Setting;
+use rehearse_plan::aws::{AgentFiles, Setting};
 
 use super::agent::Agent;
 use super::{BootWithInputs, System, start};
 use crate::disk::{is_in, parent};
 use crate::recording::FailedStart;
 use crate::shims::{REPLACED, WRAPPED};
+use crate::verdict::BootFinding as _;
 use crate::{Call, End, Kind};
 
 /// Programs that run other programs, or bring files.
@@ -74,6 +76,17 @@ const RUNS_MORE: [&str; 7] = [
 pub(super) const OF_ACCOUNTS: [&str; 4] = ["groups", "system_info", "user", "users"];
 const OF_PACKAGES: [&str; 3] = ["apt", "ca_certs", "yum_repos"];
 
+/// Packages whose folders are imitated, or that scripts do not write to.
+const WITHOUT_FOLDERS: &str = "apt-transport-https ca-certificates consul curl git gnupg gpg jq lsb-release nomad shadow-utils \
+    software-properties-common unzip vault wget yum-utils";
+/// The folders in `/etc` of public images that the image for user data lacks.
+const IN_ETC: &str = "NetworkManager alternatives amazon apparmor.d audit bash_completion.d ca-certificates chrony chrony.d \
+    cloud cron.monthly dnf dpkg grub.d iproute2 kernel lvm network networkd-dispatcher pki polkit-1 rc.d tmpfiles.d ufw vim yum";
+
+fn is_listed(name: &str, list: &str) -> bool {
+    list.split(' ').any(|listed| listed == name)
+}
+
 /// Why a script has stopped. That decides which doubts can excuse it.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Stop {
@@ -112,9 +125,9 @@ impl BootWithInputs {
 
     pub(super) fn cause_of_stop(&self) -> Stop {
         let run = &self.ran.first;
-        // On other systems, `sh` is bash.
-        let is_same_shell = self.system.is_some_and(System::has_dash)
-            || run.said.iter().any(|line| line.contains(".bash: "));
+        // Of an unknown system, `sh` is not known either.
+        let is_same_shell =
+            self.system.is_some() || run.said.iter().any(|line| line.contains(".bash: "));
         if is_same_shell && crate::trace::breaks_grammar(&run.said) {
             Stop::Grammar
         } else if !self.ran.is_well()
@@ -135,21 +148,74 @@ impl BootWithInputs {
         stop: Stop,
         outside: Option<&String>,
     ) -> Option<String> {
+        let skipped = self.gap_of_image().or(self.skipped_step());
+        let source = match self
+            .ran
+            .all_missing()
+            .into_iter()
+            .find(|name| name.starts_with('/'))
+        {
+            Some(path) if !self.ran.is_well() => self.source_of(&path),
+            _ => self.other_source(),
+        };
         let doubt = match stop {
             Stop::Grammar => None,
-            Stop::Refusal => self.skipped_part(),
-            Stop::Other => self
-                .skipped_part()
-                .or(self.other_source())
-                .or(self.imitation_to_blame()),
+            Stop::Refusal if self.has_guessed_image => self.skipped_step(),
+            Stop::Refusal => skipped,
+            Stop::Other => skipped.or(source).or(self.imitation_to_blame()),
         };
         doubt.or(outside.cloned())
     }
 
     /// Returns a part of the boot that did not really run here. It may change anything.
     pub(super) fn skipped_part(&self) -> Option<String> {
-        if self.has_guessed_image {
-            return Some("the machine's own image".to_owned());
+        let rest = self
+            .has_failed_image()
+            .then(|| "the rest of its Packer template".to_owned());
+        self.gap_of_image().or(rest).or(self.skipped_step())
+    }
+
+    pub(super) fn has_failed_image(&self) -> bool {
+        !self.ran.disk.noted("failed.script").is_empty()
+    }
+
+    fn gap_of_image(&self) -> Option<String> {
+        let Some(image) = &self.image else {
+            return self.own_image().filter(|_| self.has_guessed_image);
+        };
+        let unread = image.unread.iter().find(|kind| *kind != "shell-local");
+        image
+            .doubt
+            .clone()
+            .or(unread.map(|kind| format!("a provisioner `{kind}` of its Packer template")))
+    }
+
+    /// Returns the system's `sh` or `awk`, if another one has run in its place.
+    pub(super) fn other_program(&self) -> Option<String> {
+        let name = self.ran.disk.noted("other-program").lines().next()?;
+        Some(format!(
+            "the program `{name}` (install it on this computer)"
+        ))
+    }
+
+    pub(super) fn unanswered(&self) -> Option<String> {
+        let request = self.ran.disk.noted("unanswered").lines().next()?;
+        Some(format!("an answer to `{request}`"))
+    }
+
+    /// Returns the line at which a configuration file cannot be parsed.
+    pub(super) fn wrong_line(&self, path: &str) -> Option<&str> {
+        let text = self.ran.disk.text(path)?;
+        let file = AgentFiles::of(&[(path.to_owned(), text.to_owned())])
+            .unreadable
+            .pop()?;
+        text.lines().take(file.site.line).last()
+    }
+
+    /// Returns a step of the scripts that did not really run here.
+    pub(super) fn skipped_step(&self) -> Option<String> {
+        if let Some(program) = self.other_program() {
+            return Some(program);
         }
         for call in &self.ran.calls {
             let part = match call.program.as_str() {
@@ -198,10 +264,30 @@ impl BootWithInputs {
             .map(|name| format!("`{name}`"))
     }
 
+    /// Returns what did not run here, and may have created this file.
+    pub(super) fn source_of(&self, path: &str) -> Option<String> {
+        let own_folder = path
+            .split('/')
+            .find(|name| !["", "etc", "lib", "local", "opt", "usr", "var"].contains(name))?;
+        let call = self.ran.calls.iter().find(|call| {
+            let program = call.program.as_str();
+            let names_its_files = ["at", "crontab", "docker", "mount", "podman", "scp", "ssh"]
+                .contains(&program)
+                && !call.has_word("-a");
+            let is_limited = names_its_files
+                || path.starts_with("/etc/") && (program == "git" || call.kind == Kind::Unpack);
+            has_hidden_effects(call) && (!is_limited || call.line().contains(own_folder))
+        });
+        let source = call
+            .map(|call| call.program.as_str())
+            .or(start::other_unit(&self.ran.disk))?;
+        Some(format!("`{source}`"))
+    }
+
+    /// Returns the image if it is not known. A template that installs Nomad builds on one without it.
     pub(super) fn own_image(&self) -> Option<String> {
-        self.system
-            .is_none()
-            .then(|| "the machine's own image".to_owned())
+        let is_built = self.image.is_some() && self.ran.has_nomad();
+        (self.system.is_none() && !is_built).then(|| "the machine's own image".to_owned())
     }
 
     /// Returns what is imitated here and may have made the script fail.
@@ -261,7 +347,7 @@ impl BootWithInputs {
         })
     }
 
-    /// No public image has anything of Nomad.
+    /// Returns whether neither a public image nor an imitated package can have this program, user or file.
     pub(super) fn is_really_missing(&self, name: &str) -> bool {
         if self.is_real() && self.system.is_some_and(System::is_complete) {
             return !is_in(
@@ -288,18 +374,40 @@ impl BootWithInputs {
                 return true;
             }
         }
-        if let Some((before, _)) = name.split_once("nomad") {
-            let packages = self.assumed("package");
-            let mut packages = packages
-                .iter()
-                .filter_map(|package| package.split('=').next());
-            if packages.any(|package| package.starts_with("nomad-") && name.contains(package)) {
-                return false;
+        let packages = self.assumed("package");
+        let packages = packages
+            .iter()
+            .filter_map(|package| package.split('=').next());
+        let others =
+            Vec::from_iter(packages.filter(|package| !is_listed(package, WITHOUT_FOLDERS)));
+        if others.iter().any(|package| name.contains(package)) {
+            return false;
+        }
+        let parts = Vec::from_iter(name.split('/'));
+        let is_in_new_folder = match parts[..] {
+            ["", "etc", folder, _, ..] => {
+                others.is_empty()
+                    && !is_listed(folder, IN_ETC)
+                    && disk.get(&format!("/etc/{folder}")).is_none()
             }
-            // For `/etc/nginx/sites-available/nomad`, only the folder may be missing.
+            ["", "opt", folder, ..] => {
+                !is_listed(folder, "aws cni containerd")
+                    && !others.iter().any(|package| package.contains(folder))
+            }
+            ["", top, ..] => !is_listed(
+                top,
+                "bin boot dev etc home lib lib64 proc rehearse root run sbin snap sys usr var",
+            ),
+            _ => false,
+        };
+        // Their own folders are missing, too. For `/etc/nginx/sites-available/nomad`, a package may bring the folder.
+        if let Some((before, _)) = name.split_once("nomad").or(name.split_once("consul.d")) {
             let folder = parent(before);
             let is_of_package = is_in(folder, &["/etc", "/home", "/usr/share", "/var"]);
-            return !is_of_package || disk.get(folder).is_some();
+            return is_in_new_folder || !is_of_package || disk.get(folder).is_some();
+        }
+        if is_in_new_folder && self.own_image().is_none() && !self.made_up.is_in(name) {
+            return true;
         }
         // It is a word of bash, in a script for `sh`.
         name == "source" && self.system.is_some_and(System::has_dash)
@@ -320,6 +428,14 @@ fn has_hidden_effects(call: &Call) -> bool {
 }
 
 impl Agent {
+    /// Returns why it may fail on AWS, although it works here.
+    pub(super) fn doubt_about_success(&self) -> Option<Finding> {
+        let guess = self.boot.image.as_ref().filter(|image| image.is_guess);
+        let missing = self.boot.other_program().or_else(|| guess?.doubt.clone())?;
+        let finding = finding::Kind::Doubt.with(format!("`{}` comes up here", self.machine.name));
+        Some(finding.on(&self.machine).excused_by(Some(missing)))
+    }
+
     /// Returns what the agent has on AWS, but not here. If its error names a setting, no other setting excuses it.
     pub(super) fn doubt(&self, failed: &FailedStart, blamed: Option<&Setting>) -> Option<String> {
         let (boot, disk) = (&self.boot, &self.boot.ran.disk);
@@ -336,13 +452,20 @@ impl Agent {
             .wanted_version
             .as_ref()
             .and_then(|version| version.parse().ok());
-        let is_older = other.is_some_and(|theirs: semver::Version| {
+        let is_older = other.as_ref().is_some_and(|theirs: &semver::Version| {
             (theirs.major, theirs.minor) < (1, 8).min((failed.version.major, failed.version.minor))
         });
+        // Nothing that is missing here makes Nomad accept a key that no version has.
+        let fault = blamed.and_then(|setting| agent_config::fault(&setting.key, other.as_ref()));
+        if fault.is_some_and(|fault| fault.fatal && fault.kind == KeyFaultKind::Unknown)
+            && !is_older
+        {
+            return None;
+        }
         if let Some(doubt) = boot.skipped_part().or(self.may_read_again()) {
             return Some(doubt);
         }
-        if is_older {
+        if is_older && !lacks_file {
             return Some("your version of Nomad".to_owned());
         }
         if let Some(key) = self.start.skipped {
@@ -359,8 +482,8 @@ impl Agent {
         if changes_user {
             return Some("a real `sudo -u`".to_owned());
         }
-        if let Some(request) = disk.noted("unanswered").lines().next() {
-            return Some(format!("an answer to `{request}`"));
+        if let Some(answer) = boot.unanswered() {
+            return Some(answer);
         }
         let settings = self.machine.agent.settings();
         settings

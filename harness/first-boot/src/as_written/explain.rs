@@ -44,6 +44,13 @@ const ABOUT: &[(&str, &str)] = &[
     ("advertise", "bind_addr"),
     ("data directory", "data_dir"),
 ];
+/// Errors that every version of Consul gives, each with its key. Others may come from the version that runs here.
+const OF_EVERY_CONSUL: &[(&str, &str)] = &[
+    ("data_dir cannot be empty", "consul agent"),
+    ("requires 'server = true'", "bootstrap_expect"),
+    ("encrypt has invalid key", "encrypt"),
+    ("invalid ip address", "_addr"),
+];
 const LINE_MAX: usize = 300;
 
 impl AsWritten {
@@ -56,17 +63,34 @@ impl AsWritten {
                 self.why_no_cluster(&start.cluster, seen),
                 self.doubt_about_joining(start),
             ),
-            Symptom::ConsulEnded { name, log } => {
-                let cause = complaint(log).unwrap_or_else(|| shortened(log));
-                (
-                    Kind::Problem.with(format!("`{name}` does not start: {cause}")),
-                    Some("your version of Consul".to_owned()),
-                )
-            }
+            Symptom::ConsulEnded { name, log } => self.end_of_consul(name, log),
         };
         let doubt = doubt.or_else(|| self.introduction_token());
         let finding = finding.followed_by(format!("\n  judged by: {}", start.engine.label()));
         finding.excused_by(doubt).hiding(&self.secrets)
+    }
+
+    fn end_of_consul(&self, name: &str, log: &str) -> (Finding, Option<String>) {
+        let cause = complaint(log).unwrap_or_else(|| shortened(log));
+        let text = format!("`{name}` does not start: {cause}");
+        let agent = self
+            .all()
+            .find(|agent| name == format!("consul.{}", agent.machine.name));
+        match (
+            agent,
+            OF_EVERY_CONSUL.iter().find(|(part, _)| log.contains(part)),
+        ) {
+            (Some(agent), Some((_, key))) => (
+                problem(&agent.machine, text, &agent.lines.with(key)),
+                agent.boot.skipped_part().or(agent.boot.unanswered()),
+            ),
+            _ => (
+                Kind::Problem
+                    .with(text)
+                    .after("with this version, which `--consul-version` changes, "),
+                Some("your version of Consul".to_owned()),
+            ),
+        }
     }
 
     fn why_no_cluster(&self, cluster: &str, seen: &NoCluster) -> Finding {
@@ -109,7 +133,7 @@ impl AsWritten {
         let cause = cause_of_end::cause(log).unwrap_or_else(|| shortened(log));
         let setting = agent.blamed(&cause);
         let place = match &setting {
-            Some(setting) => agent.lines.of_setting(setting),
+            Some(setting) => setting.site.clone(),
             None => {
                 let file = agent
                     .machine
@@ -158,6 +182,13 @@ impl AsWritten {
         for agent in self.agents.values() {
             if let Some(doubt) = agent.doubt(start, None) {
                 return Some(doubt);
+            }
+            if agent.machine.agent.has_consul
+                && !self.runs_consul()
+                && !agent.joins().is_empty()
+                && self.contradiction().is_none()
+            {
+                return Some("Consul, through which it may join instead,".to_owned());
             }
             for name in agent.joined_names() {
                 if name.contains('.')
@@ -217,16 +248,11 @@ impl AsWritten {
         if let Some(contradiction) = self.contradiction() {
             return Some(contradiction);
         }
-        let (agent, setting) = agents
+        let setting = agents
             .iter()
-            .find_map(|agent| Some((agent, agent.about(logged)?)))
-            .or_else(|| {
-                agents
-                    .iter()
-                    .find_map(|agent| Some((agent, agent.join_setting()?)))
-            })?;
-        let site = agent.lines.of_setting(&setting);
-        Some((format!("look at `{}`", setting.key), site))
+            .find_map(|agent| agent.about(logged))
+            .or_else(|| agents.iter().find_map(|agent| agent.join_setting()))?;
+        Some((format!("look at `{}`", setting.key), setting.site))
     }
 
     /// Returns a setting that does not fit the other agents, or the names that exist.
@@ -284,7 +310,7 @@ impl Agent {
     }
 
     fn place_of(&self, key: &str) -> Option<Site> {
-        Some(self.lines.of_setting(&self.machine.agent.get(key)?))
+        Some(self.machine.agent.get(key)?.site)
     }
 
     /// Returns the setting of which an error repeats most.

@@ -256,7 +256,8 @@ impl Agent {
         let mut script = format!("cd {}\n", escape::shell(&self.start.folder));
         // Other variables name proxies, keys and services that are not here.
         for (name, value) in &self.start.environment {
-            if (name.starts_with("NOMAD_") || name == "VAULT_TOKEN")
+            if (name.starts_with("NOMAD_")
+                || ["CONSUL_HTTP_TOKEN", "VAULT_TOKEN"].contains(&name.as_str()))
                 && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
             {
                 script += &format!("export {name}={}\n", escape::shell(value));

@@ -48,7 +48,7 @@ fn invalid_gossip_key(configuration: &Configuration, agent: &Agent) -> Option<Fi
     let source = source_of_invalid_key(configuration, &setting.value.to_text()?)?;
     let name = &agent.machine.name;
     let text = format!("the gossip key of `{name}` is not 16, 24 or 32 bytes in standard base64");
-    let finding = problem(&agent.machine, text, &agent.lines.of_setting(&setting));
+    let finding = problem(&agent.machine, text, &setting.site);
     Some(finding.with_line(format!("it is made from `{}`", source.what), &source.site))
 }
 
@@ -306,11 +306,7 @@ fn resources_in<'a>(
             label.to_lowercase(),
             named[0].1.address
         );
-        return Err(problem(
-            &agent.machine,
-            text,
-            &agent.lines.of_setting(&setting),
-        ));
+        return Err(problem(&agent.machine, text, &setting.site));
     }
     Ok(found)
 }

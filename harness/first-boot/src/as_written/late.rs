@@ -47,6 +47,7 @@ impl Agent {
                 .or((!is_of_package).then(|| RESTART.to_owned()));
             return Err(problem(&self.machine, text, &place).excused_by(doubt));
         }
+        self.lines.relocate(&mut before.agent, &self.boot.ran.disk);
         before.agent.has_consul = self.machine.agent.has_consul;
         before.agent.consul_joins = self.machine.agent.consul_joins;
         self.machine.agent = before.agent;

@@ -1,30 +1,62 @@
 //! Finds the line in the user's files that is to blame.
 
-use rehearse_plan::aws::{Machine, Places, Setting};
+use rehearse_plan::aws::{AgentFiles, Image, Machine, Places, Setup};
 use rehearse_shell::Words;
 use rehearse_terraform::source::Site;
 
+use crate::agent::is_of_package;
+use crate::disk::Disk;
 use crate::scripts::written_scripts;
 
 type Line = (String, Option<Site>);
 
-/// The lines of a machine's user data, and then those of the scripts that it writes, each with its place.
-pub(super) struct Lines {
+/// The lines of a machine's user data, and then those of its other scripts and its image, each with its place.
+pub(crate) struct Lines {
+    /// Where those of the image begin.
+    image_start: usize,
     lines: Vec<Line>,
     user_data: Site,
 }
 
 impl Lines {
-    pub fn of(machine: &Machine, places: &Places) -> Self {
+    pub fn of(machine: &Machine, image: Option<&Image>, places: &Places) -> Self {
         let text = machine.user_data.text.as_deref().unwrap_or_default();
         let mut lines = Vec::new();
-        for text in std::iter::once(text.to_owned()).chain(written_scripts(text)) {
+        let provisioned = machine.setup.iter().filter_map(|step| match step {
+            Setup::File { text, .. } | Setup::Script(text) => Some(text.clone()),
+            Setup::Files { .. } => None,
+        });
+        for text in std::iter::once(text.to_owned())
+            .chain(written_scripts(text))
+            .chain(provisioned)
+        {
             let trimmed = text.lines().map(|line| line.trim().to_owned());
             let is_written = !lines.is_empty();
             let located = trimmed.zip(places.locate(&text));
             lines.extend(located.filter(|(_, site)| !is_written || site.is_some()));
         }
+        let image_start = lines.len();
+        let used = image
+            .map(|image| image.used_files(machine))
+            .unwrap_or_default();
+        // Of equal lines, the last one counts.
+        let all = image.iter().flat_map(|image| &image.sources);
+        for (path, text) in all
+            .filter(|file| !used.contains(file))
+            .chain(used.iter().copied())
+        {
+            for (text, line) in text.lines().zip(1..) {
+                lines.push((
+                    text.trim().to_owned(),
+                    Some(Site {
+                        line,
+                        ..Site::start_of(path)
+                    }),
+                ));
+            }
+        }
         Self {
+            image_start,
             lines,
             user_data: machine.user_data.site.clone(),
         }
@@ -42,6 +74,36 @@ impl Lines {
             .map(|(line, _)| line);
         let found = nearest.or(self.lines.get(number.saturating_sub(1)));
         self.or_user_data(found.and_then(|(_, site)| site.clone()))
+    }
+
+    /// Returns the place of a command of the image. In a template, it has quotes around it.
+    pub fn in_image(&self, command: &str) -> Site {
+        let mut lines = self.lines[self.image_start..].iter();
+        let found = lines
+            .clone()
+            .rfind(|(line, _)| line == command)
+            .or_else(|| lines.find(|(line, _)| line.replace('\\', "").contains(command)));
+        found
+            .and_then(|(_, site)| site.clone())
+            .unwrap_or_else(|| self.like(command))
+    }
+
+    /// Returns the source of a line of a file on the machine: the line with the same key and the most equal neighbours.
+    pub fn source_of(&self, text: &str, number: usize) -> Option<Site> {
+        const NEIGHBOURS: usize = 20;
+        let own = Vec::from_iter(text.lines().map(str::trim));
+        let index = number.checked_sub(1).filter(|index| *index < own.len())?;
+        let same_key =
+            (0..self.lines.len()).filter(|at| key(&self.lines[*at].0) == key(own[index]));
+        let best = same_key.max_by_key(|at| {
+            let before = NEIGHBOURS.min(index).min(*at);
+            let pairs = own[index - before..].iter().zip(&self.lines[at - before..]);
+            pairs
+                .take(2 * NEIGHBOURS)
+                .filter(|(own, (line, _))| *own == line)
+                .count()
+        });
+        self.lines[best?].1.clone()
     }
 
     /// Returns the place of the last line with this text.
@@ -75,22 +137,12 @@ impl Lines {
         self.or_user_data(best)
     }
 
-    /// A value that the script computes only has a place on the machine.
-    pub fn of_setting(&self, setting: &Setting) -> Site {
-        let name = setting.key.rsplit('.').next().unwrap_or_default();
-        let is_in_source = self
-            .lines
-            .iter()
-            .any(|(_, site)| site.as_ref() == Some(&setting.site));
-        if is_in_source {
-            return setting.site.clone();
-        }
-        let line = self.lines.iter().rfind(|(line, _)| {
-            let key = line.split(['=', ':']).next();
-            key.is_some_and(|key| key.trim_matches([' ', '"']) == name)
+    /// Gives the settings on a disk their places in the user's files.
+    pub fn relocate(&self, agent: &mut AgentFiles, disk: &Disk) {
+        agent.relocate(|site| {
+            let text = disk.text(site.file.to_str()?);
+            self.source_of(text.filter(|text| !is_of_package(text))?, site.line)
         });
-        line.and_then(|(_, site)| site.clone())
-            .unwrap_or_else(|| setting.site.clone())
     }
 
     pub fn first(&self, is_wanted: impl Fn(&str) -> bool) -> Site {
@@ -101,9 +153,10 @@ impl Lines {
     /// Returns each command with its lines. It may be a line of a file, so its words are there with and without quotes.
     /// A comment or a message is never to blame.
     fn commands(&self) -> impl DoubleEndedIterator<Item = (Words, &[Line])> {
-        let commands = self
-            .lines
-            .split_inclusive(|(line, _)| !line.ends_with('\\'));
+        let (own, of_image) = self.lines.split_at(self.image_start);
+        let commands = [of_image, own]
+            .into_iter()
+            .flat_map(|lines| lines.split_inclusive(|(line, _)| !line.ends_with('\\')));
         commands.filter_map(|lines| {
             let text: String = lines.iter().flat_map(|(line, _)| [line, "\n"]).collect();
             let words = Words::of_script(&text);
@@ -115,6 +168,13 @@ impl Lines {
     fn or_user_data(&self, site: Option<Site>) -> Site {
         site.unwrap_or_else(|| self.user_data.clone())
     }
+}
+
+fn key(line: &str) -> &str {
+    line.split(['=', ':'])
+        .next()
+        .unwrap_or(line)
+        .trim_matches([' ', '"'])
 }
 
 fn words(text: &str) -> Vec<&str> {

@@ -28,28 +28,31 @@ use rehearse_cluster::backend::companions::CompanionError;
 use rehearse_cluster::backend::{Record, UpError};
 use rehearse_nomad::finding::{Finding, Kind};
 use rehearse_nomad::spec::AgentName;
-use rehearse_plan::aws::{AwsCluster, Machine, MadeUp, Places, Secrets, Step, parts};
+use rehearse_plan::aws::{AwsCluster, Image, Machine, MadeUp, Places, Secrets, Step, parts};
 use rehearse_plan::lint;
 use rehearse_terraform::Configuration;
 use rehearse_terraform::source::Site;
 
 use self::agent::Agent;
 use self::consul::Consul;
-use self::lines::Lines;
+pub(crate) use self::lines::Lines;
 pub(crate) use self::start::{command_of, preparation};
-pub(crate) use self::system::{System, distro_of};
+pub(crate) use self::system::{System, distro_of, sh_and_awk};
 use crate::container::BootedWithDisk;
 use crate::from_terraform::Coverage;
 use crate::recording::{FailedStart, NoCluster, Symptom};
 use crate::verdict::{BootFinding as _, problem};
 
 /// One machine's boot as written, with the inputs that are needed to judge it: its system, region and user data.
+#[derive(Clone)]
 pub(crate) struct BootWithInputs {
     pub ran: BootedWithDisk,
     pub made_up: MadeUp,
     pub system: Option<System>,
     /// Whether it ran on an imitation of the machine's own image.
     pub has_guessed_image: bool,
+    /// The Packer template that ran before it.
+    pub image: Option<Arc<Image>>,
     pub region: String,
     pub steps: Vec<Step>,
     /// The keys of its `#cloud-config` that the quick boot does not read.
@@ -64,6 +67,8 @@ pub struct AsWritten {
     /// Whether the cluster stays, and jobs run on it.
     pub is_kept: bool,
     agents: BTreeMap<AgentName, Agent>,
+    /// The machines that only run a server of Consul.
+    consul_servers: BTreeMap<AgentName, Agent>,
     defined_names: Vec<Option<String>>,
     consul: Consul,
     /// The place of the servers' security group.
@@ -82,31 +87,29 @@ impl AsWritten {
         aws: &AwsCluster,
         dir: &Path,
         boots: &BTreeMap<String, Arc<BootWithInputs>>,
+        of_consul: &[Machine],
     ) -> Result<Self, Finding> {
         let (places, outside) = (Places::of(configuration, dir), outside(configuration));
         let has_version = lint::nomad_version(configuration, aws).is_some();
-        let (mut agents, mut problems, mut secrets) =
-            (BTreeMap::new(), Vec::new(), aws.secrets.clone());
-        for machine in &aws.machines {
-            let Some(boot) = boots.get(&machine.address).cloned() else {
+        let (mut agents, mut problems) = (BTreeMap::new(), Vec::new());
+        let mut secrets = aws.secrets.clone();
+        let mut consul_servers = BTreeMap::new();
+        for (at, machine) in aws.machines.iter().chain(of_consul).enumerate() {
+            let Some(boot) = boots.get(&machine.address) else {
                 problems.push(without_boot(machine, &places));
                 continue;
             };
             secrets = secrets.and_of(machine.user_data.text.as_deref().unwrap_or_default());
-            let (lines, outside) = (Lines::of(machine, &places), outside.clone());
-            let agent =
-                agent::start_of(machine, &boot, &lines, outside.as_ref()).map(|start| Agent {
-                    machine: machine.clone(),
-                    boot,
-                    start,
-                    lines,
-                    outside,
-                    has_version,
-                    late: BTreeMap::new(),
-                });
-            match agent.and_then(Agent::without_late_changes) {
+            let agent = Agent::new(machine, boot, &places, outside.clone(), has_version);
+            if at >= aws.machines.len() {
+                problems.extend(agent.consul_refused());
+                consul_servers.insert(AgentName(machine.name.to_string()), agent);
+                continue;
+            }
+            match agent.started().and_then(Agent::without_late_changes) {
                 Ok(agent) => {
                     problems.extend(agent.read_only_data());
+                    problems.extend(agent.consul_refused().or(agent.missing_licence()));
                     problems.extend(agent.program_in_run());
                     problems.extend(agent.closed_by_firewall(aws));
                     problems.extend(agent.failure_after_start().filter(Finding::is_fatal));
@@ -116,12 +119,7 @@ impl AsWritten {
             }
         }
         if problems.is_empty() {
-            let doubt = agents.values().find_map(|agent| agent.boot.skipped_part());
-            let problem = agents
-                .values()
-                .find_map(|agent| agent.binds_public_address(aws))
-                .or_else(|| keys::refused(configuration, &Vec::from_iter(agents.values())));
-            problems.extend(problem.map(|problem| problem.excused_by(doubt)));
+            problems.extend(refused_together(configuration, aws, &agents));
         }
         if let Some(problem) = problems
             .into_iter()
@@ -129,22 +127,18 @@ impl AsWritten {
         {
             return Err(problem.hiding(&secrets));
         }
-        let defined_names = network::defined_names(configuration);
+        let mut kinds = configuration.resources.iter().map(|all| &all.id.kind);
+        let mut groups = aws.machines.iter().flat_map(|machine| &machine.groups);
         Ok(Self {
             is_kept: false,
-            has_network_acls: configuration
-                .resources
-                .iter()
-                .any(|resource| resource.id.kind.contains("network_acl")),
-            consul: Consul::NotGiven,
+            has_network_acls: kinds.any(|kind| kind.contains("network_acl")),
+            consul: Consul::LeftOut(
+                "it needs real Nomad, your own servers, and no `--no-consul`".to_owned(),
+            ),
+            consul_servers,
             agents,
-            defined_names,
-            group: aws
-                .machines
-                .iter()
-                .flat_map(|machine| &machine.groups)
-                .find_map(|name| aws.groups.get(name))
-                .cloned(),
+            defined_names: network::defined_names(configuration),
+            group: groups.find_map(|name| aws.groups.get(name)).cloned(),
             secrets,
             started: OnceLock::new(),
             logs: OnceLock::new(),
@@ -204,7 +198,11 @@ impl AsWritten {
 
     /// Returns why the verdict is "cannot tell", even if the agents form a cluster.
     pub(crate) fn doubt_after_start(&self) -> Option<Finding> {
-        let problem = self.agents.values().find_map(Agent::failure_after_start)?;
+        let problem = self.agents.values().find_map(|agent| {
+            agent
+                .failure_after_start()
+                .or_else(|| agent.doubt_about_success())
+        })?;
         Some(problem.hiding(&self.secrets))
     }
 
@@ -221,7 +219,7 @@ impl AsWritten {
         };
         coverage.tested = vec![format!(
             "the user data and the start of {0} of {0} agents, as written{how}",
-            self.agents.len()
+            coverage.own_agents
         )];
         if coverage.problem.is_none() {
             coverage.problem = self.doubt_after_start();
@@ -235,10 +233,8 @@ impl AsWritten {
                 .iter()
                 .any(|name| agent.is_defined(name, &self.defined_names))
         });
-        coverage.add(
-            !has_names && !forced.iter().any(|key| agent::is_join(key)),
-            "joining",
-        );
+        coverage.is_join_replaced = has_names || forced.iter().any(|key| agent::is_join(key));
+        coverage.add(!coverage.is_join_replaced, "joining");
         let adoption = record.spec.adoption.as_ref();
         let are_enforced = adoption.is_none_or(|adoption| {
             !adoption.filters.is_empty() || adoption.closed_there.is_empty()
@@ -259,8 +255,10 @@ impl AsWritten {
         }
         match &self.consul {
             _ if !all().any(|agent| agent.machine.agent.has_consul) => {}
-            Consul::NotGiven => coverage.add(false, "Consul (`--consul` runs it)"),
             Consul::LeftOut(why) => coverage.add(false, &format!("your Consul ({why})")),
+            Consul::Runs(_) if self.lacks_consul_tokens() => {
+                coverage.add(true, "your Consul, but with its ACLs off")
+            }
             Consul::Runs(_) => coverage.add(true, "the start of your Consul agents"),
         }
         if self.has_network_acls {
@@ -269,15 +267,18 @@ impl AsWritten {
         if all().all(|agent| agent.boot.is_real()) {
             coverage.add(true, "cloud-init, packages and downloads");
         }
+        coverage.not_tested.extend(self.gaps());
+    }
+
+    fn gaps(&self) -> impl Iterator<Item = Finding> {
         let mut gaps = BTreeMap::new();
-        for agent in all() {
+        for agent in self.agents.values() {
             for gap in agent.gaps() {
                 let gap = gaps.remove(&gap.text).unwrap_or(gap).on(&agent.machine);
                 gaps.insert(gap.text.clone(), gap);
             }
         }
-        let gaps = gaps.into_values().map(|gap| gap.hiding(&self.secrets));
-        coverage.not_tested.extend(gaps);
+        gaps.into_values().map(|gap| gap.hiding(&self.secrets))
     }
 }
 
@@ -315,6 +316,18 @@ impl Agent {
     }
 }
 
+fn refused_together(
+    configuration: &Configuration,
+    aws: &AwsCluster,
+    agents: &BTreeMap<AgentName, Agent>,
+) -> Option<Finding> {
+    let problem = agents
+        .values()
+        .find_map(|agent| agent.binds_public_address(aws))
+        .or_else(|| keys::refused(configuration, &Vec::from_iter(agents.values())))?;
+    Some(problem.excused_by(agents.values().find_map(|agent| agent.boot.skipped_step())))
+}
+
 /// A value that only AWS knows can make user data invalid, such as a certificate that is not indented.
 fn without_boot(machine: &Machine, places: &Places) -> Finding {
     let (name, data) = (&machine.name, &machine.user_data);
@@ -338,7 +351,22 @@ fn outside(configuration: &Configuration) -> Option<String> {
     configuration.resources.iter().find_map(|resource| {
         let runs_commands = ["aws_ssm_association", "ssh_resource", "ansible_playbook"]
             .contains(&resource.id.kind.as_str());
-        (runs_commands || !resource.provisioners.is_empty())
+        // A machine's own provisioners run here. Those of other resources may have another order on AWS.
+        let mut provisioners = resource.provisioners.iter().zip(&resource.provisioned);
+        let reaches_machines = provisioners.any(|((kind, _), arguments)| {
+            let texts =
+                String::from_iter(arguments.values().map(|value| value.to_json().to_string()));
+            let has_tool = ["ansible", "ssh ", "scp ", "ssm ", "hashi-up"]
+                .iter()
+                .any(|tool| texts.contains(tool));
+            has_tool
+                || match kind.as_str() {
+                    "local-exec" => texts.contains(".sh") || texts.contains("sed "),
+                    "file" | "remote-exec" => resource.id.kind != "aws_instance",
+                    _ => true,
+                }
+        });
+        (runs_commands || reaches_machines)
             .then(|| format!("a real run of the commands of `{}`", resource.address))
     })
 }

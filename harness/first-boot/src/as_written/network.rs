@@ -52,10 +52,12 @@ impl Agent {
     pub fn assumed_interface(&self) -> Option<String> {
         let interface_pattern = regex!(r"\b(?:eth0|en[spX]\d[0-9s]{0,5})\b");
         let settings = self.machine.agent.settings();
-        let mut texts = settings
+        let texts = settings
             .iter()
             .filter_map(|setting| setting.value.to_text());
-        let named = texts.find_map(|text| Some(interface_pattern.find(&text)?.as_str().to_owned()));
+        let named = texts
+            .chain(self.boot.consul_settings())
+            .find_map(|text| Some(interface_pattern.find(&text)?.as_str().to_owned()));
         named.filter(|_| self.known_interface().is_none())
     }
 
@@ -83,14 +85,25 @@ impl Agent {
                 .count()
                 == 1;
         let has_unanswered_join = self.joins().iter().any(|text| {
-            text.contains('=') && adoption.answered().is_none() || self.is_made_up(text)
+            if text.contains('=') {
+                adoption.answered().is_none()
+            } else {
+                self.is_made_up(text)
+            }
         });
-        let by_consul = adopted.by_consul && !runs_consul && self.may_have_consul();
+        let by_consul =
+            adopted.by_consul && !runs_consul && self.may_have_consul() && self.joins_only_itself();
         !is_alone
             && (adoption.joined.is_some()
                 || by_consul
                 || has_unanswered_join
                 || crate::agent::joins_later(&self.boot.ran))
+    }
+
+    fn joins_only_itself(&self) -> bool {
+        self.joins()
+            .iter()
+            .all(|text| text.starts_with("127.") || text.starts_with("localhost"))
     }
 
     fn may_have_consul(&self) -> bool {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rehearse_cluster::backend::Record;
 use rehearse_cluster::backend::as_written::{
-    Access, FilesError, Machines, OwnAgent, Prepared, TRUST_FILE, name_in,
+    FilesError, Machines, OwnAgent, Prepared, TRUST_FILE, name_in,
 };
 use rehearse_nomad::agent_config::Forced;
 use rehearse_nomad::spec::{AgentName, AgentPlan, Role};
@@ -16,7 +16,7 @@ use crate::disk::{Content, Disk, Entry};
 use crate::subjects::hostname;
 
 /// What the shims print as a new gossip key.
-const NEW_KEY: &str = "c3RhbmQtaW4gc3RhbmQtaW4gc3RhbmQtaW4gc3RhbmQ=";
+pub(super) const NEW_KEY: &str = "c3RhbmQtaW4gc3RhbmQtaW4gc3RhbmQtaW4gc3RhbmQ=";
 
 impl Machines for AsWritten {
     fn prepare(
@@ -35,15 +35,12 @@ impl Machines for AsWritten {
             .adoption
             .as_ref()
             .expect("the cluster is from a configuration");
-        let mut prepared = Prepared {
-            agents: BTreeMap::new(),
-            certificates: None,
-            access: Access::default(),
-        };
+        let mut prepared = Prepared::default();
         let mut all_forced = BTreeSet::new();
         let (lacks_certificates, lacks_key) = (self.lacks_certificates(), self.lacks_gossip_key());
         for (planned, adopted) in plan.iter().zip(&adoption.agents) {
-            let agent = &self.agents[&planned.name];
+            let consul_server = self.consul_servers.get(&planned.name);
+            let agent = consul_server.unwrap_or_else(|| &self.agents[&planned.name]);
             let name = self
                 .shared_name(agent)
                 .unwrap_or_else(|| planned.name.to_string());
@@ -58,7 +55,7 @@ impl Machines for AsWritten {
                 is_kept: self.is_kept,
             };
             let (forced, keys) = here.file()?;
-            all_forced.extend(keys);
+            all_forced.extend(keys.into_iter().filter(|_| consul_server.is_none()));
             if agent.is_on("enable_syslog") {
                 all_forced.insert("enable_syslog".to_owned());
             }
@@ -77,6 +74,7 @@ impl Machines for AsWritten {
                 .insert(TRUST_FILE.to_owned(), Entry::new(0o644, 0, trusted));
             agent.add_access(&mut prepared, planned, &disk);
             let own = OwnAgent {
+                runs_nomad: consul_server.is_none(),
                 files: disk.archive().into(),
                 data_dir: agent.data_dir(),
                 hostname: hostname(planned.address),
@@ -84,13 +82,17 @@ impl Machines for AsWritten {
                 hosts: agent.hosts(&here, &self.defined_names),
                 consul: self
                     .runs_consul()
-                    .then(|| agent.own_consul(disk, &here))
+                    .then(|| agent.own_consul(disk, &here, authority, self.lacks_consul_tokens()))
                     .flatten(),
             };
             prepared.agents.insert(planned.name.clone(), own);
         }
         self.started.get_or_init(|| (record.clone(), all_forced));
         Ok(prepared)
+    }
+
+    fn need_consul(&self) -> bool {
+        self.runs_consul()
     }
 
     fn failed(&self, logs: BTreeMap<AgentName, String>) {

@@ -50,7 +50,7 @@ impl AsWritten {
                 });
                 if is_closed {
                     let server = self.servers().next()?;
-                    let site = server.lines.of_setting(&server.public_setting(aws, key)?);
+                    let site = server.public_setting(aws, key)?.site;
                     let text = format!(
                         "`{key}` is a public address, where port {port} is closed for `{name}`: {ONLY_PRIVATE}"
                     );
@@ -78,7 +78,7 @@ impl Agent {
                 },
             )
         })?;
-        let (name, place) = (&self.machine.name, self.lines.of_setting(&setting));
+        let (name, place) = (&self.machine.name, setting.site.clone());
         let text = format!("`{name}` listens on its public address, which no interface has");
         Some(problem(&self.machine, text, &place))
     }
@@ -104,7 +104,7 @@ impl Agent {
     fn joining_problem(&self, text: String) -> Option<Finding> {
         let settings = self.machine.agent.settings();
         let setting = settings.iter().find(|setting| is_join(&setting.key))?;
-        let mut finding = problem(&self.machine, text, &self.lines.of_setting(setting));
+        let mut finding = problem(&self.machine, text, &setting.site);
         let mut causes = self.machine.user_data.unknown.iter();
         if let Some(cause) = causes.find(|cause| cause.what.ends_with(".public_ip")) {
             finding = finding.with_line(format!("look at `{}`", cause.what), &cause.site);

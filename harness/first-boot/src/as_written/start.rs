@@ -141,17 +141,17 @@ pub(super) fn of_consul(disk: &Disk) -> Option<Vec<String>> {
     let direct = log::read(disk.noted("log"))
         .into_iter()
         .rfind(|call| call.kind == Kind::Start && call.program == "consul");
+    direct
+        .map(|call| call.words)
+        .or_else(|| Some(unit_of_consul(disk)?.command()[1..].to_vec()))
+}
+
+pub(super) fn unit_of_consul(disk: &Disk) -> Option<Service<'_>> {
     let mut units = disk
         .names("/rehearse/services")
         .into_iter()
         .filter_map(|name| Service::read(disk, name));
-    direct.map(|call| call.words).or_else(|| {
-        units.find_map(|unit| {
-            let words = unit.command();
-            (words.first()?.ends_with("consul") && words.get(1)? == "agent")
-                .then(|| words[1..].to_vec())
-        })
-    })
+    units.find(|unit| matches!(&unit.command()[..], [program, verb, ..] if program.ends_with("consul") && verb == "agent"))
 }
 
 /// Returns a unit that the script writes and starts, and that may prepare the agent or start it.

@@ -1,6 +1,6 @@
 //! What is known about the public images of Ubuntu, Debian and Amazon Linux.
 
-use rehearse_plan::aws::{Fact, Machine, steps};
+use rehearse_plan::aws::{Fact, Image, Machine, steps};
 use rehearse_terraform::Configuration;
 
 use super::doubts::OF_ACCOUNTS;
@@ -57,6 +57,23 @@ pub(crate) fn distro_of(machine: &Machine) -> [&'static str; 3] {
     }
 }
 
+/// Returns the programs that `sh` and `awk` are. If no name shows the system, its package manager does.
+pub(crate) fn sh_and_awk(machine: &Machine, image: Option<&Image>) -> &'static str {
+    let mut words = vec![machine.user_data.words()];
+    words.extend(image.map(Image::words));
+    let uses = |names| {
+        words
+            .iter()
+            .any(|words| words.mention_with("install", names))
+    };
+    match Family::of(&machine.equipment().image_search).or_else(|| Family::of(&image?.base)) {
+        Some(Family::Debian(_)) => "dash mawk\n",
+        Some(Family::Amazon2 | Family::Amazon2023) => "bash gawk\n",
+        None if uses(&["yum ", "dnf "]) && !uses(&["apt"]) => "bash gawk\n",
+        Some(Family::Ubuntu(_)) | None => "dash gawk\n",
+    }
+}
+
 /// The system of a machine with a public image.
 #[derive(Clone, Copy)]
 pub(crate) struct System {
@@ -80,9 +97,23 @@ impl System {
             .flatten()
             .map(|value| value.to_json().to_string())
             .collect();
-        let family = Family::of(&search)?;
-        let is_recent = matches!(family, Family::Ubuntu(24..) | Family::Amazon2023);
         let kind = machine.instance_type.known().map_or("", String::as_str);
+        Self::new(&search, kind, machine.metadata.tokens == Fact::Absent)
+    }
+
+    /// Returns the system of the public image on which a machine's Packer template builds.
+    pub fn of_template(subject: &Subject) -> Option<Self> {
+        let base = &subject.image.as_ref()?.base;
+        let is_public = ["\"ubuntu/images", "\"debian-", "\"amzn2-", "\"al2023-"]
+            .iter()
+            .any(|start| base.contains(start));
+        let kind = subject.answers.get("metadata/meta-data/instance-type")?;
+        Self::new(base, kind, false).filter(|_| is_public)
+    }
+
+    fn new(search: &str, kind: &str, has_default_tokens: bool) -> Option<Self> {
+        let family = Family::of(search)?;
+        let is_recent = matches!(family, Family::Ubuntu(24..) | Family::Amazon2023);
         let interface = match family {
             Family::Amazon2 => Some("eth0"),
             Family::Ubuntu(..24) if kind.starts_with("t2.") => Some("eth0"),
@@ -96,7 +127,7 @@ impl System {
         Some(Self {
             family,
             interface,
-            needs_tokens: is_recent && machine.metadata.tokens == Fact::Absent,
+            needs_tokens: is_recent && has_default_tokens,
         })
     }
 

@@ -6,27 +6,22 @@ use std::path::Path;
 use futures::StreamExt as _;
 use rehearse_cluster::docker::DockerEngine;
 use rehearse_nomad::causes;
-use rehearse_plan::aws::{AwsCluster, Machine, MadeUp, words_of};
-use rehearse_shell::Words;
+use rehearse_plan::aws::{AwsCluster, Machine, MadeUp, sets_up_nomad, words_of};
 use serde::{Deserialize, Serialize};
 
 use super::no_agent::{NoAgent, NoAgents};
-use super::summary::{BootSummary, merge_notes};
+use super::summary::BootSummary;
 use super::{BootResults, configured_elsewhere};
-use crate::as_written::BootWithInputs;
+use crate::as_written::{BootWithInputs, System};
 use crate::attempts::{ImageGuess, boot_and_guess};
 use crate::container::{ImageContent, boot_with};
 use crate::machines::{PARALLEL, made_up};
 use crate::recording::{UserDataRun, UserDataRuns};
 use crate::subjects::{Skipped, subjects_and_skipped};
-use crate::{BootError, BootOptions, End, Subject};
-
-/// Exit code of a script that was killed because it waited too long: 128 + SIGKILL.
-const KILLED: i64 = 137;
+use crate::{BootError, BootOptions, Subject};
 
 /// Executes the user data of every machine that is not in `results`, and uses the agent's configuration files that it
-/// writes. If user data cannot be executed, or fails before it starts the agent, the machine keeps the
-/// configuration that was found in the text of its user data.
+/// writes. Only if it cannot be executed does the machine keep the configuration that was found in its text.
 pub async fn read_agent_files(
     cluster: &mut AwsCluster,
     dir: &Path,
@@ -68,15 +63,11 @@ pub(super) fn summarize(
     results: &BootResults,
     mut known: BTreeMap<String, AgentSetup>,
 ) -> BootSummary {
-    for machine in &mut cluster.machines {
-        machine.agent.has_consul |= starts_consul(&machine.user_data.words());
-    }
     let (subjects, mut left_out) = subjects_and_skipped(cluster, dir);
     let mut summary = BootSummary {
         made_up: made_up(cluster),
         ..BootSummary::default()
     };
-    let mut failed = Vec::new();
     let mut others = Vec::new();
     let mut no_agents = NoAgents::new();
     for (at, subject) in &subjects {
@@ -92,15 +83,21 @@ pub(super) fn summarize(
         match outcome.and_then(|agent| agent_of(machine, agent)) {
             Ok(agent) => summary.take_over(agent, machine, subject),
             Err(why) => {
-                if runs_no_agent(machine, subject, &why) {
-                    others.push(address.clone());
+                let boot = summary.boots.get(&address);
+                if let Some(boot) = boot {
+                    // Nothing that was guessed from the text stays.
+                    machine.booted(&[]);
+                    machine.agent.has_consul = crate::starts_agent_of(&boot.ran, "consul");
+                    machine.agent.consul_joins = crate::consul_joins(&boot.ran);
+                } else if !machine.agent.is_empty() {
+                    summary.not_executed.push(format!("`{address}`: its configuration was taken from the text of its user data: {why}"));
                 }
-                // If the text contains no configuration either, the error for this machine has the reason.
-                if !machine.agent.paths().is_empty() {
-                    let note = format!(
-                        "its configuration was taken from the text of its user data: {why}"
-                    );
-                    failed.push((address, note));
+                if runs_no_agent(machine, subject, &why) {
+                    if boot.is_some_and(|boot| boot.is_consul_server()) {
+                        machine.role = None;
+                        continue;
+                    }
+                    others.push(address);
                 }
                 machine.agent.failed = Some(why.to_string());
                 no_agents.insert(machine.address.clone(), why);
@@ -108,15 +105,14 @@ pub(super) fn summarize(
         }
     }
     let configured = configured_elsewhere::configure_others(cluster, dir, &no_agents, &mut summary);
-    summary
-        .boots
-        .retain(|address, _| !configured.contains(address) && !summary.usual.contains(address));
+    // A script that fails still gets its line.
+    summary.boots.retain(|address, boot| {
+        !boot.ran.is_well() || !configured.contains(address) && !summary.usual.contains(address)
+    });
     left_out.retain(|skipped| !configured.contains(&skipped.address));
-    failed.retain(|(address, _)| !configured.contains(address));
     others.retain(|address| !configured.contains(address));
     // If no machine has an agent, the configuration is wrong, so none is left out.
     if summary.executed > 0 || !configured.is_empty() {
-        failed.retain(|(address, _)| !others.contains(address));
         cluster
             .machines
             .retain(|machine| !others.contains(&machine.address));
@@ -125,8 +121,10 @@ pub(super) fn summarize(
             summary.notes.push((address, note.to_owned()));
         }
     }
-    let left_out = left_out.iter().map(Skipped::to_string);
-    summary.not_executed = left_out.chain(merge_notes(failed)).collect();
+    configured_elsewhere::configure_failed(cluster, &mut summary);
+    summary
+        .not_executed
+        .extend(left_out.iter().map(Skipped::to_string));
     summary
 }
 
@@ -159,11 +157,21 @@ fn first_boot(
     if run.ran.disk.entries.is_empty() {
         return None;
     }
+    let disk = &run.ran.disk;
+    let image = subject
+        .image
+        .clone()
+        .filter(|_| !disk.noted("image").is_empty());
     Some(BootWithInputs {
         ran: run.ran.clone(),
         made_up: MadeUp::of(machine),
-        system: results.systems.get(address).copied(),
-        has_guessed_image: run.guess.is_some(),
+        system: results
+            .systems
+            .get(address)
+            .copied()
+            .or(System::of_template(subject).filter(|_| !disk.noted("absent").is_empty())),
+        has_guessed_image: run.guess.is_some() && image.is_none(),
+        image,
         region: subject.region.clone(),
         steps: rehearse_plan::aws::steps(&subject.user_data),
         unread_keys: crate::scripts::unread_keys(&subject.user_data),
@@ -186,30 +194,8 @@ fn agent_of(machine: &Machine, agent: AgentSetup) -> Result<AgentSetup, NoAgent>
 
 /// Returns whether a machine runs another program than Nomad, if `why` is the reason why its user data set up no agent.
 fn runs_no_agent(machine: &Machine, subject: &Subject, why: &NoAgent) -> bool {
-    machine.may_run_another_program() && (why.is_silent() || !sets_up_nomad(&subject.user_data))
-}
-
-/// Returns whether user data seems to install, configure or start Nomad. A proxy in front of Nomad only names it.
-fn sets_up_nomad(user_data: &str) -> bool {
-    let ways = [
-        "nomad agent",
-        "/etc/nomad",
-        "systemctl",
-        "service ",
-        "install",
-    ];
-    words_of(user_data).mention_with("nomad", &ways)
-}
-
-/// Returns whether user data that could not be executed starts Consul's agent.
-fn starts_consul(words: &Words) -> bool {
-    let ways = ["systemctl", "service ", "consul agent", "run-consul"];
-    let verbs = ["start", "enable", "agent", "run-"];
-    words.lines().any(|line| {
-        line.contains("consul")
-            && verbs.iter().any(|verb| line.contains(verb))
-            && ways.iter().any(|way| line.contains(way))
-    })
+    machine.may_run_another_program()
+        && (why.is_silent() || !sets_up_nomad(&words_of(&subject.user_data)))
 }
 
 /// The configuration of the agent that user data has set up. It is the only part of a boot that [`BootResults`] stores.
@@ -223,7 +209,7 @@ pub(super) struct AgentSetup {
     pub consul_joins: Vec<String>,
     /// Whether that Consul agent denies the Nomad agent's requests.
     pub consul_denies: bool,
-    /// Whether Nomad is installed, but neither configured nor started.
+    /// Whether Nomad is installed, but the machine does not use it.
     #[serde(default)]
     pub is_only_installed: bool,
     /// Whether it got usual files in place of those of its image.
@@ -299,8 +285,9 @@ fn agent_after(run: &UserDataRun, subject: &Subject) -> Result<AgentSetup, NoAge
     let starts = crate::starts_agent(booted);
     let files = run.ran.agent_files();
     let ended = crate::outcome(&booted.first);
-    // After its start, the agent keeps running whatever happens to the script.
-    if !booted.is_well() && (!starts || files.is_empty()) {
+    // The files that it has written before a failure are still the user's settings.
+    let has_own_files = crate::agent::enables_anything(&files) && !crate::is_only_installed(booted);
+    if !booted.is_well() && (!starts || files.is_empty()) && !has_own_files {
         return Err(NoAgent::Failed {
             ended,
             missing: crate::all_missing(booted),
@@ -316,20 +303,19 @@ fn agent_after(run: &UserDataRun, subject: &Subject) -> Result<AgentSetup, NoAge
         });
     }
     let mut notes = Vec::from_iter(run.guess.clone());
-    match booted.first.end {
-        End::Exited(0) => {}
-        End::Exited(KILLED) => notes.push(
-            "after starting the agent, its user data waited for something that does not exist here"
-                .to_owned(),
-        ),
-        _ => notes.push(format!("after starting the agent, its user data {ended}")),
+    if !booted.is_well() {
+        notes.push(format!("its user data {ended}"));
     }
     Ok(AgentSetup {
         files,
         has_consul: crate::starts_agent_of(booted, "consul"),
         consul_joins: crate::consul_joins(booted),
         consul_denies: crate::consul_denies(booted),
-        is_only_installed: crate::is_only_installed(booted),
+        is_only_installed: crate::is_only_installed(booted)
+            || booted.is_well()
+                && !starts
+                && !subject.is_agent
+                && crate::starts_agent_of(booted, "consul"),
         is_configured_by_image: run.has_usual_files,
         notes,
     })
@@ -340,20 +326,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn user_data_that_starts_consul_is_recognized() {
-        let starts_consul = |text| starts_consul(&Words::of_script(text));
-        assert!(starts_consul("#!/bin/sh\nsystemctl enable --now consul\n"));
-        assert!(starts_consul(
-            "nohup consul agent -config-dir /etc/consul.d &\n"
-        ));
-        assert!(!starts_consul(
-            "# systemctl start consul\nsystemctl start nomad\n"
-        ));
-        assert!(!starts_consul("echo 'address = consul.example.com' > a\n"));
-    }
-
-    #[test]
     fn a_proxy_for_nomad_sets_up_no_agent() {
+        let sets_up_nomad = |text| sets_up_nomad(&words_of(text));
         assert!(!sets_up_nomad(
             "#!/bin/sh\ncertbot --nginx\necho 'upstream nomad_backend' > /etc/nginx/a\n"
         ));

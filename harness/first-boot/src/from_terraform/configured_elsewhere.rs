@@ -28,7 +28,22 @@ pub(super) fn configure_others(
         return configured;
     }
     let near = Near::find(cluster, dir);
-    let configures = |machine: &Machine| near.configures(machine, no_agents.get(&machine.address));
+    // If the whole template has run, nothing else configures the agent.
+    let built = Vec::from_iter(
+        summary
+            .boots
+            .iter()
+            .filter(|(_, boot)| {
+                boot.image
+                    .as_ref()
+                    .is_some_and(|image| image.unread.is_empty())
+            })
+            .map(|(address, _)| address.clone()),
+    );
+    let configures = |machine: &Machine| {
+        near.configures(machine, no_agents.get(&machine.address))
+            .filter(|_| !built.contains(&machine.address) || runs_ansible(machine))
+    };
     let note = cluster.assume_roles(|machine| configures(machine).is_some());
     summary.assumed_roles = note;
     let servers: usize = cluster.of_role(Role::Server).map(assumed_count).sum();
@@ -73,6 +88,27 @@ pub(super) fn configure_others(
         configured.push(machine.address.clone());
     }
     configured
+}
+
+/// Gives the secured cluster an agent for each machine whose boot has left none. The verdict says why.
+pub(super) fn configure_failed(cluster: &mut AwsCluster, summary: &mut BootSummary) {
+    let servers: usize = cluster.of_role(Role::Server).map(assumed_count).sum();
+    let region = common_region(cluster);
+    for machine in &mut cluster.machines {
+        if let Some(role) = machine.role
+            && let Some(why) = &machine.agent.failed
+            && summary.boots.contains_key(&machine.address)
+        {
+            summary.not_executed.push(format!(
+                "`{}` has the usual configuration of a {role}: {why}",
+                machine.address
+            ));
+            let text = region.clone() + &usual_configuration(role, &servers.to_string());
+            machine.booted(&[(FILE.to_owned(), text)]);
+            summary.usual.push(machine.address.clone());
+            summary.image_joins = true;
+        }
+    }
 }
 
 /// Returns the line with the region that the other agents have, if they have one.

@@ -18,6 +18,12 @@ pub struct Coverage {
     /// Why it is not known to come up on AWS; `None` after a good boot.
     #[serde(serialize_with = "as_verdict")]
     pub problem: Option<Finding>,
+    /// Whether agents got the servers' addresses in place of their own way to find them.
+    pub is_join_replaced: bool,
+    /// Whether the configuration has only clients.
+    pub has_our_server: bool,
+    /// The other errors of `lint` in the agents' files, one for each rule.
+    pub advice: Vec<String>,
     pub tested: Vec<String>,
     #[serde(serialize_with = "as_texts")]
     pub not_tested: Vec<Finding>,
@@ -37,7 +43,9 @@ impl Coverage {
         let machines = &aws.machines;
         let own_agents = machines
             .iter()
-            .filter(|machine| !usual.contains(&machine.address))
+            .filter(|machine| {
+                !usual.contains(&machine.address) && machine.address != super::our_server::ADDRESS
+            })
             .count();
         let (tested, not_tested) = match own_agents {
             0 => (
@@ -56,6 +64,9 @@ impl Coverage {
         Self {
             own_agents,
             problem: None,
+            is_join_replaced: false,
+            has_our_server: false,
+            advice: Vec::new(),
             tested: vec![tested],
             not_tested: vec![Kind::BootNotTested.with(not_tested)],
             assumed: Vec::new(),
@@ -80,6 +91,18 @@ impl Coverage {
         self.not_tested
             .splice(0..0, gap.map(|gap| Kind::BootNotTested.with(gap)));
         self
+    }
+
+    /// Returns what the first line of the verdict must say about joining.
+    #[must_use]
+    pub fn replaced_join(&self) -> Option<&'static str> {
+        if self.has_our_server {
+            return Some(
+                "with a server of ours, because you have only clients, so joining is not tested",
+            );
+        }
+        self.is_join_replaced
+            .then_some("the servers' addresses replace your join, which is not tested")
     }
 
     /// Returns why the boot is not enough for `--strict`.

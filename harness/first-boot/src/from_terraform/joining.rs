@@ -22,7 +22,18 @@ impl Draft<'_> {
             .into_iter()
             .chain(denied)
         {
-            all.push(ObstacleKind::Search.with(message, None));
+            all.push(
+                ObstacleKind::Search.with(
+                    message,
+                    None,
+                    self.aws
+                        .machines
+                        .iter()
+                        .filter(|machine| machine.agent.has_consul)
+                        .map(|machine| machine.address.clone())
+                        .collect(),
+                ),
+            );
         }
         if let Some(finding) =
             machines.and_then(|machines| machines.closed_public_address(&self.aws))
@@ -58,7 +69,13 @@ impl Draft<'_> {
                 .as_ref()
                 .ok()
                 .and_then(|machines| machines.doubt_about_obstacle(obstacle));
-            if self.is_certain(obstacle.kind, machines.is_ok() && own.is_none()) {
+            if let Some((list, _)) = self.aws.assumed.first()
+                && obstacle.kind == ObstacleKind::ServerCount
+            {
+                doubt = Some(format!("the real length of a list (`--assume {list}=...`)"));
+                continue;
+            }
+            if self.is_certain(obstacle, machines.is_ok() && own.is_none()) {
                 certain.push(obstacle.clone());
             }
             doubt = doubt.or(own);
@@ -78,13 +95,20 @@ impl Draft<'_> {
 
     /// If a part of the boot did not run, the settings here may not be those on AWS. Then an obstacle only counts if
     /// what the user wrote contradicts the resources.
-    fn is_certain(&self, kind: ObstacleKind, knows_settings: bool) -> bool {
-        let is_written = self
-            .obstacles_in_text
+    fn is_certain(&self, obstacle: &Obstacle, knows_settings: bool) -> bool {
+        let on_machines = Vec::from_iter(
+            self.aws
+                .machines
+                .iter()
+                .flat_map(|machine| machine.agent.paths()),
+        );
+        let is_written = obstacle
+            .finding
+            .places
             .iter()
-            .any(|obstacle| obstacle.kind == kind);
+            .any(|place| !on_machines.contains(&place.file.as_str()));
         !self.lacks_servers
-            && match kind {
+            && match obstacle.kind {
                 ObstacleKind::Address | ObstacleKind::Region => knows_settings,
                 ObstacleKind::ServerCount | ObstacleKind::Search | ObstacleKind::ClosedPort => {
                     knows_settings || is_written
@@ -108,6 +132,8 @@ impl Draft<'_> {
         }
         if self.options.static_join {
             join_by_addresses(adoption, "because of `--static-join`");
+        } else if self.has_our_server() {
+            join_by_addresses(adoption, super::our_server::NOTE);
         } else if !boots_as_written
             && adoption.joined.is_none()
             && (!obstacles.is_empty() || !join_problems(adoption).is_empty())
@@ -149,6 +175,9 @@ fn listed(obstacles: &[Obstacle]) -> Finding {
     let lines = Vec::from_iter(findings.clone().map(|finding| finding.text.as_str()));
     let mut all = Kind::Problem.with(lines.join("\n  and: "));
     all.remedy = obstacles.first().map(|first| hint(first.kind).to_owned());
+    for subject in findings.clone().flat_map(|finding| &finding.subjects) {
+        all = all.about(subject.clone());
+    }
     all.at_all(findings.flat_map(|finding| &finding.places))
 }
 

@@ -7,20 +7,22 @@ mod coverage;
 mod joining;
 mod left_out;
 mod no_agent;
+pub(crate) mod our_server;
 mod results;
 mod steps;
 mod summary;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use rehearse_nomad::finding::Finding;
 use rehearse_nomad::spec::{Adoption, ClusterSpec, Role, Substitution};
-use rehearse_plan::aws::{AwsCluster, adopt, cloud_join_with_consul, joined_by_script};
-use rehearse_plan::lint::{self, Obstacle};
+use rehearse_plan::aws::{AwsCluster, Machine, adopt, cloud_join_with_consul, joined_by_script};
+use rehearse_plan::lint;
 use rehearse_terraform::{Configuration, Inputs};
 
-use crate::as_written::{AsWritten, System};
+use crate::as_written::{AsWritten, BootWithInputs, System};
 use crate::recording::BootRecording;
 use crate::verdict::BootFinding as _;
 
@@ -42,7 +44,7 @@ pub struct FromOptions<'a> {
     pub open_ports: bool,
     pub static_join: bool,
     pub allow_failed_boot: bool,
-    /// Whether there is a program for the machines' Consul agents.
+    /// Whether the machines' Consul agents may run.
     pub has_consul: bool,
 }
 
@@ -93,8 +95,11 @@ pub struct Draft<'a> {
     notes: Vec<String>,
     /// The worst that `lint` says about its start.
     finding: Option<Finding>,
-    /// What keeps its agents apart according to the text of their user data.
-    obstacles_in_text: Vec<Obstacle>,
+    advice: Vec<String>,
+    /// What the user data did, by the addresses of the machines.
+    boots: BTreeMap<String, Arc<BootWithInputs>>,
+    /// The machines that run a server of Consul, but no Nomad.
+    consul_servers: Vec<Machine>,
     /// Whether `--leave-out` names a server.
     lacks_servers: bool,
 }
@@ -113,7 +118,9 @@ impl<'a> Draft<'a> {
             aws,
             notes,
             finding: None,
-            obstacles_in_text: Vec::new(),
+            advice: Vec::new(),
+            boots: BTreeMap::new(),
+            consul_servers: Vec::new(),
             lacks_servers: false,
         };
         draft.take(steps::BEFORE_BOOT)?;
@@ -144,7 +151,7 @@ impl<'a> Draft<'a> {
         mut booted: BootSummary,
         spec: &mut ClusterSpec,
     ) -> Result<(Coverage, Result<AsWritten, Finding>), FromError> {
-        let boots = std::mem::take(&mut booted.boots);
+        self.boots = std::mem::take(&mut booted.boots);
         let usual = booted.usual.clone();
         let denied = booted.denied(&self.aws);
         let by_image = booted.joined_by_image();
@@ -152,7 +159,13 @@ impl<'a> Draft<'a> {
         self.take(steps::AFTER_BOOT)?;
         let mut machines = match &self.finding {
             Some(finding) if finding.is_fatal() => Err(finding.clone()),
-            _ => AsWritten::new(&self.configuration, &self.aws, self.options.dir, &boots),
+            _ => AsWritten::new(
+                &self.configuration,
+                &self.aws,
+                self.options.dir,
+                &self.boots,
+                &self.consul_servers,
+            ),
         };
         if let Err(problem) = &machines
             && problem.is_fatal()
@@ -160,21 +173,30 @@ impl<'a> Draft<'a> {
         {
             return Err(FromError::Boot(problem.clone()));
         }
-        if let (Ok(machines), true) = (&mut machines, self.options.has_consul) {
-            machines.add_consul(cloud_join_with_consul(&self.configuration, &self.aws));
+        if let Ok(machines) = &mut machines
+            && self.options.has_consul
+            && self
+                .aws
+                .machines
+                .iter()
+                .any(|machine| machine.agent.has_consul)
+            && !self.has_our_server()
+            && let Some(all) = self.adopt_with_consul()
+        {
+            machines.add_consul(all);
         }
-        let denied = denied.filter(|_| !machines.as_ref().is_ok_and(AsWritten::runs_consul));
         let joined = joined_by_script(&self.aws).or(by_image);
-        let obstacles = self.obstacles(machines.as_ref().ok(), denied, joined.is_some());
+        let obstacles = self.obstacles(
+            machines.as_ref().ok(),
+            denied,
+            joined.is_some() || self.has_our_server(),
+        );
         if !obstacles.is_empty() {
             machines = Err(self.verdict(&obstacles, &machines)?);
         }
-        // The settings of such a machine are guessed, so their errors must not hide the verdict.
-        let has_failed = boots
-            .values()
-            .any(|boot| boot.system.is_some() && !boot.ran.is_well());
+        // The errors of a failed boot's settings must not hide the verdict.
         let mut adoption = match (self.adopt(spec), &machines) {
-            (Err(_), Err(problem)) if has_failed || !obstacles.is_empty() => {
+            (Err(_), Err(problem)) if !problem.places.is_empty() || !obstacles.is_empty() => {
                 return Err(FromError::Boot(problem.clone()));
             }
             (adoption, _) => adoption?,
@@ -182,7 +204,11 @@ impl<'a> Draft<'a> {
         adoption.joined = joined;
         self.clear_the_way(&mut adoption, &obstacles, machines.is_ok());
         let mut coverage = Coverage::of(&self.aws, &usual);
+        coverage.has_our_server = self.has_our_server();
         coverage.problem = self.finding;
+        if usual.is_empty() {
+            coverage.advice = self.advice;
+        }
         spec.adoption = Some(adoption);
         Ok((coverage, machines))
     }
@@ -205,6 +231,37 @@ impl<'a> Draft<'a> {
         }
     }
 
+    fn has_our_server(&self) -> bool {
+        self.aws
+            .machines
+            .iter()
+            .any(|machine| machine.address == our_server::ADDRESS)
+    }
+
+    /// Returns the agents, and after them Consul's servers as if they were clients.
+    fn adopt_with_consul(&mut self) -> Option<Adoption> {
+        let count = self.aws.machines.len();
+        let region = self.aws.machines.first()?.region_of_nomad();
+        let text = format!(
+            "region = {region:?}\n{}",
+            crate::usual_configuration(Role::Client, "")
+        );
+        for mut machine in self.consul_servers.clone() {
+            machine.agent.add(&[(String::new(), text.clone())]);
+            machine.role = Some(Role::Client);
+            self.aws.machines.push(machine);
+        }
+        let agents = adopt(&self.configuration, &self.aws, self.options.dir);
+        let cloud = cloud_join_with_consul(&self.configuration, &self.aws);
+        self.aws.machines.truncate(count);
+        let mut adoption = Adoption {
+            cloud,
+            ..agents.ok()?.adoption
+        };
+        self.clear_the_way(&mut adoption, &[], true);
+        Some(adoption)
+    }
+
     fn take(&mut self, steps: &[steps::Step]) -> Result<(), FromError> {
         steps.iter().try_for_each(|step| step(self))
     }
@@ -221,7 +278,13 @@ impl<'a> Draft<'a> {
         })?;
         let mut adoption = agents.adoption;
         adoption.reading.clone_from(&self.notes);
-        let version = lint::nomad_version(&self.configuration, &self.aws);
+        let version = lint::nomad_version(&self.configuration, &self.aws).or_else(|| {
+            let machine = self.aws.machines.last()?;
+            Some((
+                self.boots.get(&machine.address)?.nomad_version()?,
+                machine.image.site()?.clone(),
+            ))
+        });
         adoption.version = version.map(|(version, site)| Substitution {
             key: "Nomad's version".to_owned(),
             why: format!(

@@ -2,9 +2,11 @@
 
 use rehearse_nomad::finding::Kind;
 use rehearse_nomad::spec::Role;
+use rehearse_plan::aws::Places;
 use rehearse_plan::lint::{self, Effect, Severity};
 
 use super::{Draft, FromError, assume_roles, take_out_others};
+use crate::as_written::Lines;
 use crate::verdict::BootFinding as _;
 
 pub(super) type Step = fn(&mut Draft<'_>) -> Result<(), FromError>;
@@ -15,9 +17,6 @@ pub(super) const BEFORE_BOOT: &[Step] = &[
     assume_missing_roles,
     leave_out_machines_without_agent,
     leave_out_named_machines,
-    find_what_no_boot_shows,
-    check_that_machines_start,
-    find_obstacles_in_the_text,
     note_outdated_syntax,
     fill_in_placeholders,
     // After the placeholders, which replace the files that only `terraform apply` creates.
@@ -25,11 +24,16 @@ pub(super) const BEFORE_BOOT: &[Step] = &[
 ];
 
 pub(super) const AFTER_BOOT: &[Step] = &[
+    find_sources_of_settings,
+    lint_the_booted_files,
+    check_that_machines_start,
     // Only now, so that the user data of a group runs once.
     make_a_machine_for_each_member_of_a_group,
+    set_aside_consul_servers,
     match_addresses,
     // Agents' regions are only known from the files that user data writes.
     keep_one_region,
+    add_missing_server,
 ];
 
 /// How many places in a refused configuration are listed.
@@ -57,43 +61,89 @@ fn refuse(draft: &Draft<'_>, reasons: Vec<String>) -> Result<(), FromError> {
 
 /// Rules of `lint` about things that are imitated here: AWS, cloud-init, the internet, and the user's own version.
 const UNSEEN_BY_BOOT: &[&str] = &[
-    "enterprise-without-licence",
+    "image-invalid",
     "key-of-another-version",
-    "licence-not-written",
     "no-way-out",
+    "script-invalid",
     "user-data-ignored",
     "user-data-not-base64",
     "user-data-too-large",
 ];
 
-/// Outdated syntax has a note of its own. The others are checked again, with the files that the scripts really write.
-const REPORTED_LATER: &[&str] = &[
+/// Rules that guess from a script's text what the boot itself shows. Outdated syntax has a note of its own.
+const SHOWN_BY_BOOT: &[&str] = &[
     lint::OUTDATED,
+    "enterprise-without-licence",
+    "join-absent",
     "join-address-wrong",
+    "metadata-without-token",
+    "package-configuration-left",
     "region-without-servers",
+    "tls-files-missing",
+    "user-data-file-missing",
 ];
 
-fn find_obstacles_in_the_text(draft: &mut Draft<'_>) -> Result<(), FromError> {
-    draft.obstacles_in_text = lint::obstacles(&draft.configuration, &draft.aws);
+fn find_sources_of_settings(draft: &mut Draft<'_>) -> Result<(), FromError> {
+    let places = Places::of(&draft.configuration, draft.options.dir);
+    for machine in &mut draft.aws.machines {
+        if let Some(boot) = draft.boots.get(&machine.address) {
+            let lines = Lines::of(machine, boot.image.as_deref(), &places);
+            lines.relocate(&mut machine.agent, &boot.ran.disk);
+        }
+    }
     Ok(())
 }
 
-fn find_what_no_boot_shows(draft: &mut Draft<'_>) -> Result<(), FromError> {
-    let findings = lint::check(&draft.configuration, &draft.aws, &[]);
-    draft.finding = None;
-    for finding in &findings {
-        if finding.severity != Severity::Error || finding.effect != Effect::Start {
-            continue;
-        }
+fn lint_the_booted_files(draft: &mut Draft<'_>) -> Result<(), FromError> {
+    for finding in lint::folded(&lint::check(&draft.configuration, &draft.aws, &[])) {
         let of_kind = |kind: Kind| kind.with(&finding.message).blaming(&finding.site);
-        if UNSEEN_BY_BOOT.contains(&finding.rule) {
+        let is_in_agents_file = || {
+            let mut settings = draft
+                .aws
+                .machines
+                .iter()
+                .flat_map(|machine| machine.agent.settings());
+            settings.any(|setting| setting.site == finding.site)
+        };
+        if UNSEEN_BY_BOOT.contains(&finding.rule) && finding.is_broken() {
             draft.finding = Some(of_kind(Kind::Problem));
             break;
-        }
-        if draft.finding.is_none() && !REPORTED_LATER.contains(&finding.rule) {
-            draft.finding = Some(of_kind(Kind::Doubt).after("`rehearse lint` finds: "));
+        } else if finding.effect == Effect::Start {
+            let is_doubt = finding.is_broken() && !SHOWN_BY_BOOT.contains(&finding.rule)
+                || finding.rule == "image-not-built";
+            // Terraform 0.11 converted more values.
+            let is_outdated =
+                finding.rule == "configuration-refused" && !draft.configuration.outdated.is_empty();
+            if is_doubt && !is_outdated && draft.finding.is_none() {
+                draft.finding = Some(of_kind(Kind::Doubt).after("`rehearse lint` finds: "));
+            }
+        } else if finding.severity == Severity::Error && is_in_agents_file() {
+            draft
+                .advice
+                .push(format!("{}  {}", finding.message, finding.site));
         }
     }
+    Ok(())
+}
+
+fn set_aside_consul_servers(draft: &mut Draft<'_>) -> Result<(), FromError> {
+    let others = draft.aws.machines.extract_if(.., |machine| {
+        machine.role.is_none() && machine.agent.is_empty() && machine.agent.has_consul
+    });
+    for machine in others {
+        let boot = draft.boots.get(&machine.address);
+        if boot.is_some_and(|boot| boot.is_consul_server()) {
+            draft.consul_servers.push(machine);
+        } else {
+            draft.notes.push(format!(
+                "`{}` does not run Nomad, so it is left out",
+                machine.name
+            ));
+        }
+    }
+    // The user data of such a machine may not have run.
+    let notes = take_out_others(&mut draft.aws, draft.options.dir);
+    draft.notes.extend(notes);
     Ok(())
 }
 
@@ -114,7 +164,16 @@ fn assume_missing_roles(draft: &mut Draft<'_>) -> Result<(), FromError> {
 }
 
 fn leave_out_machines_without_agent(draft: &mut Draft<'_>) -> Result<(), FromError> {
+    // The user data of Consul's servers runs, too.
+    let of_consul = Vec::from_iter(draft.aws.machines.extract_if(.., |machine| {
+        let words = machine.user_data.words();
+        let is_named = format!("{} {}", machine.address, machine.name)
+            .to_lowercase()
+            .contains("consul");
+        draft.options.has_consul && machine.role.is_none() && is_named && words.mention(&["consul"])
+    }));
     let notes = take_out_others(&mut draft.aws, draft.options.dir);
+    draft.aws.machines.extend(of_consul);
     draft.notes.extend(notes);
     Ok(())
 }
@@ -185,5 +244,21 @@ fn match_addresses(draft: &mut Draft<'_>) -> Result<(), FromError> {
 fn keep_one_region(draft: &mut Draft<'_>) -> Result<(), FromError> {
     let notes = draft.aws.keep_region(draft.options.only_region);
     draft.notes.extend(notes.map_err(FromError::WrongOption)?);
+    Ok(())
+}
+
+fn add_missing_server(draft: &mut Draft<'_>) -> Result<(), FromError> {
+    let mut unread = draft
+        .configuration
+        .unevaluated
+        .iter()
+        .filter(|part| part.is_absent_module() || part.address.ends_with("[*]"));
+    let clients = draft.aws.of_role(Role::Client).count();
+    if clients > 0
+        && clients == draft.aws.machines.len()
+        && !unread.any(|part| part.address.contains("server"))
+    {
+        super::our_server::add(&mut draft.aws, &mut draft.boots);
+    }
     Ok(())
 }

@@ -124,13 +124,6 @@ impl BootSummary {
     pub(super) fn lines(self) -> Vec<String> {
         let mut lines = Vec::new();
         if self.executed > 0 {
-            let agents = match self.not_executed.as_slice() {
-                [] => "the agents",
-                _ => "the other agents",
-            };
-            lines.push(format!(
-                "the configuration files of {agents} come from their user data, which was executed here without network"
-            ));
             lines.extend(made_up_note(&self.made_up));
         }
         lines.extend(self.assumed_roles);
@@ -141,7 +134,7 @@ impl BootSummary {
 }
 
 /// Merges equal notes about several machines into one line.
-pub(super) fn merge_notes(notes: Vec<(String, String)>) -> Vec<String> {
+fn merge_notes(notes: Vec<(String, String)>) -> Vec<String> {
     let mut kinds: Vec<(String, Vec<String>)> = Vec::new();
     for (machine, note) in notes {
         match kinds.iter_mut().find(|(known, _)| *known == note) {

@@ -71,7 +71,7 @@ reset_environment() {
   files="$etc/environment $etc/sudoers*"
   [ $starts_shell = no ] || files="$files $etc/profile* $etc/bash* $HOME/.bash* $HOME/.profile"
   for name in $(env | grep -oE '^[A-Z][A-Za-z0-9_]*=' | tr -d =); do
-    case $name in HOME | LANG | LC_* | LOGNAME | PATH | PS4 | PWD | REHEARSE_* | SHELL | TERM | TZ | USER) continue ;; esac
+    case $name in BASH_ENV | HOME | LANG | LC_* | LOGNAME | PATH | PS4 | PWD | REHEARSE_* | SHELL | TERM | TZ | USER) continue ;; esac
     case $1 in *"$name"*) continue ;; esac
     grep -qrsw "$name" $files || unset "$name"
   done

@@ -387,6 +387,7 @@ case $me in
     for word in "$@"; do
       # Licenses are not committed to repositories, so assume that the real machine has the file.
       case $last in *.hclic) [ -e "$last" ] || [ ! -d "${last%/*}" ] || echo 'stand-in for a license' > "$last" ;; esac
+      [ -e "$last" ] || [ ! -e "${last%/*}/.private" ] || echo 'stand-in for a secret' > "$last"
       # Every system has time zones.
       case $last in /usr/share/zoneinfo/*) [ -e "$last" ] || { mkdir -p "${last%/*}" && : > "$last"; } ;; esac
       [ -z "$last" ] || log_missing "$last"

@@ -233,7 +233,8 @@ package() {
       account "$name"
       unit "$name"
       [ $name != consul ] || grep -q ExecStart /lib/systemd/system/consul.service \
-        || echo 'ExecStart=/usr/bin/consul agent -config-dir=/etc/consul.d/' >> /lib/systemd/system/consul.service
+        || sed -i -e '1a ConditionFileNotEmpty=/etc/consul.d/consul.hcl' \
+          -e '$a ExecStart=/usr/bin/consul agent -config-dir=/etc/consul.d/' /lib/systemd/system/consul.service
       mkdir -p "/etc/$name.d" "/opt/$name"
       [ $name != consul ] || [ -e /etc/consul.d/consul.hcl ] || echo 'data_dir = "/opt/consul"' > /etc/consul.d/consul.hcl
       [ $name != vault ] || mkdir -p /opt/vault/data /opt/vault/tls

@@ -49,6 +49,8 @@ pub use self::network::permissions::distrusts_ec2;
 pub use self::network::permissions::may_not_describe;
 pub(crate) use self::network::permissions::{place_of_policy, reads_all_parameters};
 pub use self::network::subnets::PossibleSubnet;
+#[doc(hidden)]
+pub use self::roles::other_programs::sets_up_nomad;
 pub(crate) use self::secrets::packed::decoded_base64;
 pub use self::secrets::{Secrets, names_a_secret};
 pub use self::user_data::agent_files::{AgentFiles, Setting, Unreadable};
@@ -59,7 +61,7 @@ pub use self::user_data::jinja::render_templates;
 pub use self::user_data::made_up::{MadeUp, pem_body, source_of_invalid_key};
 pub use self::user_data::places::Places;
 pub use self::user_data::script::WrittenFile;
-pub(crate) use self::user_data::script::edits;
+pub(crate) use self::user_data::script::{edits, written_files};
 #[doc(hidden)]
 pub use self::user_data::services::config_options;
 pub use self::user_data::steps::{Step, steps};
@@ -129,6 +131,9 @@ impl AwsCluster {
         for machine in &mut machines {
             machine.setup = machines::setup::for_machine(configuration, dir, &machine.address);
             roles::use_provisioners(machine);
+            let names = machines::stock_images::searched_names(configuration, &machine.image);
+            machine.agent.of_machine.image_names = names.unwrap_or_default();
+            dir.clone_into(&mut machine.agent.of_machine.folder);
         }
         machines.sort_by(|machine, other| {
             (machine.role, &machine.address).cmp(&(other.role, &other.address))

@@ -162,7 +162,7 @@ fn user(machine: &Machine) -> Option<String> {
     let service = services::written(&machine.user_data.files)
         .into_iter()
         .find(Service::is_agent)?;
-    if service.is_edited {
+    if service.is_edited || machine.agent.executed {
         return None;
     }
     let user = service.unit.last("User")?.to_owned();

@@ -13,10 +13,12 @@ use crate::terraform::source::Site;
 /// the first finding of each rule.
 #[must_use]
 pub fn text(findings: &[Finding]) -> String {
+    let findings = &fold(findings, |finding| {
+        (finding.rule == super::OUTDATED).then_some(&finding.message)
+    });
     let mut text = Lines::default();
     let mut explained_rules = BTreeSet::new();
-    let shown = outdated_once(findings);
-    for finding in &shown {
+    for finding in findings {
         let name = severity_name(finding.severity);
         let Finding {
             site,
@@ -39,7 +41,7 @@ pub fn text(findings: &[Finding]) -> String {
         .any(|finding| finding.rule == super::unknown::NOT_DOWNLOADED);
     let count = |severity: Severity| {
         let name = severity_name(severity);
-        match shown
+        match findings
             .iter()
             .filter(|finding| finding.severity == severity)
             .count()
@@ -63,25 +65,33 @@ pub fn text(findings: &[Finding]) -> String {
     text.into_text()
 }
 
-/// Returns the findings, but each kind of outdated syntax only once, with the number of places.
-fn outdated_once(findings: &[Finding]) -> Vec<Finding> {
-    let mut kinds: BTreeMap<&str, usize> = BTreeMap::new();
-    for finding in findings {
-        if finding.rule == super::unknown::OUTDATED {
-            *kinds.entry(&finding.message).or_default() += 1;
-        }
+/// Returns what would not work, and then one finding for each rule with advice.
+#[must_use]
+pub fn folded(findings: &[Finding]) -> Vec<Finding> {
+    let mut shown = fold(findings, |finding| {
+        (!finding.is_broken()).then_some(finding.rule)
+    });
+    shown.sort_by_key(|finding| !finding.is_broken());
+    shown
+}
+
+/// Keeps the first of the findings that have the same key, with the number of places.
+fn fold(findings: &[Finding], key: fn(&Finding) -> Option<&str>) -> Vec<Finding> {
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+    for key in findings.iter().filter_map(key) {
+        *counts.entry(key).or_default() += 1;
     }
     let mut shown = Vec::new();
     for finding in findings {
-        let mut finding = finding.clone();
-        if finding.rule == super::unknown::OUTDATED {
-            match kinds.remove(finding.message.as_str()) {
-                None => continue,
-                Some(1) => {}
-                Some(places) => finding.message.push_str(&format!(" ({places} places)")),
-            }
-        }
-        shown.push(finding);
+        let message = match key(finding).map_or(Some(1), |key| counts.remove(key)) {
+            None => continue,
+            Some(1) => finding.message.clone(),
+            Some(places) => format!("{} ({places} places)", finding.message),
+        };
+        shown.push(Finding {
+            message,
+            ..finding.clone()
+        });
     }
     shown
 }

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use regex::regex;
 use rehearse_shell::{Command, Words};
 
-use super::obstacles::{self, is_open, may_join_otherwise};
-use super::subject::{Subject, agent_site, per_place};
+use super::obstacles::{self, may_join_otherwise};
+use super::subject::{Subject, agent_site, is_filled_in, per_place};
 use super::{Effect, Hit, Rule, Severity, commands};
 use crate::aws::{Unit, services};
 use crate::spec::Role;
@@ -179,11 +179,7 @@ type Fault<'a> = (&'a Machine, Site, String);
 
 /// Returns each `provider=aws` text, with its machine, arguments and place.
 fn cloud_joins<'a>(subject: &Subject<'a>) -> Vec<Join<'a>> {
-    subject
-        .configured()
-        .into_iter()
-        .flat_map(searches_of)
-        .collect()
+    subject.partly_configured().flat_map(searches_of).collect()
 }
 
 fn searches_of(machine: &Machine) -> Vec<Join<'_>> {
@@ -285,7 +281,7 @@ fn wrong_region<'a>(
 ) -> Option<Fault<'a>> {
     let searched = arguments
         .get("region")
-        .filter(|region| !region.is_empty() && !is_open(machine, region))?;
+        .filter(|region| !region.is_empty() && !is_filled_in(machine, region))?;
     let mut wanted = subject.of_role(Role::Server);
     if wanted.is_empty() {
         wanted.extend(subject.machines());
@@ -407,8 +403,8 @@ impl Tag<'_> {
 /// Returns the tag of a search, unless it is unknown, a pattern, or one that AWS itself sets.
 fn searched_tag<'a>((machine, arguments, _): &'a Join<'_>) -> Option<Tag<'a>> {
     let (key, value) = (arguments.get("tag_key")?, arguments.get("tag_value")?);
-    if is_open(machine, key)
-        || is_open(machine, value)
+    if is_filled_in(machine, key)
+        || is_filled_in(machine, value)
         || value.contains(['*', '?'])
         || key.starts_with("aws:")
     {

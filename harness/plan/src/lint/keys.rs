@@ -49,12 +49,17 @@ pub(super) const RULES: &[Rule] = &[
 fn keys(subject: &Subject<'_>, belongs_to_rule: impl Fn(&KeyFault) -> bool) -> Vec<Hit> {
     let mut hits: Vec<(&Machine, Site, String)> = Vec::new();
     // Check each file separately. A later file does not correct the mistakes of an earlier one.
-    for machine in subject.machines() {
+    let in_images = super::image::agent_files(subject);
+    let own = subject
+        .machines()
+        .iter()
+        .map(|machine| (machine, &machine.agent));
+    for (machine, agent) in own.chain(in_images.iter().map(|(machine, file)| (*machine, file))) {
         let found_version = subject.version_of(machine);
         let version = found_version
             .as_ref()
             .map(|found_version| &found_version.version);
-        for (path, settings) in machine.agent.by_file() {
+        for (path, settings) in agent.by_file() {
             if !is_agents_own(path, &settings) {
                 continue;
             }
@@ -66,7 +71,7 @@ fn keys(subject: &Subject<'_>, belongs_to_rule: impl Fn(&KeyFault) -> bool) -> V
                     hits.push((machine, setting.site, fault.message));
                 }
             }
-            for (block, site) in machine.agent.empty_blocks(path) {
+            for (block, site) in agent.empty_blocks(path) {
                 // Add a key, so that the message calls it a block.
                 let inner = format!("{block}.x");
                 let known = fault(&block, version).is_none();

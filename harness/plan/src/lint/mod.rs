@@ -11,6 +11,7 @@ mod change;
 mod commands;
 mod firewall;
 mod format;
+mod image;
 mod jobs;
 mod joining;
 mod key_files;
@@ -36,6 +37,8 @@ use crate::terraform::Configuration;
 use crate::terraform::aws::AwsCluster;
 use crate::terraform::source::Site;
 
+#[doc(hidden)]
+pub use self::format::folded;
 pub use self::format::{sarif, text};
 pub use self::jobs::{JobFile, JobFileError};
 #[doc(hidden)]
@@ -101,6 +104,8 @@ struct Hit {
     message: String,
     /// Whether a default of the account or the image decides. Then it is a warning, and given once.
     is_by_default: bool,
+    /// The addresses of the machines that have it.
+    machines: Vec<String>,
 }
 
 impl Hit {
@@ -109,6 +114,7 @@ impl Hit {
             site: site.clone(),
             message: message.into(),
             is_by_default: false,
+            machines: Vec::new(),
         }
     }
 
@@ -141,6 +147,14 @@ pub struct Finding {
     pub mend: &'static str,
 }
 
+impl Finding {
+    /// Returns whether it is certain that the cluster or a job would not work. The other findings are advice.
+    #[must_use]
+    pub fn is_broken(&self) -> bool {
+        self.severity == Severity::Error && self.effect <= Effect::Jobs
+    }
+}
+
 /// All rules, with a table for each topic.
 const RULE_TABLES: &[&[Rule]] = &[
     secrets::RULES,
@@ -153,6 +167,7 @@ const RULE_TABLES: &[&[Rule]] = &[
     topology::RULES,
     change::RULES,
     script::RULES,
+    image::RULES,
     versions::RULES,
     keys::RULES,
     values::RULES,

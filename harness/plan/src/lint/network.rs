@@ -28,10 +28,7 @@ fn machines_without_internet(subject: &Subject<'_>) -> Vec<Hit> {
         .map(|resource| resource.id.kind.as_str())
         .collect();
     // AWS endpoints may be sufficient. Missing modules may contain routes.
-    let mut unevaluated = configuration.unevaluated.iter();
-    if kinds.contains("aws_vpc_endpoint")
-        || unevaluated.any(|unevaluated| unevaluated.is_absent_module())
-    {
+    if kinds.contains("aws_vpc_endpoint") || configuration.may_lack("aws_route_table") {
         return Vec::new();
     }
     per_place(subject.machines().iter().filter_map(|machine| {

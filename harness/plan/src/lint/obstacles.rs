@@ -1,12 +1,12 @@
 //! What keeps agents from forming a cluster. `lint` checks the files that it finds in the scripts, and `up --from` those
 //! that the scripts have written, with the same functions.
 
-use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::finding::{self, Finding, Kind};
 
 use super::subject::{Subject, is_filled_in, per_place};
 use super::{Hit, firewall, joining};
 use crate::aws::{
-    AwsCluster, JoinProblem, Machine, MadeUp, isolated_agents, joins_by_consul, wrong_server_count,
+    AwsCluster, JoinProblem, Machine, isolated_agents, joins_by_consul, wrong_server_count,
 };
 use crate::spec::{Adopted, AdoptedSetting, Adoption, AgentName, Role};
 use crate::terraform::Configuration;
@@ -35,8 +35,11 @@ pub enum ObstacleKind {
 
 impl ObstacleKind {
     #[must_use]
-    pub fn with(self, message: String, site: Option<Site>) -> Obstacle {
+    pub fn with(self, message: String, site: Option<Site>, machines: Vec<String>) -> Obstacle {
         let mut finding = Kind::Problem.with(message);
+        for address in machines {
+            finding = finding.about(finding::Subject::Machine(address));
+        }
         if let Some(site) = site {
             finding = finding.followed_by(format!("  {site}")).at(site);
         }
@@ -56,12 +59,10 @@ pub fn obstacles(configuration: &Configuration, cluster: &AwsCluster) -> Vec<Obs
     if let Some(agents) = agents(subject) {
         let knows_servers = subject.of_role(Role::Server).into_iter().all(is_known);
         if knows_servers && let Some(problem) = wrong_server_count(&agents) {
-            let site = site_of(subject, &problem);
-            all.push(ObstacleKind::ServerCount.with(problem.message, site));
+            all.push(obstacle(subject, ObstacleKind::ServerCount, problem));
         }
         for problem in isolated_agents(&agents) {
-            let site = site_of(subject, &problem);
-            all.push(ObstacleKind::Address.with(problem.message, site));
+            all.push(obstacle(subject, ObstacleKind::Address, problem));
         }
     }
     for (kind, hits) in [
@@ -76,11 +77,24 @@ pub fn obstacles(configuration: &Configuration, cluster: &AwsCluster) -> Vec<Obs
             firewall::cut_off(subject, Role::Client),
         ),
     ] {
-        for Hit { message, site, .. } in hits {
-            all.push(kind.with(message, Some(site)));
+        for hit in hits {
+            all.push(kind.with(hit.message, Some(hit.site), hit.machines));
         }
     }
     all
+}
+
+fn obstacle(subject: &Subject<'_>, kind: ObstacleKind, problem: JoinProblem) -> Obstacle {
+    let site = site_of(subject, &problem);
+    let machines = subject
+        .machines()
+        .iter()
+        .filter(|machine| problem.agents.contains(&machine.name.to_string()));
+    kind.with(
+        problem.message,
+        site,
+        machines.map(|machine| machine.address.clone()).collect(),
+    )
 }
 
 fn site_of(subject: &Subject<'_>, problem: &JoinProblem) -> Option<Site> {
@@ -141,18 +155,13 @@ fn region(machine: &Machine) -> Option<String> {
     setting
         .value
         .to_text()
-        .filter(|text| !text.is_empty() && !is_open(machine, text))
+        .filter(|text| !text.is_empty() && !is_filled_in(machine, text))
 }
 
 /// Returns whether all files of the agent could be read.
 pub(super) fn is_known(machine: &Machine) -> bool {
     let agent = &machine.agent;
     !agent.is_empty() && agent.edited.is_empty() && agent.unreadable.is_empty()
-}
-
-/// Returns whether a text may be another one on AWS.
-pub(super) fn is_open(machine: &Machine, text: &str) -> bool {
-    MadeUp::of(machine).is_in(text) || (!machine.agent.executed && is_filled_in(machine, text))
 }
 
 /// Returns whether an agent may get the servers from something else than the settings that are known.
@@ -250,5 +259,5 @@ fn may_lead_anywhere(subject: &Subject<'_>, machine: &Machine, join: &str) -> bo
                         .is_some_and(|address| address.unknown("").is_some())
             })
     });
-    gets_address_later || is_open(machine, join)
+    gets_address_later || is_filled_in(machine, join)
 }

@@ -1,10 +1,10 @@
 //! Rules about the boot script.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use regex::regex;
-use rehearse_shell::{Command, OnFailure, Pipeline, SHELLS, Script};
+use rehearse_shell::{Command, OnFailure, Pipeline, SHELLS, Script, Syntax};
 
 use super::commands;
 use super::subject::{Subject, per_place};
@@ -142,10 +142,18 @@ pub(super) const RULES: &[Rule] = &[
         check: |subject| check_all_scripts(subject, not_repeatable),
     },
     Rule {
+        id: "script-invalid",
+        severity: Severity::Error,
+        effect: Effect::Start,
+        why: "the shell stops there, and the commands after it never run",
+        mend: "correct it. `rehearse plan DIR --user-data MACHINE | bash -n` shows the same problem",
+        check: invalid,
+    },
+    Rule {
         id: "script-unreadable",
         severity: Severity::Warning,
         effect: Effect::Start,
-        why: "the shell probably stops there, too. The commands after it were not checked",
+        why: "the commands after it were not checked, and the shell may stop there, too",
         mend: "check the script with `bash -n FILE`, or run it with `rehearse up --from DIR`",
         check: unreadable,
     },
@@ -212,6 +220,55 @@ fn check_all_scripts(subject: &Subject<'_>, problem: fn(&Script) -> Option<Strin
     }))
 }
 
+fn invalid(subject: &Subject<'_>) -> Vec<Hit> {
+    let places = Places::of(subject.configuration, Path::new(""));
+    let mut asked = BTreeMap::new();
+    per_place(subject.machines().iter().filter_map(|machine| {
+        let data = &machine.user_data;
+        let text = data.text.as_deref()?;
+        // The scripts of a block's machines rarely differ in more than a number.
+        let (line, why) = asked
+            .entry((&data.site, text.len()))
+            .or_insert_with(|| syntax_error(machine))
+            .clone()?;
+        let site = places.locate(text).into_iter().take(line).flatten().last();
+        let message = format!(
+            "bash refuses the boot script: {}",
+            subject.cluster.secrets.hide(&why)
+        );
+        Some((machine, site.unwrap_or(data.site.clone()), message))
+    }))
+}
+
+/// Returns the first line of the user data that bash refuses, and why.
+fn syntax_error(machine: &Machine) -> Option<(usize, String)> {
+    let data = &machine.user_data;
+    let mut text = data
+        .text
+        .clone()
+        .filter(|text| !text.contains(parts::JINJA))?;
+    if !data.unknown.is_empty() {
+        text = regex!(r"<[a-z][^<>\n]*[.(][^<>\n]*[^<>\s]>")
+            .replace_all(&text, "unknown")
+            .into_owned();
+    }
+    for step in crate::aws::steps(&text) {
+        if let Some((shell, _)) = rehearse_shell::interpreter(&step.text)
+            && ["sh", "bash"].contains(&rehearse_shell::file_name(shell))
+            && let Syntax::Refused(line, why) = Syntax::of(&step.text)
+            && !data.may_be_unknown(
+                step.text
+                    .lines()
+                    .nth(line.saturating_sub(1))
+                    .unwrap_or_default(),
+            )
+        {
+            return Some((*step.lines.iter().take(line).next_back()?, why));
+        }
+    }
+    None
+}
+
 fn unreadable(subject: &Subject<'_>) -> Vec<Hit> {
     per_place(subject.machines().iter().filter_map(|machine| {
         let data = &machine.user_data;
@@ -225,6 +282,9 @@ fn unreadable(subject: &Subject<'_>) -> Vec<Hit> {
         let (line, mistake) = commands::scripts(&machine.user_data)
             .into_iter()
             .find_map(|script| script.mistake.clone())?;
+        if syntax_error(machine).is_some() {
+            return None;
+        }
         let message = format!("cannot read the boot script from its line {line} on: {mistake}");
         Some((machine, machine.user_data.site.clone(), message))
     }))

@@ -1,6 +1,8 @@
 //! The data that rules check.
 
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use regex::regex;
 use rehearse_shell::Words;
@@ -11,7 +13,7 @@ use super::{Hit, commands};
 use crate::job_check;
 use crate::spec::Role;
 use crate::terraform::Configuration;
-use crate::terraform::aws::{AwsCluster, Machine, parts};
+use crate::terraform::aws::{AwsCluster, Image, Machine, parts};
 use crate::terraform::source::Site;
 
 /// A configuration, and the cluster that it describes.
@@ -24,6 +26,7 @@ pub(super) struct Subject<'a> {
     common_version: Option<FoundVersion>,
     /// The findings about the job files.
     pub jobs: Vec<job_check::Finding>,
+    images: OnceCell<Vec<(&'a Machine, Arc<Image>)>>,
 }
 
 /// A version, and where it is set.
@@ -62,7 +65,33 @@ impl<'a> Subject<'a> {
             version,
             common_version,
             jobs,
+            images: OnceCell::new(),
         }
+    }
+
+    /// Returns one machine of each block whose agents have an image from a Packer template.
+    pub(super) fn images(&self) -> &[(&'a Machine, Arc<Image>)] {
+        self.images.get_or_init(|| {
+            let (near, mut blocks, mut found) = (OnceCell::new(), BTreeSet::new(), Vec::new());
+            for machine in self.machines() {
+                if machine.role.is_some()
+                    && !machine.is_stock
+                    && blocks.insert((&machine.site, machine.image.to_string()))
+                {
+                    let near =
+                        near.get_or_init(|| Image::find_near(&machine.agent.of_machine.folder));
+                    found.extend(Image::of(near, machine).map(|image| (machine, image)));
+                }
+            }
+            found
+        })
+    }
+
+    /// Returns the machines whose known settings are final. A file that cannot be read may have more.
+    pub(super) fn partly_configured(&self) -> impl Iterator<Item = &'a Machine> {
+        self.machines()
+            .iter()
+            .filter(|machine| machine.agent.edited.is_empty())
     }
 
     pub(super) fn machines(&self) -> &'a [Machine] {
@@ -82,7 +111,7 @@ impl<'a> Subject<'a> {
         self.cluster
             .machines
             .iter()
-            .filter(|machine| !machine.agent.is_empty() && machine.agent.edited.is_empty())
+            .filter(|machine| super::obstacles::is_known(machine))
             .collect()
     }
 
@@ -208,23 +237,29 @@ fn script_version(machine: &Machine) -> Option<FoundVersion> {
 pub(super) fn per_place<'m>(
     hits: impl IntoIterator<Item = (&'m Machine, Site, String)>,
 ) -> Vec<Hit> {
-    let mut places: BTreeMap<(Site, String), Vec<String>> = BTreeMap::new();
+    let mut places: BTreeMap<(Site, String), Vec<&Machine>> = BTreeMap::new();
     let mut seen = BTreeSet::new();
     for (machine, site, message) in hits {
         if !seen.insert((std::ptr::from_ref(machine), site.clone(), message.clone())) {
             continue;
         }
-        let name = machine
-            .name
-            .known()
-            .cloned()
-            .unwrap_or_else(|| machine.address.clone());
-        places.entry((site, message)).or_default().push(name);
+        places.entry((site, message)).or_default().push(machine);
     }
     places
         .into_iter()
-        .map(|((site, message), names)| {
-            Hit::new(&site, format!("{}: {message}", list_names(&names)))
+        .map(|((site, message), machines)| {
+            let names = Vec::from_iter(
+                machines
+                    .iter()
+                    .map(|machine| machine.name.known().unwrap_or(&machine.address).clone()),
+            );
+            Hit {
+                machines: machines
+                    .iter()
+                    .map(|machine| machine.address.clone())
+                    .collect(),
+                ..Hit::new(&site, format!("{}: {message}", list_names(&names)))
+            }
         })
         .collect()
 }
@@ -244,6 +279,9 @@ pub(super) fn list_names(names: &[String]) -> String {
 
 /// Returns whether a text from a machine's user data may contain a variable of the shell, or an unknown value.
 pub(super) fn is_filled_in(machine: &Machine, text: &str) -> bool {
+    if machine.agent.executed {
+        return crate::aws::MadeUp::of(machine).is_in(text);
+    }
     text.contains('$') || machine.user_data.may_be_unknown(text)
 }
 
@@ -259,7 +297,7 @@ pub(super) fn downloads_settings(machine: &Machine) -> bool {
 /// only the shell knows may write it: a variable in a path, a whole folder, or a program from the image.
 pub(super) fn is_never_written(machine: &Machine, path: &str) -> bool {
     let data = &machine.user_data;
-    if data.run.is_none() {
+    if data.run.is_none() || machine.agent.executed {
         return false;
     }
     let unread_is_harmless = data

@@ -143,12 +143,13 @@ fn expect(subject: &Subject<'_>) -> Vec<Hit> {
     }
     per_place(
         subject
-            .configured_as(Role::Server)
-            .into_iter()
+            .partly_configured()
+            .filter(|machine| machine.role == Some(Role::Server))
             .filter_map(|machine| {
                 let Some(setting) = machine.agent.get("server.bootstrap_expect") else {
                     // The option may reach the command line through a variable.
                     if machine.user_data.words().have_option(&["bootstrap-expect"])
+                        || !super::obstacles::is_known(machine)
                         || super::subject::downloads_settings(machine)
                         || super::agent::keeps_package_file(machine)
                     {
@@ -165,7 +166,13 @@ fn expect(subject: &Subject<'_>) -> Vec<Hit> {
                 })?;
                 let number = (*number)?;
                 let expected = setting.value.as_number().and_then(Number::as_usize)?;
-                (expected != number).then(|| {
+                // Each instance of a module may be a cluster of its own.
+                let module = machine.address.rsplit_once("aws_")?.0;
+                let beside = subject
+                    .cluster
+                    .of_role(Role::Server)
+                    .filter(|other| other.address.starts_with(module));
+                (expected != number && (expected < 2 || beside.count() != expected)).then(|| {
                     let actual = match number {
                         1 => "is 1 server".to_owned(),
                         _ => format!("are {number} servers"),

@@ -120,7 +120,7 @@ pub(super) const RULES: &[Rule] = &[
         severity: Severity::Note,
         effect: Effect::Unjudged,
         why: "only configurations in the user data can be checked. TLS, gossip, ACLs and joining of these machines were not checked",
-        mend: "if you linted a saved plan, lint its folder instead. Otherwise write the configuration in the user data, or check it in the image",
+        mend: "if you linted a saved plan, lint its folder instead. Otherwise, `rehearse up --from DIR` checks the files that the boot leaves",
         check: missing_configuration,
     },
 ];
@@ -132,7 +132,7 @@ fn missing_configuration(subject: &Subject<'_>) -> Vec<Hit> {
     let no_roles = machines.iter().all(|machine| machine.role.is_none());
     let unconfigured = machines.iter().filter(|machine| {
         let agent = &machine.agent;
-        let none = agent.is_empty() && agent.edited.is_empty();
+        let none = agent.is_empty() && agent.edited.is_empty() && agent.unreadable.is_empty();
         none && (machine.role.is_some() || no_roles)
     });
     let message = if no_roles {
@@ -171,10 +171,9 @@ fn unreadable(
     is_certain: bool,
 ) -> impl Iterator<Item = (&Machine, &Unreadable)> {
     machines.iter().flat_map(move |machine| {
-        let known = machine.user_data.unknown.is_empty();
         let files = machine.agent.unreadable.iter();
         files
-            .filter(move |file| (known && file.whole) == is_certain)
+            .filter(move |file| file.whole == is_certain)
             .map(move |file| (machine, file))
     })
 }
@@ -311,8 +310,8 @@ fn tls_files(subject: &Subject<'_>) -> Vec<Hit> {
 
 fn gossip_key(subject: &Subject<'_>) -> Vec<Hit> {
     let wrong = subject
-        .configured_as(Role::Server)
-        .into_iter()
+        .partly_configured()
+        .filter(|machine| machine.role == Some(Role::Server))
         .filter_map(|machine| {
             let setting = machine.agent.get("server.encrypt")?;
             let text = setting.value.to_text()?;

@@ -117,10 +117,22 @@ fn unevaluated(subject: &Subject<'_>) -> Vec<Hit> {
     .collect()
 }
 
+/// Keys and the like are rarely committed, and the files of user data have a rule of their own.
+fn lacks_template(subject: &Subject<'_>, cause: &Cause) -> bool {
+    let is_code = regex::regex!(r"\.(nomad|sh|tftpl|tpl)`?$");
+    cause
+        .missing_file()
+        .is_some_and(|path| is_code.is_match(path))
+        && !subject
+            .machines()
+            .iter()
+            .any(|machine| machine.user_data.unknown.contains(cause))
+}
+
 fn refused(subject: &Subject<'_>) -> Vec<Hit> {
     let outdated = &subject.configuration.outdated;
     let mut refused = addresses_by_cause(subject, |cause| {
-        cause.why == Why::Error
+        (cause.why == Why::Error || lacks_template(subject, cause))
             && !outdated
                 .iter()
                 .any(|outdated| outdated.message == cause.what && outdated.site == cause.site)

@@ -16,6 +16,7 @@ crate::tests! {
     what_keeps_agents_apart_is_reported_before_they_start_at_the_line_of_lint: [],
     a_setting_that_an_option_or_a_download_may_give_is_not_called_missing: [],
     an_option_removes_only_its_own_obstacle: [],
+    a_file_that_only_the_shell_completes_is_not_taken_for_empty: [],
     only_a_certain_obstacle_overrules_a_doubt: [],
     a_failing_search_beside_a_right_address_is_no_obstacle: [],
 }
@@ -197,4 +198,21 @@ fn a_setting_that_an_option_or_a_download_may_give_is_not_called_missing() {
         findings.retain(|finding| ["expect-mismatch", "join-absent"].contains(&finding.rule));
         assert_eq!(findings.len(), expected, "{command}: {findings:?}");
     }
+}
+
+fn a_file_that_only_the_shell_completes_is_not_taken_for_empty() {
+    let edits = [
+        (
+            SERVER,
+            "server {",
+            "END\nN=$(echo 1)\ncat >> /etc/nomad.d/nomad.hcl <<END\n@",
+        ),
+        (SERVER, "expect = 1", "expect = $N"),
+    ];
+    let seen = verdicts(
+        &edits,
+        &recordings::read("boots/healthy").to_string(),
+        |_| {},
+    );
+    assert!(seen.errors.is_empty() && seen.exit == 0, "{seen:#?}");
 }

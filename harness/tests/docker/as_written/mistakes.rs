@@ -1,6 +1,6 @@
 //! Boots with a known verdict: a name, the changes of the healthy configuration, and what the error must contain.
 
-use super::{CLIENT, DATA, Edit, MAIN, SERVER, START, TLS};
+use super::{CLIENT, DATA, Edit, IMAGE, MAIN, SERVER, START, TLS};
 
 pub type Case = (
     &'static str,
@@ -16,6 +16,13 @@ pub const OF_SCRIPTS: &[Case] = &[
     ("only-enabled", &[(SERVER, " --now", "")], &["never starts it", "server.sh:14"]),
     ("no-repository", &[(SERVER, "echo \"deb", "# \"deb")], &["Unable to locate package nomad", "server.sh:6"]),
     ("metadata-without-token", &[(SERVER, "apt-get update", "@\ncurl -fs http://169.254.169.254/latest/meta-data/local-ipv4")], &["needs a token", "server.sh:6"]),
+    ("folder-of-nothing", &[(SERVER, START, "crontab -l\ncp /etc/hosts /etc/shop/nomad.env\n@")], &["No such file", "server.sh:15"]),
+    ("array-in-dash", &[(SERVER, "bash", "sh"), (SERVER, START, "names=(a b)\n@")], &["Syntax error", "server.sh:14"]),
+    ("wrong-random-tag", &[BY_TAG, RANDOM_TAG, TAG_FOR_CLIENT, (MAIN, "servers-", "server-")], &["does not have the tag", "main.tf:31"]),
+    ("consul-without-file", &[(SERVER, START, "apt-get install -y consul\nrm /etc/consul.d/consul.hcl\nsystemctl start consul\n@")], &["Consul does not start", "server.sh:15"]),
+    ("image-step-fails", &[OWN_IMAGE, (IMAGE, "mkdir /ops", "mkdir /ops/a/b")], &["Packer does not build", "image.pkr.hcl:10"]),
+    ("image-script-fails", &[OWN_IMAGE, (SERVER, START, "cp /ops/none /etc\n@")], &["Packer does not build", "server.sh:14"]),
+    ("script-in-image-fails", &[OWN_IMAGE, (IMAGE, "script =", "destination = \"/ops/a\"\nsource ="), (IMAGE, "\"shell\" {\n", "\"file\" {\n"), (MAIN, "systemctl start nomad", "sudo bash /ops/a"), (SERVER, START, "cp /ops/none /etc\n@")], &["that script stops", "server.sh:14"]),
     ("no-unzip", &[(SERVER, "apt-get update", "@\nunzip a.zip")], &["unzip: command not found", "server.sh:6"]),
     ("no-licence", &[(SERVER, "nomad=1.11.3-1", "nomad-enterprise=1.11.3+ent-1")], &["without a licence"]),
     ("started-too-early", &[(CLIENT, "cat >", "systemctl start nomad\n@")], &["before it writes its configuration"]),
@@ -98,6 +105,44 @@ pub const DEBIAN: Edit = (
 const ON_SERVER: Edit = (SERVER, "noble", "bookworm");
 const ON_CLIENT: Edit = (CLIENT, "noble", "bookworm");
 
+const APT: &str = "apt-get update\napt-get install -y nomad=1.11.3-1";
+const YUM: &str =
+    "names=(a b)\nyum-config-manager --add-repo https://a.example\nyum install -y nomad";
+
+/// The server's script runs in its Packer template.
+const OWN_IMAGE: Edit = (
+    MAIN,
+    "resource \"aws_instance\" \"server\" {",
+    r##"data "aws_ami" "own" {
+  owners = ["self"]
+  filter {
+    name   = "name"
+    values = ["shop-*"]
+  }
+}
+@
+  ami       = data.aws_ami.own.id
+  user_data = "#!/bin/bash\nset -e\nsystemctl start nomad"
+}
+locals {"##,
+);
+
+pub const BY_TAG: Edit = (
+    CLIENT,
+    "servers = [\"${server}\"]",
+    "server_join { retry_join = [\"provider=aws tag_key=a tag_value=servers-${server}\"] }",
+);
+pub const RANDOM_TAG: Edit = (
+    MAIN,
+    "resource \"aws_instance\" \"server\" {",
+    "resource \"random_pet\" \"a\" {}\n@\ntags = { a = \"servers-${random_pet.a.id}\" }",
+);
+pub const TAG_FOR_CLIENT: Edit = (
+    MAIN,
+    "aws_instance.server.private_ip })",
+    "random_pet.a.id })\niam_instance_profile = \"a\"",
+);
+
 const RANDOM_KEY: &str = r#"templatefile("server.sh", { key = random_id.key.b64_url })
 }
 resource "random_id" "key" { byte_length = 32 }"#;
@@ -117,6 +162,7 @@ pub const OF_FILES: &[Case] = &[
     ("closed-folder", &[(SERVER, START, UNPRIVILEGED), (SERVER, START, "chown root /etc/nomad.d\nchmod 700 /etc/nomad.d\n@")], &["may not read /etc/nomad.d", "server.sh:17"]),
     ("jinja-takes-address", &[(SERVER, "#!/bin/bash", "## template: jinja\n@"), (SERVER, DATA, PRIVATE)], &["CI_MISSING_JINJA_VAR", "server.sh:10"]),
     ("no-data-dir", &[(SERVER, DATA, "")], &["does not start on `server`", "server.sh:7"]),
+    ("unknown-key-in-image", &[OWN_IMAGE, (SERVER, DATA, "@data_center = \"a\"\n")], &["unexpected keys data_center", "server.sh:9"]),
     ("unknown-key", &[(SERVER, DATA, "@data_center = \"a\"\n")], &["unexpected keys data_center", "server.sh:9"]),
     ("in-encoded-script", &[(MAIN, "file(\"server.sh\")", ENCODED), (SERVER, DATA, "@data_center = \"a\"\n")], &["unexpected keys data_center", "server.sh:9"]),
     ("unexpanded-variable", &[(SERVER, DATA, "@advertise { rpc = \"$PRIVATE_IP\" }\n")], &["$PRIVATE_IP", "server.sh:9"]),
@@ -179,6 +225,8 @@ const UNPRIVILEGED: &str =
 #[rustfmt::skip]
 pub const HEALTHY: &[Case] = &[
     ("healthy", &[], &[]),
+    ("own-image", &[OWN_IMAGE, (SERVER, "1.11.3-1", "$1-$REVISION"), (SERVER, START, "test $1$REVISION = 1.11.31\n@")], &[]),
+    ("array-on-amazon-linux", &[(MAIN, DEBIAN.1, "al2023-ami-2023.*"), (SERVER, "bash", "sh"), (SERVER, APT, YUM), (CLIENT, APT, YUM)], &[]),
     ("real-healthy", &[DEBIAN, ON_SERVER, ON_CLIENT], &[]),
     ("only-prints-state", &[(SERVER, DATA, PRIVATE), (SERVER, STARTED, "@nomad server members\n")], &[]),
     ("waits-for-port", &[(SERVER, STARTED, "@until (: > /dev/tcp/127.0.0.1/4646); do sleep 1; done\nnomad namespace apply a\n")], &[]),
@@ -195,7 +243,8 @@ pub const HEALTHY: &[Case] = &[
 ];
 
 /// One of each kind runs on real Nomad for every change.
-pub const LIVE: [&str; 5] = [
+pub const LIVE: [&str; 6] = [
+    "image-script-fails",
     "token-not-exported",
     "only-enabled",
     "data-of-root",

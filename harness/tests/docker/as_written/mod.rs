@@ -20,6 +20,8 @@ crate::tests! {
     harmless_firewalls_and_late_changes_are_listed_as_not_tested: [Docker],
     an_api_that_only_its_machine_can_reach_is_judged_by_the_logs: [Docker],
     agents_cannot_leave_their_network_even_after_a_restart: [Docker],
+    only_a_cluster_that_joins_by_its_own_means_is_called_ready: [Docker],
+    consul_runs_unasked_with_servers_on_other_machines: [Docker, Nomad, Consul, Nightly],
     nomad_itself_runs_with_the_users_certificates_and_refuses_foreign_ones: [Docker, Nomad],
     nomad_itself_finds_its_servers_through_the_simulated_ec2: [Docker, Nomad],
     nomad_itself_joins_through_the_users_consul_only_if_that_works: [Docker, Nomad, Consul, Nightly],
@@ -29,6 +31,7 @@ crate::tests! {
 type Edit<'a> = (&'a str, &'a str, &'a str);
 
 const MAIN: &str = "main.tf";
+const IMAGE: &str = "image.pkr.hcl";
 const SERVER: &str = "server.sh";
 const CLIENT: &str = "client.sh";
 const DATA: &str = "data_dir = \"/opt/nomad/data\"\n";
@@ -48,6 +51,7 @@ fn configuration(edits: &[Edit<'_>]) -> tempfile::TempDir {
     let dir = tempfile::tempdir().unwrap();
     for (file, text) in [
         (MAIN, include_str!("main.tf")),
+        (IMAGE, include_str!("image.pkr.hcl.tpl")),
         (SERVER, include_str!("server.sh.tpl")),
         (CLIENT, include_str!("client.sh.tpl")),
     ] {
@@ -131,7 +135,13 @@ async fn harmless_firewalls_and_late_changes_are_listed_as_not_tested() {
             "@\nsed -i s/127.0.0.1/${server}/ /etc/nomad.d/nomad.hcl\nsystemctl restart nomad chrony\nset +e\ncp /a /${token}\n(tail -f /dev/null; true) &",
         ),
     ];
-    let (code, text) = up(&sandbox, "harmless", &edits, &[SIMULATED, "--as-written"]).await;
+    let (code, text) = up(
+        &sandbox,
+        "harmless",
+        &edits,
+        &[SIMULATED, "--as-written", "--verbose"],
+    )
+    .await;
     for assumption in [
         "1 package exists and installs: nomad=1.11.3-1 (`--real-packages`",
         "1 other service exists and starts: chrony",
@@ -362,5 +372,91 @@ async fn nomad_itself_joins_through_the_users_consul_only_if_that_works() {
         );
         sandbox.run(&["down", "own-consul"]).await;
         sandbox.assert_nothing_left("own-consul").await;
+    }
+}
+
+async fn only_a_cluster_that_joins_by_its_own_means_is_called_ready() {
+    let sandbox = Sandbox::new().await;
+    let by_tag = [
+        mistakes::BY_TAG,
+        mistakes::RANDOM_TAG,
+        mistakes::TAG_FOR_CLIENT,
+    ];
+    let only_clients = [
+        (MAIN, "\"server\" {", "@\ncount = 0"),
+        (MAIN, "aws_instance.server.private_ip", "\"nomad.example\""),
+    ];
+    let cases: [(&[Edit<'_>], _, _); 3] = [
+        (&by_tag, "--verbose", "is ready"),
+        (&[], "--static-join", "replace your join"),
+        (&only_clients, "--verbose", "a server of ours"),
+    ];
+    for (edits, option, expected) in cases {
+        let (code, text) = up(
+            &sandbox,
+            "own-join",
+            edits,
+            &[SIMULATED, "--as-written", option],
+        )
+        .await;
+        let verdict = text.lines().find(|line| line.starts_with("cluster `"));
+        assert!(code == 0 && verdict.unwrap().contains(expected), "{text}");
+        sandbox.run_ok(&["down", "own-join"]).await;
+    }
+}
+
+async fn consul_runs_unasked_with_servers_on_other_machines() {
+    const MACHINE: &str = r##"resource "aws_instance" "consul" {
+  ami        = "ami-1"
+  private_ip = "10.0.0.9"
+  user_data  = "#!/bin/bash\napt-get install -y consul\nconsul agent -server -bootstrap -data-dir=/opt/consul &"
+}
+@"##;
+    let sandbox = Sandbox::new().await;
+    let consul = needs::find::consul().unwrap();
+    for (setting, option, exit, expected) in [
+        ("", "--verbose", 0, "is ready"),
+        ("", "--no-consul", 0, "replace your join"),
+        (
+            "of_a_later_version = true",
+            "--verbose",
+            0,
+            "replace your join",
+        ),
+        (
+            "datacenter = \"other\"",
+            "--timeout=25s",
+            20,
+            "`client` is not registered",
+        ),
+    ] {
+        let start = format!(
+            "apt-get install -y consul\necho 'retry_join = [\"10.0.0.9\"]\n{setting}' > /etc/consul.d/a.hcl\nsystemctl start consul\n@"
+        );
+        let dir = configuration(&[
+            (MAIN, "provider", MACHINE),
+            (SERVER, START, &start),
+            (CLIENT, START, &start),
+            (CLIENT, "  servers = [\"${server}\"]\n", ""),
+        ]);
+        let mut command = sandbox.rehearse();
+        command.env("PATH", consul.parent().unwrap());
+        command.args([
+            "up",
+            "consul-apart",
+            "--as-written",
+            "--engine=binary",
+            &nomad(),
+            option,
+            "--from",
+        ]);
+        let output = command.arg(dir.path()).output().await.unwrap();
+        let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        assert!(
+            output.status.code() == Some(exit) && text.contains(expected),
+            "{setting}: {text}"
+        );
+        sandbox.run(&["down", "consul-apart"]).await;
+        sandbox.assert_nothing_left("consul-apart").await;
     }
 }

@@ -11,6 +11,7 @@ use crate::recordings;
 crate::tests! {
     a_machine_needs_a_fitting_image_and_its_metadata_service: [],
     a_public_address_needs_a_rule_for_the_internet: [],
+    a_boot_with_another_shell_than_that_of_the_system_is_in_doubt: [],
     certificates_of_terraform_need_their_names_uses_and_issuer: [],
 }
 
@@ -139,4 +140,13 @@ fn certificates_of_terraform_need_their_names_uses_and_issuer() {
     }
     replace(&mut recording, "client", "KEY-----\n", "KEY----- ");
     assert_error(&[resources], &recording, "no private key in PEM format");
+}
+
+fn a_boot_with_another_shell_than_that_of_the_system_is_in_doubt() {
+    let mut recording = healthy();
+    let disk = &mut recording["machines"]["aws_instance.server"]["Ok"]["as_written"]["ran"]["disk"];
+    disk["entries"]["/rehearse/other-program"] =
+        serde_json::json!({ "mode": 0, "user": 0, "group": 0, "content": { "Text": "dash" } });
+    let (exit, text) = judge_edited(&[], recording);
+    assert!(exit == 31 && text.contains("the program `dash`"), "{text}");
 }

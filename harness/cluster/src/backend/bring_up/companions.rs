@@ -24,7 +24,9 @@ impl Attempt<'_> {
             && self.spec.clients > 0;
         let (request, mut consul, mut vault) = (self.companions, None, None);
         for (product, installed) in [(Product::Consul, &mut consul), (Product::Vault, &mut vault)] {
-            if request.source(product).is_some() {
+            let is_of_machines = product == Product::Consul
+                && self.machines.is_some_and(|machines| machines.need_consul());
+            if request.source(product).is_some() || is_of_machines {
                 *installed = Some(self.get_companion(product, arch, programs).await?);
             } else if may_add && request.optional().contains(&product) {
                 match self.get_companion(product, arch, programs).await {

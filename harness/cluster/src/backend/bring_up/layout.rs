@@ -25,6 +25,8 @@ use crate::tls::Authority;
 /// A planned cluster, with its names, addresses and keys.
 pub(super) struct Planned {
     pub record: Record,
+    /// The same with the machines that only run Consul, if there are any.
+    pub all_machines: Option<Record>,
     pub programs: BTreeMap<Arch, Program>,
     pub authority: Authority,
     pub gossip_key: String,
@@ -107,6 +109,7 @@ impl Attempt<'_> {
                     self.folder.write(&record)?;
                     let planned = Planned {
                         record,
+                        all_machines: None,
                         programs,
                         authority,
                         gossip_key,
@@ -176,6 +179,17 @@ impl Attempt<'_> {
         planned.own = prepared.agents;
         for adopted in adopted_agents(&mut planned.record.spec) {
             adopted.substitutions.clear();
+        }
+        let others = planned.own.values().filter(|own| !own.runs_nomad).count();
+        if others > 0 {
+            let record = &mut planned.record;
+            planned.all_machines = Some(record.clone());
+            record.agents.truncate(record.agents.len() - others);
+            record.spec.clients -= others as u16;
+            if let Some(adoption) = &mut record.spec.adoption {
+                adoption.agents.truncate(record.agents.len());
+            }
+            self.folder.write(record)?;
         }
         Ok(())
     }

@@ -8,7 +8,7 @@ use super::{Attempt, UpError};
 use crate::agent_config::Secrets;
 use crate::backend::folder::{AgentRecord, Phase, Record};
 use crate::backend::{DockerCluster, OpenOrFolder, order, plan, proxy, responder};
-use crate::docker::{ContainerPlan, DockerErrorKind};
+use crate::docker::{ContainerPlan, DockerErrorKind, labels};
 use crate::engine::License;
 use crate::nomad::Token;
 use crate::progress::Event;
@@ -25,6 +25,7 @@ impl Attempt<'_> {
         cluster.create_vault(self.common, network).await?;
         self.answer_for_aws(&cluster, network, planned).await?;
         self.keep_data(planned).await?;
+        Box::pin(self.start_consul_servers(network, planned)).await?;
         let regions = async {
             let started = self.start_regions(cluster, network, planned).await;
             self.all_run.notify_one();
@@ -133,7 +134,7 @@ impl Attempt<'_> {
         network: &str,
         planned: &Planned,
     ) -> Result<(), UpError> {
-        let record = &planned.record;
+        let record = planned.all_machines.as_ref().unwrap_or(&planned.record);
         let (Some(cloud), Some(tools)) = (responder::cloud(record), &record.tools) else {
             return Ok(());
         };
@@ -142,6 +143,38 @@ impl Attempt<'_> {
         let id = self.create(&container).await?;
         self.docker.upload(&id, files).await?;
         cluster.start_responder().await.map_err(UpError::Responder)
+    }
+
+    /// Starts the machines that only run Consul. An idle container has the network of each.
+    async fn start_consul_servers(&self, network: &str, planned: &Planned) -> Result<(), UpError> {
+        let Some(record) = &planned.all_machines else {
+            return Ok(());
+        };
+        let all = self.assemble(record.clone())?;
+        for machine in &record.agents[planned.record.agents.len()..] {
+            let (name, program) = (&machine.plan.name, &planned.programs[&machine.plan.arch]);
+            let own = &planned.own[name];
+            let mut container = plan::container(self.common, program, machine, record, network);
+            plan::seal(&mut container, program, machine, record, Some(own));
+            container.command = ["sleep", "infinity"].map(str::to_owned).to_vec();
+            (container.volumes, container.ports) = Default::default();
+            container
+                .labels
+                .insert(labels::ROLE.to_owned(), "consul".to_owned());
+            self.docker
+                .start_container(&self.create(&container).await?)
+                .await?;
+            all.close_ports(name)
+                .await
+                .map_err(|source| UpError::Ports {
+                    agent: format!("`{name}`"),
+                    source,
+                })?;
+            all.create_consul(self.common, name, own.consul.as_ref())
+                .await?;
+            all.start_new_consul(name, &self.consul_tokens).await?;
+        }
+        Ok(())
     }
 
     /// Starts the container that keeps the agents' data, if these are in memory. It must mount the agents' volumes

@@ -88,7 +88,7 @@ impl Agent {
             {
                 Some(format!("`{name}`"))
             }
-            (Some(FileError::Missing(_)), _) => boot.other_source(),
+            (Some(FileError::Missing(name)), _) => boot.source_of(&name),
             (Some(FileError::Other), _) => boot.imitation_to_blame(),
             (None, _) => boot
                 .imitation_to_blame()

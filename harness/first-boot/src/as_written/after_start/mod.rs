@@ -9,7 +9,7 @@ use rehearse_nomad::finding::{Finding, Kind};
 use rehearse_plan::aws::Step;
 use rehearse_shell::Words;
 
-use super::agent::{Agent, last_words};
+use super::agent::{Agent, failure_of_image, last_words, with_inner_line};
 use super::doubts::Stop;
 use crate::End;
 use crate::scripts::asks_nomad;
@@ -18,6 +18,9 @@ use crate::verdict::{BootFinding as _, doubt, problem};
 impl Agent {
     /// Returns a failure that leaves some of the script's work undone.
     pub(super) fn failure_after_start(&self) -> Option<Finding> {
+        if self.boot.has_failed_image() {
+            return failure_of_image(&self.machine, &self.boot, &self.lines);
+        }
         let problems = [self.ignored_refusal(), self.stop(), self.refused_change()]
             .into_iter()
             .flatten();
@@ -26,7 +29,9 @@ impl Agent {
 
     /// Returns what was not tested because of a failure that is not certain, or that the script may expect.
     pub(super) fn gap_after_start(&self) -> Option<Finding> {
-        if let Some((number, line)) = &self.boot.ran.first.line {
+        if let Some((number, line)) = &self.boot.ran.first.line
+            && !self.boot.has_failed_image()
+        {
             let place = self.lines.at(*number, line);
             let text = format!("the user data from {place} on, where it stops here");
             return Some(Kind::BootNotTested.with(text).at(place));
@@ -123,7 +128,11 @@ impl Agent {
             command => format!("`{command}`"),
         };
         let text = format!("the user data of `{name}` starts Nomad, but fails at {command}");
-        problem(&self.machine, text, &place).followed_by(why)
+        with_inner_line(
+            problem(&self.machine, text, &place).followed_by(why),
+            &self.boot,
+            &self.lines,
+        )
     }
 
     /// Returns the script that has this line of the user data, and the line's number in it.

@@ -7,7 +7,7 @@ mod tests;
 use std::collections::BTreeMap;
 
 use rehearse_plan::aws::Unit;
-use rehearse_shell::Words;
+use rehearse_shell::{Script, Words};
 use semver::Version;
 
 use self::preparation::{SKIPPED, credentials_folder};
@@ -174,6 +174,16 @@ impl<'a> Service<'a> {
             }
         }
         let mut arguments = self.command();
+        // A shell often only redirects the log.
+        if let [shell, option, script] = &arguments[..]
+            && shell.ends_with("sh")
+            && option == "-c"
+            && !script.contains('$')
+            && let [only] = Vec::from_iter(Script::read(script).commands())[..]
+            && only.program() == "nomad"
+        {
+            arguments = only.words.clone();
+        }
         let program = arguments.remove(0);
         if program.rsplit('/').next() != Some("nomad") || arguments.concat().contains('%') {
             return Err(NoStart::Unknown(format!("`{program}` in `{}`", self.name)));
@@ -286,7 +296,7 @@ impl<'a> Service<'a> {
         self.refuse("Type", kind, problem)
     }
 
-    fn check_accounts_and_files(&self) -> Result<(), NoStart> {
+    pub fn check_accounts_and_files(&self) -> Result<(), NoStart> {
         for (key, file) in [
             ("User", "/etc/passwd"),
             ("Group", "/etc/group"),

@@ -5,13 +5,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use regex::Regex;
+use regex::{Captures, regex};
+use rehearse_shell::Words;
 use serde_json::Value as Json;
 
 use super::packer_hcl;
 use super::setup::{self, Setup};
 use crate::aws::Machine;
 use crate::spec::PLACEHOLDER;
+use crate::terraform::functions::{cleaned, from_json};
+use crate::terraform::is_private_file;
+use crate::terraform::source::{Site, read_text};
 use crate::terraform::value::Value;
 
 /// The number of folders that are searched for a template.
@@ -40,6 +44,24 @@ pub struct Image {
     pub unread: Vec<String>,
     /// The path of its template, and the names of its sources.
     pub(crate) names: String,
+    /// Its name on AWS, with `*` for the parts that are not known.
+    pub(crate) name: String,
+    /// The search for the image on which it is built.
+    #[doc(hidden)]
+    pub base: String,
+    /// The template and the files that it uses, with their texts.
+    #[doc(hidden)]
+    pub sources: Vec<(PathBuf, String)>,
+    /// Scripts and configurations that it names, and that do not exist.
+    pub(crate) missing: Vec<String>,
+    /// What is missing to be sure that a machine has the image that is built here.
+    #[doc(hidden)]
+    pub doubt: Option<String>,
+    /// Whether a machine searches for its name.
+    is_searched: bool,
+    /// Whether its name does not fit that machine, or another template fits as well.
+    #[doc(hidden)]
+    pub is_guess: bool,
 }
 
 impl Image {
@@ -47,7 +69,11 @@ impl Image {
     /// those of the nearest folder that contains any.
     #[must_use]
     pub fn find_near(dir: &Path) -> Vec<Arc<Self>> {
-        let Some(dir) = std::path::absolute(dir).ok().filter(|dir| dir.is_dir()) else {
+        let Some(dir) = std::path::absolute(dir)
+            .ok()
+            .map(|dir| cleaned(&dir))
+            .filter(|dir| dir.is_dir())
+        else {
             return Vec::new();
         };
         let mut folders_left = FOLDERS_MAX;
@@ -67,11 +93,16 @@ impl Image {
     #[must_use]
     pub fn configures_agent(&self) -> bool {
         let ways = ["/etc/nomad", "nomad.d", "nomad agent", "nomad.service"];
-        let text = format!("{:?}", self.setup);
-        !self.unread.is_empty() || ways.iter().any(|way| text.contains(way))
+        !self.unread.is_empty() || self.words().mention(&ways)
     }
 
-    /// Returns whether a machine certainly needs the image: it has no user data, or its user data uses
+    #[doc(hidden)]
+    #[must_use]
+    pub fn words(&self) -> Words {
+        self.setup.iter().map(Setup::words).collect()
+    }
+
+    /// Returns whether a machine certainly needs the image: it searches for it, has no user data, or uses
     /// files from the template.
     #[must_use]
     pub fn is_needed(&self, user_data: &str) -> bool {
@@ -81,12 +112,13 @@ impl Image {
         });
         let mut targets = targets.filter(|to| to.len() > 1 && !to.starts_with("/tmp"));
         let words = crate::aws::words_of(user_data);
-        user_data.is_empty() || targets.any(|to| words.mention(&[&format!("{to}/")]))
+        self.is_searched
+            || user_data.is_empty()
+            || targets.any(|to| words.mention(&[&format!("{to}/")]))
     }
 
-    /// Returns the image that a machine most likely uses: the one that contains most of the files that its user data
-    /// names. Of several, this is the one whose template has the most words in common with the machine's names, or
-    /// the first.
+    /// Returns the image that a machine most likely uses: the one whose name it searches for. Otherwise, the files that
+    /// its user data names decide, then the words in its names, and then the nearer folder.
     #[must_use]
     pub fn of(images: &[Arc<Self>], machine: &Machine) -> Option<Arc<Self>> {
         let role = machine.role.map(|role| role.to_string());
@@ -97,14 +129,48 @@ impl Image {
             role.unwrap_or_default()
         ));
         let user_data = machine.user_data.words();
+        let file = cleaned(&std::path::absolute(&machine.site.file).ok()?);
         let shared = |image: &Arc<Self>| {
             let named = image.files_named_in(user_data.as_str());
             let words = words(&image.names);
-            (named, words.intersection(&machine_words).count())
+            let folders = image.template.iter().zip(&file).take_while(|(a, b)| a == b);
+            (
+                image.has_name_for(machine),
+                named,
+                words.intersection(&machine_words).count(),
+                folders.count(),
+            )
         };
         let most = images.iter().map(shared).max()?;
-        let mut images = images.iter();
-        images.find(|image| shared(image) == most).cloned()
+        let mut best = images.iter().filter(|image| shared(image) == most);
+        let mut image = best.next().filter(|_| !machine.is_stock)?.clone();
+        let own = Arc::make_mut(&mut image);
+        own.is_searched = most.0 && !machine.agent.of_machine.image_names.is_empty();
+        own.is_guess = !most.0 || best.any(|other| other.setup != own.setup);
+        if own.is_guess {
+            own.doubt = Some("a name that shows which template builds its image".to_owned());
+        }
+        Some(image)
+    }
+
+    /// Returns whether the machine's search may find it.
+    pub(crate) fn has_name_for(&self, machine: &Machine) -> bool {
+        let wanted = &machine.agent.of_machine.image_names;
+        wanted.is_empty() || wanted.iter().any(|pattern| may_match(pattern, &self.name))
+    }
+
+    /// Returns the files that the template or a command names. A copied folder may have others, which nothing reads.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn used_files(&self, machine: &Machine) -> Vec<&(PathBuf, String)> {
+        let texts = self.sources.iter().map(|(_, text)| Words::of_file(text));
+        let words: Words = texts.chain([machine.user_data.words()]).collect();
+        let files = self.sources[1..].iter();
+        files
+            .filter(|(path, _)| {
+                words.mention(&[rehearse_shell::file_name(&path.to_string_lossy())])
+            })
+            .collect()
     }
 
     /// Returns how many of the files that the template copies are named in a text.
@@ -115,6 +181,23 @@ impl Image {
             .filter(|path| !path.starts_with("/tmp") && text.contains(path.as_str()))
             .count()
     }
+}
+
+/// Returns whether a name can match both patterns. Only what is before and after their wildcards is compared.
+fn may_match(pattern: &str, other: &str) -> bool {
+    let is_wildcard = |(a, b): (char, char)| "*?".contains(a) || "*?".contains(b);
+    let is_end = |(a, b): &(char, char)| a != b || *a == '*';
+    let (pattern, other) = (format!("^{pattern}$"), format!("^{other}$"));
+    let first = pattern.chars().zip(other.chars()).find(is_end);
+    let last = pattern.chars().rev().zip(other.chars().rev()).find(is_end);
+    first.is_none_or(is_wildcard) && last.is_none_or(is_wildcard)
+}
+
+/// Returns the entries of a folder whose names end with a text, sorted.
+pub(super) fn ending_with(folder: &Path, end: &str) -> impl Iterator<Item = PathBuf> {
+    let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
+    let paths = BTreeSet::from_iter(entries.map(|entry| entry.path())).into_iter();
+    paths.filter(move |path| path.to_string_lossy().ends_with(end))
 }
 
 /// Returns the root folder of the configuration's repository. Without `.git`, this is the highest folder with
@@ -138,6 +221,12 @@ pub(crate) fn repository_root(dir: &Path) -> &Path {
         })
         .copied()
         .unwrap_or(dir)
+}
+
+/// Returns a path without `..`, and relative if it is below the current folder.
+fn shown(path: &Path) -> PathBuf {
+    let (path, here) = (cleaned(path), std::env::current_dir().unwrap_or_default());
+    path.strip_prefix(here).unwrap_or(&path).to_owned()
 }
 
 fn contains_any(folder: &Path, names: &[&str]) -> bool {
@@ -168,30 +257,17 @@ fn search_folder(
         return;
     };
     *folders_left = remaining;
-    let Ok(entries) = std::fs::read_dir(folder) else {
-        return;
-    };
-    let mut entries: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
-    entries.sort();
-    let mut images = Vec::new();
-    if entries
-        .iter()
-        .any(|path| path.to_string_lossy().ends_with(".pkr.hcl"))
-    {
-        images.extend(packer_hcl::images(folder));
-    }
-    for path in &entries {
-        if path.to_string_lossy().ends_with(".json")
-            && path.metadata().is_ok_and(|file| file.len() <= TEMPLATE_MAX)
-        {
-            images.extend(read_json_template(path));
+    let mut images = packer_hcl::images(folder);
+    for path in ending_with(folder, ".json") {
+        if path.metadata().is_ok_and(|file| file.len() <= TEMPLATE_MAX) {
+            images.extend(read_json_template(&path));
         }
     }
     images.retain(|image| image.setup.iter().any(Setup::mentions_nomad));
     found.extend(images.into_iter().map(Arc::new));
-    for path in &entries {
-        if is_searched(path) && depth < DEPTH_MAX {
-            search_folder(path, depth + 1, folders_left, found);
+    for path in ending_with(folder, "") {
+        if is_searched(&path) && depth < DEPTH_MAX {
+            search_folder(&path, depth + 1, folders_left, found);
         }
     }
 }
@@ -204,42 +280,52 @@ pub(crate) fn is_searched(path: &Path) -> bool {
 
 /// Reads a template in the old JSON format.
 fn read_json_template(path: &Path) -> Option<Image> {
-    let text = std::fs::read_to_string(path).ok()?;
-    let template: Json = serde_json::from_str(&text).ok()?;
-    let provisioners = template.get("provisioners")?.as_array()?;
-    template.get("builders")?;
-    let folder = path.parent()?;
-    let variable = Regex::new(r#"\{\{\s*user\s*[`"']([^`"']+)[`"']\s*\}\}"#).ok()?;
-    // The default of a variable may come from the environment, which is empty here.
-    let environment = Regex::new(r"\{\{\s*env\s[^}]*\}\}").ok()?;
-    let with_variables = |text: &str| {
-        let text = variable.replace_all(text, |call: &regex::Captures<'_>| {
-            let value = template.get("variables").and_then(|all| all.get(&call[1]));
-            let value = value.and_then(Json::as_str).unwrap_or_default();
-            environment.replace_all(value, "").into_owned()
-        });
-        let own = folder.to_string_lossy();
-        text.replace("{{template_dir}}", &own)
-            .replace("{{ template_dir }}", &own)
-    };
-    let mut image = Image::empty(path);
-    for provisioner in provisioners {
-        let kind = provisioner
-            .get("type")
-            .and_then(Json::as_str)
-            .unwrap_or_default();
-        let mut arguments = BTreeMap::new();
-        for (name, json) in provisioner.as_object()? {
-            let value = match json {
-                Json::Array(all) => {
-                    let texts = all.iter().filter_map(Json::as_str).map(with_variables);
-                    Value::Tuple(texts.map(Value::string).collect())
+    let (mut text, folder) = (read_text(path).ok()?, path.parent()?);
+    let written: Json = serde_json::from_str(&text).ok()?;
+    written.get("builders")?;
+    let call = regex!(r#"\{\{\s*(user|env|template_dir|pwd)\b[\s`\\"']*([\w.-]*)[^}]*\}\}"#);
+    // The default of a variable may call a function, too. The environment is empty here.
+    for _ in 0..2 {
+        text = call
+            .replace_all(&text, |call: &Captures<'_>| {
+                let quoted = match &call[1] {
+                    "user" => Json::from(
+                        written["variables"][&call[2]]
+                            .as_str()
+                            .unwrap_or(PLACEHOLDER),
+                    ),
+                    "env" => Json::from(""),
+                    _ => Json::from(folder.to_string_lossy()),
                 }
-                other => Value::string(with_variables(other.as_str().unwrap_or_default())),
-            };
-            arguments.insert(name.clone(), value);
-        }
-        image.add_provisioner(kind, &arguments, folder);
+                .to_string();
+                quoted[1..quoted.len() - 1].to_owned()
+            })
+            .into_owned();
+    }
+    let template = from_json(&serde_json::from_str(&text).ok()?, &Site::start_of(path));
+    let (mut image, mut name) = (Image::empty(path), String::new());
+    let builders = template.attribute("builders")?.elements()?;
+    if let Some(builder) = builders
+        .iter()
+        .find(|builder| builder.attribute("ami_name").is_some())
+    {
+        image.set_builder(
+            builder.attribute("ami_name"),
+            builder.attribute("source_ami_filter"),
+        );
+        name = builder
+            .attribute("name")
+            .or(builder.attribute("type"))?
+            .to_text()?;
+    } else if !builders.is_empty() {
+        return None;
+    }
+    if builders.len() > 1 {
+        "*".clone_into(&mut image.name);
+    }
+    for provisioner in template.attribute("provisioners")?.elements()? {
+        let kind = provisioner.attribute("type")?.as_str()?;
+        image.add_provisioner(kind, provisioner.attributes()?, &name, folder);
     }
     Some(image)
 }
@@ -251,45 +337,114 @@ impl Image {
             setup: Vec::new(),
             unread: Vec::new(),
             names: template.display().to_string(),
+            name: "*".to_owned(),
+            base: String::new(),
+            sources: vec![(shown(template), read_text(template).unwrap_or_default())],
+            missing: Vec::new(),
+            doubt: None,
+            is_searched: false,
+            is_guess: false,
         }
     }
 
-    pub(crate) fn add_provisioner(
+    pub(super) fn set_builder(&mut self, name: Option<&Value>, base: Option<&Value>) {
+        let name = match name {
+            Some(Value::Unknown(unknown)) => unknown.partial.clone(),
+            name => name.and_then(Value::to_text),
+        };
+        if let Some(name) = name {
+            self.name = regex!(r"<.*>|\{\{.*\}\}")
+                .replace_all(&name, "*")
+                .replace(PLACEHOLDER, "*");
+        }
+        self.base = base
+            .map(|base| base.to_json().to_string())
+            .unwrap_or_default();
+    }
+
+    /// Adds a step for each script or file of a provisioner, unless it is for other builders.
+    pub(super) fn add_provisioner(
         &mut self,
         kind: &str,
         arguments: &BTreeMap<String, Value>,
+        builder: &str,
         folder: &Path,
     ) {
-        // Paths are relative to the folder in which Packer is started, usually this one, or one above or below.
-        let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
-        let below = entries.map(|entry| entry.path()).find(|path| path.is_dir());
-        let above = folder.ancestors().take(3).map(Path::to_owned);
-        let mut places = above.chain(below);
-        match places.find_map(|place| setup::from_provisioner(kind, arguments, &place)) {
-            Some(change) => self.setup.push(change),
-            None => match missing_file(kind, arguments) {
-                Some(file) => self.setup.push(file),
-                None => self.unread.push(kind.to_owned()),
-            },
+        let texts = |name| setup::argument_texts(arguments, name);
+        let lists_builder = |name| Some(texts(name)?.iter().any(|other| other == builder));
+        if lists_builder("only") == Some(false)
+            || lists_builder("except") == Some(true)
+            || texts("direction").is_some_and(|way| way == ["download"])
+        {
+            return;
+        }
+        if let Some(empty) = texts("environment_vars")
+            .iter()
+            .flatten()
+            .find_map(|text| text.strip_suffix('='))
+        {
+            self.doubt = Some(format!("a value for `{empty}` of its Packer template"));
+        }
+        let mut arguments = arguments.clone();
+        let paths = ["scripts", "script", "sources", "source"]
+            .into_iter()
+            .find_map(texts);
+        let Some(paths) = paths.filter(|_| ["file", "shell"].contains(&kind)) else {
+            return self.add_step(kind, setup::from_provisioner(kind, &arguments, folder));
+        };
+        for path in paths {
+            for name in ["scripts", "source"] {
+                arguments.insert(name.to_owned(), Value::string(&path));
+            }
+            // Paths are relative to the folder in which Packer is started, usually this one, or one above or below.
+            let above = folder
+                .ancestors()
+                .take(PARENT_FOLDERS_MAX)
+                .map(Path::to_owned);
+            let mut places = above.chain(ending_with(folder, "").filter(|path| path.is_dir()));
+            let Some(place) = places.find(|place| place.join(&path).exists()) else {
+                self.add_missing(
+                    kind,
+                    path,
+                    texts("destination").unwrap_or_default().concat(),
+                );
+                continue;
+            };
+            let path = shown(&place.join(path));
+            self.sources
+                .extend(setup::read_small_file(&path).map(|text| (path.clone(), text)));
+            for (name, text) in setup::folder_files(&path, true) {
+                self.sources.push((path.join(name), text));
+            }
+            self.add_step(kind, setup::from_provisioner(kind, &arguments, &place));
         }
     }
-}
 
-/// Returns a placeholder for a missing file. For example, users often do not commit their public keys.
-fn missing_file(kind: &str, arguments: &BTreeMap<String, Value>) -> Option<Setup> {
-    if kind != "file" {
-        return None;
+    fn add_step(&mut self, kind: &str, step: Option<Setup>) {
+        match step {
+            Some(step) => self.setup.push(step),
+            None => self.unread.push(kind.to_owned()),
+        }
     }
-    let source = arguments.get("source")?.to_text()?;
-    let name = source
-        .rsplit('/')
-        .next()
-        .filter(|name| name.contains('.'))?;
-    Some(Setup::File {
-        name: name.to_owned(),
-        text: format!("{PLACEHOLDER} for {name}\n"),
-        to: arguments.get("destination")?.to_text()?,
-    })
+
+    /// Keys and certificates are rarely committed, so they are made up. The shim of `cp` fills a folder with `.private`.
+    fn add_missing(&mut self, kind: &str, path: String, to: String) {
+        let name = rehearse_shell::file_name(&path).to_owned();
+        if regex!(r"(certs?|certificates|keys|secrets|ssl|tls)/?$").is_match(&path) {
+            let files = vec![(format!("./{name}/.private"), String::new())];
+            return self.setup.push(Setup::Files { files, to });
+        }
+        let is_code = regex!(r"^[\w./-]+\.(sh|hcl|service)$").is_match(&path);
+        if kind == "file" && !is_code && (name.contains('.') || is_private_file(&path)) {
+            let text = format!("{PLACEHOLDER} for {name}\n");
+            return self.setup.push(Setup::File { name, text, to });
+        }
+        // An earlier provisioner may create it.
+        if is_code && self.unread.is_empty() && !path.contains(PLACEHOLDER) {
+            self.missing.push(path);
+        }
+        self.unread.push(kind.to_owned());
+    }
 }
 
 #[cfg(test)]
@@ -303,7 +458,7 @@ source "amazon-ebs" "a" { ami_name = "x-${timestamp()}" }
 build {
   sources = ["source.amazon-ebs.a"]
   provisioner "shell" {
-    inline           = ["sudo mkdir /ops", "echo nomad $VERSION"]
+    inline           = ["sudo mkdir /ops", "install-nomad $VERSION"]
     environment_vars = ["VERSION=${var.version}"]
   }
   provisioner "file" {
@@ -318,7 +473,7 @@ build {
 }
 "##;
     const JSON: &str = r#"{"variables": {"version": "1.8.3{{env `EDITION`}}"}, "builders": [], "provisioners": [
-        {"type": "shell", "inline": ["sudo mkdir /ops", "echo nomad $VERSION"],
+        {"type": "shell", "inline": ["sudo mkdir /ops", "install-nomad $VERSION"],
          "environment_vars": ["VERSION={{user `version`}}"]},
         {"type": "file", "source": "{{template_dir}}/shared", "destination": "/ops"},
         {"type": "file", "source": "../id.pub", "destination": "/tmp/id.pub"},
@@ -342,7 +497,7 @@ build {
             std::fs::write(packer.join(name), text).unwrap();
             let image = Image::find_near(&configuration).remove(0);
             let script =
-                "#!/bin/sh -e\nexport VERSION='1.8.3'; sudo mkdir /ops\necho nomad $VERSION\n";
+                "#!/bin/sh -e\nexport VERSION='1.8.3'; sudo mkdir /ops\ninstall-nomad $VERSION\n";
             let files = vec![("shared/run.sh".to_owned(), "run\n".to_owned())];
             let to = "/ops".to_owned();
             let key = Setup::File {

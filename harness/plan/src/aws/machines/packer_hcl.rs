@@ -1,27 +1,17 @@
 //! Reads Packer templates in HCL. Their expressions are the same as Terraform's, so they are converted to a
 //! configuration and evaluated.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use hcl_edit::Span as _;
 use hcl_edit::structure::{Block, Body};
 use regex::{Captures, regex};
 
-use super::packer::Image;
+use super::packer::{Image, ending_with};
 use crate::spec::PLACEHOLDER;
-use crate::terraform::{Inputs, read};
-
-/// The relevant arguments of provisioners.
-const ARGUMENTS: &[&str] = &[
-    "source",
-    "destination",
-    "content",
-    "inline",
-    "script",
-    "scripts",
-    "environment_vars",
-];
+use crate::terraform::source::read_text;
+use crate::terraform::{Inputs, VariableOption, read};
 
 /// A file of a template.
 struct File {
@@ -33,13 +23,18 @@ struct File {
 impl File {
     fn read(path: PathBuf) -> Option<Self> {
         let folder = format!("\"{}\"", path.parent()?.display());
-        let text = std::fs::read_to_string(&path).ok()?;
+        let text = read_text(&path).ok()?;
         let text = text
             .replace("path.root", &folder)
             .replace("path.cwd", &folder);
         let text = without_own_functions(&text);
         let body = rehearse_jobspec::hcl_text::parse_body(&text).ok()?;
         Some(Self { path, text, body })
+    }
+
+    /// Returns the text of a block after its first brace.
+    fn body_of(&self, block: &Block) -> Option<&str> {
+        Some(self.text.get(block.span()?)?.split_once('{')?.1)
     }
 
     fn builds(&self) -> impl Iterator<Item = &Block> {
@@ -69,11 +64,9 @@ fn without_own_functions(text: &str) -> String {
 
 /// Returns the images that the templates in a folder create: one for each `build`.
 pub(crate) fn images(folder: &Path) -> Vec<Image> {
-    let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
-    let mut paths: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
-    paths.retain(|path| path.to_string_lossy().ends_with(".pkr.hcl"));
-    paths.sort();
-    let files: Vec<File> = paths.into_iter().filter_map(File::read).collect();
+    let files: Vec<File> = ending_with(folder, ".pkr.hcl")
+        .filter_map(File::read)
+        .collect();
     // Packer is started for the folder, unless its files declare the same variable: then, it is started for a file.
     let mut names = BTreeSet::new();
     let is_one_template = files
@@ -114,56 +107,80 @@ fn sources(build: &Block, text: &str) -> String {
     labels.chain(list).collect::<Vec<_>>().join(" ")
 }
 
-/// Evaluates the provisioners of a build in `file`, with the variables of all `parts` of its template.
+/// Evaluates a build in `file`, with all `parts` of its template. Its sources and provisioners become resources.
 fn image(folder: &Path, parts: &[&File], file: &File, build: &Block) -> Option<Image> {
-    let mut terraform_text = String::new();
-    for part in parts {
-        let declarations = part.body.blocks();
-        let declarations =
-            declarations.filter(|block| ["variable", "locals"].contains(&block.ident.as_str()));
-        for block in declarations {
-            terraform_text.push_str(part.text.get(block.span()?).unwrap_or_default());
-            terraform_text.push('\n');
-        }
-    }
-    let mut kinds: Vec<&str> = Vec::new();
-    for block in build.body.get_blocks("provisioner") {
-        terraform_text.push_str(&outputs(block, &file.text, kinds.len()));
-        kinds.push(block.labels.first().map_or("", |label| label.as_str()));
-    }
-    let scratch = tempfile::tempdir().ok()?;
-    std::fs::write(scratch.path().join("main.tf"), terraform_text).ok()?;
-    let inputs = Inputs {
+    let sources = sources(build, &file.text);
+    let mut inputs = Inputs {
         missing_is_unknown: true,
         ..Inputs::default()
     };
-    let outputs = read(scratch.path(), &inputs).ok()?.outputs;
-    let mut image = Image::empty(&file.path);
-    image.names += &format!(" {}", sources(build, &file.text));
-    for (number, kind) in kinds.into_iter().enumerate() {
-        let mut arguments = BTreeMap::new();
-        for name in ARGUMENTS {
-            if let Some(value) = outputs.get(&format!("p{number}_{name}")) {
-                arguments.insert((*name).to_owned(), value.clone());
+    let (mut text, mut builder) = (String::new(), String::new());
+    for part in parts {
+        for block in part.body.blocks() {
+            let name = labels(block);
+            let header = match block.ident.as_str() {
+                "variable" => format!("variable {name:?}"),
+                "locals" => "locals".to_owned(),
+                "data" => format!("data \"{}\"", name.replace('.', "\" \"")),
+                "source"
+                    if builder.is_empty()
+                        && name.starts_with("amazon-")
+                        && sources
+                            .split(['"', ' '])
+                            .any(|source| source.ends_with(&name)) =>
+                {
+                    builder.clone_from(&name);
+                    "resource \"packer\" \"builder\"".to_owned()
+                }
+                _ => continue,
+            };
+            let body = part.body_of(block)?;
+            if block.has_ident("variable")
+                && !body.contains('(')
+                && body.contains("string")
+                && !block.body.has_attribute("default")
+            {
+                inputs
+                    .options
+                    .push(VariableOption::Var(name, PLACEHOLDER.to_owned()));
             }
+            text += &format!("{header} {{{body}\n");
         }
-        image.add_provisioner(kind, &arguments, folder);
+    }
+    inputs
+        .options
+        .extend(ending_with(folder, ".auto.pkrvars.hcl").map(VariableOption::File));
+    for (number, block) in build.body.get_blocks("provisioner").enumerate() {
+        text += &format!(
+            "resource \"packer\" \"p{number}\" {{{}\n",
+            file.body_of(block)?
+        );
+    }
+    let scratch = tempfile::tempdir().ok()?;
+    std::fs::write(scratch.path().join("main.tf"), text).ok()?;
+    let read = read(scratch.path(), &inputs).ok()?;
+    let mut image = Image::empty(&file.path);
+    image.names += &format!(" {sources}");
+    if let Some(source) = read.resource("packer.builder") {
+        let search = crate::aws::addresses(source.field("source_ami")).pop();
+        let search = search.and_then(|address| read.resource(&address)?.field("filters"));
+        image.set_builder(
+            source.field("ami_name"),
+            search.or(source.field("source_ami_filter")),
+        );
+    }
+    for (number, block) in build.body.get_blocks("provisioner").enumerate() {
+        let arguments = &read
+            .resource(&format!("packer.p{number}"))?
+            .value
+            .attributes;
+        image.add_provisioner(&labels(block), arguments, &builder, folder);
     }
     Some(image)
 }
 
-/// Returns an output for each argument of a provisioner.
-fn outputs(block: &Block, text: &str, number: usize) -> String {
-    let mut outputs = String::new();
-    for attribute in block.body.attributes() {
-        let name = attribute.key.value().as_str();
-        if ARGUMENTS.contains(&name) {
-            let written = attribute.value.span().and_then(|span| text.get(span));
-            let value = written.unwrap_or("null");
-            outputs += &format!("output \"p{number}_{name}\" {{\n  value = {value}\n}}\n");
-        }
-    }
-    outputs
+fn labels(block: &Block) -> String {
+    Vec::from_iter(block.labels.iter().map(|label| label.as_str())).join(".")
 }
 
 #[cfg(test)]

@@ -126,7 +126,7 @@ fn machine(
     agent.of_machine = MachineFacts {
         unknown_tags: tags.unknown,
         role_source,
-        equipment: None,
+        ..MachineFacts::default()
     };
     Machine {
         address: resource.address.clone(),

@@ -4,6 +4,9 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use regex::regex;
+use rehearse_shell::Words;
+
 use super::provisioner_files::created_file;
 use crate::aws::roles::other_programs::contains_nomad;
 use crate::terraform::resource::CONNECTION_HOST;
@@ -42,15 +45,18 @@ pub enum Setup {
 impl Setup {
     /// Returns whether it mentions Nomad.
     pub(crate) fn mentions_nomad(&self) -> bool {
+        contains_nomad(self.words().as_str())
+    }
+
+    /// Returns its commands, or the paths and lines of its files.
+    pub(crate) fn words(&self) -> Words {
+        let mut texts = self.targets();
         match self {
-            Self::File { text, to, .. } => contains_nomad(to) || contains_nomad(text),
-            Self::Files { files, to } => {
-                let mut files = files.iter();
-                contains_nomad(to)
-                    || files.any(|(path, text)| contains_nomad(path) || contains_nomad(text))
-            }
-            Self::Script(text) => contains_nomad(text),
+            Self::File { text, .. } => texts.push(text.clone()),
+            Self::Files { files, .. } => texts.extend(files.iter().map(|(_, text)| text.clone())),
+            Self::Script(text) => return Words::of_script(text),
         }
+        texts.iter().map(|text| Words::of_file(text)).collect()
     }
 
     /// Returns the paths of the copied files on the machine.
@@ -167,24 +173,42 @@ pub(crate) fn from_provisioner(
         "remote-exec" | "shell" => {
             let scripts =
                 argument_texts(arguments, "scripts").or_else(|| Some(vec![text("script")?]));
+            // Unlike Packer, Terraform goes on after a line that fails.
+            let usual = if kind == "shell" {
+                "/bin/sh -e"
+            } else {
+                "/bin/sh"
+            };
+            let shell = text("inline_shebang").unwrap_or(usual.to_owned());
             let text = match argument_texts(arguments, "inline") {
-                Some(inline) => format!("#!/bin/sh -e\n{}\n", inline.join("\n")),
+                Some(inline) if inline.first()?.starts_with("#!") && kind != "shell" => {
+                    inline.join("\n")
+                }
+                Some(inline) => format!("#!{shell}\n{}\n", inline.join("\n")),
                 None => {
                     let mut contents = Vec::new();
                     for script in scripts? {
-                        contents.push(std::fs::read_to_string(dir.join(script)).ok()?);
+                        contents.push(read_small_file(&dir.join(script))?);
                     }
                     contents.join("\n")
                 }
             };
-            let variables = argument_texts(arguments, "environment_vars").unwrap_or_default();
-            Some(Setup::Script(with_variables(text, &variables)))
+            // Packer converts the line ends of Windows.
+            let text = if kind == "shell" {
+                text.replace("\r\n", "\n")
+            } else {
+                text
+            };
+            Some(Setup::Script(as_executed(&text, arguments)?))
         }
         _ => None,
     }
 }
 
-fn argument_texts(arguments: &BTreeMap<String, Value>, name: &str) -> Option<Vec<String>> {
+pub(super) fn argument_texts(
+    arguments: &BTreeMap<String, Value>,
+    name: &str,
+) -> Option<Vec<String>> {
     let value = arguments.get(name)?;
     match value.elements() {
         Some(all) => all.iter().map(Value::to_text).collect(),
@@ -197,25 +221,45 @@ fn last_segment(path: &str) -> String {
     path.rsplit('/').next().unwrap_or_default().to_owned()
 }
 
-/// Adds variables (`NAME=VALUE`) to a script, after its first line.
-fn with_variables(script: String, variables: &[String]) -> String {
-    let mut exports = String::new();
-    for variable in variables {
-        if let Some((name, value)) = variable.split_once('=') {
-            let value = value.replace('\'', "'\\''");
-            exports += &format!("export {name}='{value}'; ");
+/// Gives a script the shell, arguments and variables with which Packer starts it; `None` if one is unknown.
+fn as_executed(script: &str, arguments: &BTreeMap<String, Value>) -> Option<String> {
+    let mut variables = Vec::new();
+    if arguments.contains_key("environment_vars") {
+        variables = argument_texts(arguments, "environment_vars")?;
+    }
+    for (name, value) in arguments
+        .get("env")
+        .and_then(Value::attributes)
+        .into_iter()
+        .flatten()
+    {
+        variables.push(format!("{name}={}", value.to_text()?));
+    }
+    let mut start = String::new();
+    for (name, value) in variables.iter().filter_map(|text| text.split_once('=')) {
+        start += &format!("export {name}='{}'; ", value.replace('\'', "'\\''"));
+    }
+    let parts = script
+        .strip_prefix("#!")
+        .and_then(|rest| rest.split_once('\n'));
+    let (shell, rest) = parts.unwrap_or(("/bin/bash", script));
+    let mut shell = shell.to_owned();
+    if let Some(command) = arguments.get("execute_command") {
+        let call =
+            regex!(r#"(\b(?:ba)?sh(?: -[a-bd-z]+)*)? *['"]?\{\{ *\.Path *\}\}['"]?([^;&|{]*)"#);
+        let call = call.captures_iter(command.as_str()?).last()?;
+        if let Some(named) = call.get(1) {
+            shell = format!("/bin/{}", named.as_str());
+        }
+        if shlex::split(&call[2]).is_some_and(|words| !words.is_empty()) {
+            start += &format!("set -- {}; ", call[2].trim());
         }
     }
-    match script.split_once('\n') {
-        Some((first, rest)) if !exports.is_empty() && first.starts_with("#!") => {
-            format!("{first}\n{exports}{rest}")
-        }
-        _ => exports + &script,
-    }
+    Some(format!("#!{shell}\n{start}{rest}"))
 }
 
 /// Returns the text files of a folder. Their paths begin with its name, unless only the content is copied.
-fn folder_files(source: &Path, content_only: bool) -> Vec<(String, String)> {
+pub(super) fn folder_files(source: &Path, content_only: bool) -> Vec<(String, String)> {
     let name = source
         .file_name()
         .map(|name| name.to_string_lossy().into_owned());
@@ -249,7 +293,7 @@ fn walk(folder: &Path, prefix: &str, depth: usize, found: &mut Vec<(String, Stri
     }
 }
 
-fn read_small_file(file: &Path) -> Option<String> {
+pub(crate) fn read_small_file(file: &Path) -> Option<String> {
     let size = std::fs::metadata(file).ok()?.len();
     (size <= FILE_MAX).then(|| std::fs::read_to_string(file).ok())?
 }
@@ -299,7 +343,7 @@ resource "null_resource" "more" {
             to: "/ops".to_owned(),
         };
         let [name, text, to] = ["x", "x", "/etc/x"].map(str::to_owned);
-        let inline = "#!/bin/sh -e\nsudo apt-get install -y nomad\nsudo systemctl start nomad\n";
+        let inline = "#!/bin/sh\nsudo apt-get install -y nomad\nsudo systemctl start nomad\n";
         let expected = [
             copied_files("conf/deep/a.hcl"),
             copied_files("deep/a.hcl"),

@@ -47,6 +47,26 @@ pub(crate) fn is_stock(configuration: &Configuration, image: &Fact<String>) -> b
         })
 }
 
+/// Returns the patterns with which the configuration searches for an image's name; `None` if any is unknown.
+pub(crate) fn searched_names(
+    configuration: &Configuration,
+    image: &Fact<String>,
+) -> Option<Vec<String>> {
+    let Fact::Unknown { expression, .. } = image else {
+        return None;
+    };
+    let source = configuration.resource(expression.rsplit_once('.')?.0)?;
+    let mut filters = source.field("filter")?.elements()?.iter();
+    let filter =
+        filters.find(|filter| filter.attribute("name").and_then(Value::as_str) == Some("name"))?;
+    filter
+        .attribute("values")?
+        .elements()?
+        .iter()
+        .map(Value::to_text)
+        .collect()
+}
+
 #[cfg(test)]
 mod tests {
     use crate::aws::AwsCluster;

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::permissions::{self, Permission};
-use crate::aws::{AwsCluster, Fact, Machine};
+use crate::aws::{AwsCluster, Fact, Machine, MadeUp};
 use crate::spec::{AgentName, Cloud, CloudJoin, CloudMachine};
 use crate::terraform::Configuration;
 
@@ -98,6 +98,13 @@ fn simulate_cloud(
             return Err("their search text is unknown before the machine starts".to_owned());
         }
         let arguments = parse_join_text(text)?;
+        if let Some(value) = arguments.get("tag_value")
+            && cluster.machines.iter().all(|machine| {
+                MadeUp::of(machine).is_in(value) && !machine.tags.values().any(|own| own == value)
+            })
+        {
+            return Err("only AWS knows the tag that they search for".to_owned());
+        }
         searched_regions.extend(arguments.get("region").cloned());
         keys.extend(arguments.get("tag_key").cloned());
     }
@@ -115,7 +122,7 @@ fn simulate_cloud(
         (Fact::Known { value, .. }, _) => value.clone(),
         // The provider may get its region from the environment. Then the join texts usually contain it.
         (_, Some(named)) => named.clone(),
-        _ => return Err("the region is unknown before `terraform apply`".to_owned()),
+        _ => crate::aws::user_data::placeholders::DEFAULT_REGION.to_owned(),
     };
     searched_regions.insert(region.clone());
     if let Some(unsupported) = searched_regions.iter().find(|region| !is_region(region)) {

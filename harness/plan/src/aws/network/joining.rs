@@ -26,6 +26,7 @@ const CLIENT_JOIN_KEYS: &[&str] = &[
 pub(crate) struct JoinProblem {
     /// The text, without its place.
     pub message: String,
+    pub agents: Vec<String>,
     /// The place of the setting; `None` if the problem is that there is none.
     pub place: Option<String>,
 }
@@ -75,14 +76,14 @@ pub(crate) fn isolated_agents(adoption: &Adoption) -> Vec<JoinProblem> {
                 && !any_found
             {
                 let names = isolated.entry((Role::Server, why.clone())).or_default();
-                names.push(format!("`{}`", server.name));
+                names.push(server.name.to_string());
             }
         }
     }
     for client in of_role(adoption, Role::Client) {
         if let ServersFound::Nothing(why) = find_servers(client, CLIENT_JOIN_KEYS, adoption) {
             let names = isolated.entry((Role::Client, why)).or_default();
-            names.push(format!("`{}`", client.name));
+            names.push(client.name.to_string());
         }
     }
     let mut problems = Vec::new();
@@ -93,8 +94,12 @@ pub(crate) fn isolated_agents(adoption: &Adoption) -> Vec<JoinProblem> {
         } else {
             "no server"
         };
-        let message = format!("{} {finds} {others}: {why}", names.join(", "));
-        problems.push(JoinProblem { message, place });
+        let message = format!("`{}` {finds} {others}: {why}", names.join("`, `"));
+        problems.push(JoinProblem {
+            message,
+            place,
+            agents: names,
+        });
     }
     problems
 }
@@ -141,7 +146,7 @@ pub(crate) fn wrong_server_count(adoption: &Adoption) -> Option<JoinProblem> {
     let servers = of_role(adoption, Role::Server);
     let count = servers.len();
     let mut waiting = Vec::new();
-    for server in servers {
+    for server in &servers {
         if let Some((value, place)) = find_setting(server, "server.bootstrap_expect") {
             let expected = value.as_u64().or_else(|| value.as_str()?.parse().ok())?;
             waiting.push((
@@ -174,6 +179,10 @@ pub(crate) fn wrong_server_count(adoption: &Adoption) -> Option<JoinProblem> {
     }
     Some(JoinProblem {
         message,
+        agents: servers
+            .iter()
+            .map(|server| server.name.to_string())
+            .collect(),
         place: Some(place.to_owned()),
     })
 }

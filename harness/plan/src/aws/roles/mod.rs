@@ -15,7 +15,7 @@ use rehearse_shell::Words;
 use self::known_programs::{Program, in_name, in_words};
 use self::other_programs::{
     contains_nomad, mentions_nomad, name_of_another_program, names_another_program,
-    names_something_else,
+    names_something_else, sets_up_nomad,
 };
 use self::source::RoleSource;
 use super::user_data::agent_files::AgentFiles;
@@ -300,7 +300,24 @@ pub(super) fn remove_doubtful_roles(machines: &mut [Machine], is_silent: bool) {
         .iter()
         .filter_map(|machine| machine.agent.role())
         .collect();
+    let is_set_up = |machine: &Machine| {
+        machine.agent.role().is_some() || sets_up_nomad(&machine.user_data.words())
+    };
+    let has_server = machines
+        .iter()
+        .any(|machine| machine.role == Some(Role::Server) && is_set_up(machine));
     for machine in machines {
+        // An application's server may know Nomad's address.
+        let name = machine.role_source().name();
+        if has_server
+            && machine.role == Some(Role::Server)
+            && names_something_else(name)
+            && !contains_nomad(name)
+            && !contains_nomad(&machine.image.to_string())
+            && !is_set_up(machine)
+        {
+            machine.set_role(None, RoleSource::NotConfigured(Role::Server));
+        }
         let named = machine.role.filter(|role| configured.contains(role));
         let Some(role) = named.filter(|_| machine.agent.role().is_none()) else {
             continue;

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_shell::Words;
+
 use super::known_programs::{Program, in_name};
 use super::source::RoleSource;
 use crate::aws::Machine;
@@ -10,6 +12,20 @@ use crate::aws::roles::role_in;
 
 pub(crate) fn contains_nomad(text: &str) -> bool {
     text.to_lowercase().contains("nomad")
+}
+
+/// Returns whether user data seems to install, configure or start Nomad. A proxy in front of Nomad only names it.
+#[must_use]
+pub fn sets_up_nomad(words: &Words) -> bool {
+    let ways = [
+        "nomad agent",
+        "/etc/nomad",
+        "run-nomad",
+        "systemctl",
+        "service ",
+        "install",
+    ];
+    words.mention_with("nomad", &ways)
 }
 
 /// Returns whether a name belongs to another program that is often used with Nomad, and has servers too.

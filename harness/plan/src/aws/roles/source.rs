@@ -93,7 +93,7 @@ impl fmt::Display for RoleSource {
             ),
             Self::NotConfigured(role) => write!(
                 f,
-                "its name contains `{role}`, but nothing else mentions Nomad, and the other {role}s are configured"
+                "its name contains `{role}`, but nothing sets up Nomad on it, and the other {role}s are configured"
             ),
         }
     }

@@ -9,13 +9,11 @@ use base64::engine::general_purpose::STANDARD;
 use regex::regex;
 
 use super::made_up::attribute;
+use crate::aws::machines::setup::read_small_file;
 use crate::aws::{Image, Machine, Secrets, Setup};
 use crate::spec::PLACEHOLDER;
 use crate::terraform::value::Value;
 use crate::terraform::{Configuration, Resource};
-
-/// The largest object that is used, in bytes.
-const OBJECT_MAX: u64 = 1024 * 1024;
 
 /// Returns the content of objects (`s3://BUCKET/KEY`) and parameters (`secret:NAME`).
 pub(crate) fn configured_content(
@@ -176,11 +174,6 @@ fn object_content(object: &Resource, dir: &Path) -> Option<String> {
         return String::from_utf8(STANDARD.decode(encoded).ok()?).ok();
     }
     read_small_file(&dir.join(text("source")?))
-}
-
-fn read_small_file(file: &Path) -> Option<String> {
-    let size = std::fs::metadata(file).ok()?.len();
-    (size <= OBJECT_MAX).then(|| std::fs::read_to_string(file).ok())?
 }
 
 #[cfg(test)]

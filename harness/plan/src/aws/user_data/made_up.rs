@@ -21,6 +21,7 @@ const ACCOUNT: &str = "000000000000";
 const SECRET_SUFFIX: &str = "-AbCdEf";
 
 /// Tells the made-up values of a machine from its user's own words, which may contain [`PLACEHOLDER`], too.
+#[derive(Clone)]
 pub struct MadeUp {
     own_words: Vec<String>,
 }
@@ -111,6 +112,7 @@ pub(crate) fn attribute(
         ("random_uuid", "result" | "id") | ("aws_kms_key", "key_id" | "id") => {
             format!("00000000-0000-4000-8000-{}", characters(resource, HEX, 12))
         }
+        ("random_pet", "id") => characters(resource, LOWER, 12),
         ("random_integer", "result" | "id") => other("min")?,
         ("tls_private_key", "private_key_pem" | "private_key_pem_pkcs8") => {
             pem(resource, "PRIVATE KEY")

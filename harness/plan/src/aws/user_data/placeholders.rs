@@ -16,7 +16,7 @@ use crate::terraform::value::Why;
 use crate::terraform::{Configuration, Inputs, read};
 
 /// The AWS region if the configuration takes it from the environment.
-pub(super) const DEFAULT_REGION: &str = "us-east-1";
+pub(crate) const DEFAULT_REGION: &str = "us-east-1";
 
 impl AwsCluster {
     /// Sets a text to execute ([`UserData::stood_in`](crate::aws::UserData)) for user data that is not
@@ -78,6 +78,14 @@ impl AwsCluster {
                 continue;
             };
             machine.setup.clone_from(&completed.setup);
+            // Agents search for a tag with the same made-up value.
+            (machine.tags, machine.tags_whole) = (completed.tags.clone(), completed.tags_whole);
+            let unknown_tags = &completed.agent.of_machine.unknown_tags;
+            machine
+                .agent
+                .of_machine
+                .unknown_tags
+                .clone_from(unknown_tags);
             let data = &completed.user_data;
             if !machine.user_data.unknown.is_empty() {
                 let text = data.text.clone();
@@ -173,7 +181,7 @@ impl AwsCluster {
 /// Returns whether an attribute of a data source is a list of texts.
 fn is_list(address: &str) -> bool {
     let name = address.rsplit('.').next().unwrap_or_default();
-    ["names", "ids", "zone_ids", "private_ips", "public_ips"].contains(&name)
+    ["names", "ids", "private_ips", "public_ips"].contains(&name) || name.ends_with("_ids")
 }
 
 impl AwsCluster {
@@ -200,7 +208,7 @@ impl AwsCluster {
                 }
                 serde_json::json!(hosts.collect::<Vec<_>>()).to_string()
             }
-            "names" | "ids" | "zone_ids" => {
+            _ if is_list(address) => {
                 let several = [1, 2, 3].map(|number| format!("{PLACEHOLDER}-{number}"));
                 serde_json::json!(several).to_string()
             }
@@ -280,7 +288,7 @@ resource "aws_instance" "server" {
         let host = &cluster.hosts[&cluster.machines[1].address];
         let expected = [
             Setup::Script(format!(
-                "#!/bin/sh -e\nsed -i s/IP/{host}/ /etc/nomad.d/a.hcl\n"
+                "#!/bin/sh\nsed -i s/IP/{host}/ /etc/nomad.d/a.hcl\n"
             )),
             Setup::File {
                 name: "b.hcl".to_owned(),
@@ -313,7 +321,7 @@ resource "null_resource" "setup" {
         let mut cluster = AwsCluster::of(&configuration, dir.path());
         for _ in 0..2 {
             for (number, machine) in cluster.machines.iter().enumerate() {
-                let script = format!("#!/bin/sh -e\necho {number}\n");
+                let script = format!("#!/bin/sh\necho {number}\n");
                 assert_eq!(machine.setup, [Setup::Script(script)]);
             }
             cluster.fill_in_placeholders(dir.path(), &Inputs::default());

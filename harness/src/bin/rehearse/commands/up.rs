@@ -158,9 +158,6 @@ fn report(
         return;
     }
     let from = cluster.record().spec.adoption.as_ref().zip(coverage);
-    if let Some((adoption, coverage)) = from {
-        output::lines(&differences::text(adoption, coverage, verbose));
-    }
     if cluster.has_snapshot() {
         output::line(nomad_harness::target::docker::snapshot::NOTE);
     }
@@ -181,7 +178,10 @@ fn report(
         Some(coverage) if coverage.problem.is_some() => {
             format!("started {after}, but may not come up on AWS")
         }
-        _ => format!("is ready {after}"),
+        _ => match coverage.and_then(Coverage::replaced_join) {
+            Some(limit) => format!("started {after}, but {limit}"),
+            None => format!("is ready {after}"),
+        },
     };
     output::text(&format!(
         "cluster `{name}` {state}: {}, {}, {}{}\n  \
@@ -197,8 +197,8 @@ fn report(
                 .map(|label| format!(", {label}"))
                 .unwrap_or_default(),
     ));
-    if let Some(coverage) = coverage {
-        output::lines(&differences::tested(coverage));
+    if let Some((adoption, coverage)) = from {
+        output::lines(&differences::tested(adoption, coverage, verbose));
     }
 }
 

@@ -43,6 +43,10 @@ pub(crate) struct MachineFacts {
     /// The tags whose values are unknown.
     pub(crate) unknown_tags: BTreeSet<String>,
     pub(crate) role_source: RoleSource,
+    /// The patterns with which its image is searched.
+    pub(crate) image_names: Vec<String>,
+    /// The folder of its configuration.
+    pub(crate) folder: PathBuf,
     pub(crate) equipment: Option<crate::aws::machines::equipment::Equipment>,
 }
 
@@ -54,8 +58,7 @@ pub struct Unreadable {
     pub reason: String,
     /// The place of the mistake.
     pub site: Site,
-    /// Whether the agent gets exactly this text: no shell changes it, and nothing else writes to the
-    /// file.
+    /// Whether the agent certainly gets this mistake: no shell, unknown value or other command changes it.
     pub whole: bool,
     /// If the file is downloaded: the end of its address.
     pub downloaded: Option<String>,
@@ -168,12 +171,18 @@ impl AgentFiles {
                         _ => user_data.clone(),
                     });
                     let others = written.iter().filter(|other| other.path == file.path);
-                    let filled_in = file.expands && file.content.contains(['$', '`']);
+                    // A mistake in a setting that is written out does not depend on the rest.
+                    let setting = line_text.filter(|text| {
+                        text.contains('=') && !text.trim_end().ends_with(['{', '[', '='])
+                    });
+                    let relevant = setting.unwrap_or(&file.content);
+                    let filled_in = file.expands && relevant.contains(['$', '`'])
+                        || regex::regex!("<[a-z].*>").is_match(relevant);
                     result.unreadable.push(Unreadable {
                         path: file.path.clone(),
                         reason: error.message,
                         site,
-                        whole: !filled_in && others.count() == 1,
+                        whole: !filled_in && (setting.is_some() || others.count() == 1),
                         downloaded: file
                             .content
                             .strip_prefix(&format!("{PLACEHOLDER} for "))
@@ -238,6 +247,18 @@ impl AgentFiles {
             file.sites = sites;
         }
         left
+    }
+
+    /// Replaces places on the machine with those in the user's files, where `source_of` knows them.
+    #[doc(hidden)]
+    pub fn relocate(&mut self, source_of: impl Fn(&Site) -> Option<Site>) {
+        let settings = self.files.iter_mut().flat_map(|file| &mut file.sites);
+        let mistakes = self.unreadable.iter_mut().map(|file| &mut file.site);
+        for site in settings.map(|(_, site)| site).chain(mistakes) {
+            if let Some(source) = source_of(site) {
+                *site = source;
+            }
+        }
     }
 
     /// Adds other files of the agent, given as path and text.

@@ -54,7 +54,7 @@ const WITHOUT_RULE: &[(&str, &str)] = &[
     ("down", "cluster"),
     ("sweep", "images"),
     ("plan", "run boot-image timeout once"),
-    ("lint", "job sarif notes rules fail-on"),
+    ("lint", "job sarif notes validate rules fail-on"),
     (
         "lever",
         "target attach attach-tag ssh-config yes require-healthy",

@@ -1,5 +1,7 @@
 //! `rehearse lint`.
 
+mod validate;
+
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -31,20 +33,25 @@ pub struct Args {
     /// Print SARIF 2.1.0, which GitHub and others show beside the code.
     #[arg(long, conflicts_with = "rules")]
     sarif: bool,
-    /// Also list values that are unknown and could not be checked.
+    /// List every place of each advice, and the values that are unknown and could not be checked.
     #[arg(long)]
     notes: bool,
+    /// Also run `terraform validate` or `tofu validate`, which knows all arguments. Needs `terraform init`.
+    #[arg(long, conflicts_with = "rules")]
+    validate: bool,
     /// Only list the rules.
     #[arg(long)]
     rules: bool,
-    /// The lowest severity that gives exit code 40.
+    /// Which findings give exit code 40.
     #[arg(long, value_enum, default_value_t = FailOn::Error)]
     fail_on: FailOn,
 }
 
 #[derive(Clone, Copy, ValueEnum)]
 enum FailOn {
-    /// Errors.
+    /// Errors with which the cluster or a job would not work.
+    Broken,
+    /// All errors, also those about security.
     Error,
     /// Errors and warnings.
     Warning,
@@ -61,18 +68,31 @@ pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
     if args.source.dir.is_dir() {
         report_missing(&configuration, &args.source.dir, &Terminal::DETAILED);
     }
-    let findings = lint::check(&configuration, &cluster, &jobs(args)?);
+    let mut findings = lint::check(&configuration, &cluster, &jobs(args)?);
+    if args.validate {
+        match validate::findings(&args.source.dir, &context.environment) {
+            Ok(refused) => drop(findings.splice(0..0, refused)),
+            Err(why) => {
+                output::each_message(&[format!("warning: `terraform validate` did not run: {why}")])
+            }
+        }
+    }
     match context.format {
         _ if args.sarif => output::json(&lint::sarif(&findings)),
         Format::Json => output::json(&findings),
         Format::Text if args.notes => output::lines(lint::text(&findings).trim_end()),
         Format::Text => show(&findings),
     }
-    let least = match args.fail_on {
-        FailOn::Error => Severity::Error,
-        FailOn::Warning => Severity::Warning,
-    };
-    let fails = findings.iter().any(|finding| finding.severity <= least);
+    if !args.validate && !args.sarif && context.format == Format::Text && args.source.dir.is_dir() {
+        output::line(
+            "`terraform validate` did not run, so most arguments were not checked: add --validate",
+        );
+    }
+    let fails = findings.iter().any(|finding| match args.fail_on {
+        FailOn::Broken => finding.is_broken(),
+        FailOn::Error => finding.severity == Severity::Error,
+        FailOn::Warning => finding.severity <= Severity::Warning,
+    });
     Ok(if fails {
         Exit::Findings.into()
     } else {
@@ -89,7 +109,14 @@ fn show(findings: &[Finding]) {
         .iter()
         .cloned()
         .partition(|finding| UNKNOWN_VALUE.contains(&finding.rule));
-    let mut text = lint::text(&others);
+    let mut text = match others.iter().filter(|finding| finding.is_broken()).count() {
+        0 if others.is_empty() => String::new(),
+        0 => "Found nothing that is sure to stop the cluster or a job. The following is advice.\n"
+            .to_owned(),
+        _ => "The cluster or a job would not work. The reasons come first, and then advice.\n"
+            .to_owned(),
+    };
+    text += &lint::text(&lint::folded(&others));
     match unknown.len() {
         0 => {}
         1 => text.push_str("1 value is unknown and was not checked: --notes shows it"),

@@ -1,0 +1,107 @@
+//! Rules about the Packer templates of the machines' images.
+
+use std::path::Path;
+
+use rehearse_shell::Syntax;
+
+use super::subject::{Subject, per_place};
+use super::{Effect, Hit, Rule, Severity};
+use crate::aws::{AgentFiles, Machine, written_files};
+use crate::terraform::source::Site;
+
+pub(super) const RULES: &[Rule] = &[
+    Rule {
+        id: "image-not-built",
+        severity: Severity::Warning,
+        effect: Effect::Start,
+        why: "unless something else builds an image with this name, Terraform finds none, or an old one",
+        mend: "use the same name in `data \"aws_ami\"` and in Packer's `ami_name`",
+        check: not_built,
+    },
+    Rule {
+        id: "image-invalid",
+        severity: Severity::Error,
+        effect: Effect::Start,
+        why: "Packer builds no image, or a script in the image stops",
+        mend: "correct it. `packer validate` or `bash -n FILE` shows the same problem",
+        check: invalid,
+    },
+];
+
+fn not_built(subject: &Subject<'_>) -> Vec<Hit> {
+    let mut hits = Vec::new();
+    for (machine, image) in subject.images() {
+        if !image.has_name_for(machine)
+            && let Some(site) = machine.image.site()
+        {
+            let wanted = machine.agent.of_machine.image_names.join("` or `");
+            let message = format!(
+                "no Packer template builds `{wanted}`; the nearest one builds `{}`",
+                image.name
+            );
+            hits.push((*machine, site.clone(), message));
+        }
+    }
+    per_place(hits)
+}
+
+fn invalid(subject: &Subject<'_>) -> Vec<Hit> {
+    let mut hits = Vec::new();
+    for (machine, image) in subject.images() {
+        let (template, text) = &image.sources[0];
+        for path in &image.missing {
+            let name = rehearse_shell::file_name(path);
+            let line = text
+                .lines()
+                .position(|line| line.contains(name))
+                .unwrap_or(0)
+                + 1;
+            hits.push(Hit::new(
+                &site(template, line),
+                format!("`{path}` does not exist"),
+            ));
+        }
+        for (path, text) in image.used_files(machine) {
+            if rehearse_shell::is_shell_script(text)
+                && let Syntax::Refused(line, why) = Syntax::of(&text.replace('\r', ""))
+            {
+                hits.push(Hit::new(
+                    &site(path, line),
+                    format!("bash refuses the script: {why}"),
+                ));
+            }
+        }
+    }
+    hits
+}
+
+fn site(file: &Path, line: usize) -> Site {
+    Site {
+        line,
+        ..Site::start_of(file)
+    }
+}
+
+/// Returns the files of agents in the images, each alone. Only a boot shows how they are combined and changed.
+pub(super) fn agent_files<'a>(subject: &Subject<'a>) -> Vec<(&'a Machine, AgentFiles)> {
+    let mut found = Vec::new();
+    for (machine, image) in subject
+        .images()
+        .iter()
+        .filter(|(machine, _)| !machine.agent.executed)
+    {
+        for (path, text) in image.used_files(machine) {
+            let written = written_files(text).into_iter();
+            let texts = written.map(|file| "\n".repeat(file.first_line - 1) + &file.content);
+            for text in texts.chain([text.clone()]) {
+                let file = AgentFiles::of(&[(path.display().to_string(), text)]);
+                if file.role().is_some()
+                    && machine.role.is_none_or(|role| Some(role) == file.role())
+                {
+                    found.push((*machine, file));
+                }
+            }
+        }
+    }
+    found
+}
