@@ -288,9 +288,9 @@ impl Guard {
         }
         report.cluster_fit &= reasons.is_empty();
         if overrules && !reasons.is_empty() {
-            report
-                .findings
-                .retain(|finding| ![Kind::Cause, Kind::Line].contains(&finding.kind));
+            report.findings.retain(|finding| {
+                ![Kind::Cause, Kind::Line, Kind::PassedJobs].contains(&finding.kind)
+            });
             report.verdict = Verdict::Inconclusive;
             let earlier = report.reason.replace(reasons[0].clone());
             reasons.extend(earlier.filter(|earlier| !reasons.contains(earlier)));
