@@ -8,7 +8,6 @@ use serde_json::json;
 use super::Part;
 use crate::directory::Directory;
 use crate::finding::Finding;
-
 use crate::nomad::types::AllocStub;
 use crate::own_job::{Application, JobsAtStart};
 use crate::poll::{self, Look};
@@ -118,7 +117,6 @@ impl RunningJobs {
         Self {
             application,
             findings,
-
             spread: BTreeSet::new(),
         }
     }

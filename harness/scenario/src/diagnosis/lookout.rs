@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use super::inspect::inspect;
 use super::instance::Instance;
-use super::{Finding, Group, History, Seen, crashes, data, gaps, observe, output};
+use super::{Finding, Group, History, Seen, crashes, data, gaps, observe};
 use crate::failure_kind::FailureKind;
 use crate::own_job::healthy_deadline;
 use crate::poll;
@@ -21,25 +21,14 @@ const REACTS_WITHIN: Duration = Duration::from_secs(10);
 /// An instance that is not ready at this age is inspected, and again whenever its age has doubled. Nomad may end it
 /// before the run does.
 const INSPECT_AFTER_MS: f64 = 6_000.0;
-
 const INSPECT_AT_LEAST_EVERY_MS: f64 = 15_000.0;
-/// A program that keeps giving the same wrong answer for this long, and prints nothing new, is no longer starting.
-const UNCHANGED: Duration = Duration::from_secs(60);
 /// The beginning of a note about a likely cause. The kinds of events are released, so there is none for it.
 pub const SUSPECTED: &str = "suspected: ";
 
-/// Why an instance seems not to become healthy.
-struct Suspicion {
-    finding: Finding,
-    /// What its tasks have printed last.
-    output: Vec<String>,
-    /// Since when that has been the same, if it is more than a slow start.
-    since_ms: Option<f64>,
-}
-
 pub(crate) struct Lookout {
-    /// By the title of the group.
-    suspicions: BTreeMap<String, Suspicion>,
+    /// Why instances seem not to become healthy, by the title of their group. A suspicion ends no run: a program that
+    /// starts slowly may have only another port open, or answer 404, until its deadline.
+    suspicions: BTreeMap<String, Finding>,
     pub(super) history: History,
     pub(super) seen: Seen,
     /// Since when the scheduler has found no node, while nothing else has changed.
@@ -71,9 +60,7 @@ impl Lookout {
 
     /// Returns what was suspected last, for a run that has not come to its end.
     pub(crate) fn suspicions(&self) -> impl Iterator<Item = Finding> {
-        self.suspicions
-            .values()
-            .map(|suspicion| suspicion.finding.clone())
+        self.suspicions.values().cloned()
     }
 
     /// Looks at what the containers of single instances have written, before a step replaces them.
@@ -149,8 +136,8 @@ impl Lookout {
             .retain(|alloc| !dropped.contains_key(&alloc.job));
         if scene.ledger.ever_touched().is_empty() {
             self.inspect_late_instances(scene).await;
-            self.update_suspicions(scene).await;
-            let jobs = self.cannot_start(patience, millis(scene.allowed(UNCHANGED)));
+            self.update_suspicions(scene);
+            let jobs = self.cannot_start(patience);
             if !jobs.is_empty() {
                 return jobs;
             }
@@ -194,7 +181,7 @@ impl Lookout {
     }
 
     /// Prints each new suspicion at once.
-    async fn update_suspicions(&mut self, scene: &Scene<'_>) {
+    fn update_suspicions(&mut self, scene: &Scene<'_>) {
         crate::runner::hide::in_allocations(scene.recorder.secrets(), &mut self.seen.allocations);
         let (seen, now) = (&self.seen, self.seen.end_ms);
         for group in &seen.groups() {
@@ -203,53 +190,27 @@ impl Lookout {
                 continue;
             };
             let instance = Instance { seen, group, alloc };
-            let crash = crashes::first_crash(&instance).map(|crash| (crash, false));
-            let suspicion = crash.or_else(|| {
+            let suspicion = crashes::first_crash(&instance).or_else(|| {
                 instance
                     .suspicion()
                     .filter(|_| now > alloc.created_ms + INSPECT_AFTER_MS)
             });
-            let Some((mut finding, is_firm)) = suspicion else {
-                self.suspicions
-                    .entry(group.title())
-                    .and_modify(|old| old.since_ms = None);
+            let Some(mut finding) = suspicion else {
                 continue;
             };
             finding.kind = crate::finding::Kind::Doubt;
             finding.subjects = vec![crate::finding::Subject::Job(alloc.job.clone())];
-            let (finding, mut output) = (finding.after(SUSPECTED), Vec::new());
-            for task in alloc.tasks.keys().filter(|_| is_firm) {
-                let lines = scene.agents.ask(|api| async move {
-                    Ok(api
-                        .last_task_output(&alloc.id, task, output::last_words)
-                        .await)
-                });
-                output.extend(lines.await.unwrap_or_default());
-            }
-            // A log of the checks' own requests is no progress.
-            output.retain(|line| !line.contains("GET "));
+            let finding = finding.after(SUSPECTED);
             let old = self.suspicions.get(&group.title());
-            if old.is_none_or(|old| old.finding.places != finding.places) {
+            if old.is_none_or(|old| old.places != finding.places) {
                 scene.recorder.record(Kind::Note, None, &finding.text);
             }
-            let same = old.filter(|old| {
-                old.finding.places == finding.places
-                    && output.iter().all(|line| old.output.contains(line))
-            });
-            let since_ms = is_firm.then(|| same.and_then(|old| old.since_ms).unwrap_or(now));
-            self.suspicions.insert(
-                group.title(),
-                Suspicion {
-                    finding,
-                    output,
-                    since_ms,
-                },
-            );
+            self.suspicions.insert(group.title(), finding);
         }
     }
 
     /// A task may crash or wait until another job is up. So nothing is certain while any instance can still become ready.
-    fn cannot_start(&self, patience_ms: f64, unchanged_ms: f64) -> Vec<String> {
+    fn cannot_start(&self, patience_ms: f64) -> Vec<String> {
         let (groups, now) = (self.seen.groups(), self.seen.end_ms);
         let ready = groups.iter().flat_map(|group| {
             group
@@ -260,12 +221,6 @@ impl Lookout {
         let settled_ms = ready.fold(0.0, f64::max);
         let (mut stuck, mut is_starting) = (Vec::new(), false);
         for group in &groups {
-            let since_ms = self
-                .suspicions
-                .get(&group.title())
-                .and_then(|suspicion| suspicion.since_ms);
-            let is_unchanged = since_ms
-                .is_some_and(|since| now > (since + unchanged_ms).max(settled_ms + patience_ms));
             for alloc in group.unready(now) {
                 if is_beyond_help(alloc) {
                     return vec![alloc.job.clone()];
@@ -282,8 +237,7 @@ impl Lookout {
                             && other.status == "failed"
                             && !group.runs_main_tasks(alloc)
                 });
-                if is_unchanged
-                    || is_overdue
+                if is_overdue
                     || attempts.any(|alloc| is_stuck(group, alloc, (settled_ms, now), patience_ms))
                 {
                     stuck.push(alloc.job.clone());

@@ -82,8 +82,8 @@ pub(super) fn closed_ports(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> 
 }
 
 impl Instance<'_> {
-    /// Returns what seems to keep it from becoming healthy, and whether that is more than a slow start.
-    pub(super) fn suspicion(&self) -> Option<(Finding, bool)> {
+    /// Returns what seems to keep it from becoming healthy.
+    pub(super) fn suspicion(&self) -> Option<Finding> {
         // On a busy machine, a template also waits a moment for what exists.
         let mut waits = self.tasks().filter_map(|task| task.seen.missing_data());
         let has_waited = waits.any(|event| self.seen.end_ms > event.at_ms + 5_000.0);
@@ -91,17 +91,14 @@ impl Instance<'_> {
             .start_error()
             .or(self.missing_data().filter(|_| has_waited))
         {
-            return Some((why, false));
+            return Some(why);
         }
         let (inspection, written) = (self.inspection()?, self.group.written(self.alloc));
-        let is_patient = [self.group.name, ""].iter().any(|owner| {
-            self.outline()
-                .has(&Spot::new(owner, "update.healthy_deadline"))
-        });
         for answer in &inspection.answers {
-            if let Some((why, kind)) = self.wrong_answer(answer, inspection) {
-                let why = why.after(format!("`{}` fails {}: ", self.alloc.name, answer.subject));
-                return Some((why, !is_patient && !kind.load_can_explain()));
+            if let Some((why, _)) = self.wrong_answer(answer, inspection) {
+                return Some(
+                    why.after(format!("`{}` fails {}: ", self.alloc.name, answer.subject)),
+                );
             }
         }
         let mut checks =
@@ -110,8 +107,9 @@ impl Instance<'_> {
         let has_run = inspection.at_ms
             > self.alloc.started_ms()? + script["Interval"].as_f64()? / 1e6 + 1_000.0;
         let (why, _) = self.given_up().filter(|_| has_run)?;
-        Some((why, !is_patient))
+        Some(why)
     }
+
     fn start_error(&self) -> Option<Finding> {
         self.tasks().find_map(|task| {
             let event = task.seen.start_error()?;

@@ -9,6 +9,7 @@ crate::tests! {
     each_job_gets_its_own_answer: [Agents],
     a_pull_request_rolls_out_only_what_it_changes: [Agents, Nightly],
     a_named_scenario_asks_more_of_one_instance: [Agents, Nightly],
+    a_program_that_opens_another_port_first_passes: [Docker, Nightly],
     the_check_of_files_knows_what_a_run_knows: [],
     consul_runs_unasked_and_is_imitated_if_it_cannot: [Docker, Nomad, Consul, Nightly],
 }
@@ -169,6 +170,21 @@ async fn a_named_scenario_asks_more_of_one_instance() {
         assert_eq!(code, expected, "{text}");
         assert_line(&text, &[line]);
     }
+}
+
+async fn a_program_that_opens_another_port_first_passes() {
+    let sandbox = Sandbox::new().await;
+    let slow =
+        r#"["-c", "rehearse-agent workload -port 8099 & sleep 80; exec rehearse-agent workload"]"#;
+    add(&sandbox, "web", &[SINGLE, BASH, (ARGS, slow)]);
+    let mut command = sandbox.rehearse();
+    command
+        .args(["run", "job-start", "--engine=simulator"])
+        .args(SMALL)
+        .current_dir(sandbox.folder.path());
+    let (code, out, err) = sandbox.texts(command).await;
+    assert_eq!(code, 0, "{out}{err}");
+    assert_line(&err, &["suspected: ", "8099"]);
 }
 
 async fn the_check_of_files_knows_what_a_run_knows() {
