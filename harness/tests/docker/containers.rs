@@ -117,7 +117,18 @@ async fn tasks_in_containers_stop_with_their_client_and_do_not_touch_other_conta
         ports[0]["ip"].as_str().unwrap(),
         ports[0]["port"]
     );
-    let answer = curl(&sandbox, 2, &[&url]).await;
+    // The job has no check, so nothing tells when its program listens.
+    let listens = || async {
+        let answer = curl(&sandbox, 2, &[&url]).await;
+        if answer.is_empty() {
+            Look::NotYet(url.clone())
+        } else {
+            Look::Done(answer)
+        }
+    };
+    let answer = eventually(SOON, TICK, "the program listens", listens)
+        .await
+        .unwrap();
     assert!(answer.contains("client-1"), "{url}: {answer}");
 
     // Requests of the driver's clean-up, for an image of the user and for a container of another client. Both must be
