@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use rehearse_cluster::docker::DockerEngine;
 use rehearse_plan::aws::Image;
+use rehearse_plan::lists::quoted;
 
 use super::as_written::System;
 use super::container::{BootedWithDisk, ImageContent, boot_once};
@@ -45,11 +46,10 @@ impl fmt::Display for ImageGuess {
                 )
             }
             Self::UsualFiles(paths) => {
-                let paths: Vec<String> = paths.iter().map(|path| format!("`{path}`")).collect();
                 write!(
                     f,
                     "{IMAGE_CONFIGURES} in {}, {RUNS_AS} if that had the usual content (`--boot-image REFERENCE` runs it in the real image)",
-                    paths.join(", ")
+                    quoted(paths)
                 )
             }
             Self::Template(image) => write!(

@@ -1,26 +1,27 @@
 //! Runs user data in a container, twice.
 
 use std::collections::BTreeSet;
-use std::io::Read as _;
 use std::sync::{Mutex, MutexGuard};
 use std::time::Instant;
 
 use futures::TryStreamExt as _;
 
-use super::disk::{Content, Disk, Entry};
+use super::disk::Disk;
 use super::files::{self, BootFile, Files, Names};
-use super::log;
-use super::missing;
 use super::recording::StoredBootedWithDisk;
 use super::scripts::{self, BootScripts, for_container, from_container};
 use super::second_run::compare_runs;
 use super::shims::{REPLACED, SHIM, WRAPPED};
 use super::trace::{self, Failure, LastLine};
-use super::{Again, BootError, BootOptions, Booted, End, Run, Subject, WentOn};
-use super::{as_written, real};
+use super::{
+    Again, BootError, BootOptions, Booted, End, Run, Subject, WentOn, as_written, log, missing,
+    real,
+};
 use rehearse_cluster::docker::archive::{self, Member};
 use rehearse_cluster::docker::{ContainerPlan, DockerEngine, DockerError, Trouble, labels};
 use rehearse_cluster::engine::gateway::Gateway;
+use rehearse_plan::lists::joined;
+use rehearse_shell::file_name;
 
 /// The search path for programs. The shims come first.
 const PATH: &str =
@@ -170,17 +171,9 @@ impl Container<'_> {
         let mut disk = Disk::read(
             &files::member(&self.lock_results(), "/rehearse/disk.tar").unwrap_or_default(),
         )?;
-        let missed = Vec::from_iter(
-            self.missed
-                .lock()
-                .expect("the lock is not poisoned")
-                .clone(),
-        );
+        let missed = self.missed.lock().expect("the lock is not poisoned");
         if !missed.is_empty() && !disk.entries.is_empty() {
-            disk.entries.insert(
-                "/rehearse/unfetched".to_owned(),
-                Entry::new(0o600, 0, Content::Text(missed.join("\n"))),
-            );
+            disk.write("/rehearse/unfetched", 0o600, 0, joined(missed.iter(), "\n"));
         }
         Ok(disk)
     }
@@ -190,12 +183,8 @@ impl Container<'_> {
         let Some(script) = as_written::preparation(&self.disk()?) else {
             return Ok(());
         };
-        self.docker
-            .upload(
-                self.id,
-                archive::bundle(&[Member::file("/rehearse/prepare.sh", 0o600, &script)]),
-            )
-            .await?;
+        let files = archive::bundle(&[Member::file("/rehearse/prepare.sh", 0o600, &script)]);
+        self.docker.upload(self.id, files).await?;
         if let End::OverTime(_) = self.run_to_end().await? {
             // Without a disk, there is no verdict.
             self.lock_results().clear();
@@ -274,16 +263,13 @@ impl Container<'_> {
             ));
             uploads.push(text(&format!("flags/{}", part.name), 0o644, &part.flags));
         }
-        for upload in &self.scripts.files {
-            for (path, content) in &upload.files {
-                let mode = if content.starts_with("#!") {
-                    0o755
-                } else {
-                    0o644
-                };
-                let path = format!("put/{}/{path}", upload.number);
-                uploads.push(text(&path, mode, &for_container(content)));
-            }
+        for (path, content) in &self.scripts.files {
+            let mode = if content.starts_with("#!") {
+                0o755
+            } else {
+                0o644
+            };
+            uploads.push(text(path, mode, &for_container(content)));
         }
         uploads.extend(match self.gateway {
             Some(_) => real::uploads(subject, self.scripts),
@@ -298,7 +284,7 @@ impl Container<'_> {
         let endless_waits = self.read_state("endless").await?;
         let end = match end {
             End::Exited(_) if !endless_waits.is_empty() => {
-                End::OverTime(waited_seconds(&endless_waits))
+                End::OverTime(waited_seconds(&endless_waits) as u64)
             }
             end => end,
         };
@@ -440,14 +426,7 @@ impl Container<'_> {
             Err(error) if error.trouble == Trouble::NotFound => return Ok(Vec::new()),
             Err(error) => return Err(error),
         };
-        let mut bytes = Vec::new();
-        let mut archive = tar::Archive::new(tar.as_ref());
-        for entry in archive.entries().into_iter().flatten().flatten() {
-            let mut entry = entry;
-            // If the archive is truncated, use the available part.
-            drop(entry.read_to_end(&mut bytes));
-        }
-        Ok(bytes)
+        Ok(files::member(&tar, file_name(path)).unwrap_or_default())
     }
 
     async fn calls(&self) -> Result<Vec<log::Call>, DockerError> {
@@ -498,37 +477,28 @@ impl Container<'_> {
 }
 
 fn shim_links() -> Vec<Member> {
-    let mut paths = Vec::from_iter(
-        REPLACED
-            .iter()
-            .chain(WRAPPED)
-            .map(|name| format!("/rehearse/shims/{name}")),
-    );
-    // Some scripts start a program with its full path, or set their own search path.
-    for folder in ["/usr/bin", "/usr/sbin"] {
-        paths.extend(REPLACED.iter().map(|name| format!("{folder}/{name}")));
-    }
+    let names = REPLACED.iter().chain(WRAPPED);
+    let paths = names.map(|name| format!("/rehearse/shims/{name}"));
     paths
-        .into_iter()
+        .chain(replaced_programs())
         .map(|path| Member::link(path, "/rehearse/shim"))
         .collect()
 }
 
+/// Some scripts start a program with its full path, or set their own search path.
+fn replaced_programs() -> impl Iterator<Item = String> {
+    let paths = |name| [format!("/usr/bin/{name}"), format!("/usr/sbin/{name}")];
+    REPLACED.iter().flat_map(paths)
+}
+
 /// Returns the paths of the shims and their folders, which exist before the first run.
 fn shim_paths() -> BTreeSet<String> {
-    let folders = ["/usr/bin", "/usr/sbin"];
-    let links = folders
-        .iter()
-        .flat_map(|folder| REPLACED.iter().map(move |name| format!("{folder}/{name}")));
-    let parents = folders
-        .iter()
-        .chain(&["/usr"])
-        .map(|path| (*path).to_owned());
-    links.chain(parents).collect()
+    let folders = ["/usr", "/usr/bin", "/usr/sbin"].map(str::to_owned);
+    replaced_programs().chain(folders).collect()
 }
 
 /// Returns how long a script would have waited, from the arguments of `sleep` in its calls.
-fn waited_seconds(waits: &str) -> u64 {
+pub(super) fn waited_seconds(waits: &str) -> f64 {
     let mut seconds = 0.0;
     for word in waits.split_whitespace() {
         let (number, unit) = match word.find(|c: char| c.is_ascii_alphabetic()) {
@@ -543,7 +513,7 @@ fn waited_seconds(waits: &str) -> u64 {
         };
         seconds += number.parse::<f64>().unwrap_or_default() * unit;
     }
-    seconds as u64
+    seconds
 }
 
 #[cfg(test)]
@@ -552,6 +522,6 @@ mod tests {
 
     #[test]
     fn the_arguments_of_sleep_are_added_up() {
-        assert_eq!(waited_seconds("5\n0.5\n1m 2s\n$X\n"), 67);
+        assert_eq!(waited_seconds("5\n0.5\n1m 2s\n$X\n"), 67.5);
     }
 }

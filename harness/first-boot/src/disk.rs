@@ -62,16 +62,10 @@ impl Disk {
                 }
             };
             let (header, path) = (entry.header(), entry.path()?.display().to_string());
-            let (mode, user, group) = (header.mode()? & 0o1777, header.uid()?, header.gid()?);
-            disk.entries.insert(
-                format!("/{}", path.trim_matches('/')),
-                Entry {
-                    mode,
-                    user,
-                    group,
-                    content,
-                },
-            );
+            let mut file = Entry::new(header.mode()? & 0o1777, header.uid()?, content);
+            file.group = header.gid()?;
+            disk.entries
+                .insert(format!("/{}", path.trim_matches('/')), file);
         }
         Ok(disk)
     }
@@ -100,6 +94,18 @@ impl Disk {
 
     pub fn get(&self, path: &str) -> Option<&Entry> {
         self.entries.get(&self.resolve(path))
+    }
+
+    /// Adds or replaces a file.
+    pub fn write(&mut self, path: &str, mode: u32, owner: u64, text: impl Into<String>) {
+        let file = Entry::new(mode, owner, Content::Text(text.into()));
+        self.entries.insert(path.to_owned(), file);
+    }
+
+    /// Adds a folder, unless the path exists.
+    pub fn add_folder(&mut self, path: &str, owner: u64) {
+        let folder = Entry::new(0o755, owner, Content::Folder);
+        self.entries.entry(path.to_owned()).or_insert(folder);
     }
 
     pub fn text(&self, path: &str) -> Option<&str> {

@@ -49,7 +49,7 @@ pub(super) type Files = BTreeMap<String, BootFile>;
 pub(super) fn roots(changed: &[String], before: &BTreeSet<String>) -> Vec<String> {
     let kept: BTreeSet<&String> = changed
         .iter()
-        .filter(|path| !is_ignored(path) && !before.contains(*path))
+        .filter(|path| !crate::disk::is_in(path, IGNORED) && !before.contains(*path))
         .collect();
     // The engine also lists the parent folders. Only download the deepest paths.
     let mut deepest = Vec::new();
@@ -60,12 +60,6 @@ pub(super) fn roots(changed: &[String], before: &BTreeSet<String>) -> Vec<String
         }
     }
     deepest
-}
-
-fn is_ignored(path: &str) -> bool {
-    IGNORED
-        .iter()
-        .any(|folder| path == *folder || path.starts_with(&format!("{folder}/")))
 }
 
 #[cfg(test)]
@@ -99,12 +93,8 @@ impl Names {
     }
 
     fn owner(&self, user: u64, group: u64) -> String {
-        let name = |names: &BTreeMap<u64, String>, number: u64| {
-            names
-                .get(&number)
-                .cloned()
-                .unwrap_or_else(|| number.to_string())
-        };
+        let name =
+            |names: &BTreeMap<_, _>, id: u64| names.get(&id).cloned().unwrap_or(id.to_string());
         format!("{}:{}", name(&self.users, user), name(&self.groups, group))
     }
 }

@@ -312,6 +312,12 @@ impl Booted {
             .any(|file| file.program && file.path.ends_with("/nomad"))
     }
 
+    /// Returns the calls of one kind in the first run.
+    fn calls_of(&self, kind: Kind) -> impl Iterator<Item = &Call> {
+        let calls = self.calls.iter();
+        calls.filter(move |call| call.run == 1 && call.kind == kind)
+    }
+
     /// Returns whether Nomad's program or user was missing.
     fn is_nomad_missing(&self) -> bool {
         self.is_any_missing(&["nomad", "run-nomad", "run-consul"])

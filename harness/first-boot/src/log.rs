@@ -1,6 +1,7 @@
 //! Reads the log of the shims. It contains each call of a program that would have changed the
 //! machine or used the network, with its arguments.
 
+use rehearse_plan::lists::joined;
 use serde::{Deserialize, Serialize};
 
 /// Separates the fields of a record.
@@ -55,13 +56,14 @@ impl Call {
         self.words.iter().any(|word| word == wanted)
     }
 
+    pub(crate) fn has_any(&self, wanted: &[&str]) -> bool {
+        wanted.iter().any(|word| self.has_word(word))
+    }
+
     /// Returns it as a readable line.
     #[must_use]
     pub fn line(&self) -> String {
-        let words: Vec<&str> = std::iter::once(self.program.as_str())
-            .chain(self.words.iter().map(String::as_str))
-            .collect();
-        let line = words.join(" ").replace('\n', " ");
+        let line = joined([&self.program].into_iter().chain(&self.words), " ").replace('\n', " ");
         if self.times == 1 {
             line
         } else {
@@ -99,19 +101,7 @@ fn parse_record(record: &str) -> Option<Call> {
     // Each field ends with the separator.
     let mut fields = record.strip_suffix(FIELD).unwrap_or(record).split(FIELD);
     let run = fields.next()?.trim().parse().ok()?;
-    let kind = match fields.next()? {
-        "install" => Kind::Install,
-        "download" => Kind::Download,
-        "unpack" => Kind::Unpack,
-        "verify" => Kind::Verify,
-        "account" => Kind::Account,
-        "service" => Kind::Service,
-        "start" => Kind::Start,
-        "cloud" => Kind::Cloud,
-        "agent" => Kind::Agent,
-        "wait" => Kind::Wait,
-        _ => Kind::Machine,
-    };
+    let kind = serde_json::from_value(fields.next()?.into()).unwrap_or(Kind::Machine);
     Some(Call {
         run,
         kind,

@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use regex::{Regex, regex};
 use rehearse_nomad::escape;
-use rehearse_plan::aws::parts::{Part, parts};
+use rehearse_plan::aws::parts::{Part, cloud_configs, parts};
 use rehearse_plan::aws::{Setup, steps, words_of};
 use rehearse_shell::{Words, file_name, interpreter};
 
@@ -97,17 +97,12 @@ pub(super) fn from_container(text: &str) -> String {
     text
 }
 
-/// Files that a script copies. In the container, they are in a folder with this number.
-pub(super) struct Upload {
-    pub(super) number: usize,
-    pub(super) files: Vec<(String, String)>,
-}
-
 /// All scripts of a machine in the order in which they run, and their files.
 #[derive(Default)]
 pub(super) struct BootScripts {
     pub(super) parts: Vec<Script>,
-    pub(super) files: Vec<Upload>,
+    /// What the scripts copy: the path below `/rehearse`, and the content.
+    pub(super) files: Vec<(String, String)>,
     /// A line for each part of the user data: its name here, and that under which cloud-init stores it.
     pub(super) names_in_cloud_init: String,
 }
@@ -165,19 +160,18 @@ impl BootScripts {
         let script = match setup {
             Setup::Script(text) => text.clone(),
             Setup::File { name, text, to } => {
-                let files = vec![(name.clone(), text.clone())];
-                self.files.push(Upload { number, files });
-                let (to, from) = (
-                    escape::shell(to),
-                    escape::shell(&format!("{folder}/{name}")),
-                );
+                self.files
+                    .push((format!("put/{number}/{name}"), text.clone()));
+                let to = escape::shell(to);
+                let from = escape::shell(&format!("{folder}/{name}"));
                 format!(
                     "to={to}\n{EXPAND_HOME}case $to in */) mkdir -p \"$to\" ;; *) mkdir -p \"$(dirname \"$to\")\" ;; esac\ncp {from} \"$to\"\n"
                 )
             }
             Setup::Files { files, to } => {
-                let files = files.clone();
-                self.files.push(Upload { number, files });
+                for (path, text) in files.clone() {
+                    self.files.push((format!("put/{number}/{path}"), text));
+                }
                 let to = escape::shell(to);
                 format!("to={to}\n{EXPAND_HOME}mkdir -p \"$to\"\ncp -r {folder}/. \"$to\"\n")
             }
@@ -195,13 +189,7 @@ impl BootScripts {
 
 /// Returns the keys of `#cloud-config` that only the real cloud-init reads.
 pub(super) fn unread_keys(user_data: &str) -> Vec<String> {
-    let mut keys = Vec::new();
-    for (part, _) in parts(user_data) {
-        if let Part::CloudConfig(config) = part {
-            keys.extend(config.unread);
-        }
-    }
-    keys
+    Vec::from_iter(cloud_configs(user_data).flat_map(|(config, _)| config.unread))
 }
 
 /// Returns a part that cloud-init would run, and that cannot run here.
@@ -216,30 +204,18 @@ pub(super) fn unread_part(user_data: &str) -> Option<String> {
 
 /// Returns the parts of user data that are not run, with the reason.
 pub(super) fn unsupported(user_data: &str) -> Vec<String> {
-    let mut skipped = Vec::new();
-    for (part, _) in parts(user_data) {
-        match part {
-            Part::CloudConfig(config) => {
-                let keys = config.unread.iter();
-                skipped.extend(keys.map(|key| format!("`{key}` of `#cloud-config`")));
-            }
-            Part::Unread(what) | Part::Ignored(what) => skipped.push(what),
-            Part::Script(_) | Part::Hook(_) => {}
-        }
-    }
-    skipped
+    rehearse_plan::aws::parts::read(user_data).1
 }
 
 /// Returns why no part of user data can be run; `None` if at least one can.
 #[must_use]
 pub fn nothing_to_run(user_data: &str) -> Option<String> {
-    let skipped = unsupported(user_data);
-    let reason = if skipped.is_empty() {
-        "it is empty".to_owned()
-    } else {
-        skipped.join(", ")
-    };
-    steps(user_data).is_empty().then_some(reason)
+    steps(user_data)
+        .is_empty()
+        .then(|| match &unsupported(user_data)[..] {
+            [] => "it is empty".to_owned(),
+            skipped => skipped.join(", "),
+        })
 }
 
 /// Returns whether user data seems to install Nomad or to create its user.
@@ -259,25 +235,14 @@ pub fn installs_nomad(user_data: &str) -> bool {
 /// Returns problems that the container cannot show, because it contains things that the real machine
 /// may not have yet.
 pub(super) fn notes(user_data: &str) -> Vec<String> {
-    let mut notes = Vec::new();
-    for (part, _) in parts(user_data) {
-        if let Part::CloudConfig(config) = part {
-            notes.extend(config.owners_too_early());
-        }
-    }
-    notes
+    Vec::from_iter(cloud_configs(user_data).flat_map(|(config, _)| config.owners_too_early()))
 }
 
 /// Returns the scripts of `write_files`, which are often encoded in the user data.
 pub(crate) fn written_scripts(user_data: &str) -> Vec<String> {
-    let mut scripts = Vec::new();
-    for (part, _) in parts(user_data) {
-        if let Part::CloudConfig(config) = part {
-            scripts.extend(config.files.into_iter().map(|file| file.content));
-        }
-    }
-    scripts.retain(|text| text.starts_with("#!"));
-    scripts
+    let files = cloud_configs(user_data).flat_map(|(config, _)| config.files);
+    let texts = files.map(|file| file.content);
+    texts.filter(|text| text.starts_with("#!")).collect()
 }
 
 /// Returns whether a script may send a request to Nomad, or lets it make certificates.

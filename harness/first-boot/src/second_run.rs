@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::Again;
-use super::files::{BootFile, Files};
+use super::files::Files;
 use super::log::{self, Kind};
 
 /// Returns what the second run changed or restarted.
@@ -11,10 +11,7 @@ pub(super) fn compare_runs(first: &Files, second: &Files, calls: &[log::Call]) -
     let paths: BTreeSet<&String> = first.keys().chain(second.keys()).collect();
     let files: Vec<String> = paths
         .into_iter()
-        .filter(|path| match (first.get(*path), second.get(*path)) {
-            (Some(one), Some(other)) => !is_same(one, other),
-            _ => true,
-        })
+        .filter(|path| first.get(*path) != second.get(*path))
         .cloned()
         .collect();
     let restarts: Vec<String> = calls
@@ -32,13 +29,10 @@ pub(super) fn compare_runs(first: &Files, second: &Files, calls: &[log::Call]) -
     }
 }
 
-fn is_same(file: &BootFile, other: &BootFile) -> bool {
-    file.mode == other.mode && file.owner == other.owner && file.sha256 == other.sha256
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::BootFile;
 
     #[test]
     fn a_second_run_is_harmless_only_if_nothing_changes() {

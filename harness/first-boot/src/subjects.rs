@@ -56,7 +56,7 @@ pub(crate) fn subjects_and_skipped(
             Ok(user_data) => subjects.push((
                 at,
                 Subject {
-                    name: name(machine),
+                    name: machine.label().clone(),
                     label: label(cluster, machine),
                     user_data: rendered(&user_data, machine, &answers),
                     secrets: cluster.secrets.clone(),
@@ -89,57 +89,34 @@ fn rendered(user_data: &str, machine: &Machine, answers: &BTreeMap<String, Strin
     render_templates(user_data, &metadata, distro_of(machine))
 }
 
-fn name(machine: &Machine) -> String {
-    machine.name.known().unwrap_or(&machine.address).clone()
-}
-
 /// Returns the machine's address up to the first index or key.
 fn block_address(machine: &Machine) -> &str {
     machine.address.split('[').next().unwrap_or_default()
 }
 
-/// Returns how many instances the machine stands for, or 1 if that is unknown.
-pub(crate) fn assumed_count(machine: &Machine) -> usize {
-    machine.count.known().copied().unwrap_or(1)
-}
-
 /// Returns the machine's name, followed by its address if others have the same name.
 fn label(cluster: &AwsCluster, machine: &Machine) -> String {
-    let own_name = name(machine);
-    let others = cluster
-        .machines
-        .iter()
-        .filter(|other| name(other) == own_name);
-    match others.count() {
-        1 => own_name,
-        _ => format!("{own_name} ({})", machine.address),
+    let (name, all) = (machine.label(), cluster.machines.iter());
+    match all.filter(|other| other.label() == name).count() {
+        1 => name.clone(),
+        _ => format!("{name} ({})", machine.address),
     }
 }
 
 /// Returns the user data to run. It may be empty if the machine's image or its provisioners may do all the setup.
 fn user_data(machine: &Machine, has_template: bool) -> Result<String, String> {
     let data = &machine.user_data;
-    if let Some(text) = &data.stood_in {
-        return Ok(text.clone());
-    }
-    if !data.unknown.is_empty() {
-        return Err(format!(
-            "its user data contains {} ({})",
-            data.describe_unknown(),
-            data.site
-        ));
-    }
-    match &data.text {
-        Some(text) => Ok(text.clone()),
-        None if data.sha1.is_none() && (has_template || !machine.setup.is_empty()) => {
-            Ok(String::new())
+    let why = match (&data.stood_in, &data.text) {
+        (Some(text), _) => return Ok(text.clone()),
+        _ if !data.unknown.is_empty() => {
+            &format!("its user data contains {}", data.describe_unknown())
         }
-        None if data.sha1.is_none() => Err(format!("it has no user data ({})", data.site)),
-        None => Err(format!(
-            "the text of the user data is unknown ({})",
-            data.site
-        )),
-    }
+        (_, Some(text)) => return Ok(text.clone()),
+        _ if data.sha1.is_some() => "the text of the user data is unknown",
+        _ if has_template || !machine.setup.is_empty() => return Ok(String::new()),
+        _ => "it has no user data",
+    };
+    Err(format!("{why} ({})", data.site))
 }
 
 /// The answers for all machines.
@@ -152,18 +129,17 @@ struct Answers<'a> {
 impl<'a> Answers<'a> {
     /// Creates the shared answers. `downloads` has the files that images download and that are in the repository.
     fn new(cluster: &'a AwsCluster, downloads: &[(String, String)]) -> Self {
-        let region = cluster.region.known().cloned();
         let mut cluster_answers = Self {
             cluster,
-            region: region.unwrap_or_else(|| "us-east-1".to_owned()),
+            region: cluster.region.known_or("us-east-1"),
             shared: BTreeMap::new(),
         };
         let has_servers = cluster.of_role(Role::Server).count() > 0;
-        let mut lines = String::new();
+        let (mut lines, mut shared) = (String::new(), BTreeMap::new());
         for (at, machine) in cluster.machines.iter().enumerate() {
             let cloud_machine = cluster_answers.describe(machine);
-            let count = assumed_count(machine);
-            if !has_servers || machine.role == Some(Role::Server) {
+            let count = machine.assumed_count();
+            if !has_servers || machine.is_server() {
                 for number in 0..count {
                     let address = member_address(cloud_machine.address, number);
                     lines += &format!("{} {address}\n", cloud_machine.name);
@@ -185,18 +161,18 @@ impl<'a> Answers<'a> {
                 let answers =
                     ec2_answers(&member, id, public_of(machine, member.address)).into_iter();
                 let answers = answers.map(|(path, text)| (format!("{folder}/{path}"), text));
-                cluster_answers.shared.extend(answers);
+                shared.extend(answers);
             }
             if let Some(name) = cloud_machine.tags.get(GROUP_TAG) {
                 let json = group_json(name, &ids, &cloud_machine.zone);
-                cluster_answers.shared.extend([
+                shared.extend([
                     (format!("groups/{at}/name"), name.clone()),
                     (format!("groups/{at}/ids"), ids.join("\n") + "\n"),
                     (format!("groups/{at}/json"), json),
                 ]);
             }
         }
-        cluster_answers.shared.insert("servers".to_owned(), lines);
+        shared.insert("servers".to_owned(), lines);
         let mut index = String::new();
         for (at, (address, text)) in cluster
             .available_downloads
@@ -205,13 +181,10 @@ impl<'a> Answers<'a> {
             .enumerate()
         {
             index += &format!("{address} /rehearse/given/{at}\n");
-            cluster_answers
-                .shared
-                .insert(format!("given/{at}"), text.clone());
+            shared.insert(format!("given/{at}"), text.clone());
         }
-        cluster_answers
-            .shared
-            .insert("given/index".to_owned(), index);
+        shared.insert("given/index".to_owned(), index);
+        cluster_answers.shared = shared;
         cluster_answers
     }
 
@@ -231,34 +204,26 @@ impl<'a> Answers<'a> {
         let mut tags = machine.known_tags();
         if machine.address.contains("aws_autoscaling_group.") {
             let group = machine.scaling_group.clone();
-            tags.insert(GROUP_TAG.to_owned(), group.unwrap_or_else(|| name(machine)));
+            tags.insert(
+                GROUP_TAG.to_owned(),
+                group.unwrap_or_else(|| machine.label().clone()),
+            );
         }
-        let endpoint = machine.metadata.endpoint.known();
-        let tokens = machine.metadata.tokens.known();
-        let tag_access = machine.metadata.tags.known();
         CloudMachine {
-            name: name(machine),
+            name: machine.label().clone(),
             address: self.host(machine),
             link_local: Ipv4Addr::LOCALHOST,
-            instance_type: machine
-                .instance_type
-                .known()
-                .map_or("t3.small", String::as_str)
-                .to_owned(),
-            image: machine
-                .image
-                .known()
-                .map_or("ami-00000000000000000", String::as_str)
-                .to_owned(),
+            instance_type: machine.instance_type.known_or("t3.small"),
+            image: machine.image.known_or("ami-00000000000000000"),
             zone: machine.zone(self.region(machine)),
             architecture: match machine.arch {
                 Some(Arch::Arm64) => "arm64".to_owned(),
                 _ => "x86_64".to_owned(),
             },
             tags,
-            metadata: endpoint.is_none_or(|value| value != "disabled"),
-            tokens: tokens.is_some_and(|value| value == "required"),
-            shows_tags: tag_access.is_some_and(|value| value == "enabled"),
+            metadata: !machine.metadata.endpoint.is("disabled"),
+            tokens: machine.metadata.tokens.is("required"),
+            shows_tags: machine.metadata.tags.is("enabled"),
             role: None,
             may_describe: true,
         }
@@ -287,7 +252,7 @@ impl<'a> Answers<'a> {
         let peers: usize = machines
             .iter()
             .filter(|other| block_address(other) == block_address(machine))
-            .map(assumed_count)
+            .map(Machine::assumed_count)
             .sum();
         answers.insert("own/count".to_owned(), peers.to_string());
         if let Some(position) = machines

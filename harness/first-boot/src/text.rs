@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use super::{Again, Booted, Call, End, Kind, Run, WentOn};
+use super::{Again, Booted, Call, End, Kind, Run};
+use crate::container::waited_seconds;
 use rehearse_nomad::escape::Lines;
 
 /// The maximum number of calls of each kind that are listed. The others are only counted.
@@ -31,23 +32,13 @@ fn write(booted: &Booted, text: &mut Lines) -> std::fmt::Result {
         }
     }
     for failure in booted.first.went_on.iter().take(CALLS_SHOWN) {
-        let WentOn {
-            line,
-            text: command,
-            code,
-        } = failure;
+        let (line, command, code) = (failure.line, &failure.text, failure.code);
         writeln!(
             text,
             "  continued     after line {line} failed with exit code {code}: `{command}`"
         )?;
     }
-    if let Some(more) = booted
-        .first
-        .went_on
-        .len()
-        .checked_sub(CALLS_SHOWN)
-        .filter(|more| *more > 0)
-    {
+    if let more @ 1.. = booted.first.went_on.len().saturating_sub(CALLS_SHOWN) {
         writeln!(text, "                and after {more} more")?;
     }
     write_files(booted, text)?;
@@ -94,22 +85,18 @@ fn write_calls(booted: &Booted, text: &mut Lines) -> std::fmt::Result {
     for (kind, calls) in kinds {
         writeln!(text, "  {}", heading(kind))?;
         if kind == Kind::Wait {
-            writeln!(
-                text,
-                "    {} times, {} s in all",
-                calls.iter().map(|call| call.times).sum::<usize>(),
-                waited_seconds(&calls)
-            )?;
+            let (mut times, mut seconds) = (0, 0.0);
+            for call in calls {
+                times += call.times;
+                seconds += waited_seconds(&call.words.join(" ")) * call.times as f64;
+            }
+            writeln!(text, "    {times} times, {seconds} s in all")?;
             continue;
         }
         for call in calls.iter().take(CALLS_SHOWN) {
             writeln!(text, "    {}", call.line())?;
         }
-        if let Some(more) = calls
-            .len()
-            .checked_sub(CALLS_SHOWN)
-            .filter(|more| *more > 0)
-        {
+        if let more @ 1.. = calls.len().saturating_sub(CALLS_SHOWN) {
             writeln!(text, "    and {more} more")?;
         }
     }
@@ -173,19 +160,4 @@ fn heading(kind: Kind) -> &'static str {
         Kind::Wait => "would wait",
         Kind::Machine => "would read or change the machine's settings",
     }
-}
-
-fn waited_seconds(calls: &[&Call]) -> f64 {
-    calls
-        .iter()
-        .map(|call| seconds_of(call) * call.times as f64)
-        .sum()
-}
-
-/// Returns how long one call of `sleep` waits.
-fn seconds_of(call: &Call) -> f64 {
-    call.words
-        .iter()
-        .filter_map(|word| word.trim_end_matches('s').parse::<f64>().ok())
-        .sum()
 }

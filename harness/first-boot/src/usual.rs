@@ -22,11 +22,10 @@ pub(super) fn missing_files(booted: &Booted) -> BTreeSet<String> {
 /// Returns the same machine with these files in its image.
 pub(super) fn with_files(subject: &Subject, paths: &BTreeSet<String>) -> Subject {
     let mut subject = subject.clone();
-    let files: Vec<(String, String)> = paths
-        .iter()
-        .map(|path| (format!("usual{path}"), configuration(path, &subject)))
-        .collect();
-    subject.answers.extend(files);
+    for path in paths {
+        let text = configuration(path, &subject);
+        subject.answers.insert(format!("usual{path}"), text);
+    }
     subject
 }
 

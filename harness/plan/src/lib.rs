@@ -7,6 +7,7 @@ pub mod aws;
 mod former_names;
 pub mod job_check;
 pub mod lint;
+pub mod lists;
 
 mod terraform {
     pub use crate::aws;

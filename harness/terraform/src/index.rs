@@ -38,4 +38,16 @@ impl Configuration {
         let places = places.get(kind).map(Vec::as_slice).unwrap_or_default();
         places.iter().filter_map(|at| self.resources.get(*at))
     }
+
+    /// Returns whether there is a resource of this type.
+    #[doc(hidden)]
+    pub fn has(&self, kind: &str) -> bool {
+        self.resources_of_type(kind).next().is_some()
+    }
+
+    /// Returns the resources without the data sources.
+    #[doc(hidden)]
+    pub fn managed(&self) -> impl Iterator<Item = &Resource> {
+        self.resources.iter().filter(|resource| !resource.id.data)
+    }
 }

@@ -7,7 +7,7 @@ use std::hash::Hash;
 use std::rc::Rc;
 
 use hcl_edit::expr::{Expression, ForExpr, Traversal, TraversalOperator};
-use hcl_edit::structure::{Block, Body};
+use hcl_edit::structure::Block;
 use hcl_edit::visit::{Visit, visit_block, visit_for_expr, visit_traversal};
 
 use super::definition::{Declared, Definition, ResourceId};
@@ -170,9 +170,5 @@ impl Visit for References<'_> {
         if node.ident.as_str() != "connection" || self.with_connections {
             visit_block(self, node);
         }
-    }
-
-    fn visit_body(&mut self, node: &Body) {
-        hcl_edit::visit::visit_body(self, node);
     }
 }

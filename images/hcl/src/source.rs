@@ -33,7 +33,8 @@ impl Site {
     }
 
     /// Returns the beginning of a line.
-    pub(crate) fn line_of(file: &Path, line: usize) -> Self {
+    #[doc(hidden)]
+    pub fn line_of(file: &Path, line: usize) -> Self {
         Self {
             file: file.to_owned(),
             line,

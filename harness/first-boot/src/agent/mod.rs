@@ -1,5 +1,7 @@
 //! Finds the agent's configuration among the files that exist after the first boot.
 
+use std::collections::BTreeMap;
+
 use regex::regex;
 use rehearse_plan::aws::{Unit, config_options};
 use rehearse_shell::Words;
@@ -127,9 +129,9 @@ pub fn starts_agent_of(booted: &Booted, program: &str) -> bool {
 
 /// Returns the command lines of the agents of `program` that the scripts start directly, without a service.
 fn started_by_scripts(booted: &Booted, program: &str) -> Vec<Vec<String>> {
-    let calls = booted.calls.iter();
-    calls
-        .filter(|call| call.run == 1 && call.kind == Kind::Start && call.program == program)
+    booted
+        .calls_of(Kind::Start)
+        .filter(|call| call.program == program)
         .map(|call| call.words.clone())
         .chain(in_container::agent_commands(booted, program))
         .collect()
@@ -219,14 +221,9 @@ fn is_unit(word: &str, file_name: &str) -> bool {
 /// Returns whether a command of the first run starts or enables a service whose name `is_match` accepts.
 fn starts_service(booted: &Booted, is_match: impl Fn(&str) -> bool) -> bool {
     const STARTS: &[&str] = &["start", "restart", "enable", "reload-or-restart"];
-    let mut calls = booted.calls.iter();
-    calls.any(|call| {
-        let mut words = call.words.iter();
-        call.run == 1
-            && call.kind == Kind::Service
-            && words.clone().any(|word| STARTS.contains(&word.as_str()))
-            && words.any(|word| is_match(word))
-    })
+    booted
+        .calls_of(Kind::Service)
+        .any(|call| call.has_any(STARTS) && call.words.iter().any(|word| is_match(word)))
 }
 
 /// Options of `nomad agent`, with the keys of the configuration that they set. Those with `[]` accept
@@ -265,8 +262,7 @@ pub(crate) fn joins_later(booted: &Booted) -> bool {
 
 /// Returns the options of commands, and more values of keys, as a configuration file.
 pub(crate) fn options_file(commands: &[Vec<String>], more: Vec<(&str, String)>) -> String {
-    let mut settings: std::collections::BTreeMap<&str, Vec<String>> =
-        std::collections::BTreeMap::new();
+    let mut settings: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     for words in commands {
         let mut words = words.iter().peekable();
         while let Some(word) = words.next() {
@@ -276,11 +272,9 @@ pub(crate) fn options_file(commands: &[Vec<String>], more: Vec<(&str, String)>) 
             let flag = flag.trim_start_matches('-');
             let (name, value) = flag.split_once('=').unwrap_or((flag, ""));
             if ["dev", "dev-connect", "dev-consul", "dev-vault"].contains(&name) {
-                settings.extend(
-                    DEV_MODE
-                        .iter()
-                        .map(|(key, value)| (*key, vec![(*value).to_owned()])),
-                );
+                for &(key, value) in DEV_MODE {
+                    settings.insert(key, vec![value.to_owned()]);
+                }
                 continue;
             }
             let Some((_, key)) = OPTIONS.iter().find(|(known, _)| *known == name) else {
@@ -289,12 +283,8 @@ pub(crate) fn options_file(commands: &[Vec<String>], more: Vec<(&str, String)>) 
             let next = words.next_if(|next| {
                 !key.ends_with(".enabled") && !flag.contains('=') && !next.starts_with('-')
             });
-            let value = next.cloned().unwrap_or_else(|| value.to_owned());
-            let value = if value.is_empty() {
-                "true".to_owned()
-            } else {
-                value
-            };
+            let value = next.map_or(value, String::as_str);
+            let value = if value.is_empty() { "true" } else { value };
             settings
                 .entry(key)
                 .or_default()
@@ -333,29 +323,26 @@ fn setting_text(key: &str, values: &[String]) -> String {
 /// Returns the addresses that scripts pass to the running agent with `nomad server join` and
 /// `nomad node config -update-servers`. Each has the key of the configuration with the same effect.
 fn addresses_set_later(booted: &Booted) -> Vec<(&'static str, String)> {
-    let calls = booted
-        .calls
-        .iter()
-        .filter(|call| call.run == 1 && call.kind == Kind::Agent && call.program == "nomad");
-    let commands = calls.filter_map(|call| {
+    let mut addresses = Vec::new();
+    for call in booted
+        .calls_of(Kind::Agent)
+        .filter(|call| call.program == "nomad")
+    {
         let words: Vec<&str> = call.words.iter().map(String::as_str).collect();
-        Some(match words.as_slice() {
+        let (key, rest) = match words.as_slice() {
             ["server", "join", rest @ ..] | ["server-join", rest @ ..] => {
-                ("server.server_join.start_join[]", operands(rest))
+                ("server.server_join.start_join[]", rest)
             }
             ["node", "config", rest @ ..] | ["client-config", rest @ ..]
                 if rest.contains(&"-update-servers") =>
             {
-                ("client.servers[]", operands(rest))
+                ("client.servers[]", rest)
             }
-            _ => return None,
-        })
-    });
-    let pairs = commands.flat_map(|(key, addresses)| {
-        let addresses = addresses.into_iter();
-        addresses.map(move |address| (key, address.to_owned()))
-    });
-    pairs.collect()
+            _ => continue,
+        };
+        addresses.extend(operands(rest).iter().map(|at| (key, (*at).to_owned())));
+    }
+    addresses
 }
 
 /// Options of Nomad's commands that take no value.
@@ -394,10 +381,7 @@ fn unit_commands(unit: &str) -> Vec<Vec<String>> {
             .collect();
         if let Some(words) = in_container::agent_command(&words, "nomad") {
             commands.push(words);
-        } else if words
-            .windows(2)
-            .any(|pair| pair[0].ends_with("nomad") && pair[1] == "agent")
-        {
+        } else if rehearse_plan::aws::config_paths(&words).is_some() {
             commands.push(words);
         }
     }

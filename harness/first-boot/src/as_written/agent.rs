@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use rehearse_nomad::finding::{self, Finding};
 use rehearse_nomad::spec::Role;
-use rehearse_plan::aws::{Machine, Places, Unreadable, cloud_config};
+use rehearse_plan::aws::{Machine, Places, Setting, Unreadable, cloud_config};
 use rehearse_shell::Words;
 use rehearse_terraform::source::Site;
 use rehearse_terraform::value::Value;
@@ -14,7 +14,7 @@ use super::BootWithInputs;
 use super::doubts::{FailedCall, Stop};
 use super::lines::Lines;
 use super::start::{self, NoStart, Start};
-use crate::disk::Content;
+use crate::disk::{Content, Disk};
 use crate::from_terraform::our_server;
 use crate::verdict::{self, BootFinding as _, problem};
 use crate::{End, Kind, Run, missing};
@@ -33,18 +33,14 @@ pub(super) struct Agent {
 }
 
 /// Returns how a machine starts its agent.
-fn start_of(
-    machine: &Machine,
-    boot: &BootWithInputs,
-    lines: &Lines,
-    outside: Option<&String>,
-) -> Result<Start, Finding> {
+fn start_of(agent: &Agent) -> Result<Start, Finding> {
+    let (machine, boot, lines) = (&agent.machine, &agent.boot, &agent.lines);
     let (ran, name) = (&boot.ran, &machine.name);
     let stop = boot.cause_of_stop();
-    let doubt = boot.doubt_about_script(stop, outside);
+    let doubt = boot.doubt_about_script(stop, agent.outside.as_ref());
     let starts_at_boot =
         boot.has_guessed_image || ran.disk.noted("enabled-by-image").contains("nomad");
-    let of_image = failure_of_image(machine, boot, lines);
+    let of_image = failure_of_image(agent);
     let why = match start::find(&ran.disk, starts_at_boot) {
         Ok(start) => {
             let Some((text, place)) = cannot_work(machine, boot, lines) else {
@@ -56,8 +52,9 @@ fn start_of(
                 [_, ..] if ran.is_well() => boot.skipped_step().or(boot.unanswered()),
                 _ => doubt,
             };
-            return Err(of_image
-                .unwrap_or(with_earlier_failures(finding, boot, lines, None).excused_by(doubt)));
+            return Err(
+                of_image.unwrap_or(with_earlier_failures(finding, agent, None).excused_by(doubt))
+            );
         }
         Err(why) => of_image.map_or(Ok(why), Err)?,
     };
@@ -95,43 +92,32 @@ fn start_of(
     let image = boot
         .own_image()
         .filter(|_| !is_forgotten && stop == Stop::Other);
-    Err(with_earlier_failures(finding, boot, lines, known).excused_by(doubt.or(image)))
+    Err(with_earlier_failures(finding, agent, known).excused_by(doubt.or(image)))
 }
 
 /// Packer builds no image if a step of its template fails.
-pub(super) fn failure_of_image(
-    machine: &Machine,
-    boot: &BootWithInputs,
-    lines: &Lines,
-) -> Option<Finding> {
+pub(super) fn failure_of_image(agent: &Agent) -> Option<Finding> {
+    let (name, boot, lines) = (&agent.machine.name, &agent.boot, &agent.lines);
     if !boot.has_failed_image() {
         return None;
     }
     let (number, command) = boot.ran.first.line.clone().unwrap_or_default();
     // Packer's variables and arguments are before the first command.
     let command = regex::regex!(r"^(export \w+='.*?'; )*(set -- .*?; )?").replace(&command, "");
-    let text = format!(
-        "Packer does not build the image of `{}`: it stops at `{command}`",
-        machine.name
-    );
+    let text = format!("Packer does not build the image of `{name}`: it stops at `{command}`");
     let place = lines
         .source_of(boot.ran.disk.noted("failed.script"), number)
-        .filter(|site| site.line == number);
-    let finding = problem(
-        machine,
-        text,
-        &place.unwrap_or_else(|| lines.in_image(&command)),
-    )
-    .followed_by(last_words(&boot.ran.first, &command));
-    Some(
-        with_inner_line(finding, boot, lines)
-            .excused_by(boot.doubt_about_script(boot.cause_of_stop(), None)),
-    )
+        .filter(|site| site.line == number)
+        .unwrap_or_else(|| lines.in_image(&command));
+    let finding =
+        problem(&agent.machine, text, &place).followed_by(last_words(&boot.ran.first, &command));
+    let doubt = boot.doubt_about_script(boot.cause_of_stop(), None);
+    Some(with_inner_line(finding, agent).excused_by(doubt))
 }
 
 /// Adds the line at which a script of the image has stopped, after another script had started it.
-pub(super) fn with_inner_line(finding: Finding, boot: &BootWithInputs, lines: &Lines) -> Finding {
-    match boot.ran.disk.noted("failed.inner").lines().next() {
+pub(super) fn with_inner_line(finding: Finding, Agent { boot, lines, .. }: &Agent) -> Finding {
+    match boot.notes("failed.inner").next() {
         Some(line) if boot.image.is_some() => finding.with_line(
             format!("that script stops at `{line}`"),
             &lines.in_image(line),
@@ -198,19 +184,19 @@ fn is_progress(line: &str) -> bool {
 
 /// Adds lines about what else went wrong in the user data. `known` is a place that the message has already.
 pub(super) fn with_earlier_failures(
-    mut finding: Finding,
-    boot: &BootWithInputs,
-    lines: &Lines,
+    finding: Finding,
+    agent: &Agent,
     known: Option<Site>,
 ) -> Finding {
-    finding = with_inner_line(finding, boot, lines);
+    let Agent { boot, lines, .. } = agent;
+    let mut finding = with_inner_line(finding, agent);
     let own = finding.text.len();
     if let Some((what, place)) =
         first_failure(boot, lines).filter(|(_, place)| Some(place) != known.as_ref())
     {
         finding = finding.with_line(format!("before that, this failed: {what}"), &place);
     }
-    if let Some(why) = boot.ran.disk.noted("refused").lines().next()
+    if let Some(why) = boot.notes("refused").next()
         && !finding.text[own..].contains(why)
     {
         finding.text += &format!("\n  note: {why}");
@@ -277,20 +263,10 @@ fn without_script(line: &str) -> &str {
 /// Returns what would keep a started agent from working, and what starting it here would not show.
 fn cannot_work(machine: &Machine, boot: &BootWithInputs, lines: &Lines) -> Option<(String, Site)> {
     let ran = &boot.ran;
-    let urls = ran
-        .calls
-        .iter()
-        .filter(|call| call.kind == Kind::Download)
-        .flat_map(|call| &call.words);
-    let archs: Vec<&str> = urls
-        .filter_map(|url| {
-            url.split_once("/nomad_")?
-                .1
-                .split_once("_linux_")?
-                .1
-                .strip_suffix(".zip")
-        })
-        .collect();
+    let urls = ran.calls_of(Kind::Download).flat_map(|call| &call.words);
+    let release = regex::regex!(r"/nomad_.*?_linux_(.*)\.zip$");
+    let archs =
+        Vec::from_iter(urls.filter_map(|url| Some(release.captures(url)?.get(1)?.as_str())));
     if let (Some(own), [other]) = (machine.arch, &archs[..])
         && *other != own.to_string()
         && *other != "386"
@@ -348,19 +324,14 @@ impl Agent {
                 .map(str::to_owned)
                 .to_vec();
         } else {
-            self.start = start_of(
-                &self.machine,
-                &self.boot,
-                &self.lines,
-                self.outside.as_ref(),
-            )?;
+            self.start = start_of(&self)?;
         }
         Ok(self)
     }
 
     /// The Nomad that runs here may be the edition that needs none.
     pub fn missing_licence(&self) -> Option<Finding> {
-        let disk = &self.boot.ran.disk;
+        let disk = self.disk();
         let is_enterprise = disk.noted("nomad-version").contains("+ent")
             || disk.noted("assumed").contains("nomad-enterprise");
         let has_variable = self
@@ -391,7 +362,15 @@ impl Agent {
     }
 
     pub fn is_server(&self) -> bool {
-        self.machine.role == Some(Role::Server)
+        self.machine.is_server()
+    }
+
+    pub fn disk(&self) -> &Disk {
+        self.boot.disk()
+    }
+
+    pub fn settings(&self) -> impl DoubleEndedIterator<Item = &Setting> {
+        self.machine.agent.iter()
     }
 
     pub fn read_only_data(&self) -> Option<Finding> {
@@ -413,7 +392,7 @@ impl Agent {
         let programs = words.lines().filter_map(|line| line.split(' ').next());
         let mut in_run = programs.filter(|path| path.starts_with("/run/"));
         let path = in_run.find(|path| {
-            let file = self.boot.ran.disk.get(path);
+            let file = self.disk().get(path);
             file.is_some_and(|file| file.mode & 0o100 != 0 && file.content != Content::Folder)
         })?;
         let text = format!(
@@ -424,33 +403,24 @@ impl Agent {
     }
 
     pub fn text(&self, key: &str) -> Option<String> {
-        self.machine.agent.get(key)?.value.to_text()
+        self.machine.agent.text(key)
     }
 
     pub fn is_on(&self, key: &str) -> bool {
-        self.machine.agent.flag(key) == Some(true)
+        self.machine.agent.is_on(key)
     }
 
     /// Returns the absolute path that a key names.
     pub fn path(&self, key: &str) -> Option<String> {
         let path = self.text(key).filter(|path| !path.is_empty())?;
-        let folder = if path.starts_with('/') {
-            ""
-        } else {
-            &self.start.folder
-        };
-        Some(self.boot.ran.disk.resolve(&format!("{folder}/{path}")))
+        Some(self.start.resolve(&path, self.disk()))
     }
 
     fn paths(&self, is_wanted: fn(&str) -> bool) -> impl Iterator<Item = (String, String)> {
-        let keys = self
-            .machine
-            .agent
+        let wanted = self
             .settings()
-            .into_iter()
-            .map(|setting| setting.key);
-        keys.filter(move |key| is_wanted(key))
-            .filter_map(|key| self.path(&key).map(|path| (key, path)))
+            .filter(move |setting| is_wanted(&setting.key));
+        wanted.filter_map(|Setting { key, .. }| Some((key.clone(), self.path(key)?)))
     }
 
     /// Returns the keys that name certificates and their keys, with the paths.
@@ -469,12 +439,12 @@ impl Agent {
 
     /// Returns what it joins: addresses, names and searches.
     pub fn joins(&self) -> Vec<String> {
-        let settings = self.machine.agent.settings();
-        let lists = settings
-            .iter()
-            .filter(|setting| is_join(&setting.key))
-            .filter_map(|setting| setting.value.elements());
+        let lists = self.join_settings().filter_map(|own| own.value.elements());
         lists.flatten().filter_map(Value::to_text).collect()
+    }
+
+    pub fn join_settings(&self) -> impl DoubleEndedIterator<Item = &Setting> {
+        self.settings().filter(|setting| is_join(&setting.key))
     }
 }
 

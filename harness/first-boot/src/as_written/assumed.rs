@@ -40,15 +40,9 @@ impl BootWithInputs {
     }
 
     pub(super) fn assumed(&self, kind: &str) -> Vec<String> {
-        let notes = self
-            .ran
-            .disk
-            .noted("assumed")
-            .lines()
-            .filter_map(|line| line.split_once('\t'));
-        notes
-            .filter(|(noted, _)| *noted == kind)
-            .map(|(_, what)| what.to_owned())
+        self.notes("assumed")
+            .filter_map(|line| line.strip_prefix(kind)?.strip_prefix('\t'))
+            .map(str::to_owned)
             .collect()
     }
 }

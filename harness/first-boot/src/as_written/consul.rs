@@ -162,7 +162,7 @@ impl Agent {
 
     /// Returns why no version of Consul starts on this machine.
     pub(super) fn consul_refused(&self) -> Option<Finding> {
-        let (boot, disk) = (&self.boot, &self.boot.ran.disk);
+        let (boot, disk) = (&self.boot, self.disk());
         let unit = start::unit_of_consul(disk).map(|unit| unit.check_accounts_and_files());
         let (why, place) = if let Some(Err(start::NoStart::Refused(why, setting))) = unit {
             (why, self.lines.with(setting.split_once('=')?.1))
@@ -210,9 +210,7 @@ impl Agent {
                 _ => continue,
             };
             if self
-                .boot
-                .ran
-                .disk
+                .disk()
                 .text(&found[2])
                 .is_some_and(|own| self.is_made_up(own))
             {
@@ -249,7 +247,7 @@ impl Agent {
             forced += "acl { enabled = false }\n";
         }
         let mut key = None;
-        let mut arguments: Vec<String> = start::of_consul(&self.boot.ran.disk)?
+        let mut arguments: Vec<String> = start::of_consul(self.disk())?
             .iter()
             .map(|word| self.localize(word, here))
             .collect();

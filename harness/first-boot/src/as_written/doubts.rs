@@ -113,7 +113,7 @@ impl BootWithInputs {
     }
 
     pub(super) fn is_real(&self) -> bool {
-        !self.ran.disk.noted("real-packages").is_empty()
+        self.has_note("real-packages")
     }
 
     pub(super) fn unread_keys(&self) -> impl Iterator<Item = &str> {
@@ -175,8 +175,15 @@ impl BootWithInputs {
         self.gap_of_image().or(rest).or(self.skipped_step())
     }
 
+    /// Returns anything that may do on AWS what has not happened here.
+    pub(super) fn hidden_part(&self) -> Option<String> {
+        self.skipped_part()
+            .or(self.other_source())
+            .or(self.own_image())
+    }
+
     pub(super) fn has_failed_image(&self) -> bool {
-        !self.ran.disk.noted("failed.script").is_empty()
+        self.has_note("failed.script")
     }
 
     fn gap_of_image(&self) -> Option<String> {
@@ -192,14 +199,14 @@ impl BootWithInputs {
 
     /// Returns the system's `sh` or `awk`, if another one has run in its place.
     pub(super) fn other_program(&self) -> Option<String> {
-        let name = self.ran.disk.noted("other-program").lines().next()?;
+        let name = self.notes("other-program").next()?;
         Some(format!(
             "the program `{name}` (install it on this computer)"
         ))
     }
 
     pub(super) fn unanswered(&self) -> Option<String> {
-        let request = self.ran.disk.noted("unanswered").lines().next()?;
+        let request = self.notes("unanswered").next()?;
         Some(format!("an answer to `{request}`"))
     }
 
@@ -226,10 +233,7 @@ impl BootWithInputs {
             return Some(part.to_owned());
         }
         let disk = &self.ran.disk;
-        let mut unreached = disk
-            .noted("unfetched")
-            .lines()
-            .chain(disk.noted("out-of-reach").lines());
+        let mut unreached = self.notes("unfetched").chain(self.notes("out-of-reach"));
         if let Some(part) = unreached.next().or(self.unread_part.as_deref()) {
             return Some(part.to_owned());
         }
@@ -248,12 +252,8 @@ impl BootWithInputs {
 
     /// Returns something that did not run here, and that may create files or start the agent.
     pub(super) fn other_source(&self) -> Option<String> {
-        let program = self
-            .ran
-            .calls
-            .iter()
-            .find(|call| has_hidden_effects(call))
-            .map(|call| call.program.as_str());
+        let call = self.ran.calls.iter().find(|call| has_hidden_effects(call));
+        let program = call.map(|call| call.program.as_str());
         let mut paths = self.ran.files.iter().map(|file| file.path.as_str());
         let later = paths.find(|path| {
             path.starts_with("/var/lib/cloud/scripts/") || path.starts_with("/etc/cron.d/")
@@ -438,7 +438,7 @@ impl Agent {
 
     /// Returns what the agent has on AWS, but not here. If its error names a setting, no other setting excuses it.
     pub(super) fn doubt(&self, failed: &FailedStart, blamed: Option<&Setting>) -> Option<String> {
-        let (boot, disk) = (&self.boot, &self.boot.ran.disk);
+        let (boot, disk) = (&self.boot, self.disk());
         let is_root = self.start.user == "root";
         let lacks_file = self
             .named_files()
@@ -485,18 +485,14 @@ impl Agent {
         if let Some(answer) = boot.unanswered() {
             return Some(answer);
         }
-        let settings = self.machine.agent.settings();
-        settings
-            .iter()
+        self.settings()
             .filter(|setting| blamed.is_none_or(|blamed| are_related(&blamed.key, &setting.key)))
             .find_map(|setting| self.doubt_about(setting, failed))
     }
 
     fn doubt_about(&self, setting: &Setting, failed: &FailedStart) -> Option<String> {
-        let (key, text) = (
-            setting.key.as_str(),
-            setting.value.to_text().unwrap_or_default(),
-        );
+        let key = setting.key.as_str();
+        let text = setting.value.to_text().unwrap_or_default();
         let is_address = is_address(key);
         let is_other_version = failed.wanted_version.is_some() || !self.has_version;
         let depends_on_version = key.ends_with(".raft_protocol") && text.parse() != Ok(3)

@@ -7,10 +7,11 @@ use rehearse_nomad::companion::Product;
 use rehearse_nomad::finding::{Finding, Kind};
 use rehearse_nomad::spec::{AgentName, Role, closed_line};
 use rehearse_plan::aws::Setting;
+use rehearse_plan::lists::joined;
 use rehearse_terraform::source::Site;
 
 use super::AsWritten;
-use super::agent::{Agent, is_join, with_earlier_failures};
+use super::agent::{Agent, with_earlier_failures};
 use crate::recording::{FailedStart, NoCluster, Symptom};
 use crate::verdict::{BootFinding as _, problem};
 
@@ -132,17 +133,11 @@ impl AsWritten {
         let agent = &self.agents[name];
         let cause = cause_of_end::cause(log).unwrap_or_else(|| shortened(log));
         let setting = agent.blamed(&cause);
+        let files = agent.machine.agent.paths().into_iter();
+        let file = files.min_by_key(|path| !cause.contains(path));
         let place = match &setting {
             Some(setting) => setting.site.clone(),
-            None => {
-                let file = agent
-                    .machine
-                    .agent
-                    .paths()
-                    .into_iter()
-                    .min_by_key(|path| !cause.contains(path));
-                agent.lines.with(file.unwrap_or("nomad agent"))
-            }
+            None => agent.lines.with(file.unwrap_or("nomad agent")),
         };
         let is_made_up = agent
             .boot
@@ -151,12 +146,10 @@ impl AsWritten {
             .then(|| "a value that only AWS knows".to_owned());
         let text = format!("Nomad does not start on `{name}`: {cause}");
         let finding = problem(&agent.machine, text, &place);
-        let mut finding = with_earlier_failures(finding, &agent.boot, &agent.lines, None);
+        let mut finding = with_earlier_failures(finding, agent, None);
         if let Some((path, mode)) = agent.closed_path() {
-            let (user, command) = (
-                &agent.start.user,
-                format!("chmod {mode:o} {mode:04o} {path}"),
-            );
+            let user = &agent.start.user;
+            let command = format!("chmod {mode:o} {mode:04o} {path}");
             let text =
                 format!("the user `{user}` may not read {path}, which has the mode {mode:04o}");
             finding = finding.with_line(text, &agent.lines.like(&command));
@@ -237,7 +230,7 @@ impl AsWritten {
         let Some(agent) = agents.first() else {
             return finding;
         };
-        with_earlier_failures(finding.on(&agent.machine), &agent.boot, &agent.lines, None)
+        with_earlier_failures(finding.on(&agent.machine), agent, None)
     }
 
     /// Returns what probably keeps these agents apart, or else the setting to look at.
@@ -251,7 +244,11 @@ impl AsWritten {
         let setting = agents
             .iter()
             .find_map(|agent| agent.about(logged))
-            .or_else(|| agents.iter().find_map(|agent| agent.join_setting()))?;
+            .or_else(|| {
+                agents
+                    .iter()
+                    .find_map(|agent| agent.join_settings().next_back().cloned())
+            })?;
         Some((format!("look at `{}`", setting.key), setting.site))
     }
 
@@ -279,7 +276,7 @@ impl AsWritten {
             }
             for joined in agent.joined_names() {
                 if !agent.is_defined(&joined, &self.defined_names)
-                    && let Some(setting) = agent.join_setting()
+                    && let Some(setting) = agent.join_settings().next_back().cloned()
                     && let Some(place) = agent.place_of(&setting.key)
                 {
                     let text = format!("nothing in the configuration defines the name `{joined}`");
@@ -344,14 +341,6 @@ impl Agent {
             .filter(|(word, _)| text.contains(word))
             .find_map(|(_, key)| self.machine.agent.get(key))
     }
-
-    fn join_setting(&self) -> Option<Setting> {
-        self.machine
-            .agent
-            .settings()
-            .into_iter()
-            .rfind(|setting| is_join(&setting.key))
-    }
 }
 
 /// Returns the first error in a log, or else the first warning.
@@ -376,10 +365,5 @@ fn complaint(log: &str) -> Option<String> {
 }
 
 fn shortened(text: &str) -> String {
-    text.split_whitespace()
-        .collect::<Vec<_>>()
-        .join(" ")
-        .chars()
-        .take(LINE_MAX)
-        .collect()
+    format!("{:.LINE_MAX$}", joined(text.split_whitespace(), " "))
 }

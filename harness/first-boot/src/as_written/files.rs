@@ -8,6 +8,7 @@ use rehearse_cluster::backend::as_written::{START_FILE, USER};
 use rehearse_nomad::agent_config::{DATA_DIR, Forced, HOME_DIR};
 use rehearse_nomad::escape;
 use rehearse_nomad::spec::PLACEHOLDER;
+use rehearse_plan::lists::joined;
 
 use super::agent::Agent;
 use crate::Kind;
@@ -65,7 +66,7 @@ impl Agent {
         if let Some(path) = self.path("data_dir")
             && !["", "/etc", "/usr"].contains(&path.as_str())
             && !is_in(&path, OF_CONTAINER)
-            && self.boot.ran.disk.text(&path).is_none()
+            && self.disk().text(&path).is_none()
         {
             return path;
         }
@@ -75,56 +76,36 @@ impl Agent {
     fn undo_late_changes(&self, disk: &mut Disk) {
         for (path, text) in &self.late {
             let path = disk.resolve(path);
-            let file = disk
-                .entries
-                .remove(&path)
-                .unwrap_or(Entry::new(0o644, 0, Content::Folder));
-            disk.entries.extend(text.clone().map(|text| {
-                (
-                    path,
-                    Entry {
-                        content: Content::Text(text),
-                        ..file
-                    },
-                )
-            }));
+            match (text, disk.entries.get_mut(&path)) {
+                (Some(text), Some(file)) => file.content = Content::Text(text.clone()),
+                (Some(text), None) => disk.write(&path, 0o644, 0, text),
+                (None, _) => drop(disk.entries.remove(&path)),
+            }
         }
     }
 
     pub fn disk_here(&self, here: &Forced<'_>) -> Disk {
         // A later file cannot switch this off.
         let syslog = regex!(r#"(enable_syslog"?\s*[=:]\s*)"?true"?"#);
-        let mut disk = self.boot.ran.disk.clone();
+        let mut disk = self.disk().clone();
         let (user, groups) = (disk.id("/etc/passwd", &self.start.user), self.groups());
         let is_root = user == Some(0);
         self.undo_late_changes(&mut disk);
         // The agents' image gives this folder to their user.
-        disk.entries
-            .entry(HOME_DIR.to_owned())
-            .or_insert(Entry::new(0o755, 0, Content::Folder));
+        disk.add_folder(HOME_DIR, 0);
         for path in self
             .volumes()
             .filter(|path| is_of_system(path) && !path.is_empty())
         {
-            disk.entries
-                .entry(path)
-                .or_insert(Entry::new(0o755, 0, Content::Folder));
+            disk.add_folder(&path, 0);
         }
         let files: Vec<String> = self.named_files().map(|(_, path)| path).collect();
         disk.entries.retain(|path, entry| {
             !is_in(path, OF_CONTAINER) && (files.contains(path) || !is_imitated_program(entry))
         });
         for entry in disk.entries.values_mut() {
-            entry.user = if is_root || Some(entry.user) == user {
-                OWNER
-            } else {
-                0
-            };
-            entry.group = if groups.contains(&entry.group) {
-                OWNER
-            } else {
-                0
-            };
+            entry.user = owner_if(is_root || Some(entry.user) == user);
+            entry.group = owner_if(groups.contains(&entry.group));
             match &mut entry.content {
                 Content::Text(text) => {
                     *text = self.localize(&syslog.replace_all(text, "${1}false"), here)
@@ -135,8 +116,8 @@ impl Agent {
             entry.mode |= if is_root { 0o600 } else { 0 };
         }
         let data = self.data_dir();
-        let may_create = is_root || may_create(&disk, &data);
-        add_folders(&mut disk, &data, if may_create { OWNER } else { 0 });
+        let owner = owner_if(is_root || may_create(&disk, &data));
+        add_folders(&mut disk, &data, owner);
         if is_root {
             // Only root could create them directly in `/`.
             let keys = [
@@ -158,9 +139,8 @@ impl Agent {
     fn groups(&self) -> Vec<u64> {
         let (ran, user) = (&self.boot.ran, &self.start.user);
         let calls = ran
-            .calls
-            .iter()
-            .filter(|call| call.kind == Kind::Account && call.words.contains(user));
+            .calls_of(Kind::Account)
+            .filter(|call| call.words.contains(user));
         let words = calls
             .flat_map(|call| &call.words)
             .chain([user])
@@ -181,7 +161,7 @@ impl Agent {
 
     /// Returns a file or folder of its configuration that its user may not read, with its mode.
     pub fn closed_path(&self) -> Option<(String, u32)> {
-        let (disk, groups) = (&self.boot.ran.disk, self.groups());
+        let (disk, groups) = (self.disk(), self.groups());
         let user = disk
             .id("/etc/passwd", &self.start.user)
             .filter(|user| *user != 0)?;
@@ -224,25 +204,14 @@ impl Agent {
         forced: String,
         is_simulated: bool,
     ) {
-        let mut add = |path: &str, mode, text: String| {
-            disk.entries.insert(
-                path.to_owned(),
-                Entry::new(mode, OWNER, Content::Text(text)),
-            );
-        };
-        let mut words: Vec<String> = self
-            .start
-            .arguments
-            .iter()
-            .map(|word| self.localize(word, here))
-            .collect();
+        let mut words = self.localize_all(&self.start.arguments, here);
         if is_simulated {
             let mut options = crate::agent::options_file(&[words.clone()], Vec::new());
             if words.iter().any(|word| word.starts_with("-dev")) && self.text("data_dir").is_none()
             {
                 options += &format!("data_dir = \"{DATA_DIR}\"\n");
             }
-            add(OPTIONS_FILE, 0o600, options);
+            disk.write(OPTIONS_FILE, 0o600, OWNER, options);
             let paths = rehearse_plan::aws::config_options(&words)
                 .into_iter()
                 .chain([OPTIONS_FILE.to_owned()]);
@@ -263,22 +232,14 @@ impl Agent {
                 script += &format!("export {name}={}\n", escape::shell(value));
             }
         }
-        let words: Vec<String> = words.iter().map(|word| escape::shell(word)).collect();
-        add(
-            START_FILE,
-            0o600,
-            format!("{script}exec \"$1\" {}\n", words.join(" ")),
-        );
-        add(FORCED_FILE, 0o600, forced);
+        let words = joined(words.iter().map(|word| escape::shell(word)), " ");
+        script += &format!("exec \"$1\" {words}\n");
+        disk.write(START_FILE, 0o600, OWNER, script);
+        disk.write(FORCED_FILE, 0o600, OWNER, forced);
         // Nomad runs `ip route` to find its interface.
-        add(
-            "/usr/local/bin/ip",
-            0o755,
-            format!(
-                "#!/bin/sh\necho default via 0.0.0.0 dev {}\n",
-                self.interface()
-            ),
-        );
+        let interface = self.interface();
+        let ip = format!("#!/bin/sh\necho default via 0.0.0.0 dev {interface}\n");
+        disk.write("/usr/local/bin/ip", 0o755, OWNER, ip);
     }
 }
 
@@ -293,6 +254,10 @@ fn ancestors(path: &str) -> impl Iterator<Item = &str> {
     std::iter::successors(Some(path), |path| Some(parent(path))).take_while(|path| !path.is_empty())
 }
 
+fn owner_if(is_agents: bool) -> u64 {
+    if is_agents { OWNER } else { 0 }
+}
+
 fn may_create(disk: &Disk, path: &str) -> bool {
     ancestors(path)
         .find_map(|path| disk.get(path))
@@ -304,8 +269,6 @@ fn may_create(disk: &Disk, path: &str) -> bool {
 
 pub(super) fn add_folders(disk: &mut Disk, path: &str, owner: u64) {
     for path in ancestors(path).filter(|path| !is_in(path, OF_CONTAINER)) {
-        disk.entries
-            .entry(path.to_owned())
-            .or_insert(Entry::new(0o755, owner, Content::Folder));
+        disk.add_folder(path, owner);
     }
 }

@@ -41,18 +41,9 @@ impl Agent {
                 "the firewall of `{name}` closes port {port}: `{line}`, and no rule opens it"
             );
             let mut files = self.boot.ran.files.iter().map(|file| &file.path);
-            let file = files.find(|path| {
-                ["ufw", "firewalld", "iptables"]
-                    .iter()
-                    .any(|name| path.contains(name))
-                    && path.starts_with("/etc/")
-            });
-            let doubt = self
-                .boot
-                .skipped_part()
-                .or(self.boot.other_source())
-                .or(self.boot.own_image())
-                .or(self.outside.clone());
+            let of_firewall = regex::regex!("^/etc/.*(ufw|firewalld|iptables)");
+            let file = files.find(|path| of_firewall.is_match(path));
+            let doubt = self.boot.hidden_part().or(self.outside.clone());
             let doubt = doubt.or(file.map(|path| format!("the effect of {path}")));
             Some(problem(&self.machine, text, &self.lines.with(&line)).excused_by(doubt))
         })
@@ -80,7 +71,7 @@ fn closing(calls: &[Call], port: u16) -> Option<&Call> {
 
 /// Returns `None` for a call that is not about incoming packets.
 fn effect(call: &Call, port: u16) -> Option<Effect> {
-    let has = |words: &[&str]| call.words.iter().any(|word| words.contains(&word.as_str()));
+    let has = |words: &[&str]| call.has_any(words);
     let (closes, opens) = match call.program.as_str() {
         "ufw" => (has(&["enable"]), has(&["allow", "limit", "disable"])),
         "iptables" if has(&["INPUT"]) => {
@@ -94,9 +85,7 @@ fn effect(call: &Call, port: u16) -> Option<Effect> {
         }
         "firewall-cmd" => (
             false,
-            call.line().contains("--add-")
-                || call.line().contains("--set-")
-                || call.line().contains("--change-"),
+            regex::regex!("--(add|set|change)-").is_match(&call.line()),
         ),
         "iptables-restore" | "nft" => return Some(Effect::MayOpen),
         _ if call.kind == Kind::Service && has(&["firewalld", "firewalld.service"]) => {

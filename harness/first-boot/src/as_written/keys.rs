@@ -81,10 +81,9 @@ impl<'a> Identity<'a> {
         else {
             return Ok(None);
         };
-        if let (Some(key), Some(needed)) = (
-            keys.first(),
-            source(configuration, request, "private_key_pem"),
-        ) && key.address != needed.address
+        if let Some(key) = keys.first()
+            && let Some(needed) = source(configuration, request, "private_key_pem")
+            && key.address != needed.address
         {
             let text = format!(
                 "`{}` has the key `{}`, but its certificate is for `{}`",
@@ -269,7 +268,7 @@ fn resources_in<'a>(
     let (Some(setting), Some(path)) = (agent.machine.agent.get(key), agent.path(key)) else {
         return Ok(Vec::new());
     };
-    let text = agent.boot.ran.disk.text(&path).unwrap_or_default();
+    let text = agent.disk().text(&path).unwrap_or_default();
     let mut named = Vec::new();
     let mut rest = text.to_owned();
     for resource in configuration

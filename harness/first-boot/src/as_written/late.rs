@@ -47,7 +47,7 @@ impl Agent {
                 .or((!is_of_package).then(|| RESTART.to_owned()));
             return Err(problem(&self.machine, text, &place).excused_by(doubt));
         }
-        self.lines.relocate(&mut before.agent, &self.boot.ran.disk);
+        self.lines.relocate(&mut before.agent, self.disk());
         before.agent.has_consul = self.machine.agent.has_consul;
         before.agent.consul_joins = self.machine.agent.consul_joins;
         self.machine.agent = before.agent;
@@ -55,7 +55,7 @@ impl Agent {
     }
 
     fn changed_files(&self, last: &[(String, String)]) -> BTreeMap<String, Option<String>> {
-        let (disk, options) = (&self.boot.ran.disk, config_options(&self.start.arguments));
+        let (disk, options) = (self.disk(), config_options(&self.start.arguments));
         let copied = disk
             .entries
             .keys()

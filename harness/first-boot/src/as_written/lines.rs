@@ -22,10 +22,7 @@ impl Lines {
     pub fn of(machine: &Machine, image: Option<&Image>, places: &Places) -> Self {
         let text = machine.user_data.text.as_deref().unwrap_or_default();
         let mut lines = Vec::new();
-        let provisioned = machine.setup.iter().filter_map(|step| match step {
-            Setup::File { text, .. } | Setup::Script(text) => Some(text.clone()),
-            Setup::Files { .. } => None,
-        });
+        let provisioned = machine.setup.iter().filter_map(Setup::text).cloned();
         for text in std::iter::once(text.to_owned())
             .chain(written_scripts(text))
             .chain(provisioned)
@@ -46,13 +43,7 @@ impl Lines {
             .chain(used.iter().copied())
         {
             for (text, line) in text.lines().zip(1..) {
-                lines.push((
-                    text.trim().to_owned(),
-                    Some(Site {
-                        line,
-                        ..Site::start_of(path)
-                    }),
-                ));
+                lines.push((text.trim().to_owned(), Some(Site::line_of(path, line))));
             }
         }
         Self {

@@ -39,6 +39,7 @@ pub(crate) use self::lines::Lines;
 pub(crate) use self::start::{command_of, preparation};
 pub(crate) use self::system::{System, distro_of, sh_and_awk};
 use crate::container::BootedWithDisk;
+use crate::disk::Disk;
 use crate::from_terraform::Coverage;
 use crate::recording::{FailedStart, NoCluster, Symptom};
 use crate::verdict::{BootFinding as _, problem};
@@ -60,6 +61,21 @@ pub(crate) struct BootWithInputs {
     pub unread_part: Option<String>,
     /// Why `write_files` fails on a public image.
     pub early_owner: Option<String>,
+}
+
+impl BootWithInputs {
+    pub(crate) fn disk(&self) -> &Disk {
+        &self.ran.disk
+    }
+
+    /// Returns the lines that the shims have noted in a file.
+    fn notes(&self, name: &str) -> std::str::Lines<'_> {
+        self.disk().noted(name).lines()
+    }
+
+    fn has_note(&self, name: &str) -> bool {
+        self.notes(name).next().is_some()
+    }
 }
 
 /// The machines of a configuration, which have all started their agents.
@@ -227,12 +243,7 @@ impl AsWritten {
         coverage.not_tested.clear();
         coverage.assumed = self.assumptions();
         coverage.forced.clone_from(forced);
-        let has_names = all().any(|agent| {
-            agent
-                .joined_names()
-                .iter()
-                .any(|name| agent.is_defined(name, &self.defined_names))
-        });
+        let has_names = all().any(|agent| !agent.defined_names(&self.defined_names).is_empty());
         coverage.is_join_replaced = has_names || forced.iter().any(|key| agent::is_join(key));
         coverage.add(!coverage.is_join_replaced, "joining");
         let adoption = record.spec.adoption.as_ref();
@@ -287,7 +298,7 @@ impl Agent {
     fn gaps(&self) -> Vec<Finding> {
         let mut gaps = Vec::new();
         gaps.extend(self.boot.skipped_part().or(self.boot.own_image()));
-        if !self.boot.ran.disk.noted("in-background").is_empty() {
+        if self.boot.has_note("in-background") {
             gaps.push("what the user data goes on to do in the background".to_owned());
         }
         let words = self.machine.user_data.words();
@@ -295,10 +306,9 @@ impl Agent {
             gaps.push("public addresses".to_owned());
         }
         gaps.extend(self.start.skipped.map(|key| format!("`{key}`")));
-        gaps.extend(
-            self.assumed_interface()
-                .map(|name| format!("that the interface is `{name}`")),
-        );
+        if let Some(name) = self.assumed_interface() {
+            gaps.push(format!("that the interface is `{name}`"));
+        }
         if self.is_on("vault.enabled") {
             gaps.push("Vault".to_owned());
         }
@@ -306,11 +316,9 @@ impl Agent {
         if self.has_firewall() {
             gaps.push("the machines' own firewalls".to_owned());
         }
-        gaps.extend(
-            self.late
-                .keys()
-                .map(|path| format!("the changes of {path} after Nomad has started")),
-        );
+        for path in self.late.keys() {
+            gaps.push(format!("the changes of {path} after Nomad has started"));
+        }
         let gaps = gaps.into_iter().map(|gap| Kind::BootNotTested.with(gap));
         gaps.chain(self.gap_after_start()).collect()
     }

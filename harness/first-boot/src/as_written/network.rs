@@ -19,16 +19,7 @@ pub(super) fn defined_names(configuration: &Configuration) -> Vec<Option<String>
         resource.id.kind.ends_with("_record") || resource.id.kind == "aws_service_discovery_service"
     });
     records
-        .map(|resource| {
-            Some(
-                resource
-                    .field("name")?
-                    .to_text()?
-                    .split('.')
-                    .next()?
-                    .to_owned(),
-            )
-        })
+        .map(|record| Some(record.text("name")?.split('.').next()?.to_owned()))
         .collect()
 }
 
@@ -51,9 +42,8 @@ impl Agent {
     /// Returns the interface that its settings name, if the machine's own is not known.
     pub fn assumed_interface(&self) -> Option<String> {
         let interface_pattern = regex!(r"\b(?:eth0|en[spX]\d[0-9s]{0,5})\b");
-        let settings = self.machine.agent.settings();
-        let texts = settings
-            .iter()
+        let texts = self
+            .settings()
             .filter_map(|setting| setting.value.to_text());
         let named = texts
             .chain(self.boot.consul_settings())
@@ -77,13 +67,12 @@ impl Agent {
         adoption: &Adoption,
         runs_consul: bool,
     ) -> bool {
-        let is_alone = adopted.role == Role::Server
-            && adoption
-                .agents
-                .iter()
-                .filter(|agent| agent.role == Role::Server)
-                .count()
-                == 1;
+        let mut others = adoption
+            .agents
+            .iter()
+            .filter(|other| other.name != adopted.name);
+        let is_alone =
+            adopted.role == Role::Server && others.all(|other| other.role != Role::Server);
         let has_unanswered_join = self.joins().iter().any(|text| {
             if text.contains('=') {
                 adoption.answered().is_none()
@@ -107,21 +96,14 @@ impl Agent {
     }
 
     fn may_have_consul(&self) -> bool {
-        let is_remote = self
-            .text("consul.address")
-            .is_some_and(|at| !at.contains("127.0.0.1") && !at.contains("localhost"));
-        let may_be_hidden = self
-            .boot
-            .skipped_part()
-            .or(self.boot.other_source())
-            .or(self.boot.own_image())
-            .is_some();
-        self.machine.agent.has_consul || self.joins().is_empty() && (is_remote || may_be_hidden)
+        let may_be_hidden =
+            self.machine.agent.has_remote_consul() || self.boot.hidden_part().is_some();
+        self.machine.agent.has_consul || self.joins().is_empty() && may_be_hidden
     }
 
     /// Returns the names that it joins, except those of its hosts file and those that AWS gives to machines.
     pub fn joined_names(&self) -> Vec<String> {
-        let own = Words::of_file(self.boot.ran.disk.text("/etc/hosts").unwrap_or_default());
+        let own = Words::of_file(self.disk().text("/etc/hosts").unwrap_or_default());
         let mut names = Vec::new();
         for join in self.joins() {
             let host = join.split(':').next().unwrap_or_default();
@@ -132,6 +114,13 @@ impl Agent {
                 names.push(host.to_owned());
             }
         }
+        names
+    }
+
+    /// Returns those of the joined names that exist on AWS.
+    pub fn defined_names(&self, defined: &[Option<String>]) -> Vec<String> {
+        let mut names = self.joined_names();
+        names.retain(|name| self.is_defined(name, defined));
         names
     }
 
@@ -149,35 +138,23 @@ impl Agent {
     /// Returns its hosts file. A name that the configuration defines leads to all servers.
     pub fn hosts(&self, here: &Forced<'_>, defined: &[Option<String>]) -> Vec<(String, Ipv4Addr)> {
         let mut hosts = Vec::new();
-        let own = self.localize(
-            self.boot.ran.disk.text("/etc/hosts").unwrap_or_default(),
-            here,
-        );
+        let own = self.localize(self.disk().text("/etc/hosts").unwrap_or_default(), here);
         for line in own.lines().filter_map(|line| line.split('#').next()) {
             let mut words = line.split_whitespace();
             if let Some(Ok(address)) = words.next().map(str::parse) {
                 hosts.extend(words.map(|name| (name.to_owned(), address)));
             }
         }
-        let mut names = self.joined_names();
-        names.retain(|name| self.is_defined(name, defined));
+        let names = self.defined_names(defined);
         let domains = [
             String::new(),
             ".ec2.internal".to_owned(),
             format!(".{}.compute.internal", self.boot.region),
         ];
         for other in here.plan {
-            hosts.extend(
-                domains
-                    .iter()
-                    .map(|domain| (hostname(other.address) + domain, other.address)),
-            );
-            hosts.extend(
-                names
-                    .iter()
-                    .filter(|_| other.role == Role::Server)
-                    .map(|name| (name.clone(), other.address)),
-            );
+            let own = domains.iter().map(|end| hostname(other.address) + end);
+            let shared = names.iter().filter(|_| other.role == Role::Server).cloned();
+            hosts.extend(own.chain(shared).map(|name| (name, other.address)));
         }
         hosts.retain(|(name, _)| is_name(name));
         hosts
@@ -190,6 +167,10 @@ impl Agent {
             hostname(here.with_addresses(&name[1].replace('-', ".")))
         });
         here.with_addresses(&with_names)
+    }
+
+    pub fn localize_all(&self, words: &[String], here: &Forced<'_>) -> Vec<String> {
+        words.iter().map(|word| self.localize(word, here)).collect()
     }
 }
 

@@ -12,7 +12,7 @@ use rehearse_nomad::tls::{Authority, Pair};
 
 use super::AsWritten;
 use super::agent::Agent;
-use crate::disk::{Content, Disk, Entry};
+use crate::disk::{Content, Disk};
 use crate::subjects::hostname;
 
 /// What the shims print as a new gossip key.
@@ -69,9 +69,7 @@ impl Machines for AsWritten {
             let key = agent.other_gossip_key(lacks_key.then_some(gossip_key));
             agent.add_start(&mut disk, &here, forced, record.engine.simulated);
             key.inspect(|key| agent.replace_gossip_key(&mut disk, key));
-            let trusted = Content::Text(authority.pair().certificate.clone());
-            disk.entries
-                .insert(TRUST_FILE.to_owned(), Entry::new(0o644, 0, trusted));
+            disk.write(TRUST_FILE, 0o644, 0, &authority.pair().certificate);
             agent.add_access(&mut prepared, planned, &disk);
             let own = OwnAgent {
                 runs_nomad: consul_server.is_none(),
@@ -105,18 +103,15 @@ impl AsWritten {
     pub(super) fn lacks_certificates(&self) -> bool {
         self.agents.values().any(|agent| {
             agent.named_files().any(|(key, path)| {
-                let text = agent.boot.ran.disk.text(&path).unwrap_or_default();
+                let text = agent.disk().text(&path).unwrap_or_default();
                 key.starts_with("tls.") && agent.is_made_up(text)
             })
         })
     }
 
     pub(super) fn lacks_gossip_key(&self) -> bool {
-        self.servers().any(|agent| {
-            agent
-                .text("server.encrypt")
-                .is_some_and(|key| agent.is_made_up(&key))
-        })
+        self.servers()
+            .any(|agent| agent.has_made_up("server.encrypt"))
     }
 
     pub(super) fn servers(&self) -> impl Iterator<Item = &Agent> {
@@ -147,6 +142,10 @@ impl Agent {
     /// Returns whether a text contains a placeholder, plain or in base64.
     pub(super) fn is_made_up(&self, text: &str) -> bool {
         self.boot.made_up.is_in(text) || text.contains(&NEW_KEY[..10]) && text != NEW_KEY
+    }
+
+    pub(super) fn has_made_up(&self, key: &str) -> bool {
+        self.text(key).is_some_and(|text| self.is_made_up(&text))
     }
 
     /// Files that are missing stay so, and the others keep their owners and modes.
@@ -186,7 +185,7 @@ impl Agent {
     fn may_be_pem(&self, text: &str) -> bool {
         let ran = &self.boot.ran;
         text.contains("-----BEGIN")
-            || ran.calls.iter().any(|call| call.kind == crate::Kind::Agent)
+            || ran.calls_of(crate::Kind::Agent).next().is_some()
             || !ran.disk.noted("unanswered").is_empty()
             || !ran.first.lacking.is_empty()
     }

@@ -8,7 +8,7 @@ use rehearse_nomad::spec::{RPC_PORT, Role, SERF_PORT};
 use rehearse_plan::aws::{AwsCluster, Machine, Setting};
 
 use super::AsWritten;
-use super::agent::{Agent, is_join};
+use super::agent::Agent;
 use crate::verdict::{BootFinding as _, problem};
 
 const ONLY_PRIVATE: &str =
@@ -69,14 +69,7 @@ impl Agent {
             _ => &["addresses.http"],
         };
         let setting = listeners.iter().find_map(|key| {
-            self.public_setting(
-                aws,
-                if self.text(key).is_some() {
-                    key
-                } else {
-                    "bind_addr"
-                },
-            )
+            self.public_setting(aws, self.text(key).map_or("bind_addr", |_| key))
         })?;
         let (name, place) = (&self.machine.name, setting.site.clone());
         let text = format!("`{name}` listens on its public address, which no interface has");
@@ -102,8 +95,7 @@ impl Agent {
     }
 
     fn joining_problem(&self, text: String) -> Option<Finding> {
-        let settings = self.machine.agent.settings();
-        let setting = settings.iter().find(|setting| is_join(&setting.key))?;
+        let setting = self.join_settings().next()?;
         let mut finding = problem(&self.machine, text, &setting.site);
         let mut causes = self.machine.user_data.unknown.iter();
         if let Some(cause) = causes.find(|cause| cause.what.ends_with(".public_ip")) {

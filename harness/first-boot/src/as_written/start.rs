@@ -33,11 +33,14 @@ impl Start {
 
     /// Returns the absolute paths that `-config` names.
     pub fn config_paths(&self, disk: &Disk) -> Vec<String> {
-        let folder = std::path::Path::new(&self.folder);
-        config_options(&self.arguments)
-            .iter()
-            .map(|path| disk.resolve(&folder.join(path).to_string_lossy()))
-            .collect()
+        let paths = config_options(&self.arguments);
+        paths.iter().map(|path| self.resolve(path, disk)).collect()
+    }
+
+    /// Returns the absolute path of a file that the agent opens.
+    pub fn resolve(&self, path: &str, disk: &Disk) -> String {
+        let path = std::path::Path::new(&self.folder).join(path);
+        disk.resolve(&path.to_string_lossy())
     }
 }
 
@@ -57,10 +60,12 @@ pub(crate) fn preparation(disk: &Disk) -> Option<String> {
 
 /// `list` is a folder in which the shims note services.
 fn agent_among<'a>(disk: &'a Disk, list: &str) -> Option<Service<'a>> {
-    disk.names(list)
-        .into_iter()
-        .filter_map(|name| Service::read(disk, name))
-        .find(Service::is_nomads)
+    services(disk, list).find(Service::is_nomads)
+}
+
+fn services<'a>(disk: &'a Disk, list: &str) -> impl Iterator<Item = Service<'a>> + use<'a> {
+    let names = disk.names(list).into_iter();
+    names.filter_map(|name| Service::read(disk, name))
 }
 
 /// Why no agent is started.
@@ -102,12 +107,7 @@ pub(super) fn find(disk: &Disk, with_enabled: bool) -> Result<Start, NoStart> {
     if let Some(service) =
         agent_among(disk, "/rehearse/enabled").filter(|_| with_enabled || reboots)
     {
-        if service
-            .unit
-            .last("WantedBy")
-            .or(service.unit.last("RequiredBy"))
-            .is_none()
-        {
+        if service.unit.all("WantedBy").is_empty() && service.unit.all("RequiredBy").is_empty() {
             return Err(NoStart::Refused(
                 "without `WantedBy`, `enable` has no effect".to_owned(),
                 "systemctl enable".to_owned(),
@@ -115,10 +115,8 @@ pub(super) fn find(disk: &Disk, with_enabled: bool) -> Result<Start, NoStart> {
         }
         return service.start(false);
     }
-    let (started, enabled) = (
-        disk.names("/rehearse/services"),
-        disk.names("/rehearse/enabled"),
-    );
+    let started = disk.names("/rehearse/services");
+    let enabled = disk.names("/rehearse/enabled");
     let has_init_script = ["/etc/init/nomad.conf", "/etc/init.d/nomad"]
         .iter()
         .any(|path| disk.get(path).is_some());
@@ -147,10 +145,7 @@ pub(super) fn of_consul(disk: &Disk) -> Option<Vec<String>> {
 }
 
 pub(super) fn unit_of_consul(disk: &Disk) -> Option<Service<'_>> {
-    let mut units = disk
-        .names("/rehearse/services")
-        .into_iter()
-        .filter_map(|name| Service::read(disk, name));
+    let mut units = services(disk, "/rehearse/services");
     units.find(|unit| matches!(&unit.command()[..], [program, verb, ..] if program.ends_with("consul") && verb == "agent"))
 }
 

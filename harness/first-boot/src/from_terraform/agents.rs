@@ -80,7 +80,17 @@ pub(super) fn summarize(
             Some(agent) => Ok(agent),
             None => recorded_agent(results, &address, subject),
         };
-        match outcome.and_then(|agent| agent_of(machine, agent)) {
+        let outcome = match outcome {
+            // The machine only has Nomad for its command line.
+            Ok(agent) if agent.is_only_installed && machine.may_run_another_program() => {
+                Err(NoAgent::NoConfiguration {
+                    missing: BTreeSet::new(),
+                    has_own_image: false,
+                })
+            }
+            other => other,
+        };
+        match outcome {
             Ok(agent) => summary.take_over(agent, machine, subject),
             Err(why) => {
                 let boot = summary.boots.get(&address);
@@ -180,18 +190,6 @@ fn first_boot(
     })
 }
 
-/// Returns the agent, unless the machine only has Nomad for its command line.
-fn agent_of(machine: &Machine, agent: AgentSetup) -> Result<AgentSetup, NoAgent> {
-    if agent.is_only_installed && machine.may_run_another_program() {
-        Err(NoAgent::NoConfiguration {
-            missing: BTreeSet::new(),
-            has_own_image: false,
-        })
-    } else {
-        Ok(agent)
-    }
-}
-
 /// Returns whether a machine runs another program than Nomad, if `why` is the reason why its user data set up no agent.
 fn runs_no_agent(machine: &Machine, subject: &Subject, why: &NoAgent) -> bool {
     machine.may_run_another_program()
@@ -239,15 +237,9 @@ async fn run_user_data(
             own_options.image.clone_from(image);
         }
         let gateway = real.map(|real| &real.gateway);
+        let content = ImageContent::Usual;
         UserDataRun {
-            ran: boot_with(
-                docker,
-                &on_system,
-                &own_options,
-                ImageContent::Usual,
-                gateway,
-            )
-            .await?,
+            ran: boot_with(docker, &on_system, &own_options, content, gateway).await?,
             guess: None,
             has_usual_files: false,
         }

@@ -9,7 +9,6 @@ use rehearse_plan::aws::{AwsCluster, Image, Machine, playbook_near, runs_ansible
 
 use super::no_agent::{NoAgent, NoAgents};
 use super::summary::BootSummary;
-use crate::subjects::assumed_count;
 use crate::{installs_nomad, usual_configuration, usual_configuration_of_both};
 
 /// Where the configuration is written.
@@ -29,25 +28,18 @@ pub(super) fn configure_others(
     }
     let near = Near::find(cluster, dir);
     // If the whole template has run, nothing else configures the agent.
-    let built = Vec::from_iter(
-        summary
-            .boots
-            .iter()
-            .filter(|(_, boot)| {
-                boot.image
-                    .as_ref()
-                    .is_some_and(|image| image.unread.is_empty())
-            })
-            .map(|(address, _)| address.clone()),
-    );
+    let is_built = |machine: &Machine| {
+        let boot = summary.boots.get(&machine.address);
+        let image = boot.and_then(|boot| boot.image.as_ref());
+        image.is_some_and(|image| image.unread.is_empty())
+    };
     let configures = |machine: &Machine| {
         near.configures(machine, no_agents.get(&machine.address))
-            .filter(|_| !built.contains(&machine.address) || runs_ansible(machine))
+            .filter(|_| !is_built(machine) || runs_ansible(machine))
     };
     let note = cluster.assume_roles(|machine| configures(machine).is_some());
     summary.assumed_roles = note;
-    let servers: usize = cluster.of_role(Role::Server).map(assumed_count).sum();
-    let servers = servers.to_string();
+    let servers = cluster.assumed_servers().to_string();
     let has_clients = cluster.of_role(Role::Client).next().is_some();
     let region = common_region(cluster);
     for machine in &mut cluster.machines {
@@ -62,23 +54,19 @@ pub(super) fn configure_others(
         } else {
             usual_configuration(role, &servers)
         };
-        let is_part = machine.agent.executed && !machine.agent.is_empty();
-        if is_part {
+        let note = if machine.agent.executed && !machine.agent.is_empty() {
             let expected = machine.agent.get("server.bootstrap_expect").is_some();
             let text: Vec<&str> = text
                 .lines()
                 .filter(|line| !expected || !line.contains("bootstrap_expect"))
                 .collect();
             machine.agent.add(&[(FILE.to_owned(), text.join("\n"))]);
-        } else {
-            machine.booted(&[(FILE.to_owned(), format!("{region}{text}"))]);
-            summary.usual.push(machine.address.clone());
-        }
-        let note = if is_part {
             format!(
                 "its user data does not enable its agent as a server or client, so {by} must do that: assumed a {role}"
             )
         } else {
+            machine.booted(&[(FILE.to_owned(), format!("{region}{text}"))]);
+            summary.usual.push(machine.address.clone());
             format!(
                 "{by} configures its agent, which does not run here, so it has the usual configuration of a {role}"
             )
@@ -92,7 +80,7 @@ pub(super) fn configure_others(
 
 /// Gives the secured cluster an agent for each machine whose boot has left none. The verdict says why.
 pub(super) fn configure_failed(cluster: &mut AwsCluster, summary: &mut BootSummary) {
-    let servers: usize = cluster.of_role(Role::Server).map(assumed_count).sum();
+    let servers = cluster.assumed_servers().to_string();
     let region = common_region(cluster);
     for machine in &mut cluster.machines {
         if let Some(role) = machine.role
@@ -103,7 +91,7 @@ pub(super) fn configure_failed(cluster: &mut AwsCluster, summary: &mut BootSumma
                 "`{}` has the usual configuration of a {role}: {why}",
                 machine.address
             ));
-            let text = region.clone() + &usual_configuration(role, &servers.to_string());
+            let text = region.clone() + &usual_configuration(role, &servers);
             machine.booted(&[(FILE.to_owned(), text)]);
             summary.usual.push(machine.address.clone());
             summary.image_joins = true;
@@ -116,7 +104,7 @@ fn common_region(cluster: &AwsCluster) -> String {
     let mut regions = cluster
         .machines
         .iter()
-        .filter_map(|machine| machine.agent.get("region")?.value.to_text());
+        .filter_map(|machine| machine.agent.text("region"));
     let region = regions.next().filter(|region| !region.contains('$'));
     region.map_or_else(String::new, |region| format!("region = {region:?}\n"))
 }
@@ -126,10 +114,7 @@ fn common_region(cluster: &AwsCluster) -> String {
 pub fn assume_roles(cluster: &mut AwsCluster, dir: &Path) -> Option<String> {
     let near = Near::find(cluster, dir);
     cluster.assume_roles(|machine| {
-        let data = &machine.user_data;
-        let has_no_user_data =
-            data.text.is_none() && data.sha1.is_none() && data.unknown.is_empty();
-        has_no_user_data && near.configures(machine, None).is_some()
+        machine.user_data.is_absent() && near.configures(machine, None).is_some()
     })
 }
 
@@ -210,11 +195,7 @@ fn is_of_ignition(address: &str) -> bool {
 fn runs_windows(machine: &Machine) -> bool {
     let data = &machine.user_data;
     let text = data.text.as_deref().or(data.stood_in.as_deref());
-    let text = text.unwrap_or_default().trim_start();
-    ["<powershell>", "<script>"].iter().any(|tag| {
-        let begin = text.get(..tag.len());
-        begin.is_some_and(|begin| begin.eq_ignore_ascii_case(tag))
-    })
+    regex::regex!(r"(?i)^\s*<(powershell|script)>").is_match(text.unwrap_or_default())
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ use rehearse_plan::aws::AwsCluster;
 use serde::{Serialize, Serializer};
 
 /// What a cluster that has come up shows about its configuration.
-#[derive(Clone, Serialize)]
+#[derive(Clone, Default, Serialize)]
 #[non_exhaustive]
 pub struct Coverage {
     /// How many agents have the user's configuration.
@@ -63,15 +63,10 @@ impl Coverage {
         let knows_all_rules = machines.iter().all(|machine| aws.knows_rules_of(machine));
         Self {
             own_agents,
-            problem: None,
-            is_join_replaced: false,
-            has_our_server: false,
-            advice: Vec::new(),
             tested: vec![tested],
             not_tested: vec![Kind::BootNotTested.with(not_tested)],
-            assumed: Vec::new(),
-            forced: BTreeSet::new(),
             knows_all_rules,
+            ..Self::default()
         }
     }
 

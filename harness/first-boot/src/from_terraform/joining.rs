@@ -1,7 +1,7 @@
 //! Decides what the obstacles to joining mean for the verdict, and removes them from the secured cluster.
 
 use rehearse_nomad::finding::{Finding, Kind};
-use rehearse_nomad::spec::{Adoption, CloudJoin, Role};
+use rehearse_nomad::spec::{Adoption, CloudJoin};
 use rehearse_plan::aws::{consul_join_problems, join_problems};
 use rehearse_plan::lint::{self, Obstacle, ObstacleKind};
 
@@ -22,18 +22,9 @@ impl Draft<'_> {
             .into_iter()
             .chain(denied)
         {
-            all.push(
-                ObstacleKind::Search.with(
-                    message,
-                    None,
-                    self.aws
-                        .machines
-                        .iter()
-                        .filter(|machine| machine.agent.has_consul)
-                        .map(|machine| machine.address.clone())
-                        .collect(),
-                ),
-            );
+            let with_consul = self.aws.machines.iter().filter(|all| all.agent.has_consul);
+            let addresses = with_consul.map(|machine| machine.address.clone());
+            all.push(ObstacleKind::Search.with(message, None, addresses.collect()));
         }
         if let Some(finding) =
             machines.and_then(|machines| machines.closed_public_address(&self.aws))
@@ -96,17 +87,10 @@ impl Draft<'_> {
     /// If a part of the boot did not run, the settings here may not be those on AWS. Then an obstacle only counts if
     /// what the user wrote contradicts the resources.
     fn is_certain(&self, obstacle: &Obstacle, knows_settings: bool) -> bool {
-        let on_machines = Vec::from_iter(
-            self.aws
-                .machines
-                .iter()
-                .flat_map(|machine| machine.agent.paths()),
-        );
-        let is_written = obstacle
-            .finding
-            .places
-            .iter()
-            .any(|place| !on_machines.contains(&place.file.as_str()));
+        let agents = self.aws.machines.iter().map(|machine| &machine.agent);
+        let on_machines = Vec::from_iter(agents.flat_map(|agent| agent.paths()));
+        let mut places = obstacle.finding.places.iter();
+        let is_written = places.any(|place| !on_machines.contains(&place.file.as_str()));
         !self.lacks_servers
             && match obstacle.kind {
                 ObstacleKind::Address | ObstacleKind::Region => knows_settings,
@@ -128,7 +112,7 @@ impl Draft<'_> {
             adoption.filters.clear();
         }
         if has(ObstacleKind::ServerCount) {
-            expect_all_servers(adoption);
+            expect_all_servers(adoption, self.aws.assumed_servers());
         }
         if self.options.static_join {
             join_by_addresses(adoption, "because of `--static-join`");
@@ -143,12 +127,7 @@ impl Draft<'_> {
     }
 }
 
-fn expect_all_servers(adoption: &mut Adoption) {
-    let servers = adoption
-        .agents
-        .iter()
-        .filter(|agent| agent.role == Role::Server)
-        .count();
+fn expect_all_servers(adoption: &mut Adoption, servers: usize) {
     for setting in adoption
         .agents
         .iter_mut()

@@ -9,33 +9,13 @@ use rehearse_plan::aws::{AwsCluster, Image, Machine};
 /// image mentions Nomad.
 pub fn take_out_others(cluster: &mut AwsCluster, dir: &Path) -> Vec<String> {
     let images = Image::find_near(dir);
-    let all = std::mem::take(&mut cluster.machines);
-    let order: Vec<String> = all.iter().map(|machine| machine.address.clone()).collect();
-    let (made, others): (Vec<Machine>, Vec<Machine>) = all
-        .into_iter()
-        .partition(|machine| !images.is_empty() && may_be_made(machine));
-    cluster.machines = others;
-    let notes = cluster.take_out_others();
-    cluster.machines.extend(made);
-    cluster
-        .machines
-        .sort_by_key(|machine| order.iter().position(|address| *address == machine.address));
-    notes
+    cluster.take_out_others_except(|machine| !images.is_empty() && may_be_made(machine))
 }
 
 /// Returns whether a machine has no user data, and mentions Nomad elsewhere.
 fn may_be_made(machine: &Machine) -> bool {
-    let data = &machine.user_data;
-    let has_none = data.text.is_none() && data.sha1.is_none() && data.unknown.is_empty();
-    let names = [
-        machine.address.clone(),
-        machine.name.to_string(),
-        machine.image.to_string(),
-    ];
-    has_none
-        && names
-            .iter()
-            .any(|name| name.to_lowercase().contains("nomad"))
+    let names = format!("{} {} {}", machine.address, machine.name, machine.image);
+    machine.user_data.is_absent() && names.to_lowercase().contains("nomad")
 }
 
 #[cfg(test)]

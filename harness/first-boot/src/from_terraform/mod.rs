@@ -1,5 +1,5 @@
 //! `rehearse up --from`: turns a Terraform configuration into the specification of a local cluster. `steps.rs` has the
-//! steps in their order. Between its two lists, the machines' user data is executed.
+//! steps in their order. Between its two halves, the machines' user data is executed.
 
 mod agents;
 mod configured_elsewhere;
@@ -123,7 +123,7 @@ impl<'a> Draft<'a> {
             consul_servers: Vec::new(),
             lacks_servers: false,
         };
-        draft.take(steps::BEFORE_BOOT)?;
+        steps::before_boot(&mut draft)?;
         Ok(draft)
     }
 
@@ -156,7 +156,7 @@ impl<'a> Draft<'a> {
         let denied = booted.denied(&self.aws);
         let by_image = booted.joined_by_image();
         self.notes.extend(booted.lines());
-        self.take(steps::AFTER_BOOT)?;
+        steps::after_boot(&mut self)?;
         let mut machines = match &self.finding {
             Some(finding) if finding.is_fatal() => Err(finding.clone()),
             _ => AsWritten::new(
@@ -232,10 +232,7 @@ impl<'a> Draft<'a> {
     }
 
     fn has_our_server(&self) -> bool {
-        self.aws
-            .machines
-            .iter()
-            .any(|machine| machine.address == our_server::ADDRESS)
+        self.aws.machine(our_server::ADDRESS).is_some()
     }
 
     /// Returns the agents, and after them Consul's servers as if they were clients.
@@ -260,10 +257,6 @@ impl<'a> Draft<'a> {
         };
         self.clear_the_way(&mut adoption, &[], true);
         Some(adoption)
-    }
-
-    fn take(&mut self, steps: &[steps::Step]) -> Result<(), FromError> {
-        steps.iter().try_for_each(|step| step(self))
     }
 
     /// Returns the agents, and gives the specification their numbers, region and datacenter.

@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use rehearse_plan::lists::quoted;
+
 /// The reasons, by the address of their machine.
 pub type NoAgents = BTreeMap<String, NoAgent>;
 
@@ -67,12 +69,11 @@ impl fmt::Display for NoAgent {
 
 /// Returns a text about what the machine's own image must contain, with the option that helps.
 fn image_hint(missing: &BTreeSet<String>) -> String {
-    let missing: Vec<String> = missing.iter().map(|name| format!("`{name}`")).collect();
-    match missing.as_slice() {
-        [] => String::new(),
-        _ => format!(
-            "; the machine's own image must contain {}: use `--boot-image REFERENCE` with an image that does",
-            missing.join(", ")
-        ),
+    if missing.is_empty() {
+        return String::new();
     }
+    format!(
+        "; the machine's own image must contain {}: use `--boot-image REFERENCE` with an image that does",
+        quoted(missing)
+    )
 }

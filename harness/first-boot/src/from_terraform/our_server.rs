@@ -16,7 +16,7 @@ pub(super) const NOTE: &str = "the configuration has only clients, so they get a
 /// Adds a copy of the first client, with the settings of a server that fits it.
 pub(super) fn add(aws: &mut AwsCluster, boots: &mut BTreeMap<String, Arc<BootWithInputs>>) {
     let mut server = aws.machines[0].clone();
-    let is_on = |key| server.agent.flag(key) == Some(true);
+    let is_on = |key| server.agent.is_on(key);
     let mut text = format!(
         "region = {:?}\ndata_dir = \"/opt/nomad/data\"\nacl {{ enabled = {} }}\n{}",
         server.region_of_nomad(),
@@ -43,16 +43,11 @@ pub(super) fn add(aws: &mut AwsCluster, boots: &mut BTreeMap<String, Arc<BootWit
         ran.booted.calls.clear();
         (ran.booted.first.end, ran.booted.first.line) = (crate::End::Exited(0), None);
         for (path, text) in files {
-            ran.disk
-                .entries
-                .insert(path, Entry::new(0o600, 0, Content::Text(text)));
+            ran.disk.write(&path, 0o600, 0, text);
         }
         boots.insert(ADDRESS.to_owned(), boot);
     }
     (server.address, server.groups) = (ADDRESS.to_owned(), Vec::new());
-    server.name = Fact::Known {
-        value: "our-server".to_owned(),
-        site: server.site.clone(),
-    };
+    server.name = Fact::new("our-server".to_owned(), &server.site);
     aws.machines.insert(0, server);
 }

@@ -9,32 +9,42 @@ use super::{Draft, FromError, assume_roles, take_out_others};
 use crate::as_written::Lines;
 use crate::verdict::BootFinding as _;
 
-pub(super) type Step = fn(&mut Draft<'_>) -> Result<(), FromError>;
-
-pub(super) const BEFORE_BOOT: &[Step] = &[
-    check_that_terraform_accepts_it,
+pub(super) fn before_boot(draft: &mut Draft<'_>) -> Result<(), FromError> {
+    let dir = draft.options.dir;
+    check_that_terraform_accepts_it(draft)?;
     // Before machines without a role are left out.
-    assume_missing_roles,
-    leave_out_machines_without_agent,
-    leave_out_named_machines,
-    note_outdated_syntax,
-    fill_in_placeholders,
+    draft.notes.extend(assume_roles(&mut draft.aws, dir));
+    leave_out_machines_without_agent(draft);
+    leave_out_named_machines(draft)?;
+    note_outdated_syntax(draft);
+    // User data can only be executed with a value for everything, also for what only AWS knows.
+    if let Some(inputs) = &draft.options.inputs {
+        draft.aws.fill_in_placeholders(dir, inputs);
+    }
     // After the placeholders, which replace the files that only `terraform apply` creates.
-    check_that_files_exist,
-];
+    check_that_files_exist(draft)
+}
 
-pub(super) const AFTER_BOOT: &[Step] = &[
-    find_sources_of_settings,
-    lint_the_booted_files,
-    check_that_machines_start,
+pub(super) fn after_boot(draft: &mut Draft<'_>) -> Result<(), FromError> {
+    find_sources_of_settings(draft);
+    lint_the_booted_files(draft);
+    for machine in &draft.aws.machines {
+        if let Some(finding) = machine.cannot_start(&draft.configuration) {
+            draft.finding = Some(finding.on(machine));
+            break;
+        }
+    }
     // Only now, so that the user data of a group runs once.
-    make_a_machine_for_each_member_of_a_group,
-    set_aside_consul_servers,
-    match_addresses,
+    draft.aws.count_out();
+    set_aside_consul_servers(draft);
+    let note = draft.aws.match_addresses(&draft.configuration);
+    draft.notes.extend(note);
     // Agents' regions are only known from the files that user data writes.
-    keep_one_region,
-    add_missing_server,
-];
+    let note = draft.aws.keep_region(draft.options.only_region);
+    draft.notes.extend(note.map_err(FromError::WrongOption)?);
+    add_missing_server(draft);
+    Ok(())
+}
 
 /// How many places in a refused configuration are listed.
 const REFUSED_MAX: usize = 5;
@@ -83,7 +93,7 @@ const SHOWN_BY_BOOT: &[&str] = &[
     "user-data-file-missing",
 ];
 
-fn find_sources_of_settings(draft: &mut Draft<'_>) -> Result<(), FromError> {
+fn find_sources_of_settings(draft: &mut Draft<'_>) {
     let places = Places::of(&draft.configuration, draft.options.dir);
     for machine in &mut draft.aws.machines {
         if let Some(boot) = draft.boots.get(&machine.address) {
@@ -91,20 +101,13 @@ fn find_sources_of_settings(draft: &mut Draft<'_>) -> Result<(), FromError> {
             lines.relocate(&mut machine.agent, &boot.ran.disk);
         }
     }
-    Ok(())
 }
 
-fn lint_the_booted_files(draft: &mut Draft<'_>) -> Result<(), FromError> {
+fn lint_the_booted_files(draft: &mut Draft<'_>) {
     for finding in lint::folded(&lint::check(&draft.configuration, &draft.aws, &[])) {
         let of_kind = |kind: Kind| kind.with(&finding.message).blaming(&finding.site);
-        let is_in_agents_file = || {
-            let mut settings = draft
-                .aws
-                .machines
-                .iter()
-                .flat_map(|machine| machine.agent.settings());
-            settings.any(|setting| setting.site == finding.site)
-        };
+        let mut settings = draft.aws.machines.iter().flat_map(|all| all.agent.iter());
+        let is_in_agents_file = settings.any(|setting| setting.site == finding.site);
         if UNSEEN_BY_BOOT.contains(&finding.rule) && finding.is_broken() {
             draft.finding = Some(of_kind(Kind::Problem));
             break;
@@ -117,16 +120,15 @@ fn lint_the_booted_files(draft: &mut Draft<'_>) -> Result<(), FromError> {
             if is_doubt && !is_outdated && draft.finding.is_none() {
                 draft.finding = Some(of_kind(Kind::Doubt).after("`rehearse lint` finds: "));
             }
-        } else if finding.severity == Severity::Error && is_in_agents_file() {
+        } else if finding.severity == Severity::Error && is_in_agents_file {
             draft
                 .advice
                 .push(format!("{}  {}", finding.message, finding.site));
         }
     }
-    Ok(())
 }
 
-fn set_aside_consul_servers(draft: &mut Draft<'_>) -> Result<(), FromError> {
+fn set_aside_consul_servers(draft: &mut Draft<'_>) {
     let others = draft.aws.machines.extract_if(.., |machine| {
         machine.role.is_none() && machine.agent.is_empty() && machine.agent.has_consul
     });
@@ -144,26 +146,9 @@ fn set_aside_consul_servers(draft: &mut Draft<'_>) -> Result<(), FromError> {
     // The user data of such a machine may not have run.
     let notes = take_out_others(&mut draft.aws, draft.options.dir);
     draft.notes.extend(notes);
-    Ok(())
 }
 
-fn check_that_machines_start(draft: &mut Draft<'_>) -> Result<(), FromError> {
-    let mut machines = draft.aws.machines.iter();
-    if let Some(finding) =
-        machines.find_map(|machine| Some(machine.cannot_start(&draft.configuration)?.on(machine)))
-    {
-        draft.finding = Some(finding);
-    }
-    Ok(())
-}
-
-fn assume_missing_roles(draft: &mut Draft<'_>) -> Result<(), FromError> {
-    let note = assume_roles(&mut draft.aws, draft.options.dir);
-    draft.notes.extend(note);
-    Ok(())
-}
-
-fn leave_out_machines_without_agent(draft: &mut Draft<'_>) -> Result<(), FromError> {
+fn leave_out_machines_without_agent(draft: &mut Draft<'_>) {
     // The user data of Consul's servers runs, too.
     let of_consul = Vec::from_iter(draft.aws.machines.extract_if(.., |machine| {
         let words = machine.user_data.words();
@@ -175,7 +160,6 @@ fn leave_out_machines_without_agent(draft: &mut Draft<'_>) -> Result<(), FromErr
     let notes = take_out_others(&mut draft.aws, draft.options.dir);
     draft.aws.machines.extend(of_consul);
     draft.notes.extend(notes);
-    Ok(())
 }
 
 fn leave_out_named_machines(draft: &mut Draft<'_>) -> Result<(), FromError> {
@@ -188,9 +172,9 @@ fn leave_out_named_machines(draft: &mut Draft<'_>) -> Result<(), FromError> {
     Ok(())
 }
 
-fn note_outdated_syntax(draft: &mut Draft<'_>) -> Result<(), FromError> {
+fn note_outdated_syntax(draft: &mut Draft<'_>) {
     let Some((first, others)) = draft.configuration.outdated.split_first() else {
-        return Ok(());
+        return;
     };
     let more = match others.len() {
         0 => String::new(),
@@ -203,15 +187,6 @@ fn note_outdated_syntax(draft: &mut Draft<'_>) -> Result<(), FromError> {
         "current Terraform refuses this configuration; it is read as Terraform 0.11 would: {}: {}{more}",
         first.site, first.message
     ));
-    Ok(())
-}
-
-/// User data can only be executed with a value for everything, also for what only AWS knows.
-fn fill_in_placeholders(draft: &mut Draft<'_>) -> Result<(), FromError> {
-    if let Some(inputs) = &draft.options.inputs {
-        draft.aws.fill_in_placeholders(draft.options.dir, inputs);
-    }
-    Ok(())
 }
 
 /// Terraform stops if user data is read from a file that does not exist, or if a provisioner copies one.
@@ -230,24 +205,7 @@ fn check_that_files_exist(draft: &mut Draft<'_>) -> Result<(), FromError> {
     refuse(draft, reason.into_iter().collect())
 }
 
-fn make_a_machine_for_each_member_of_a_group(draft: &mut Draft<'_>) -> Result<(), FromError> {
-    draft.aws.count_out();
-    Ok(())
-}
-
-fn match_addresses(draft: &mut Draft<'_>) -> Result<(), FromError> {
-    let notes = draft.aws.match_addresses(&draft.configuration);
-    draft.notes.extend(notes);
-    Ok(())
-}
-
-fn keep_one_region(draft: &mut Draft<'_>) -> Result<(), FromError> {
-    let notes = draft.aws.keep_region(draft.options.only_region);
-    draft.notes.extend(notes.map_err(FromError::WrongOption)?);
-    Ok(())
-}
-
-fn add_missing_server(draft: &mut Draft<'_>) -> Result<(), FromError> {
+fn add_missing_server(draft: &mut Draft<'_>) {
     let mut unread = draft
         .configuration
         .unevaluated
@@ -260,5 +218,4 @@ fn add_missing_server(draft: &mut Draft<'_>) -> Result<(), FromError> {
     {
         super::our_server::add(&mut draft.aws, &mut draft.boots);
     }
-    Ok(())
 }

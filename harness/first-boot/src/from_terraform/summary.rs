@@ -3,15 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use rehearse_nomad::spec::Role;
 use rehearse_plan::aws::{AwsCluster, Machine};
+use rehearse_plan::lists::{grouped, machine_and_others};
 use rehearse_terraform::value::Cause;
 
 use super::agents::AgentSetup;
 use crate::Subject;
 use crate::as_written::BootWithInputs;
 use crate::machines::made_up_note;
-use crate::subjects::assumed_count;
 
 /// What one command concludes from the boots of all machines: how the configuration of each agent was found.
 ///
@@ -81,11 +80,9 @@ impl BootSummary {
         if agent.consul_denies && machine.agent.joins().is_empty() {
             self.denied.push(machine.address.clone());
         }
-        self.usual.extend(
-            agent
-                .is_configured_by_image
-                .then(|| machine.address.clone()),
-        );
+        if agent.is_configured_by_image {
+            self.usual.push(machine.address.clone());
+        }
         self.executed += 1;
         let notes = agent.notes.into_iter();
         self.notes
@@ -95,10 +92,10 @@ impl BootSummary {
     /// Returns why agents would find no server on AWS because Consul denies their requests. A single server needs no
     /// other one.
     pub(super) fn denied(&self, cluster: &AwsCluster) -> Option<String> {
-        let servers: usize = cluster.of_role(Role::Server).map(assumed_count).sum();
+        let servers = cluster.assumed_servers();
         let mut names = Vec::new();
         for machine in &cluster.machines {
-            let is_alone = machine.role == Some(Role::Server) && servers < 2;
+            let is_alone = machine.is_server() && servers < 2;
             if self.denied.contains(&machine.address) && !is_alone {
                 names.push(format!("`{}`", machine.address));
             }
@@ -127,29 +124,12 @@ impl BootSummary {
             lines.extend(made_up_note(&self.made_up));
         }
         lines.extend(self.assumed_roles);
-        lines.extend(merge_notes(self.notes));
+        let notes = self.notes.into_iter();
+        for (note, machines) in grouped(notes.map(|(machine, note)| (note, machine))) {
+            let names = machine_and_others(&machines[0], machines.len());
+            lines.push(format!("{names}: {note}"));
+        }
         lines.extend(self.not_executed);
         lines
     }
-}
-
-/// Merges equal notes about several machines into one line.
-fn merge_notes(notes: Vec<(String, String)>) -> Vec<String> {
-    let mut kinds: Vec<(String, Vec<String>)> = Vec::new();
-    for (machine, note) in notes {
-        match kinds.iter_mut().find(|(known, _)| *known == note) {
-            Some((_, machines)) => machines.push(machine),
-            None => kinds.push((note, vec![machine])),
-        }
-    }
-    let mut lines = Vec::new();
-    for (note, machines) in kinds {
-        let more = match machines.len() {
-            1 => String::new(),
-            2 => " and another machine".to_owned(),
-            more => format!(" and {} other machines", more - 1),
-        };
-        lines.push(format!("`{}`{more}: {note}", machines[0]));
-    }
-    lines
 }

@@ -35,7 +35,7 @@ pub fn public_address(private: Ipv4Addr) -> Ipv4Addr {
 }
 
 /// The agents of another configuration. They keep their settings, except for declared changes.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Adoption {
     /// Where the configuration comes from.
     pub source: String,

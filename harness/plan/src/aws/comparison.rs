@@ -27,11 +27,7 @@ impl AwsCluster {
     pub fn against(&self, other: &Self) -> MachineComparison {
         let mut witness = MachineComparison::default();
         for machine in &self.machines {
-            let twin = other
-                .machines
-                .iter()
-                .find(|twin| twin.address == machine.address);
-            let Some(twin) = twin else {
+            let Some(twin) = other.machine(&machine.address) else {
                 witness.differences.push(format!(
                     "`{}` ({}) is missing",
                     machine.address, machine.site
@@ -46,11 +42,7 @@ impl AwsCluster {
             witness.alike_in_part += usize::from(!differ && has_unknown);
         }
         for machine in &other.machines {
-            if !self
-                .machines
-                .iter()
-                .any(|own| own.address == machine.address)
-            {
+            if self.machine(&machine.address).is_none() {
                 witness.differences.push(format!(
                     "`{}` exists only in Terraform's output",
                     machine.address
@@ -102,21 +94,13 @@ impl MachineComparison {
         };
         self.compare_values(machine, "user data of sha1", digests);
         let sides_of = |fact: fn(&Machine) -> Side| [fact(machine), fact(twin)];
-        self.compare_values(
-            machine,
-            "the type",
-            sides_of(|machine| (&machine.instance_type).into()),
-        );
-        self.compare_values(
-            machine,
-            "the image",
-            sides_of(|machine| (&machine.image).into()),
-        );
-        self.compare_values(
-            machine,
-            "the number",
-            sides_of(|machine| (&machine.count).into()),
-        );
+        for (what, sides) in [
+            ("the type", sides_of(|own| (&own.instance_type).into())),
+            ("the image", sides_of(|own| (&own.image).into())),
+            ("the number", sides_of(|own| (&own.count).into())),
+        ] {
+            self.compare_values(machine, what, sides);
+        }
         let names: BTreeSet<&String> = machine.tags.keys().chain(twin.tags.keys()).collect();
         for name in names {
             let sides = [machine, twin].map(|machine| tag(machine, name));
@@ -134,38 +118,26 @@ impl MachineComparison {
 
     fn compare_values(&mut self, machine: &Machine, what: &str, sides: [Side; 2]) {
         let (address, site) = (&machine.address, &machine.site);
-        let difference_text = |here: &str, there: &str| {
-            format!(
+        if matches!(sides, [Side::NotSet, Side::NotSet]) {
+            return;
+        }
+        let (mut values, mut reasons) = (Vec::new(), Vec::new());
+        for (side, place) in sides.into_iter().zip(["here", "in Terraform's output"]) {
+            match side {
+                Side::Value(value) => values.push(format!("`{value}`")),
+                Side::Nothing => values.push("none".to_owned()),
+                Side::Unknown(why) => reasons.push(format!("unknown {place} ({why})")),
+                Side::NotSet => reasons.push(format!("not set {place}")),
+            }
+        }
+        match &values[..] {
+            [here, there] if here == there => {}
+            [here, there] => self.differences.push(format!(
                 "`{address}` has {what} {here} here ({site}), but {there} in Terraform's output"
-            )
-        };
-        match sides {
-            [Side::Value(here), Side::Value(there)] if here == there => {}
-            [Side::Nothing, Side::Nothing] | [Side::NotSet, Side::NotSet] => {}
-            [Side::Value(here), Side::Value(there)] => {
-                let difference = difference_text(&format!("`{here}`"), &format!("`{there}`"));
-                self.differences.push(difference);
-            }
-            [Side::Value(here), Side::Nothing] => {
-                self.differences
-                    .push(difference_text(&format!("`{here}`"), "none"));
-            }
-            [Side::Nothing, Side::Value(there)] => {
-                self.differences
-                    .push(difference_text("none", &format!("`{there}`")));
-            }
-            [here, there] => {
-                let mut reasons = Vec::new();
-                for (side, place) in [(here, "here"), (there, "in Terraform's output")] {
-                    match side {
-                        Side::Unknown(why) => reasons.push(format!("unknown {place} ({why})")),
-                        Side::NotSet => reasons.push(format!("not set {place}")),
-                        Side::Value(_) | Side::Nothing => {}
-                    }
-                }
-                let reasons = reasons.join(", ");
-                self.not_compared
-                    .push(format!("`{address}` ({site}): {what}: {reasons}"));
+            )),
+            _ => {
+                let line = format!("`{address}` ({site}): {what}: {}", reasons.join(", "));
+                self.not_compared.push(line);
             }
         }
     }

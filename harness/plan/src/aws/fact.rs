@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 
+use crate::terraform::Resource;
 use crate::terraform::source::Site;
 use crate::terraform::value::Value;
 
@@ -26,29 +27,39 @@ pub enum Fact<T> {
 }
 
 impl<T> Fact<T> {
+    #[doc(hidden)]
+    pub fn new(value: T, site: &Site) -> Self {
+        let site = site.clone();
+        Self::Known { value, site }
+    }
+
+    pub(super) fn unknown(expression: &str, site: &Site) -> Self {
+        let (expression, site) = (expression.to_owned(), site.clone());
+        Self::Unknown { expression, site }
+    }
+
+    /// Converts a field of a resource.
+    pub(super) fn of(
+        resource: &Resource,
+        path: &str,
+        convert: impl Fn(&Value) -> Option<T>,
+    ) -> Self {
+        Self::read(resource.field(path), &resource.site_of(path), convert)
+    }
+
     /// Converts a value.
     pub(super) fn read(
         value: Option<&Value>,
         site: &Site,
         convert: impl Fn(&Value) -> Option<T>,
     ) -> Self {
-        match value {
-            None | Some(Value::Null) => Self::Absent,
-            Some(value) => match convert(value) {
-                Some(value) => Self::Known {
-                    value,
-                    site: site.clone(),
-                },
-                None => {
-                    let expression = value
-                        .unknown("a part of it")
-                        .map_or_else(|| value.to_json().to_string(), |unknown| unknown.expression);
-                    Self::Unknown {
-                        expression,
-                        site: site.clone(),
-                    }
-                }
-            },
+        let Some(value) = value.filter(|value| **value != Value::Null) else {
+            return Self::Absent;
+        };
+        match (convert(value), value.unknown("a part of it")) {
+            (Some(value), _) => Self::new(value, site),
+            (None, Some(unknown)) => Self::unknown(&unknown.expression, site),
+            (None, None) => Self::unknown(&value.to_json().to_string(), site),
         }
     }
 
@@ -75,6 +86,17 @@ impl<T> Fact<T> {
 impl Fact<String> {
     pub(super) fn text(value: Option<&Value>, site: &Site) -> Self {
         Self::read(value, site, Value::to_text)
+    }
+
+    /// Returns whether it is known to be this word.
+    #[doc(hidden)]
+    pub fn is(&self, word: &str) -> bool {
+        self.known().is_some_and(|value| value == word)
+    }
+
+    #[doc(hidden)]
+    pub fn known_or(&self, default: &str) -> String {
+        self.known().map_or(default, String::as_str).to_owned()
     }
 }
 

@@ -14,19 +14,20 @@ mod tests;
 mod text;
 mod user_data;
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, HashSet};
 use std::io::Read as _;
 use std::path::Path;
 
 use serde::Serialize;
 
+use crate::lists::{grouped, quoted};
 use crate::spec::{Arch, Role};
 use crate::terraform::source::Site;
-use crate::terraform::value::{Value, Why};
-use crate::terraform::{Basis, Configuration, Remark, Unevaluated, without_keys};
+use crate::terraform::value::{Cause, Value, Why};
+use crate::terraform::{Basis, Configuration, Remark, Resource, Unevaluated, without_keys};
 
-pub(crate) use self::adopt::joins_by_consul;
 pub use self::adopt::{AdoptError, Agents, adopt};
+pub(crate) use self::adopt::{adopted, joins_by_consul};
 pub use self::comparison::MachineComparison;
 pub use self::fact::Fact;
 pub use self::machines::ansible::{playbook_near, runs_ansible};
@@ -42,7 +43,9 @@ pub use self::network::consul::consul_join_problems;
 pub use self::network::firewall::{Direction, Peer, Rule};
 #[doc(hidden)]
 pub use self::network::hosts::PublicAddress;
-pub(crate) use self::network::joining::{JoinProblem, isolated_agents, wrong_server_count};
+pub(crate) use self::network::joining::{
+    JoinProblem, is_join, isolated_agents, wrong_server_count,
+};
 pub use self::network::joining::{join_problems, joined_by_script};
 #[doc(hidden)]
 pub use self::network::permissions::distrusts_ec2;
@@ -63,7 +66,7 @@ pub use self::user_data::places::Places;
 pub use self::user_data::script::WrittenFile;
 pub(crate) use self::user_data::script::{edits, written_files};
 #[doc(hidden)]
-pub use self::user_data::services::config_options;
+pub use self::user_data::services::{config_options, config_paths};
 pub use self::user_data::steps::{Step, steps};
 #[doc(hidden)]
 pub use self::user_data::unit::Unit;
@@ -135,11 +138,14 @@ impl AwsCluster {
             machine.agent.of_machine.image_names = names.unwrap_or_default();
             dir.clone_into(&mut machine.agent.of_machine.folder);
         }
-        machines.sort_by(|machine, other| {
-            (machine.role, &machine.address).cmp(&(other.role, &other.address))
-        });
         // Machines without a known role come last.
-        machines.sort_by_key(|machine| machine.role.is_none());
+        machines.sort_by_key(|machine| {
+            (
+                machine.role.is_none(),
+                machine.role,
+                machine.address.clone(),
+            )
+        });
         let mut available_downloads = user_data::downloads::configured_content(configuration, dir);
         user_data::downloads::add_repository_files(&mut available_downloads, &machines, dir);
         let mut unevaluated = configuration.unevaluated.clone();
@@ -167,32 +173,23 @@ impl AwsCluster {
     /// Removes the machines that do not run Nomad, e.g. a bastion. Returns one message for each
     /// resource, or for each removed instance if other instances of its resource stay.
     pub fn take_out_others(&mut self) -> Vec<String> {
-        let (others, ours) = std::mem::take(&mut self.machines)
-            .into_iter()
-            .partition(Machine::runs_another_program);
-        self.machines = ours;
-        let others: Vec<Machine> = others;
+        self.take_out_others_except(|_| false)
+    }
+
+    #[doc(hidden)]
+    pub fn take_out_others_except(&mut self, stays: impl Fn(&Machine) -> bool) -> Vec<String> {
+        let others = Vec::from_iter(self.machines.extract_if(.., |machine| {
+            machine.runs_another_program() && !stays(machine)
+        }));
         let kept = self
             .machines
             .iter()
             .map(|machine| without_keys(&machine.address));
         let kept: HashSet<String> = kept.collect();
-        // The messages have the order of the machines.
-        let mut groups: Vec<(String, Vec<&str>)> = Vec::new();
-        let mut positions: HashMap<String, usize> = HashMap::new();
-        for machine in &others {
-            let resource = without_keys(&machine.address);
-            let name = if kept.contains(&resource) {
-                machine.address.clone()
-            } else {
-                resource
-            };
-            let position = *positions.entry(name).or_insert_with_key(|name| {
-                groups.push((name.clone(), Vec::new()));
-                groups.len() - 1
-            });
-            groups[position].1.push(&machine.address);
-        }
+        let groups = grouped(others.iter().map(|Machine { address, .. }| {
+            let resource = Some(without_keys(address)).filter(|name| !kept.contains(name));
+            (resource.unwrap_or_else(|| address.clone()), address)
+        }));
         groups
             .iter()
             .map(|(name, addresses)| match addresses.as_slice() {
@@ -212,10 +209,7 @@ impl AwsCluster {
         for machine in &mut self.machines {
             let name = machine.container_name(&taken);
             taken.push(name.clone());
-            machine.name = Fact::Known {
-                value: name,
-                site: machine.site.clone(),
-            };
+            machine.name = Fact::new(name, &machine.site);
         }
     }
 
@@ -226,14 +220,9 @@ impl AwsCluster {
     /// If there is no such machine.
     pub fn take_out(&mut self, wanted: &str) -> Result<String, String> {
         let before = self.machines.len();
-        let names: Vec<String> = self
-            .machines
-            .iter()
-            .map(|machine| format!("`{}`", machine.address))
-            .collect();
+        let names = quoted(self.machines.iter().map(|machine| &machine.address));
         self.machines.retain(|machine| !is_called(machine, wanted));
         if self.machines.len() == before {
-            let names = names.join(", ");
             return Err(format!("there is no machine `{wanted}`; there are {names}"));
         }
         Ok(format!("`{wanted}` is left out (`--leave-out`)"))
@@ -244,6 +233,19 @@ impl AwsCluster {
         self.machines
             .iter()
             .filter(move |machine| machine.role == Some(role))
+    }
+
+    /// Returns the number of servers. A group of unknown size counts as one.
+    #[doc(hidden)]
+    pub fn assumed_servers(&self) -> usize {
+        self.of_role(Role::Server).map(Machine::assumed_count).sum()
+    }
+
+    #[doc(hidden)]
+    pub fn machine(&self, address: &str) -> Option<&Machine> {
+        self.machines
+            .iter()
+            .find(|machine| machine.address == address)
     }
 
     /// Returns the architecture, if it is the same for all machines.
@@ -263,19 +265,19 @@ impl AwsCluster {
 
 /// Returns modules and machines with errors, of which nothing was read.
 fn rejected_blocks(configuration: &Configuration) -> Vec<Unevaluated> {
-    let mut rejected = Vec::new();
-    for part in &configuration.unevaluated {
-        if part.cause.why != Why::Error || !machines::is_module_or_machine(&part.address) {
-            continue;
-        }
-        let is_accepted = configuration.outdated.iter().any(|outdated| {
-            outdated.message == part.cause.what && outdated.site == part.cause.site
-        });
-        if !is_accepted {
-            rejected.push(part.clone());
-        }
-    }
+    let mut rejected = configuration.unevaluated.clone();
+    rejected.retain(|part| {
+        part.cause.why == Why::Error
+            && machines::is_module_or_machine(&part.address)
+            && !is_outdated(configuration, &part.cause)
+    });
     rejected
+}
+
+/// Returns whether an error is only about syntax that Terraform 0.11 accepts.
+pub(crate) fn is_outdated(configuration: &Configuration, error: &Cause) -> bool {
+    let mut outdated = configuration.outdated.iter();
+    outdated.any(|outdated| outdated.message == error.what && outdated.site == error.site)
 }
 
 /// Whether this is the machine's name, or its address with or without keys.
@@ -296,14 +298,7 @@ fn region(configuration: &Configuration, machines: &[Machine]) -> Fact<String> {
     {
         return first.clone();
     }
-    let mut providers = configuration.providers.iter();
-    match providers.find(|provider| provider.address == "aws") {
-        Some(provider) => {
-            let site = provider.sites.get("region").unwrap_or(&provider.site);
-            Fact::text(provider.attributes.get("region"), site)
-        }
-        None => Fact::Absent,
-    }
+    machines::region_of_provider(configuration, "aws")
 }
 
 fn requirements(configuration: &Configuration) -> BTreeMap<String, Fact<String>> {
@@ -314,10 +309,9 @@ fn requirements(configuration: &Configuration) -> BTreeMap<String, Fact<String>>
         .map_or(Fact::Absent, |(value, site)| Fact::Known { value, site });
     let mut all = BTreeMap::from([("terraform".to_owned(), terraform)]);
     for (name, (version, site)) in &requirements.providers {
-        let fact = version.clone().map_or(Fact::Absent, |value| Fact::Known {
-            value,
-            site: site.clone(),
-        });
+        let fact = version
+            .clone()
+            .map_or(Fact::Absent, |value| Fact::new(value, site));
         all.insert(name.clone(), fact);
     }
     all
@@ -352,4 +346,20 @@ pub(crate) fn addresses(value: Option<&Value>) -> Vec<String> {
             .collect(),
         None => Vec::new(),
     }
+}
+
+/// Returns the address of the first resource to which a field refers.
+pub(crate) fn reference(resource: &Resource, path: &str) -> Option<String> {
+    addresses(resource.field(path)).into_iter().next()
+}
+
+/// Returns why parts of these values are unknown.
+pub(crate) fn causes<'v>(
+    values: impl IntoIterator<Item = &'v Value>,
+) -> impl Iterator<Item = Cause> {
+    let mut unknowns = Vec::new();
+    for value in values {
+        value.unknowns(&mut unknowns);
+    }
+    unknowns.into_iter().flat_map(|unknown| unknown.causes)
 }

@@ -2,8 +2,9 @@
 //! needs no value.
 
 use super::machines::setup;
-use crate::terraform::Configuration;
+use crate::aws::causes;
 use crate::terraform::value::{Cause, Why};
+use crate::terraform::{Configuration, without_keys};
 
 /// Resources that define machines, and who can reach them. These are the beginnings of resource types.
 const SHOWN_RESOURCES: &[&str] = &[
@@ -31,20 +32,14 @@ pub fn affects_output(configuration: &Configuration, variable: &str) -> bool {
         .providers
         .iter()
         .filter(|provider| provider.name == "aws");
-    let mut unknowns = Vec::new();
+    let mut values = Vec::new();
     for provider in providers {
-        let arguments = ["region", "default_tags"].map(|name| provider.attributes.get(name));
-        let arguments = arguments.into_iter().flatten();
-        arguments.for_each(|value| value.unknowns(&mut unknowns));
+        values.extend(provider.attributes.get("region"));
+        values.extend(provider.attributes.get("default_tags"));
     }
-    setup::all_provisioners(configuration)
-        .flat_map(|(_, arguments)| arguments.values())
-        .for_each(|value| value.unknowns(&mut unknowns));
+    values.extend(setup::all_provisioners(configuration).flat_map(|(_, all)| all.values()));
     let mut parts = configuration.unevaluated.iter();
-    unknowns
-        .iter()
-        .flat_map(|unknown| &unknown.causes)
-        .any(is_caused_by_it)
+    causes(values).any(|cause| is_caused_by_it(&cause))
         || parts.any(|part| is_caused_by_it(&part.cause) && is_shown(&part.address))
         || is_used_in_uncounted_block(configuration, &variable)
 }
@@ -74,14 +69,7 @@ fn is_used_in_uncounted_block(configuration: &Configuration, variable: &str) -> 
 /// Returns whether an address is in the output. It may be that of a module, of several resources with
 /// an unknown number, or of a value.
 fn is_shown(address: &str) -> bool {
-    let mut depth = 0;
-    let plain = address.chars().filter(|c| {
-        depth += i32::from(*c == '[');
-        let outside = depth == 0;
-        depth -= i32::from(*c == ']');
-        outside
-    });
-    let plain: String = plain.collect();
+    let plain = without_keys(address);
     let mut parts: Vec<&str> = plain.split('.').collect();
     while parts.first() == Some(&"module") {
         parts.drain(..parts.len().min(2));

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use super::machines::creates_machines;
-use super::roles;
-use super::{AwsCluster, Disk, Fact, Machine, Metadata, Peer, Rule};
+use super::{AwsCluster, Disk, Fact, Machine, Metadata, Peer, Rule, roles};
 use crate::escape::Lines;
+use crate::lists::{counted, joined};
 use crate::spec::Role;
 use crate::terraform::Unevaluated;
 use crate::terraform::value::Why;
@@ -62,21 +62,16 @@ fn write_machines(cluster: &AwsCluster, text: &mut Lines) -> std::fmt::Result {
             "not counted, because their number is unknown: {uncounted}"
         )?;
     }
-    let regions = cluster
-        .machines
-        .iter()
-        .map(|machine| machine.region.to_string());
-    let several_regions = regions.collect::<BTreeSet<_>>().len() > 1;
+    let several_regions = region_names(cluster).len() > 1;
     for machine in &cluster.machines {
         writeln!(text)?;
         let role = machine
             .role
             .map_or_else(|| "role unknown".to_owned(), |role| role.to_string());
-        let count = machine
-            .count
-            .known()
-            .filter(|count| **count != 1)
-            .map_or_else(String::new, |count| format!(", {count} of them"));
+        let count = match machine.assumed_count() {
+            1 => String::new(),
+            count => format!(", {count} of them"),
+        };
         writeln!(
             text,
             "{} ({role}{count}) {}  {}",
@@ -92,18 +87,17 @@ fn write_machines(cluster: &AwsCluster, text: &mut Lines) -> std::fmt::Result {
 
 /// Returns the regions of the machines. If there is only one, also returns where it is set.
 fn regions(cluster: &AwsCluster) -> String {
-    let regions = cluster
-        .machines
-        .iter()
-        .map(|machine| machine.region.to_string());
-    let regions: BTreeSet<String> = regions.collect();
-    if cluster.region == Fact::Absent && regions.len() < 2 {
-        return "the region of `AWS_REGION`".to_owned();
+    let regions = region_names(cluster);
+    match &cluster.region {
+        _ if regions.len() > 1 => joined(regions, " and "),
+        Fact::Absent => "the region of `AWS_REGION`".to_owned(),
+        region => format!("{region}{}", place_suffix(region)),
     }
-    if regions.len() < 2 {
-        return format!("{}{}", cluster.region, place_suffix(&cluster.region));
-    }
-    regions.into_iter().collect::<Vec<_>>().join(" and ")
+}
+
+fn region_names(cluster: &AwsCluster) -> BTreeSet<String> {
+    let machines = cluster.machines.iter();
+    machines.map(|machine| machine.region.to_string()).collect()
 }
 
 /// Returns a message about modules that are not downloaded yet, with the command for it.
@@ -139,13 +133,10 @@ fn number_with_role(cluster: &AwsCluster, role: Role) -> String {
     });
     let unread: BTreeSet<&String> = unread.map(|part| &part.address).collect();
     let unknown = counts().filter(Option::is_none).count() + unread.len();
-    let text = match known {
-        0 if unknown > 0 => return format!("an unknown number of {role}s"),
-        1 => format!("1 {role}"),
-        _ => format!("{known} {role}s"),
-    };
+    let text = counted(known, role);
     match unknown {
         0 => text,
+        _ if known == 0 => format!("an unknown number of {role}s"),
         1 => format!("{text} and a group of {role}s of unknown size"),
         _ => format!("{text} and {unknown} groups of {role}s of unknown size"),
     }
@@ -193,57 +184,38 @@ fn rows_of_machine(
         || "architecture unknown".to_owned(),
         |arch| arch.to_string(),
     );
-    let kinds = [
-        &[machine.instance_type.to_string()][..],
-        machine.other_types.as_slice(),
-    ]
-    .concat()
-    .join(" or ");
-    let location = possible_subnets(machine).unwrap_or_else(|| machine.place.to_string());
+    let (kind, image, data) = (&machine.instance_type, &machine.image, &machine.user_data);
+    let kinds = joined(
+        [kind.to_string()].iter().chain(&machine.other_types),
+        " or ",
+    );
+    let location = match &machine.spots[..] {
+        [] => machine.place.to_string(),
+        subnets => joined(subnets, ", "),
+    };
+    let disks_site = joined(machine.disks.first().map(|disk| &disk.site), "");
     let tokens_site = place_suffix(&machine.metadata.tokens);
     let disks = machine.disks.iter().map(disk_text);
-    let tags: Vec<String> = machine
+    let tags = machine
         .shown_tags
         .iter()
-        .map(|(name, value)| format!("{name}={value}"))
-        .collect();
+        .map(|(name, value)| format!("{name}={value}"));
     let mut rows = vec![
-        (
-            "type",
-            format!("{kinds} ({arch})"),
-            place_suffix(&machine.instance_type),
-        ),
-        (
-            "image",
-            machine.image.to_string(),
-            place_suffix(&machine.image),
-        ),
+        ("type", format!("{kinds} ({arch})"), place_suffix(kind)),
+        ("image", image.to_string(), place_suffix(image)),
         ("place", location, place_suffix(&machine.place)),
         ("metadata", metadata(&machine.metadata), tokens_site),
-        (
-            "disks",
-            disks.collect::<Vec<_>>().join("; "),
-            machine
-                .disks
-                .first()
-                .map_or_else(String::new, |disk| disk.site.to_string()),
-        ),
-        ("tags", tags.join(" "), machine.tags_site.to_string()),
+        ("disks", joined(disks, "; "), disks_site),
+        ("tags", joined(tags, " "), machine.tags_site.to_string()),
         ("groups", machine.groups.join(" "), String::new()),
-        (
-            "user data",
-            user_data(machine),
-            machine.user_data.site.to_string(),
-        ),
+        ("user data", user_data(machine), data.site.to_string()),
         ("role from", machine.role_from.clone(), String::new()),
     ];
     if several_regions {
         let region = &machine.region;
         rows.insert(0, ("region", region.to_string(), place_suffix(region)));
     }
-    for (path, line, site) in &machine.agent.edited {
-        let what =
-            format!("`{path}`: not read, because line {line} of the user data changes it later");
+    for (site, what) in machine.agent.edits() {
         rows.push(("agent", what, site.to_string()));
     }
     for (join, site) in machine.agent.joins_as_written() {
@@ -262,12 +234,6 @@ fn disk_text(disk: &Disk) -> String {
     let volume = disk.volume.iter().map(|volume| format!(" ({volume})"));
     let device = format!("{}{}", disk.device, volume.collect::<String>());
     format!("{device} {} GiB, {encrypted}", disk.size_gib)
-}
-
-/// Returns the subnets that a machine may be in, if they are known.
-fn possible_subnets(machine: &Machine) -> Option<String> {
-    let subnets: Vec<String> = machine.spots.iter().map(ToString::to_string).collect();
-    (!subnets.is_empty()).then(|| subnets.join(", "))
 }
 
 /// Returns the configured options of the metadata service. The image and the account determine the others.
@@ -296,8 +262,7 @@ fn user_data(machine: &Machine) -> String {
         }
         (Some(_), Some(sha1)) => format!("sha1 {sha1}"),
         (Some(_), None) if data.unknown.is_empty() => "zipped".to_owned(),
-        (Some(_), None) if data.unknown.len() == 1 => "1 part unknown".to_owned(),
-        (Some(_), None) => format!("{} parts unknown", data.unknown.len()),
+        (Some(_), None) => counted(data.unknown.len(), "part") + " unknown",
     };
     let files: Vec<&str> = data.files.iter().map(|file| file.path.as_str()).collect();
     let mut more = String::new();

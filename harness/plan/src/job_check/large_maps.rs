@@ -5,7 +5,7 @@ use hcl_edit::expr::Object;
 use hcl_edit::structure::Body;
 use hcl_edit::visit::{Visit, visit_object};
 
-use super::{About, FindingLog, Severity};
+use super::{About, FindingLog};
 
 const SLOW_ABOVE: usize = 5_000;
 
@@ -29,6 +29,6 @@ pub(super) fn warn(body: &Body, log: &mut FindingLog<'_>) {
         let message = format!(
             "this map has {entries} entries, which `rehearse` reads slowly: `jsondecode(file(...))` is faster"
         );
-        log.report(at, Severity::Warning, About::Rehearsal, message);
+        log.warn(at, About::Rehearsal, message);
     }
 }

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use hcl_edit::Span as _;
-use hcl_edit::expr::Expression;
 use hcl_edit::structure::{Block, Body};
 use rehearse_jobspec::nearest;
 use rehearse_jobspec::types::{Job, JobType};
@@ -67,10 +66,7 @@ pub(super) fn value_position(block: &Block, name: &str) -> usize {
 
 /// Returns the text of an attribute, if it is a constant.
 pub(super) fn text<'b>(block: &'b Block, name: &str) -> Option<&'b str> {
-    match &block.body.get_attribute(name)?.value {
-        Expression::String(text) => Some(text.as_str()),
-        _ => None,
-    }
+    block.body.get_attribute(name)?.value.as_str()
 }
 
 /// Returns whether `dynamic` creates blocks with this name. Their content is not checked.
@@ -115,12 +111,7 @@ fn check_group(group: &Block, options: &CheckOptions<'_>, log: &mut FindingLog<'
     for name in IGNORED_FROM_1_10 {
         if group.body.has_attribute(name) && log.version.is_some_and(|v| *v >= ignoring) {
             let message = format!("Nomad ignores `{name}` from 1.10.0 on: use `disconnect`");
-            log.report(
-                value_position(group, name),
-                Severity::Warning,
-                About::Version,
-                message,
-            );
+            log.warn(value_position(group, name), About::Version, message);
         }
     }
     check_services(group, log);
@@ -202,14 +193,14 @@ fn check_driver_options(task: &Block, driver: &str, log: &mut FindingLog<'_>) {
             let message = format!(
                 "from Nomad {MODES_RESTRICTED} on, a task with `{name}` starts only on clients with `allowed_modes` or `allow_privileged`"
             );
-            log.report(at, Severity::Warning, About::Version, message);
+            log.warn(at, About::Version, message);
         }
         if driver == "raw_exec" && !RAW_EXEC.contains(&name) {
             let hint = suggest(name, RAW_EXEC.iter().copied());
             let message = format!(
                 "`raw_exec` has no option `{name}`{hint}: Nomad accepts the job, but the task fails"
             );
-            log.report(at, Severity::Warning, About::Driver, message);
+            log.warn(at, About::Driver, message);
         }
     }
     let has_required =
@@ -224,7 +215,7 @@ fn check_driver_options(task: &Block, driver: &str, log: &mut FindingLog<'_>) {
     let message = format!(
         "`{driver}` needs {description} in `config`: Nomad accepts the job, but the task fails"
     );
-    log.report(at, Severity::Warning, About::Driver, message);
+    log.warn(at, About::Driver, message);
 }
 
 /// Checks whether any node supports the driver.
@@ -248,7 +239,7 @@ fn check_driver(driver: &str, at: usize, options: &CheckOptions<'_>, log: &mut F
                 let message = format!(
                     "Nomad has no driver `{driver}` (did you mean `{similar}`?): without a plugin with this name, the job stays pending"
                 );
-                return log.report(at, Severity::Warning, About::Driver, message);
+                return log.warn(at, About::Driver, message);
             }
             let here = match driver {
                 "exec" => "its program runs without isolation here (`raw_exec`)",

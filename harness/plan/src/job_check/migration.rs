@@ -4,7 +4,7 @@
 
 use rehearse_jobspec::jobspec::JobFileBlock;
 
-use super::{About, FindingLog, Severity};
+use super::{About, FindingLog};
 use crate::spec::{HTTP_PORT, Transport};
 use crate::terraform::aws::{AwsCluster, Machine};
 
@@ -34,7 +34,7 @@ pub(super) fn check(file: &JobFileBlock, aws: &AwsCluster, log: &mut FindingLog<
         let message = format!(
             "this disk loses its data if it moves between these clients: the security groups close {port}/tcp {between}"
         );
-        log.report(place, Severity::Warning, About::OpenPort, message);
+        log.warn(place, About::OpenPort, message);
     }
 }
 

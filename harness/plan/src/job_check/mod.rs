@@ -115,6 +115,22 @@ pub struct Finding {
 const NOT_SIMULATED: &str = ": Nomad accepts it, but simulated agents do not";
 
 impl Finding {
+    pub(crate) fn new(
+        file: &str,
+        place: Option<(usize, usize)>,
+        severity: Severity,
+        about: About,
+        message: impl Into<String>,
+    ) -> Self {
+        Self {
+            file: file.to_owned(),
+            place: place.map(|(line, column)| Position { line, column }),
+            severity,
+            message: message.into(),
+            about,
+        }
+    }
+
     #[doc(hidden)]
     #[must_use]
     pub fn is_about_simulator(&self) -> bool {
@@ -129,13 +145,8 @@ impl fmt::Display for Finding {
             Severity::Warning => "warning",
             Severity::Note => "note",
         };
-        let Self {
-            file,
-            place,
-            message,
-            ..
-        } = self;
-        let text = match place {
+        let (file, message) = (&self.file, &self.message);
+        let text = match self.place {
             Some(Position { line, column }) => {
                 format!("{severity}: {file}:{line}:{column}: {message}")
             }
@@ -219,30 +230,19 @@ impl<'a> FindingLog<'a> {
                 finding.message += &format!(" (checked for Nomad {NEWEST})");
             }
         }
-        self.findings.push(Finding {
-            file: self.file.to_owned(),
-            place: None,
-            severity: Severity::Note,
-            message: format!("{newer}: the job was checked for {NEWEST}"),
-            about: About::Version,
-        });
+        let message = format!("{newer}: the job was checked for {NEWEST}");
+        let note = Finding::new(self.file, None, Severity::Note, About::Version, message);
+        self.findings.push(note);
     }
 
-    fn report(
-        &mut self,
-        offset: usize,
-        severity: Severity,
-        about: About,
-        message: impl Into<String>,
-    ) {
-        let (line, column) = self.lines.position(offset);
-        self.findings.push(Finding {
-            file: self.file.to_owned(),
-            place: Some(Position { line, column }),
-            severity,
-            message: message.into(),
-            about,
-        });
+    fn report(&mut self, at: usize, severity: Severity, about: About, message: impl Into<String>) {
+        let place = Some(self.lines.position(at));
+        let finding = Finding::new(self.file, place, severity, about, message);
+        self.findings.push(finding);
+    }
+
+    fn warn(&mut self, offset: usize, about: About, message: impl Into<String>) {
+        self.report(offset, Severity::Warning, about, message);
     }
 
     fn error(&mut self, offset: usize, about: About, message: impl Into<String>) {
@@ -300,7 +300,7 @@ pub fn check_with(file: &str, text: &str, options: &CheckOptions<'_>, values: &V
     }
     if let Some(at) = log.text.find(char::REPLACEMENT_CHARACTER) {
         let message = "this is not UTF-8 (perhaps Latin-1), and Nomad would read it as `\u{fffd}`: save the file as UTF-8";
-        log.report(at, Severity::Warning, About::Names, message);
+        log.warn(at, About::Names, message);
     }
     let job = if hcl_text::is_json(log.text) {
         if text.starts_with('\u{feff}') {
@@ -320,7 +320,7 @@ pub fn check_with(file: &str, text: &str, options: &CheckOptions<'_>, values: &V
     };
     if let Some((at, message)) = unrendered::find(file, log.text) {
         match job {
-            Some(_) => log.report(at, Severity::Warning, About::Values, message),
+            Some(_) => log.warn(at, About::Values, message),
             None => {
                 log.findings.clear();
                 log.error(at, About::Rehearsal, message);
@@ -363,14 +363,9 @@ fn parse(log: &mut FindingLog<'_>) -> Option<Body> {
     match hcl_text::parse_job(log.text) {
         Ok(body) => Some(body),
         Err(error) => {
-            let (line, column) = (error.line, error.column);
-            log.findings.push(Finding {
-                file: log.file.to_owned(),
-                place: Some(Position { line, column }),
-                severity: Severity::Error,
-                message: error.message,
-                about: About::Names,
-            });
+            let (place, message) = (Some((error.line, error.column)), error.message);
+            let error = Finding::new(log.file, place, Severity::Error, About::Names, message);
+            log.findings.push(error);
             None
         }
     }
@@ -392,17 +387,11 @@ fn check_body(
         let before = problems;
         (job, problems) = jobspec::parse_with_errors(log.text, body, values);
         if let Some(gone) = before.iter().find(|problem| !problems.contains(problem)) {
-            log.findings.push(Finding {
-                file: log.file.to_owned(),
-                place: Some(Position {
-                    line: gone.line,
-                    column: gone.column,
-                }),
-                severity: Severity::Warning,
-                message: "a file was found only beside the job, so run `nomad` in the job's folder"
-                    .to_owned(),
-                about: About::Values,
-            });
+            let place = Some((gone.line, gone.column));
+            let message =
+                "a file was found only beside the job, so run `nomad` in the job's folder";
+            let warning = Finding::new(log.file, place, Severity::Warning, About::Values, message);
+            log.findings.push(warning);
         }
     }
     add_parser_problems(&problems, body, log);
@@ -430,10 +419,7 @@ fn check_body(
 /// Converts the problems that the parser found.
 fn add_parser_problems(problems: &[JobspecError], body: &Body, log: &mut FindingLog<'_>) {
     for problem in problems {
-        let mut place = Some(Position {
-            line: problem.line,
-            column: problem.column,
-        });
+        let mut place = Some((problem.line, problem.column));
         let mut message = problem.message.clone();
         let (mut severity, mut about) = (Severity::Error, About::Values);
         match &problem.kind {
@@ -454,13 +440,8 @@ fn add_parser_problems(problems: &[JobspecError], body: &Body, log: &mut Finding
             }
             Problem::Other => {}
         }
-        log.findings.push(Finding {
-            file: log.file.to_owned(),
-            place,
-            severity,
-            message,
-            about,
-        });
+        log.findings
+            .push(Finding::new(log.file, place, severity, about, message));
     }
 }
 

@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 use rehearse_jobspec::jobspec::JobFileBlock;
 
-use super::{About, FindingLog, Severity};
+use super::{About, FindingLog};
 use crate::spelling::suggest;
 
 /// A variable that the client sets for each port.
@@ -86,12 +86,7 @@ fn check_published(
             "nothing is published for it"
         };
         let message = format!("{}: {effect}", no_such_port(&label, known));
-        log.report(
-            config.place("ports"),
-            Severity::Warning,
-            About::Port,
-            message,
-        );
+        log.warn(config.place("ports"), About::Port, message);
     }
 }
 
@@ -134,7 +129,7 @@ fn check_variables(task: &JobFileBlock, known: &BTreeSet<&str>, log: &mut Findin
                     "{}: Nomad does not set `{name}`",
                     no_such_port(label, known)
                 );
-                log.report(at, Severity::Warning, About::Port, message);
+                log.warn(at, About::Port, message);
             }
         }
     }

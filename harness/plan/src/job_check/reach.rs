@@ -12,7 +12,7 @@ use rehearse_jobspec::wildcard::Wildcards;
 use super::meaning::value_position;
 use super::{About, FindingLog, Severity};
 use crate::spec::Role;
-use crate::terraform::aws::{AgentFiles, AwsCluster, Direction, Machine, Peer, words_of};
+use crate::terraform::aws::{AgentFiles, AwsCluster, Machine, Peer, words_of};
 
 /// Checks a job's ports and drivers against the machines that run clients.
 pub(super) fn check_against_clients(
@@ -35,13 +35,7 @@ pub(super) fn check_against_clients(
     let groups: Vec<&Block> = jobs.flat_map(|job| job.body.get_blocks("group")).collect();
     for (group, block) in job.task_groups.iter().zip(&groups) {
         check_drivers(block, client, log);
-        let known = aws.rules_are_whole
-            && !client.groups.is_empty()
-            && client
-                .groups
-                .iter()
-                .all(|name| aws.groups.contains_key(name));
-        if !known {
+        if !aws.knows_rules_of(client) {
             let message = "some rules of the clients' security groups are unknown, so it was not checked whether ports can be reached";
             log.report(0, Severity::Note, About::Port, message);
             continue;
@@ -94,9 +88,8 @@ fn check_datacenters(body: &Body, job: &Job, aws: &AwsCluster, log: &mut Finding
 /// Returns the datacenter of a machine's agent; `None` if it is unknown.
 fn datacenter(machine: &Machine) -> Option<String> {
     let agent = &machine.agent;
-    let whole = !agent.is_empty() && agent.edited.is_empty() && agent.unreadable.is_empty();
     match agent.get("datacenter") {
-        _ if !whole => None,
+        _ if !agent.is_known() => None,
         None => Some("dc1".to_owned()),
         Some(setting) => setting
             .value
@@ -116,16 +109,11 @@ const PROGRAMS: [(&str, &[&str]); 4] = [
 /// Reports tasks with drivers that the clients do not seem to have, according to their configuration and user data.
 fn check_drivers(group: &Block, client: &Machine, log: &mut FindingLog<'_>) {
     for task in group.body.get_blocks("task") {
-        let driver = task.body.get_attribute("driver");
-        let driver = driver.and_then(|driver| driver.value.as_str());
-        if let Some((severity, message)) = driver.and_then(|driver| missing_driver(driver, client))
+        if let Some(driver) = super::meaning::text(task, "driver")
+            && let Some((severity, message)) = missing_driver(driver, client)
         {
-            log.report(
-                value_position(task, "driver"),
-                severity,
-                About::Driver,
-                &message,
-            );
+            let at = value_position(task, "driver");
+            log.report(at, severity, About::Driver, message);
         }
     }
 }
@@ -164,26 +152,18 @@ fn is_encoded(text: &str) -> bool {
 
 /// Returns whether `raw_exec` is enabled with the old option, which Nomad still supports.
 fn is_enabled_by_old_option(agent: &AgentFiles) -> bool {
-    let option = agent.get("client.options.driver.raw_exec.enable");
-    let text = option.and_then(|option| option.value.to_text());
+    let text = agent.text("client.options.driver.raw_exec.enable");
     text.is_some_and(|text| ["1", "t", "T", "true", "True", "TRUE"].contains(&text.as_str()))
 }
 
 /// Returns who can reach a port of the clients.
 fn allowed_peers(aws: &AwsCluster, client: &Machine, port: i64) -> Vec<String> {
-    let mut peers = Vec::new();
-    for rule in &aws.rules {
-        if rule.direction == Direction::Ingress
-            && client.groups.contains(&rule.group)
-            && rule.covers("tcp", port)
-        {
-            let (Peer::Cidr(peer) | Peer::Group(peer) | Peer::Unknown(peer)) = &rule.peer;
-            peers.push(peer.clone());
-        }
+    let mut peers = BTreeSet::new();
+    for rule in aws.rules_to(client, port) {
+        let (Peer::Cidr(peer) | Peer::Group(peer) | Peer::Unknown(peer)) = &rule.peer;
+        peers.insert(peer.clone());
     }
-    peers.sort();
-    peers.dedup();
-    peers
+    Vec::from_iter(peers)
 }
 
 fn report_port(
@@ -196,18 +176,13 @@ fn report_port(
     let networks = group.body.get_blocks("network");
     let mut ports = networks.flat_map(|network| network.body.get_blocks("port"));
     let at = ports
-        .find(|block| {
-            block
-                .labels
-                .first()
-                .is_some_and(|label| label.as_str() == port.label)
-        })
+        .find(|block| block.has_labels(&[&port.label]))
         .map_or(0, |block| value_position(block, "static"));
     let label = &port.label;
     if allowed.is_empty() {
         let message =
             format!("no rule of the clients' security groups allows `{label}` ({what}/tcp)");
-        log.report(at, Severity::Warning, About::Port, message);
+        log.warn(at, About::Port, message);
     } else {
         let message = format!("`{label}` ({what}/tcp) is open to {}", allowed.join(", "));
         log.report(at, Severity::Note, About::OpenPort, message);

@@ -58,17 +58,13 @@ impl JobText {
         values: &Values,
         environment: &BTreeMap<String, String>,
     ) -> Result<Vec<Self>, SourceError> {
+        let name = path.display().to_string();
         if path == Path::new("-") {
-            return Ok(vec![Self::of_file(
-                "standard input",
-                read(Path::new("/dev/stdin"))?,
-            )]);
+            let text = read(Path::new("/dev/stdin"))?;
+            return Ok(vec![Self::of_file("standard input", text)]);
         }
         if !path.is_dir() {
-            return Ok(vec![Self::of_file(
-                &path.display().to_string(),
-                read(path)?,
-            )]);
+            return Ok(vec![Self::of_file(&name, read(path)?)]);
         }
         let mut jobs = if is_pack(path) {
             of_pack(path, values)?
@@ -79,9 +75,7 @@ impl JobText {
             jobs = of_folder(path)?;
         }
         if jobs.is_empty() {
-            Err(SourceError::NoJobs(
-                path.display().to_string().trim_end_matches('/').to_owned(),
-            ))
+            Err(SourceError::NoJobs(name.trim_end_matches('/').to_owned()))
         } else {
             Ok(jobs)
         }
@@ -125,9 +119,7 @@ impl JobText {
     /// Returns the job of each `nomad_job` resource, or the place of the resource and why its job is not known.
     pub(crate) fn of_resources(configuration: &Configuration) -> Vec<Result<Self, (Site, String)>> {
         configuration
-            .resources
-            .iter()
-            .filter(|resource| !resource.id.data && resource.id.kind == "nomad_job")
+            .resources_of_type("nomad_job")
             .map(|resource| Self::of_resource(configuration, resource))
             .collect()
     }
@@ -170,10 +162,7 @@ impl JobText {
     #[must_use]
     pub fn site(&self, line: usize) -> Site {
         let Some((whole, lines)) = &self.written else {
-            return Site {
-                line,
-                ..Site::start_of(Path::new(&self.name))
-            };
+            return Site::line_of(Path::new(&self.name), line);
         };
         let found = lines
             .as_ref()
@@ -281,24 +270,16 @@ fn of_pack(folder: &Path, values: &Values) -> Result<Vec<JobText>, SourceError> 
         why,
     };
     let rendered = tempfile::tempdir().map_err(|error| failed(error.to_string()))?;
+    let files = values.files.iter();
+    let arguments = values.arguments.iter();
     let output = Command::new("nomad-pack")
         .arg("render")
         // Without a folder in front, it would look for the name in a registry.
         .arg(Path::new(".").join(folder))
         .arg(format!("--to-dir={}", rendered.path().display()))
         .arg("--ignore-missing-vars")
-        .args(
-            values
-                .files
-                .iter()
-                .map(|file| format!("--var-file={}", file.name)),
-        )
-        .args(
-            values
-                .arguments
-                .iter()
-                .map(|(name, value)| format!("--var={name}={value}")),
-        )
+        .args(files.map(|file| format!("--var-file={}", file.name)))
+        .args(arguments.map(|(name, value)| format!("--var={name}={value}")))
         .stdin(Stdio::null())
         .output();
     let output = output.map_err(|error| match error.kind() {

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use regex::{Regex, regex};
 use rehearse_shell::{Command, Pipeline, Script};
 
-use super::subject::{Subject, agent_site, is_filled_in, per_place};
+use super::subject::{Subject, agent_site, is_filled_in, per_machine};
 use super::{Effect, Hit, Rule, Severity, commands};
 use crate::aws::services::{self, Service, config_paths};
 use crate::spec::{Arch, Role};
@@ -18,7 +18,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Start,
         why: "the package `nomad` installs `/etc/nomad.d/nomad.hcl`, which makes each machine a separate server and client. The agent reads it together with your files",
         mend: "write your configuration to `/etc/nomad.d/nomad.hcl`, or remove that file before the agent starts",
-        check: package_file,
+        check: |subject| subject.in_settings(&[], package_file),
     },
     Rule {
         id: "client-not-root",
@@ -113,48 +113,31 @@ fn may_name_other_files(command: &Command) -> bool {
         .any(|word| word.contains("-config") && word.contains("/nomad"))
 }
 
-fn package_file(subject: &Subject<'_>) -> Vec<Hit> {
-    per_place(subject.configured().into_iter().filter_map(|machine| {
-        let paths = machine.agent.paths();
-        let folder = "/etc/nomad.d/";
-        let uses_other_files = paths
-            .iter()
-            .all(|path| path.starts_with(folder) && *path != PACKAGE_FILE);
-        let other_role = match machine.role {
-            Some(Role::Client) => "a server",
-            _ => "a client",
-        };
-        (uses_other_files && keeps_package_file(machine)).then(|| {
-            let own = paths.first().copied().unwrap_or_default();
-            let message =
-                format!("`{PACKAGE_FILE}` from the package is still there beside `{own}`, and makes the machine {other_role}, too");
-            (machine, agent_site(machine), message)
-        })
-    }))
+fn package_file(machine: &Machine) -> Option<String> {
+    let paths = machine.agent.paths();
+    let own = paths.first()?;
+    let uses_other_files = paths
+        .iter()
+        .all(|path| path.starts_with("/etc/nomad.d/") && *path != PACKAGE_FILE);
+    let other_role = match machine.role {
+        Some(Role::Client) => "a server",
+        _ => "a client",
+    };
+    (uses_other_files && keeps_package_file(machine)).then(|| {
+        format!("`{PACKAGE_FILE}` from the package is still there beside `{own}`, and makes the machine {other_role}, too")
+    })
 }
 
 fn not_root(subject: &Subject<'_>) -> Vec<Hit> {
-    per_place(
-        subject
-            .of_role(Role::Client)
-            .into_iter()
-            .filter_map(|machine| {
-                let user = user(machine)?;
-                let words = machine.user_data.words();
-                // A user with access to Docker can at least use that driver.
-                let with_docker = words.lines().any(|line| {
-                    line.contains("docker")
-                        && line.contains(&user)
-                        && ["usermod", "gpasswd", "adduser"]
-                            .iter()
-                            .any(|command| line.contains(command))
-                });
-                (!["root", "0"].contains(&user.as_str()) && !with_docker).then(|| {
-                    let message = format!("the client runs as `{user}`");
-                    (machine, agent_site(machine), message)
-                })
-            }),
-    )
+    per_machine(subject.of_role(Role::Client), |machine| {
+        let user = user(machine).filter(|user| user != "root" && user != "0")?;
+        // A user with access to Docker can at least use that driver.
+        let adds_user = regex!("usermod|gpasswd|adduser");
+        let with_docker = machine.user_data.words().lines().any(|line| {
+            line.contains("docker") && line.contains(&user) && adds_user.is_match(line)
+        });
+        (!with_docker).then(|| (agent_site(machine), format!("the client runs as `{user}`")))
+    })
 }
 
 /// Returns the user in the unit that starts the agent, if it sets one.
@@ -170,8 +153,7 @@ fn user(machine: &Machine) -> Option<String> {
 }
 
 fn cpu_not_detected(subject: &Subject<'_>) -> Vec<Hit> {
-    let mut hits = Vec::new();
-    for machine in subject.machines() {
+    per_machine(subject.machines(), |machine| {
         // Older versions have a table of AWS's instance types.
         if !machine.runs_tasks()
             || !may_be_arm64(machine)
@@ -179,18 +161,17 @@ fn cpu_not_detected(subject: &Subject<'_>) -> Vec<Hit> {
             || sets_cpu(machine)
             || subject.version_before(machine, (1, 7, 0)).is_some()
         {
-            continue;
+            return None;
         }
-        let message = if machine.agent.flag("client.cpu_disable_dmidecode") == Some(true) {
+        let message = if machine.agent.is_on("client.cpu_disable_dmidecode") {
             "this arm64 client offers 0 MHz: it sets `cpu_disable_dmidecode`, but not `cpu_total_compute`"
         } else if installs_dmidecode(machine) {
-            continue;
+            return None;
         } else {
             "this arm64 client neither installs `dmidecode` nor sets `cpu_total_compute`: unless its image contains that program, it offers 0 MHz"
         };
-        hits.push((machine, agent_site(machine), message.to_owned()));
-    }
-    per_place(hits)
+        Some((agent_site(machine), message))
+    })
 }
 
 fn may_be_arm64(machine: &Machine) -> bool {
@@ -214,11 +195,8 @@ fn sets_cpu(machine: &Machine) -> bool {
 fn installs_dmidecode(machine: &Machine) -> bool {
     let dmidecode = regex!(r"\binstall\b.*\bdmidecode\b");
     let mut scripts = vec![commands::all_commands(machine)];
-    for setup in &machine.setup {
-        if let Setup::Script(text) | Setup::File { text, .. } = setup {
-            scripts.push(Script::read(text).expanded());
-        }
-    }
+    let provisioned = machine.setup.iter().filter_map(Setup::text);
+    scripts.extend(provisioned.map(|text| Script::read(text).expanded()));
     for line in scripts.iter().flat_map(|script| script.lines()) {
         // HashiCorp's package for apt recommends it.
         let is_recommended = PACKAGE.is_match(line)

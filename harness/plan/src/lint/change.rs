@@ -4,7 +4,6 @@ use super::subject::{Subject, per_place};
 use super::{Effect, Hit, Rule, Severity};
 use crate::spec::Role;
 use crate::terraform::aws::Rollout;
-use crate::terraform::resource::Resource;
 use crate::terraform::source::Site;
 use crate::terraform::{Basis, Configuration};
 
@@ -15,14 +14,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Later,
         why: "if the user data changes, Terraform stops and starts all servers at the same time: the quorum is lost, all public addresses change, and the new user data is not even run",
         mend: "set `lifecycle { ignore_changes = [ami, user_data] }`, and replace one server at a time (`terraform apply -replace=...`)",
-        check: |subject| {
-            rollout(
-                subject,
-                Role::Server,
-                Rollout::InPlace,
-                "a change of the user data stops all servers at once",
-            )
-        },
+        check: |subject| rollout(subject, Role::Server, Rollout::InPlace),
     },
     Rule {
         id: "change-replaces-all-servers",
@@ -30,14 +22,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Later,
         why: "with `user_data_replace_on_change`, one `apply` replaces all servers, and the cluster's data is lost",
         mend: "set `lifecycle { ignore_changes = [ami, user_data] }`, and replace one server at a time (`terraform apply -replace=...`)",
-        check: |subject| {
-            rollout(
-                subject,
-                Role::Server,
-                Rollout::ReplacedAtOnce,
-                "a change of the user data replaces all servers at once",
-            )
-        },
+        check: |subject| rollout(subject, Role::Server, Rollout::ReplacedAtOnce),
     },
     Rule {
         id: "change-stops-all-clients",
@@ -45,14 +30,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Later,
         why: "if the user data changes, Terraform stops all clients and their tasks at the same time, and the new user data is not even run",
         mend: "set `lifecycle { ignore_changes = [ami, user_data] }`, and replace one client at a time after draining it",
-        check: |subject| {
-            rollout(
-                subject,
-                Role::Client,
-                Rollout::InPlace,
-                "a change of the user data stops all clients at once",
-            )
-        },
+        check: |subject| rollout(subject, Role::Client, Rollout::InPlace),
     },
     Rule {
         id: "provider-not-pinned",
@@ -73,28 +51,20 @@ pub(super) const RULES: &[Rule] = &[
             if configuration.basis != Basis::Files || !allows_version(configuration, (5, 0)) {
                 return Vec::new();
             }
-            let groups = configuration.resources.iter();
-            let groups = groups.filter(|resource| resource.id.kind == "aws_autoscaling_group");
-            let tagged = groups.filter(|group| group.field("tags").is_some());
-            let message = |group: &Resource| {
-                format!(
-                    "`{}`: the AWS provider no longer has the argument `tags`",
-                    group.address
-                )
-            };
-            let resources = configuration.resources.iter();
-            let removed = resources.filter(|resource| resource.id.kind == "aws_subnet_ids");
-            let removed = removed.map(|resource| {
-                let message = format!(
-                    "`{}`: the AWS provider no longer has `aws_subnet_ids`",
-                    resource.address
-                );
-                Hit::new(&resource.site, message)
-            });
-            tagged
-                .map(|group| Hit::new(&group.site_of("tags"), message(group)))
-                .chain(removed)
-                .collect()
+            let mut hits = Vec::new();
+            for resource in &configuration.resources {
+                let (site, what) = match resource.id.kind.as_str() {
+                    "aws_autoscaling_group" if resource.field("tags").is_some() => {
+                        (resource.site_of("tags"), "the argument `tags`")
+                    }
+                    "aws_subnet_ids" => (resource.site.clone(), "`aws_subnet_ids`"),
+                    _ => continue,
+                };
+                let address = &resource.address;
+                let message = format!("`{address}`: the AWS provider no longer has {what}");
+                hits.push(Hit::new(&site, message));
+            }
+            hits
         },
     },
     Rule {
@@ -214,16 +184,18 @@ fn not_pinned(subject: &Subject<'_>) -> Vec<Hit> {
         .map(|(_, site)| site)
         .or(provider.map(|provider| &provider.site))
         .or(requirements.site.as_ref());
-    match site {
-        Some(site) => vec![Hit::new(site, "no version of the AWS provider is required")],
-        None => Vec::new(),
-    }
+    Vec::from_iter(site.map(|site| Hit::new(site, "no version of the AWS provider is required")))
 }
 
-fn rollout(subject: &Subject<'_>, role: Role, rollout: Rollout, what: &str) -> Vec<Hit> {
+fn rollout(subject: &Subject<'_>, role: Role, rollout: Rollout) -> Vec<Hit> {
     let several = subject.number_of(role).is_none_or(|number| number > 1);
-    let machines = subject.of_role(role).into_iter().filter(|machine| {
-        several && machine.rollout == rollout && machine.user_data.text.is_some()
-    });
-    per_place(machines.map(|machine| (machine, machine.user_data.site.clone(), what.to_owned())))
+    let verb = match rollout {
+        Rollout::InPlace => "stops",
+        _ => "replaces",
+    };
+    subject.in_user_data(|machine| {
+        machine.user_data.text.as_ref()?;
+        (several && machine.role == Some(role) && machine.rollout == rollout)
+            .then(|| format!("a change of the user data {verb} all {role}s at once"))
+    })
 }

@@ -45,13 +45,9 @@ pub(super) fn all_scripts(data: &UserData) -> Vec<Rc<Script>> {
     }
     for service in services::written(&data.files) {
         for key in ["ExecStartPre", "ExecStart", "ExecStartPost"] {
-            all.extend(
-                service
-                    .unit
-                    .all(key)
-                    .iter()
-                    .map(|command| Script::shared(command.trim_start_matches(['-', '+']))),
-            );
+            for command in service.unit.all(key) {
+                all.push(Script::shared(command.trim_start_matches(['-', '+'])));
+            }
         }
     }
     all
@@ -60,11 +56,9 @@ pub(super) fn all_scripts(data: &UserData) -> Vec<Rc<Script>> {
 /// Returns a machine's commands, one in each line. Variables with known values are replaced.
 pub(super) fn all_commands(machine: &Machine) -> String {
     let (data, mut all) = (&machine.user_data, Vec::new());
-    for (part, _) in parts::parts(data.run.as_deref().unwrap_or_default()) {
-        if let Part::CloudConfig(config) = part {
-            for name in config.packages {
-                all.push(format!("apt-get install -y {name}"));
-            }
+    for (config, _) in parts::cloud_configs(data.run.as_deref().unwrap_or_default()) {
+        for name in config.packages {
+            all.push(format!("apt-get install -y {name}"));
         }
     }
     all.extend(scripts(data).iter().map(|script| script.expanded()));

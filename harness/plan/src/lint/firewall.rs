@@ -71,7 +71,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Later,
         why: "the command `nomad` and `rehearse --target aws` cannot reach the cluster from outside",
         mend: "allow port 4646 of the servers from the operator's network",
-        check: api_unreachable,
+        check: |subject| Vec::from_iter(api_unreachable(subject)),
     },
     Rule {
         id: "gossip-open-to-clients",
@@ -166,19 +166,13 @@ fn closed_on_all(
 
 /// Checks the way from the first machine of a role to the first server.
 fn missing_rules(subject: &Subject<'_>, from: Role, ports: &[(&str, Listener)]) -> Vec<Hit> {
-    let cluster = subject.cluster;
-    let (Some(sender), Some(server)) = (
-        cluster.of_role(from).next(),
-        cluster.of_role(Role::Server).next(),
-    ) else {
-        return Vec::new();
-    };
+    let first = |role| subject.cluster.of_role(role).next();
     if from == Role::Server && subject.number_of(from) == Some(1) {
         return Vec::new();
     }
     ports
         .iter()
-        .filter_map(|port| missing_rule(subject, sender, server, *port))
+        .filter_map(|port| missing_rule(subject, first(from)?, first(Role::Server)?, *port))
         .collect()
 }
 
@@ -208,43 +202,19 @@ fn missing_rule(
     ))
 }
 
-fn api_unreachable(subject: &Subject<'_>) -> Vec<Hit> {
-    let Some(server) = subject
-        .of_role(Role::Server)
-        .into_iter()
-        .next()
-        .filter(|server| subject.cluster.knows_rules_of(server))
-    else {
-        return Vec::new();
-    };
-    let Some(port) = port_number(server, HTTP) else {
-        return Vec::new();
-    };
+fn api_unreachable(subject: &Subject<'_>) -> Option<Hit> {
+    let cluster = subject.cluster;
+    let server = cluster.of_role(Role::Server).next()?;
+    let port = port_number(server, HTTP).filter(|_| cluster.knows_rules_of(server))?;
     // A bastion is in the configuration, but not in the cluster.
-    let agents = subject.machines().iter();
-    let agent_groups: BTreeSet<&String> = agents
-        .filter(|machine| machine.role.is_some())
-        .flat_map(|machine| &machine.groups)
-        .collect();
-    let open = subject.cluster.rules.iter().any(|rule| {
-        let outside = !matches!(&rule.peer, Peer::Group(group) if agent_groups.contains(group));
-        rule.direction == Direction::Ingress
-            && server.groups.contains(&rule.group)
-            && rule.covers("tcp", port.into())
-            && outside
-    });
-    if open {
-        return Vec::new();
-    }
-    let site = server
-        .groups
-        .first()
-        .and_then(|group| subject.cluster.groups.get(group))
-        .unwrap_or(&server.site);
-    vec![Hit::new(
-        site,
-        format!("no rule allows the servers' API ({port}) from outside the cluster"),
-    )]
+    let agents = cluster.machines.iter().filter(|agent| agent.role.is_some());
+    let agent_groups = BTreeSet::from_iter(agents.flat_map(|machine| &machine.groups));
+    let is_closed = cluster
+        .rules_to(server, port.into())
+        .all(|rule| matches!(&rule.peer, Peer::Group(group) if agent_groups.contains(group)));
+    let site = cluster.groups.get(server.groups.first()?)?;
+    let message = format!("no rule allows the servers' API ({port}) from outside the cluster");
+    is_closed.then(|| Hit::new(site, message))
 }
 
 fn gossip_to_clients(subject: &Subject<'_>) -> Vec<Hit> {

@@ -7,6 +7,7 @@ use serde_json::json;
 
 use super::{Finding, Severity, rules};
 use crate::escape::Lines;
+use crate::lists::counted;
 use crate::terraform::source::Site;
 
 /// Returns the findings as readable text: place and message. The reason and the solution are added to
@@ -49,8 +50,7 @@ pub fn text(findings: &[Finding]) -> String {
             0 if has_missing_module && severity == Severity::Error => {
                 "no errors in the parts that could be checked".to_owned()
             }
-            1 => format!("1 {name}"),
-            number => format!("{number} {name}s"),
+            number => counted(number, name),
         }
     };
     writeln!(

@@ -1,7 +1,5 @@
 //! Rules about the Packer templates of the machines' images.
 
-use std::path::Path;
-
 use rehearse_shell::Syntax;
 
 use super::subject::{Subject, per_place};
@@ -56,30 +54,19 @@ fn invalid(subject: &Subject<'_>) -> Vec<Hit> {
                 .position(|line| line.contains(name))
                 .unwrap_or(0)
                 + 1;
-            hits.push(Hit::new(
-                &site(template, line),
-                format!("`{path}` does not exist"),
-            ));
+            let site = Site::line_of(template, line);
+            hits.push(Hit::new(&site, format!("`{path}` does not exist")));
         }
         for (path, text) in image.used_files(machine) {
             if rehearse_shell::is_shell_script(text)
                 && let Syntax::Refused(line, why) = Syntax::of(&text.replace('\r', ""))
             {
-                hits.push(Hit::new(
-                    &site(path, line),
-                    format!("bash refuses the script: {why}"),
-                ));
+                let site = Site::line_of(path, line);
+                hits.push(Hit::new(&site, format!("bash refuses the script: {why}")));
             }
         }
     }
     hits
-}
-
-fn site(file: &Path, line: usize) -> Site {
-    Site {
-        line,
-        ..Site::start_of(file)
-    }
 }
 
 /// Returns the files of agents in the images, each alone. Only a boot shows how they are combined and changed.

@@ -8,7 +8,8 @@ use rehearse_nomad::listing::{self, Depth};
 
 use super::subject::{FoundVersion, Subject};
 use super::{Effect, Hit, Rule, Severity};
-use crate::job_check::{self, About, CheckOptions, FileError, JobText, Position};
+use crate::job_check::Severity::{Error, Note, Warning};
+use crate::job_check::{self, About, CheckOptions, FileError, JobText};
 use crate::terraform::Configuration;
 use crate::terraform::aws::AwsCluster;
 use crate::terraform::source::Site;
@@ -20,13 +21,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Jobs,
         why: "Nomad refuses the job, so it does not run",
         mend: "fix the file. `rehearse job check FILE` shows the same problem, and which versions accept it",
-        check: |subject| {
-            hits_about(
-                subject,
-                job_check::Severity::Error,
-                &[About::Names, About::Values],
-            )
-        },
+        check: |subject| hits_about(subject, Error, &[About::Names, About::Values]),
     },
     Rule {
         id: "job-of-another-version",
@@ -34,7 +29,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Jobs,
         why: "the version of Nomad that the configuration installs refuses the job",
         mend: "install a version that accepts it, or change the job",
-        check: |subject| hits_about(subject, job_check::Severity::Error, &[About::Version]),
+        check: |subject| hits_about(subject, Error, &[About::Version]),
     },
     Rule {
         id: "job-partly-ignored",
@@ -42,7 +37,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Jobs,
         why: "the version of Nomad that the configuration installs accepts the job, but ignores this",
         mend: "write it as this version expects it",
-        check: |subject| hits_about(subject, job_check::Severity::Warning, &[About::Version]),
+        check: |subject| hits_about(subject, Warning, &[About::Version]),
     },
     Rule {
         id: "job-driver-off",
@@ -50,7 +45,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Jobs,
         why: "if no client has the driver of a task, the job stays pending",
         mend: "enable the driver in the clients' configuration (`plugin \"raw_exec\" { config { enabled = true } }`), or use another one",
-        check: |subject| hits_about(subject, job_check::Severity::Error, &[About::Driver]),
+        check: |subject| hits_about(subject, Error, &[About::Driver]),
     },
     Rule {
         id: "job-driver-not-installed",
@@ -58,7 +53,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Jobs,
         why: "a client offers this driver only if it finds the driver's program",
         mend: "install the program in the clients' user data, or in their image",
-        check: |subject| hits_about(subject, job_check::Severity::Warning, &[About::Driver]),
+        check: |subject| hits_about(subject, Warning, &[About::Driver]),
     },
     Rule {
         id: "job-in-no-datacenter",
@@ -66,7 +61,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Jobs,
         why: "a job only runs in the datacenters that it names. If no client is in one of them, it stays pending",
         mend: "name the clients' datacenter (`datacenter` in their configuration; the default is `dc1`), or `*` from Nomad 1.5 on",
-        check: |subject| hits_about(subject, job_check::Severity::Error, &[About::Datacenter]),
+        check: |subject| hits_about(subject, Error, &[About::Datacenter]),
     },
     Rule {
         id: "job-port-unreachable",
@@ -74,7 +69,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Jobs,
         why: "the task cannot be reached on this port from other machines",
         mend: "declare the port in the group's `network`, and in the clients' security group, allow it from where it is used",
-        check: |subject| hits_about(subject, job_check::Severity::Warning, &[About::Port]),
+        check: |subject| hits_about(subject, Warning, &[About::Port]),
     },
     Rule {
         id: "job-data-cannot-migrate",
@@ -82,7 +77,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Later,
         why: "after a drain, the new client fetches an ephemeral disk from the API of the old one. If it cannot, Nomad starts the tasks without the data",
         mend: "allow the port of the API (4646) from the clients' security groups to themselves",
-        check: |subject| hits_about(subject, job_check::Severity::Warning, &[About::OpenPort]),
+        check: |subject| hits_about(subject, Warning, &[About::OpenPort]),
     },
     Rule {
         id: "job-not-judged",
@@ -205,16 +200,8 @@ fn check_job(
 }
 
 fn not_checked(site: &Site, message: String) -> job_check::Finding {
-    job_check::Finding {
-        file: site.file.display().to_string(),
-        place: Some(Position {
-            line: site.line,
-            column: site.column,
-        }),
-        severity: job_check::Severity::Note,
-        message,
-        about: About::Values,
-    }
+    let (file, place) = (site.file.display().to_string(), (site.line, site.column));
+    job_check::Finding::new(&file, Some(place), Note, About::Values, message)
 }
 
 /// Returns whether the file is a template that the configuration renders before it becomes a job.
@@ -238,22 +225,15 @@ fn hits_about(subject: &Subject<'_>, severity: job_check::Severity, about: &[Abo
 }
 
 fn unchecked_jobs(subject: &Subject<'_>) -> Vec<Hit> {
-    let mut findings: Vec<&job_check::Finding> = Vec::new();
-    for finding in &subject.jobs {
-        let note = finding.severity == job_check::Severity::Note;
-        let judged = match finding.about {
-            About::Variable => false,
-            About::Values | About::Port => !note,
-            About::Rehearsal => finding.severity != job_check::Severity::Error,
-            About::Names | About::OpenPort | About::Version | About::Driver | About::Datacenter => {
-                true
-            }
-        };
-        if !judged {
-            findings.push(finding);
+    let unchecked = subject.jobs.iter().filter(|finding| match finding.about {
+        About::Variable => true,
+        About::Values | About::Port => finding.severity == Note,
+        About::Rehearsal => finding.severity == Error,
+        About::Names | About::OpenPort | About::Version | About::Driver | About::Datacenter => {
+            false
         }
-    }
-    findings.into_iter().map(hit).collect()
+    });
+    unchecked.map(hit).collect()
 }
 
 fn hit(finding: &job_check::Finding) -> Hit {

@@ -6,7 +6,7 @@ use regex::regex;
 use rehearse_shell::{Command, Words};
 
 use super::obstacles::{self, may_join_otherwise};
-use super::subject::{Subject, agent_site, is_filled_in, per_place};
+use super::subject::{Subject, is_filled_in, per_place};
 use super::{Effect, Hit, Rule, Severity, commands};
 use crate::aws::{Unit, services};
 use crate::spec::Role;
@@ -54,14 +54,10 @@ pub(super) const RULES: &[Rule] = &[
         why: "without `region=`, Nomad asks the metadata service for the region, and containers cannot reach it with a hop limit of 1",
         mend: "add `region=...` to the `provider=aws` text",
         check: |subject| {
-            per_place(
-                cloud_joins(subject)
-                    .into_iter()
-                    .filter(|(_, arguments, _)| !arguments.contains_key("region"))
-                    .map(|(machine, _, site)| {
-                        (machine, site, "the join text has no region".to_owned())
-                    }),
-            )
+            in_searches(subject, |(_, arguments, _)| {
+                (!arguments.contains_key("region"))
+                    .then(|| "the join text has no region".to_owned())
+            })
         },
     },
     Rule {
@@ -82,13 +78,12 @@ pub(super) const RULES: &[Rule] = &[
         why: "up to 1.9.3, Nomad stops searching after the first error. If the role is attached a second too late, the agent stays alone until it is restarted",
         mend: "use Nomad 1.9.4 or later, or start the agent only after a search has succeeded",
         check: |subject| {
-            let joins = cloud_joins(subject).into_iter();
-            per_place(joins.filter_map(|(machine, _, site)| {
+            in_searches(subject, |(machine, ..)| {
                 let version = subject.version_before(machine, (1, 9, 4))?;
-                let message =
-                    format!("Nomad {version} stops searching for servers after the first error");
-                Some((machine, site, message))
-            }))
+                Some(format!(
+                    "Nomad {version} stops searching for servers after the first error"
+                ))
+            })
         },
     },
     Rule {
@@ -125,27 +120,12 @@ pub(super) const RULES: &[Rule] = &[
         why: "without the addresses of servers, servers stay alone, and clients never register",
         mend: "set `server_join { retry_join = [...] }` on servers and clients",
         check: |subject| {
-            let without_others =
-                subject
-                    .configured()
-                    .into_iter()
-                    .filter(|machine| match machine.role {
-                        Some(Role::Server) => subject
-                            .number_of(Role::Server)
-                            .is_some_and(|number| number > 1),
-                        role => role.is_some(),
-                    });
-            per_place(
-                without_others
-                    .filter(|machine| machine.agent.joins().is_empty() && !mentions_join(machine))
-                    .map(|machine| {
-                        (
-                            machine,
-                            agent_site(machine),
-                            "has no addresses of servers to join".to_owned(),
-                        )
-                    }),
-            )
+            let has_several_servers = subject.number_of(Role::Server) > Some(1);
+            subject.in_settings(&[], |machine| {
+                let needs_others = machine.role? == Role::Client || has_several_servers;
+                (needs_others && machine.agent.joins().is_empty() && !mentions_join(machine))
+                    .then_some("has no addresses of servers to join")
+            })
         },
     },
 ];
@@ -175,11 +155,17 @@ pub(super) fn joins_by_command(words: &Words) -> bool {
 type Join<'a> = (&'a Machine, BTreeMap<String, String>, Site);
 
 /// A machine, a place, and what is wrong there.
-type Fault<'a> = (&'a Machine, Site, String);
+pub(super) type Fault<'a> = (&'a Machine, Site, String);
 
 /// Returns each `provider=aws` text, with its machine, arguments and place.
 fn cloud_joins<'a>(subject: &Subject<'a>) -> Vec<Join<'a>> {
     subject.partly_configured().flat_map(searches_of).collect()
+}
+
+/// Reports the problem of each search at its setting.
+fn in_searches(subject: &Subject<'_>, problem: impl Fn(&Join<'_>) -> Option<String>) -> Vec<Hit> {
+    let joins = cloud_joins(subject).into_iter();
+    per_place(joins.filter_map(|join| Some((join.0, join.2.clone(), problem(&join)?))))
 }
 
 fn searches_of(machine: &Machine) -> Vec<Join<'_>> {
@@ -207,10 +193,7 @@ fn searches_of(machine: &Machine) -> Vec<Join<'_>> {
 /// Reports why a client, or every server, has only searches that find no server.
 pub(super) fn hopeless_searches(subject: &Subject<'_>) -> Vec<Hit> {
     let mut faults = Vec::new();
-    if subject
-        .number_of(Role::Server)
-        .is_some_and(|number| number > 1)
-    {
+    if subject.number_of(Role::Server) > Some(1) {
         let servers = subject.cluster.of_role(Role::Server);
         let all: Option<Vec<_>> = servers
             .map(|server| why_all_searches_fail(subject, server))
@@ -229,7 +212,8 @@ fn why_all_searches_fail<'a>(
 ) -> Option<Vec<Fault<'a>>> {
     let searches = searches_of(machine);
     if may_join_otherwise(machine)
-        || (may_reach_consul(machine) && joins_by_consul(machine, machine.role?))
+        || ((machine.agent.has_consul || machine.agent.has_remote_consul())
+            && joins_by_consul(machine, machine.role?))
         || searches.len() != machine.agent.joins_as_written().len()
     {
         return None;
@@ -242,15 +226,6 @@ fn why_all_searches_fail<'a>(
         }
     }
     Some(faults)
-}
-
-fn may_reach_consul(machine: &Machine) -> bool {
-    let address = machine
-        .agent
-        .get("consul.address")
-        .and_then(|setting| setting.value.to_text());
-    machine.agent.has_consul
-        || address.is_some_and(|at| !at.contains("127.0.0.1") && !at.contains("localhost"))
 }
 
 /// Returns why EC2 refuses a search.
@@ -298,18 +273,12 @@ fn wrong_region<'a>(
 }
 
 fn check_arguments(subject: &Subject<'_>) -> Vec<Hit> {
-    per_place(
-        cloud_joins(subject)
-            .into_iter()
-            .filter_map(|(machine, arguments, site)| {
-                let missing = ["tag_key", "tag_value"]
-                    .into_iter()
-                    .find(|name| !arguments.contains_key(*name))?;
-                // For ECS, other arguments are used.
-                (!arguments.contains_key("service"))
-                    .then(|| (machine, site, format!("`provider=aws` without `{missing}`")))
-            }),
-    )
+    in_searches(subject, |(_, arguments, _)| {
+        let mut names = ["tag_key", "tag_value"].into_iter();
+        let missing = names.find(|name| !arguments.contains_key(*name))?;
+        // For ECS, other arguments are used.
+        (!arguments.contains_key("service")).then(|| format!("`provider=aws` without `{missing}`"))
+    })
 }
 
 fn check_variables(subject: &Subject<'_>) -> Vec<Hit> {
@@ -393,10 +362,7 @@ impl Tag<'_> {
     }
 
     fn missing_on(self, server: &Machine) -> Option<Fault<'_>> {
-        if self.is_on(server)? {
-            return None;
-        }
-        Some(self.fault(server, "does not have"))
+        (!self.is_on(server)?).then(|| self.fault(server, "does not have"))
     }
 }
 
@@ -425,12 +391,9 @@ fn servers_without_tag(subject: &Subject<'_>) -> Vec<Hit> {
     let joins = cloud_joins(subject);
     let mut faults = Vec::new();
     if let Some(tag) = joins.first().and_then(searched_tag) {
-        faults.extend(
-            subject
-                .cluster
-                .of_role(Role::Server)
-                .filter_map(|server| tag.missing_on(server)),
-        );
+        for server in subject.of_role(Role::Server) {
+            faults.extend(tag.missing_on(server));
+        }
     }
     let only_ways = joins
         .iter()

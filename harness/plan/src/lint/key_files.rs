@@ -36,10 +36,8 @@ pub(super) fn readable(user_data: &UserData) -> Vec<String> {
         ..ScriptReader::default()
     };
     for file in user_data.files.iter().filter(|file| is_secret(&file.path)) {
-        let access = match file.mode.as_deref().and_then(octal) {
-            Some(mode) => access_of_mode(mode),
-            None => Access::Unspecified,
-        };
+        let mode = file.mode.as_deref().and_then(octal);
+        let access = mode.map_or(Access::Unspecified, access_of_mode);
         reader.files.insert(file.path.clone(), access);
     }
     for script in commands::all_scripts(user_data) {
@@ -48,20 +46,15 @@ pub(super) fn readable(user_data: &UserData) -> Vec<String> {
             reader.pipeline(pipeline);
         }
     }
-    let ScriptReader {
-        files,
-        restricts_reading,
-        closed_folders,
-        ..
-    } = reader;
+    let closed = reader.closed_folders;
     let mut messages = Vec::new();
-    for (path, access) in files {
-        if closed_folders.iter().any(|folder| path.starts_with(folder)) {
+    for (path, access) in reader.files {
+        if closed.iter().any(|folder| path.starts_with(folder)) {
             continue;
         }
         match access {
             Access::Everybody(how) => messages.push(format!("all users can read `{path}`: {how}")),
-            Access::Unspecified if !restricts_reading => {
+            Access::Unspecified if !reader.restricts_reading => {
                 messages.push(format!("`{path}` is created so that all users can read it"));
             }
             Access::Unspecified | Access::Owner => {}
@@ -144,11 +137,8 @@ impl ScriptReader {
         for target in words {
             // A shell variable may be any of the files.
             let is_variable = target.starts_with(['$', '{']) && !target.contains('/');
-            let access = match (octal(mode), symbolic_mode(mode)) {
-                (Some(mode), _) => access_of_mode(mode),
-                (None, Some(true)) => Access::Everybody(format!("`chmod {mode}`")),
-                (None, Some(false)) => Access::Owner,
-                (None, None) => continue,
+            let Some(access) = access_after("chmod", mode) else {
+                return;
             };
             if is_secret(target) && !target.contains('*') && !is_variable {
                 self.files.retain(|path, _| !is_same(path, target));
@@ -178,18 +168,9 @@ impl ScriptReader {
         let Some(target) = command.operands().last() else {
             return;
         };
-        let access = match mode {
-            Some(mode) => match octal(mode) {
-                Some(mode) => access_of_mode(mode),
-                None => match symbolic_mode(mode) {
-                    Some(true) => Access::Everybody(format!("`install -m {mode}`")),
-                    Some(false) => Access::Owner,
-                    None => return,
-                },
-            },
-            None => Access::Everybody("`install` without `-m` makes it 0755".to_owned()),
-        };
-        if is_secret(target) {
+        let usual = Access::Everybody("`install` without `-m` makes it 0755".to_owned());
+        let access = mode.map_or(Some(usual), |mode| access_after("install -m", mode));
+        if let Some(access) = access.filter(|_| is_secret(target)) {
             self.files.insert(target.to_owned(), access);
         }
     }
@@ -291,6 +272,15 @@ fn access_of_mode(mode: u32) -> Access {
     } else {
         Access::Everybody(format!("its mode is {mode:04o}"))
     }
+}
+
+/// Returns `None` if a command with this mode does not change whether others can read a file.
+fn access_after(command: &str, mode: &str) -> Option<Access> {
+    Some(match octal(mode) {
+        Some(mode) => access_of_mode(mode),
+        None if symbolic_mode(mode)? => Access::Everybody(format!("`{command} {mode}`")),
+        None => Access::Owner,
+    })
 }
 
 /// Returns whether a symbolic mode allows others to read (`true`) or prevents it (`false`); `None` if

@@ -18,11 +18,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Start,
         why: "at its start, Nomad exits with `unexpected keys` because of an unknown key",
         mend: "correct the spelling or the block, or remove the key",
-        check: |subject| {
-            keys(subject, |fault| {
-                fault.fatal && fault.kind == KeyFaultKind::Unknown
-            })
-        },
+        check: |subject| keys(subject, Some(KeyFaultKind::Unknown)),
     },
     Rule {
         id: OF_ANOTHER_VERSION,
@@ -30,11 +26,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Start,
         why: "at its start, Nomad exits with `unexpected keys` because this version does not support the key",
         mend: "remove the key, or use a version that supports it",
-        check: |subject| {
-            keys(subject, |fault| {
-                fault.fatal && fault.kind == KeyFaultKind::OtherVersion
-            })
-        },
+        check: |subject| keys(subject, Some(KeyFaultKind::OtherVersion)),
     },
     Rule {
         id: "key-without-effect",
@@ -42,11 +34,13 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Later,
         why: "Nomad silently ignores this",
         mend: "correct it as in Nomad's documentation of this version, or remove it",
-        check: |subject| keys(subject, |fault| !fault.fatal),
+        check: |subject| keys(subject, None),
     },
 ];
 
-fn keys(subject: &Subject<'_>, belongs_to_rule: impl Fn(&KeyFault) -> bool) -> Vec<Hit> {
+/// Reports the fatal faults of one kind, or without a kind, those that Nomad ignores.
+fn keys(subject: &Subject<'_>, fatal: Option<KeyFaultKind>) -> Vec<Hit> {
+    let belongs_to_rule = |fault: &KeyFault| fault.fatal.then_some(fault.kind) == fatal;
     let mut hits: Vec<(&Machine, Site, String)> = Vec::new();
     // Check each file separately. A later file does not correct the mistakes of an earlier one.
     let in_images = super::image::agent_files(subject);
@@ -55,10 +49,8 @@ fn keys(subject: &Subject<'_>, belongs_to_rule: impl Fn(&KeyFault) -> bool) -> V
         .iter()
         .map(|machine| (machine, &machine.agent));
     for (machine, agent) in own.chain(in_images.iter().map(|(machine, file)| (*machine, file))) {
-        let found_version = subject.version_of(machine);
-        let version = found_version
-            .as_ref()
-            .map(|found_version| &found_version.version);
+        let version = subject.version_of(machine).map(|found| found.version);
+        let version = version.as_ref();
         for (path, settings) in agent.by_file() {
             if !is_agents_own(path, &settings) {
                 continue;
@@ -66,7 +58,7 @@ fn keys(subject: &Subject<'_>, belongs_to_rule: impl Fn(&KeyFault) -> bool) -> V
             // Report an unknown block once, not for each of its keys.
             let mut reported = BTreeSet::new();
             for setting in settings {
-                let fault = fault(&setting.key, version).filter(&belongs_to_rule);
+                let fault = fault(&setting.key, version).filter(belongs_to_rule);
                 if let Some(fault) = fault.filter(|fault| reported.insert(fault.message.clone())) {
                     hits.push((machine, setting.site, fault.message));
                 }

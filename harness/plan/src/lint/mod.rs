@@ -33,6 +33,7 @@ use std::path::Path;
 use serde::Serialize;
 
 use self::subject::Subject;
+use crate::lists::joined;
 use crate::terraform::Configuration;
 use crate::terraform::aws::AwsCluster;
 use crate::terraform::source::Site;
@@ -209,13 +210,15 @@ pub fn check_version(configuration: &Configuration, cluster: &AwsCluster) -> Vec
 }
 
 fn apply(rules: impl Iterator<Item = &'static Rule>, subject: &Subject<'_>) -> Vec<Finding> {
-    let mut suppressions = Suppressions::default();
+    let mut files = BTreeMap::new();
     let mut findings: Vec<Finding> = Vec::new();
     let mut seen = HashSet::new();
     for rule in rules {
         let mut hits = (rule.check)(subject);
         hits.retain(|hit| {
-            !suppressions.is_suppressed(&hit.site, rule.id)
+            let file = &hit.site.file;
+            let lines = files.entry(file.clone()).or_insert_with(|| lines_of(file));
+            !is_suppressed(lines, hit.site.line, rule.id)
                 && seen.insert((rule.id, hit.site.clone(), hit.message.clone()))
         });
         let (by_default, certain): (Vec<_>, Vec<_>) =
@@ -253,19 +256,13 @@ fn as_one(hits: Vec<Hit>) -> Option<Hit> {
     const PLACES_MAX: usize = 5;
     let mut hits = hits.into_iter();
     let mut first = hits.next()?;
-    let places: Vec<String> = hits
-        .by_ref()
-        .take(PLACES_MAX)
-        .map(|hit| hit.site.to_string())
-        .collect();
+    let places = joined(hits.by_ref().take(PLACES_MAX).map(|hit| hit.site), ", ");
     let more = match hits.len() {
         0 => String::new(),
         more => format!(" and {more} more"),
     };
     if !places.is_empty() {
-        first
-            .message
-            .push_str(&format!(" (also {}{more})", places.join(", ")));
+        first.message += &format!(" (also {places}{more})");
     }
     Some(first)
 }
@@ -280,30 +277,11 @@ fn in_file(configuration: &Configuration, site: &Site) -> Option<Site> {
     variable.map(|variable| variable.declared.clone())
 }
 
-/// Finds `rehearse:ignore` comments.
-#[derive(Default)]
-struct Suppressions {
-    files: BTreeMap<std::path::PathBuf, Vec<String>>,
-}
-
-impl Suppressions {
-    fn is_suppressed(&mut self, site: &Site, rule: &str) -> bool {
-        let lines = self
-            .files
-            .entry(site.file.clone())
-            .or_insert_with(|| lines_of(&site.file));
-        let here = site.line.saturating_sub(1);
-        [here.checked_sub(1), Some(here)]
-            .into_iter()
-            .flatten()
-            .any(|line| {
-                let comment = lines
-                    .get(line)
-                    .and_then(|line| line.split_once("rehearse:ignore"))
-                    .map(|(_, rest)| rest);
-                comment.is_some_and(|rest| rest.split_whitespace().next() == Some(rule))
-            })
-    }
+/// Returns whether a line, or the one above it, has a comment `rehearse:ignore` for a rule.
+fn is_suppressed(lines: &[String], line: usize, rule: &str) -> bool {
+    let near = lines.iter().take(line.max(1)).skip(line.saturating_sub(2));
+    near.filter_map(|line| line.split_once("rehearse:ignore"))
+        .any(|(_, rest)| rest.split_whitespace().next() == Some(rule))
 }
 
 fn lines_of(file: &Path) -> Vec<String> {

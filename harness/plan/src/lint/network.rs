@@ -1,11 +1,12 @@
 //! Rules about access to the internet, which a boot script needs to install programs.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use regex::regex;
 
-use super::subject::{Subject, per_place};
+use super::subject::{Subject, per_machine};
 use super::{Effect, Hit, Rule, Severity, commands};
+use crate::aws::reference;
 use crate::terraform::Configuration;
 use crate::terraform::aws::{Machine, addresses, blocks_internet};
 use crate::terraform::resource::Resource;
@@ -22,29 +23,20 @@ pub(super) const RULES: &[Rule] = &[Rule {
 
 fn machines_without_internet(subject: &Subject<'_>) -> Vec<Hit> {
     let configuration = subject.configuration;
-    let kinds: BTreeSet<&str> = configuration
-        .resources
-        .iter()
-        .map(|resource| resource.id.kind.as_str())
-        .collect();
+    let mut kinds = configuration.resources.iter().map(|all| &all.id.kind);
     // AWS endpoints may be sufficient. Missing modules may contain routes.
-    if kinds.contains("aws_vpc_endpoint") || configuration.may_lack("aws_route_table") {
+    if kinds.any(|kind| kind == "aws_vpc_endpoint") || configuration.may_lack("aws_route_table") {
         return Vec::new();
     }
-    per_place(subject.machines().iter().filter_map(|machine| {
+    per_machine(subject.machines(), |machine| {
         let command = command_that_needs_internet(machine)?;
-        let possible_subnets = machine.spots.iter();
-        let mut closed = possible_subnets.filter_map(|possible| {
+        let why = machine.spots.iter().find_map(|possible| {
             closed(configuration, machine, &possible.subnet)
                 .or_else(|| blocks_internet(configuration, &possible.subnet))
-        });
-        let why = closed.next()?;
-        Some((
-            machine,
-            machine.site.clone(),
-            format!("{why}, but the boot script needs the internet: `{command}`"),
-        ))
-    }))
+        })?;
+        let message = format!("{why}, but the boot script needs the internet: `{command}`");
+        Some((machine.site.clone(), message))
+    })
 }
 
 /// Returns the first command of a machine that needs the internet.
@@ -92,7 +84,7 @@ fn closed(configuration: &Configuration, machine: &Machine, subnet: &str) -> Opt
         )),
         Route::NatGateway(address) => {
             let gateway = configuration.resource(&address)?;
-            let its_subnet = addresses(gateway.field("subnet_id")).into_iter().next()?;
+            let its_subnet = reference(gateway, "subnet_id")?;
             match route_of(configuration, &its_subnet)? {
                 Route::NatGateway(next) if next != address => None,
                 Route::InternetGateway => None,
@@ -107,38 +99,23 @@ fn closed(configuration: &Configuration, machine: &Machine, subnet: &str) -> Opt
 
 /// Returns `None` if the route is unknown, or of another kind.
 fn route_of(configuration: &Configuration, subnet: &str) -> Option<Route> {
-    let managed = |kind: &'static str| {
-        let all = configuration.resources.iter();
-        all.filter(move |resource| !resource.id.data && resource.id.kind == kind)
-    };
+    let managed = |kind| configuration.resources_of_type(kind);
     let own = managed("aws_subnet").find(|resource| resource.address == subnet)?;
-    let vpc = addresses(own.field("vpc_id")).into_iter().next()?;
+    let vpc = reference(own, "vpc_id")?;
     managed("aws_vpc").find(|resource| resource.address == vpc)?;
     // An association with an unknown subnet or table may belong to this subnet.
-    let associated = managed("aws_route_table_association").find(|association| {
-        addresses(association.field("subnet_id"))
-            .iter()
-            .any(|named| named == subnet)
-    });
+    let associated = managed("aws_route_table_association")
+        .find(|association| addresses(association.field("subnet_id")).contains(&own.address));
     let table = match associated {
-        Some(association) => addresses(association.field("route_table_id"))
-            .into_iter()
-            .next()?,
+        Some(association) => reference(association, "route_table_id")?,
         None if managed("aws_route_table_association")
-            .any(|association| is_unknown(association, "subnet_id")) =>
+            .any(|association| is_unknown(association, "subnet_id"))
+            || configuration.has("aws_main_route_table_association")
+            || configuration.has("aws_default_route_table") =>
         {
             return None;
         }
-        None => {
-            let main = [
-                "aws_main_route_table_association",
-                "aws_default_route_table",
-            ];
-            if main.iter().any(|kind| managed(kind).next().is_some()) {
-                return None;
-            }
-            format!("{vpc}.main_route_table_id")
-        }
+        None => format!("{vpc}.main_route_table_id"),
     };
     let of_table = managed("aws_route_table").find(|resource| resource.address == table);
     let inline = of_table.and_then(|table| table.field("route"));
@@ -213,15 +190,10 @@ fn has_address(configuration: &Configuration, machine: &Machine, subnet: &Resour
         "associate_public_ip_address",
         "network_interfaces[0].associate_public_ip_address",
     ];
-    let blocks = [
-        Some(machine.address.as_str()),
-        machine.launch_template.as_deref(),
-    ];
+    let blocks = machine.launch_template.iter().chain([&machine.address]);
     let mut flags = Vec::new();
-    for address in blocks.into_iter().flatten() {
-        if let Some(block) = configuration.resource(address) {
-            flags.extend(fields.iter().filter_map(|field| flag(block, field)));
-        }
+    for block in blocks.filter_map(|address| configuration.resource(address)) {
+        flags.extend(fields.iter().filter_map(|field| flag(block, field)));
     }
     if flags.is_empty() {
         return flag(subnet, "map_public_ip_on_launch") == Some(true);
@@ -231,9 +203,6 @@ fn has_address(configuration: &Configuration, machine: &Machine, subnet: &Resour
 
 /// Returns whether a field may be true, or `None` if it is not set.
 fn flag(resource: &Resource, field: &str) -> Option<bool> {
-    match resource.field(field)? {
-        Value::Null => None,
-        // An unknown value may be true.
-        value => Some(value.as_bool().unwrap_or(true)),
-    }
+    // An unknown value may be true.
+    Some(resource.given(field)?.as_bool().unwrap_or(true))
 }

@@ -3,12 +3,12 @@
 
 use rehearse_nomad::finding::{self, Finding, Kind};
 
-use super::subject::{Subject, is_filled_in, per_place};
+use super::subject::{Subject, is_filled_in, per_machine};
 use super::{Hit, firewall, joining};
 use crate::aws::{
-    AwsCluster, JoinProblem, Machine, isolated_agents, joins_by_consul, wrong_server_count,
+    AwsCluster, JoinProblem, Machine, adopted, is_join, isolated_agents, wrong_server_count,
 };
-use crate::spec::{Adopted, AdoptedSetting, Adoption, AgentName, Role};
+use crate::spec::{Adopted, Adoption, AgentName, Role};
 use crate::terraform::Configuration;
 use crate::terraform::source::Site;
 
@@ -57,25 +57,22 @@ pub fn obstacles(configuration: &Configuration, cluster: &AwsCluster) -> Vec<Obs
     let subject = &Subject::new(configuration, cluster, &[]);
     let mut all = Vec::new();
     if let Some(agents) = agents(subject) {
-        let knows_servers = subject.of_role(Role::Server).into_iter().all(is_known);
-        if knows_servers && let Some(problem) = wrong_server_count(&agents) {
+        let mut servers = cluster.of_role(Role::Server);
+        if servers.all(|server| server.agent.is_known())
+            && let Some(problem) = wrong_server_count(&agents)
+        {
             all.push(obstacle(subject, ObstacleKind::ServerCount, problem));
         }
         for problem in isolated_agents(&agents) {
             all.push(obstacle(subject, ObstacleKind::Address, problem));
         }
     }
+    let mut closed = firewall::cut_off(subject, Role::Server);
+    closed.extend(firewall::cut_off(subject, Role::Client));
     for (kind, hits) in [
         (ObstacleKind::Region, region_without_servers(subject)),
         (ObstacleKind::Search, joining::hopeless_searches(subject)),
-        (
-            ObstacleKind::ClosedPort,
-            firewall::cut_off(subject, Role::Server),
-        ),
-        (
-            ObstacleKind::ClosedPort,
-            firewall::cut_off(subject, Role::Client),
-        ),
+        (ObstacleKind::ClosedPort, closed),
     ] {
         for hit in hits {
             all.push(kind.with(hit.message, Some(hit.site), hit.machines));
@@ -120,31 +117,22 @@ pub(super) fn wrong_addresses(subject: &Subject<'_>) -> Vec<Hit> {
 pub(super) fn region_without_servers(subject: &Subject<'_>) -> Vec<Hit> {
     let servers = subject.of_role(Role::Server);
     let regions: Option<Vec<String>> = servers.iter().map(|server| region(server)).collect();
-    let Some(regions) = regions.filter(|regions| !regions.is_empty()) else {
-        return Vec::new();
-    };
-    let mut hits = Vec::new();
-    for client in subject.of_role(Role::Client) {
-        if let Some(own) = region(client)
-            && !regions.contains(&own)
-            && let Some(setting) = client
-                .agent
-                .get("region")
-                .or(servers[0].agent.get("region"))
-        {
-            let message = format!(
-                "is in the region `{own}`, but the servers are in `{}`",
-                regions[0]
-            );
-            hits.push((client, setting.site, message));
-        }
-    }
-    per_place(hits)
+    let regions = regions.unwrap_or_default();
+    per_machine(subject.of_role(Role::Client), |client| {
+        let own = region(client).filter(|own| !regions.contains(own))?;
+        let theirs = regions.first()?;
+        let setting = client
+            .agent
+            .get("region")
+            .or(servers[0].agent.get("region"))?;
+        let message = format!("is in the region `{own}`, but the servers are in `{theirs}`");
+        Some((setting.site, message))
+    })
 }
 
 /// Returns an agent's Nomad region, if it is known.
 fn region(machine: &Machine) -> Option<String> {
-    if !is_known(machine)
+    if !machine.agent.is_known()
         || (!machine.agent.executed && machine.user_data.words().mention(&[" -region", "=-region"]))
     {
         return None;
@@ -158,15 +146,9 @@ fn region(machine: &Machine) -> Option<String> {
         .filter(|text| !text.is_empty() && !is_filled_in(machine, text))
 }
 
-/// Returns whether all files of the agent could be read.
-pub(super) fn is_known(machine: &Machine) -> bool {
-    let agent = &machine.agent;
-    !agent.is_empty() && agent.edited.is_empty() && agent.unreadable.is_empty()
-}
-
 /// Returns whether an agent may get the servers from something else than the settings that are known.
 pub(super) fn may_join_otherwise(machine: &Machine) -> bool {
-    !is_known(machine)
+    !machine.agent.is_known()
         || !machine.agent.executed
             && (!machine.setup.is_empty() || joining::joins_by_command(&machine.user_data.words()))
 }
@@ -183,64 +165,30 @@ fn agents(subject: &Subject<'_>) -> Option<Adoption> {
         return None;
     }
     let mut agents = Vec::new();
-    for server in subject
-        .of_role(Role::Server)
-        .into_iter()
-        .flat_map(Machine::each)
-    {
+    let servers = subject.cluster.of_role(Role::Server);
+    for server in servers.flat_map(Machine::each) {
         agents.push(agent(subject, &server, Role::Server));
     }
     for client in subject.of_role(Role::Client) {
         agents.push(agent(subject, client, Role::Client));
     }
     Some(Adoption {
-        source: String::new(),
-        prefer: None,
         agents,
-        reading: Vec::new(),
-        closed_there: Vec::new(),
-        filters: Vec::new(),
-        cloud: None,
-        joined: None,
-        version: None,
+        ..Adoption::default()
     })
 }
 
 fn agent(subject: &Subject<'_>, machine: &Machine, role: Role) -> Adopted {
-    let (mut joins, mut settings) = (Vec::new(), Vec::new());
-    for setting in machine.agent.settings() {
-        let setting = AdoptedSetting {
-            value: setting.value.to_json(),
-            place: setting.site.to_string(),
-            key: setting.key,
-        };
-        if setting.key.ends_with("_join") || setting.key == "client.servers" {
-            joins.push(setting);
-        } else {
-            settings.push(setting);
-        }
+    let mut agent = adopted(subject.cluster, machine, role);
+    agent.name = AgentName(machine.label().clone());
+    let mut joins = agent.settings.iter().filter(|own| is_join(&own.key));
+    if may_join_otherwise(machine)
+        || joins.any(|join| may_lead_anywhere(subject, machine, &join.value.to_string()))
+    {
+        agent.settings.retain(|setting| !is_join(&setting.key));
+        agent.by_consul = true;
     }
-    let may_find_any = may_join_otherwise(machine)
-        || joins
-            .iter()
-            .any(|join| may_lead_anywhere(subject, machine, &join.value.to_string()));
-    if !may_find_any {
-        settings.extend(joins);
-    }
-    Adopted {
-        name: AgentName(machine.name.known().unwrap_or(&machine.address).clone()),
-        role,
-        is_client: false,
-        host: subject
-            .cluster
-            .hosts
-            .get(&machine.address)
-            .cloned()
-            .unwrap_or_default(),
-        by_consul: may_find_any || joins_by_consul(machine, role),
-        settings,
-        substitutions: Vec::new(),
-    }
+    agent
 }
 
 /// Before a boot, addresses that only `terraform apply` assigns are not yet matched with those that agents name.
@@ -248,16 +196,9 @@ fn may_lead_anywhere(subject: &Subject<'_>, machine: &Machine, join: &str) -> bo
     if machine.agent.executed {
         return false;
     }
-    let gets_address_later = subject.cluster.of_role(Role::Server).any(|server| {
-        subject
-            .configuration
-            .resource(&server.address)
-            .is_some_and(|resource| {
-                !resource.provisioners.is_empty()
-                    || resource
-                        .field("private_ip")
-                        .is_some_and(|address| address.unknown("").is_some())
-            })
-    });
+    let servers = subject.cluster.of_role(Role::Server);
+    let gets_address_later = servers
+        .filter_map(|server| subject.configuration.resource(&server.address))
+        .any(|server| !server.provisioners.is_empty() || server.is_unknown("private_ip"));
     gets_address_later || is_filled_in(machine, join)
 }

@@ -6,11 +6,9 @@ use std::path::Path;
 use regex::regex;
 use rehearse_shell::{Command, OnFailure, Pipeline, SHELLS, Script, Syntax};
 
-use super::commands;
 use super::subject::{Subject, per_place};
-use super::{Effect, Hit, Rule, Severity};
-use crate::aws::Places;
-use crate::aws::jinja;
+use super::{Effect, Hit, Rule, Severity, commands};
+use crate::aws::{Places, jinja};
 use crate::terraform::aws::{Machine, parts};
 
 /// AWS's limit in bytes, before base64 (EC2 User Guide, "Instance user data").
@@ -50,14 +48,8 @@ pub(super) const RULES: &[Rule] = &[
         why: "the user data of a launch template must be in base64. Otherwise AWS refuses it with `InvalidUserData.Malformed`",
         mend: "write `user_data = base64encode(...)`. Only launch templates need this",
         check: |subject| {
-            let refused = subject
-                .machines()
-                .iter()
-                .filter(|machine| machine.user_data.is_refused);
-            per_place(refused.map(|machine| {
-                let message = "the user data of the launch template is plain text".to_owned();
-                (machine, machine.user_data.site.clone(), message)
-            }))
+            let message = "the user data of the launch template is plain text";
+            subject.in_user_data(|machine| machine.user_data.is_refused.then_some(message))
         },
     },
     Rule {
@@ -67,12 +59,11 @@ pub(super) const RULES: &[Rule] = &[
         why: "if tokens are required, the metadata service refuses requests without one (401). The script then continues without the value, or fails",
         mend: "get a token first: `TOKEN=$(curl -sX PUT -H 'X-aws-ec2-metadata-token-ttl-seconds: 300' http://169.254.169.254/latest/api/token)`, and send it: `-H \"X-aws-ec2-metadata-token: $TOKEN\"`",
         check: |subject| {
-            per_place(subject.machines().iter().filter_map(|machine| {
-                let required = machine.metadata.tokens.known()? == "required";
-                let line = asks_without_token(machine).filter(|_| required)?;
+            subject.in_user_data(|machine| {
+                let line = asks_without_token(machine)?;
                 let message = format!("the metadata service requires a token, but the boot script sends none: `{line}`");
-                Some((machine, machine.user_data.site.clone(), message))
-            }))
+                machine.metadata.tokens.is("required").then_some(message)
+            })
         },
     },
     Rule {
@@ -82,15 +73,12 @@ pub(super) const RULES: &[Rule] = &[
         why: "AWS refuses user data of more than 16 KiB, in the plan or at the first start",
         mend: "download certificates and large files at boot instead of embedding them",
         check: |subject| {
-            per_place(subject.machines().iter().filter_map(|machine| {
-                let sent = machine.user_data.sent;
-                let size = sent.filter(|size| *size > USER_DATA_BYTES_MAX)?;
-                Some((
-                    machine,
-                    machine.user_data.site.clone(),
-                    format!("the user data has {size} bytes; {USER_DATA_BYTES_MAX} are allowed"),
-                ))
-            }))
+            subject.in_user_data(|machine| {
+                let size = machine.user_data.sent?;
+                (size > USER_DATA_BYTES_MAX).then(|| {
+                    format!("the user data has {size} bytes; {USER_DATA_BYTES_MAX} are allowed")
+                })
+            })
         },
     },
     Rule {
@@ -155,7 +143,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Start,
         why: "the commands after it were not checked, and the shell may stop there, too",
         mend: "check the script with `bash -n FILE`, or run it with `rehearse up --from DIR`",
-        check: unreadable,
+        check: |subject| subject.in_user_data(unreadable),
     },
 ];
 
@@ -203,21 +191,17 @@ fn ignored(subject: &Subject<'_>) -> Vec<Hit> {
 
 /// Checks the shell scripts of each machine, but no lists of commands.
 fn check_whole_scripts(subject: &Subject<'_>, problem: fn(&str) -> Option<String>) -> Vec<Hit> {
-    per_place(subject.machines().iter().filter_map(|machine| {
-        let message = commands::whole_scripts(&machine.user_data)
-            .iter()
-            .find_map(|text| problem(text))?;
-        Some((machine, machine.user_data.site.clone(), message))
-    }))
+    subject.in_user_data(|machine| {
+        let scripts = commands::whole_scripts(&machine.user_data);
+        scripts.iter().find_map(|text| problem(text))
+    })
 }
 
 fn check_all_scripts(subject: &Subject<'_>, problem: fn(&Script) -> Option<String>) -> Vec<Hit> {
-    per_place(subject.machines().iter().filter_map(|machine| {
-        let message = commands::all_scripts(&machine.user_data)
-            .iter()
-            .find_map(|script| problem(script))?;
-        Some((machine, machine.user_data.site.clone(), message))
-    }))
+    subject.in_user_data(|machine| {
+        let scripts = commands::all_scripts(&machine.user_data);
+        scripts.iter().find_map(|script| problem(script))
+    })
 }
 
 fn invalid(subject: &Subject<'_>) -> Vec<Hit> {
@@ -269,25 +253,14 @@ fn syntax_error(machine: &Machine) -> Option<(usize, String)> {
     None
 }
 
-fn unreadable(subject: &Subject<'_>) -> Vec<Hit> {
-    per_place(subject.machines().iter().filter_map(|machine| {
-        let data = &machine.user_data;
-        if data.unread.contains(&jinja::too_long()) {
-            return Some((
-                machine,
-                data.site.clone(),
-                format!("cannot read {}", jinja::too_long()),
-            ));
-        }
-        let (line, mistake) = commands::scripts(&machine.user_data)
-            .into_iter()
-            .find_map(|script| script.mistake.clone())?;
-        if syntax_error(machine).is_some() {
-            return None;
-        }
-        let message = format!("cannot read the boot script from its line {line} on: {mistake}");
-        Some((machine, machine.user_data.site.clone(), message))
-    }))
+fn unreadable(machine: &Machine) -> Option<String> {
+    if machine.user_data.unread.contains(&jinja::too_long()) {
+        return Some(format!("cannot read {}", jinja::too_long()));
+    }
+    let scripts = commands::scripts(&machine.user_data);
+    let (line, mistake) = scripts.iter().find_map(|script| script.mistake.clone())?;
+    let message = format!("cannot read the boot script from its line {line} on: {mistake}");
+    syntax_error(machine).is_none().then_some(message)
 }
 
 /// Returns whether the options of a shell turn `errexit` on (`-xeu`, `-o errexit`) or off (`+e`).

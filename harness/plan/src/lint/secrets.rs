@@ -5,9 +5,9 @@ use std::sync::LazyLock;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use regex::Regex;
+use regex::{Regex, regex};
 
-use super::subject::{Subject, list_names, per_place};
+use super::subject::{Subject, list_names};
 use super::{Effect, Hit, Rule, Severity};
 use crate::terraform::aws::{decoded_base64, names_a_secret};
 use crate::terraform::resource::Resource;
@@ -54,7 +54,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Open,
         why: "a parameter of type String is stored as plain text, and can be read without the permission to decrypt",
         mend: "use `type = \"SecureString\"`",
-        check: plain_parameter,
+        check: |subject| subject.of_type("aws_ssm_parameter", "type", plain_parameter),
     },
     Rule {
         id: "credentials-in-provider",
@@ -66,24 +66,42 @@ pub(super) const RULES: &[Rule] = &[
     },
 ];
 
-static PRIVATE_KEY: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"-----BEGIN (?:[A-Z]+ )*PRIVATE KEY-----").expect("a valid pattern")
-});
-/// `encrypt = "<base64 of 16, 24 or 32 bytes>"`: a gossip key in plain text.
-static GOSSIP_KEY: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#""?encrypt"?\s*[=:]\s*"[A-Za-z0-9+/]{22,43}={0,2}""#).expect("a valid pattern")
-});
-/// Credentials in plain text, e.g. keys for AWS and Nomad tokens.
-static CREDENTIAL: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"\bAKIA[0-9A-Z]{16}\b|(?:NOMAD_TOKEN|CONSUL_HTTP_TOKEN|VAULT_TOKEN|NOMAD_LICENSE|AWS_SECRET_ACCESS_KEY)=["']?[A-Za-z0-9+/=_.-]{16,}"#).expect("a valid pattern")
-});
+fn has_private_key(text: &str) -> bool {
+    regex!(r"-----BEGIN (?:[A-Z]+ )*PRIVATE KEY-----").is_match(text)
+}
+
+/// Returns descriptions of the secrets that a text contains.
+fn secrets_in(text: &str, secrets: &[(&String, String)]) -> Vec<String> {
+    // `encrypt = "<base64 of 16, 24 or 32 bytes>"`.
+    let gossip_key = regex!(r#""?encrypt"?\s*[=:]\s*"[A-Za-z0-9+/]{22,43}={0,2}""#);
+    // Keys for AWS, tokens of Nomad, and the like.
+    let credential = regex!(
+        r#"\bAKIA[0-9A-Z]{16}\b|(?:NOMAD_TOKEN|CONSUL_HTTP_TOKEN|VAULT_TOKEN|NOMAD_LICENSE|AWS_SECRET_ACCESS_KEY)=["']?[A-Za-z0-9+/=_.-]{16,}"#
+    );
+    let mut found = Vec::new();
+    for (is_there, what) in [
+        (has_private_key(text), "a private key"),
+        (gossip_key.is_match(text), "the gossip key"),
+        (credential.is_match(text), "a credential"),
+    ] {
+        if is_there {
+            found.push(what.to_owned());
+        }
+    }
+    for (name, secret) in secrets {
+        if contains_value(text, name, secret) {
+            found.push(format!("the value of variable `{name}`"));
+        }
+    }
+    found
+}
 
 fn user_data(subject: &Subject<'_>) -> Vec<Hit> {
     let variables = subject.configuration.variables.iter();
     let secrets: Vec<(&String, String)> = variables
         .filter_map(|(name, variable)| Some((name, secret_value(name, variable)?)))
         .collect();
-    per_place(subject.machines().iter().flat_map(|machine| {
+    subject.in_user_data(|machine| {
         let text = machine.user_data.text.as_deref().unwrap_or_default();
         let mut what = secrets_in(text, &secrets);
         for inside in decoded_base64(text).flat_map(|(_, inside)| secrets_in(&inside, &secrets)) {
@@ -93,33 +111,9 @@ fn user_data(subject: &Subject<'_>) -> Vec<Hit> {
         }
         what.dedup();
         what.extend(unknown_secrets(subject, &machine.user_data.unknown));
-        what.into_iter().map(move |what| {
-            (
-                machine,
-                machine.user_data.site.clone(),
-                format!("the user data contains {what}"),
-            )
-        })
-    }))
-}
-
-/// Returns descriptions of the secrets that a text contains.
-fn secrets_in(text: &str, secrets: &[(&String, String)]) -> Vec<String> {
-    let known = [
-        (&PRIVATE_KEY, "a private key"),
-        (&GOSSIP_KEY, "the gossip key"),
-        (&CREDENTIAL, "a credential"),
-    ];
-    let known = known
-        .into_iter()
-        .filter(|(pattern, _)| pattern.is_match(text));
-    let contained_values = secrets
-        .iter()
-        .filter(|(name, secret)| contains_value(text, name, secret));
-    known
-        .map(|(_, what)| what.to_owned())
-        .chain(contained_values.map(|(name, _)| format!("the value of variable `{name}`")))
-        .collect()
+        what.into_iter()
+            .map(|what| format!("the user data contains {what}"))
+    })
 }
 
 /// Shorter values, and simple words, may occur elsewhere by chance.
@@ -246,19 +240,11 @@ fn is_secret_variable(subject: &Subject<'_>, what: &str) -> bool {
     names_a_secret(name) && !variable.is_some_and(is_only_reference)
 }
 
-fn managed<'a>(subject: &'a Subject<'_>) -> impl Iterator<Item = &'a Resource> {
-    subject
-        .configuration
-        .resources
-        .iter()
-        .filter(|resource| !resource.id.data)
-}
-
 fn state(subject: &Subject<'_>) -> Vec<Hit> {
     let mut hits = Vec::new();
     // If one block creates several, report it once.
     let mut by_kind: BTreeMap<(&Site, &str), Vec<String>> = BTreeMap::new();
-    for resource in managed(subject) {
+    for resource in subject.configuration.managed() {
         let known_by_kind = match resource.id.kind.as_str() {
             "tls_private_key" => Some("a private key"),
             "random_password" => Some("a password"),
@@ -275,69 +261,48 @@ fn state(subject: &Subject<'_>) -> Vec<Hit> {
             "content_base64",
             "sensitive_content",
         ] {
-            let Some(Value::String(text)) = resource.field(name) else {
-                continue;
-            };
-            if PRIVATE_KEY.is_match(text) || GOSSIP_KEY.is_match(text) || CREDENTIAL.is_match(text)
-            {
-                hits.push(Hit::new(
-                    &resource.site_of(name),
-                    format!(
-                        "`{}.{name}` stores a secret in Terraform's state",
-                        resource.address
-                    ),
-                ));
+            if !secrets_in(&resource.text(name).unwrap_or_default(), &[]).is_empty() {
+                let address = &resource.address;
+                let message = format!("`{address}.{name}` stores a secret in Terraform's state");
+                hits.push(Hit::new(&resource.site_of(name), message));
             }
         }
     }
-    hits.extend(by_kind.into_iter().map(|((site, what), addresses)| {
+    for ((site, what), addresses) in by_kind {
         let verb = if addresses.len() == 1 {
             "keeps"
         } else {
             "keep"
         };
-        Hit::new(
-            site,
-            format!("{} {verb} {what} in state", list_names(&addresses)),
-        )
-    }));
+        let names = list_names(&addresses);
+        hits.push(Hit::new(site, format!("{names} {verb} {what} in state")));
+    }
     hits
 }
 
 fn default(subject: &Subject<'_>) -> Vec<Hit> {
-    let variables = subject.configuration.variables.iter();
-    variables
-        .filter(|(name, variable)| {
-            let text = variable.value.as_str().unwrap_or_default();
-            let is_one = !means_no_secret(text) && !is_reference_value(&variable.value);
-            let named = names_a_secret(name) || is_gossip_key(name, text);
-            variable.default && named && is_one
-        })
-        .map(|(name, variable)| {
-            Hit::new(
-                &variable.site,
-                format!("variable `{name}` has a secret as default"),
-            )
-        })
-        .collect()
+    let mut hits = Vec::new();
+    for (name, variable) in &subject.configuration.variables {
+        let text = variable.value.as_str().unwrap_or_default();
+        let is_one = !means_no_secret(text) && !is_reference_value(&variable.value);
+        if variable.default && is_one && (names_a_secret(name) || is_gossip_key(name, text)) {
+            let message = format!("variable `{name}` has a secret as default");
+            hits.push(Hit::new(&variable.site, message));
+        }
+    }
+    hits
 }
 
 fn not_sensitive(subject: &Subject<'_>) -> Vec<Hit> {
-    let variables = subject.configuration.variables.iter();
-    variables
-        .filter(|(name, variable)| {
-            !variable.sensitive
-                && names_a_secret(name)
-                && !is_only_reference(variable)
-                && variable.value != Value::Null
-        })
-        .map(|(name, variable)| {
-            Hit::new(
-                &variable.declared,
-                format!("variable `{name}` is not marked as sensitive"),
-            )
-        })
-        .collect()
+    let mut hits = Vec::new();
+    for (name, variable) in &subject.configuration.variables {
+        let is_secret = names_a_secret(name) && !is_only_reference(variable);
+        if is_secret && !variable.sensitive && variable.value != Value::Null {
+            let message = format!("variable `{name}` is not marked as sensitive");
+            hits.push(Hit::new(&variable.declared, message));
+        }
+    }
+    hits
 }
 
 /// Reports AWS keys that are constants in a `provider` block, or in something that it refers to. Values
@@ -367,31 +332,14 @@ fn provider_keys(subject: &Subject<'_>) -> Vec<Hit> {
     hits
 }
 
-fn plain_parameter(subject: &Subject<'_>) -> Vec<Hit> {
-    managed(subject)
-        .filter(|resource| {
-            resource.id.kind == "aws_ssm_parameter"
-                && resource.field("type").and_then(Value::as_str) == Some("String")
-        })
-        .filter(|resource| {
-            let named = resource
-                .field("name")
-                .and_then(Value::to_text)
-                .unwrap_or_default();
-            let text = ["value", "value_wo", "insecure_value"]
-                .iter()
-                .find_map(|name| resource.field(name).and_then(Value::to_text))
-                .unwrap_or_default();
-            names_a_secret(&named)
-                || named.ends_with("key")
-                || named.contains("gossip")
-                || PRIVATE_KEY.is_match(&text)
-        })
-        .map(|resource| {
-            Hit::new(
-                &resource.site_of("type"),
-                format!("`{}` stores a secret without encryption", resource.address),
-            )
-        })
-        .collect()
+fn plain_parameter(resource: &Resource) -> Option<String> {
+    let name = resource.text("name").unwrap_or_default();
+    let fields = ["value", "value_wo", "insecure_value"];
+    let text = fields.iter().find_map(|field| resource.text(field));
+    let is_secret = names_a_secret(&name)
+        || name.ends_with("key")
+        || name.contains("gossip")
+        || has_private_key(&text.unwrap_or_default());
+    (is_secret && resource.text("type")? == "String")
+        .then(|| format!("`{}` stores a secret without encryption", resource.address))
 }

@@ -5,16 +5,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use regex::regex;
-use rehearse_shell::Words;
+use rehearse_shell::{Words, file_name};
 use semver::Version;
 
 use super::jobs::{self, JobFile};
 use super::{Hit, commands};
 use crate::job_check;
+use crate::lists::quoted;
 use crate::spec::Role;
-use crate::terraform::Configuration;
 use crate::terraform::aws::{AwsCluster, Image, Machine, parts};
 use crate::terraform::source::Site;
+use crate::terraform::{Configuration, Resource};
 
 /// A configuration, and the cluster that it describes.
 pub(super) struct Subject<'a> {
@@ -99,26 +100,50 @@ impl<'a> Subject<'a> {
     }
 
     pub(super) fn of_role(&self, role: Role) -> Vec<&'a Machine> {
-        self.cluster
-            .machines
-            .iter()
-            .filter(|machine| machine.role == Some(role))
-            .collect()
+        self.cluster.of_role(role).collect()
     }
 
     /// Returns the machines whose agent configuration is completely known.
-    pub(super) fn configured(&self) -> Vec<&'a Machine> {
-        self.cluster
-            .machines
+    pub(super) fn configured(&self) -> impl Iterator<Item = &'a Machine> {
+        self.machines()
             .iter()
-            .filter(|machine| super::obstacles::is_known(machine))
-            .collect()
+            .filter(|machine| machine.agent.is_known())
     }
 
-    pub(super) fn configured_as(&self, role: Role) -> Vec<&'a Machine> {
-        self.configured()
-            .into_iter()
-            .filter(|machine| machine.role == Some(role))
+    /// Reports the problems of each machine at its user data.
+    pub(super) fn in_user_data<I: IntoIterator<Item: Into<String>>>(
+        &self,
+        problems: impl Fn(&'a Machine) -> I,
+    ) -> Vec<Hit> {
+        per_machine(self.machines(), |machine| {
+            let problems = problems(machine).into_iter();
+            problems.map(|problem| (machine.user_data.site.clone(), problem))
+        })
+    }
+
+    /// Reports the problem of each completely known agent: at the first of `keys` that it sets, or else at its file.
+    pub(super) fn in_settings<T: Into<String>>(
+        &self,
+        keys: &[&str],
+        problem: impl Fn(&'a Machine) -> Option<T>,
+    ) -> Vec<Hit> {
+        per_machine(self.configured(), |machine| {
+            let setting = keys.iter().find_map(|key| machine.agent.get(key));
+            let site = setting.map_or_else(|| agent_site(machine), |setting| setting.site);
+            Some((site, problem(machine)?))
+        })
+    }
+
+    /// Reports the problem of each resource of a type: at a field, or at its block if it lacks that.
+    pub(super) fn of_type(
+        &self,
+        kind: &str,
+        field: &str,
+        problem: fn(&Resource) -> Option<String>,
+    ) -> Vec<Hit> {
+        let resources = self.configuration.resources_of_type(kind);
+        resources
+            .filter_map(|resource| Some(Hit::new(&resource.site_of(field), problem(resource)?)))
             .collect()
     }
 
@@ -131,8 +156,7 @@ impl<'a> Subject<'a> {
     pub(super) fn clusters(&self) -> Vec<(Vec<&'a Machine>, Option<usize>)> {
         let mut regions: BTreeMap<[String; 2], Vec<&Machine>> = BTreeMap::new();
         for server in self.of_role(Role::Server) {
-            let own = server.agent.get("region");
-            let own = own.and_then(|setting| setting.value.to_text());
+            let own = server.agent.text("region");
             let region = [own.unwrap_or_default(), server.region.to_string()];
             regions.entry(region).or_default().push(server);
         }
@@ -184,15 +208,11 @@ const ALLOWED_WORDS: &[&str] = &[
 ];
 
 fn names_nomads_version(name: &str) -> bool {
-    let name = name.replace('-', "_");
-    let Some((_, rest)) = name.split_once("nomad") else {
-        return false;
-    };
-    let Some((between, _)) = rest.split_once("version") else {
-        return false;
-    };
-    let mut words = between.split('_').filter(|word| !word.is_empty());
-    words.all(|word| ALLOWED_WORDS.contains(&word))
+    let rest = name.split_once("nomad").map_or("", |(_, rest)| rest);
+    rest.split_once("version").is_some_and(|(between, _)| {
+        let mut words = between.split(['_', '-']);
+        words.all(|word| word.is_empty() || ALLOWED_WORDS.contains(&word))
+    })
 }
 
 fn variable_version(configuration: &Configuration) -> Option<FoundVersion> {
@@ -204,12 +224,8 @@ fn variable_version(configuration: &Configuration) -> Option<FoundVersion> {
     named.sort_by_key(|(name, _)| *name != "nomad_version");
     named.into_iter().find_map(|(_, variable)| {
         let text = variable.value.to_text()?;
-        let plain = text
-            .trim_start_matches('v')
-            .split(['+', '-'])
-            .next()?
-            .to_owned();
-        let version = Version::parse(&plain).ok()?;
+        let plain = text.trim_start_matches('v').split(['+', '-']).next()?;
+        let version = Version::parse(plain).ok()?;
         Some(FoundVersion {
             version,
             enterprise: text.contains("+ent"),
@@ -240,40 +256,37 @@ pub(super) fn per_place<'m>(
     let mut places: BTreeMap<(Site, String), Vec<&Machine>> = BTreeMap::new();
     let mut seen = BTreeSet::new();
     for (machine, site, message) in hits {
-        if !seen.insert((std::ptr::from_ref(machine), site.clone(), message.clone())) {
-            continue;
+        if seen.insert((std::ptr::from_ref(machine), site.clone(), message.clone())) {
+            places.entry((site, message)).or_default().push(machine);
         }
-        places.entry((site, message)).or_default().push(machine);
     }
-    places
-        .into_iter()
-        .map(|((site, message), machines)| {
-            let names = Vec::from_iter(
-                machines
-                    .iter()
-                    .map(|machine| machine.name.known().unwrap_or(&machine.address).clone()),
-            );
-            Hit {
-                machines: machines
-                    .iter()
-                    .map(|machine| machine.address.clone())
-                    .collect(),
-                ..Hit::new(&site, format!("{}: {message}", list_names(&names)))
-            }
-        })
-        .collect()
+    let mut hits = Vec::new();
+    for ((site, message), machines) in places {
+        let names = Vec::from_iter(machines.iter().map(|machine| machine.label().clone()));
+        hits.push(Hit {
+            machines: Vec::from_iter(machines.iter().map(|machine| machine.address.clone())),
+            ..Hit::new(&site, format!("{}: {message}", list_names(&names)))
+        });
+    }
+    hits
+}
+
+/// Like [`per_place`], with the places and messages that `problems` returns for each machine.
+pub(super) fn per_machine<'m, T: Into<String>, I: IntoIterator<Item = (Site, T)>>(
+    machines: impl IntoIterator<Item = &'m Machine>,
+    mut problems: impl FnMut(&'m Machine) -> I,
+) -> Vec<Hit> {
+    per_place(machines.into_iter().flat_map(|machine| {
+        let problems = problems(machine).into_iter();
+        problems.map(move |(site, message)| (machine, site, message.into()))
+    }))
 }
 
 /// Returns up to three names, and the number of others.
 pub(super) fn list_names(names: &[String]) -> String {
-    let quoted: Vec<String> = names
-        .iter()
-        .take(3)
-        .map(|name| format!("`{name}`"))
-        .collect();
-    match names.len().checked_sub(3) {
-        None | Some(0) => quoted.join(", "),
-        Some(more) => format!("{} and {more} more", quoted.join(", ")),
+    match names.len() {
+        ..=3 => quoted(names),
+        count => format!("{} and {} more", quoted(&names[..3]), count - 3),
     }
 }
 
@@ -336,7 +349,7 @@ fn may_write(command: &str, path: &str) -> bool {
     }
     let name = path.rsplit('/').next().unwrap_or(path);
     if program == "path:" {
-        return words.any(|word| names_file(word, name));
+        return words.any(|word| file_name(word) == name);
     }
     // The agent and the settings for its command line only use the file.
     let starts_agent = command.contains(" agent ") && command.contains(" -config");
@@ -369,7 +382,7 @@ fn may_write(command: &str, path: &str) -> bool {
     let end = format!(".{end}");
     let parts = command.split(|c: char| c.is_whitespace() || "\"'=<>()`,:".contains(c));
     parts.filter(|part| !part.is_empty()).any(|part| {
-        if names_file(part, name) {
+        if file_name(part) == name {
             return true;
         }
         let Some(first_unknown) = part.find(['$', '*', '?', '{', '}']) else {
@@ -381,10 +394,6 @@ fn may_write(command: &str, path: &str) -> bool {
         part.ends_with(&end)
             || (part.starts_with('/') && !folder.is_empty() && is_in_folder(path, folder))
     })
-}
-
-fn names_file(word: &str, name: &str) -> bool {
-    word == name || word.ends_with(&format!("/{name}"))
 }
 
 fn is_in_folder(path: &str, folder: &str) -> bool {

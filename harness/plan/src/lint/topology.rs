@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use super::subject::{Subject, agent_site, per_place};
+use super::subject::{Subject, agent_site, per_machine, per_place};
 use super::{Effect, Hit, Rule, Severity};
+use crate::lists::{counted, joined};
 use crate::spec::Role;
 use crate::terraform::Number;
 use crate::terraform::aws::{Fact, Machine};
-use crate::terraform::source::Site;
 use crate::terraform::value::Value;
 
 pub(super) const RULES: &[Rule] = &[
@@ -22,7 +22,7 @@ pub(super) const RULES: &[Rule] = &[
             if has_redundancy_zones(subject) {
                 return Vec::new();
             }
-            check_server_numbers(subject, is_even, |number| format!("{number} servers"))
+            check_server_numbers(subject, is_even)
         },
     },
     Rule {
@@ -31,9 +31,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Later,
         why: "if the only server stops, nothing is scheduled. If its disk is lost, so is the state of the cluster",
         mend: "use 3 or 5 servers",
-        check: |subject| {
-            check_server_numbers(subject, |number| number == 1, |_| "one server".to_owned())
-        },
+        check: |subject| check_server_numbers(subject, |number| number == 1),
     },
     Rule {
         id: "expect-mismatch",
@@ -49,7 +47,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Later,
         why: "if the zone fails, the majority of the servers is lost, and the cluster stops",
         mend: "distribute the servers over three availability zones",
-        check: one_zone,
+        check: |subject| Vec::from_iter(one_zone(subject)),
     },
     Rule {
         id: "servers-places-unknown",
@@ -66,17 +64,10 @@ pub(super) const RULES: &[Rule] = &[
         why: "tasks on a server compete with Raft for disk and memory, and a task that breaks out of its isolation controls a server",
         mend: "run servers and clients on separate machines",
         check: |subject| {
-            let both = subject.configured().into_iter().filter(|machine| {
-                machine.agent.flag("server.enabled") == Some(true)
-                    && machine.agent.flag("client.enabled") == Some(true)
-            });
-            per_place(both.map(|machine| {
-                let site = machine
-                    .agent
-                    .get("client.enabled")
-                    .map_or_else(|| agent_site(machine), |setting| setting.site);
-                (machine, site, "is both a server and a client".to_owned())
-            }))
+            subject.in_settings(&["client.enabled"], |Machine { agent, .. }| {
+                (agent.is_on("server.enabled") && agent.is_on("client.enabled"))
+                    .then_some("is both a server and a client")
+            })
         },
     },
     Rule {
@@ -86,32 +77,18 @@ pub(super) const RULES: &[Rule] = &[
         why: "images and artifacts for one architecture fail on nodes with the other",
         mend: "use one architecture, or constrain jobs by `${attr.cpu.arch}`",
         check: |subject| {
-            let archs: BTreeSet<_> = subject
-                .of_role(Role::Client)
-                .iter()
-                .filter_map(|client| client.arch)
-                .collect();
-            let names: Vec<String> = archs.iter().map(ToString::to_string).collect();
-            match subject.of_role(Role::Client).last() {
-                Some(client) if archs.len() > 1 => vec![Hit::new(
-                    &client.site,
-                    format!(
-                        "the clients have different architectures: {}",
-                        names.join(" and ")
-                    ),
-                )],
-                _ => Vec::new(),
-            }
+            let clients = subject.of_role(Role::Client);
+            let archs = BTreeSet::from_iter(clients.iter().filter_map(|client| client.arch));
+            let names = joined(&archs, " and ");
+            let message = format!("the clients have different architectures: {names}");
+            let last = clients.last().filter(|_| archs.len() > 1);
+            Vec::from_iter(last.map(|client| Hit::new(&client.site, message)))
         },
     },
 ];
 
 /// Reports clusters with a wrong number of servers. If there are several clusters, the message contains the region.
-fn check_server_numbers(
-    subject: &Subject<'_>,
-    is_wrong: impl Fn(usize) -> bool,
-    describe: impl Fn(usize) -> String,
-) -> Vec<Hit> {
+fn check_server_numbers(subject: &Subject<'_>, is_wrong: impl Fn(usize) -> bool) -> Vec<Hit> {
     let clusters = subject.clusters();
     let mut hits = Vec::new();
     for (servers, number) in &clusters {
@@ -119,11 +96,14 @@ fn check_server_numbers(
             && is_wrong(number)
             && let Some(server) = servers.first()
         {
-            let place = match clusters.len() {
-                1 => String::new(),
-                _ => format!(" in {}", server.region),
+            let mut message = match number {
+                1 => "one server".to_owned(),
+                _ => format!("{number} servers"),
             };
-            hits.push(Hit::new(&server.site, describe(number) + &place));
+            if clusters.len() > 1 {
+                message += &format!(" in {}", server.region);
+            }
+            hits.push(Hit::new(&server.site, message));
         }
     }
     hits
@@ -141,77 +121,55 @@ fn expect(subject: &Subject<'_>) -> Vec<Hit> {
     if subject.number_of(Role::Server).is_none() {
         return Vec::new();
     }
-    per_place(
-        subject
-            .partly_configured()
-            .filter(|machine| machine.role == Some(Role::Server))
-            .filter_map(|machine| {
-                let Some(setting) = machine.agent.get("server.bootstrap_expect") else {
-                    // The option may reach the command line through a variable.
-                    if machine.user_data.words().have_option(&["bootstrap-expect"])
-                        || !super::obstacles::is_known(machine)
-                        || super::subject::downloads_settings(machine)
-                        || super::agent::keeps_package_file(machine)
-                    {
-                        return None;
-                    }
-                    return Some((
-                        machine,
-                        agent_site(machine),
-                        "`bootstrap_expect` is not set, so the servers elect no leader".to_owned(),
-                    ));
-                };
-                let (_, number) = clusters.iter().find(|(servers, _)| {
-                    servers.iter().any(|server| std::ptr::eq(*server, machine))
-                })?;
-                let number = (*number)?;
-                let expected = setting.value.as_number().and_then(Number::as_usize)?;
-                // Each instance of a module may be a cluster of its own.
-                let module = machine.address.rsplit_once("aws_")?.0;
-                let beside = subject
-                    .cluster
-                    .of_role(Role::Server)
-                    .filter(|other| other.address.starts_with(module));
-                (expected != number && (expected < 2 || beside.count() != expected)).then(|| {
-                    let actual = match number {
-                        1 => "is 1 server".to_owned(),
-                        _ => format!("are {number} servers"),
-                    };
-                    let message = format!("`bootstrap_expect` is {expected}, but there {actual}");
-                    (machine, setting.site, message)
-                })
-            }),
-    )
+    per_machine(subject.partly_configured(), |machine| {
+        let (_, number) = clusters
+            .iter()
+            .find(|(servers, _)| servers.iter().any(|server| std::ptr::eq(*server, machine)))?;
+        let Some(setting) = machine.agent.get("server.bootstrap_expect") else {
+            // The option may reach the command line through a variable.
+            if machine.user_data.words().have_option(&["bootstrap-expect"])
+                || !machine.agent.is_known()
+                || super::subject::downloads_settings(machine)
+                || super::agent::keeps_package_file(machine)
+            {
+                return None;
+            }
+            let message = "`bootstrap_expect` is not set, so the servers elect no leader";
+            return Some((agent_site(machine), message.to_owned()));
+        };
+        let number = (*number)?;
+        let expected = setting.value.as_number().and_then(Number::as_usize)?;
+        // Each instance of a module may be a cluster of its own.
+        let module = machine.address.rsplit_once("aws_")?.0;
+        let beside = subject
+            .cluster
+            .of_role(Role::Server)
+            .filter(|other| other.address.starts_with(module));
+        (expected != number && (expected < 2 || beside.count() != expected)).then(|| {
+            let are = if number == 1 { "is" } else { "are" };
+            let servers = counted(number, "server");
+            let message = format!("`bootstrap_expect` is {expected}, but there {are} {servers}");
+            (setting.site, message)
+        })
+    })
 }
 
-/// The locations of the servers of a cluster: the known ones, and why others are unknown.
-struct Spread<'a> {
-    known: BTreeSet<String>,
-    unknown: Vec<(&'a Machine, Site, String)>,
-    servers: Vec<&'a Machine>,
-}
-
-fn spread<'a>(subject: &Subject<'a>) -> Option<Spread<'a>> {
-    let servers = subject.of_role(Role::Server);
-    let number = subject.number_of(Role::Server)?;
-    if number < 3 {
-        return None;
+/// Returns the known locations of three or more servers, and a hit for those that are unknown.
+fn spread(subject: &Subject<'_>) -> (BTreeSet<String>, Vec<Hit>) {
+    if subject.number_of(Role::Server) < Some(3) {
+        return Default::default();
     }
-    let mut spread = Spread {
-        known: BTreeSet::new(),
-        unknown: Vec::new(),
-        servers,
-    };
-    for server in &spread.servers {
-        let site = server.place.site().unwrap_or(&server.site);
+    let (mut known, mut unknown) = (BTreeSet::new(), Vec::new());
+    for server in subject.of_role(Role::Server) {
         for place in possible_places(subject, server) {
+            let site = server.place.site().unwrap_or(&server.site).clone();
             match place {
-                Ok(place) => drop(spread.known.insert(place)),
-                Err(what) => spread.unknown.push((server, site.clone(), what)),
+                Ok(place) => drop(known.insert(place)),
+                Err(what) => unknown.push((server, site, format!("its zone is unknown ({what})"))),
             }
         }
     }
-    Some(spread)
+    (known, per_place(unknown))
 }
 
 /// Returns the possible locations of a machine, or of the machines in a group. The error says why one is unknown.
@@ -238,48 +196,25 @@ fn possible_places(subject: &Subject<'_>, server: &Machine) -> Vec<Result<String
     }]
 }
 
+/// Only for an attribute of a single subnet does the same expression mean the same location.
 fn place_of_expression(subject: &Subject<'_>, expression: &str) -> Result<String, String> {
-    if is_one_subnet(subject, expression) {
-        Ok(expression.to_owned())
-    } else {
-        Err(format!("`{expression}`"))
+    let (address, _) = expression.rsplit_once('.').unwrap_or_default();
+    match subject.configuration.resource(address) {
+        Some(resource) if resource.id.kind == "aws_subnet" => Ok(expression.to_owned()),
+        _ => Err(format!("`{expression}`")),
     }
 }
 
-/// Returns whether an expression is an attribute of a single subnet. Then the same expression means the
-/// same location.
-fn is_one_subnet(subject: &Subject<'_>, expression: &str) -> bool {
-    let Some((address, _)) = expression.rsplit_once('.') else {
-        return false;
-    };
-    let named = subject.configuration.resource(address);
-    named.is_some_and(|resource| resource.id.kind == "aws_subnet")
-}
-
-fn one_zone(subject: &Subject<'_>) -> Vec<Hit> {
-    let Some(spread) = spread(subject).filter(|spread| spread.unknown.is_empty()) else {
-        return Vec::new();
-    };
-    match spread.known.first() {
-        Some(place) if spread.known.len() == 1 => {
-            let servers = &spread.servers;
-            let site = servers[0].place.site().unwrap_or(&servers[0].site);
-            let number = subject.number_of(Role::Server).unwrap_or(servers.len());
-            let message = format!("all {number} servers are in the same place: {place}");
-            vec![Hit::new(site, message)]
-        }
-        _ => Vec::new(),
-    }
+fn one_zone(subject: &Subject<'_>) -> Option<Hit> {
+    let (known, unknown) = spread(subject);
+    let (place, number) = (known.first()?, subject.number_of(Role::Server)?);
+    let server = subject.cluster.of_role(Role::Server).next()?;
+    let site = server.place.site().unwrap_or(&server.site);
+    let message = format!("all {number} servers are in the same place: {place}");
+    (known.len() == 1 && unknown.is_empty()).then(|| Hit::new(site, message))
 }
 
 fn unknown_places(subject: &Subject<'_>) -> Vec<Hit> {
-    let Some(spread) = spread(subject).filter(|spread| spread.known.len() < 2) else {
-        return Vec::new();
-    };
-    per_place(
-        spread
-            .unknown
-            .into_iter()
-            .map(|(server, site, what)| (server, site, format!("its zone is unknown ({what})"))),
-    )
+    let (known, unknown) = spread(subject);
+    if known.len() < 2 { unknown } else { Vec::new() }
 }

@@ -4,10 +4,10 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use semver::Version;
 
-use super::subject::{Subject, agent_site, is_filled_in, is_never_written, per_place};
+use super::subject::{Subject, is_filled_in, is_never_written, per_machine, per_place};
 use super::{Effect, Hit, Rule, Severity};
 use crate::spec::Role;
-use crate::terraform::aws::{Machine, Setting, Unreadable};
+use crate::terraform::aws::{Machine, Setting};
 
 pub(super) const RULES: &[Rule] = &[
     Rule {
@@ -70,17 +70,10 @@ pub(super) const RULES: &[Rule] = &[
         why: "without a key, everyone who reaches port 4648 can join the servers' gossip, and read or disturb it",
         mend: "set `server.encrypt` on every server (`rehearse pki create` creates a key)",
         check: |subject| {
-            let without = subject
-                .configured_as(Role::Server)
-                .into_iter()
-                .filter(|machine| machine.agent.get("server.encrypt").is_none());
-            per_place(without.map(|machine| {
-                (
-                    machine,
-                    agent_site(machine),
-                    "gossip is not encrypted: `server.encrypt` is not set".to_owned(),
-                )
-            }))
+            subject.in_settings(&[], |machine| {
+                (machine.is_server() && machine.agent.get("server.encrypt").is_none())
+                    .then_some("gossip is not encrypted: `server.encrypt` is not set")
+            })
         },
     },
     Rule {
@@ -130,123 +123,67 @@ fn missing_configuration(subject: &Subject<'_>) -> Vec<Hit> {
     // nothing can be checked, and this must be reported.
     let machines = subject.machines();
     let no_roles = machines.iter().all(|machine| machine.role.is_none());
-    let unconfigured = machines.iter().filter(|machine| {
-        let agent = &machine.agent;
-        let none = agent.is_empty() && agent.edited.is_empty() && agent.unreadable.is_empty();
-        none && (machine.role.is_some() || no_roles)
-    });
-    let message = if no_roles {
-        "found no configuration of an agent, and cannot determine whether this is a server or a client"
-    } else {
-        "the agent's configuration was not found in the user data"
-    };
-    let unconfigured = unconfigured.map(|machine| {
-        let data = &machine.user_data;
-        let message = if data.text.is_none() && data.sha1.is_some() {
-            "the plan contains only the SHA-1 of the user data, not its text: lint the folder of the configuration instead"
-        } else {
-            message
-        };
-        (machine, data.site.clone(), message.to_owned())
-    });
-    let unread = unreadable(machines, false).map(|(machine, file)| {
-        let message = format!("cannot read `{}`: {}", file.path, file.reason);
-        (machine, file.site.clone(), message)
-    });
-    let edited = machines.iter().flat_map(|machine| {
-        machine.agent.edited.iter().map(move |(path, line, site)| {
+    per_machine(machines, |machine| {
+        let (agent, data, mut problems) = (&machine.agent, &machine.user_data, Vec::new());
+        if agent.is_unseen() && (machine.role.is_some() || no_roles) {
+            let message = if data.text.is_none() && data.sha1.is_some() {
+                "the plan contains only the SHA-1 of the user data, not its text: lint the folder of the configuration instead"
+            } else if no_roles {
+                "found no configuration of an agent, and cannot determine whether this is a server or a client"
+            } else {
+                "the agent's configuration was not found in the user data"
+            };
+            problems.push((data.site.clone(), message.to_owned()));
+        }
+        for file in agent.unreadable.iter().filter(|file| !file.whole) {
+            let message = format!("cannot read `{}`: {}", file.path, file.reason);
+            problems.push((file.site.clone(), message));
+        }
+        for (path, line, site) in &agent.edited {
             let message = format!(
                 "line {line} of the user data changes `{path}` later, so missing settings of this agent were not checked"
             );
-            (machine, site.clone(), message)
-        })
-    });
-    per_place(unconfigured.chain(unread).chain(edited))
-}
-
-/// Returns the agents' files that cannot be parsed. `sure` selects those that the agent certainly gets
-/// in this form, or the others.
-fn unreadable(
-    machines: &[Machine],
-    is_certain: bool,
-) -> impl Iterator<Item = (&Machine, &Unreadable)> {
-    machines.iter().flat_map(move |machine| {
-        let files = machine.agent.unreadable.iter();
-        files
-            .filter(move |file| file.whole == is_certain)
-            .map(move |file| (machine, file))
+            problems.push((site.clone(), message));
+        }
+        problems
     })
 }
 
 fn invalid(subject: &Subject<'_>) -> Vec<Hit> {
-    let invalid = unreadable(subject.machines(), true)
-        .map(|(machine, file)| (machine, file.site.clone(), file.message()));
-    per_place(invalid)
+    per_machine(subject.machines(), |machine| {
+        let certain = machine.agent.unreadable.iter().filter(|file| file.whole);
+        certain.map(|file| (file.site.clone(), file.message()))
+    })
 }
 
 fn has_tls(machine: &Machine) -> bool {
-    machine.agent.flag("tls.http") == Some(true) || machine.agent.flag("tls.rpc") == Some(true)
+    machine.agent.is_on("tls.http") || machine.agent.is_on("tls.rpc")
 }
 
 fn tls_off(subject: &Subject<'_>) -> Vec<Hit> {
-    let without = subject
-        .configured()
-        .into_iter()
-        .filter(|machine| machine.role.is_some() && !has_tls(machine));
-    per_place(without.map(|machine| {
-        let site = machine
-            .agent
-            .get("tls.http")
-            .map_or_else(|| agent_site(machine), |setting| setting.site);
-        (machine, site, "TLS is off".to_owned())
-    }))
+    subject.in_settings(&["tls.http"], |machine| {
+        (machine.role.is_some() && !has_tls(machine)).then_some("TLS is off")
+    })
 }
 
 fn partly_enabled_tls(subject: &Subject<'_>) -> Vec<Hit> {
-    let partly_enabled = subject
-        .configured()
-        .into_iter()
-        .filter(|machine| has_tls(machine))
-        .filter_map(|machine| {
-            let missing = ["tls.http", "tls.rpc"]
-                .into_iter()
-                .find(|key| machine.agent.flag(key) != Some(true))?;
-            let site = machine
-                .agent
-                .get(missing)
-                .or_else(|| machine.agent.get("tls.http"))
-                .or_else(|| machine.agent.get("tls.rpc"))?
-                .site;
-            Some((
-                machine,
-                site,
-                format!("`{missing}` is off, but the other is on"),
-            ))
-        });
-    per_place(partly_enabled)
+    let only = |on, off| {
+        subject.in_settings(&[off, on], |Machine { agent, .. }| {
+            (agent.is_on(on) && !agent.is_on(off))
+                .then(|| format!("`{off}` is off, but the other is on"))
+        })
+    };
+    let mut hits = only("tls.rpc", "tls.http");
+    hits.extend(only("tls.http", "tls.rpc"));
+    hits
 }
 
 fn unset(subject: &Subject<'_>, key: &str, consequence: &str) -> Vec<Hit> {
-    let without = subject
-        .configured()
-        .into_iter()
-        .filter(|machine| has_tls(machine) && machine.agent.flag(key) != Some(true))
-        .filter(|machine| {
-            // A value that the shell sets is unknown.
-            machine
-                .agent
-                .get(key)
-                .is_none_or(|setting| setting.value.as_bool().is_some())
-        });
-    per_place(without.map(|machine| {
-        let site = machine
-            .agent
-            .get(key)
-            .or_else(|| machine.agent.get("tls.rpc"))
-            .or_else(|| machine.agent.get("tls.http"))
-            .map_or_else(|| agent_site(machine), |setting| setting.site);
-        (machine, site, format!("`{key}` is not on: {consequence}"))
-    }))
+    subject.in_settings(&[key, "tls.rpc", "tls.http"], |machine| {
+        // A value that the shell sets is unknown.
+        let is_off = machine.agent.get(key).is_none() || !machine.agent.flag(key)?;
+        (is_off && has_tls(machine)).then(|| format!("`{key}` is not on: {consequence}"))
+    })
 }
 
 const TLS_FILES: [&str; 3] = ["tls.ca_file", "tls.cert_file", "tls.key_file"];
@@ -257,23 +194,18 @@ const TLS_FILES: [&str; 3] = ["tls.ca_file", "tls.cert_file", "tls.key_file"];
 fn needs_tls_files(subject: &Subject<'_>, machine: &Machine) -> Option<Setting> {
     const FIRST: Version = Version::new(2, 0, 0);
     let agent = &machine.agent;
-    for key in ["tls.rpc", "tls.http"] {
-        if agent.flag(key) == Some(true) {
-            return agent.get(key);
-        }
+    let if_on = |key| agent.get(key).filter(|_| agent.is_on(key));
+    if has_tls(machine) {
+        return if_on("tls.rpc").or(if_on("tls.http"));
     }
     if subject.version_of(machine)?.version < FIRST {
         return None;
     }
-    for key in ["tls.verify_server_hostname", "tls.verify_https_client"] {
-        if agent.flag(key) == Some(true) {
-            return agent.get(key);
-        }
-    }
-    TLS_FILES
-        .into_iter()
-        .filter_map(|key| agent.get(key))
-        .find(|setting| setting.value.to_text().is_some_and(|path| !path.is_empty()))
+    let mut files = TLS_FILES.into_iter();
+    let file = files.find(|key| agent.text(key).is_some_and(|path| !path.is_empty()));
+    if_on("tls.verify_server_hostname")
+        .or(if_on("tls.verify_https_client"))
+        .or_else(|| agent.get(file?))
 }
 
 fn tls_files(subject: &Subject<'_>) -> Vec<Hit> {
@@ -309,38 +241,23 @@ fn tls_files(subject: &Subject<'_>) -> Vec<Hit> {
 }
 
 fn gossip_key(subject: &Subject<'_>) -> Vec<Hit> {
-    let wrong = subject
-        .partly_configured()
-        .filter(|machine| machine.role == Some(Role::Server))
-        .filter_map(|machine| {
-            let setting = machine.agent.get("server.encrypt")?;
-            let text = setting.value.to_text()?;
-            if is_filled_in(machine, &text) {
-                return None;
-            }
-            let problem = match STANDARD.decode(&text) {
-                Ok(key) if [16, 24, 32].contains(&key.len()) => return None,
-                Ok(key) => format!(
-                    "the gossip key has {} bytes; 16, 24 or 32 are allowed",
-                    key.len()
-                ),
-                Err(_) => "the gossip key is not standard base64".to_owned(),
-            };
-            Some((machine, setting.site, problem))
-        });
-    per_place(wrong)
+    per_machine(subject.partly_configured(), |machine| {
+        let (text, site) = machine.agent.text_at("server.encrypt")?;
+        if !machine.is_server() || is_filled_in(machine, &text) {
+            return None;
+        }
+        let problem = match STANDARD.decode(&text).map(|key| key.len()) {
+            Ok(16 | 24 | 32) => return None,
+            Ok(bytes) => format!("the gossip key has {bytes} bytes; 16, 24 or 32 are allowed"),
+            Err(_) => "the gossip key is not standard base64".to_owned(),
+        };
+        Some((site, problem))
+    })
 }
 
 fn acl(subject: &Subject<'_>, role: Role) -> Vec<Hit> {
-    let without = subject
-        .configured_as(role)
-        .into_iter()
-        .filter(|machine| machine.agent.flag("acl.enabled") != Some(true));
-    per_place(without.map(|machine| {
-        let site = machine
-            .agent
-            .get("acl.enabled")
-            .map_or_else(|| agent_site(machine), |setting| setting.site);
-        (machine, site, "ACLs are off".to_owned())
-    }))
+    subject.in_settings(&["acl.enabled"], |machine| {
+        (machine.role == Some(role) && !machine.agent.is_on("acl.enabled"))
+            .then_some("ACLs are off")
+    })
 }

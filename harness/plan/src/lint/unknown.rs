@@ -76,30 +76,23 @@ fn is_missing(cause: &Cause, name: &str) -> bool {
 }
 
 fn variables(subject: &Subject<'_>) -> Vec<Hit> {
-    let variables = subject.configuration.variables.iter();
-    variables
-        .filter(|(name, variable)| match &variable.value {
-            Value::Unknown(unknown) => unknown.causes.iter().any(|cause| is_missing(cause, name)),
-            _ => false,
-        })
-        .map(|(name, variable)| {
-            let mut addresses: Vec<String> = subject
-                .configuration
-                .unevaluated
-                .iter()
-                .filter(|part| is_missing(&part.cause, name))
-                .map(|part| part.address.clone())
-                .collect();
+    let mut hits = Vec::new();
+    for (name, variable) in &subject.configuration.variables {
+        if let Value::Unknown(unknown) = &variable.value
+            && unknown.causes.iter().any(|cause| is_missing(cause, name))
+        {
+            let parts = subject.configuration.unevaluated.iter();
+            let parts = parts.filter(|part| is_missing(&part.cause, name));
+            let mut addresses = Vec::from_iter(parts.map(|part| part.address.clone()));
             addresses.dedup();
-            let consequence = if addresses.is_empty() {
-                String::new()
-            } else {
-                format!("; therefore unknown: {}", list_names(&addresses))
-            };
-            let message = format!("variable `{name}` has no value{consequence}");
-            Hit::new(&variable.site, message)
-        })
-        .collect()
+            let mut message = format!("variable `{name}` has no value");
+            if !addresses.is_empty() {
+                message += &format!("; therefore unknown: {}", list_names(&addresses));
+            }
+            hits.push(Hit::new(&variable.site, message));
+        }
+    }
+    hits
 }
 
 fn unevaluated(subject: &Subject<'_>) -> Vec<Hit> {
@@ -130,12 +123,9 @@ fn lacks_template(subject: &Subject<'_>, cause: &Cause) -> bool {
 }
 
 fn refused(subject: &Subject<'_>) -> Vec<Hit> {
-    let outdated = &subject.configuration.outdated;
     let mut refused = addresses_by_cause(subject, |cause| {
         (cause.why == Why::Error || lacks_template(subject, cause))
-            && !outdated
-                .iter()
-                .any(|outdated| outdated.message == cause.what && outdated.site == cause.site)
+            && !crate::aws::is_outdated(subject.configuration, cause)
     });
     // In a workspace without values, all of them are missing. The first one is enough.
     let mut others = 0;

@@ -7,8 +7,8 @@ use rehearse_jobspec::config::values::{Settings, wrong_values};
 
 use super::agent::{PACKAGE_FILE, installs_package};
 use super::keys::is_agents_own;
-use super::subject::{Subject, agent_site, is_filled_in, is_never_written, per_place};
-use super::{Effect, Hit, Rule, Severity};
+use super::subject::{Subject, is_filled_in, is_never_written, per_machine};
+use super::{Effect, Rule, Severity};
 use crate::agent_config::fault;
 use crate::terraform::aws::Machine;
 use crate::terraform::source::Site;
@@ -21,14 +21,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Start,
         why: "Nomad refuses the configuration, so the agent does not start",
         mend: "correct the value. `nomad config validate FILE` shows the same problem",
-        check: |subject| {
-            per_place(
-                subject
-                    .machines()
-                    .iter()
-                    .flat_map(|machine| refused(subject, machine)),
-            )
-        },
+        check: |subject| per_machine(subject.machines(), |machine| refused(subject, machine)),
     },
     Rule {
         id: "value-missing",
@@ -36,11 +29,11 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Start,
         why: "an agent needs a folder for its data and a role, or it does not start",
         mend: "set `data_dir = \"/opt/nomad/data\"`, and `enabled = true` in `server` or `client`",
-        check: missing,
+        check: |subject| subject.in_settings(&[], missing),
     },
 ];
 
-fn refused<'m>(subject: &Subject<'_>, machine: &'m Machine) -> Vec<(&'m Machine, Site, String)> {
+fn refused(subject: &Subject<'_>, machine: &Machine) -> Vec<(Site, String)> {
     let (mut settings, mut sites) = (Settings::new(), BTreeMap::new());
     for (path, own) in machine
         .agent
@@ -61,7 +54,7 @@ fn refused<'m>(subject: &Subject<'_>, machine: &'m Machine) -> Vec<(&'m Machine,
         let version = subject.version_of(machine).map(|found| found.version);
         // Other rules report the keys that Nomad does not read.
         if fault(key, version.as_ref()).is_none() {
-            refused.push((machine, sites[key].clone(), format!("`{key}`: {problem}")));
+            refused.push((sites[key].clone(), format!("`{key}`: {problem}")));
         }
     }
     refused
@@ -76,19 +69,17 @@ fn known(machine: &Machine, value: &Value) -> Option<hcl::Value> {
     (!is_unknown).then(|| hcl::from_json(&value.to_json()))
 }
 
-fn missing(subject: &Subject<'_>) -> Vec<Hit> {
-    per_place(subject.configured().into_iter().filter_map(|machine| {
-        let agent = &machine.agent;
-        let is_off = |key: &str| agent.get(key).is_none() || agent.flag(key) == Some(false);
-        let problem = if agent.get("data_dir").is_none() {
-            "`data_dir` is not set"
-        } else if is_off("server.enabled") && is_off("client.enabled") {
-            "neither `server` nor `client` is enabled"
-        } else {
-            return None;
-        };
-        has_no_other_settings(machine).then(|| (machine, agent_site(machine), problem.to_owned()))
-    }))
+fn missing(machine: &Machine) -> Option<&'static str> {
+    let agent = &machine.agent;
+    let is_off = |key: &str| agent.get(key).is_none() || agent.flag(key) == Some(false);
+    let problem = if agent.get("data_dir").is_none() {
+        "`data_dir` is not set"
+    } else if is_off("server.enabled") && is_off("client.enabled") {
+        "neither `server` nor `client` is enabled"
+    } else {
+        return None;
+    };
+    has_no_other_settings(machine).then_some(problem)
 }
 
 /// Returns whether neither a machine's image, nor another file, nor an option can add to its agent's configuration.

@@ -6,10 +6,9 @@ use std::sync::LazyLock;
 use regex::Regex;
 use rehearse_shell::Command;
 
-use super::subject::{FoundVersion, Subject, agent_site, is_never_written, per_place};
+use super::subject::{FoundVersion, Subject, is_never_written, per_machine};
 use super::{Effect, Hit, Rule, Severity, commands};
 use crate::advisories::{self, Advisory, Kind};
-use crate::spec::Role;
 use crate::terraform::aws::Machine;
 
 pub(super) const RULES: &[Rule] = &[
@@ -20,16 +19,14 @@ pub(super) const RULES: &[Rule] = &[
         why: "before Nomad 1.3, the default is 2: autopilot cannot determine the cluster's health, and a killed leader is removed from Raft",
         mend: "set `server.raft_protocol = 3`",
         check: |subject| {
-            let servers = subject.configured_as(Role::Server).into_iter();
-            let unset =
-                servers.filter(|machine| machine.agent.get("server.raft_protocol").is_none());
-            per_place(unset.filter_map(|machine| {
+            subject.in_settings(&[], |machine| {
+                let is_unset = machine.agent.get("server.raft_protocol").is_none();
                 let version = subject.version_before(machine, (1, 3, 0))?;
                 let message = format!(
                     "`server.raft_protocol` is not set, and the default of Nomad {version} is 2"
                 );
-                Some((machine, agent_site(machine), message))
-            }))
+                (machine.is_server() && is_unset).then_some(message)
+            })
         },
     },
     Rule {
@@ -39,11 +36,10 @@ pub(super) const RULES: &[Rule] = &[
         why: "the Community Edition silently ignores the licence, so the paid features are missing",
         mend: "install the `+ent` build, or remove the licence",
         check: |subject| {
-            licence(
-                subject,
-                |machine, enterprise| enterprise == Some(false) && has_licence(machine),
-                "there is a licence, but the Community Edition is installed",
-            )
+            subject.in_settings(&["server.license_path"], |machine| {
+                (has_licence(machine) && !enterprise(subject, machine)?)
+                    .then_some("there is a licence, but the Community Edition is installed")
+            })
         },
     },
     Rule {
@@ -53,15 +49,10 @@ pub(super) const RULES: &[Rule] = &[
         why: "an Enterprise server without a licence does not start",
         mend: "set `server.license_path`, or `NOMAD_LICENSE` from a secret store",
         check: |subject| {
-            licence(
-                subject,
-                |machine, enterprise| {
-                    enterprise == Some(true)
-                        && machine.role == Some(Role::Server)
-                        && !has_licence(machine)
-                },
-                "Enterprise is installed without a licence",
-            )
+            subject.in_settings(&[], |machine| {
+                (machine.is_server() && !has_licence(machine) && enterprise(subject, machine)?)
+                    .then_some("Enterprise is installed without a licence")
+            })
         },
     },
     Rule {
@@ -79,20 +70,16 @@ pub(super) const RULES: &[Rule] = &[
         why: "a machine that is replaced later gets a newer version than the others",
         mend: "set the version: `nomad=2.1.1-1`, or the zip file of a release",
         check: |subject| {
-            per_place(subject.machines().iter().filter_map(|machine| {
+            subject.in_user_data(|machine| {
                 let scripts = commands::all_scripts(&machine.user_data);
                 let mut pipelines = scripts.iter().flat_map(|script| &script.pipelines);
                 let install =
                     pipelines.find(|pipeline| pipeline.commands.iter().any(is_unpinned))?;
-                Some((
-                    machine,
-                    machine.user_data.site.clone(),
-                    format!(
-                        "installs the latest version instead of a fixed one: `{}`",
-                        install.text
-                    ),
+                Some(format!(
+                    "installs the latest version instead of a fixed one: `{}`",
+                    install.text
                 ))
-            }))
+            })
         },
     },
     Rule {
@@ -109,11 +96,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Later,
         why: "servers with such a version lose state, crash or stop working",
         mend: "install the named version, or a later one",
-        check: |subject| {
-            hits_for_advisories(subject, |kind| {
-                matches!(kind, Kind::Withdrawn | Kind::Broken)
-            })
-        },
+        check: |subject| hits_for_advisories(subject, is_unusable),
     },
     Rule {
         id: "version-outdated",
@@ -121,11 +104,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Later,
         why: "this version has publicly known bugs or vulnerabilities",
         mend: "install the named version, or a later one",
-        check: |subject| {
-            hits_for_advisories(subject, |kind| {
-                !matches!(kind, Kind::Withdrawn | Kind::Broken)
-            })
-        },
+        check: |subject| hits_for_advisories(subject, |kind| !is_unusable(kind)),
     },
     Rule {
         id: NEWER_THAN_KNOWN,
@@ -157,6 +136,10 @@ fn installed<'s>(subject: &'s Subject<'_>) -> impl Iterator<Item = FoundVersion>
         .cloned()
         .chain(versions)
         .filter(move |found| seen.insert(found.with_edition()))
+}
+
+fn is_unusable(kind: Kind) -> bool {
+    matches!(kind, Kind::Withdrawn | Kind::Broken)
 }
 
 /// Reports known problems of the versions that are installed.
@@ -208,62 +191,25 @@ fn enterprise(subject: &Subject<'_>, machine: &Machine) -> Option<bool> {
     .then_some(false)
 }
 
-fn licence(
-    subject: &Subject<'_>,
-    wrong: impl Fn(&Machine, Option<bool>) -> bool,
-    what: &str,
-) -> Vec<Hit> {
-    per_place(
-        subject
-            .configured()
-            .into_iter()
-            .filter(|machine| wrong(machine, enterprise(subject, machine)))
-            .map(|machine| {
-                let site = machine
-                    .agent
-                    .get("server.license_path")
-                    .map_or_else(|| agent_site(machine), |setting| setting.site);
-                (machine, site, what.to_owned())
-            }),
-    )
-}
-
 fn licence_file(subject: &Subject<'_>) -> Vec<Hit> {
-    per_place(subject.configured().into_iter().filter_map(|machine| {
-        let setting = machine.agent.get("server.license_path")?;
-        let path = setting.value.to_text()?;
-        // `licence-without-enterprise` reports this.
-        if enterprise(subject, machine) == Some(false) {
-            return None;
-        }
-        is_never_written(machine, &path).then(|| {
-            (
-                machine,
-                setting.site,
-                format!("no command creates `{path}`"),
-            )
-        })
-    }))
+    per_machine(subject.configured(), |machine| {
+        let (path, site) = machine.agent.text_at("server.license_path")?;
+        // `licence-without-enterprise` reports the Community Edition.
+        (enterprise(subject, machine) != Some(false) && is_never_written(machine, &path))
+            .then(|| (site, format!("no command creates `{path}`")))
+    })
 }
 
 fn different_versions(subject: &Subject<'_>) -> Vec<Hit> {
-    let mut first: Option<(String, &Machine)> = None;
-    let mut hits = Vec::new();
-    for machine in subject.machines() {
-        let text = commands::all_commands(machine);
-        let Some(found) = PINNED_INSTALL.captures(&text) else {
-            continue;
-        };
-        let version = found[1].to_owned();
-        match &first {
-            None => first = Some((version, machine)),
-            Some((expected, other)) if *expected != version => {
-                let name = other.name.known().unwrap_or(&other.address);
-                let message = format!("installs Nomad {version}, but `{name}` installs {expected}");
-                hits.push((machine, machine.user_data.site.clone(), message));
-            }
-            Some(_) => {}
-        }
-    }
-    per_place(hits)
+    let pinned =
+        |machine| Some(PINNED_INSTALL.captures(&commands::all_commands(machine))?[1].to_owned());
+    let mut machines = subject.machines().iter();
+    let first = machines.find_map(|machine| Some((machine.label(), pinned(machine)?)));
+    subject.in_user_data(|machine| {
+        let (name, expected) = first.as_ref()?;
+        let version = pinned(machine).filter(|version| version != expected)?;
+        Some(format!(
+            "installs Nomad {version}, but `{name}` installs {expected}"
+        ))
+    })
 }

@@ -119,7 +119,7 @@ impl Agent {
 
     /// The server that answers a script reads the `.hcl` files in the usual folders, whatever the command line says.
     fn was_answered_with_own_settings(&self) -> bool {
-        let disk = &self.boot.ran.disk;
+        let disk = self.disk();
         let config_paths = self.start.config_paths(disk);
         for copy in disk.entries.keys().filter(|copy| copy.ends_with(".hcl")) {
             if let Some(path) = copy.strip_prefix(COPIES)

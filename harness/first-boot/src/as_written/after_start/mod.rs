@@ -19,7 +19,7 @@ impl Agent {
     /// Returns a failure that leaves some of the script's work undone.
     pub(super) fn failure_after_start(&self) -> Option<Finding> {
         if self.boot.has_failed_image() {
-            return failure_of_image(&self.machine, &self.boot, &self.lines);
+            return failure_of_image(self);
         }
         let problems = [self.ignored_refusal(), self.stop(), self.refused_change()]
             .into_iter()
@@ -41,7 +41,7 @@ impl Agent {
     }
 
     fn refused_request(&self) -> Option<&str> {
-        self.boot.ran.disk.noted("refused-requests").lines().last()
+        self.boot.notes("refused-requests").last()
     }
 
     /// Without `set -e`, a script goes on after a request that it needs.
@@ -73,7 +73,7 @@ impl Agent {
 
     /// In a function or a pipeline, a request can fail unnoticed. The script may also expect that.
     fn refused_change(&self) -> Option<Finding> {
-        let disk = &self.boot.ran.disk;
+        let disk = self.disk();
         let name = disk.names("/rehearse/refused-changes").pop()?;
         let (why, request) = disk
             .noted(&format!("refused-changes/{name}"))
@@ -96,7 +96,7 @@ impl Agent {
             && step.only_prints(line..=usize::MAX)
         {
             // Only of the first part that fails is the line known.
-            let has_other_failure = !self.boot.ran.disk.noted("later-failure").is_empty();
+            let has_other_failure = self.boot.has_note("later-failure");
             return has_other_failure.then(|| self.fails_somewhere());
         }
         let refusal = self.refusal_before_stop(command);
@@ -128,11 +128,7 @@ impl Agent {
             command => format!("`{command}`"),
         };
         let text = format!("the user data of `{name}` starts Nomad, but fails at {command}");
-        with_inner_line(
-            problem(&self.machine, text, &place).followed_by(why),
-            &self.boot,
-            &self.lines,
-        )
+        with_inner_line(problem(&self.machine, text, &place).followed_by(why), self)
     }
 
     /// Returns the script that has this line of the user data, and the line's number in it.

@@ -69,27 +69,15 @@ impl<'a> Service<'a> {
             .iter()
             .find_map(|folder| disk.text(&format!("{folder}/{file}")))?;
         let mut drop_ins = BTreeMap::new();
-        let mut folders = Vec::new();
         for unit in [&file, &name] {
-            folders.extend(
-                UNIT_FOLDERS
-                    .iter()
-                    .rev()
-                    .map(|folder| format!("{folder}/{unit}.d")),
-            );
-        }
-        for folder in folders {
-            for file in disk
-                .names(&folder)
-                .into_iter()
-                .filter(|file| file.ends_with(".conf"))
-            {
-                drop_ins.insert(
-                    file,
-                    disk.text(&format!("{folder}/{file}")).unwrap_or_default(),
-                );
+            for folder in UNIT_FOLDERS.iter().rev() {
+                for file in disk.names(&format!("{folder}/{unit}.d")) {
+                    let text = disk.text(&format!("{folder}/{unit}.d/{file}"));
+                    drop_ins.insert(file, text.unwrap_or_default());
+                }
             }
         }
+        drop_ins.retain(|file, _| file.ends_with(".conf"));
         let host = disk.text("/etc/hostname").unwrap_or_default().trim();
         let credentials = credentials_folder(&name);
         let specifiers = [
@@ -192,12 +180,8 @@ impl<'a> Service<'a> {
         self.check_type()?;
         self.check_preparation()?;
         let mut writable = self.own_folders();
-        for paths in self.unit.all("ReadWritePaths") {
-            writable.extend(
-                paths
-                    .split_whitespace()
-                    .map(|path| path.trim_start_matches('-').to_owned()),
-            );
+        for path in self.unit.items("ReadWritePaths") {
+            writable.push(path.trim_start_matches('-').to_owned());
         }
         let is_strict = self.unit.last("ProtectSystem") == Some("strict");
         Ok(Start {
@@ -224,27 +208,23 @@ impl<'a> Service<'a> {
     }
 
     fn check_commands(&self) -> Result<(), NoStart> {
-        match self.unit.all("ExecStart") {
+        let (command, problem) = match self.unit.all("ExecStart") {
             [] if self.unit.is_misplaced("ExecStart") => {
-                self.refuse("ExecStart", "", "but not below `[Service]`")
+                (&String::new(), "but not below `[Service]`")
             }
-            [] => Err(NoStart::Refused(
-                format!("`{}` has no `ExecStart`", self.name),
-                "[Service]".to_owned(),
-            )),
-            [command] if self.command().is_empty() => {
-                self.refuse("ExecStart", command, "with a quote that is not closed")
+            [] => {
+                let why = format!("`{}` has no `ExecStart`", self.name);
+                return Err(NoStart::Refused(why, "[Service]".to_owned()));
             }
-            [command] if command.starts_with('$') => {
-                self.refuse("ExecStart", command, "but the program cannot be a variable")
-            }
-            [_] => Ok(()),
-            [.., last] => self.refuse(
-                "ExecStart",
+            [only] if self.command().is_empty() => (only, "with a quote that is not closed"),
+            [only] if only.starts_with('$') => (only, "but the program cannot be a variable"),
+            [_] => return Ok(()),
+            [.., last] => (
                 last,
                 "as its second command: put an empty `ExecStart=` before it",
             ),
-        }
+        };
+        self.refuse("ExecStart", command, problem)
     }
 
     fn check_program(&self, program: &str) -> Result<(), NoStart> {
@@ -335,12 +315,7 @@ impl<'a> Service<'a> {
 
     /// Returns the paths of a key that must exist, and that the recorded disk would have.
     fn recorded_paths(&self, key: &str) -> impl Iterator<Item = &str> + use<'_> {
-        let paths = self
-            .unit
-            .all(key)
-            .iter()
-            .flat_map(|paths| paths.split_whitespace());
-        paths.filter(|path| {
+        self.unit.items(key).filter(|path| {
             path.starts_with('/') && !path.contains(['%', '*']) && !is_in(path, NOT_RECORDED)
         })
     }
@@ -360,13 +335,10 @@ impl<'a> Service<'a> {
         for key in ["Requires", "Requisite", "BindsTo"] {
             for name in self
                 .unit
-                .all(key)
-                .iter()
+                .items(key)
                 .filter(|name| !name.ends_with(".target"))
             {
-                if ONLY_FROM_PACKAGES.contains(&name.as_str())
-                    && Self::read(self.disk, name).is_none()
-                {
+                if ONLY_FROM_PACKAGES.contains(&name) && Self::read(self.disk, name).is_none() {
                     return self.refuse(key, name, "but there is no such unit");
                 }
                 assumed.push(format!("{key}={name}"));

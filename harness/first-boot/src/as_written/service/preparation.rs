@@ -29,12 +29,7 @@ impl Service<'_> {
     pub(super) fn own_folders(&self) -> Vec<String> {
         let mut folders = Vec::new();
         for (key, parent) in OWN_FOLDERS {
-            for name in self
-                .unit
-                .all(key)
-                .iter()
-                .flat_map(|names| names.split_whitespace())
-            {
+            for name in self.unit.items(key) {
                 folders.push(format!("{parent}/{name}"));
             }
         }
@@ -95,16 +90,10 @@ impl Service<'_> {
     }
 
     pub(super) fn check_preparation(&self) -> Result<(), NoStart> {
-        let (number, code) = self
-            .disk
-            .noted("prepared")
-            .split_once(' ')
-            .unwrap_or_default();
-        let Some(command) = number
-            .parse::<usize>()
-            .ok()
-            .and_then(|number| self.unit.all("ExecStartPre").get(number))
-        else {
+        let prepared = self.disk.noted("prepared");
+        let (number, code) = prepared.split_once(' ').unwrap_or_default();
+        let commands = self.unit.all("ExecStartPre");
+        let Some(command) = number.parse().ok().and_then(|at: usize| commands.get(at)) else {
             return Ok(());
         };
         // These codes mean that the container lacks the program, or what it waits for.

@@ -16,14 +16,16 @@ use regex::Regex;
 
 use super::machines::is_module_or_machine;
 use super::network::cloud::cloud_join;
+use super::network::joining::find_setting;
 use super::user_data::parts;
 use super::{AwsCluster, Machine, Setting};
+use crate::lists::{grouped, machine_and_others, quoted};
 use crate::spec::{
     Adopted, AdoptedSetting, Adoption, AgentName, Filter, HTTP_PORT, RPC_PORT, Role, SERF_PORT,
     Subnet,
 };
 use crate::terraform::source::Site;
-use crate::terraform::value::{Cause, Value, Why};
+use crate::terraform::value::{Cause, Why};
 use crate::terraform::{Configuration, without_keys};
 
 /// Why agents cannot run elsewhere. Contains all problems.
@@ -68,15 +70,17 @@ pub fn adopt(
     cluster: &AwsCluster,
     source: &Path,
 ) -> Result<Agents, AdoptError> {
-    let mut found: Vec<AgentProblem> = Vec::new();
-    let mut agents: Vec<Adopted> = Vec::new();
+    let (mut found, mut agents) = (Vec::new(), Vec::new());
     for machine in &cluster.machines {
-        match adopt_agent(cluster, machine) {
-            Ok(agent) => agents.push(agent),
-            Err(problems) => found.extend(problems),
+        let problems = problems_of(machine);
+        if let Some(role) = machine.role.filter(|_| problems.is_empty()) {
+            agents.push(adopted(cluster, machine, role));
+        }
+        for (site, what) in problems {
+            found.push((what, (machine, site)));
         }
     }
-    let mut problems = merge_problems(found);
+    let mut problems = Vec::from_iter(grouped(found).into_iter().map(shared_problem));
     agents.sort_by_key(|agent| agent.role);
     let has_server = if problems.is_empty() {
         agents.iter().any(|agent| agent.role == Role::Server)
@@ -96,13 +100,11 @@ pub fn adopt(
     let adoption = Adoption {
         source: source.display().to_string(),
         prefer: preferred_network(configuration),
-        reading: Vec::new(),
         closed_there: cluster.closed(),
         filters: filters(cluster),
         cloud: cloud_join(configuration, cluster),
-        joined: None,
-        version: None,
         agents,
+        ..Adoption::default()
     };
     // If clients are in several datacenters, the first one is used for requests to the cluster.
     let all = adoption.agents.iter();
@@ -201,54 +203,20 @@ fn switched_off(configuration: &Configuration) -> Option<&String> {
 /// How many errors are listed as possible reasons for a missing server.
 const LISTED_ERRORS_MAX: usize = 3;
 
-/// A problem with the agent of one machine.
-struct AgentProblem {
-    /// The machine's address.
-    machine: String,
-    site: String,
-    what: String,
-    /// Whether the machine may run no agent at all.
-    may_run_no_agent: bool,
-}
-
-/// Returns the messages. A problem that several machines have is reported once.
-fn merge_problems(problems: Vec<AgentProblem>) -> Vec<String> {
-    let mut merged: Vec<(AgentProblem, Vec<String>)> = Vec::new();
-    for problem in problems {
-        match merged
-            .iter_mut()
-            .find(|(first, _)| first.what == problem.what)
-        {
-            Some((_, machines)) if machines.contains(&problem.machine) => {}
-            Some((_, machines)) => machines.push(problem.machine),
-            None => {
-                let machine = problem.machine.clone();
-                merged.push((problem, vec![machine]));
-            }
-        }
-    }
-    let mut lines = Vec::new();
-    for (first, machines) in merged {
-        let others = match machines.len() {
-            1 => String::new(),
-            2 => " and another machine".to_owned(),
-            more => format!(" and {} other machines", more - 1),
+/// Returns one message for all machines that have a problem.
+fn shared_problem((what, mut machines): (String, Vec<(&Machine, Site)>)) -> String {
+    machines.dedup_by_key(|(machine, _)| machine.address.clone());
+    let (first, site) = &machines[0];
+    let names = machine_and_others(&first.address, machines.len());
+    let mut line = format!("{site}: {names}: {what}");
+    if first.agent.is_unseen() {
+        let address = match machines.len() {
+            1 => first.address.clone(),
+            _ => without_keys(&first.address),
         };
-        let help = match first.may_run_no_agent {
-            false => String::new(),
-            true if machines.len() > 1 => leave_out_hint(&without_keys(&first.machine)),
-            true => leave_out_hint(&first.machine),
-        };
-        lines.push(format!(
-            "{}: `{}`{others}: {}{help}",
-            first.site, first.machine, first.what
-        ));
+        line += &format!(" (`--leave-out {address}` if it runs no agent)");
     }
-    lines
-}
-
-fn leave_out_hint(machine: &str) -> String {
-    format!(" (`--leave-out {machine}` if it runs no agent)")
+    line
 }
 
 /// Returns the ports that each machine closes to each other machine, if all rules are known.
@@ -275,75 +243,67 @@ fn agent_name(machine: &Machine) -> AgentName {
     AgentName(machine.name.known().cloned().unwrap_or_default())
 }
 
-fn adopt_agent(cluster: &AwsCluster, machine: &Machine) -> Result<Adopted, Vec<AgentProblem>> {
-    let problem = |site: &dyn std::fmt::Display, what: String| AgentProblem {
-        machine: machine.address.clone(),
-        site: site.to_string(),
-        what,
-        may_run_no_agent: false,
-    };
-    let unreadable = unreadable_files(machine).into_iter();
-    let mut problems: Vec<AgentProblem> =
-        unreadable.map(|(site, what)| problem(site, what)).collect();
-    if machine.agent.is_empty() {
-        if problems.is_empty() {
-            problems.push(no_agent_problem(machine));
-        }
-        return Err(problems);
+/// Returns why a machine's agent cannot run elsewhere.
+fn problems_of(machine: &Machine) -> Vec<(Site, String)> {
+    let (agent, mut problems) = (&machine.agent, Vec::new());
+    if agent.is_unseen() {
+        return vec![(machine.user_data.site.clone(), why_no_agent(machine))];
+    }
+    for file in &agent.unreadable {
+        problems.push((file.site.clone(), file.message()));
+    }
+    problems.extend(agent.edits());
+    if agent.is_empty() {
+        return problems;
     }
     if machine.count.known() != Some(&1) {
-        problems.push(problem(
-            &machine.site,
-            format!("the number of its machines is unknown: {}", machine.count),
-        ));
+        let what = format!("the number of its machines is unknown: {}", machine.count);
+        problems.push((machine.site.clone(), what));
     }
-    let Some(role) = machine.role else {
-        problems.push(problem(
-            &machine.site,
-            "neither `server` nor `client` is enabled".to_owned(),
-        ));
-        return Err(problems);
-    };
-    let mut settings = Vec::new();
-    for setting in machine.agent.settings() {
-        let replaced = REPLACED.contains(&setting.key.as_str()) || setting.key.ends_with("_join");
-        let text = setting.value.to_json().to_string();
-        if !is_known(machine, &setting, &text) && !replaced {
-            problems.push(problem(
-                &setting.site,
-                format!(
-                    "`{}` is unknown before the machine starts: {text}",
-                    setting.key
-                ),
-            ));
+    if machine.role.is_none() {
+        let what = "neither `server` nor `client` is enabled";
+        problems.push((machine.site.clone(), what.to_owned()));
+        return problems;
+    }
+    for Setting { key, value, site } in agent.settings() {
+        let text = value.to_json().to_string();
+        // Secrets, names from AWS and downloads have placeholders, which count as known.
+        let is_unknown =
+            value.unknown("").is_some() || !agent.executed && SHELL_EXPANSION.is_match(&text);
+        if is_unknown && !REPLACED.contains(&key.as_str()) && !key.ends_with("_join") {
+            let what = format!("`{key}` is unknown before the machine starts: {text}");
+            problems.push((site, what));
         }
-        settings.push(AdoptedSetting {
-            value: setting.value.to_json(),
-            place: setting.site.to_string(),
-            key: setting.key,
-        });
     }
-    problems.extend(
-        unusual_ports(machine)
-            .into_iter()
-            .map(|(site, what)| problem(&site, what)),
-    );
-    if !problems.is_empty() {
-        return Err(problems);
+    // The usual ports are needed to watch it.
+    for (name, port) in [("http", HTTP_PORT), ("rpc", RPC_PORT), ("serf", SERF_PORT)] {
+        if let Some(Setting { key, value, site }) = agent.get(&format!("ports.{name}"))
+            && let Some(own) = value.to_text().filter(|own| *own != port.to_string())
+        {
+            let what = format!("`{key}` is {own}, but agents are reached through {port} here");
+            problems.push((site, what));
+        }
     }
-    Ok(Adopted {
+    problems
+}
+
+pub(crate) fn adopted(cluster: &AwsCluster, machine: &Machine, role: Role) -> Adopted {
+    let host = cluster.hosts.get(&machine.address);
+    let settings = machine.agent.settings().into_iter();
+    let settings = settings.map(|setting| AdoptedSetting {
+        value: setting.value.to_json(),
+        place: setting.site.to_string(),
+        key: setting.key,
+    });
+    Adopted {
         name: agent_name(machine),
         role,
-        is_client: role == Role::Server && machine.agent.flag("client.enabled") == Some(true),
-        host: cluster
-            .hosts
-            .get(&machine.address)
-            .cloned()
-            .unwrap_or_default(),
+        is_client: role == Role::Server && machine.runs_tasks(),
+        host: host.cloned().unwrap_or_default(),
         by_consul: joins_by_consul(machine, role),
-        settings,
+        settings: settings.collect(),
         substitutions: Vec::new(),
-    })
+    }
 }
 
 /// Returns whether an agent finds the servers with Consul. This is Nomad's default.
@@ -355,33 +315,6 @@ pub(crate) fn joins_by_consul(machine: &Machine, role: Role) -> bool {
         .any(|setting| setting.key.starts_with("consul."));
     let allowed = files.flag(&format!("consul.{role}_auto_join")) != Some(false);
     allowed && (files.has_consul || names_consul)
-}
-
-/// Returns whether the value of a key is known before the machine's first start. Secrets, names from
-/// AWS and downloads have placeholders, which count as known.
-fn is_known(machine: &Machine, setting: &Setting, text: &str) -> bool {
-    let has_expansion = !machine.agent.executed && SHELL_EXPANSION.is_match(text);
-    setting.value.unknown("").is_none() && !has_expansion
-}
-
-/// Returns the agent's files that could not be parsed, and why.
-fn unreadable_files(machine: &Machine) -> Vec<(&Site, String)> {
-    let invalid = machine.agent.unreadable.iter();
-    let invalid = invalid.map(|file| (&file.site, file.message()));
-    let edited = machine.agent.edited.iter().map(|(path, line, site)| {
-        let reason = format!("line {line} of the user data changes it later");
-        (site, format!("`{path}`: not read, because {reason}"))
-    });
-    invalid.chain(edited).collect()
-}
-
-fn no_agent_problem(machine: &Machine) -> AgentProblem {
-    AgentProblem {
-        machine: machine.address.clone(),
-        site: machine.user_data.site.to_string(),
-        what: why_no_agent(machine),
-        may_run_no_agent: true,
-    }
 }
 
 /// Returns why no agent configuration was found.
@@ -416,32 +349,9 @@ fn why_no_agent(machine: &Machine) -> String {
     }
 }
 
-/// Returns the settings that move an agent away from its usual ports, which are needed to watch it.
-fn unusual_ports(machine: &Machine) -> Vec<(String, String)> {
-    let mut unusual = Vec::new();
-    for (key, port) in [
-        ("ports.http", HTTP_PORT),
-        ("ports.rpc", RPC_PORT),
-        ("ports.serf", SERF_PORT),
-    ] {
-        if let Some(setting) = machine.agent.get(key)
-            && let Some(configured) = setting.value.to_text()
-            && configured != port.to_string()
-        {
-            unusual.push((
-                setting.site.to_string(),
-                format!("`{key}` is {configured}, but agents are reached through {port} here"),
-            ));
-        }
-    }
-    unusual
-}
-
 /// Returns the value of a key in an agent's configuration. The last file wins.
 fn setting_text(agent: &Adopted, key: &str) -> Option<String> {
-    let mut settings = agent.settings.iter().rev();
-    let setting = settings.find(|setting| setting.key == key)?;
-    setting.value.as_str().map(str::to_owned)
+    Some(find_setting(agent, key)?.0.as_str()?.to_owned())
 }
 
 /// Returns the region. It must be the same for all agents: servers ignore those of other regions.
@@ -450,10 +360,9 @@ fn common_region(agents: &[Adopted], problems: &mut Vec<String>) -> String {
         |agent: &Adopted| setting_text(agent, "region").unwrap_or_else(|| "global".to_owned());
     let values: BTreeSet<String> = agents.iter().map(region_of).collect();
     if values.len() > 1 {
-        let values: Vec<String> = values.iter().map(|value| format!("`{value}`")).collect();
         problems.push(format!(
             "the agents are in several Nomad regions, and do not find those in another one: `region` is {} (the default is `global`)",
-            values.join(", ")
+            quoted(values)
         ));
     }
     agents
@@ -464,10 +373,8 @@ fn common_region(agents: &[Adopted], problems: &mut Vec<String>) -> String {
 /// Returns the first 256 addresses of the first known subnet, or of the VPC.
 fn preferred_network(configuration: &Configuration) -> Option<Subnet> {
     for kind in ["aws_subnet", "aws_vpc"] {
-        for resource in &configuration.resources {
-            if !resource.id.data
-                && resource.id.kind == kind
-                && let Some(cidr) = resource.field("cidr_block").and_then(Value::to_text)
+        for resource in configuration.resources_of_type(kind) {
+            if let Some(cidr) = resource.text("cidr_block")
                 && let Ok(subnet) = cidr.parse::<Subnet>()
                 && let Some(network) = Subnet::new(subnet.host(0), 24)
                 && subnet.prefix() <= 24

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use crate::aws::{AwsCluster, Machine};
+use crate::lists::quoted;
 use crate::spec::Role;
 
 /// Nomad's default region.
@@ -30,8 +31,7 @@ impl AwsCluster {
             0 | 1 => (by_aws, region_of_aws),
             _ => (by_nomad, Machine::region_of_nomad),
         };
-        let names: Vec<String> = servers.keys().map(|name| format!("`{name}`")).collect();
-        let names = names.join(", ");
+        let names = quoted(servers.keys());
         let chosen = match wanted {
             Some(wanted) => {
                 let server = self.of_role(Role::Server).find(|machine| {
@@ -47,7 +47,7 @@ impl AwsCluster {
             None => {
                 let authoritative = self
                     .of_role(Role::Server)
-                    .find_map(|machine| setting_text(machine, "server.authoritative_region"));
+                    .find_map(|machine| machine.agent.text("server.authoritative_region"));
                 let most = servers.values().max().copied().unwrap_or_default();
                 let mut all = servers.iter().filter(|(_, count)| **count == most);
                 let authoritative = authoritative.filter(|name| servers.contains_key(name));
@@ -92,12 +92,10 @@ impl Machine {
     #[doc(hidden)]
     #[must_use]
     pub fn region_of_nomad(&self) -> String {
-        setting_text(self, "region").unwrap_or_else(|| DEFAULT_REGION.to_owned())
+        self.agent
+            .text("region")
+            .unwrap_or_else(|| DEFAULT_REGION.to_owned())
     }
-}
-
-fn setting_text(machine: &Machine, key: &str) -> Option<String> {
-    machine.agent.get(key)?.value.to_text()
 }
 
 #[cfg(test)]

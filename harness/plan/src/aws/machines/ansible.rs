@@ -4,12 +4,9 @@ use std::path::{Path, PathBuf};
 
 use rehearse_shell::Words;
 
-use super::packer::{is_searched, repository_root};
+use super::packer::{ending_with, folders_near};
 use crate::aws::{Machine, Setup};
 
-/// The maximum number of folders that are searched, and their maximum depth.
-const FOLDERS_MAX: usize = 500;
-const DEPTH_MAX: usize = 4;
 /// The maximum size of a playbook, in bytes.
 const PLAYBOOK_MAX: u64 = 64 * 1024;
 
@@ -17,23 +14,9 @@ const PLAYBOOK_MAX: u64 = 64 * 1024;
 /// to the root of the repository.
 #[must_use]
 pub fn playbook_near(dir: &Path) -> Option<PathBuf> {
-    let dir = std::path::absolute(dir).ok().filter(|dir| dir.is_dir())?;
-    let root = repository_root(&dir);
-    let mut folders_left = FOLDERS_MAX;
-    let mut places = dir.ancestors().take_while(|place| place.starts_with(root));
-    places.find_map(|place| search(place, 0, &mut folders_left))
-}
-
-fn search(folder: &Path, depth: usize, folders_left: &mut usize) -> Option<PathBuf> {
-    *folders_left = folders_left.checked_sub(1)?;
-    let entries = std::fs::read_dir(folder).ok()?.flatten();
-    let mut entries: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
-    entries.sort();
-    if let Some(playbook) = entries.iter().find(|path| is_playbook(path)) {
-        return Some(playbook.clone());
-    }
-    let mut folders = entries.iter().filter(|path| is_searched(path));
-    folders.find_map(|path| (depth < DEPTH_MAX).then(|| search(path, depth + 1, folders_left))?)
+    folders_near(dir)
+        .flatten()
+        .find_map(|folder| ending_with(&folder, "").find(|path| is_playbook(path)))
 }
 
 /// Returns whether a file is a playbook that mentions Nomad.

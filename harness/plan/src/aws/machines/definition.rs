@@ -2,7 +2,7 @@
 
 use super::disks::disks;
 use crate::aws::machines::Disk;
-use crate::aws::{Fact, addresses};
+use crate::aws::{Fact, addresses, reference};
 use crate::terraform::Configuration;
 use crate::terraform::resource::Resource;
 use crate::terraform::source::Site;
@@ -48,7 +48,7 @@ impl<'a> MachineDefinition<'a> {
             definition.blocks.push(template);
         } else {
             definition.external_template = paths.iter().find_map(|path| {
-                let address = addresses(resource.field(path)).into_iter().next()?;
+                let address = reference(resource, path)?;
                 Some((address, resource.site_of(path)))
             });
         }
@@ -57,21 +57,19 @@ impl<'a> MachineDefinition<'a> {
 
     /// Returns the first block that sets one of these paths.
     pub(crate) fn first_that_sets<'p>(&self, paths: &[&'p str]) -> Option<(&'a Resource, &'p str)> {
-        let sets =
-            |block: &Resource, path: &str| !matches!(block.field(path), None | Some(Value::Null));
         let mut all = self.blocks.iter();
-        all.find_map(|block| Some((*block, *paths.iter().find(|path| sets(block, path))?)))
+        all.find_map(|block| {
+            Some((
+                *block,
+                *paths.iter().find(|path| block.given(path).is_some())?,
+            ))
+        })
     }
 
     pub(crate) fn fact<T>(&self, paths: &[&str], convert: impl Fn(&Value) -> Option<T>) -> Fact<T> {
         match (self.first_that_sets(paths), &self.external_template) {
-            (Some((block, path)), _) => {
-                Fact::read(block.field(path), &block.site_of(path), convert)
-            }
-            (None, Some((expression, site))) => Fact::Unknown {
-                expression: expression.clone(),
-                site: site.clone(),
-            },
+            (Some((block, path)), _) => Fact::of(block, path, convert),
+            (None, Some((expression, site))) => Fact::unknown(expression, site),
             (None, None) => Fact::Absent,
         }
     }
@@ -127,19 +125,7 @@ impl<'a> MachineDefinition<'a> {
         }
         if let Some((expression, site)) = &self.external_template {
             let device = format!("<{expression}>");
-            all.push(Disk {
-                size_gib: Fact::Unknown {
-                    expression: device.clone(),
-                    site: site.clone(),
-                },
-                encrypted: Fact::Unknown {
-                    expression: device.clone(),
-                    site: site.clone(),
-                },
-                device,
-                volume: None,
-                site: site.clone(),
-            });
+            all.push(super::disks::unknown(&device, None, site));
         }
         all
     }

@@ -2,9 +2,10 @@
 
 use super::definition::MachineDefinition;
 use crate::aws::machines::{Disk, whole_number};
-use crate::aws::{Fact, addresses};
+use crate::aws::{Fact, addresses, reference};
 use crate::terraform::Configuration;
 use crate::terraform::resource::Resource;
+use crate::terraform::source::Site;
 use crate::terraform::value::Value;
 
 pub(crate) fn disks(template: &Resource) -> Vec<Disk> {
@@ -14,24 +15,13 @@ pub(crate) fn disks(template: &Resource) -> Vec<Disk> {
         ("ebs_block_device", ""),
         ("block_device_mappings", ".ebs[0]"),
     ] {
-        let count = template
-            .field(block)
-            .and_then(Value::elements)
-            .map_or(0, <[Value]>::len);
-        for index in 0..count {
+        for index in 0..template.list(block).len() {
             let path = format!("{block}[{index}]{inner}");
-            let device = template
-                .field(&format!("{block}[{index}].device_name"))
-                .and_then(Value::to_text);
-            let encrypted = format!("{path}.encrypted");
+            let device = template.text(&format!("{block}[{index}].device_name"));
             disks.push(Disk {
                 device: device.unwrap_or_else(|| "root".to_owned()),
                 size_gib: whole_number(template, &format!("{path}.volume_size")),
-                encrypted: Fact::read(
-                    template.field(&encrypted),
-                    &template.site_of(&encrypted),
-                    Value::as_bool,
-                ),
+                encrypted: Fact::of(template, &format!("{path}.encrypted"), Value::as_bool),
                 volume: None,
                 site: template.site_of(&path),
             });
@@ -66,31 +56,29 @@ fn attached_disk(configuration: &Configuration, attachment: &Resource) -> Disk {
     let device = attachment
         .field("device_name")
         .map_or_else(String::new, super::tags::text_or_expression);
-    let volume_address = addresses(attachment.field("volume_id"));
-    let volume_address = volume_address.into_iter().next().unwrap_or_default();
+    let volume_address = reference(attachment, "volume_id").unwrap_or_default();
     let volume = configuration.resource(&volume_address);
     let Some(volume) = volume.filter(|volume| !volume.id.data) else {
         let site = attachment.site_of("volume_id");
-        return Disk {
-            device,
-            size_gib: Fact::Unknown {
-                expression: volume_address.clone(),
-                site: site.clone(),
-            },
-            encrypted: Fact::Unknown {
-                expression: volume_address.clone(),
-                site: site.clone(),
-            },
-            volume: Some(volume_address),
-            site,
-        };
+        return unknown(&device, Some(volume_address), &site);
     };
-    let encrypted = volume.site_of("encrypted");
     Disk {
         device,
         size_gib: whole_number(volume, "size"),
-        encrypted: Fact::read(volume.field("encrypted"), &encrypted, Value::as_bool),
+        encrypted: Fact::of(volume, "encrypted", Value::as_bool),
         volume: Some(volume_address),
         site: volume.site.clone(),
+    }
+}
+
+/// Returns a disk that is defined outside of the configuration.
+pub(super) fn unknown(device: &str, volume: Option<String>, site: &Site) -> Disk {
+    let expression = volume.as_deref().unwrap_or(device);
+    Disk {
+        device: device.to_owned(),
+        size_gib: Fact::unknown(expression, site),
+        encrypted: Fact::unknown(expression, site),
+        volume,
+        site: site.clone(),
     }
 }

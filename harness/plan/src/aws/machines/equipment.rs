@@ -146,18 +146,12 @@ impl Machine {
             (self.arch, image_arch(&image_search(configuration, self)))
             && own != other
         {
+            let (of_type, of_image) = (self.instance_type.site()?, self.image.site()?);
             let text = format!(
-                "`{}` has the type `{}`, which is {own}  {}\n  but its image is for {other}  {}",
-                self.address,
-                self.instance_type,
-                self.instance_type.site()?,
-                self.image.site()?
+                "`{}` has the type `{}`, which is {own}  {of_type}\n  but its image is for {other}  {of_image}",
+                self.address, self.instance_type
             );
-            return Some(
-                Kind::Problem
-                    .with(text)
-                    .at_all([self.instance_type.site()?, self.image.site()?]),
-            );
+            return Some(Kind::Problem.with(text).at_all([of_type, of_image]));
         }
         let needs_user_data = self.is_stock || !self.agent.paths().is_empty();
         if let Fact::Known { value, site } = &self.metadata.endpoint
@@ -261,10 +255,7 @@ fn knows_all_volumes(configuration: &Configuration, machine: &Machine) -> bool {
         }
     }
     // A hook may run a function that attaches a volume.
-    configuration
-        .resources_of_type("aws_autoscaling_lifecycle_hook")
-        .next()
-        .is_none()
+    !configuration.has("aws_autoscaling_lifecycle_hook")
         && !configuration.may_lack("aws_volume_attachment")
         && machine.disks.iter().all(|disk| !disk.device.contains('<'))
 }

@@ -29,7 +29,8 @@ use crate::terraform::source::Site;
 use crate::terraform::value::Cause;
 
 pub(crate) use self::resources::{
-    creates_machines, is_module_or_machine, machines, unsupported_resources, whole_number,
+    creates_machines, is_module_or_machine, machines, region, region_of_provider,
+    unsupported_resources, whole_number,
 };
 
 /// A machine that runs an agent, or a group of such machines.
@@ -176,7 +177,24 @@ pub struct UserData {
 impl Machine {
     /// Returns whether its agent is a client. A server may be one, too.
     pub(crate) fn runs_tasks(&self) -> bool {
-        self.role == Some(Role::Client) || self.agent.flag("client.enabled") == Some(true)
+        self.role == Some(Role::Client) || self.agent.is_on("client.enabled")
+    }
+
+    #[doc(hidden)]
+    pub fn is_server(&self) -> bool {
+        self.role == Some(Role::Server)
+    }
+
+    /// Returns its name, or its address if that is unknown.
+    #[doc(hidden)]
+    pub fn label(&self) -> &String {
+        self.name.known().unwrap_or(&self.address)
+    }
+
+    /// Returns how many instances it stands for, or 1 if that is unknown.
+    #[doc(hidden)]
+    pub fn assumed_count(&self) -> usize {
+        self.count.known().copied().unwrap_or(1)
     }
 
     /// Returns a port of its agent; `None` if the configuration sets it to an unknown value.
@@ -197,55 +215,35 @@ impl Machine {
     /// Returns the tags whose values are known.
     #[must_use]
     pub fn known_tags(&self) -> BTreeMap<String, String> {
-        self.tags
-            .keys()
-            .filter_map(|name| Some((name.clone(), self.known_tag(name)?.clone())))
-            .collect()
+        let mut tags = self.tags.clone();
+        tags.retain(|name, _| self.known_tag(name).is_some());
+        tags
     }
 
     /// Returns each machine of a group separately, with a number in its name. Without a known name, a
     /// machine is named after its resource.
     #[must_use]
     pub fn each(&self) -> Vec<Self> {
-        let name = match self.name.known() {
-            Some(name) => name.clone(),
-            None => name_from_address(&self.address),
-        };
-        let with_name = |name: String, count: &Fact<usize>| Self {
-            name: Fact::Known {
-                value: name,
-                site: self.site.clone(),
-            },
-            count: count.clone(),
+        let name = self.name.known_or(&name_from_address(&self.address));
+        let with_name = |name, count| Self {
+            name: Fact::new(name, &self.site),
+            count,
             ..self.clone()
         };
         match &self.count {
-            Fact::Known { value, site } if *value != 1 => {
-                let single = Fact::Known {
-                    value: 1,
-                    site: site.clone(),
-                };
-                let numbers = 1..=*value;
-                numbers
-                    .map(|number| with_name(format!("{name}-{number}"), &single))
-                    .collect()
-            }
-            count => vec![with_name(name, count)],
+            Fact::Known { value, site } if *value != 1 => (1..=*value)
+                .map(|number| with_name(format!("{name}-{number}"), Fact::new(1, site)))
+                .collect(),
+            count => vec![with_name(name, count.clone())],
         }
     }
 
     /// Returns a name for its container that is also valid as a host name, and not in `taken`.
     pub(super) fn container_name(&self, taken: &[String]) -> String {
-        let name = self.name.known().map_or("", String::as_str);
-        let words: Vec<&str> = name
-            .split(|c: char| !c.is_ascii_alphanumeric())
-            .filter(|word| !word.is_empty())
-            .collect();
-        let own = if words.is_empty() {
-            name_from_address(&self.address)
-        } else {
-            words.join("-").to_ascii_lowercase()
-        };
+        let mut own = resources::host_name(&self.name.known_or(""));
+        if own.is_empty() {
+            own = name_from_address(&self.address);
+        }
         let mut numbered = own.clone();
         let mut number: usize = 1;
         loop {
@@ -289,12 +287,9 @@ impl Machine {
         if let Some((role, why)) = enabled_role(&self.agent) {
             self.set_role(Some(role), why);
         }
-        let configured_name = self.agent.get("name");
-        let configured_name =
-            configured_name.and_then(|setting| Some((setting.value.to_text()?, setting.site)));
         // A name that AWS chooses is still unknown.
-        if let Some((value, site)) =
-            configured_name.filter(|(name, _)| !name.contains(PLACEHOLDER_INSTANCE))
+        if let Some((value, site)) = self.agent.text_at("name")
+            && !value.contains(PLACEHOLDER_INSTANCE)
         {
             self.name = Fact::Known { value, site };
         }
@@ -313,6 +308,12 @@ impl UserData {
     /// character.
     pub(crate) fn may_be_unknown(&self, part: &str) -> bool {
         !self.unknown.is_empty() && part.contains('<')
+    }
+
+    /// Returns whether the machine has no user data, not even unknown one.
+    #[doc(hidden)]
+    pub fn is_absent(&self) -> bool {
+        self.text.is_none() && self.sha1.is_none() && self.unknown.is_empty()
     }
 
     /// Returns what is unknown, and how to set it.

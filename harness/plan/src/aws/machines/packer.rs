@@ -12,6 +12,7 @@ use serde_json::Value as Json;
 use super::packer_hcl;
 use super::setup::{self, Setup};
 use crate::aws::Machine;
+use crate::lists::joined;
 use crate::spec::PLACEHOLDER;
 use crate::terraform::functions::{cleaned, from_json};
 use crate::terraform::is_private_file;
@@ -34,7 +35,7 @@ const HOME_DEPTH: usize = 3;
 const TEMPLATE_MAX: u64 = 256 * 1024;
 
 /// An image, as defined by its template.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Image {
     /// The template, or the folder with its files.
     pub template: PathBuf,
@@ -69,24 +70,11 @@ impl Image {
     /// those of the nearest folder that contains any.
     #[must_use]
     pub fn find_near(dir: &Path) -> Vec<Arc<Self>> {
-        let Some(dir) = std::path::absolute(dir)
-            .ok()
-            .map(|dir| cleaned(&dir))
-            .filter(|dir| dir.is_dir())
-        else {
-            return Vec::new();
-        };
-        let mut folders_left = FOLDERS_MAX;
-        let root = repository_root(&dir);
-        let places = dir.ancestors().take_while(|place| place.starts_with(root));
-        for place in places {
-            let mut images = Vec::new();
-            search_folder(place, 0, &mut folders_left, &mut images);
-            if !images.is_empty() {
-                return images;
-            }
-        }
-        Vec::new()
+        let dir = std::path::absolute(dir).map_or(PathBuf::new(), |dir| cleaned(&dir));
+        let images = folders_near(&dir)
+            .map(|folders| Vec::from_iter(folders.into_iter().flat_map(images_in)))
+            .find(|images| !images.is_empty());
+        images.unwrap_or_default()
     }
 
     /// Returns whether the image seems to contain a configuration of Nomad's agent, and not only the program.
@@ -121,13 +109,8 @@ impl Image {
     /// its user data names decide, then the words in its names, and then the nearer folder.
     #[must_use]
     pub fn of(images: &[Arc<Self>], machine: &Machine) -> Option<Arc<Self>> {
-        let role = machine.role.map(|role| role.to_string());
-        let machine_words = [machine.address.clone(), machine.image.to_string()];
-        let machine_words = words(&format!(
-            "{} {}",
-            machine_words.join(" "),
-            role.unwrap_or_default()
-        ));
+        let role = joined(machine.role, "");
+        let machine_words = words(&format!("{} {} {role}", machine.address, machine.image));
         let user_data = machine.user_data.words();
         let file = cleaned(&std::path::absolute(&machine.site.file).ok()?);
         let shared = |image: &Arc<Self>| {
@@ -194,7 +177,7 @@ fn may_match(pattern: &str, other: &str) -> bool {
 }
 
 /// Returns the entries of a folder whose names end with a text, sorted.
-pub(super) fn ending_with(folder: &Path, end: &str) -> impl Iterator<Item = PathBuf> {
+pub(super) fn ending_with(folder: &Path, end: &str) -> impl DoubleEndedIterator<Item = PathBuf> {
     let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
     let paths = BTreeSet::from_iter(entries.map(|entry| entry.path())).into_iter();
     paths.filter(move |path| path.to_string_lossy().ends_with(end))
@@ -247,33 +230,41 @@ fn words(text: &str) -> BTreeSet<String> {
         .collect()
 }
 
-fn search_folder(
-    folder: &Path,
-    depth: usize,
-    folders_left: &mut usize,
-    found: &mut Vec<Arc<Image>>,
-) {
-    let Some(remaining) = folders_left.checked_sub(1) else {
-        return;
-    };
-    *folders_left = remaining;
-    let mut images = packer_hcl::images(folder);
-    for path in ending_with(folder, ".json") {
+fn images_in(folder: PathBuf) -> impl Iterator<Item = Arc<Image>> {
+    let mut images = packer_hcl::images(&folder);
+    for path in ending_with(&folder, ".json") {
         if path.metadata().is_ok_and(|file| file.len() <= TEMPLATE_MAX) {
             images.extend(read_json_template(&path));
         }
     }
     images.retain(|image| image.setup.iter().any(Setup::mentions_nomad));
-    found.extend(images.into_iter().map(Arc::new));
-    for path in ending_with(folder, "") {
-        if is_searched(&path) && depth < DEPTH_MAX {
-            search_folder(&path, depth + 1, folders_left, found);
+    images.into_iter().map(Arc::new)
+}
+
+/// Returns the folders at and below `dir`, and then those of each parent, up to the root of the repository.
+pub(super) fn folders_near(dir: &Path) -> impl Iterator<Item = Vec<PathBuf>> + use<> {
+    let dir = std::path::absolute(dir).unwrap_or_default();
+    let root = repository_root(&dir);
+    let places = dir
+        .ancestors()
+        .take_while(|place| place.is_dir() && place.starts_with(root));
+    let places = Vec::from_iter(places.map(Path::to_owned));
+    let mut left = FOLDERS_MAX;
+    places.into_iter().map(move |place| {
+        let (mut found, mut next) = (Vec::new(), vec![(place, 0)]);
+        while let Some((folder, depth)) = next.pop().filter(|_| left > 0) {
+            let below =
+                ending_with(&folder, "").filter(|path| depth < DEPTH_MAX && is_searched(path));
+            next.extend(below.rev().map(|path| (path, depth + 1)));
+            found.push(folder);
+            left -= 1;
         }
-    }
+        found
+    })
 }
 
 /// Returns whether a path is a folder that may contain files of the repository.
-pub(crate) fn is_searched(path: &Path) -> bool {
+fn is_searched(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     path.is_dir() && !path.is_symlink() && !name.starts_with('.') && name != "node_modules"
 }
@@ -334,16 +325,10 @@ impl Image {
     pub(crate) fn empty(template: &Path) -> Self {
         Self {
             template: template.to_owned(),
-            setup: Vec::new(),
-            unread: Vec::new(),
             names: template.display().to_string(),
             name: "*".to_owned(),
-            base: String::new(),
             sources: vec![(shown(template), read_text(template).unwrap_or_default())],
-            missing: Vec::new(),
-            doubt: None,
-            is_searched: false,
-            is_guess: false,
+            ..Self::default()
         }
     }
 

@@ -8,6 +8,8 @@ use crate::spec::PLACEHOLDER;
 use crate::terraform::value::{Cause, Value, Why};
 use crate::terraform::{Configuration, detail, is_private_file};
 
+use rehearse_shell::file_name;
+
 /// Resources that create a file from a text.
 const FILES: &[&str] = &["local_file", "local_sensitive_file"];
 
@@ -27,7 +29,7 @@ pub(crate) fn created_file(
         None if is_private_file(&source) => format!("{PLACEHOLDER} for {source}\n"),
         None => return None,
     };
-    let name = source.rsplit('/').next().unwrap_or_default().to_owned();
+    let name = file_name(&source).to_owned();
     Some(Setup::File { name, text, to })
 }
 
@@ -38,12 +40,12 @@ fn content(configuration: &Configuration, path: &str) -> Option<String> {
         .iter()
         .flat_map(|kind| configuration.resources_of_type(kind))
         .find(|file| {
-            let name = file.field("filename").and_then(Value::to_text);
+            let name = file.text("filename");
             name.is_some_and(|name| name.trim_start_matches("./") == path)
         })?;
     ["content", "sensitive_content"]
         .iter()
-        .find_map(|name| file.field(name)?.to_text())
+        .find_map(|name| file.text(name))
 }
 
 /// Whether a resource may create any file, by itself or with a command.

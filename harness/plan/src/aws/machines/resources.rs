@@ -16,6 +16,7 @@ use crate::aws::user_data::agent_files::{AgentFiles, MachineFacts};
 use crate::aws::user_data::places::Places;
 use crate::aws::user_data::{USER_DATA, user_data};
 use crate::aws::{Secrets, arch_of};
+use crate::lists::joined;
 use crate::spec::{Arch, PLACEHOLDER};
 use crate::terraform::resource::Resource;
 use crate::terraform::source::Site;
@@ -29,17 +30,19 @@ const UNSUPPORTED_RESOURCES: &[&str] = &[
     "aws_spot_fleet_request",
 ];
 
+const SUPPORTED_RESOURCES: &[&str] = &[
+    "aws_instance",
+    "aws_spot_instance_request",
+    "aws_autoscaling_group",
+];
+
 /// Returns whether a resource creates machines. `address` has no keys.
 pub(crate) fn creates_machines(address: &str) -> bool {
     let address = without_keys(address);
     let mut parts = address.rsplit('.').skip(1);
     let kind = parts.next().unwrap_or_default();
-    let kinds = [
-        "aws_instance",
-        "aws_spot_instance_request",
-        "aws_autoscaling_group",
-    ];
-    parts.next() != Some("data") && (kinds.contains(&kind) || UNSUPPORTED_RESOURCES.contains(&kind))
+    parts.next() != Some("data")
+        && (SUPPORTED_RESOURCES.contains(&kind) || UNSUPPORTED_RESOURCES.contains(&kind))
 }
 
 /// Returns whether an address is that of a module, or of a resource that creates machines.
@@ -49,11 +52,9 @@ pub(crate) fn is_module_or_machine(address: &str) -> bool {
 
 /// Returns the resources that create machines, but are not supported here.
 pub(crate) fn unsupported_resources(configuration: &Configuration) -> Vec<Unevaluated> {
-    let resources = configuration.resources.iter();
-    let unread = resources.filter(|resource| {
-        !resource.id.data && UNSUPPORTED_RESOURCES.contains(&resource.id.kind.as_str())
-    });
-    unread
+    configuration
+        .managed()
+        .filter(|resource| UNSUPPORTED_RESOURCES.contains(&resource.id.kind.as_str()))
         .map(|resource| Unevaluated {
             address: resource.address.clone(),
             cause: Cause {
@@ -74,14 +75,9 @@ pub(crate) fn machines(
     secrets: &Secrets,
 ) -> Vec<Machine> {
     let mut machines = Vec::new();
-    let resources = configuration.resources.iter();
-    for resource in resources.filter(|resource| !resource.id.data) {
-        match resource.id.kind.as_str() {
-            "aws_instance" | "aws_spot_instance_request" | "aws_autoscaling_group" => {
-                let context = (configuration, places, secrets);
-                machines.push(machine(context, resource));
-            }
-            _ => {}
+    for resource in configuration.managed() {
+        if SUPPORTED_RESOURCES.contains(&resource.id.kind.as_str()) {
+            machines.push(machine((configuration, places, secrets), resource));
         }
     }
     if configuration.basis != Basis::Files {
@@ -173,23 +169,21 @@ fn machine(
 
 /// Returns the name of an autoscaling group, if the configuration decides how it begins.
 pub(super) fn scaling_group(resource: &Resource) -> Option<String> {
-    let text = |name: &str| {
-        resource
-            .field(name)?
-            .to_text()
-            .filter(|text| !text.is_empty())
-    };
+    let text = |name: &str| resource.text(name).filter(|text| !text.is_empty());
     text("name").or_else(|| Some(text("name_prefix")? + PLACEHOLDER))
 }
 
 /// Returns the region of a resource, which version 6 of the provider supports, or that of its provider.
-pub(super) fn region(configuration: &Configuration, resource: &Resource) -> Fact<String> {
-    let own = Fact::text(resource.field("region"), &resource.site_of("region"));
-    if own != Fact::Absent {
-        return own;
+pub(crate) fn region(configuration: &Configuration, resource: &Resource) -> Fact<String> {
+    match Fact::of(resource, "region", Value::to_text) {
+        Fact::Absent => region_of_provider(configuration, &resource.provider),
+        own => own,
     }
+}
+
+pub(crate) fn region_of_provider(configuration: &Configuration, address: &str) -> Fact<String> {
     let mut providers = configuration.providers.iter();
-    let Some(provider) = providers.find(|provider| provider.address == resource.provider) else {
+    let Some(provider) = providers.find(|provider| provider.address == address) else {
         return Fact::Absent;
     };
     let site = provider.sites.get("region").unwrap_or(&provider.site);
@@ -203,8 +197,7 @@ fn instance_types(
     definition: &MachineDefinition<'_>,
 ) -> (Fact<String>, Vec<String>) {
     let path = "mixed_instances_policy[0].launch_template[0].override";
-    let overrides = resource.field(path).and_then(Value::elements);
-    let mut all = (0..overrides.map_or(0, <[Value]>::len))
+    let mut all = (0..resource.list(path).len())
         .map(|index| override_type(resource, &format!("{path}[{index}]")))
         .filter(|fact| *fact != Fact::Absent);
     match all.next() {
@@ -216,8 +209,7 @@ fn instance_types(
 fn override_type(resource: &Resource, block: &str) -> Fact<String> {
     // Without a type, AWS chooses one that meets the requirements.
     for name in ["instance_type", "instance_requirements"] {
-        let path = format!("{block}.{name}");
-        let fact = Fact::text(resource.field(&path), &resource.site_of(&path));
+        let fact = Fact::of(resource, &format!("{block}.{name}"), Value::to_text);
         if fact != Fact::Absent {
             return fact;
         }
@@ -261,21 +253,16 @@ fn to_usize(value: &Value) -> Option<usize> {
 }
 
 pub(crate) fn whole_number(resource: &Resource, path: &str) -> Fact<usize> {
-    Fact::read(resource.field(path), &resource.site_of(path), to_usize)
+    Fact::of(resource, path, to_usize)
 }
 
 pub(super) fn count(group: &Resource, grouped: bool) -> Fact<usize> {
     if !grouped {
-        return Fact::Known {
-            value: 1,
-            site: group.site.clone(),
-        };
+        return Fact::new(1, &group.site);
     }
-    let desired = whole_number(group, "desired_capacity");
-    if desired == Fact::Absent {
-        whole_number(group, "min_size")
-    } else {
-        desired
+    match whole_number(group, "desired_capacity") {
+        Fact::Absent => whole_number(group, "min_size"),
+        desired => desired,
     }
 }
 
@@ -286,29 +273,17 @@ pub(super) fn name(
     site: &Site,
     secrets: &Secrets,
 ) -> Fact<String> {
-    let configured = agent.get("name").and_then(|setting| {
-        let value = setting.value.to_text()?;
-        Some((value, setting.site))
-    });
-    let name = match (configured, tags.get("Name")) {
-        (Some((value, site)), _) if !SHELL_EXPANSION.is_match(&value) => {
-            Fact::Known { value, site }
-        }
-        (_, Some(tag)) => Fact::Known {
-            value: tag.clone(),
-            site: site.clone(),
-        },
+    let (name, site) = match (agent.text_at("name"), tags.get("Name")) {
+        (Some(own), _) if !SHELL_EXPANSION.is_match(&own.0) => own,
+        (_, Some(tag)) => (tag.clone(), site.clone()),
         // The machine's shell inserts the name.
-        (Some((expression, site)), None) => Fact::Unknown { expression, site },
-        (None, None) => Fact::Absent,
+        (Some((expression, site)), None) => return Fact::Unknown { expression, site },
+        (None, None) => return Fact::Absent,
     };
-    match name {
-        Fact::Known { value, site } if secrets.are_in(&value) => Fact::Unknown {
-            expression: "sensitive value".to_owned(),
-            site,
-        },
-        name => name,
+    if secrets.are_in(&name) {
+        return Fact::unknown("sensitive value", &site);
     }
+    Fact::new(name, &site)
 }
 
 pub(super) fn rollout(
@@ -332,8 +307,7 @@ pub(super) fn rollout(
         .is_none_or(|(block, _)| std::ptr::eq(block, resource));
     if !has_own_user_data {
         // If the version refers to the template, each change of the template replaces the instance.
-        let version = resource.field("launch_template[0].version");
-        let follows_template = matches!(version, Some(Value::Unknown(_)));
+        let follows_template = resource.is_unknown("launch_template[0].version");
         return if follows_template && !ignored(&["launch_template"]) {
             Rollout::ReplacedAtOnce
         } else {
@@ -356,7 +330,10 @@ pub(super) fn name_from_address(address: &str) -> String {
     let index = address.strip_suffix(']').and_then(|rest| rest.rfind('['));
     let resource = &address[..index.unwrap_or(address.len())];
     let own = resource.rfind('.').map_or(0, |dot| dot + 1);
-    let words = address[own..].split(|c: char| !c.is_ascii_alphanumeric());
-    let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
-    words.join("-").to_ascii_lowercase()
+    host_name(&address[own..])
+}
+
+pub(super) fn host_name(text: &str) -> String {
+    let words = text.split(|c: char| !c.is_ascii_alphanumeric());
+    joined(words.filter(|word| !word.is_empty()), "-").to_ascii_lowercase()
 }

@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use regex::regex;
-use rehearse_shell::Words;
+use rehearse_shell::{Words, file_name};
 
 use super::provisioner_files::created_file;
+use crate::aws::causes;
 use crate::aws::roles::other_programs::contains_nomad;
 use crate::terraform::resource::CONNECTION_HOST;
 use crate::terraform::value::{Cause, Value};
@@ -48,6 +49,15 @@ impl Setup {
         contains_nomad(self.words().as_str())
     }
 
+    /// Returns the text of a script or of a single file.
+    #[doc(hidden)]
+    pub fn text(&self) -> Option<&String> {
+        match self {
+            Self::File { text, .. } | Self::Script(text) => Some(text),
+            Self::Files { .. } => None,
+        }
+    }
+
     /// Returns its commands, or the paths and lines of its files.
     pub(crate) fn words(&self) -> Words {
         let mut texts = self.targets();
@@ -83,13 +93,7 @@ pub(crate) fn for_machine(configuration: &Configuration, dir: &Path, address: &s
 
 /// Returns the reasons why parts of the files and scripts of a machine's provisioners are not known.
 pub(crate) fn unknown_parts(configuration: &Configuration, address: &str) -> Vec<Cause> {
-    let mut unknowns = Vec::new();
-    provisioners(configuration, address)
-        .flat_map(|(_, arguments)| arguments.values())
-        .for_each(|value| value.unknowns(&mut unknowns));
-    unknowns
-        .into_iter()
-        .flat_map(|unknown| unknown.causes)
+    causes(provisioners(configuration, address).flat_map(|(_, arguments)| arguments.values()))
         .collect()
 }
 
@@ -128,18 +132,18 @@ fn of_resource(resource: &Resource) -> impl Iterator<Item = (&str, &BTreeMap<Str
 
 /// Returns whether a resource's triggers or connections refer to a machine.
 fn refers_to(resource: &Resource, address: &str) -> bool {
-    let mut unknowns = Vec::new();
-    let own = resource.value.attributes.values();
+    causes_in(resource).any(|cause| cause.what.starts_with(&format!("{address}.")))
+}
+
+/// Returns why parts of a resource and of its provisioners are unknown.
+pub(crate) fn causes_in(resource: &Resource) -> impl Iterator<Item = Cause> {
     let blocks = resource.provisioned.iter().flat_map(BTreeMap::values);
-    own.chain(blocks)
-        .for_each(|value| value.unknowns(&mut unknowns));
-    let mut causes = unknowns.iter().flat_map(|unknown| &unknown.causes);
-    causes.any(|cause| cause.what.starts_with(&format!("{address}.")))
+    causes(resource.value.attributes.values().chain(blocks))
 }
 
 /// Returns whether a resource's provisioners connect to the address of a machine.
 fn connects_to(resource: &Resource, machine: &Resource) -> bool {
-    let addresses = ["private_ip", "public_ip"].map(|name| machine.field(name)?.to_text());
+    let addresses = ["private_ip", "public_ip"].map(|name| machine.text(name));
     let mut hosts = resource
         .provisioned
         .iter()
@@ -158,13 +162,13 @@ pub(crate) fn from_provisioner(
         "file" => {
             let to = text("destination")?;
             if let Some(text) = text("content") {
-                let name = last_segment(&to);
+                let name = file_name(&to).to_owned();
                 return Some(Setup::File { name, text, to });
             }
             let source = text("source")?;
             let path = dir.join(&source);
             if path.is_file() {
-                let (name, text) = (last_segment(&source), read_small_file(&path)?);
+                let (name, text) = (file_name(&source).to_owned(), read_small_file(&path)?);
                 return Some(Setup::File { name, text, to });
             }
             let files = folder_files(&path, source.ends_with('/'));
@@ -217,10 +221,6 @@ pub(super) fn argument_texts(
     }
 }
 
-fn last_segment(path: &str) -> String {
-    path.rsplit('/').next().unwrap_or_default().to_owned()
-}
-
 /// Gives a script the shell, arguments and variables with which Packer starts it; `None` if one is unknown.
 fn as_executed(script: &str, arguments: &BTreeMap<String, Value>) -> Option<String> {
     let mut variables = Vec::new();
@@ -260,11 +260,8 @@ fn as_executed(script: &str, arguments: &BTreeMap<String, Value>) -> Option<Stri
 
 /// Returns the text files of a folder. Their paths begin with its name, unless only the content is copied.
 pub(super) fn folder_files(source: &Path, content_only: bool) -> Vec<(String, String)> {
-    let name = source
-        .file_name()
-        .map(|name| name.to_string_lossy().into_owned());
-    let prefix = match name.filter(|_| !content_only) {
-        Some(name) => format!("{name}/"),
+    let prefix = match source.file_name().filter(|_| !content_only) {
+        Some(name) => format!("{}/", name.display()),
         None => String::new(),
     };
     let mut found = Vec::new();
@@ -273,20 +270,15 @@ pub(super) fn folder_files(source: &Path, content_only: bool) -> Vec<(String, St
 }
 
 fn walk(folder: &Path, prefix: &str, depth: usize, found: &mut Vec<(String, String)>) {
-    let Ok(entries) = std::fs::read_dir(folder) else {
-        return;
-    };
-    let mut entries: Vec<_> = entries.flatten().collect();
-    entries.sort_by_key(std::fs::DirEntry::file_name);
-    for entry in entries {
-        let path = format!("{prefix}{}", entry.file_name().to_string_lossy());
+    for entry in super::packer::ending_with(folder, "") {
+        let path = prefix.to_owned() + file_name(&entry.to_string_lossy());
         // Links may lead anywhere, also in circles.
-        match entry.file_type() {
+        match entry.symlink_metadata() {
             Ok(kind) if kind.is_dir() && depth < DEPTH_MAX => {
-                walk(&entry.path(), &format!("{path}/"), depth + 1, found);
+                walk(&entry, &format!("{path}/"), depth + 1, found);
             }
             Ok(kind) if kind.is_file() && found.len() < FILES_MAX => {
-                found.extend(read_small_file(&entry.path()).map(|text| (path, text)));
+                found.extend(read_small_file(&entry).map(|text| (path, text)));
             }
             _ => {}
         }

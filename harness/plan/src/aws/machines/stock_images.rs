@@ -24,27 +24,19 @@ pub(crate) fn is_stock(configuration: &Configuration, image: &Fact<String>) -> b
     let Fact::Unknown { expression, .. } = image else {
         return false;
     };
-    let mut sources = configuration.resources.iter().filter(|resource| {
-        resource.id.data
-            && matches!(resource.id.kind.as_str(), "aws_ami" | "aws_ami_ids")
-            && expression.contains(&resource.address)
-    });
-    let by_owner = sources.any(|source| {
-        let owners = source.field("owners").and_then(Value::elements);
-        let mut owners = owners.unwrap_or_default().iter().filter_map(Value::to_text);
-        owners.any(|owner| OWNERS.contains(&owner.as_str()))
-    });
-    // AWS publishes the IDs of its own images, and those of others, as parameters.
-    let mut parameters = configuration.resources.iter().filter(|resource| {
-        resource.id.kind == "aws_ssm_parameter" && expression.contains(&resource.address)
-    });
-    by_owner
-        || parameters.any(|parameter| {
-            parameter
-                .field("name")
-                .and_then(Value::to_text)
-                .is_some_and(|name| name.starts_with("/aws/service/"))
-        })
+    let sources = configuration.resources.iter();
+    let mut sources = sources.filter(|source| expression.contains(&source.address));
+    sources.any(|source| match source.id.kind.as_str() {
+        "aws_ami" | "aws_ami_ids" if source.id.data => {
+            let mut owners = source.list("owners").iter().filter_map(Value::to_text);
+            owners.any(|owner| OWNERS.contains(&owner.as_str()))
+        }
+        // AWS publishes the IDs of its own images, and those of others, as parameters.
+        "aws_ssm_parameter" => source
+            .text("name")
+            .is_some_and(|name| name.starts_with("/aws/service/")),
+        _ => false,
+    })
 }
 
 /// Returns the patterns with which the configuration searches for an image's name; `None` if any is unknown.
@@ -59,12 +51,7 @@ pub(crate) fn searched_names(
     let mut filters = source.field("filter")?.elements()?.iter();
     let filter =
         filters.find(|filter| filter.attribute("name").and_then(Value::as_str) == Some("name"))?;
-    filter
-        .attribute("values")?
-        .elements()?
-        .iter()
-        .map(Value::to_text)
-        .collect()
+    super::setup::argument_texts(filter.attributes()?, "values")
 }
 
 #[cfg(test)]

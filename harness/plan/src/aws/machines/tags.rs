@@ -29,9 +29,8 @@ impl Tags {
         let mut is_complete = definition.external_template.is_none();
         let mut all = BTreeMap::new();
         for block in &definition.blocks {
-            let specifications = block.field("tag_specifications");
-            is_complete &= !is_unknown(specifications);
-            for specification in specifications.and_then(Value::elements).unwrap_or_default() {
+            is_complete &= !block.is_unknown("tag_specifications");
+            for specification in block.list("tag_specifications") {
                 let kind = specification.attribute("resource_type");
                 if kind.and_then(Value::as_str) == Some("instance") {
                     let given = specification.attribute("tags");
@@ -42,16 +41,14 @@ impl Tags {
         }
         match resource.id.kind.as_str() {
             "aws_autoscaling_group" => {
-                is_complete &=
-                    !is_unknown(resource.field("tag")) && !is_unknown(resource.field("tags"));
+                is_complete &= !resource.is_unknown("tag") && !resource.is_unknown("tags");
                 let (tags, are_keys_known) = tags_of_group(resource);
                 is_complete &= are_keys_known;
                 all.extend(tags);
             }
             kind => {
                 let defaults = default_tags(configuration, &resource.provider);
-                is_complete &=
-                    !is_unknown(resource.field("tags")) && !is_unknown(resource.field("tags_all"));
+                is_complete &= !resource.is_unknown("tags") && !resource.is_unknown("tags_all");
                 is_complete &= !is_unknown(defaults);
                 all.extend(tag_values(defaults));
                 all.extend(tag_values(resource.field("tags")));
@@ -97,7 +94,7 @@ fn texts(tags: &BTreeMap<String, Value>) -> BTreeMap<String, String> {
 }
 
 /// Returns a value as text. If it is unknown, returns its expression.
-pub(super) fn text_or_expression(value: &Value) -> String {
+pub(crate) fn text_or_expression(value: &Value) -> String {
     value
         .to_text()
         .unwrap_or_else(|| value.to_json().as_str().unwrap_or_default().to_owned())

@@ -16,15 +16,13 @@ type Fields = BTreeMap<String, Value>;
 /// Returns why the network ACL of a subnet certainly stops all downloads from the internet.
 pub(crate) fn blocks_internet(configuration: &Configuration, subnet: &str) -> Option<String> {
     let acl = acl_of(configuration, subnet)?;
-    let address = &acl.address;
+    let (address, place) = (&acl.address, &acl.site);
     if !lets_through(&rules(configuration, acl, "egress")?, &WEB_PORTS)? {
-        let place = &acl.site;
         return Some(format!(
             "`{address}` ({place}) lets nothing out to ports 80 and 443"
         ));
     }
     if !lets_through(&rules(configuration, acl, "ingress")?, &REPLY_PORTS)? {
-        let place = &acl.site;
         return Some(format!(
             "`{address}` ({place}) lets no replies in, which arrive at ports 32768 to 60999"
         ));
@@ -39,11 +37,7 @@ fn acl_of<'c>(configuration: &'c Configuration, subnet: &str) -> Option<&'c Reso
         }
     }
     let mut acls = configuration.resources_of_type("aws_network_acl");
-    acls.find(|acl| {
-        addresses(acl.field("subnet_ids"))
-            .iter()
-            .any(|name| name == subnet)
-    })
+    acls.find(|acl| addresses(acl.field("subnet_ids")).contains(&subnet.to_owned()))
 }
 
 /// Returns the rules of one direction; `None` if some are unknown.
@@ -56,20 +50,14 @@ fn rules<'c>(
         return None;
     }
     let mut rules = Vec::new();
-    if let Some(blocks) = acl
-        .field(direction)
-        .filter(|blocks| **blocks != Value::Null)
-    {
+    if let Some(blocks) = acl.given(direction) {
         for block in blocks.elements()? {
             rules.push(block.attributes()?);
         }
     }
     for rule in configuration.resources_of_type("aws_network_acl_rule") {
         let owner = configuration.resource(addresses(rule.field("network_acl_id")).first()?)?;
-        let is_egress = match rule.field("egress") {
-            None | Some(Value::Null) => false,
-            Some(flag) => flag.as_bool()?,
-        };
+        let is_egress = rule.given("egress").map_or(Some(false), Value::as_bool)?;
         if owner.address == acl.address && is_egress == (direction == "egress") {
             rules.push(&rule.value.attributes);
         }

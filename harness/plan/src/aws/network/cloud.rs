@@ -4,7 +4,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::joining::is_join;
 use super::permissions::{self, Permission};
+use super::policy::one_or_more;
 use crate::aws::{AwsCluster, Fact, Machine, MadeUp};
 use crate::spec::{AgentName, Cloud, CloudJoin, CloudMachine};
 use crate::terraform::Configuration;
@@ -25,11 +27,7 @@ const UNSUPPORTED_ARGUMENTS: &[(&str, &str)] = &[
 
 /// Returns how the agents find their servers here; `None` if no agent asks a cloud.
 pub(crate) fn cloud_join(configuration: &Configuration, cluster: &AwsCluster) -> Option<CloudJoin> {
-    answers_to(
-        configuration,
-        cluster,
-        cluster.machines.iter().flat_map(join_texts).collect(),
-    )
+    answers_to(configuration, cluster, join_texts)
 }
 
 /// Like [`cloud_join`], also for the machines' Consul agents.
@@ -37,20 +35,17 @@ pub fn cloud_join_with_consul(
     configuration: &Configuration,
     cluster: &AwsCluster,
 ) -> Option<CloudJoin> {
-    let texts =
-        |machine: &Machine| [join_texts(machine), machine.agent.consul_joins.clone()].concat();
-    answers_to(
-        configuration,
-        cluster,
-        cluster.machines.iter().flat_map(texts).collect(),
-    )
+    answers_to(configuration, cluster, |machine| {
+        [join_texts(machine), machine.agent.consul_joins.clone()].concat()
+    })
 }
 
 fn answers_to(
     configuration: &Configuration,
     cluster: &AwsCluster,
-    texts: BTreeSet<String>,
+    texts_of: fn(&Machine) -> Vec<String>,
 ) -> Option<CloudJoin> {
+    let texts = BTreeSet::from_iter(cluster.machines.iter().flat_map(texts_of));
     if texts.is_empty() {
         return None;
     }
@@ -65,12 +60,8 @@ fn answers_to(
 fn join_texts(machine: &Machine) -> Vec<String> {
     let mut join_texts = Vec::new();
     for setting in machine.agent.settings() {
-        let texts: Vec<String> = match setting.value.to_json() {
-            serde_json::Value::Array(all) => all.iter().map(unquoted).collect(),
-            single => vec![unquoted(&single)],
-        };
-        let joins = setting.key.ends_with("_join") || setting.key == "client.servers";
-        if joins && texts.iter().any(|text| text.contains("provider=")) {
+        let texts = Vec::from_iter(one_or_more(&setting.value.to_json()).iter().map(unquoted));
+        if is_join(&setting.key) && texts.iter().any(|text| text.contains("provider=")) {
             join_texts.extend(texts);
         }
     }
@@ -209,30 +200,15 @@ fn describe_machine(
         }
         Some(Permission::Refused | Permission::Denied) | None => false,
     };
-    let known = |fact: &Fact<String>, default: &str| {
-        fact.known().map_or(default, String::as_str).to_owned()
-    };
     CloudMachine {
-        agent: AgentName(known(&machine.name, "")),
-        instance_type: known(&machine.instance_type, "t3.small"),
-        image: known(&machine.image, "ami-00000000000000000"),
+        agent: AgentName(machine.name.known_or("")),
+        instance_type: machine.instance_type.known_or("t3.small"),
+        image: machine.image.known_or("ami-00000000000000000"),
         zone: machine.zone(region),
         tags: machine.known_tags(),
-        metadata: machine
-            .metadata
-            .endpoint
-            .known()
-            .is_none_or(|value| value != "disabled"),
-        tokens: machine
-            .metadata
-            .tokens
-            .known()
-            .is_some_and(|value| value == "required"),
-        shows_tags: machine
-            .metadata
-            .tags
-            .known()
-            .is_some_and(|value| value == "enabled"),
+        metadata: !machine.metadata.endpoint.is("disabled"),
+        tokens: machine.metadata.tokens.is("required"),
+        shows_tags: machine.metadata.tags.is("enabled"),
         role: granted.map(|granted| granted.role),
         may_describe,
     }

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use super::permissions::{self, Permission};
 use crate::aws::{AwsCluster, Machine};
+use crate::lists::quoted;
 use crate::terraform::Configuration;
 
 /// Returns why Consul agents would find no servers: each reason once, with the machines. Empty if no
@@ -18,29 +19,24 @@ pub fn consul_join_problems(configuration: &Configuration, cluster: &AwsCluster)
     let mut machines_by_reason: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for machine in &cluster.machines {
         // An agent with configured server addresses does not need Consul.
-        let texts = machine
-            .agent
-            .consul_joins
-            .iter()
-            .filter(|_| machine.agent.joins().is_empty());
-        let results: Vec<Result<(), String>> = texts
-            .map(|text| check_join_text(text, configuration, machine))
-            .collect();
+        if !machine.agent.joins().is_empty() {
+            continue;
+        }
+        let texts = machine.agent.consul_joins.iter();
+        let results =
+            Vec::from_iter(texts.map(|text| check_join_text(text, configuration, machine)));
         if let Some(Err(why)) = results.first()
             && results.iter().all(Result::is_err)
         {
-            let name = machine.name.known().unwrap_or(&machine.address);
-            machines_by_reason
-                .entry(why.clone())
-                .or_default()
-                .push(format!("`{name}`"));
+            let names = machines_by_reason.entry(why.clone()).or_default();
+            names.push(machine.label().clone());
         }
     }
     let mut problems = Vec::new();
     for (why, names) in machines_by_reason {
         problems.push(format!(
             "Nomad finds its servers through Consul, but Consul on {} finds no other agents: {why}",
-            names.join(", ")
+            quoted(names)
         ));
     }
     problems
@@ -69,10 +65,7 @@ fn check_join_text(
         ));
     }
     match permissions::role_permissions(configuration, machine) {
-        None => Err(
-            "the machine has no `iam_instance_profile`, and EC2 refuses requests without a role"
-                .to_owned(),
-        ),
+        None => Err(permissions::NO_PROFILE.to_owned()),
         Some(granted) if granted.may_describe == Permission::Refused => Err(format!(
             "role `{}` may not call ec2:DescribeInstances",
             granted.role

@@ -5,12 +5,12 @@ use std::net::IpAddr;
 
 use serde::Serialize;
 
-use crate::aws::{AwsCluster, Machine, PublicAddress, addresses};
+use crate::aws::{AwsCluster, Machine, PublicAddress, addresses, reference};
 use crate::spec::{HTTP_PORT, Ports, RPC_PORT, Role, SERF_PORT, Subnet, Transport, closed_line};
 use crate::terraform::resource::Resource;
 use crate::terraform::source::Site;
 use crate::terraform::value::{Value, Why};
-use crate::terraform::{Configuration, Number, Unevaluated};
+use crate::terraform::{Configuration, Unevaluated};
 
 /// The direction of the traffic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -56,10 +56,10 @@ pub struct Rule {
 
 impl Rule {
     fn matches_protocol(&self, protocol: &str) -> bool {
-        self.protocol == "-1"
-            || self.protocol.eq_ignore_ascii_case(protocol)
-            || (self.protocol == "6" && protocol == "tcp")
-            || (self.protocol == "17" && protocol == "udp")
+        matches!(
+            (self.protocol.as_str(), protocol),
+            ("-1", _) | ("6", "tcp") | ("17", "udp")
+        ) || self.protocol.eq_ignore_ascii_case(protocol)
     }
 
     /// Returns whether it is a rule for ICMP, by name or number. Its two numbers are then a type and a
@@ -131,11 +131,20 @@ impl AwsCluster {
                 .all(|group| self.groups.contains_key(group))
     }
 
+    /// Returns the rules that let TCP in at a port of a machine.
+    pub(crate) fn rules_to(&self, to: &Machine, port: i64) -> impl Iterator<Item = &Rule> {
+        self.rules.iter().filter(move |rule| {
+            rule.direction == Direction::Ingress
+                && to.groups.contains(&rule.group)
+                && rule.covers("tcp", port)
+        })
+    }
+
     /// Returns whether a rule allows one machine to reach a port of another one. Every rule for a
     /// network counts, because AWS chooses the addresses.
     #[must_use]
     pub fn opens(&self, from: &Machine, to: &Machine, protocol: &str, port: u16) -> bool {
-        self.rules_between(Direction::Ingress, to, from, |_| true)
+        self.rules_between(Direction::Ingress, to, from, |_, _| true)
             .any(|rule| rule.covers(protocol, port.into()))
     }
 
@@ -143,10 +152,8 @@ impl AwsCluster {
     /// counts if the network may contain the other machine.
     #[must_use]
     pub fn lets_out(&self, from: &Machine, to: &Machine, protocol: &str, port: u16) -> bool {
-        self.rules_between(Direction::Egress, from, to, |cidr| {
-            may_contain_machine(cidr, to)
-        })
-        .any(|rule| rule.covers(protocol, port.into()))
+        self.rules_between(Direction::Egress, from, to, may_contain_machine)
+            .any(|rule| rule.covers(protocol, port.into()))
     }
 
     /// Returns whether one machine may reach a TCP port at the public address of another one. Such traffic leaves the VPC,
@@ -159,7 +166,7 @@ impl AwsCluster {
             (Direction::Ingress, to, from),
         ] {
             let address = other.equipment().public_address;
-            let mut rules = self.rules_between(direction, own, other, |_| true);
+            let mut rules = self.rules_between(direction, own, other, |_, _| true);
             let is_open = rules.any(|rule| {
                 rule.covers("tcp", port.into()) && may_match_public_address(&rule.peer, address)
             });
@@ -177,12 +184,12 @@ impl AwsCluster {
         direction: Direction,
         own: &'a Machine,
         other: &'a Machine,
-        may_contain: impl Fn(&str) -> bool + 'a,
+        may_contain: fn(&str, &Machine) -> bool,
     ) -> impl Iterator<Item = &'a Rule> {
         self.rules.iter().filter(move |rule| {
             let for_other = match &rule.peer {
                 Peer::Group(group) => other.groups.contains(group),
-                Peer::Cidr(cidr) => may_contain(cidr),
+                Peer::Cidr(cidr) => may_contain(cidr, other),
                 Peer::Unknown(_) => true,
             };
             rule.direction == direction && own.groups.contains(&rule.group) && for_other
@@ -204,9 +211,7 @@ impl AwsCluster {
                 (Direction::Egress, from, to),
             ] {
                 let open = self
-                    .rules_between(direction, own, other, |cidr| {
-                        may_contain_machine(cidr, other)
-                    })
+                    .rules_between(direction, own, other, may_contain_machine)
                     .filter_map(|rule| rule.port_range(transport));
                 closed.extend(gaps(open.collect()));
             }
@@ -321,21 +326,16 @@ fn may_contain_private_addresses(cidr: &str) -> bool {
 
 /// Returns the security groups with their places.
 pub(crate) fn groups(configuration: &Configuration) -> BTreeMap<String, Site> {
-    resources_of_type(configuration, "aws_security_group")
-        .chain(resources_of_type(
-            configuration,
-            "aws_default_security_group",
-        ))
+    all_groups(configuration)
         .map(|group| (group.address.clone(), group.site.clone()))
         .collect()
 }
 
 /// Returns whether all rules are known.
 pub(crate) fn are_all_rules_known(configuration: &Configuration) -> bool {
-    let unknown_blocks = resources_of_type(configuration, "aws_security_group")
-        .flat_map(|group| [group.field("ingress"), group.field("egress")])
-        .any(|blocks| matches!(blocks, Some(Value::Unknown(_))));
-    !unknown_blocks && !configuration.unevaluated.iter().any(may_hide_rules)
+    let mut groups = configuration.resources_of_type("aws_security_group");
+    !groups.any(|group| group.is_unknown("ingress") || group.is_unknown("egress"))
+        && !configuration.unevaluated.iter().any(may_hide_rules)
 }
 
 fn may_hide_rules(part: &Unevaluated) -> bool {
@@ -344,23 +344,25 @@ fn may_hide_rules(part: &Unevaluated) -> bool {
     several || part.cause.why == Why::RemoteModule
 }
 
-fn resources_of_type<'a>(
-    configuration: &'a Configuration,
-    kind: &'a str,
-) -> impl Iterator<Item = &'a Resource> {
-    configuration
-        .resources
-        .iter()
-        .filter(move |resource| !resource.id.data && resource.id.kind == kind)
+fn all_groups(configuration: &Configuration) -> impl Iterator<Item = &Resource> {
+    let own = configuration.resources_of_type("aws_security_group");
+    own.chain(configuration.resources_of_type("aws_default_security_group"))
 }
 
 /// Returns all rules of all security groups.
 pub(crate) fn rules(configuration: &Configuration) -> Vec<Rule> {
     let mut rules = Vec::new();
-    for kind in ["aws_security_group", "aws_default_security_group"] {
-        for group in resources_of_type(configuration, kind) {
-            add_inline_rules(group, Direction::Ingress, &mut rules);
-            add_inline_rules(group, Direction::Egress, &mut rules);
+    for group in all_groups(configuration) {
+        for (name, direction) in [
+            ("ingress", Direction::Ingress),
+            ("egress", Direction::Egress),
+        ] {
+            for (index, block) in group.list(name).iter().enumerate() {
+                if let Some(attributes) = block.attributes() {
+                    let site = group.site_of(&format!("{name}[{index}]"));
+                    add_rules(attributes, &group.address, direction, &site, &mut rules);
+                }
+            }
         }
     }
     for (kind, direction) in [
@@ -368,50 +370,17 @@ pub(crate) fn rules(configuration: &Configuration) -> Vec<Rule> {
         ("aws_vpc_security_group_ingress_rule", Direction::Ingress),
         ("aws_vpc_security_group_egress_rule", Direction::Egress),
     ] {
-        for rule in resources_of_type(configuration, kind) {
+        for rule in configuration.resources_of_type(kind) {
             let direction = match rule.field("type").and_then(Value::as_str) {
                 Some("egress") => Direction::Egress,
                 _ => direction,
             };
-            let group = addresses(rule.field("security_group_id"))
-                .into_iter()
-                .next()
-                .unwrap_or_default();
-            add_rules(
-                &rule.value.attributes,
-                &group,
-                direction,
-                &rule.site,
-                &mut rules,
-            );
+            let group = reference(rule, "security_group_id").unwrap_or_default();
+            let attributes = &rule.value.attributes;
+            add_rules(attributes, &group, direction, &rule.site, &mut rules);
         }
     }
     rules
-}
-
-fn add_inline_rules(group: &Resource, direction: Direction, rules: &mut Vec<Rule>) {
-    let name = if direction == Direction::Ingress {
-        "ingress"
-    } else {
-        "egress"
-    };
-    for (index, block) in group
-        .field(name)
-        .and_then(Value::elements)
-        .unwrap_or_default()
-        .iter()
-        .enumerate()
-    {
-        if let Some(attributes) = block.attributes() {
-            add_rules(
-                attributes,
-                &group.address,
-                direction,
-                &group.site_of(&format!("{name}[{index}]")),
-                rules,
-            );
-        }
-    }
 }
 
 /// Adds a rule for each other side in the attributes.
@@ -422,12 +391,7 @@ fn add_rules(
     site: &Site,
     rules: &mut Vec<Rule>,
 ) {
-    let port = |name: &str| {
-        attributes
-            .get(name)
-            .and_then(Value::as_number)
-            .and_then(Number::as_i64)
-    };
+    let port = |name: &str| attributes.get(name)?.as_number()?.as_i64();
     let protocol = attributes
         .get("protocol")
         .or(attributes.get("ip_protocol"))
@@ -445,19 +409,17 @@ fn add_rules(
         "source_security_group_id",
         "referenced_security_group_id",
     ] {
-        let value = attributes
-            .get(name)
-            .filter(|value| !matches!(value, Value::Null));
-        peers.extend(addresses(value).into_iter().map(Peer::Group));
+        peers.extend(addresses(attributes.get(name)).into_iter().map(Peer::Group));
     }
     if attributes.get("self").and_then(Value::as_bool) == Some(true) {
         peers.push(Peer::Group(group.to_owned()));
     }
     for list in ["prefix_list_ids", "prefix_list_id"] {
-        let value = attributes
-            .get(list)
-            .filter(|value| !matches!(value, Value::Null));
-        peers.extend(addresses(value).into_iter().map(Peer::Unknown));
+        peers.extend(
+            addresses(attributes.get(list))
+                .into_iter()
+                .map(Peer::Unknown),
+        );
     }
     let protocol = match protocol {
         Some(protocol) if protocol != "all" => protocol,

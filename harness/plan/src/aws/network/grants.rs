@@ -5,11 +5,14 @@ use std::sync::LazyLock;
 use regex::{Regex, regex};
 use serde_json::Value as Json;
 
-use super::permissions::{Policies, Policy, distrusts_ec2, managed_actions, without_attribute};
+use super::permissions::{Policies, Policy, distrusts_ec2, managed_actions};
+use super::policy::{
+    self, ACTION, CONDITION, EFFECT, NOT_ACTION, NOT_RESOURCE, RESOURCE, one_or_more,
+};
 use crate::aws::Machine;
 use crate::aws::user_data::made_up;
+use crate::terraform::Configuration;
 use crate::terraform::value::Value;
-use crate::terraform::{Configuration, Resource};
 
 /// A value that only AWS knows, or a variable of IAM.
 static UNKNOWN: LazyLock<Regex> =
@@ -81,11 +84,7 @@ impl Grants<'_> {
     fn add_policies_of_resources(&mut self) {
         let configuration = self.configuration;
         let (mut buckets, mut keys) = ("!".to_owned(), "!".to_owned());
-        for resource in configuration
-            .resources
-            .iter()
-            .filter(|resource| !resource.id.data)
-        {
+        for resource in configuration.managed() {
             let kind = resource.id.kind.as_str();
             let service = kind.split('_').nth(1).unwrap_or_default();
             // An endpoint lets through only what its own policy allows.
@@ -120,7 +119,7 @@ impl Grants<'_> {
     fn add_document(&mut self, document: Option<&Value>, service: Option<&str>) {
         match document.and_then(|document| statements(self.configuration, document)) {
             Some(statements) => {
-                for statement in &statements {
+                for statement in one_or_more(&statements) {
                     self.add_statement(statement, service.is_none());
                 }
             }
@@ -129,23 +128,15 @@ impl Grants<'_> {
     }
 
     fn add_statement(&mut self, statement: &Json, is_of_role: bool) {
-        let field = |in_json: &str, in_block: &str| {
-            [list(&statement[in_json]), list(&statement[in_block])].concat()
-        };
-        let effect = match field("Effect", "effect").first().and_then(Json::as_str) {
+        let field = |name| policy::values(statement, name);
+        let effect = match field(EFFECT).first().and_then(Json::as_str) {
             None | Some("Allow") if statement.is_object() => "allow",
             Some("Deny") => "deny",
             _ => return self.add_unknown("*"),
         };
-        let actions = self.patterns(
-            &field("Action", "actions"),
-            &field("NotAction", "not_actions"),
-        );
-        let resources = self.patterns(
-            &field("Resource", "resources"),
-            &field("NotResource", "not_resources"),
-        );
-        if is_of_role && field("Condition", "condition").is_empty() {
+        let actions = self.patterns(field(ACTION), field(NOT_ACTION));
+        let resources = self.patterns(field(RESOURCE), field(NOT_RESOURCE));
+        if is_of_role && field(CONDITION).is_empty() {
             self.add(effect, &actions.certain, &resources.certain);
         }
         self.add(
@@ -198,29 +189,12 @@ struct Patterns {
     possible: String,
 }
 
-fn list(value: &Json) -> Vec<Json> {
-    match value {
-        Json::Array(values) => values.clone(),
-        Json::Null => Vec::new(),
-        value => vec![value.clone()],
-    }
-}
-
 /// Returns the statements of a policy in JSON or in a data source; `None` if they are unknown.
-fn statements(configuration: &Configuration, document: &Value) -> Option<Vec<Json>> {
-    if let Value::Unknown(unknown) = document
-        && let Some(source) = configuration.resource(&without_attribute(&unknown.expression))
-    {
-        if includes_others(source) {
-            return None;
-        }
-        return Some(list(&source.field("statement")?.to_json()));
+fn statements(configuration: &Configuration, document: &Value) -> Option<Json> {
+    if let Some(source) = policy::source(configuration, document) {
+        let own = source.field("statement")?.to_json();
+        return policy::inclusion(source).is_none().then_some(own);
     }
     let json: Json = serde_json::from_str(document.to_json().as_str()?).ok()?;
-    Some(list(json.get("Statement")?))
-}
-
-fn includes_others(document: &Resource) -> bool {
-    let mut names = document.value.attributes.keys();
-    names.any(|name| name.starts_with("source_") || name.starts_with("override_"))
+    json.get("Statement").cloned()
 }

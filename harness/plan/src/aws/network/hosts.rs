@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 use crate::aws::machines::definition::MachineDefinition;
-use crate::aws::{AwsCluster, Fact, Machine, addresses};
+use crate::aws::{AwsCluster, Fact, Machine, addresses, causes, reference};
+use crate::lists::joined;
 use crate::spec::{PLACEHOLDER_ADDRESS, Role, member_address, public_address};
 use crate::terraform::value::Value;
 use crate::terraform::{Configuration, Resource};
@@ -105,25 +106,21 @@ fn placeholder_address(number: u32) -> Ipv4Addr {
 /// Returns the address that the configuration sets for a machine or its network interface.
 fn configured_address(configuration: &Configuration, machine: &Resource) -> Option<String> {
     machine
-        .field("private_ip")
-        .and_then(Value::to_text)
+        .text("private_ip")
         .or_else(|| interface_address(configuration, machine))
         .filter(|address| address.parse::<Ipv4Addr>().is_ok())
 }
 
 /// Returns the private address of the network interface that is attached to a machine.
 fn interface_address(configuration: &Configuration, machine: &Resource) -> Option<String> {
-    let interface_id = ["network_interface", "primary_network_interface"]
-        .iter()
-        .find_map(|block| machine.field(&format!("{block}[0].network_interface_id")));
-    let interface = configuration.resource(&first_address(interface_id)?)?;
-    ["private_ips[0]", "private_ip"]
-        .iter()
-        .find_map(|path| interface.field(path)?.to_text())
-}
-
-fn first_address(value: Option<&Value>) -> Option<String> {
-    addresses(value).into_iter().next()
+    let address = reference(machine, "network_interface[0].network_interface_id").or(reference(
+        machine,
+        "primary_network_interface[0].network_interface_id",
+    ));
+    let interface = configuration.resource(&address?)?;
+    interface
+        .text("private_ips[0]")
+        .or(interface.text("private_ip"))
 }
 
 impl AwsCluster {
@@ -150,8 +147,7 @@ impl AwsCluster {
         let mut open = Vec::new();
         for server in self.of_role(Role::Server) {
             if let Some(resource) = configuration.resource(&server.address)
-                && (matches!(resource.field("private_ip"), Some(Value::Unknown(_)))
-                    || stores_address(resource))
+                && (resource.is_unknown("private_ip") || stores_address(resource))
             {
                 open.push(server.address.clone());
             }
@@ -171,14 +167,15 @@ impl AwsCluster {
         if pairs.is_empty() {
             return None;
         }
-        let texts: Vec<String> = pairs
-            .iter()
-            .map(|(machine, host)| format!("`{host}` for `{machine}`"))
-            .collect();
+        let texts = joined(
+            pairs
+                .iter()
+                .map(|(machine, host)| format!("`{host}` for `{machine}`")),
+            ", ",
+        );
         self.hosts.extend(pairs);
         Some(format!(
-            "the servers' addresses are only known after `terraform apply`: assuming the addresses that the agents try to join: {}",
-            texts.join(", ")
+            "the servers' addresses are only known after `terraform apply`: assuming the addresses that the agents try to join: {texts}"
         ))
     }
 
@@ -200,12 +197,8 @@ fn stores_address(machine: &Resource) -> bool {
     let commands = machine.provisioners.iter().zip(&machine.provisioned);
     let mut commands = commands.filter(|((kind, _), _)| kind == "local-exec");
     commands.any(|(_, arguments)| {
-        let mut unknowns = Vec::new();
-        arguments
-            .values()
-            .for_each(|value| value.unknowns(&mut unknowns));
-        let mut causes = unknowns.iter().flat_map(|unknown| &unknown.causes);
-        causes.any(|cause| cause.what == format!("{}.private_ip", machine.address))
+        causes(arguments.values())
+            .any(|cause| cause.what == format!("{}.private_ip", machine.address))
     })
 }
 
@@ -216,11 +209,7 @@ pub(crate) fn assumptions(
     cluster: &AwsCluster,
 ) -> Vec<(String, String)> {
     let mut all = Vec::new();
-    for resource in configuration
-        .resources
-        .iter()
-        .filter(|resource| !resource.id.data)
-    {
+    for resource in configuration.managed() {
         let owner = match resource.id.kind.as_str() {
             "aws_eip" => machine_of_elastic_address(configuration, resource).unwrap_or_default(),
             _ => resource.address.clone(),
@@ -232,11 +221,7 @@ pub(crate) fn assumptions(
         else {
             continue;
         };
-        let machine = cluster
-            .machines
-            .iter()
-            .find(|machine| machine.address == owner);
-        let is_public = machine.is_none_or(|machine| {
+        let is_public = cluster.machine(&owner).is_none_or(|machine| {
             PublicAddress::of(configuration, machine) != PublicAddress::Absent
         });
         for (name, address, exists) in [
@@ -246,16 +231,9 @@ pub(crate) fn assumptions(
             // Inside a VPC, the public name leads to the private address.
             ("public_dns", host, is_public),
         ] {
-            if resource.field(name).and_then(Value::to_text).is_none() {
-                let value = if exists {
-                    address.to_string()
-                } else {
-                    String::new()
-                };
-                all.push((
-                    format!("{}.{name}", resource.address),
-                    format!("\"{value}\""),
-                ));
+            if resource.text(name).is_none() {
+                let value = format!("\"{}\"", joined(exists.then_some(address), ""));
+                all.push((format!("{}.{name}", resource.address), value));
             }
         }
     }
@@ -264,15 +242,9 @@ pub(crate) fn assumptions(
 
 /// Returns the machine that an elastic address belongs to.
 fn machine_of_elastic_address(configuration: &Configuration, eip: &Resource) -> Option<String> {
-    if let Some(instance) = first_address(eip.field("instance")) {
-        return Some(instance);
-    }
-    let association = configuration
-        .resources_of_type("aws_eip_association")
-        .find(|association| {
-            first_address(association.field("allocation_id")).as_ref() == Some(&eip.address)
-        })?;
-    first_address(association.field("instance_id"))
+    let mut all = configuration.resources_of_type("aws_eip_association");
+    let own = all.find(|other| reference(other, "allocation_id").as_ref() == Some(&eip.address));
+    reference(eip, "instance").or_else(|| reference(own?, "instance_id"))
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ use std::net::Ipv4Addr;
 use serde_json::Value as Json;
 
 use crate::aws::{AwsCluster, Machine};
+use crate::lists::quoted;
 use crate::spec::{Adopted, Adoption, Role};
 
 /// Keys with which servers look for other servers. The list below has those of clients.
@@ -21,6 +22,11 @@ const CLIENT_JOIN_KEYS: &[&str] = &[
     "client.server_join.start_join",
     "client.servers",
 ];
+
+/// Returns whether a key says where an agent finds others.
+pub(crate) fn is_join(key: &str) -> bool {
+    key.ends_with("_join") || key == "client.servers"
+}
 
 /// Why some agents form no cluster.
 pub(crate) struct JoinProblem {
@@ -65,15 +71,15 @@ pub(crate) fn isolated_agents(adoption: &Adoption) -> Vec<JoinProblem> {
             .iter()
             .map(|server| find_servers(server, SERVER_JOIN_KEYS, adoption))
             .collect();
-        let any_found = results
-            .iter()
-            .any(|result| matches!(result, ServersFound::Any));
         for (server, result) in servers.iter().zip(&results) {
             // Gossip spreads in both directions: a server that no other one looks for may itself contact
             // the others.
             if let ServersFound::Nothing(why) = result
-                && !is_contacted(&server.host, &results)
-                && !any_found
+                && !results.iter().any(|result| match result {
+                    ServersFound::Any => true,
+                    ServersFound::Hosts(hosts) => hosts.contains(&server.host),
+                    ServersFound::Nothing(_) => false,
+                })
             {
                 let names = isolated.entry((Role::Server, why.clone())).or_default();
                 names.push(server.name.to_string());
@@ -89,12 +95,8 @@ pub(crate) fn isolated_agents(adoption: &Adoption) -> Vec<JoinProblem> {
     let mut problems = Vec::new();
     for ((role, Reason { why, place }), names) in isolated {
         let finds = if names.len() == 1 { "finds" } else { "find" };
-        let others = if role == Role::Server {
-            "no other server"
-        } else {
-            "no server"
-        };
-        let message = format!("`{}` {finds} {others}: {why}", names.join("`, `"));
+        let other = if role == Role::Server { "other " } else { "" };
+        let message = format!("{} {finds} no {other}server: {why}", quoted(&names));
         problems.push(JoinProblem {
             message,
             place,
@@ -102,12 +104,6 @@ pub(crate) fn isolated_agents(adoption: &Adoption) -> Vec<JoinProblem> {
         });
     }
     problems
-}
-
-fn is_contacted(host: &str, results: &[ServersFound]) -> bool {
-    results
-        .iter()
-        .any(|result| matches!(result, ServersFound::Hosts(hosts) if hosts.contains(host)))
 }
 
 /// Words in scripts that tell a running agent the addresses of servers.
@@ -131,10 +127,7 @@ pub fn joined_by_script(cluster: &AwsCluster) -> Option<String> {
 
 fn has_join_script(machine: &Machine) -> bool {
     let agent = &machine.agent;
-    let has_join_setting = agent
-        .settings()
-        .iter()
-        .any(|setting| setting.key.ends_with("_join"));
+    let has_join_setting = agent.iter().any(|setting| setting.key.ends_with("_join"));
     if has_join_setting || !agent.joins().is_empty() || agent.has_consul {
         return false;
     }
@@ -144,16 +137,12 @@ fn has_join_script(machine: &Machine) -> bool {
 /// Returns the problem if `bootstrap_expect` lets no server begin an election, or several begin their own.
 pub(crate) fn wrong_server_count(adoption: &Adoption) -> Option<JoinProblem> {
     let servers = of_role(adoption, Role::Server);
-    let count = servers.len();
+    let count = servers.len() as u64;
     let mut waiting = Vec::new();
     for server in &servers {
         if let Some((value, place)) = find_setting(server, "server.bootstrap_expect") {
             let expected = value.as_u64().or_else(|| value.as_str()?.parse().ok())?;
-            waiting.push((
-                usize::try_from(expected).ok()?,
-                is_from_package(server, place),
-                place,
-            ));
+            waiting.push((expected, is_from_package(server, place), place));
         }
     }
     // The package's file is the surprising one.
@@ -196,7 +185,7 @@ fn is_from_package(server: &Adopted, place: &str) -> bool {
     })
 }
 
-fn find_setting<'a>(agent: &'a Adopted, key: &str) -> Option<(&'a Json, &'a str)> {
+pub(crate) fn find_setting<'a>(agent: &'a Adopted, key: &str) -> Option<(&'a Json, &'a str)> {
     let mut settings = agent.settings.iter().rev();
     let found = settings.find(|setting| setting.key == key)?;
     Some((&found.value, &found.place))
@@ -226,11 +215,10 @@ fn find_servers(agent: &Adopted, keys: &[&str], adoption: &Adoption) -> ServersF
         let Some((value, place)) = find_setting(agent, key) else {
             continue;
         };
-        let texts = match value {
-            Json::Array(all) => all.clone(),
-            single => vec![single.clone()],
-        };
-        for text in texts.iter().filter_map(Json::as_str) {
+        for text in super::policy::one_or_more(value)
+            .iter()
+            .filter_map(Json::as_str)
+        {
             match resolve_join_text(text, agent, adoption) {
                 Ok(None) => return ServersFound::Any,
                 Ok(Some(host)) => hosts.extend([host]),
@@ -289,10 +277,9 @@ fn resolve_join_text(
             .flatten()
             .filter(|machine| machine.agent == agent.name);
         return match own.next().filter(|machine| machine.role.is_none()) {
-            Some(_) if !arguments.contains_key("access_key_id") => Err(
-                "the machine has no `iam_instance_profile`, and EC2 refuses requests without a role"
-                    .to_owned(),
-            ),
+            Some(_) if !arguments.contains_key("access_key_id") => {
+                Err(super::permissions::NO_PROFILE.to_owned())
+            }
             _ => Ok(None),
         };
     }

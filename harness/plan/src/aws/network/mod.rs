@@ -8,4 +8,5 @@ pub(super) mod grants;
 pub(super) mod hosts;
 pub(super) mod joining;
 pub(super) mod permissions;
+mod policy;
 pub(super) mod subnets;

@@ -3,6 +3,13 @@
 //! all resources and none denies it. Anything outside of the configuration
 //! is unknown: conditions, policies that are not defined there, boundaries.
 
+use rehearse_jobspec::wildcard::Wildcards;
+use serde_json::Value as Json;
+
+use super::policy::{
+    self, ACTION, CONDITION, EFFECT, NOT_ACTION, NOT_RESOURCE, RESOURCE, one_or_more,
+};
+use crate::aws::machines::tags::text_or_expression;
 use crate::aws::{Fact, Machine, addresses};
 use crate::terraform::Configuration;
 use crate::terraform::resource::Resource;
@@ -11,6 +18,9 @@ use crate::terraform::value::Value;
 
 const DESCRIBE: &str = "ec2:DescribeInstances";
 const GET_PARAMETER: &str = "ssm:GetParameter";
+
+pub(super) const NO_PROFILE: &str =
+    "the machine has no `iam_instance_profile`, and EC2 refuses requests without a role";
 
 /// AWS's own policies that agents often have: actions that they allow for all resources, and others that they may allow.
 /// Only services whose calls are checked are listed.
@@ -72,17 +82,11 @@ pub(crate) fn role_permissions(
     configuration: &Configuration,
     machine: &Machine,
 ) -> Option<RolePermissions> {
-    let all = Policies {
-        configuration,
-        action: DESCRIBE,
-    };
+    let all = Policies::of(configuration);
     Some(match all.role_of(machine)? {
         Ok(role) => RolePermissions {
-            role: role
-                .field("name")
-                .and_then(Value::to_text)
-                .unwrap_or_else(|| role.id.name.clone()),
-            may_describe: match combine(all.permissions(role)) {
+            role: role.text("name").unwrap_or_else(|| role.id.name.clone()),
+            may_describe: match combine(all.permissions(role, DESCRIBE)) {
                 Permission::Denied => Permission::Refused,
                 permission => permission,
             },
@@ -101,17 +105,12 @@ pub(crate) fn reads_all_parameters<'c>(
     configuration: &'c Configuration,
     machine: &Machine,
 ) -> Option<&'c Resource> {
-    let all = Policies {
-        configuration,
-        action: GET_PARAMETER,
-    };
+    let all = Policies::of(configuration);
     let role = all.role_of(machine)?.ok()?;
-    let mut permissions = all.permissions(role);
+    let mut permissions = all.permissions(role, GET_PARAMETER);
     permissions.retain(|permission| *permission != Permission::Refused);
     permissions.dedup();
-    let is_unbounded = role
-        .field("permissions_boundary")
-        .is_none_or(|boundary| *boundary == Value::Null);
+    let is_unbounded = role.given("permissions_boundary").is_none();
     (is_unbounded && permissions == [Permission::Allowed]).then_some(role)
 }
 
@@ -120,13 +119,10 @@ pub(crate) fn reads_all_parameters<'c>(
 #[must_use]
 pub fn may_not_describe(configuration: &Configuration, machine: &Machine) -> Option<String> {
     let permissions = role_permissions(configuration, machine)?;
-    let all = Policies {
-        configuration,
-        action: DESCRIBE,
-    };
+    let all = Policies::of(configuration);
     // It may be unknown to which role a policy belongs. `aws_iam_policy_attachment` has a list of roles.
     for kind in ["aws_iam_role_policy", "aws_iam_role_policy_attachment"] {
-        for policy in all.resources_of_type(kind) {
+        for policy in configuration.resources_of_type(kind) {
             let role = policy.field("role");
             if all.find_named("aws_iam_role", &addresses(role)).is_none()
                 && role.and_then(Value::to_text).is_none()
@@ -135,11 +131,7 @@ pub fn may_not_describe(configuration: &Configuration, machine: &Machine) -> Opt
             }
         }
     }
-    if all
-        .resources_of_type("aws_iam_policy_attachment")
-        .next()
-        .is_some()
-    {
+    if configuration.has("aws_iam_policy_attachment") {
         return None;
     }
     (permissions.may_describe == Permission::Refused).then_some(permissions.role)
@@ -175,8 +167,7 @@ fn source_of<'c>(
     configuration: &'c Configuration,
     document: &Value,
 ) -> Option<(&'c Resource, &'static str)> {
-    if let Value::Unknown(unknown) = document
-        && let Some(source) = configuration.resource(&without_attribute(&unknown.expression))
+    if let Some(source) = policy::source(configuration, document)
         && source.field("statement").is_some()
     {
         return Some((source, "statement"));
@@ -193,16 +184,11 @@ fn source_of<'c>(
 /// gets no keys.
 #[must_use]
 pub fn distrusts_ec2(configuration: &Configuration, machine: &Machine) -> Option<Site> {
-    let role = Policies {
-        configuration,
-        action: DESCRIBE,
-    }
-    .role_of(machine)?
-    .ok()?;
+    let role = Policies::of(configuration).role_of(machine)?.ok()?;
     let policy = match role.field("assume_role_policy")? {
-        Value::Unknown(unknown) => configuration
-            .resource(&without_attribute(&unknown.expression))?
-            .field("statement")?,
+        unknown @ Value::Unknown(_) => {
+            policy::source(configuration, unknown)?.field("statement")?
+        }
         known => known,
     };
     let text = policy.to_json().to_string();
@@ -220,45 +206,45 @@ pub(super) fn without_attribute(expression: &str) -> String {
     found.unwrap_or(expression).to_owned()
 }
 
+/// The resources that give a role a policy, each with the field that names the role.
+const ATTACHMENTS: [(&str, &str); 3] = [
+    ("aws_iam_role_policy", "role"),
+    ("aws_iam_role_policy_attachment", "role"),
+    ("aws_iam_policy_attachment", "roles"),
+];
+
 pub(super) struct Policies<'a> {
     configuration: &'a Configuration,
-    action: &'static str,
 }
 
 impl<'a> Policies<'a> {
     pub(super) fn of(configuration: &'a Configuration) -> Self {
-        Self {
-            configuration,
-            action: DESCRIBE,
-        }
+        Self { configuration }
     }
 
     /// Returns whether a role may have a policy that is not found here.
     pub(super) fn may_be_incomplete(&self) -> bool {
-        for (kind, field) in [
-            ("aws_iam_role_policy", "role"),
-            ("aws_iam_role_policy_attachment", "role"),
-            ("aws_iam_policy_attachment", "roles"),
-        ] {
-            let mut roles = self
-                .resources_of_type(kind)
-                .flat_map(|policy| addresses(policy.field(field)));
-            if roles.any(|role| self.find_named("aws_iam_role", &[role]).is_none()) {
-                return true;
+        let configuration = self.configuration;
+        let mut roles = configuration.resources_of_type("aws_iam_role");
+        self.attachments().iter().any(|(_, role)| role.is_none())
+            || roles.any(|role| {
+                role.is_unknown("inline_policy") || role.is_unknown("managed_policy_arns")
+            })
+            || configuration.has("aws_iam_role_policy_attachments_exclusive")
+            || configuration.may_lack("aws_iam_")
+    }
+
+    /// Returns each attachment with each of its roles; `None` for a role that is not found.
+    fn attachments(&self) -> Vec<(&'a Resource, Option<&'a Resource>)> {
+        let mut all = Vec::new();
+        for (kind, field) in ATTACHMENTS {
+            for attachment in self.configuration.resources_of_type(kind) {
+                for name in addresses(attachment.field(field)) {
+                    all.push((attachment, self.find_named("aws_iam_role", &[name])));
+                }
             }
         }
-        let mut lists = self.resources_of_type("aws_iam_role").flat_map(|role| {
-            [
-                role.field("inline_policy"),
-                role.field("managed_policy_arns"),
-            ]
-        });
-        lists.any(|list| matches!(list, Some(Value::Unknown(_))))
-            || self
-                .resources_of_type("aws_iam_role_policy_attachments_exclusive")
-                .next()
-                .is_some()
-            || self.configuration.may_lack("aws_iam_")
+        all
     }
 
     /// Returns the role of a machine, or the kind and the name of what is defined elsewhere; `None` without a profile.
@@ -286,40 +272,29 @@ impl<'a> Policies<'a> {
         Some(found.ok_or_else(|| ("role", role.and_then(Value::to_text).unwrap_or(name))))
     }
 
-    fn resources_of_type(
-        &self,
-        kind: &'static str,
-    ) -> impl Iterator<Item = &'a Resource> + use<'a> {
-        self.configuration.resources_of_type(kind)
-    }
-
     /// Returns the resource with this address or name.
     fn find_named(&self, kind: &'static str, names: &[String]) -> Option<&'a Resource> {
-        self.resources_of_type(kind).find(|resource| {
-            let name = resource.field("name").and_then(Value::to_text);
-            names
-                .iter()
-                .any(|wanted| *wanted == resource.address || Some(wanted) == name.as_ref())
+        self.configuration.resources_of_type(kind).find(|resource| {
+            names.contains(&resource.address)
+                || resource
+                    .text("name")
+                    .is_some_and(|name| names.contains(&name))
         })
     }
 
     /// Returns what each policy of a role says about the action.
-    fn permissions(&self, role: &'a Resource) -> Vec<Permission> {
+    fn permissions(&self, role: &'a Resource, action: &str) -> Vec<Permission> {
         let policies = self.of_role(role).into_iter();
-        policies.map(|policy| self.permission(policy)).collect()
+        policies
+            .map(|policy| self.permission(policy, action))
+            .collect()
     }
 
-    fn permission(&self, policy: Policy<'_>) -> Permission {
+    fn permission(&self, policy: Policy<'_>, action: &str) -> Permission {
         match policy {
-            Policy::Document(document) => self.document(document),
+            Policy::Document(document) => self.document(document, action),
             Policy::Managed(name) => match managed_actions(&name) {
-                Some((actions, _))
-                    if actions
-                        .split(' ')
-                        .any(|action| matches_action(action, self.action)) =>
-                {
-                    Permission::Allowed
-                }
+                Some((actions, _)) if has_action(actions.split(' '), action) => Permission::Allowed,
                 // Policies only add permissions, so this one has no effect.
                 Some(_) => Permission::Refused,
                 None => Permission::Unknown(format!(
@@ -334,47 +309,27 @@ impl<'a> Policies<'a> {
 
     pub(super) fn of_role(&self, role: &'a Resource) -> Vec<Policy<'a>> {
         let mut all = Vec::new();
-        let inline = role.field("inline_policy").and_then(Value::elements);
-        for block in inline.unwrap_or_default() {
+        for block in role.list("inline_policy") {
             all.push(Policy::Document(block.attribute("policy")));
         }
-        let managed = role.field("managed_policy_arns").and_then(Value::elements);
-        for arn in managed.unwrap_or_default() {
+        for arn in role.list("managed_policy_arns") {
             all.push(self.managed(Some(arn)));
         }
-        for policy in self.resources_of_type("aws_iam_role_policy") {
-            if self.names_role(&addresses(policy.field("role")), role) {
-                all.push(Policy::Document(policy.field("policy")));
-            }
-        }
-        for attachment in self.resources_of_type("aws_iam_role_policy_attachment") {
-            if self.names_role(&addresses(attachment.field("role")), role) {
-                all.push(self.managed(attachment.field("policy_arn")));
-            }
-        }
-        // This type has a list of roles.
-        for attachment in self.resources_of_type("aws_iam_policy_attachment") {
-            let roles = addresses(attachment.field("roles"));
-            if roles.into_iter().any(|name| self.names_role(&[name], role)) {
-                all.push(self.managed(attachment.field("policy_arn")));
+        for (attachment, owner) in self.attachments() {
+            if owner.is_some_and(|owner| owner.address == role.address) {
+                all.push(match attachment.id.kind.as_str() {
+                    "aws_iam_role_policy" => Policy::Document(attachment.field("policy")),
+                    _ => self.managed(attachment.field("policy_arn")),
+                });
             }
         }
         all
     }
 
-    fn names_role(&self, names: &[String], role: &Resource) -> bool {
-        self.find_named("aws_iam_role", names)
-            .is_some_and(|named| named.address == role.address)
-    }
-
     /// Returns the policy with this ARN.
     fn managed(&self, arn: Option<&Value>) -> Policy<'a> {
-        let text = arn.map(|arn| match arn.to_text() {
-            Some(text) => text,
-            // The ARN may begin with a partition that is unknown.
-            None => arn.to_json().as_str().unwrap_or_default().to_owned(),
-        });
-        let text = text.unwrap_or_default();
+        // The ARN may begin with a partition that is unknown.
+        let text = arn.map(text_or_expression).unwrap_or_default();
         if let Some((_, name)) = text.rsplit_once(":iam::aws:policy/") {
             let name = name.rsplit('/').next().unwrap_or(name);
             return Policy::Managed(name.to_owned());
@@ -386,19 +341,19 @@ impl<'a> Policies<'a> {
     }
 
     /// Evaluates a policy document: JSON, or a data source.
-    fn document(&self, value: Option<&Value>) -> Permission {
+    fn document(&self, value: Option<&Value>, action: &str) -> Permission {
         let unknown =
             |what: &str| Permission::Unknown(format!("{what} is unknown before `terraform apply`"));
         match value {
-            Some(Value::String(text)) => match serde_json::from_str(text) {
-                Ok(document) => evaluate_json(&document, self.action),
+            Some(Value::String(text)) => match serde_json::from_str::<Json>(text) {
+                Ok(document) => evaluate_statements(&document["Statement"], action),
                 Err(error) => Permission::Unknown(format!("a policy is not valid JSON: {error}")),
             },
             Some(Value::Unknown(reference)) => {
                 let address = without_attribute(&reference.expression);
                 let named = self.configuration.resource(&address);
                 match named.filter(|resource| resource.id.data) {
-                    Some(data) => evaluate_data_source(data, self.action),
+                    Some(data) => evaluate_data_source(data, action),
                     None => unknown(&format!("`{address}`")),
                 }
             }
@@ -422,133 +377,64 @@ fn combine(all: Vec<Permission>) -> Permission {
     unknown.next().unwrap_or(Permission::Refused)
 }
 
-/// A statement of a policy.
-struct Statement {
-    denies: bool,
-    actions: Vec<String>,
-    resources: Vec<String>,
-    /// A part of it that is not supported here.
-    unsupported: Option<&'static str>,
-}
-
 /// Returns the effect of a statement; `None` if it does not apply to the action.
-fn evaluate_statement(statement: &Statement, wanted: &str) -> Option<Permission> {
-    let is_relevant = statement
-        .actions
-        .iter()
-        .any(|action| matches_action(action, wanted));
-    if let Some(other) = statement.unsupported {
-        let may_apply = is_relevant || statement.actions.is_empty();
+fn evaluate_statement(statement: &Json, wanted: &str) -> Option<Permission> {
+    let texts = |field| {
+        policy::values(statement, field)
+            .iter()
+            .filter_map(Json::as_str)
+    };
+    // Unknown values are in angle brackets.
+    let mut actions = texts(ACTION).filter(|action| !action.contains('<'));
+    let is_relevant = has_action(actions.clone(), wanted);
+    let mut unsupported = [CONDITION, NOT_ACTION, NOT_RESOURCE].into_iter().flatten();
+    if let Some(other) = unsupported.find(|name| !statement[*name].is_null()) {
+        let may_apply = is_relevant || actions.next().is_none();
         return may_apply.then(|| Permission::Unknown(format!("a statement has {other}")));
     }
     if !is_relevant {
         return None;
     }
-    match statement.resources.iter().any(|resource| resource == "*") {
-        true if statement.denies => Some(Permission::Denied),
+    match texts(RESOURCE).any(|resource| resource == "*") {
+        true if denies(statement) => Some(Permission::Denied),
         true => Some(Permission::Allowed),
         // `ec2:DescribeInstances` does not support single resources, so such statements do not apply to it.
-        false => (statement.denies && wanted != DESCRIBE).then_some(Permission::Denied),
+        false => (denies(statement) && wanted != DESCRIBE).then_some(Permission::Denied),
     }
 }
 
-fn evaluate_statements(statements: &[Statement], action: &str) -> Permission {
-    let (mut denials, mut grants) = (Vec::new(), Vec::new());
-    for statement in statements {
-        let effect = evaluate_statement(statement, action);
-        if statement.denies {
-            denials.extend(effect);
-        } else {
-            grants.extend(effect);
-        }
-    }
+fn denies(statement: &Json) -> bool {
+    policy::values(statement, EFFECT) == ["Deny"]
+}
+
+fn evaluate_statements(statements: &Json, action: &str) -> Permission {
+    let effects = |of_denials| {
+        let chosen = one_or_more(statements)
+            .iter()
+            .filter(|statement| denies(statement) == of_denials);
+        combine(
+            chosen
+                .filter_map(|statement| evaluate_statement(statement, action))
+                .collect(),
+        )
+    };
     // A denial overrides all other statements.
-    if denials.contains(&Permission::Denied) {
-        return Permission::Denied;
-    }
-    denials
-        .into_iter()
-        .next()
-        .unwrap_or_else(|| combine(grants))
-}
-
-/// Returns whether an action of a statement, which may contain wildcards, matches
-/// the wanted one. Case does not matter.
-fn matches_action(action: &str, wanted: &str) -> bool {
-    let pattern = regex::escape(action)
-        .replace("\\*", ".*")
-        .replace("\\?", ".");
-    let pattern = format!("(?i)^{pattern}$");
-    regex::Regex::new(&pattern).is_ok_and(|pattern| pattern.is_match(wanted))
-}
-
-fn evaluate_json(document: &serde_json::Value, action: &str) -> Permission {
-    let statements: Vec<Statement> = one_or_more(&document["Statement"])
-        .iter()
-        .map(|statement| Statement {
-            denies: statement["Effect"] == "Deny",
-            actions: json_texts(&statement["Action"]),
-            resources: json_texts(&statement["Resource"]),
-            unsupported: ["Condition", "NotAction", "NotResource"]
-                .into_iter()
-                .find(|key| !statement[*key].is_null()),
-        })
-        .collect();
-    evaluate_statements(&statements, action)
-}
-
-fn one_or_more(value: &serde_json::Value) -> &[serde_json::Value] {
-    match value {
-        serde_json::Value::Array(all) => all,
-        serde_json::Value::Null => &[],
-        single => std::slice::from_ref(single),
+    match effects(true) {
+        Permission::Refused => effects(false),
+        denial => denial,
     }
 }
 
-fn json_texts(value: &serde_json::Value) -> Vec<String> {
-    one_or_more(value)
-        .iter()
-        .filter_map(|item| item.as_str().map(str::to_owned))
-        .collect()
-}
-
-fn attribute_texts(block: &Value, name: &str) -> Vec<String> {
-    let elements = block.attribute(name).and_then(Value::elements);
-    elements
-        .unwrap_or_default()
-        .iter()
-        .filter_map(Value::to_text)
-        .collect()
+/// Returns whether one of these actions, which may contain wildcards, matches the wanted one. Case does not matter.
+fn has_action<'a>(mut actions: impl Iterator<Item = &'a str>, wanted: &str) -> bool {
+    let wanted = wanted.to_lowercase();
+    actions.any(|action| Wildcards::StarAndQuestionMark.matches(&action.to_lowercase(), &wanted))
 }
 
 fn evaluate_data_source(data: &Resource, action: &str) -> Permission {
-    let statements = data.field("statement").and_then(Value::elements);
-    let statements: Vec<Statement> = statements
-        .unwrap_or_default()
-        .iter()
-        .map(|block| Statement {
-            denies: block
-                .attribute("effect")
-                .and_then(Value::to_text)
-                .as_deref()
-                == Some("Deny"),
-            actions: attribute_texts(block, "actions"),
-            resources: attribute_texts(block, "resources"),
-            unsupported: ["condition", "not_actions", "not_resources"]
-                .into_iter()
-                .find(|name| !matches!(block.attribute(name), None | Some(Value::Null))),
-        })
-        .collect();
-    let others = [
-        "source_policy_documents",
-        "override_policy_documents",
-        "source_json",
-        "override_json",
-    ];
-    match (
-        evaluate_statements(&statements, action),
-        others.into_iter().find(|name| data.field(name).is_some()),
-    ) {
+    let statements = data.field("statement").map_or(Json::Null, Value::to_json);
+    let own = evaluate_statements(&statements, action);
+    match (own, policy::inclusion(data)) {
         (Permission::Refused, Some(other)) => Permission::Unknown(format!(
             "`{}` includes other policies with `{other}`",
             data.address

@@ -4,6 +4,7 @@ use serde::Serialize;
 
 use crate::aws::machines::definition::MachineDefinition;
 use crate::aws::{Fact, addresses};
+use crate::lists::joined;
 use crate::spec::Subnet;
 use crate::terraform::Configuration;
 use crate::terraform::resource::Resource;
@@ -51,8 +52,7 @@ impl Location {
         ];
         let own = paths
             .iter()
-            .filter_map(|path| Some((resource.field(path)?, resource.site_of(path))))
-            .find(|(value, _)| **value != Value::Null);
+            .find_map(|path| Some((resource.given(path)?, resource.site_of(path))));
         let place = match own {
             Some((value, site)) => place_fact(value, &site),
             None => definition.text(&[
@@ -71,12 +71,12 @@ impl Location {
             .iter()
             .map(|subnet| PossibleSubnet {
                 subnet: subnet.address.clone(),
-                zone: subnet.field("availability_zone").and_then(Value::to_text),
+                zone: subnet.text("availability_zone"),
             })
             .collect();
         let networks: Option<Vec<Subnet>> = subnets
             .iter()
-            .map(|subnet| subnet.field("cidr_block")?.to_text()?.parse().ok())
+            .map(|subnet| subnet.text("cidr_block")?.parse().ok())
             .collect();
         Self {
             place,
@@ -96,27 +96,16 @@ fn place_fact(value: &Value, site: &Site) -> Fact<String> {
     let Some(elements) = value.elements() else {
         return Fact::text(Some(value), site);
     };
-    let facts: Vec<Fact<String>> = elements
-        .iter()
-        .map(|element| Fact::text(Some(element), site))
-        .collect();
-    let site = site.clone();
-    match facts.as_slice() {
+    let facts = Vec::from_iter(elements.iter().map(|part| Fact::text(Some(part), site)));
+    let texts = facts.iter().map(|fact| match fact {
+        Fact::Unknown { expression, .. } => expression.clone(),
+        other => other.to_string(),
+    });
+    match &facts[..] {
         [] => Fact::Absent,
-        all if all.iter().all(|fact| fact.known().is_some()) => Fact::Known {
-            value: join_facts(all, |fact| fact.to_string()),
-            site,
-        },
-        all => Fact::Unknown {
-            expression: join_facts(all, |fact| match fact {
-                Fact::Unknown { expression, .. } => expression.clone(),
-                other => other.to_string(),
-            }),
-            site,
-        },
+        all if all.iter().all(|fact| fact.known().is_some()) => {
+            Fact::new(joined(texts, ", "), site)
+        }
+        _ => Fact::unknown(&joined(texts, ", "), site),
     }
-}
-
-fn join_facts(all: &[Fact<String>], text: impl Fn(&Fact<String>) -> String) -> String {
-    all.iter().map(text).collect::<Vec<_>>().join(", ")
 }

@@ -3,6 +3,7 @@
 use super::other_programs::names_another_program;
 use super::source::RoleSource;
 use crate::aws::{AwsCluster, Machine};
+use crate::lists::counted;
 use crate::spec::Role;
 
 /// How many servers a cluster of equal machines usually has.
@@ -18,35 +19,23 @@ impl AwsCluster {
             if !needs_role(machine, has_server) || !is_agent(machine) {
                 continue;
             }
-            let role = if !has_server && servers < SERVERS {
-                Role::Server
+            let (role, count) = if !has_server && servers < SERVERS {
+                (Role::Server, &mut servers)
             } else {
-                Role::Client
+                (Role::Client, &mut clients)
             };
-            let count = machine.count.known().copied().unwrap_or(1);
-            match role {
-                Role::Server => servers += count,
-                Role::Client => clients += count,
-            }
+            *count += machine.assumed_count();
             machine.set_role(Some(role), RoleSource::Assumed);
         }
         self.machines
             .sort_by_key(|machine| (machine.role.is_none(), machine.role));
         let has_clients = self.of_role(Role::Client).next().is_some();
-        let number = |count: usize, role: &str| match count {
-            1 => format!("1 {role}"),
-            _ => format!("{count} {role}s"),
-        };
         let assumed = match (servers, clients) {
             (0, 0) => return None,
-            (0, _) => number(clients, "client"),
-            (_, 0) if has_clients => number(servers, "server"),
-            (_, 0) => format!("{}, also clients", number(servers, "server")),
-            _ => format!(
-                "{} and {}",
-                number(servers, "server"),
-                number(clients, "client")
-            ),
+            (0, _) => counted(clients, "client"),
+            (_, 0) if has_clients => counted(servers, "server"),
+            (_, 0) => format!("{}, also clients", counted(servers, "server")),
+            _ => counted(servers, "server") + " and " + &counted(clients, "client"),
         };
         Some(format!(
             "cannot determine which machines are servers or clients: assumed {assumed}"

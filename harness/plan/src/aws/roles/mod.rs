@@ -23,7 +23,7 @@ use super::user_data::script::written_files;
 use super::{Fact, Machine, Setup, UserData, playbook_near};
 use crate::spec::Role;
 use crate::terraform::resource::{Key, Resource};
-use crate::terraform::{Basis, Configuration};
+use crate::terraform::{Basis, Configuration, without_keys};
 
 /// Returns the role of a machine, and how it was determined.
 pub(super) fn determine_role(
@@ -35,8 +35,7 @@ pub(super) fn determine_role(
     if let Some((role, why)) = enabled_role(agent) {
         return (Some(role), why);
     }
-    let whole = agent.unreadable.is_empty() && agent.edited.is_empty();
-    if !agent.is_empty() && whole && agent.settings().is_empty() {
+    if agent.is_known() && agent.settings().is_empty() {
         return (None, RoleSource::EmptyConfiguration);
     }
     let resource_name = &group.id.name;
@@ -101,16 +100,7 @@ pub(super) fn role_of_image(
 /// Returns the names of a resource's modules, the outermost first: `a`, `b` for
 /// `module.a["x"].module.b.c.d`.
 fn modules(address: &str) -> Vec<String> {
-    let mut plain = String::new();
-    let mut depth = 0_usize;
-    for sign in address.chars() {
-        match sign {
-            '[' => depth += 1,
-            ']' => depth = depth.saturating_sub(1),
-            sign if depth == 0 => plain.push(sign),
-            _ => {}
-        }
-    }
+    let plain = without_keys(address);
     let mut parts = plain.split('.');
     let mut names = Vec::new();
     while parts.next() == Some("module") {
@@ -147,22 +137,11 @@ fn role_of_commands(words: &Words) -> Option<(Role, RoleSource)> {
         .lines()
         .flat_map(|line| ROLE_COMMAND.captures_iter(line));
     let first = commands.next()?;
-    let word = role_word(&first)?;
-    if commands.any(|other| role_word(&other) != Some(word)) {
+    let (_, [word]) = first.extract();
+    if commands.any(|other| other.extract().1 != [word]) {
         return None;
     }
-    let role = match word {
-        "server" => Role::Server,
-        _ => Role::Client,
-    };
-    Some((role, RoleSource::Command(first[0].to_owned())))
-}
-
-/// Returns the word for the role in a match of `ROLE_COMMAND`.
-fn role_word<'a>(command: &regex::Captures<'a>) -> Option<&'a str> {
-    ["file", "option", "run"]
-        .into_iter()
-        .find_map(|name| Some(command.name(name)?.as_str()))
+    Some((role_in(word)?, RoleSource::Command(first[0].to_owned())))
 }
 
 /// Returns the role that a name contains.
@@ -172,16 +151,17 @@ pub(super) fn role_in(text: &str) -> Option<Role> {
     }
     // `serverless` does not mean a server.
     let text = text.to_lowercase().replace("serverless", "");
-    match (text.contains("server"), text.contains("client")) {
-        (true, false) => return Some(Role::Server),
-        (false, true) => return Some(Role::Client),
-        (true, true) => return None,
-        (false, false) => {}
+    if text.contains("server") || text.contains("client") || !contains_nomad(&text) {
+        return role_among(&text, &["server"], &["client"]);
     }
     // In Nomad clusters, these are other names for the same roles.
-    let has =
-        |names: &[&str]| contains_nomad(&text) && names.iter().any(|name| text.contains(name));
-    match (has(&["master", "leader", "srv"]), has(&["worker", "slave"])) {
+    role_among(&text, &["master", "leader", "srv"], &["worker", "slave"])
+}
+
+/// Returns the role if a text has the words for only one of the two.
+fn role_among(text: &str, of_servers: &[&str], of_clients: &[&str]) -> Option<Role> {
+    let has = |words: &[&str]| words.iter().any(|word| text.contains(word));
+    match (has(of_servers), has(of_clients)) {
         (true, false) => Some(Role::Server),
         (false, true) => Some(Role::Client),
         _ => None,
@@ -259,14 +239,7 @@ pub(super) fn add_roles_by_context(machines: &mut [Machine], is_about_nomad: boo
 }
 
 fn role_of_common_name(name: &str) -> Option<(Role, RoleSource)> {
-    let text = name.to_lowercase();
-    let names_server = SERVER_NAMES.iter().any(|word| text.contains(word));
-    let names_client = CLIENT_NAMES.iter().any(|word| text.contains(word));
-    let role = match (names_server, names_client) {
-        (true, false) => Role::Server,
-        (false, true) => Role::Client,
-        _ => return None,
-    };
+    let role = role_among(&name.to_lowercase(), SERVER_NAMES, CLIENT_NAMES)?;
     Some((role, RoleSource::CommonName(name.to_owned())))
 }
 
@@ -276,10 +249,10 @@ fn role_of_common_name(name: &str) -> Option<(Role, RoleSource)> {
 pub(super) fn remove_doubtful_roles(machines: &mut [Machine], is_silent: bool) {
     let has_nomad_server = machines
         .iter()
-        .any(|machine| machine.role == Some(Role::Server) && mentions_nomad(machine));
+        .any(|machine| machine.is_server() && mentions_nomad(machine));
     for machine in machines.iter_mut() {
         // A client may be named after its workload, and a script may set up Nomad without naming it.
-        let is_bare_server = machine.role == Some(Role::Server)
+        let is_bare_server = machine.is_server()
             && machine.user_data.text.is_none()
             && machine.user_data.unknown.is_empty()
             && machine.setup.is_empty();
@@ -305,12 +278,12 @@ pub(super) fn remove_doubtful_roles(machines: &mut [Machine], is_silent: bool) {
     };
     let has_server = machines
         .iter()
-        .any(|machine| machine.role == Some(Role::Server) && is_set_up(machine));
+        .any(|machine| machine.is_server() && is_set_up(machine));
     for machine in machines {
         // An application's server may know Nomad's address.
         let name = machine.role_source().name();
         if has_server
-            && machine.role == Some(Role::Server)
+            && machine.is_server()
             && names_something_else(name)
             && !contains_nomad(name)
             && !contains_nomad(&machine.image.to_string())
@@ -318,11 +291,10 @@ pub(super) fn remove_doubtful_roles(machines: &mut [Machine], is_silent: bool) {
         {
             machine.set_role(None, RoleSource::NotConfigured(Role::Server));
         }
-        let named = machine.role.filter(|role| configured.contains(role));
-        let Some(role) = named.filter(|_| machine.agent.role().is_none()) else {
-            continue;
-        };
-        if !mentions_nomad(machine) {
+        if let Some(role) = machine.role.filter(|role| configured.contains(role))
+            && machine.agent.role().is_none()
+            && !mentions_nomad(machine)
+        {
             machine.set_role(None, RoleSource::NotConfigured(role));
         }
     }

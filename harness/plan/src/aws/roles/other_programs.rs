@@ -98,8 +98,6 @@ impl Machine {
     /// or its name is that of another program.
     pub(crate) fn runs_another_program(&self) -> bool {
         let (agent, data) = (&self.agent, &self.user_data);
-        let has_no_configuration =
-            agent.is_empty() && agent.unreadable.is_empty() && agent.edited.is_empty();
         let known = data.unknown.is_empty() && (data.text.is_some() || data.sha1.is_none());
         let resource_name = self.address.rsplit('.').next().unwrap_or_default();
         let mentions_nomad =
@@ -110,7 +108,7 @@ impl Machine {
             .is_some_and(|name| contains_nomad(name));
         let is_another = (names_another_program(resource_name) && !(is_both && mentions_nomad))
             || (known && !mentions_nomad);
-        self.role.is_none() && has_no_configuration && is_another
+        self.role.is_none() && agent.is_unseen() && is_another
     }
 
     /// Returns whether all its user data is known, and does not mention Nomad. A machine without user data may run

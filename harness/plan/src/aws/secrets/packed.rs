@@ -3,8 +3,6 @@
 use std::ops::Range;
 use std::sync::LazyLock;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use regex::Regex;
 
 /// Text in base64: a single line, or several long ones, as `base64` writes them.
@@ -16,8 +14,7 @@ static BASE64: LazyLock<Regex> = LazyLock::new(|| {
 /// Returns the decoded parts of a text, each with its place. Only one level is decoded.
 pub(crate) fn decoded_base64(text: &str) -> impl Iterator<Item = (Range<usize>, String)> {
     BASE64.find_iter(text).filter_map(|found| {
-        let word: String = found.as_str().split_whitespace().collect();
-        let bytes = STANDARD.decode(word).ok()?;
+        let bytes = crate::aws::cloud_config::decode_base64(found.as_str())?;
         let inside = crate::aws::gunzip(&bytes).or_else(|| String::from_utf8(bytes).ok())?;
         Some((found.range(), inside))
     })
@@ -25,6 +22,9 @@ pub(crate) fn decoded_base64(text: &str) -> impl Iterator<Item = (Range<usize>, 
 
 #[cfg(test)]
 mod tests {
+    use base64::Engine as _;
+    use base64::engine::general_purpose::STANDARD;
+
     use super::*;
 
     #[test]

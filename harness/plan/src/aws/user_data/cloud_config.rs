@@ -10,6 +10,7 @@ use serde::Serialize;
 use super::accounts;
 use super::script::WrittenFile;
 use super::yaml::{self, Node, Value};
+use crate::lists::joined;
 
 /// The content of a `#cloud-config`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -226,7 +227,7 @@ fn decode(text: &str, encoding: &str) -> Option<String> {
     }
 }
 
-fn decode_base64(text: &str) -> Option<Vec<u8>> {
+pub(crate) fn decode_base64(text: &str) -> Option<Vec<u8>> {
     let encoded: String = text.split_whitespace().collect();
     STANDARD.decode(encoded).ok()
 }
@@ -323,6 +324,11 @@ fn about_list(key: &str) -> String {
     format!("`{key}`: ")
 }
 
+pub(super) fn install_command(packages: &[String]) -> String {
+    let names = packages.iter().map(|name| shell_quote(name));
+    format!("apt-get install -y {}", joined(names, " "))
+}
+
 /// Returns the command that fails in place of a list that cloud-init rejects.
 pub(super) fn refusing_command(why: &str) -> String {
     let message = shell_quote(&format!("{REFUSAL}{why}"));
@@ -388,9 +394,7 @@ impl CloudConfig {
             lines.extend(file.lines());
         }
         if !self.packages.is_empty() {
-            let packages: Vec<String> =
-                self.packages.iter().map(|name| shell_quote(name)).collect();
-            lines.push(format!("apt-get install -y {}", packages.join(" ")));
+            lines.push(install_command(&self.packages));
         }
         for file in self.files.iter().filter(|file| file.deferred) {
             lines.extend(file.lines());

@@ -12,7 +12,6 @@ use super::made_up::attribute;
 use crate::aws::machines::setup::read_small_file;
 use crate::aws::{Image, Machine, Secrets, Setup};
 use crate::spec::PLACEHOLDER;
-use crate::terraform::value::Value;
 use crate::terraform::{Configuration, Resource};
 
 /// Returns the content of objects (`s3://BUCKET/KEY`) and parameters (`secret:NAME`).
@@ -21,12 +20,8 @@ pub(crate) fn configured_content(
     dir: &Path,
 ) -> Vec<(String, String)> {
     let mut found = Vec::new();
-    for resource in configuration
-        .resources
-        .iter()
-        .filter(|resource| !resource.id.data)
-    {
-        let text = |name: &str| resource.field(name).and_then(Value::to_text);
+    for resource in configuration.managed() {
+        let text = |name: &str| resource.text(name);
         match resource.id.kind.as_str() {
             "aws_s3_object" | "aws_s3_bucket_object" => {
                 let (Some(key), Some(content)) = (text("key"), object_content(resource, dir))
@@ -88,8 +83,8 @@ pub(super) fn secrets(
 fn made_up_secret(original: &Configuration, holder: &Resource) -> Option<String> {
     let before = original.resource(&holder.address)?;
     let mut names = ["value", "value_wo", "secret_string", "secret_string_wo"].into_iter();
-    let name = names.find(|name| matches!(before.field(name), Some(Value::Unknown(_))))?;
-    holder.field(name)?.to_text()
+    let name = names.find(|name| before.is_unknown(name))?;
+    holder.text(name)
 }
 
 /// Returns `none`, `default` for AWS's own key, the ARN of a key of the configuration, or a placeholder for another one.
@@ -100,10 +95,7 @@ fn encryption(configuration: &Configuration, secret: &Resource) -> String {
     {
         return "none".to_owned();
     }
-    let key = secret
-        .value
-        .attribute("key_id")
-        .or(secret.value.attribute("kms_key_id"));
+    let key = secret.given("key_id").or(secret.given("kms_key_id"));
     let key = key.map(|key| key.to_text().unwrap_or_else(|| PLACEHOLDER.to_owned()));
     let Some(key) = key.filter(|key| !key.is_empty() && !key.contains("alias/aws/")) else {
         return "default".to_owned();
@@ -134,10 +126,7 @@ pub(crate) fn add_repository_files(
 #[must_use]
 pub fn image_downloads(images: &[Arc<Image>], dir: &Path) -> Vec<(String, String)> {
     let steps = images.iter().flat_map(|image| &image.setup);
-    let texts = steps.filter_map(|step| match step {
-        Setup::Script(text) | Setup::File { text, .. } => Some(text.clone()),
-        Setup::Files { .. } => None,
-    });
+    let texts = steps.filter_map(Setup::text).cloned();
     let mut given = Vec::new();
     add_downloads(&mut given, texts.collect(), dir);
     given
@@ -166,7 +155,7 @@ fn add_downloads(given: &mut Vec<(String, String)>, mut texts: Vec<String>, dir:
 }
 
 fn object_content(object: &Resource, dir: &Path) -> Option<String> {
-    let text = |name: &str| object.field(name).and_then(Value::to_text);
+    let text = |name: &str| object.text(name);
     if let Some(content) = text("content") {
         return Some(content);
     }

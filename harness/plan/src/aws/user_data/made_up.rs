@@ -7,6 +7,7 @@ use rehearse_shell::Words;
 use sha1::{Digest as _, Sha1};
 
 use crate::aws::Machine;
+use crate::aws::machines::{region, setup::causes_in};
 use crate::spec::PLACEHOLDER;
 use crate::terraform::value::{Cause, Value, Why};
 use crate::terraform::{Configuration, Resource};
@@ -60,17 +61,7 @@ fn marked_words(text: &str) -> impl Iterator<Item = &str> {
 
 /// Returns the attributes that other resources use and that can be made up, each with its value.
 pub(super) fn made_up_values(configuration: &Configuration) -> Vec<(Cause, String)> {
-    let mut unknowns = Vec::new();
-    for resource in &configuration.resources {
-        let provisioned = resource.provisioned.iter().flatten();
-        for (_, value) in resource.value.attributes.iter().chain(provisioned) {
-            value.unknowns(&mut unknowns);
-        }
-    }
-    let mut causes: Vec<Cause> = unknowns
-        .into_iter()
-        .flat_map(|unknown| unknown.causes)
-        .collect();
+    let mut causes = Vec::from_iter(configuration.resources.iter().flat_map(causes_in));
     causes.retain(|cause| cause.why == Why::AfterApply);
     causes.sort();
     causes.dedup_by(|cause, before| cause.what == before.what);
@@ -97,7 +88,7 @@ pub(crate) fn attribute(
     }
     let other = |name| attribute(configuration, resource, name);
     let arn = |service, path: String| {
-        let region = region(configuration, resource);
+        let region = region(configuration, resource).known_or(super::placeholders::DEFAULT_REGION);
         format!("arn:aws:{service}:{region}:{ACCOUNT}:{path}")
     };
     Some(match (resource.id.kind.as_str(), name) {
@@ -149,27 +140,15 @@ pub(crate) fn attribute(
     })
 }
 
-fn region(configuration: &Configuration, resource: &Resource) -> String {
-    let mut providers = configuration.providers.iter();
-    let provider = providers.find(|provider| provider.address == resource.provider);
-    let region = resource
-        .field("region")
-        .or_else(|| provider?.attributes.get("region"));
-    region
-        .and_then(Value::to_text)
-        .unwrap_or_else(|| super::placeholders::DEFAULT_REGION.to_owned())
-}
-
 /// Returns an argument, or its default; `None` if it is unknown.
 fn text_or(resource: &Resource, name: &str, default: &str) -> Option<String> {
-    match resource.value.attribute(name) {
-        Some(value) => value.to_text(),
-        None => Some(default.to_owned()),
-    }
+    resource
+        .given(name)
+        .map_or(Some(default.to_owned()), Value::to_text)
 }
 
 fn length(resource: &Resource, name: &str) -> Option<usize> {
-    let length = resource.field(name)?.to_text()?.parse().ok();
+    let length = resource.text(name)?.parse().ok();
     length.filter(|length| (1..=LENGTH_MAX).contains(length))
 }
 

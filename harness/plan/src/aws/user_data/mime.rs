@@ -1,9 +1,6 @@
 //! Parses MIME messages like Python's email package, which cloud-init uses: a line that is not a header
 //! ends the headers, and the last part needs no boundary after it.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
-
 /// Maximum depth of nested messages.
 const DEPTH_MAX: usize = 5;
 
@@ -128,13 +125,10 @@ fn body(message: &Message, lines: &[&str], depth: usize) -> Body {
         return Body::Undecoded("a part with the encoding `quoted-printable`");
     }
     let bytes = match encoding.as_str() {
-        "base64" => {
-            let encoded: String = text.split_whitespace().collect();
-            match STANDARD.decode(encoded) {
-                Ok(bytes) => bytes,
-                Err(_) => return Body::Undecoded("a part with invalid base64"),
-            }
-        }
+        "base64" => match super::cloud_config::decode_base64(&text) {
+            Some(bytes) => bytes,
+            None => return Body::Undecoded("a part with invalid base64"),
+        },
         _ => text.into_bytes(),
     };
     let text = if is_zipped(&kind) {
@@ -171,14 +165,12 @@ fn parts(lines: &[&str], boundary: &str, first: usize, depth: usize) -> Body {
 
 /// Returns a parameter of a header, e.g. `boundary="B"`.
 fn parameter(header: &str, name: &str) -> Option<String> {
-    for parameter in header.split(';').skip(1) {
-        let Some((key, value)) = parameter.split_once('=') else {
-            continue;
-        };
+    let mut pairs = header
+        .split(';')
+        .skip(1)
+        .filter_map(|part| part.split_once('='));
+    pairs.find_map(|(key, value)| {
         let value = value.trim().trim_matches('"');
-        if key.trim().eq_ignore_ascii_case(name) && !value.is_empty() {
-            return Some(value.to_owned());
-        }
-    }
-    None
+        (key.trim().eq_ignore_ascii_case(name) && !value.is_empty()).then(|| value.to_owned())
+    })
 }

@@ -58,88 +58,50 @@ pub(super) fn user_data(definition: &MachineDefinition<'_>, machine: &Site) -> U
     let takes_base64 = definition
         .first_that_sets(USER_DATA)
         .is_some_and(|(block, _)| block.id.kind == "aws_launch_template");
-    let mut unknown = Vec::new();
-    let text = match value {
-        Some(Value::String(text)) => Some(DecodedUserData::of(&text)),
-        Some(Value::Unknown(reason)) => {
-            unknown = reason.causes;
-            reason.partial.map(|text| DecodedUserData::of(&text))
-        }
-        _ => None,
+    let (given, unknown) = match value {
+        Some(Value::String(text)) => (Some(text), Vec::new()),
+        Some(Value::Unknown(reason)) => (reason.partial, reason.causes),
+        _ => (None, Vec::new()),
     };
-    let plain = text
-        .as_ref()
-        .is_some_and(|text| text.plain && !text.text.is_empty());
-    let zipped = text.as_ref().is_some_and(|text| text.zipped);
-    let sent = text.as_ref().map(|text| text.sent);
-    let text = text.map(|text| text.text);
-    // Before version 6.0, the provider stores this digest instead of the text.
-    let digest_only = text
-        .as_deref()
-        .is_some_and(|text| text.len() == 40 && text.chars().all(|c| c.is_ascii_hexdigit()));
-    let known = text.as_deref().filter(|_| unknown.is_empty() && !zipped);
-    let sha1 = known.map(|text| {
-        if digest_only {
-            text.to_owned()
-        } else {
-            sha1(text)
-        }
-    });
-    let text = text.filter(|_| !digest_only);
-    let run = text.as_deref().map(branches::without_dead_branches);
-    let (files, unread) = run.as_deref().map(parts::read).unwrap_or_default();
-    UserData {
-        text,
-        run,
-        sent: sent.filter(|_| !digest_only),
-        sha1,
-        is_refused: takes_base64 && plain && unknown.is_empty() && !digest_only,
+    let is_known = unknown.is_empty();
+    let mut data = UserData {
+        text: None,
+        run: None,
+        sent: None,
+        sha1: None,
+        is_refused: false,
         unknown,
         stood_in: None,
-        files,
-        unread,
+        files: Vec::new(),
+        unread: Vec::new(),
         site,
+    };
+    let Some(given) = given else {
+        return data;
+    };
+    // Launch templates and `user_data_base64` require base64. cloud-init decompresses what is in it.
+    let bytes = STANDARD.decode(&given).ok();
+    let sent = bytes.as_ref().map_or(given.len(), Vec::len);
+    let is_plain = bytes.is_none();
+    let (text, is_zipped) = match bytes {
+        Some(bytes) if bytes.starts_with(&[0x1f, 0x8b]) => (super::gunzip(&bytes), true),
+        bytes => (bytes.and_then(|bytes| String::from_utf8(bytes).ok()), false),
+    };
+    let text = text.unwrap_or(given);
+    // Before version 6.0, the provider stores this digest instead of the text.
+    if text.len() == 40 && text.chars().all(|c| c.is_ascii_hexdigit()) {
+        data.sha1 = (is_known && !is_zipped).then_some(text);
+        return data;
     }
+    let run = branches::without_dead_branches(&text);
+    (data.files, data.unread) = parts::read(&run);
+    data.sha1 = (is_known && !is_zipped).then(|| sha1(&text));
+    data.is_refused = takes_base64 && is_plain && is_known;
+    (data.text, data.run, data.sent) = (Some(text), Some(run), Some(sent));
+    data
 }
 
 pub(super) fn sha1(text: &str) -> String {
     let digest = sha1::Sha1::digest(text);
     hex::encode(digest)
-}
-
-/// User data in the form that cloud-init gets.
-struct DecodedUserData {
-    text: String,
-    /// Whether it was compressed. cloud-init decompresses it.
-    zipped: bool,
-    /// Its size in bytes without base64. If it is compressed, this is the compressed size.
-    sent: usize,
-    /// Whether it was given without base64.
-    plain: bool,
-}
-
-impl DecodedUserData {
-    /// Decodes base64, which launch templates and `user_data_base64` require.
-    fn of(given: &str) -> Self {
-        let plain = given.starts_with('#') || given.contains(char::is_whitespace);
-        let bytes = STANDARD.decode(given).ok().filter(|_| !plain);
-        let zipped = bytes
-            .as_deref()
-            .is_some_and(|bytes| bytes.starts_with(&[0x1f, 0x8b]));
-        let is_base64 = bytes.is_some();
-        let sent = bytes.as_ref().map_or(given.len(), Vec::len);
-        let text = bytes.and_then(|bytes| {
-            if zipped {
-                super::gunzip(&bytes)
-            } else {
-                String::from_utf8(bytes).ok()
-            }
-        });
-        Self {
-            text: text.unwrap_or_else(|| given.to_owned()),
-            plain: !is_base64,
-            zipped,
-            sent,
-        }
-    }
 }

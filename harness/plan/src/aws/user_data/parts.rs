@@ -6,12 +6,11 @@ use serde::Serialize;
 
 use super::agent_files::is_agent_file;
 use super::cloud_config::{self, CloudConfig, Merge};
-use super::jinja;
 use super::mime::{self, Body, Message};
 use super::replaced::{drop_replaced_scripts, merge_lists};
-use super::script::{WrittenFile, commands, edits, written_files};
+use super::script::{WrittenFile, edits, files_and_commands};
 use super::words::words_of;
-use super::yaml;
+use super::{jinja, yaml};
 
 /// One part of user data.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -70,45 +69,43 @@ pub fn parts(text: &str) -> Vec<(Part, usize)> {
         .collect()
 }
 
+/// Returns the parts that are a `#cloud-config`, each with the line at which it begins.
+#[doc(hidden)]
+pub fn cloud_configs(text: &str) -> impl Iterator<Item = (CloudConfig, usize)> + use<> {
+    parts(text).into_iter().filter_map(|part| match part {
+        (Part::CloudConfig(config), first) => Some((config, first)),
+        _ => None,
+    })
+}
+
 /// Splits user data into its parts. If several `#cloud-config` parts contain the same list, only the
 /// one that cloud-init uses is kept.
 pub(crate) fn parse_parts(text: &str) -> Vec<ParsedPart> {
     if text.trim().is_empty() {
         return Vec::new();
     }
-    let mut end = text.len().min(HEAD_BYTES);
-    while !text.is_char_boundary(end) {
-        end -= 1;
-    }
+    let head = String::from_utf8_lossy(&text.as_bytes()[..text.len().min(HEAD_BYTES)]);
     let mut all = Vec::new();
-    if text[..end].to_lowercase().contains("mime-version:") {
+    if head.to_lowercase().contains("mime-version:") {
         let lines: Vec<&str> = text.lines().collect();
         add_message(&mime::read(&lines, 0), &mut all);
     } else {
         let part = detect_part(text, None);
         let first = lines_before_content(&part, text);
-        add_part(&mut all, None, part, first, None);
+        add_part(&mut all, part, first);
     }
     merge_lists(&mut all);
     drop_replaced_scripts(&mut all);
     all
 }
 
-pub(super) fn add_part(
-    all: &mut Vec<ParsedPart>,
-    name: Option<String>,
-    part: Part,
-    first_line: usize,
-    merge: Option<Merge>,
-) {
-    let number = all.len() + 1;
-    let name = name.unwrap_or_else(|| format!("part-{number:03}"));
+pub(super) fn add_part(all: &mut Vec<ParsedPart>, part: Part, first_line: usize) {
     all.push(ParsedPart {
         part,
         first_line,
-        name,
+        name: format!("part-{:03}", all.len() + 1),
         folder: Folder::User,
-        merge,
+        merge: None,
     });
 }
 
@@ -120,24 +117,10 @@ fn add_message(message: &Message, all: &mut Vec<ParsedPart>) {
         }
         Body::NoBoundary => {
             let what = "a MIME message without a boundary (cloud-init ignores all of it)";
-            add_part(
-                all,
-                None,
-                Part::Ignored(what.to_owned()),
-                message.first_line,
-                None,
-            );
-            return;
+            return add_part(all, Part::Ignored(what.to_owned()), message.first_line);
         }
         Body::Undecoded(why) => {
-            add_part(
-                all,
-                None,
-                Part::Unread((*why).to_owned()),
-                message.first_line,
-                None,
-            );
-            return;
+            return add_part(all, Part::Unread((*why).to_owned()), message.first_line);
         }
         Body::Text(text) if text.trim().is_empty() => return,
         Body::Text(text) => text,
@@ -166,8 +149,10 @@ fn add_message(message: &Message, all: &mut Vec<ParsedPart>) {
         )),
     };
     let first = message.first_line + lines_before_content(&part, text);
-    add_part(all, message.file_name(), part, first, merge);
+    add_part(all, part, first);
     if let Some(added) = all.last_mut() {
+        added.name = message.file_name().unwrap_or(added.name.clone());
+        added.merge = merge;
         added.folder = match kind.as_str() {
             "text/x-shellscript-per-once" => Folder::PerOnce,
             "text/x-shellscript-per-boot" => Folder::PerBoot,
@@ -231,8 +216,7 @@ fn detect_part(text: &str, kind: Option<&str>) -> Part {
     let beginning: String = text.trim_start().chars().take(40).collect();
     let lower = beginning.to_lowercase();
     let first = text.lines().next().unwrap_or_default().trim_end();
-    let first: String = first.chars().take(40).collect();
-    let description = format!("user data that begins with `{first}`");
+    let description = format!("user data that begins with `{first:.40}`");
     if lower.starts_with("#!")
         || kind == Some("text/x-shellscript") && !lower.starts_with("#cloud-config")
     {
@@ -265,15 +249,9 @@ fn parse_script(text: &str) -> Part {
     if text.starts_with("#!") {
         return Part::Script(without_carriage_returns(text));
     }
-    let first: String = text
-        .lines()
-        .next()
-        .unwrap_or_default()
-        .chars()
-        .take(40)
-        .collect();
+    let first = text.lines().next().unwrap_or_default();
     Part::Ignored(format!(
-        "a script that begins with `{first}` (the machine cannot run it, because it must begin with `#!`: `Exec format error`)"
+        "a script that begins with `{first:.40}` (the machine cannot run it, because it must begin with `#!`: `Exec format error`)"
     ))
 }
 
@@ -281,12 +259,11 @@ fn parse_hook(text: &str) -> Part {
     let text = without_carriage_returns(text);
     let rest = text.trim_start();
     let head = "#cloud-boothook";
-    let has_keyword = rest
-        .get(..head.len())
-        .is_some_and(|word| word.eq_ignore_ascii_case(head));
-    match rest.get(head.len()..).filter(|_| has_keyword) {
-        Some(rest) => Part::Hook(rest.trim_start().to_owned()),
-        None => Part::Hook(text),
+    match rest.split_at_checked(head.len()) {
+        Some((word, rest)) if word.eq_ignore_ascii_case(head) => {
+            Part::Hook(rest.trim_start().to_owned())
+        }
+        _ => Part::Hook(text),
     }
 }
 
@@ -338,50 +315,54 @@ pub(crate) fn is_about_accounts(unread: &str) -> bool {
 }
 
 /// Returns the files that the parts write, as far as that can be determined, and the unsupported parts.
-pub(crate) fn read(text: &str) -> (Vec<WrittenFile>, Vec<String>) {
-    let mut files: Vec<WrittenFile> = Vec::new();
-    let mut unread = Vec::new();
-    let mut run: Vec<(usize, Pipeline)> = Vec::new();
+#[doc(hidden)]
+pub fn read(text: &str) -> (Vec<WrittenFile>, Vec<String>) {
+    let (mut files, mut unread, mut run) = (Vec::new(), Vec::new(), Vec::new());
     for (part, first) in parts(text) {
-        let written = match part {
+        let (written, commands) = match part {
             Part::Script(script) | Part::Hook(script) => {
-                let commands = commands(&script).into_iter();
-                run.extend(commands.map(|(line, command)| (line + first, command)));
-                written_files(&script)
+                files_and_commands(&script, |line| line + first)
             }
             Part::CloudConfig(config) => {
-                let (own, commands) = cloud_config_files(&config);
-                run.extend(
-                    commands
-                        .into_iter()
-                        .map(|(line, command)| (line + first, command)),
-                );
+                let (script, lines) = join_commands(&config.commands, &config.command_lines);
+                let place = |line: usize| lines.get(line - 1).unwrap_or(&1) + first;
+                let (written, commands) = files_and_commands(&script, place);
+                // The listed files exist when the commands run, regardless of their order in the text.
+                for mut file in config.written() {
+                    file.first_line += first;
+                    file.edited = first_edit(&commands, &file.path, 0);
+                    files.push(file);
+                }
                 unread.extend(config.unread.iter().map(|key| unread_key(key)));
-                own
+                (written, commands)
             }
             Part::Unread(what) | Part::Ignored(what) => {
                 unread.push(what);
                 continue;
             }
         };
-        files.extend(written.into_iter().map(|mut file| {
-            file.first_line += first;
-            file.edited = file.edited.map(|line| line + first);
-            file
-        }));
-    }
-    for file in &files.clone() {
-        let (own, commands) = written_by_script(file, text);
-        files.extend(own);
+        files.extend(written);
         run.extend(commands);
     }
+    // A script that the user data writes and starts may write the agent's files.
+    for script in files.clone() {
+        if is_started_script(&script, text) {
+            let before = script.first_line.saturating_sub(1);
+            let (written, commands) = files_and_commands(&script.content, |line| line + before);
+            files.extend(written.into_iter().filter(|file| is_agent_file(&file.path)));
+            run.extend(commands);
+        }
+    }
     for file in files.iter_mut().filter(|file| file.edited.is_none()) {
-        file.edited = run
-            .iter()
-            .find(|(line, command)| *line > file.first_line && edits(command, &file.path))
-            .map(|(line, _)| *line);
+        file.edited = first_edit(&run, &file.path, file.first_line);
     }
     (files, unread)
+}
+
+/// Returns the line of the first command after a line that changes a file.
+fn first_edit(commands: &[Pipeline], path: &str, after: usize) -> Option<usize> {
+    let mut later = commands.iter().filter(|command| command.line > after);
+    Some(later.find(|command| edits(command, path))?.line)
 }
 
 pub(crate) fn is_started_script(file: &WrittenFile, user_data: &str) -> bool {
@@ -390,24 +371,6 @@ pub(crate) fn is_started_script(file: &WrittenFile, user_data: &str) -> bool {
     is_shell_script(&file.content)
         && !name.is_empty()
         && words_of(user_data).as_str().matches(name).count() > 1
-}
-
-/// If the user data writes a shell script and starts it, returns the agent's files that the script writes, and its
-/// commands.
-fn written_by_script(file: &WrittenFile, text: &str) -> (Vec<WrittenFile>, Vec<(usize, Pipeline)>) {
-    if !is_started_script(file, text) {
-        return (Vec::new(), Vec::new());
-    }
-    let before = file.first_line.saturating_sub(1);
-    let written = written_files(&file.content).into_iter();
-    let written = written.filter(|file| is_agent_file(&file.path));
-    let written = written.map(|file| WrittenFile {
-        first_line: file.first_line + before,
-        ..file
-    });
-    let commands = commands(&file.content).into_iter();
-    let commands = commands.map(|(line, command)| (line + before, command));
-    (written.collect(), commands.collect())
 }
 
 /// Joins commands to a script. Also returns the line of the part from which each line of the script comes.
@@ -420,30 +383,6 @@ pub(crate) fn join_commands(commands: &[String], lines: &[usize]) -> (String, Ve
         places.extend((0..whole.lines().count().max(1)).map(|more| line + more));
     }
     (script, places)
-}
-
-/// Returns the files of a `#cloud-config`: those that it lists, and those that its commands write. Also
-/// returns its commands. Lines are counted from the beginning of the part.
-fn cloud_config_files(config: &CloudConfig) -> (Vec<WrittenFile>, Vec<(usize, Pipeline)>) {
-    let (script, lines) = join_commands(&config.commands, &config.command_lines);
-    let place = |line: usize| lines.get(line - 1).copied().unwrap_or(1);
-    let commands: Vec<(usize, Pipeline)> = commands(&script)
-        .into_iter()
-        .map(|(line, command)| (place(line), command))
-        .collect();
-    let mut files = config.written();
-    // The listed files exist when the commands run, regardless of their order in the text.
-    for file in &mut files {
-        file.edited = commands
-            .iter()
-            .find(|(_, command)| edits(command, &file.path))
-            .map(|(line, _)| *line);
-    }
-    for mut file in written_files(&script) {
-        file.first_line = place(file.first_line);
-        files.push(file);
-    }
-    (files, commands)
 }
 
 #[cfg(test)]

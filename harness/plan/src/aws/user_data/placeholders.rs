@@ -7,8 +7,7 @@ use std::path::Path;
 use super::downloads;
 use super::made_up::made_up_values;
 use crate::aws::machines::equipment::Equipment;
-use crate::aws::machines::is_module_or_machine;
-use crate::aws::machines::setup;
+use crate::aws::machines::{is_module_or_machine, setup};
 use crate::aws::network::hosts;
 use crate::aws::{AwsCluster, Machine};
 use crate::spec::{PLACEHOLDER, Role, public_address};
@@ -37,12 +36,10 @@ impl AwsCluster {
         let Some(configuration) = read_with_made_up_values(&original, dir, &mut inputs) else {
             return;
         };
-        let mut machines = Self::of(&configuration, dir).machines;
+        let mut filled = Self::of(&configuration, dir);
         // Placeholders are all the same, so references between resources must be followed before they are set.
         for machine in &mut self.machines {
-            let completed = machines
-                .iter()
-                .find(|other| other.address == machine.address);
+            let completed = filled.machine(&machine.address);
             machine.agent.of_machine.equipment =
                 completed.map(|completed| Equipment::of(&configuration, completed));
         }
@@ -55,7 +52,7 @@ impl AwsCluster {
                 self.available_downloads.push(download);
             }
         }
-        let mut missing = values_from_providers(&machines, &configuration);
+        let mut missing = values_from_providers(&filled.machines, &configuration);
         // Each value may reveal other unknown ones, so repeat this. Each value is set once.
         while !missing.is_empty() {
             let new_missing = missing.difference(&assumed);
@@ -66,15 +63,12 @@ impl AwsCluster {
             let Ok(configuration) = read(dir, &inputs) else {
                 return;
             };
-            machines = Self::of(&configuration, dir).machines;
-            missing = values_from_providers(&machines, &configuration);
+            filled = Self::of(&configuration, dir);
+            missing = values_from_providers(&filled.machines, &configuration);
             missing.retain(|address| !assumed.contains(address));
         }
         for machine in &mut self.machines {
-            let Some(completed) = machines
-                .iter()
-                .find(|other| other.address == machine.address)
-            else {
+            let Some(completed) = filled.machine(&machine.address) else {
                 continue;
             };
             machine.setup.clone_from(&completed.setup);
@@ -132,11 +126,8 @@ impl AwsCluster {
     ) -> Vec<String> {
         let mut assumed: Vec<(String, String)> = Vec::new();
         for _ in 0..ROUNDS_MAX {
-            let new = self.lists_that_determine_counts(configuration);
-            let new: Vec<_> = new
-                .into_iter()
-                .filter(|(address, _)| assumed.iter().all(|(known, _)| known != address))
-                .collect();
+            let mut new = self.lists_that_determine_counts(configuration);
+            new.retain(|(address, _)| assumed.iter().all(|(known, _)| known != address));
             if new.is_empty() {
                 break;
             }
@@ -196,10 +187,8 @@ impl AwsCluster {
                 serde_json::json!(zones).to_string()
             }
             "private_ips" | "public_ips" => {
-                let servers: Vec<&Machine> = self.of_role(Role::Server).collect();
-                let hosts = servers
-                    .iter()
-                    .filter_map(|server| self.hosts.get(&server.address));
+                let servers = self.of_role(Role::Server);
+                let hosts = servers.filter_map(|server| self.hosts.get(&server.address));
                 if address.ends_with("public_ips") {
                     let public = hosts
                         .filter_map(|host| host.parse().ok())

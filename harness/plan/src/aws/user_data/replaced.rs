@@ -47,7 +47,7 @@ pub(super) fn merge_lists(all: &mut Vec<ParsedPart>) {
         }
     }
     for (part, line) in ignored_parts {
-        add_part(all, None, part, line, None);
+        add_part(all, part, line);
     }
 }
 

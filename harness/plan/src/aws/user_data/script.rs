@@ -2,11 +2,11 @@
 //!
 //! Variables in their content are not replaced. This is sufficient to find the agent's configuration.
 
-use rehearse_shell::{Command, Output, Pipeline, SHELLS, Script};
+use rehearse_shell::{Command, Pipeline, SHELLS, Script};
 use serde::Serialize;
 
 /// A file that a script writes.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct WrittenFile {
     /// Its path, as written in the script. Variables that are set once to a constant are replaced.
     pub path: String,
@@ -43,11 +43,7 @@ const COPIERS: &[&str] = &["mv", "cp", "install", "rsync"];
 /// Returns the files that a shell script writes with here-documents.
 #[must_use]
 pub fn written_files(script: &str) -> Vec<WrittenFile> {
-    Script::read(script)
-        .pipelines
-        .iter()
-        .filter_map(written_file)
-        .collect()
+    files_and_commands(script, |line| line).0
 }
 
 fn written_file(pipeline: &Pipeline) -> Option<WrittenFile> {
@@ -57,25 +53,17 @@ fn written_file(pipeline: &Pipeline) -> Option<WrittenFile> {
         .position(|command| command.document.is_some())?;
     let commands = &pipeline.commands[start..];
     let document = commands[0].document.as_ref()?;
-    let (Output { path, appends }, mode) = match commands.iter().flat_map(Command::outputs).next() {
-        Some(output) => (output, None),
-        None => {
-            let (path, mode) = commands.iter().find_map(path_and_mode)?;
-            (
-                Output {
-                    path: path.to_owned(),
-                    appends: false,
-                },
-                mode,
-            )
-        }
+    let output = commands.iter().flat_map(Command::outputs).next();
+    let (path, mode) = match &output {
+        Some(output) => (output.path.as_str(), None),
+        None => commands.iter().find_map(path_and_mode)?,
     };
     Some(WrittenFile {
-        path: pipeline.absolute(&path),
+        path: pipeline.absolute(path),
         content: document.content.clone(),
         first_line: document.first_line,
         expands: document.expands,
-        appends,
+        appends: output.as_ref().is_some_and(|output| output.appends),
         mode: mode
             .filter(|mode| u32::from_str_radix(mode, 8).is_ok())
             .map(str::to_owned),
@@ -95,14 +83,22 @@ fn path_and_mode(command: &Command) -> Option<(&str, Option<&str>)> {
     }
 }
 
-/// Returns the commands that may change the files of [`written_files`], with their lines from 1.
-pub(super) fn commands(script: &str) -> Vec<(usize, Pipeline)> {
-    let mut pipelines = Script::read(script).pipelines;
-    pipelines.retain(|pipeline| written_file(pipeline).is_none());
-    pipelines
-        .into_iter()
-        .map(|pipeline| (pipeline.line, pipeline))
-        .collect()
+/// Returns the files of a script, and the commands that may change them. `place` converts the numbers of its lines.
+pub(super) fn files_and_commands(
+    script: &str,
+    place: impl Fn(usize) -> usize,
+) -> (Vec<WrittenFile>, Vec<Pipeline>) {
+    let (mut files, mut commands) = (Vec::new(), Vec::new());
+    for mut pipeline in Script::read(script).pipelines {
+        if let Some(mut file) = written_file(&pipeline) {
+            file.first_line = place(file.first_line);
+            files.push(file);
+        } else {
+            pipeline.line = place(pipeline.line);
+            commands.push(pipeline);
+        }
+    }
+    (files, commands)
 }
 
 /// Returns whether a pipeline changes a file: in place, by writing a changed copy of it, or by overwriting it.
@@ -142,12 +138,13 @@ fn works_in_place(command: &Command) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{commands, written_files};
+    use super::{files_and_commands, written_files};
 
     fn edits(script: &str, path: &str) -> bool {
-        commands(script)
+        files_and_commands(script, |line| line)
+            .1
             .iter()
-            .any(|(_, pipeline)| super::edits(pipeline, path))
+            .any(|pipeline| super::edits(pipeline, path))
     }
 
     #[test]
@@ -190,9 +187,10 @@ mod tests {
     #[test]
     fn commands_do_not_include_the_content_of_here_documents() {
         let script = "#!/bin/sh\ncat > /etc/a <<EOF\nsed -i x /etc/a\nEOF\nsed -i \\\n  s/a/b/ /etc/a\ntrue\n";
-        let lines: Vec<(usize, String)> = commands(script)
+        let lines: Vec<(usize, String)> = files_and_commands(script, |line| line)
+            .1
             .into_iter()
-            .map(|(line, pipeline)| (line, pipeline.text))
+            .map(|pipeline| (pipeline.line, pipeline.text))
             .collect();
         assert_eq!(
             lines,

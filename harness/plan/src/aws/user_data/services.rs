@@ -65,7 +65,7 @@ impl Service {
 }
 
 /// If a command is `nomad agent`, returns the values of its `-config`.
-pub(crate) fn config_paths(words: &[String]) -> Option<Vec<String>> {
+pub fn config_paths(words: &[String]) -> Option<Vec<String>> {
     let start = words
         .windows(2)
         .position(|pair| pair[0].ends_with("nomad") && pair[1] == "agent")?;

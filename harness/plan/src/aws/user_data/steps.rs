@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use super::cloud_config::{CloudConfig, CloudFile, refusing_command, shell_quote};
+use super::cloud_config::refusing_command;
 use super::parts::{Folder, ParsedPart, Part, join_commands, parse_parts};
 
 /// A script that cloud-init runs.
@@ -27,26 +27,8 @@ pub fn steps(user_data: &str) -> Vec<Step> {
             steps.push(unchanged_step(parsed, text));
         }
     }
-    let configs: Vec<(&CloudConfig, usize)> = all
-        .iter()
-        .filter_map(|parsed| match &parsed.part {
-            Part::CloudConfig(config) => Some((config, parsed.first_line)),
-            _ => None,
-        })
-        .collect();
-    let configured_steps = [
-        command_step("bootcmd", &configs, |config| {
-            join_commands(&config.early, &config.early_lines)
-        }),
-        write_files("write_files", &configs, false),
-        add_accounts(&configs),
-        install_packages(&configs),
-        write_files("write_files (deferred)", &configs, true),
-    ];
-    steps.extend(configured_steps.into_iter().filter(Step::has_commands));
-    let runcmd = command_step("runcmd", &configs, |config| {
-        join_commands(&config.commands, &config.command_lines)
-    });
+    let [configured @ .., runcmd] = configured_steps(user_data);
+    steps.extend(configured.into_iter().filter(Step::has_commands));
     let mut scripts = BTreeMap::new();
     if runcmd.has_commands() {
         scripts.insert((Folder::User, "runcmd"), runcmd);
@@ -60,26 +42,45 @@ pub fn steps(user_data: &str) -> Vec<Step> {
     steps
 }
 
-/// Returns the step that runs the commands under the key `name` of all configurations.
-fn command_step(
-    name: &str,
-    configs: &[(&CloudConfig, usize)],
-    script_of: impl Fn(&CloudConfig) -> (String, Vec<usize>),
-) -> Step {
-    let mut step = Step::shell(name);
-    for (config, first) in configs {
-        let (text, lines) = script_of(config);
-        step.text.push_str(&text);
-        step.lines.extend(lines.iter().map(|line| line + first));
-        if let Some(why) = config.refusal_of(name) {
-            let line = config
-                .refused_lines
-                .get(name)
-                .map_or(0, |line| line + first);
-            step.add(&refusing_command(why), line);
+/// Returns a step for each key of `#cloud-config`, with the commands of all parts.
+fn configured_steps(user_data: &str) -> [Step; 6] {
+    let [mut early, mut files, mut users, mut install, mut late] =
+        ["bootcmd", "write_files", "users", "packages", "runcmd"].map(Step::shell);
+    let mut deferred = Step::shell("write_files (deferred)");
+    let mut packages = Vec::new();
+    for (config, first) in super::parts::cloud_configs(user_data) {
+        for (step, commands, lines) in [
+            (&mut early, &config.early, &config.early_lines),
+            (&mut late, &config.commands, &config.command_lines),
+        ] {
+            let (text, lines) = join_commands(commands, lines);
+            step.text.push_str(&text);
+            step.lines.extend(lines.iter().map(|line| line + first));
+            if let Some(why) = config.refusal_of(&step.name) {
+                let line = config.refused_lines.get(&step.name);
+                step.add(&refusing_command(why), line.map_or(0, |line| line + first));
+            }
         }
+        for file in &config.files {
+            let step = if file.deferred {
+                &mut deferred
+            } else {
+                &mut files
+            };
+            // If an owner does not exist, cloud-init does not write the remaining files.
+            for command in file.lines() {
+                step.add(&format!("{command} || exit"), file.first_line + first);
+            }
+        }
+        for (command, line) in &config.accounts {
+            users.add(command, line + first);
+        }
+        packages.extend(config.packages);
     }
-    step
+    if !packages.is_empty() {
+        install.add(&super::cloud_config::install_command(&packages), 0);
+    }
+    [early, files, users, install, deferred, late]
 }
 
 /// Returns a part that runs unchanged.
@@ -111,39 +112,6 @@ impl Step {
         self.text.push('\n');
         self.lines.push(line);
     }
-}
-
-/// Writes the files. If an owner does not exist, cloud-init does not write the remaining ones.
-fn write_files(name: &str, configs: &[(&CloudConfig, usize)], deferred: bool) -> Step {
-    let mut step = Step::shell(name);
-    for (config, first) in configs {
-        for file in config.files.iter().filter(|file| file.deferred == deferred) {
-            for command in CloudFile::lines(file) {
-                step.add(&format!("{command} || exit"), file.first_line + first);
-            }
-        }
-    }
-    step
-}
-
-fn add_accounts(configs: &[(&CloudConfig, usize)]) -> Step {
-    let mut step = Step::shell("users");
-    for (config, first) in configs {
-        for (command, line) in &config.accounts {
-            step.add(command, line + first);
-        }
-    }
-    step
-}
-
-fn install_packages(configs: &[(&CloudConfig, usize)]) -> Step {
-    let mut step = Step::shell("packages");
-    let names = configs.iter().flat_map(|(config, _)| &config.packages);
-    let names: Vec<String> = names.map(|name| shell_quote(name)).collect();
-    if !names.is_empty() {
-        step.add(&format!("apt-get install -y {}", names.join(" ")), 0);
-    }
-    step
 }
 
 #[cfg(test)]

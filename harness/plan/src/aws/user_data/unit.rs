@@ -64,6 +64,11 @@ impl Unit {
         self.all(key).last().map(String::as_str)
     }
 
+    /// Returns the words of all values of a key.
+    pub fn items(&self, key: &str) -> impl Iterator<Item = &str> + use<'_> {
+        self.all(key).iter().flat_map(|all| all.split_whitespace())
+    }
+
     /// Returns the keys that `[Service]` sets.
     pub fn service_keys(&self) -> impl Iterator<Item = &str> {
         let set = self.values.iter().filter(|(_, values)| !values.is_empty());

@@ -4,7 +4,7 @@
 use std::collections::HashMap;
 
 use yaml_rust2::parser::{Event, Parser};
-use yaml_rust2::scanner::{Marker, TScalarStyle};
+use yaml_rust2::scanner::TScalarStyle;
 
 /// How many values aliases may create in total. A few lines with aliases could otherwise create billions.
 const ALIASED_VALUES_MAX: usize = 10_000;
@@ -106,19 +106,18 @@ pub(crate) fn read(text: &str) -> Result<Option<Node>, SyntaxError> {
     let mut builder = Builder::default();
     let mut parser = Parser::new_from_str(text);
     // Process single events, because the parser's own loop is recursive.
-    while builder.problem.is_none() {
+    loop {
         let (event, marker) = parser.next_token().map_err(|error| SyntaxError {
             line: error.marker().line(),
             problem: error.info().to_owned(),
         })?;
         if matches!(event, Event::DocumentEnd | Event::StreamEnd) {
-            break;
+            return Ok(builder.document);
         }
-        builder.handle_event(event, marker);
-    }
-    match builder.problem {
-        Some(problem) => Err(problem),
-        None => Ok(builder.document),
+        let line = marker.line().max(1);
+        builder
+            .handle_event(event, line)
+            .map_err(|problem| SyntaxError { line, problem })?;
     }
 }
 
@@ -136,28 +135,23 @@ struct Builder {
     anchors: HashMap<usize, Node>,
     aliased_values: usize,
     document: Option<Node>,
-    problem: Option<SyntaxError>,
 }
 
 impl Builder {
-    fn handle_event(&mut self, event: Event, marker: Marker) {
-        let line = marker.line().max(1);
+    fn handle_event(&mut self, event: Event, line: usize) -> Result<(), String> {
         if self.open_collections.len() > DEPTH_MAX {
-            let problem = format!("more than {DEPTH_MAX} levels");
-            self.problem = Some(SyntaxError { line, problem });
+            return Err(format!("more than {DEPTH_MAX} levels"));
         }
-        let open_collection = |anchor, value| OpenCollection {
-            anchor,
-            node: Node { value, line },
-            key: None,
+        let mut open = |anchor, value| {
+            self.open_collections.push(OpenCollection {
+                anchor,
+                node: Node { value, line },
+                key: None,
+            })
         };
         match event {
-            Event::SequenceStart(anchor, _) => self
-                .open_collections
-                .push(open_collection(anchor, Value::List(Vec::new()))),
-            Event::MappingStart(anchor, _) => self
-                .open_collections
-                .push(open_collection(anchor, Value::Map(Vec::new()))),
+            Event::SequenceStart(anchor, _) => open(anchor, Value::List(Vec::new())),
+            Event::MappingStart(anchor, _) => open(anchor, Value::Map(Vec::new())),
             Event::SequenceEnd | Event::MappingEnd => {
                 if let Some(OpenCollection { anchor, node, .. }) = self.open_collections.pop() {
                     self.add(anchor, node);
@@ -178,17 +172,15 @@ impl Builder {
                 });
                 self.aliased_values += node.size();
                 if self.aliased_values > ALIASED_VALUES_MAX {
-                    let problem = "aliases repeat too much".to_owned();
-                    self.problem = Some(SyntaxError { line, problem });
+                    return Err("aliases repeat too much".to_owned());
                 }
                 self.add(0, node);
             }
             _ => {}
         }
+        Ok(())
     }
-}
 
-impl Builder {
     fn add(&mut self, anchor: usize, node: Node) {
         if anchor > 0 {
             self.anchors.insert(anchor, node.clone());
@@ -201,11 +193,7 @@ impl Builder {
             (Value::List(items), _) => items.push(node),
             (Value::Map(_), None) => collection.key = Some(node.scalar_text().unwrap_or_default()),
             (Value::Map(members), Some(key)) if key == "<<" => {
-                let added = match node.value {
-                    Value::Map(added) => added,
-                    _ => Vec::new(),
-                };
-                for (key, value) in added {
+                for (key, value) in node.map().unwrap_or_default().iter().cloned() {
                     if members.iter().all(|(known, _)| *known != key) {
                         members.push((key, value));
                     }

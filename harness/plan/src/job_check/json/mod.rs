@@ -59,12 +59,7 @@ pub(super) fn check(
     let rest = log.text[whole.span(log.text).end..].trim_start();
     if !rest.is_empty() {
         let message = "Nomad ignores everything after the end of the job";
-        log.report(
-            log.text.len() - rest.len(),
-            Severity::Warning,
-            About::Names,
-            message,
-        );
+        log.warn(log.text.len() - rest.len(), About::Names, message);
     }
     let mut translation = Translation {
         log,

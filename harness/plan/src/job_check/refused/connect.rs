@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use rehearse_jobspec::jobspec::JobFileBlock;
 use rehearse_jobspec::types::Job;
 
-use super::Verdict;
 use super::group::Group;
+use super::{Verdict, below};
 
 /// The type of user IDs for a transparent proxy.
 type Uid = u16;
@@ -14,15 +14,8 @@ type Uid = u16;
 /// Returns whether servers add a task to the group, for the proxy of a sidecar or gateway. They only do
 /// so if the group has a network.
 pub(super) fn adds_task(group: &Group<'_>) -> bool {
-    let connects = group
-        .block
-        .blocks("service")
-        .flat_map(|service| service.blocks("connect"));
-    let mut proxies = connects.flat_map(|connect| {
-        let sidecars = connect.blocks("sidecar_service");
-        sidecars.chain(connect.blocks("gateway"))
-    });
-    proxies.next().is_some() && !group.networks().is_empty()
+    let has = |proxy| !below(group.block, &["service", "connect", proxy]).is_empty();
+    (has("sidecar_service") || has("gateway")) && !group.networks().is_empty()
 }
 
 /// Sets the port that servers add to the service of a terminating gateway if it has none.
@@ -33,11 +26,7 @@ pub(super) fn add_ports(written: &JobFileBlock, job: &mut Job) {
         }
         let services = group.services.iter_mut().flatten();
         for (service, read) in block.blocks("service").zip(services) {
-            let gateway = service
-                .block("connect")
-                .and_then(|connect| connect.block("gateway"));
-            let is_terminating =
-                gateway.is_some_and(|gateway| gateway.block("terminating").is_some());
+            let is_terminating = !below(service, &["connect", "gateway", "terminating"]).is_empty();
             if is_terminating && read.port_label.is_empty() {
                 read.port_label = format!("connect-terminating-{}", read.name);
             }
@@ -47,12 +36,7 @@ pub(super) fn add_ports(written: &JobFileBlock, job: &mut Job) {
 
 pub(super) fn validate(group: &Group<'_>, verdict: &mut Verdict) {
     let mut upstreams = BTreeMap::new();
-    let services: Vec<_> = group.block.blocks("service").collect();
-    let connected = services
-        .iter()
-        .filter(|service| service.block("connect").is_some());
-    let connected = connected.count();
-    for service in services {
+    for service in group.block.blocks("service") {
         validate_exposed_checks(service, group, verdict);
         let Some(connect) = service.block("connect") else {
             continue;
@@ -83,7 +67,7 @@ pub(super) fn validate(group: &Group<'_>, verdict: &mut Verdict) {
         if let Some(sidecar) = sidecar {
             validate_sidecar(service, sidecar, group, verdict);
             validate_upstreams(sidecar, &mut upstreams, verdict);
-            validate_transparent_proxy(sidecar, group, connected, verdict);
+            validate_transparent_proxy(sidecar, group, verdict);
         }
         if let Some(gateway) = gateway {
             validate_network_mode(gateway.at, "a Connect gateway", true, group, verdict);
@@ -197,8 +181,7 @@ fn validate_upstreams(
     seen: &mut BTreeMap<String, usize>,
     verdict: &mut Verdict,
 ) {
-    let proxies = sidecar.blocks("proxy");
-    for upstream in proxies.flat_map(|proxy| proxy.blocks("upstreams")) {
+    for upstream in below(sidecar, &["proxy", "upstreams"]) {
         let (Some(socket), Some(address), Some(port)) = (
             upstream.text("local_bind_socket_path"),
             upstream.text("local_bind_address"),
@@ -217,22 +200,15 @@ fn validate_upstreams(
     }
 }
 
-fn validate_transparent_proxy(
-    sidecar: &JobFileBlock,
-    group: &Group<'_>,
-    connected: usize,
-    verdict: &mut Verdict,
-) {
+fn validate_transparent_proxy(sidecar: &JobFileBlock, group: &Group<'_>, verdict: &mut Verdict) {
     let proxy = sidecar.block("proxy");
     let Some(block) = proxy.and_then(|proxy| proxy.block("transparent_proxy")) else {
         return;
     };
     let message = "a group with `transparent_proxy` can have only one `connect` block";
+    let connected = below(group.block, &["service", "connect"]).len();
     verdict.refuse_if(connected > 1, block.at, message);
-    let networks = group.networks();
-    let has_dns = networks
-        .iter()
-        .any(|network| network.block("dns").is_some());
+    let has_dns = !below(group.block, &["network", "dns"]).is_empty();
     let message = "`dns` in `network` needs `no_dns = true` in `transparent_proxy`";
     let wrong = has_dns && block.bool("no_dns") == Some(false);
     verdict.refuse_if(wrong, block.at, message);
@@ -250,7 +226,7 @@ fn validate_transparent_proxy(
             message,
         );
     }
-    let ports = networks.iter().flat_map(|network| network.blocks("port"));
+    let ports = below(group.block, &["network", "port"]).into_iter();
     let fixed = ports.filter(|port| port.int("static", 0) != Some(0));
     let fixed: Vec<&str> = fixed.map(JobFileBlock::label).collect();
     for port in block.texts("exclude_inbound_ports").unwrap_or_default() {
@@ -277,40 +253,33 @@ fn validate_gateway(
     if let Some(proxy) = gateway.block("proxy") {
         validate_gateway_proxy(proxy, verdict);
     }
-    if let Some(ingress) = gateway.block("ingress") {
-        let listeners: Vec<_> = ingress.blocks("listener").collect();
-        let message = "`ingress` needs a `listener`";
-        verdict.refuse_if(listeners.is_empty(), ingress.at, message);
-        for listener in listeners {
-            validate_listener(listener, verdict);
+    for (kind, part) in [("ingress", "listener"), ("terminating", "service")] {
+        if let Some(block) = gateway.block(kind) {
+            let message = format!("`{kind}` needs a `{part}`");
+            verdict.refuse_if(block.block(part).is_none(), block.at, message);
         }
     }
-    if let Some(terminating) = gateway.block("terminating") {
-        let services: Vec<_> = terminating.blocks("service").collect();
-        let message = "`terminating` needs a `service`";
-        verdict.refuse_if(services.is_empty(), terminating.at, message);
-        for linked in services {
-            validate_linked_service(linked, verdict);
-        }
+    for listener in below(gateway, &["ingress", "listener"]) {
+        validate_listener(listener, verdict);
+    }
+    for linked in below(gateway, &["terminating", "service"]) {
+        validate_linked_service(linked, verdict);
     }
     if let Some(mesh) = gateway.block("mesh") {
-        let has_none = service.str("port") == Some("");
+        let wrong = service.str("port") == Some("") && !group.networks().is_empty();
         let message = "the service of a mesh gateway needs a `port`";
-        let wrong = has_none && !group.networks().is_empty();
         verdict.refuse_if(wrong, mesh.at, message);
     }
 }
 
 fn validate_gateway_proxy(proxy: &JobFileBlock, verdict: &mut Verdict) {
-    if let Some(kind) = proxy.text("envoy_dns_discovery_type") {
-        let message = format!("invalid DNS discovery `{kind}`: use STRICT_DNS or LOGICAL_DNS");
-        let wrong = !matches!(kind.as_str(), "" | "STRICT_DNS" | "LOGICAL_DNS");
-        verdict.refuse_if(wrong, proxy.place("envoy_dns_discovery_type"), message);
-    }
+    let kinds = ["", "STRICT_DNS", "LOGICAL_DNS"];
+    verdict.one_of(proxy, "envoy_dns_discovery_type", &kinds, |kind| {
+        format!("invalid DNS discovery `{kind}`: use STRICT_DNS or LOGICAL_DNS")
+    });
     for address in proxy.blocks("envoy_gateway_bind_addresses") {
-        let has_none = address.str("address") == Some("");
         let message = "`envoy_gateway_bind_addresses` needs an `address`";
-        verdict.refuse_if(has_none, address.at, message);
+        verdict.require(address, "address", message);
         let port = address.int("port", 0);
         let message = "`envoy_gateway_bind_addresses` needs a `port` above 0";
         let wrong = port.is_some_and(|port| port <= 0 && port != -1);
@@ -363,15 +332,10 @@ fn validate_listener(listener: &JobFileBlock, verdict: &mut Verdict) {
 
 fn validate_linked_service(linked: &JobFileBlock, verdict: &mut Verdict) {
     let has = |name| linked.text(name).map(|text| !text.is_empty());
-    if has("name") == Some(false) {
-        verdict.refuse(linked.at, "`service` of a gateway needs a `name`");
-    }
-    let (Some(authority), Some(certificate), Some(key), Some(sni)) = (
-        has("ca_file"),
-        has("cert_file"),
-        has("key_file"),
-        has("sni"),
-    ) else {
+    verdict.require(linked, "name", "`service` of a gateway needs a `name`");
+    let [Some(authority), Some(certificate), Some(key), Some(sni)] =
+        ["ca_file", "cert_file", "key_file", "sni"].map(has)
+    else {
         return;
     };
     let message = "`cert_file`, `key_file` and `sni` need a `ca_file`";
@@ -411,8 +375,7 @@ fn validate_exposed_checks(service: &JobFileBlock, group: &Group<'_>, verdict: &
 
 /// Returns whether the port number is fixed: a number, or a label with `static`.
 fn is_fixed(port: &str, group: &Group<'_>) -> bool {
-    let networks = group.networks().into_iter();
-    let mut ports = networks.flat_map(|network| network.blocks("port"));
+    let mut ports = below(group.block, &["network", "port"]).into_iter();
     let labelled = ports.any(|block| block.label() == port && block.int("static", 0) != Some(0));
     labelled || port.parse::<i64>().is_ok_and(|number| number > 0)
 }

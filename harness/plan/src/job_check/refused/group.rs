@@ -3,7 +3,7 @@
 use rehearse_jobspec::jobspec::ports::{self, Port};
 use rehearse_jobspec::jobspec::{DISK_MB, JobFileBlock};
 
-use super::{Verdict, connect, services, task, volumes, warned};
+use super::{Verdict, below, connect, filled, services, task, volumes, warned};
 
 /// The maximum length of a host name, and of each part of it.
 const HOST_NAME_MAX: usize = 254;
@@ -21,12 +21,8 @@ pub(super) struct Group<'w> {
 impl<'w> Group<'w> {
     /// Returns the job's type; `None` if it is unknown.
     pub(super) fn job_type(&self) -> Option<String> {
-        let kind = self.job.text("type")?;
-        Some(if kind.is_empty() {
-            "service".to_owned()
-        } else {
-            kind
-        })
+        self.job.str("type")?;
+        Some(filled(self.job, "type").unwrap_or("service").to_owned())
     }
 
     /// Returns the number of allocations; `None` if it is unknown.
@@ -88,16 +84,12 @@ impl<'w> Group<'w> {
 
     fn validate_main_task(&self, verdict: &mut Verdict) {
         let all_have_hooks = self.tasks.iter().all(|task| {
-            let hook = task.block("lifecycle").and_then(|block| block.text("hook"));
-            hook.is_some_and(|hook| !hook.is_empty())
+            task.block("lifecycle")
+                .is_some_and(|block| filled(block, "hook").is_some())
         });
         // The task that servers add for a gateway is a main task.
-        let mut connects = self
-            .block
-            .blocks("service")
-            .flat_map(|service| service.blocks("connect"));
-        let has_main =
-            !all_have_hooks || connects.any(|connect| connect.block("gateway").is_some());
+        let gateways = below(self.block, &["service", "connect", "gateway"]);
+        let has_main = !all_have_hooks || !gateways.is_empty();
         let is_applicable = verdict.is_understood && verdict.since(&[(2, 0, 6)]);
         if let Some(first) = self.tasks.first().filter(|_| is_applicable && !has_main) {
             let message = format!("group {:?} needs a task without `lifecycle`", self.name);

@@ -46,6 +46,24 @@ impl Verdict {
         }
     }
 
+    /// Refuses a field whose text is not one of the allowed words.
+    fn one_of(
+        &mut self,
+        block: &JobFileBlock,
+        name: &str,
+        allowed: &[&str],
+        message: impl Fn(&str) -> String,
+    ) {
+        if let Some(word) = block.str(name).filter(|word| !allowed.contains(word)) {
+            self.refuse(block.place(name), message(word));
+        }
+    }
+
+    /// Refuses a block whose field is missing or empty.
+    fn require(&mut self, block: &JobFileBlock, name: &str, message: &str) {
+        self.refuse_if(block.str(name) == Some(""), block.at, message);
+    }
+
     fn warn(&mut self, at: usize, message: impl Into<String>) {
         self.warned.push((at, Severity::Warning, message.into()));
     }
@@ -170,6 +188,18 @@ fn check_with_version(file: &JobFileBlock, job: Option<&Job>, version: &Version)
         validate_job(block, &mut verdict);
     }
     verdict
+}
+
+/// Returns the text of a field, if it is known and not empty.
+fn filled<'b>(block: &'b JobFileBlock, name: &str) -> Option<&'b str> {
+    block.str(name).filter(|text| !text.is_empty())
+}
+
+/// Returns the blocks at a path below a block.
+fn below<'b>(block: &'b JobFileBlock, path: &[&'static str]) -> Vec<&'b JobFileBlock> {
+    path.iter().fold(vec![block], |outer, name| {
+        outer.iter().flat_map(|block| block.blocks(name)).collect()
+    })
 }
 
 fn validate_job(job: &JobFileBlock, verdict: &mut Verdict) {

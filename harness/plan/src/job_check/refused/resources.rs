@@ -13,9 +13,7 @@ const NO_LIMIT: i64 = -1;
 
 /// Gives tasks with `cores` the default `cpu`. They may have none, but a [`Job`] does not contain their cores.
 pub(super) fn replace_cores(written: &JobFileBlock, job: &mut Job) {
-    let blocks = written
-        .blocks("group")
-        .flat_map(|group| group.blocks("task"));
+    let blocks = super::below(written, &["group", "task"]).into_iter();
     let tasks = job
         .task_groups
         .iter_mut()

@@ -6,7 +6,7 @@ use rehearse_jobspec::jobspec::JobFileBlock;
 use rehearse_jobspec::jobspec::ports::{self, PortUser};
 
 use super::group::Group;
-use super::{Verdict, task};
+use super::{Verdict, filled, task};
 
 /// The maximum length of `notes` in Consul.
 const NOTES_MAX: usize = 255;
@@ -22,6 +22,16 @@ const CONSUL_COUNTERS: &[&str] = &[
 fn is_consul_service(service: &JobFileBlock) -> Option<bool> {
     let provider = service.text("provider")?;
     Some(matches!(provider.as_str(), "" | "consul"))
+}
+
+/// Returns the values of `address_mode`. The first one is only for services, not for checks.
+fn address_modes(verdict: &Verdict) -> &'static [&'static str] {
+    let modes = &["auto", "", "host", "driver", "alloc", "alloc_ipv6"];
+    if verdict.since(&[(1, 10, 4)]) {
+        modes
+    } else {
+        &modes[..5]
+    }
 }
 
 pub(super) fn validate(group: &Group<'_>, verdict: &mut Verdict) {
@@ -40,22 +50,13 @@ pub(super) fn validate(group: &Group<'_>, verdict: &mut Verdict) {
 
 /// Checks the rules that are the same for services of groups and of tasks.
 fn validate_service(service: &JobFileBlock, verdict: &mut Verdict) {
-    if let Some(mode) = service.text("address_mode") {
-        let at = service.place("address_mode");
-        let is_known = match mode.as_str() {
-            "" | "auto" | "host" | "driver" | "alloc" => true,
-            "alloc_ipv6" => verdict.since(&[(1, 10, 4)]),
-            _ => false,
-        };
-        let message =
-            format!("invalid `address_mode` `{mode}`: use auto, host, driver, alloc or alloc_ipv6");
-        verdict.refuse_if(!is_known, at, message);
-        let has_address = service
-            .text("address")
-            .is_some_and(|address| !address.is_empty());
-        let is_auto = matches!(mode.as_str(), "" | "auto");
-        let message = "a service with `address` needs `address_mode = \"auto\"`";
-        verdict.refuse_if(has_address && !is_auto, at, message);
+    verdict.one_of(service, "address_mode", address_modes(verdict), |mode| {
+        format!("invalid `address_mode` `{mode}`: use auto, host, driver, alloc or alloc_ipv6")
+    });
+    if filled(service, "address").is_some() {
+        verdict.one_of(service, "address_mode", &["", "auto"], |_| {
+            "a service with `address` needs `address_mode = \"auto\"`".to_owned()
+        });
     }
     if let Some(identity) = service.block("identity") {
         let has_none = identity.texts("aud").is_some_and(|aud| aud.is_empty());
@@ -72,14 +73,10 @@ fn validate_service(service: &JobFileBlock, verdict: &mut Verdict) {
             "mesh-gateway",
             "terminating-gateway",
         ];
-        if let Some(kind) = service.text("kind") {
-            let message = format!(
-                "invalid `kind` `{kind}`: use one of {}",
-                kinds[1..].join(", ")
-            );
-            let wrong = !kinds.contains(&kind.as_str());
-            verdict.refuse_if(wrong, service.place("kind"), message);
-        }
+        let known = kinds[1..].join(", ");
+        verdict.one_of(service, "kind", &kinds, |kind| {
+            format!("invalid `kind` `{kind}`: use one of {known}")
+        });
     }
     for check in service.blocks("check") {
         validate_check(check, service, verdict);
@@ -105,24 +102,14 @@ fn validate_check(check: &JobFileBlock, service: &JobFileBlock, verdict: &mut Ve
     if kind == "script" && check.str("command") == Some("") {
         verdict.refuse(check.at, "a check of type script needs a `command`");
     }
-    if let Some(status) = check.text("initial_status") {
-        let known = ["", "passing", "warning", "critical"];
-        let message =
-            format!("invalid `initial_status` `{status}`: use passing, warning or critical");
-        let wrong = !known.contains(&status.as_str());
-        verdict.refuse_if(wrong, check.place("initial_status"), message);
-    }
-    if let Some(mode) = check.text("address_mode") {
-        let is_known = match mode.as_str() {
-            "" | "host" | "driver" | "alloc" => true,
-            "alloc_ipv6" => verdict.since(&[(1, 10, 4)]),
-            _ => false,
-        };
-        let message = format!(
-            "invalid `address_mode` `{mode}` of a check: use host, driver, alloc or alloc_ipv6"
-        );
-        verdict.refuse_if(!is_known, check.place("address_mode"), message);
-    }
+    let known = ["", "passing", "warning", "critical"];
+    verdict.one_of(check, "initial_status", &known, |status| {
+        format!("invalid `initial_status` `{status}`: use passing, warning or critical")
+    });
+    let modes = &address_modes(verdict)[1..];
+    verdict.one_of(check, "address_mode", modes, |mode| {
+        format!("invalid `address_mode` `{mode}` of a check: use host, driver, alloc or alloc_ipv6")
+    });
     if let Some(restart) = CheckRestart::of(check, service) {
         restart.validate(check, service, verdict);
     }
@@ -220,10 +207,7 @@ fn validate_nomad_check(check: &JobFileBlock, service: &JobFileBlock, verdict: &
     }
     let counts = CONSUL_COUNTERS.iter().copied();
     wrong.extend(counts.filter(|name| check.int(name, 0).is_some_and(|count| count > 0)));
-    if check
-        .text("tls_server_name")
-        .is_some_and(|name| !name.is_empty())
-    {
+    if filled(check, "tls_server_name").is_some() {
         wrong.push("tls_server_name");
     }
     let verified = verdict.since(&[(1, 4, 13), (1, 5, 9), (1, 6, 2)]);
@@ -310,10 +294,7 @@ fn validate_task_service(service: &JobFileBlock, task: &JobFileBlock, verdict: &
         let message = "`connect` is for services of a group, not of a task";
         verdict.refuse(connect.at, message);
     }
-    if let Some(other) = service.text("task")
-        && !other.is_empty()
-        && other != task.label()
-    {
+    if let Some(other) = filled(service, "task").filter(|other| *other != task.label()) {
         let message = format!(
             "a service of task `{}` cannot belong to task `{other}`: remove `task`, or move the service to the group",
             task.label()

@@ -4,9 +4,8 @@ use std::collections::BTreeSet;
 
 use rehearse_jobspec::jobspec::{JobFileBlock, escapes};
 
-use super::Verdict;
 use super::group::Group;
-use super::{resources, services};
+use super::{Verdict, filled, resources, services};
 
 /// The default number of log files of a task, and the size of each in MB.
 const LOG_FILES: i64 = 10;
@@ -80,16 +79,10 @@ fn validate_artifact(artifact: &JobFileBlock, verdict: &mut Verdict) {
         let message = "source must be specified in `artifact`";
         verdict.refuse(artifact.place("source"), message);
     }
-    if let Some(mode) = artifact.text("mode")
-        && !matches!(mode.as_str(), "" | "any" | "file" | "dir")
-    {
-        let message = format!("invalid artifact mode {mode:?}; must be one of: any, file, dir");
-        verdict.refuse(artifact.place("mode"), message);
-    }
-    if artifact
-        .text("destination")
-        .is_some_and(|destination| escapes(&destination))
-    {
+    verdict.one_of(artifact, "mode", &["", "any", "file", "dir"], |mode| {
+        format!("invalid artifact mode {mode:?}; must be one of: any, file, dir")
+    });
+    if artifact.str("destination").is_some_and(escapes) {
         let message = "destination escapes allocation directory";
         verdict.refuse(artifact.place("destination"), message);
     }
@@ -161,15 +154,14 @@ fn validate_template(template: &JobFileBlock, verdict: &mut Verdict) {
 
 /// Checks `vault` of a task, or of a group or job, from which tasks inherit it.
 pub(super) fn validate_vault(vault: &JobFileBlock, verdict: &mut Verdict) {
-    if let Some(mode) = vault.text("change_mode") {
-        let at = vault.place("change_mode");
-        let message =
-            format!("invalid `change_mode` `{mode}` of `vault`: use noop, restart or signal");
-        let known = ["", "noop", "restart", "signal"];
-        verdict.refuse_if(!known.contains(&mode.as_str()), at, message);
-        let no_signal = vault.has("change_signal") && vault.str("change_signal") == Some("");
+    let known = ["", "noop", "restart", "signal"];
+    verdict.one_of(vault, "change_mode", &known, |mode| {
+        format!("invalid `change_mode` `{mode}` of `vault`: use noop, restart or signal")
+    });
+    let no_signal = vault.has("change_signal") && vault.str("change_signal") == Some("");
+    if no_signal && vault.str("change_mode") == Some("signal") {
         let message = "`change_mode = \"signal\"` needs a `change_signal`";
-        verdict.refuse_if(mode == "signal" && no_signal, at, message);
+        verdict.refuse(vault.place("change_mode"), message);
     }
     if !verdict.since(&[(1, 7, 0)]) {
         let policies = vault.texts("policies");
@@ -184,21 +176,14 @@ pub(super) fn validate_vault(vault: &JobFileBlock, verdict: &mut Verdict) {
         verdict.refuse_if(wrong, vault.place("policies"), message);
     }
     services::validate_cluster(vault, "Vault", verdict);
-    if vault
-        .text("namespace")
-        .is_some_and(|namespace| !namespace.is_empty())
-    {
+    if filled(vault, "namespace").is_some() {
         verdict.refuse_without_enterprise(vault.place("namespace"), "a `namespace` of Vault");
     }
 }
 
 fn validate_consul(group: &Group<'_>, consul: &JobFileBlock, verdict: &mut Verdict) {
     services::validate_cluster(consul, "Consul", verdict);
-    let partition = |block: &JobFileBlock| {
-        block
-            .text("partition")
-            .filter(|partition| !partition.is_empty())
-    };
+    let partition = |block| filled(block, "partition");
     let of_group = group.block.block("consul").and_then(partition);
     if let (Some(own), Some(of_group)) = (partition(consul), of_group)
         && own != of_group
@@ -214,16 +199,10 @@ fn validate_csi_plugin(plugin: &JobFileBlock, verdict: &mut Verdict) {
     if plugin.str("id") == Some("") {
         verdict.refuse(plugin.place("id"), "`csi_plugin` needs an `id`");
     }
-    if let Some(kind) = plugin.text("type") {
-        let message =
-            format!("invalid type `{kind}` of `csi_plugin`: use node, controller or monolith");
-        let known = ["node", "controller", "monolith"];
-        verdict.refuse_if(
-            !known.contains(&kind.as_str()),
-            plugin.place("type"),
-            message,
-        );
-    }
+    let known = ["node", "controller", "monolith"];
+    verdict.one_of(plugin, "type", &known, |kind| {
+        format!("invalid type `{kind}` of `csi_plugin`: use node, controller or monolith")
+    });
     if let (Some(outer), Some(inner)) = (
         plugin.text("mount_dir"),
         plugin.text("stage_publish_base_dir"),
@@ -274,9 +253,7 @@ fn validate_identities(task: &JobFileBlock, verdict: &mut Verdict) {
         verdict.refuse_if(ttl < 0, at, "`ttl` must not be less than 0");
         let message = "`ttl` needs an identity with a `name`: the default one does not expire";
         verdict.refuse_if(ttl > 0 && is_default, at, message);
-        let has_path = identity
-            .text("filepath")
-            .is_some_and(|path| !path.is_empty());
+        let has_path = filled(identity, "filepath").is_some();
         let message = "`filepath` needs `file = true`";
         let wrong = has_path && identity.bool("file") == Some(false);
         verdict.refuse_if(wrong, identity.place("filepath"), message);
@@ -312,8 +289,7 @@ fn validate_actions(task: &JobFileBlock, verdict: &mut Verdict) {
     let mut seen = BTreeSet::new();
     for action in task.blocks("action") {
         let name = action.label();
-        let no_command = action.str("command") == Some("");
-        verdict.refuse_if(no_command, action.at, "`action` needs a `command`");
+        verdict.require(action, "command", "`action` needs a `command`");
         let wrong = name.is_empty()
             || name.len() > NAME_MAX
             || name.contains(|c: char| c == '\0' || c.is_ascii_whitespace());

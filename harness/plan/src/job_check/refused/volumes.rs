@@ -177,17 +177,11 @@ fn validate_mount(mount: &JobFileBlock, known: &[&str], verdict: &mut Verdict) {
         mount.at,
         "`volume_mount` needs a `destination`",
     );
-    if let Some(mode) = mount.text("propagation_mode") {
-        let known = ["", "private", "host-to-task", "bidirectional"];
-        let message = format!(
-            "invalid propagation mode `{mode}`: use private, host-to-task or bidirectional"
-        );
-        let at = mount.place("propagation_mode");
-        verdict.refuse_if(!known.contains(&mode.as_str()), at, message);
-    }
-    if let Some(label) = mount.text("selinux_label") {
-        let message = format!("invalid SELinux label `{label}`: use `z` (shared) or `Z` (private)");
-        let wrong = !matches!(label.as_str(), "" | "z" | "Z");
-        verdict.refuse_if(wrong, mount.place("selinux_label"), message);
-    }
+    let known = ["", "private", "host-to-task", "bidirectional"];
+    verdict.one_of(mount, "propagation_mode", &known, |mode| {
+        format!("invalid propagation mode `{mode}`: use private, host-to-task or bidirectional")
+    });
+    verdict.one_of(mount, "selinux_label", &["", "z", "Z"], |label| {
+        format!("invalid SELinux label `{label}`: use `z` (shared) or `Z` (private)")
+    });
 }

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use serde::{Serialize, Serializer};
 
-use self::parse::{FileContent, as_written, parse_file};
+use self::parse::{as_written, parse_file};
 use super::places::Places;
 use super::script::WrittenFile;
 use super::services::{self, Service, config_paths};
@@ -78,14 +78,21 @@ impl Unreadable {
     }
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 struct ParsedFile {
     path: String,
-    /// Key, value, line of the file.
-    settings: Vec<(String, Value, usize)>,
-    /// Empty blocks: path, line of the file.
-    empty: Vec<(String, usize)>,
-    sites: Vec<(usize, Site)>,
+    settings: Vec<Setting>,
+    /// The paths of empty blocks.
+    empty: Vec<(String, Site)>,
+    /// The place of its first line that has one.
+    start: Option<Site>,
+}
+
+impl ParsedFile {
+    fn sites(&mut self) -> impl Iterator<Item = &mut Site> {
+        let settings = self.settings.iter_mut().map(|setting| &mut setting.site);
+        settings.chain(self.empty.iter_mut().map(|(_, site)| site))
+    }
 }
 
 /// One key of the agent's configuration.
@@ -149,17 +156,16 @@ impl AgentFiles {
             }
             let source = Source::new(&file.path, &file.content);
             match parse_file(&source) {
-                Ok(FileContent { settings, empty }) => {
-                    let sites = (1..).zip(file.content.lines());
-                    let sites = sites
-                        .filter_map(|(line, line_text)| Some((line, place_of(line, line_text)?)));
-                    let sites = sites.collect();
-                    result.files.push(ParsedFile {
-                        path: file.path.clone(),
-                        settings,
-                        empty,
-                        sites,
-                    });
+                Ok(mut parsed) => {
+                    let own = Vec::from_iter(file.content.lines());
+                    let next_place = |from: usize| {
+                        (from.max(1)..=own.len()).find_map(|line| place_of(line, own[line - 1]))
+                    };
+                    parsed.start = next_place(1);
+                    if parsed.start.is_some() {
+                        relocate(parsed.sites(), |site| next_place(site.line));
+                    }
+                    result.files.push(parsed);
                 }
                 Err(error) => {
                     let line = error.site.line;
@@ -197,22 +203,16 @@ impl AgentFiles {
     /// Parses an agent's files, given as path and text. Their names do not matter.
     #[must_use]
     pub fn of(files: &[(String, String)]) -> Self {
-        let written: Vec<WrittenFile> = files
-            .iter()
-            .map(|(path, text)| WrittenFile {
+        let mut read = Self::default();
+        for (path, text) in files {
+            let file = WrittenFile {
                 path: path.clone(),
                 content: text.clone(),
                 first_line: 1,
-                expands: false,
-                appends: false,
-                mode: None,
-                edited: None,
-            })
-            .collect();
-        let mut read = Self::default();
-        for file in &written {
-            let own = Site::start_of(std::path::Path::new(&file.path));
-            let parsed = Self::read_all(&[file], "", &own, &Places::default());
+                ..WrittenFile::default()
+            };
+            let own = Site::start_of(std::path::Path::new(path));
+            let parsed = Self::read_all(&[&file], "", &own, &Places::default());
             read.files.extend(parsed.files);
             read.unreadable.extend(parsed.unreadable);
         }
@@ -228,23 +228,16 @@ impl AgentFiles {
         left.executed = true;
         let known = parsed.settings();
         for file in &mut left.files {
-            let mut sites = Vec::new();
-            for (key, value, line) in &file.settings {
-                let same = known
+            let first = (0..file.settings.len()).min_by_key(|at| file.settings[*at].site.line);
+            for Setting { key, value, site } in &mut file.settings {
+                if let Some(same) = known
                     .iter()
-                    .find(|setting| setting.key == *key && setting.value == *value);
-                let site = match same {
-                    Some(setting) => setting.site.clone(),
-                    None => Site {
-                        file: PathBuf::from(&file.path),
-                        line: *line,
-                        column: 1,
-                    },
-                };
-                sites.push((*line, site));
+                    .find(|old| old.key == *key && old.value == *value)
+                {
+                    site.clone_from(&same.site);
+                }
             }
-            sites.sort_by_key(|(line, _)| *line);
-            file.sites = sites;
+            file.start = first.map(|at| file.settings[at].site.clone());
         }
         left
     }
@@ -252,13 +245,12 @@ impl AgentFiles {
     /// Replaces places on the machine with those in the user's files, where `source_of` knows them.
     #[doc(hidden)]
     pub fn relocate(&mut self, source_of: impl Fn(&Site) -> Option<Site>) {
-        let settings = self.files.iter_mut().flat_map(|file| &mut file.sites);
-        let mistakes = self.unreadable.iter_mut().map(|file| &mut file.site);
-        for site in settings.map(|(_, site)| site).chain(mistakes) {
-            if let Some(source) = source_of(site) {
-                *site = source;
-            }
+        for file in &mut self.files {
+            relocate(file.sites(), &source_of);
+            relocate(file.start.iter_mut(), &source_of);
         }
+        let mistakes = self.unreadable.iter_mut().map(|file| &mut file.site);
+        relocate(mistakes, source_of);
     }
 
     /// Adds other files of the agent, given as path and text.
@@ -272,20 +264,28 @@ impl AgentFiles {
         self.files.is_empty()
     }
 
+    /// Returns whether there are files, and all of them could be read.
+    pub(crate) fn is_known(&self) -> bool {
+        !self.is_empty() && self.edited.is_empty() && self.unreadable.is_empty()
+    }
+
+    /// Returns whether there is no file, not even one that could not be read.
+    pub(crate) fn is_unseen(&self) -> bool {
+        self.is_empty() && self.edited.is_empty() && self.unreadable.is_empty()
+    }
+
+    /// Returns a message for each file that a later command changes.
+    pub(crate) fn edits(&self) -> impl Iterator<Item = (Site, String)> {
+        self.edited.iter().map(|(path, line, site)| {
+            let why = format!("line {line} of the user data changes it later");
+            (site.clone(), format!("`{path}`: not read, because {why}"))
+        })
+    }
+
     /// Returns a setting by its path, e.g. `server.server_join.retry_join`. The last file wins.
     #[must_use]
     pub fn get(&self, key: &str) -> Option<Setting> {
-        for file in self.files.iter().rev() {
-            if let Some((_, value, line)) = file.settings.iter().rfind(|(known, _, _)| known == key)
-            {
-                return Some(Setting {
-                    key: key.to_owned(),
-                    value: value.clone(),
-                    site: file.site_of_line(*line),
-                });
-            }
-        }
-        None
+        self.iter().rfind(|setting| setting.key == key).cloned()
     }
 
     /// Returns a boolean setting; `None` if it is not set.
@@ -294,46 +294,57 @@ impl AgentFiles {
         self.get(key)?.value.as_bool()
     }
 
+    #[doc(hidden)]
+    pub fn is_on(&self, key: &str) -> bool {
+        self.flag(key) == Some(true)
+    }
+
+    #[doc(hidden)]
+    pub fn text(&self, key: &str) -> Option<String> {
+        self.get(key)?.value.to_text()
+    }
+
+    pub(crate) fn text_at(&self, key: &str) -> Option<(String, Site)> {
+        Some((self.text(key)?, self.get(key)?.site))
+    }
+
+    #[doc(hidden)]
+    pub fn iter(&self) -> impl DoubleEndedIterator<Item = &Setting> {
+        self.files.iter().flat_map(|file| &file.settings)
+    }
+
     /// Returns all settings. Keys in blocks have paths.
     #[must_use]
     pub fn settings(&self) -> Vec<Setting> {
-        self.by_file().flat_map(|(_, settings)| settings).collect()
+        self.iter().cloned().collect()
     }
 
     /// Returns each file's path with its settings.
     pub fn by_file(&self) -> impl Iterator<Item = (&str, Vec<Setting>)> {
-        self.files.iter().map(|file| {
-            let settings = file.settings.iter().map(|(key, value, line)| Setting {
-                key: key.clone(),
-                value: value.clone(),
-                site: file.site_of_line(*line),
-            });
-            (file.path.as_str(), settings.collect())
-        })
+        self.files
+            .iter()
+            .map(|file| (file.path.as_str(), file.settings.clone()))
     }
 
     /// Returns the empty blocks of a file: path, place. [`AgentFiles::settings`] does not contain them.
     #[must_use]
     pub fn empty_blocks(&self, path: &str) -> Vec<(String, Site)> {
-        let mut blocks = Vec::new();
-        for file in self.files.iter().filter(|file| file.path == path) {
-            for (key, line) in &file.empty {
-                blocks.push((key.clone(), file.site_of_line(*line)));
-            }
-        }
-        blocks
+        let files = self.files.iter().filter(|file| file.path == path);
+        files.flat_map(|file| file.empty.clone()).collect()
     }
 
     /// Returns the role that the configuration enables.
     #[must_use]
     pub fn role(&self) -> Option<Role> {
-        if self.flag("server.enabled") == Some(true) {
-            Some(Role::Server)
-        } else if self.flag("client.enabled") == Some(true) {
-            Some(Role::Client)
-        } else {
-            None
-        }
+        let mut roles = [Role::Server, Role::Client].into_iter();
+        roles.find(|role| self.is_on(&format!("{role}.enabled")))
+    }
+
+    /// Returns whether it uses a Consul on another machine.
+    #[doc(hidden)]
+    pub fn has_remote_consul(&self) -> bool {
+        self.text("consul.address")
+            .is_some_and(|at| !at.contains("127.0.0.1") && !at.contains("localhost"))
     }
 
     /// Returns the addresses and `provider=` texts with which it joins others, with their places.
@@ -359,21 +370,13 @@ impl AgentFiles {
             "client.servers",
             "server.server_join.start_join",
         ];
-        keys.iter()
-            .filter_map(|key| self.get(key))
-            .flat_map(|setting| {
-                let texts: Vec<String> = setting
-                    .value
-                    .elements()
-                    .unwrap_or_default()
-                    .iter()
-                    .filter_map(&to_text)
-                    .collect();
-                texts
-                    .into_iter()
-                    .map(move |text| (text, setting.site.clone()))
-            })
-            .collect()
+        let mut texts = Vec::new();
+        for Setting { value, site, .. } in keys.iter().filter_map(|key| self.get(key)) {
+            for element in value.elements().unwrap_or_default() {
+                texts.extend(to_text(element).map(|text| (text, site.clone())));
+            }
+        }
+        texts
     }
 
     /// Returns the path of the last file that sets a key.
@@ -382,7 +385,7 @@ impl AgentFiles {
         let file = self
             .files
             .iter()
-            .rfind(|file| file.settings.iter().any(|(known, _, _)| known == key))?;
+            .rfind(|file| file.settings.iter().any(|setting| setting.key == key))?;
         Some(&file.path)
     }
 
@@ -399,23 +402,7 @@ impl AgentFiles {
     /// configuration.
     #[must_use]
     pub fn site(&self) -> Option<Site> {
-        self.files
-            .first()
-            .and_then(|file| file.sites.first())
-            .map(|(_, site)| site.clone())
-    }
-}
-
-impl ParsedFile {
-    fn site_of_line(&self, line: usize) -> Site {
-        self.sites.iter().find(|(at, _)| *at >= line).map_or_else(
-            || Site {
-                file: PathBuf::from(&self.path),
-                line,
-                column: 1,
-            },
-            |(_, site)| site.clone(),
-        )
+        self.files.first()?.start.clone()
     }
 }
 
@@ -434,6 +421,14 @@ fn files_passed_to_agent(services: &[Service]) -> Vec<String> {
 
 fn is_hcl_or_json(path: &str) -> bool {
     path.ends_with(".hcl") || path.ends_with(".json")
+}
+
+fn relocate<'a>(sites: impl Iterator<Item = &'a mut Site>, to: impl Fn(&Site) -> Option<Site>) {
+    for site in sites {
+        if let Some(source) = to(site) {
+            *site = source;
+        }
+    }
 }
 
 /// Returns the subfolder of `nomad.d` that contains a file; empty for a file in `nomad.d` itself.

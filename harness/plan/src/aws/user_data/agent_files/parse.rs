@@ -3,60 +3,50 @@
 use rehearse_jobspec::config::hcl;
 use serde_json::Value as Json;
 
+use super::{ParsedFile, Setting};
 use crate::terraform::functions::from_json;
 use crate::terraform::source::{Site, Source, SyntaxError};
 use crate::terraform::value::{Unknown, Value, Why};
 
-/// The parsed content of a file.
-#[derive(Default)]
-pub(super) struct FileContent {
-    pub settings: Vec<(String, Value, usize)>,
-    pub empty: Vec<(String, usize)>,
-}
-
 /// Parses a file as the agent does. It is HCL 1, which has no expressions and allows quoted keys, or
 /// JSON. The file name does not matter.
-pub(super) fn parse_file(source: &Source) -> Result<FileContent, SyntaxError> {
-    if source.text.trim_start().starts_with('{') {
-        return parse_json_file(source);
-    }
-    let block = hcl::parse(&source.text).map_err(|error| SyntaxError {
+pub(super) fn parse_file(source: &Source) -> Result<ParsedFile, SyntaxError> {
+    let invalid = |line, column, message| SyntaxError {
         site: Site {
-            file: source.path.clone(),
-            line: error.at.line,
-            column: error.at.column,
+            column,
+            ..Site::line_of(&source.path, line)
         },
-        message: error.problem,
-    })?;
-    let mut content = FileContent::default();
-    add_block_settings(&block, source, "", &mut content);
+        message,
+    };
+    let mut content = ParsedFile {
+        path: source.path.display().to_string(),
+        ..ParsedFile::default()
+    };
+    if source.text.trim_start().starts_with('{') {
+        let json = serde_json::from_str(&source.text)
+            .map_err(|why| invalid(why.line().max(1), why.column().max(1), why.to_string()))?;
+        add_json_settings(&json, source, ("", 1), &mut content);
+    } else {
+        let block = hcl::parse(&source.text)
+            .map_err(|error| invalid(error.at.line, error.at.column, error.problem))?;
+        add_block_settings(&block, source, "", &mut content);
+    }
     Ok(content)
 }
 
 /// Adds all keys of a block. Keys in nested blocks have paths: `plugin.raw_exec.config.enabled`.
-fn add_block_settings(
-    block: &hcl::Block,
-    source: &Source,
-    prefix: &str,
-    content: &mut FileContent,
-) {
+fn add_block_settings(block: &hcl::Block, source: &Source, prefix: &str, content: &mut ParsedFile) {
     for item in &block.items {
         let key = format!("{prefix}{}", item.key);
-        let line = item.at.line;
+        let site = Site::line_of(&source.path, item.at.line);
         match &item.value {
-            hcl::Value::Block(inner) if inner.items.is_empty() => content.empty.push((key, line)),
+            hcl::Value::Block(inner) if inner.items.is_empty() => content.empty.push((key, site)),
             hcl::Value::Block(inner) => {
                 add_block_settings(inner, source, &format!("{key}."), content)
             }
             value => {
-                let site = Site {
-                    file: source.path.clone(),
-                    line,
-                    column: item.at.column,
-                };
-                content
-                    .settings
-                    .push((key, convert_value(value, &site), line));
+                let value = convert_value(value, &site);
+                content.settings.push(Setting { key, value, site });
             }
         }
     }
@@ -96,28 +86,13 @@ fn convert_value(value: &hcl::Value, site: &Site) -> Value {
     }
 }
 
-fn parse_json_file(source: &Source) -> Result<FileContent, SyntaxError> {
-    let json: serde_json::Map<String, Json> =
-        serde_json::from_str(&source.text).map_err(|error| SyntaxError {
-            site: Site {
-                file: source.path.clone(),
-                line: error.line().max(1),
-                column: error.column().max(1),
-            },
-            message: error.to_string(),
-        })?;
-    let mut content = FileContent::default();
-    add_json_settings(&json, source, ("", 1), &mut content);
-    Ok(content)
-}
-
 /// Adds all keys of an object. A list of objects counts as several blocks. The JSON parser returns no
 /// places, so a key's line is the first one that contains it, starting at the line of its parent.
 fn add_json_settings(
     json: &serde_json::Map<String, Json>,
     source: &Source,
     (prefix, from): (&str, usize),
-    content: &mut FileContent,
+    content: &mut ParsedFile,
 ) {
     for (name, value) in json {
         let quoted = format!("\"{name}\"");
@@ -130,17 +105,15 @@ fn add_json_settings(
             Json::Array(inner) if !inner.is_empty() => inner.iter().map(Json::as_object).collect(),
             _ => None,
         };
+        let site = Site::line_of(&source.path, line);
         let Some(blocks) = blocks else {
-            let site = Site {
-                line,
-                ..Site::start_of(&source.path)
-            };
-            content.settings.push((key, from_json(value, &site), line));
+            let value = from_json(value, &site);
+            content.settings.push(Setting { key, value, site });
             continue;
         };
         for block in blocks {
             if block.is_empty() {
-                content.empty.push((key.clone(), line));
+                content.empty.push((key.clone(), site.clone()));
             }
             add_json_settings(block, source, (&format!("{key}."), line), content);
         }
