@@ -10,6 +10,7 @@ crate::tests! {
     a_pack_is_rendered_by_the_users_program: [],
     a_template_is_recognised: [],
     a_broken_job_in_a_folder_is_refused: [],
+    a_job_in_utf_16_does_not_stop_the_others_of_its_folder: [],
     other_files_in_a_folder_are_named_and_do_not_fail_it: [],
     a_job_that_terraform_does_not_use_is_named: [],
     a_folder_of_scenarios_is_read_like_one_of_jobs: [],
@@ -123,6 +124,19 @@ fn a_broken_job_in_a_folder_is_refused() {
         let files = [("jobs/web.nomad", good.as_str()), (name, broken)];
         let (code, text) = shell(&files, "rehearse job check jobs");
         assert!(code == Some(2) && text.contains(name), "{broken}: {text}");
+    }
+}
+
+fn a_job_in_utf_16_does_not_stop_the_others_of_its_folder() {
+    let good = JOB.replace("COUNT", "");
+    let little: String = good.chars().flat_map(|c| [c, '\0']).collect();
+    let big: String = good.chars().flat_map(|c| ['\0', c]).collect();
+    for (mark, wide) in [(r"\377\376", &little), (r"\376\377", &big), ("", &little)] {
+        let line = format!("printf '{mark}' | cat - wide > jobs/api.hcl; rehearse job check jobs");
+        let (code, text) = shell(&[("jobs/web.nomad", &good), ("wide", wide)], &line);
+        assert_eq!(code, Some(2), "{text}");
+        assert!(text.contains("jobs/api.hcl:1:1: it is UTF-16"), "{text}");
+        assert!(text.contains("jobs/web.nomad"), "{text}");
     }
 }
 

@@ -4,6 +4,8 @@ use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
+use rehearse_jobspec::jobspec::decode;
+
 /// The maximum size of a job file, in bytes. Nomad itself has no limit, but large jobs cause problems:
 /// each server stores the job in Raft's log. From 512 KiB on, Raft warns that heartbeats may be late,
 /// and servers do not keep the source of jobs above 1 MB (`job_max_source_size`). No real job is
@@ -50,6 +52,21 @@ fn in_mib(bytes: u64) -> String {
 /// # Errors
 /// If it cannot be read, is UTF-16, or is larger than [`SIZE_MAX`].
 pub fn read(path: &Path) -> Result<String, FileError> {
+    decode(bytes_of(path)?).map_err(|why| FileError::Read {
+        path: path.to_owned(),
+        source: io::Error::new(io::ErrorKind::InvalidData, why),
+    })
+}
+
+/// Like [`read`], for a file that must not stop the others of its folder. A text in UTF-16 keeps its zeros, for which
+/// the check refuses it.
+pub(super) fn read_in_any_encoding(path: &Path) -> Result<String, FileError> {
+    let bytes = bytes_of(path)?;
+    let ([0xff, 0xfe, text @ ..] | [0xfe, 0xff, text @ ..] | text) = &bytes[..];
+    Ok(String::from_utf8_lossy(text).into_owned())
+}
+
+fn bytes_of(path: &Path) -> Result<Vec<u8>, FileError> {
     let failed = |source| FileError::Read {
         path: path.to_owned(),
         source,
@@ -70,8 +87,7 @@ pub fn read(path: &Path) -> Result<String, FileError> {
     part.read_to_end(&mut bytes).map_err(failed)?;
     match bytes.len() as u64 {
         length if length > SIZE_MAX => Err(too_large()),
-        _ => rehearse_jobspec::jobspec::decode(bytes)
-            .map_err(|why| failed(io::Error::new(io::ErrorKind::InvalidData, why))),
+        _ => Ok(bytes),
     }
 }
 

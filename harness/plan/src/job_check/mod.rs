@@ -302,13 +302,15 @@ pub fn check_with(file: &str, text: &str, options: &CheckOptions<'_>, values: &V
         let message = "this is not UTF-8 (perhaps Latin-1), and Nomad would read it as `\u{fffd}`: save the file as UTF-8";
         log.warn(at, About::Names, message);
     }
-    let job = if hcl_text::is_json(log.text) {
+    let job = if let Err(why) = jobspec::decode(text.into()) {
+        log.findings.clear();
+        log.error(0, About::Names, why);
+        None
+    } else if hcl_text::is_json(log.text) {
         if text.starts_with('\u{feff}') {
-            log.error(
-                0,
-                About::Names,
-                "Nomad refuses JSON with a byte order mark: save the file as UTF-8 without one",
-            );
+            let message =
+                "Nomad refuses JSON with a byte order mark: save the file as UTF-8 without one";
+            log.error(0, About::Names, message);
         }
         json::check(options, &values, &mut log)
     } else {

@@ -1,6 +1,5 @@
 //! Decides which files of a folder are jobs. A job with a mistake is one, too, so that it is refused.
 
-use std::io::ErrorKind;
 use std::path::Path;
 use std::sync::LazyLock;
 
@@ -8,7 +7,8 @@ use regex::Regex;
 use rehearse_nomad::listing::Reason;
 use serde::de::IgnoredAny;
 
-use super::{FileError, json, read};
+use super::file::read_in_any_encoding;
+use super::json;
 
 /// The first line of a block `job`, or the beginning of a job as `nomad job run -output` writes it.
 static BEGINNING: LazyLock<Regex> = LazyLock::new(|| {
@@ -46,15 +46,9 @@ pub fn is_job_file(path: &Path) -> Result<bool, Reason> {
     }
 }
 
-/// Of a file in UTF-16, it returns the characters that are ASCII.
+/// Of a file in UTF-16, only the characters that are ASCII are right.
 fn text_of(path: &Path) -> Option<String> {
     // A pipe may never end.
-    match path.is_file().then(|| read(path))? {
-        Err(FileError::Read { source, .. }) if source.kind() == ErrorKind::InvalidData => {
-            let mut bytes = std::fs::read(path).ok()?;
-            bytes.retain(|byte| (1..128).contains(byte));
-            String::from_utf8(bytes).ok()
-        }
-        result => result.ok(),
-    }
+    let text = path.is_file().then(|| read_in_any_encoding(path))?;
+    Some(text.ok()?.replace('\0', ""))
 }

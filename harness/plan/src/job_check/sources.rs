@@ -7,6 +7,7 @@ use std::process::{Command, Stdio};
 use rehearse_jobspec::jobspec::Values;
 use rehearse_nomad::listing::{self, Depth, Reason};
 
+use super::file::read_in_any_encoding;
 use super::{FileError, Finding, Position, is_job_file, read};
 use crate::lint::{JobFile, JobFileError};
 use crate::terraform::provenance::LineSites;
@@ -213,7 +214,7 @@ fn of_folder(folder: &Path) -> Result<Vec<JobText>, JobFileError> {
     for path in paths {
         jobs.push(JobText {
             listed: listed.take(),
-            ..JobText::of_file(&path.display().to_string(), read(&path)?)
+            ..JobText::of_file(&path.display().to_string(), read_in_any_encoding(&path)?)
         });
     }
     Ok(jobs)
