@@ -20,7 +20,8 @@ collect_disk() {
     ls -d /etc/passwd /etc/group /etc/hosts /etc/hostname /etc/environment /rehearse/services/* /rehearse/enabled/*
     for name in log failed.trace absent refused unanswered became started-by at-start assumed failed-calls waits-in-vain \
       nomad-version prepared prepared.log real-packages cloud-init-errors out-of-reach refused-requests refused-changes \
-      last-refusal later-failure in-background image enabled-by-image other-program failed.inner failed.script; do
+      last-refusal later-failure in-background image enabled-by-image other-program failed.inner failed.script \
+      seen-by-download; do
       find /rehearse/$name
     done
     find / -xdev -mindepth 1 \( "$@" \) -prune \

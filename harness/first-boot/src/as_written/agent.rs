@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use rehearse_nomad::finding::{self, Finding};
-use rehearse_nomad::spec::Role;
 use rehearse_plan::aws::{Machine, Places, Setting, Unreadable, cloud_config};
 use rehearse_shell::Words;
 use rehearse_terraform::source::Site;
@@ -37,7 +36,7 @@ fn start_of(agent: &Agent) -> Result<Start, Finding> {
     let (machine, boot, lines) = (&agent.machine, &agent.boot, &agent.lines);
     let (ran, name) = (&boot.ran, &machine.name);
     let stop = boot.cause_of_stop();
-    let doubt = boot.doubt_about_script(stop, agent.outside.as_ref());
+    let doubt_with = |download| boot.doubt_about_script(stop, agent.outside.as_ref(), download);
     let starts_at_boot =
         boot.has_guessed_image || ran.disk.noted("enabled-by-image").contains("nomad");
     let of_image = failure_of_image(agent);
@@ -49,8 +48,11 @@ fn start_of(agent: &Agent) -> Result<Start, Finding> {
             let finding = problem(machine, format!("`{name}` {text}"), &place);
             // No image and no later command mends a file that cannot be parsed.
             let doubt = match &machine.agent.unreadable[..] {
-                [_, ..] if ran.is_well() => boot.skipped_step().or(boot.unanswered()),
-                _ => doubt,
+                [file, ..] if ran.is_well() => {
+                    let download = boot.download_for_syntax(&file.path);
+                    download.or(boot.skipped_step()).or(boot.unanswered())
+                }
+                _ => doubt_with(boot.download_for_stop()),
             };
             return Err(
                 of_image.unwrap_or(with_earlier_failures(finding, agent, None).excused_by(doubt))
@@ -88,6 +90,11 @@ fn start_of(agent: &Agent) -> Result<Start, Finding> {
             problem(machine, text, &lines.with("nomad"))
         }
     };
+    let doubt = doubt_with(if is_forgotten {
+        boot.download_for_settings()
+    } else {
+        boot.download_for_stop()
+    });
     let known = last_line.map(|(number, line)| lines.at(*number, line));
     let image = boot
         .own_image()
@@ -111,7 +118,7 @@ pub(super) fn failure_of_image(agent: &Agent) -> Option<Finding> {
         .unwrap_or_else(|| lines.in_image(&command));
     let finding =
         problem(&agent.machine, text, &place).followed_by(last_words(&boot.ran.first, &command));
-    let doubt = boot.doubt_about_script(boot.cause_of_stop(), None);
+    let doubt = boot.doubt_about_script(boot.cause_of_stop(), None, boot.download_for_stop());
     Some(with_inner_line(finding, agent).excused_by(doubt))
 }
 

@@ -1,32 +1,25 @@
 //! Runs the Consul agents that the machines start, with their own files. It is all of them or none.
 
-use std::sync::LazyLock;
-
-use regex::{Regex, regex};
 use rehearse_cluster::backend::as_written::OwnConsul;
 use rehearse_cluster::backend::companions::CompanionRequest;
 use rehearse_nomad::agent_config::Forced;
 use rehearse_nomad::finding::Finding;
 use rehearse_nomad::spec::{Adoption, CloudJoin, ClusterSpec};
 use rehearse_nomad::tls::Authority;
-use rehearse_shell::Words;
 
 use super::agent::Agent;
+use super::consul_settings::ConsulSettings;
 use super::files::{OWNER, add_folders};
+use super::prepare::NEW_KEY;
 use super::{AsWritten, BootWithInputs, start};
 use crate::Kind;
-use crate::disk::{Content, Disk, Entry};
+use crate::disk::Disk;
 use crate::verdict::problem;
 
 const FORCED_FILE: &str = "/etc/rehearse/consul.hcl";
 /// The containers share a kernel, whose ID would be that of every node. They start at once, so a first try may fail.
 const FORCED: &str =
     "disable_update_check = true\ndisable_host_node_id = true\nretry_interval = \"1s\"\n";
-
-/// A setting or an option with an absolute path.
-static PATH: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"([a-z_-]+)"?\s*[=:\n]\s*"?(/[^"\s]+)"#).expect("a valid pattern")
-});
 
 /// Whether the machines' Consul runs here.
 pub(super) enum Consul {
@@ -39,11 +32,9 @@ pub(super) enum Consul {
 impl AsWritten {
     /// Plans to run the machines' Consul, unless it needs something that is not here.
     pub(crate) fn add_consul(&mut self, machines: Adoption) {
+        let consuls = Vec::from_iter(self.all().filter_map(|agent| agent.boot.consul.as_ref()));
         let why = match &machines.cloud {
-            _ if self
-                .all()
-                .any(|agent| agent.boot.consul_settings().is_none()) =>
-            {
+            _ if self.all().any(|agent| agent.boot.consul.is_none()) => {
                 "not every machine starts it with a command or a unit".to_owned()
             }
             _ if !self.all().any(|agent| agent.boot.is_consul_server()) => {
@@ -52,7 +43,7 @@ impl AsWritten {
             _ if self.all().any(|agent| agent.asks_consul("join")) => {
                 "the scripts join its agents while they run".to_owned()
             }
-            _ if self.all().any(Agent::has_unknown_consul_join) => {
+            _ if consuls.iter().any(|consul| consul.joins_name()) => {
                 "it joins names that do not resolve here".to_owned()
             }
             Some(CloudJoin::Replaced(why)) => {
@@ -77,16 +68,8 @@ impl AsWritten {
     pub(super) fn lacks_consul_tokens(&self) -> bool {
         self.all().any(|agent| {
             agent.asks_consul("acl")
-                || agent.has_made_up_consul_value(&[
-                    "token",
-                    "agent =",
-                    "default",
-                    "master",
-                    "management",
-                ])
-                || agent
-                    .text("consul.token")
-                    .is_some_and(|token| agent.is_made_up(&token))
+                || agent.has_made_up_consul_value(|key| key.contains("token"))
+                || agent.has_made_up("consul.token")
         })
     }
 
@@ -116,22 +99,7 @@ impl AsWritten {
 
 impl BootWithInputs {
     pub(crate) fn is_consul_server(&self) -> bool {
-        let server = regex!(r#"(?m)\bserver"?\s*[=:]\s*"?true|^--?(server|dev)(=true)?$"#);
-        self.consul_settings()
-            .is_some_and(|text| server.is_match(&text))
-    }
-
-    /// Returns the options of its Consul, a line for each, and the text of the files that these lead to.
-    pub(super) fn consul_settings(&self) -> Option<String> {
-        let disk = &self.ran.disk;
-        let options = start::of_consul(disk)?.join("\n");
-        let files = named_files(disk, &options);
-        let words: Words = files
-            .iter()
-            .filter_map(|path| disk.text(path))
-            .map(Words::of_file)
-            .collect();
-        Some(format!("{options}\n{}", words.as_str()))
+        self.consul.as_ref().is_some_and(ConsulSettings::is_server)
     }
 }
 
@@ -145,19 +113,9 @@ impl Agent {
         })
     }
 
-    fn has_made_up_consul_value(&self, keys: &[&str]) -> bool {
-        let settings = self.boot.consul_settings().unwrap_or_default();
-        settings
-            .lines()
-            .any(|line| self.is_made_up(line) && keys.iter().any(|key| line.contains(key)))
-    }
-
-    /// Names of hosts do not resolve here.
-    fn has_unknown_consul_join(&self) -> bool {
-        let name = regex!(r#"join["\s=:\[]+[a-z][\w.:-]*["\n]"#);
-        self.boot
-            .consul_settings()
-            .is_some_and(|text| name.is_match(&text))
+    fn has_made_up_consul_value(&self, is_key: fn(&str) -> bool) -> bool {
+        let mut values = self.boot.consul.iter().flat_map(|own| own.values(is_key));
+        values.any(|value| self.is_made_up(value))
     }
 
     /// Returns why no version of Consul starts on this machine.
@@ -167,12 +125,11 @@ impl Agent {
         let (why, place) = if let Some(Err(start::NoStart::Refused(why, setting))) = unit {
             (why, self.lines.with(setting.split_once('=')?.1))
         } else {
-            let mut files = named_files(disk, &start::of_consul(disk)?.join("\n")).into_iter();
-            files.find_map(|path| {
+            boot.consul.as_ref()?.files.iter().find_map(|path| {
                 let line = boot
-                    .wrong_line(&path)
+                    .wrong_line(path)
                     .filter(|line| !self.is_made_up(line))?;
-                let text = disk.text(&path)?;
+                let text = disk.text(path)?;
                 let number = text.lines().position(|other| other == line)? + 1;
                 Some((
                     format!("it cannot parse line {number} of {path}"),
@@ -192,32 +149,22 @@ impl Agent {
         here: &Forced<'_>,
         authority: &Authority,
     ) -> Option<()> {
-        let settings = self.boot.consul_settings()?;
-        let value = |pattern: &Regex| Some(pattern.captures(&settings)?.get(1)?.as_str());
-        let datacenter = value(regex!(r#"\bdatacenter["\s=:]+([\w-]+)"#)).unwrap_or("dc1");
-        let domain = value(regex!(r#"\bdomain["\s=:]+([\w.-]+)"#)).unwrap_or("consul");
+        let consul = self.boot.consul.as_ref()?;
+        let datacenter = consul.get("datacenter").unwrap_or("dc1");
+        let domain = consul.get("domain").unwrap_or("consul");
+        let name = format!("server.{datacenter}.{domain}");
         let leaf = authority
-            .companion_leaf(
-                &[&format!("server.{datacenter}.{domain}")],
-                here.agent.address,
-            )
+            .companion_leaf(&[&name], here.agent.address)
             .ok()?;
-        for found in PATH.captures_iter(&settings) {
-            let text = match &found[1] {
-                "ca_file" => &authority.pair().certificate,
-                "cert_file" => &leaf.certificate,
-                "key_file" => &leaf.key,
-                _ => continue,
-            };
-            if self
-                .disk()
-                .text(&found[2])
-                .is_some_and(|own| self.is_made_up(own))
-            {
-                disk.entries.insert(
-                    disk.resolve(&found[2]),
-                    Entry::new(0o600, OWNER, Content::Text(text.clone())),
-                );
+        for (file, text) in [
+            ("ca_file", &authority.pair().certificate),
+            ("cert_file", &leaf.certificate),
+            ("key_file", &leaf.key),
+        ] {
+            for path in consul.values(|key| key.ends_with(file)) {
+                if self.is_made_up(self.disk().text(path).unwrap_or_default()) {
+                    disk.write(&disk.resolve(path), 0o600, OWNER, text);
+                }
             }
         }
         Some(())
@@ -235,22 +182,16 @@ impl Agent {
         for entry in disk.entries.values_mut() {
             (entry.user, entry.mode) = (OWNER, entry.mode | 0o700);
         }
-        for found in PATH
-            .captures_iter(&self.boot.consul_settings()?)
-            .filter(|found| found[1].contains("data"))
-        {
-            let path = disk.resolve(&found[2]);
+        let consul = self.boot.consul.as_ref()?;
+        if let Some(path) = consul.get("data_dir") {
+            let path = disk.resolve(path);
             add_folders(&mut disk, &path, OWNER);
         }
         let mut forced = FORCED.to_owned();
         if lacks_tokens {
             forced += "acl { enabled = false }\n";
         }
-        let mut key = None;
-        let mut arguments: Vec<String> = start::of_consul(self.disk())?
-            .iter()
-            .map(|word| self.localize(word, here))
-            .collect();
+        let mut arguments = self.localize_all(&consul.arguments, here);
         // The user data of a group runs only once here, so its machines would have the same name.
         arguments.extend([
             format!("-node={}", here.agent.name),
@@ -260,45 +201,19 @@ impl Agent {
         if let Some(at) = arguments
             .iter()
             .position(|word| word.trim_start_matches('-').split('=').next() == Some("encrypt"))
+            && !arguments.remove(at).contains('=')
         {
-            let option = arguments.remove(at);
-            key = Some(
-                option
-                    .split_once('=')
-                    .map_or_else(|| arguments.remove(at), |(_, key)| key.to_owned()),
-            );
+            arguments.remove(at);
         }
-        if self.has_made_up_consul_value(&["encrypt"])
-            || key.as_ref().is_some_and(|key| self.is_made_up(key))
-        {
-            key = Some(super::prepare::NEW_KEY.to_owned());
+        match consul.get("encrypt") {
+            Some(key) if self.is_made_up(key) => forced += &format!("encrypt = {NEW_KEY:?}\n"),
+            Some(key) => forced += &format!("encrypt = {key:?}\n"),
+            None => {}
         }
-        forced.extend(key.map(|key| format!("encrypt = {key:?}\n")));
-        disk.entries.insert(
-            FORCED_FILE.to_owned(),
-            Entry::new(0o600, OWNER, Content::Text(forced)),
-        );
+        disk.write(FORCED_FILE, 0o600, OWNER, forced);
         Some(OwnConsul {
             files: disk.archive().into(),
             arguments,
         })
     }
-}
-
-/// Returns the configuration files that options name.
-fn named_files(disk: &Disk, options: &str) -> Vec<String> {
-    let mut paths = Vec::new();
-    for found in PATH
-        .captures_iter(options)
-        .filter(|found| found[1].contains("config"))
-    {
-        let named = disk.resolve(&found[2]);
-        paths.extend(
-            disk.entries
-                .keys()
-                .filter(|path| crate::agent::is_read(path, &named))
-                .cloned(),
-        );
-    }
-    paths
 }

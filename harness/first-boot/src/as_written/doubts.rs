@@ -1,14 +1,14 @@
 //! Reasons why a machine may work on AWS although it fails here. A failure counts only if there is none.
 
 use rehearse_nomad::agent_config::{self, KeyFaultKind};
+use rehearse_nomad::cause_of_end;
 use rehearse_nomad::finding::{self, Finding};
-use rehearse_nomad::spec::PLACEHOLDER;
 use rehearse_plan::aws::{AgentFiles, Setting};
 
 use super::agent::Agent;
 use super::{BootWithInputs, System, start};
 use crate::disk::{is_in, parent};
-use crate::recording::FailedStart;
+use crate::recording::{FailedStart, Symptom};
 use crate::shims::{REPLACED, WRAPPED};
 use crate::verdict::BootFinding as _;
 use crate::{Call, End, Kind};
@@ -142,13 +142,16 @@ impl BootWithInputs {
         }
     }
 
-    /// Returns what may make the script start the agent on AWS. `outside` may change the machine later.
+    /// Returns what may make the script start the agent on AWS. `outside` may change the machine later, and
+    /// `download` is a downloaded script that matters.
     pub(super) fn doubt_about_script(
         &self,
         stop: Stop,
         outside: Option<&String>,
+        download: Option<String>,
     ) -> Option<String> {
-        let skipped = self.gap_of_image().or(self.skipped_step());
+        let step = download.or(self.skipped_step());
+        let skipped = self.gap_of_image().or(step.clone());
         let source = match self
             .ran
             .all_missing()
@@ -160,7 +163,7 @@ impl BootWithInputs {
         };
         let doubt = match stop {
             Stop::Grammar => None,
-            Stop::Refusal if self.has_guessed_image => self.skipped_step(),
+            Stop::Refusal if self.has_guessed_image => step,
             Stop::Refusal => skipped,
             Stop::Other => skipped.or(source).or(self.imitation_to_blame()),
         };
@@ -169,10 +172,18 @@ impl BootWithInputs {
 
     /// Returns a part of the boot that did not really run here. It may change anything.
     pub(super) fn skipped_part(&self) -> Option<String> {
+        self.skipped_or(self.download())
+    }
+
+    /// Like [`Self::skipped_part`], with only the downloaded script that matters for a failure.
+    pub(super) fn skipped_or(&self, download: Option<String>) -> Option<String> {
         let rest = self
             .has_failed_image()
             .then(|| "the rest of its Packer template".to_owned());
-        self.gap_of_image().or(rest).or(self.skipped_step())
+        self.gap_of_image()
+            .or(rest)
+            .or(download)
+            .or(self.skipped_step())
     }
 
     /// Returns anything that may do on AWS what has not happened here.
@@ -219,18 +230,13 @@ impl BootWithInputs {
         text.lines().take(file.site.line).last()
     }
 
-    /// Returns a step of the scripts that did not really run here.
+    /// Returns a step of the scripts that did not really run here, other than a downloaded script.
     pub(super) fn skipped_step(&self) -> Option<String> {
         if let Some(program) = self.other_program() {
             return Some(program);
         }
-        for call in &self.ran.calls {
-            let part = match call.program.as_str() {
-                PLACEHOLDER => "a downloaded script",
-                "setfacl" => "`setfacl`",
-                _ => continue,
-            };
-            return Some(part.to_owned());
+        if self.ran.calls.iter().any(|call| call.program == "setfacl") {
+            return Some("`setfacl`".to_owned());
         }
         let disk = &self.ran.disk;
         let mut unreached = self.notes("unfetched").chain(self.notes("out-of-reach"));
@@ -462,7 +468,13 @@ impl Agent {
         {
             return None;
         }
-        if let Some(doubt) = boot.skipped_part().or(self.may_read_again()) {
+        let download = match (blamed, &failed.symptom) {
+            (Some(setting), Symptom::NomadEnded { log, .. }) if !lacks_file => {
+                boot.download_for_value(setting, &cause_of_end::cause(log).unwrap_or_default())
+            }
+            _ => boot.download(),
+        };
+        if let Some(doubt) = boot.skipped_or(download).or(self.may_read_again()) {
             return Some(doubt);
         }
         if is_older && !lacks_file {
@@ -529,7 +541,7 @@ impl Agent {
     }
 }
 
-fn is_address(key: &str) -> bool {
+pub(super) fn is_address(key: &str) -> bool {
     let starts = [
         "bind_addr",
         "addresses.",

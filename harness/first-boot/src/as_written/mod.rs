@@ -5,7 +5,9 @@ mod after_start;
 mod agent;
 mod assumed;
 mod consul;
+pub(crate) mod consul_settings;
 mod doubts;
+mod downloaded;
 mod explain;
 mod files;
 mod firewall;
@@ -49,6 +51,7 @@ use crate::verdict::{BootFinding as _, problem};
 pub(crate) struct BootWithInputs {
     pub ran: BootedWithDisk,
     pub made_up: MadeUp,
+    pub consul: Option<consul_settings::ConsulSettings>,
     pub system: Option<System>,
     /// Whether it ran on an imitation of the machine's own image.
     pub has_guessed_image: bool,
@@ -333,7 +336,9 @@ fn refused_together(
         .values()
         .find_map(|agent| agent.binds_public_address(aws))
         .or_else(|| keys::refused(configuration, &Vec::from_iter(agents.values())))?;
-    Some(problem.excused_by(agents.values().find_map(|agent| agent.boot.skipped_step())))
+    let mut boots = agents.values().map(|agent| &agent.boot);
+    let doubt = boots.find_map(|boot| boot.skipped_step().or(boot.download_for_settings()));
+    Some(problem.excused_by(doubt))
 }
 
 /// A value that only AWS knows can make user data invalid, such as a certificate that is not indented.

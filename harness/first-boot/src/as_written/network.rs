@@ -45,8 +45,9 @@ impl Agent {
         let texts = self
             .settings()
             .filter_map(|setting| setting.value.to_text());
+        let of_consul = self.boot.consul.iter().flat_map(|own| own.values(|_| true));
         let named = texts
-            .chain(self.boot.consul_settings())
+            .chain(of_consul.map(str::to_owned))
             .find_map(|text| Some(interface_pattern.find(&text)?.as_str().to_owned()));
         named.filter(|_| self.known_interface().is_none())
     }

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::no_agent::{NoAgent, NoAgents};
 use super::summary::BootSummary;
 use super::{BootResults, configured_elsewhere};
+use crate::as_written::consul_settings::ConsulSettings;
 use crate::as_written::{BootWithInputs, System};
 use crate::attempts::{ImageGuess, boot_and_guess};
 use crate::container::{ImageContent, boot_with};
@@ -175,6 +176,7 @@ fn first_boot(
     Some(BootWithInputs {
         ran: run.ran.clone(),
         made_up: MadeUp::of(machine),
+        consul: ConsulSettings::read(disk),
         system: results
             .systems
             .get(address)

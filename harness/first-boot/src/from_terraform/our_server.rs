@@ -7,7 +7,6 @@ use rehearse_nomad::spec::{PLACEHOLDER, Role};
 use rehearse_plan::aws::{AwsCluster, Fact};
 
 use crate::as_written::BootWithInputs;
-use crate::disk::{Content, Entry};
 
 pub(crate) const ADDRESS: &str = "rehearse.server";
 pub(crate) const FILE: &str = "/etc/server.hcl";
@@ -35,6 +34,7 @@ pub(super) fn add(aws: &mut AwsCluster, boots: &mut BTreeMap<String, Arc<BootWit
     files.insert(0, (FILE.to_owned(), text));
     server.booted(&files[..1]);
     if let Some(mut boot) = boots.get(&server.address).cloned() {
+        Arc::make_mut(&mut boot).consul = None;
         let ran = &mut Arc::make_mut(&mut boot).ran;
         // The client's own boot is judged already.
         ran.disk

@@ -41,7 +41,10 @@ pub(super) fn after_boot(draft: &mut Draft<'_>) -> Result<(), FromError> {
     draft.notes.extend(note);
     // Agents' regions are only known from the files that user data writes.
     let note = draft.aws.keep_region(draft.options.only_region);
-    draft.notes.extend(note.map_err(FromError::WrongOption)?);
+    // It comes first, because only the first notes are printed.
+    draft
+        .notes
+        .splice(0..0, note.map_err(FromError::WrongOption)?);
     add_missing_server(draft);
     Ok(())
 }

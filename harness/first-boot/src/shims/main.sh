@@ -1,4 +1,3 @@
-
 # The installer of the AWS CLI is called `install`, like the standard program.
 case $0 in
   */aws/install)
@@ -656,7 +655,12 @@ case $me in
         program "$name" /usr/local/bin
         echo "$PWD" >> $dir/unpacked
         ;;
-      *) log_call machine "$@" ;;
+      *)
+        log_call machine "$@"
+        # The real script could change these files.
+        [ ! -e $dir/collect-image-config ] || find / -xdev -path $dir -prune -o -type f -path '*nomad*' -size -64k \
+          ! -name nomad ! -name '*.zip' ! -name '*.service' ! -name '*.sh' -exec cat -v {} + > $dir/seen-by-download 2> /dev/null || :
+        ;;
     esac
     ;;
   *) log_call machine "$@" && assume call "$me" ;;

@@ -80,7 +80,7 @@ pub(crate) use self::user_data::{jinja, services};
 pub use self::MachineComparison as Witness;
 
 /// The cluster of a configuration.
-#[derive(Debug, Serialize)]
+#[derive(Clone, Debug, Serialize)]
 pub struct AwsCluster {
     /// The kind of input.
     pub basis: Basis,
@@ -136,6 +136,7 @@ impl AwsCluster {
             roles::use_provisioners(machine);
             let names = machines::stock_images::searched_names(configuration, &machine.image);
             machine.agent.of_machine.image_names = names.unwrap_or_default();
+            machine.agent.of_machine.vpc = adopt::separate::closed_vpc(configuration, machine);
             dir.clone_into(&mut machine.agent.of_machine.folder);
         }
         // Machines without a known role come last.
@@ -280,7 +281,7 @@ pub(crate) fn is_outdated(configuration: &Configuration, error: &Cause) -> bool 
     outdated.any(|outdated| outdated.message == error.what && outdated.site == error.site)
 }
 
-/// Whether this is the machine's name, or its address with or without keys.
+/// Whether this is the machine's name, its module, or its address with or without keys.
 fn is_called(machine: &Machine, wanted: &str) -> bool {
     // In a module with several instances, this is the module.
     let block = machine.address.split('[').next();
@@ -289,6 +290,7 @@ fn is_called(machine: &Machine, wanted: &str) -> bool {
         || without_keys(&machine.address) == wanted
         || block == Some(wanted)
         || name == Some(wanted)
+        || wanted.starts_with("module.") && machine.address.starts_with(&format!("{wanted}."))
 }
 
 fn region(configuration: &Configuration, machines: &[Machine]) -> Fact<String> {

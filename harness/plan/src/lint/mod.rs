@@ -198,7 +198,20 @@ pub fn check(
     cluster: &AwsCluster,
     jobs: &[JobFile],
 ) -> Vec<Finding> {
-    apply(rules(), &Subject::new(configuration, cluster, jobs))
+    let whole = Subject::new(configuration, cluster, jobs);
+    let separate = cluster.separate_clusters();
+    // The rules themselves tell regions apart.
+    if separate.is_empty() || whole.clusters().len() > 1 {
+        return apply(rules(), &[whole]);
+    }
+    let mut subjects = Vec::from_iter(
+        separate
+            .iter()
+            .map(|own| Subject::new(configuration, own, &[])),
+    );
+    // A job may be meant for any of them.
+    subjects[0].jobs = whole.jobs;
+    apply(rules(), &subjects)
 }
 
 /// Checks only whether the version of Nomad that a configuration installs is known, and has the agents' keys.
@@ -206,15 +219,15 @@ pub fn check(
 pub fn check_version(configuration: &Configuration, cluster: &AwsCluster) -> Vec<Finding> {
     let wanted = [versions::NEWER_THAN_KNOWN, keys::OF_ANOTHER_VERSION];
     let rules = rules().filter(|rule| wanted.contains(&rule.id));
-    apply(rules, &Subject::new(configuration, cluster, &[]))
+    apply(rules, &[Subject::new(configuration, cluster, &[])])
 }
 
-fn apply(rules: impl Iterator<Item = &'static Rule>, subject: &Subject<'_>) -> Vec<Finding> {
+fn apply(rules: impl Iterator<Item = &'static Rule>, subjects: &[Subject<'_>]) -> Vec<Finding> {
     let mut files = BTreeMap::new();
     let mut findings: Vec<Finding> = Vec::new();
     let mut seen = HashSet::new();
     for rule in rules {
-        let mut hits = (rule.check)(subject);
+        let mut hits = Vec::from_iter(subjects.iter().flat_map(rule.check));
         hits.retain(|hit| {
             let file = &hit.site.file;
             let lines = files.entry(file.clone()).or_insert_with(|| lines_of(file));
@@ -232,7 +245,7 @@ fn apply(rules: impl Iterator<Item = &'static Rule>, subject: &Subject<'_>) -> V
                     rule.severity
                 },
                 effect: rule.effect,
-                in_file: in_file(subject.configuration, &hit.site),
+                in_file: in_file(subjects[0].configuration, &hit.site),
                 site: hit.site,
                 message: hit.message,
                 why: rule.why,

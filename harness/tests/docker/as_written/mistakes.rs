@@ -10,10 +10,16 @@ pub type Case = (
 
 const ENABLED: &str = "  enabled = true\n";
 
+/// Runs a downloaded script before the server's settings are written.
+const DOWNLOAD: Edit = (SERVER, "cat >", "curl -s https://a.example/a.sh | bash\n@");
+
 /// No agent needs to start to find them.
 #[rustfmt::skip]
 pub const OF_SCRIPTS: &[Case] = &[
     ("only-enabled", &[(SERVER, " --now", "")], &["never starts it", "server.sh:14"]),
+    ("only-enabled-after-download", &[DOWNLOAD, (SERVER, " --now", "")], &["never starts it", "server.sh:15"]),
+    ("metadata-after-download", &[DOWNLOAD, (SERVER, START, "curl -fs http://169.254.169.254/latest/meta-data/local-ipv4\n@")], &["needs a token", "server.sh:15"]),
+    ("syntax-after-download", &[DOWNLOAD, (SERVER, DATA, "@datacenter = dc1\n")], &["cannot parse", "server.sh:10"]),
     ("no-repository", &[(SERVER, "echo \"deb", "# \"deb")], &["Unable to locate package nomad", "server.sh:6"]),
     ("metadata-without-token", &[(SERVER, "apt-get update", "@\ncurl -fs http://169.254.169.254/latest/meta-data/local-ipv4")], &["needs a token", "server.sh:6"]),
     ("folder-of-nothing", &[(SERVER, START, "crontab -l\ncp /etc/hosts /etc/shop/nomad.env\n@")], &["No such file", "server.sh:15"]),
@@ -166,6 +172,7 @@ pub const OF_FILES: &[Case] = &[
     ("unknown-key", &[(SERVER, DATA, "@data_center = \"a\"\n")], &["unexpected keys data_center", "server.sh:9"]),
     ("in-encoded-script", &[(MAIN, "file(\"server.sh\")", ENCODED), (SERVER, DATA, "@data_center = \"a\"\n")], &["unexpected keys data_center", "server.sh:9"]),
     ("unexpanded-variable", &[(SERVER, DATA, "@advertise { rpc = \"$PRIVATE_IP\" }\n")], &["$PRIVATE_IP", "server.sh:9"]),
+    ("value-after-download", &[DOWNLOAD, (SERVER, DATA, "@advertise { rpc = \"$PRIVATE_IP\" }\n")], &["$PRIVATE_IP", "server.sh:10"]),
     ("no-certificates", &[(SERVER, DATA, TLS)], &["does not start on `server`", ".pem"]),
     ("no-host-volume", &[(CLIENT, ENABLED, "@  host_volume \"db\" { path = \"/srv/db\" }\n")], &["/srv/db", "client.sh:11"]),
 ];
@@ -184,6 +191,8 @@ pub const OF_JOINING: &[Case] = &[
 #[rustfmt::skip]
 pub const DOUBTFUL: &[Case] = &[
     ("downloaded-script", &[(SERVER, "systemctl enable --now nomad", "curl -s https://a.example/start.sh | bash")], &["a downloaded script is missing here"]),
+    ("value-before-download", &[(SERVER, START, DOWNLOAD.2), (SERVER, DATA, "@advertise { rpc = \"$PRIVATE_IP\" }\n")], &["a downloaded script is missing here"]),
+    ("variable-of-download", &[(SERVER, "cat >", ". <(curl -s https://a.example/env.sh)\n@"), (SERVER, "'END'", "END\ndatacenter = $DC")], &["a downloaded script is missing here"]),
     // That version needs no `/opt/alloc_mounts`, which its user could not create.
     ("older-version", &[(SERVER, "1.11.3", "1.6.3"), (CLIENT, "1.11.3", "1.6.3"), (CLIENT, "/nomad/data", "/nomad"), (CLIENT, START, UNPRIVILEGED)], &["your version of Nomad is missing"]),
     ("real-other-host", &[DEBIAN, ON_SERVER, ON_CLIENT, (SERVER, "packages.example/gpg", "keys.example/gpg")], &["--allow-host keys.example"]),

@@ -21,6 +21,8 @@ crate::tests! {
     an_api_that_only_its_machine_can_reach_is_judged_by_the_logs: [Docker],
     agents_cannot_leave_their_network_even_after_a_restart: [Docker],
     only_a_cluster_that_joins_by_its_own_means_is_called_ready: [Docker],
+    the_machines_system_chooses_awk: [Docker],
+    of_two_separate_clusters_one_is_started_and_the_other_is_named: [Docker],
     consul_runs_unasked_with_servers_on_other_machines: [Docker, Nomad, Consul, Nightly],
     nomad_itself_runs_with_the_users_certificates_and_refuses_foreign_ones: [Docker, Nomad],
     nomad_itself_finds_its_servers_through_the_simulated_ec2: [Docker, Nomad],
@@ -459,4 +461,42 @@ async fn consul_runs_unasked_with_servers_on_other_machines() {
         sandbox.run(&["down", "consul-apart"]).await;
         sandbox.assert_nothing_left("consul-apart").await;
     }
+}
+
+async fn the_machines_system_chooses_awk() {
+    let sandbox = Sandbox::new().await;
+    // Only gawk has this function.
+    let needs_gawk = (SERVER, START, "awk 'BEGIN { print gensub(/a/, 1, 1) }'\n@");
+    for (edits, awk, exit) in [
+        (&[needs_gawk][..], "gawk", 0),
+        (&[needs_gawk, mistakes::DEBIAN], "mawk", 20),
+    ] {
+        let (code, text) = up(&sandbox, "awk", edits, &[SIMULATED, "--as-written"]).await;
+        if std::path::Path::new("/usr/bin").join(awk).exists() {
+            assert_eq!(code, exit, "{text}");
+        } else {
+            assert!(
+                text.contains("cannot tell") && text.contains(&format!("the program `{awk}`")),
+                "{text}"
+            );
+        }
+        sandbox.run(&["down", "awk"]).await;
+    }
+    sandbox.assert_nothing_left("awk").await;
+}
+
+async fn of_two_separate_clusters_one_is_started_and_the_other_is_named() {
+    let sandbox = Sandbox::new().await;
+    let main = include_str!("main.tf");
+    let second = main[main.find("resource").unwrap()..]
+        .replace("\" {", "2\" {")
+        .replace("nomad.id", "nomad2.id")
+        .replace("server.private", "server2.private")
+        + "@";
+    let edits = [(MAIN, "provider", second.as_str())];
+    let (code, text) = up(&sandbox, "twins", &edits, &[SIMULATED, "--as-written"]).await;
+    assert!(code == 0 && text.contains("is ready"), "{text}");
+    assert!(text.contains("2 separate clusters"), "{text}");
+    sandbox.run_ok(&["down", "twins"]).await;
+    sandbox.assert_nothing_left("twins").await;
 }

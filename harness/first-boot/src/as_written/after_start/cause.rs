@@ -56,7 +56,7 @@ impl Agent {
     }
 
     pub(super) fn doubt_about_machine(&self) -> Option<String> {
-        let skipped = self.boot.skipped_part();
+        let skipped = self.boot.skipped_or(self.boot.download_for_stop());
         skipped.or(self.boot.own_image()).or(self.outside.clone())
     }
 

@@ -7,6 +7,7 @@
 //! which are replaced anyway.
 
 pub(super) mod regions;
+pub(super) mod separate;
 
 use std::collections::BTreeSet;
 use std::path::Path;

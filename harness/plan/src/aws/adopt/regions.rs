@@ -19,12 +19,18 @@ impl AwsCluster {
     }
 
     /// Keeps only the machines of one region, if there are servers in several: the wanted one, or the
-    /// authoritative one, or the one with the most servers. Returns a message about it.
+    /// authoritative one, or the one with the most servers. Of separate clusters in it, keeps the first.
+    /// Returns a message about it.
     ///
     /// # Errors
     ///
     /// If there is no such region.
     pub fn keep_region(&mut self, wanted: Option<&str>) -> Result<Option<String>, String> {
+        let notes = [self.keep_one_region(wanted)?, self.keep_first_cluster()];
+        Ok(notes.into_iter().flatten().reduce(|a, b| a + "; " + &b))
+    }
+
+    fn keep_one_region(&mut self, wanted: Option<&str>) -> Result<Option<String>, String> {
         let by_nomad = self.servers_by(Machine::region_of_nomad);
         let by_aws = self.servers_by(region_of_aws);
         let (servers, region_of): (_, fn(&Machine) -> String) = match by_nomad.len() {
@@ -179,5 +185,43 @@ mod tests {
             + &machine("client", "aws.us", "client { enabled = true }");
         let (names, message) = kept(&text, None).unwrap();
         assert_eq!((names.len(), message), (2, None));
+    }
+
+    /// Returns three servers in a VPC, which have one tag and search for another.
+    fn servers(name: &str, vpc: &str, [own, searched]: [&str; 2], expect: usize) -> String {
+        let agent = format!(
+            "server {{\n    enabled = true\n    bootstrap_expect = {expect}\n    retry_join = [\"provider=aws tag_key=Join tag_value={searched}\"]\n    }}"
+        );
+        let arguments = format!(
+            "aws\ncount = 3\ntags = {{ Join = \"{own}\" }}\nvpc_security_group_ids = [aws_security_group.{name}.id]"
+        );
+        machine(name, &arguments, &agent)
+            + &format!("resource \"aws_vpc\" \"{name}\" {{}}\n")
+            + &format!(
+                "resource \"aws_security_group\" \"{name}\" {{ vpc_id = aws_vpc.{vpc}.id }}\n"
+            )
+    }
+
+    #[test]
+    fn only_complete_clusters_that_never_meet_are_separate() {
+        let first = servers("a", "a", ["a", "a"], 3);
+        let peering = "resource \"aws_vpc_peering_connection\" \"a\" {}\n";
+        let lost = machine("client", "aws", "client { enabled = true }");
+        for (second, count) in [
+            (servers("b", "a", ["b", "b"], 3), 3),
+            (servers("b", "b", ["a", "a"], 3), 3),
+            (servers("b", "b", ["a", "a"], 3) + peering, 6),
+            (servers("b", "a", ["a", "a"], 3), 6),
+            (servers("b", "a", ["a", "b"], 3), 6),
+            (servers("b", "a", ["b", "b"], 5), 6),
+            (servers("b", "a", ["b", "b"], 3) + &lost, 7),
+        ] {
+            let (names, note) = kept(&(first.clone() + &second), None).unwrap();
+            assert_eq!(
+                (names.len(), note.is_some()),
+                (count, count == 3),
+                "{second}"
+            );
+        }
     }
 }

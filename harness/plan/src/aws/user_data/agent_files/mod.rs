@@ -47,6 +47,8 @@ pub(crate) struct MachineFacts {
     pub(crate) image_names: Vec<String>,
     /// The folder of its configuration.
     pub(crate) folder: PathBuf,
+    /// Its VPC, if no other one can be reached from there.
+    pub(crate) vpc: Option<String>,
     pub(crate) equipment: Option<crate::aws::machines::equipment::Equipment>,
 }
 

@@ -1,0 +1,72 @@
+//! Which failures a downloaded script excuses. It does not run here. It may install, create or start anything, and
+//! change the files that exist. It changes neither the answers of AWS, nor what the user data writes after it.
+
+use rehearse_nomad::spec::PLACEHOLDER;
+use rehearse_plan::aws::{AgentFiles, Setting};
+
+use super::BootWithInputs;
+use crate::agent::is_of_package;
+
+impl BootWithInputs {
+    pub(super) fn download(&self) -> Option<String> {
+        let mut calls = self.ran.calls.iter();
+        calls
+            .any(|call| call.program == PLACEHOLDER)
+            .then(|| "a downloaded script".to_owned())
+    }
+
+    /// Returns the script if it may have changed or used the agent's files.
+    pub(super) fn download_for_settings(&self) -> Option<String> {
+        let seen = self.disk().text("/rehearse/seen-by-download");
+        let files = self.ran.agent_files();
+        let come_later = seen.is_some_and(|seen| seen.is_empty() || is_of_package(seen))
+// The shim looks only at such files.
+&& files.iter().all(|(path, _)| path.contains("nomad")) && files.iter().any(|(_, text)| !is_of_package(text));
+        self.download().filter(|_| !come_later)
+    }
+
+    /// Returns the script if it may mend a line of the agent's files. It may have set a variable in that line.
+    fn download_for_line(&self, is_line: impl Fn(&str) -> bool) -> Option<String> {
+        if self
+            .steps
+            .iter()
+            .any(|step| step.text.lines().any(&is_line))
+        {
+            self.download_for_settings()
+        } else {
+            self.download()
+        }
+    }
+
+    /// Returns the script, unless a setting is invalid by itself. A missing value is only noticed in the next line.
+    pub(super) fn download_for_syntax(&self, path: &str) -> Option<String> {
+        let wrong = self.wrong_line(path).filter(|line| {
+            line.contains(" = ")
+                && !line.contains(['{', '}', '[', '<'])
+                && AgentFiles::of(&[(String::new(), (*line).to_owned())]).is_empty()
+        });
+        self.download_for_line(|line| Some(line) == wrong)
+    }
+
+    /// Returns the script, unless Nomad's error quotes a value that is wrong whatever else is on the machine.
+    pub(super) fn download_for_value(&self, setting: &Setting, error: &str) -> Option<String> {
+        let value = setting.value.to_text().unwrap_or_default();
+        let names_something =
+            value.contains('/') || super::doubts::is_address(&setting.key) && !value.contains('$');
+        if value.is_empty() || names_something || !error.contains(&value) {
+            return self.download();
+        }
+        self.download_for_line(|line| line.contains(&format!("\"{value}\"")))
+    }
+
+    /// Returns the script, unless the user data has stopped because the metadata service or its role refuses a request.
+    pub(super) fn download_for_stop(&self) -> Option<String> {
+        let trace = self.disk().noted("failed.trace");
+        let program = crate::trace::last_action(trace);
+        let command = trace.lines().rfind(|line| line.contains(program));
+        let asks_aws =
+            program == "aws" || command.is_some_and(|line| line.contains("169.254.169.254"));
+        self.download()
+            .filter(|_| !(asks_aws && self.has_note("last-refusal")))
+    }
+}
