@@ -52,7 +52,7 @@ pub async fn boot_machines(
         }
     }
     let runs = to_run.iter().map(|subject| boot(docker, subject, options));
-    let mut runs = futures::stream::iter(runs).buffered(PARALLEL);
+    let mut runs = futures::stream::iter(Vec::from_iter(runs)).buffered(PARALLEL);
     let mut booted = Vec::new();
     while let Some(machine) = runs.next().await {
         let machine = machine?;

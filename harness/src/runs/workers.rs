@@ -51,7 +51,7 @@ pub enum ClusterSource {
 pub struct RunOptions<'o> {
     pub environment: &'o Environment,
     /// Returns the options of a scenario for [`repeat_command`](super::repeat_command), if a command can repeat it.
-    pub repeat_options: Option<&'o dyn Fn(&Scenario) -> String>,
+    pub repeat_options: Option<&'o (dyn Fn(&Scenario) -> String + Sync)>,
     pub clusters: &'o ClusterSource,
     pub reporter: &'o Reporter,
     /// Keep the cluster and its jobs if a run does not pass.

@@ -64,7 +64,7 @@ where
         }
         Ok::<_, UpError>(port)
     });
-    let starts = stream::iter(starts).buffered(CLIENTS_AT_ONCE);
+    let starts = stream::iter(Vec::from_iter(starts)).buffered(CLIENTS_AT_ONCE);
     ports.extend(starts.try_collect::<Vec<_>>().await?);
     Ok(ports)
 }

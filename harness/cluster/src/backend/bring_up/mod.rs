@@ -17,7 +17,7 @@ use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::StreamExt as _;
-use futures::future::{BoxFuture, Shared};
+use futures::future::BoxFuture;
 use semver::Version;
 use tokio::sync::{Notify, OnceCell};
 
@@ -81,19 +81,18 @@ impl ClusterRequest {
         environment: &Environment,
         docker: Arc<dyn DockerEngine>,
         progress: &Progress,
-        interrupt: BoxFuture<'_, ()>,
+        mut interrupt: BoxFuture<'_, ()>,
     ) -> Result<DockerCluster, UpError> {
         let (spec, request, options) = (&self.spec, &self.engine, &self.options);
-        let interrupt = interrupt.shared();
-        let release = OnceLock::new();
-        let attempt = |request| {
-            let interrupt = interrupt.clone();
-            Box::pin(self.attempt(request, environment, &docker, progress, &release, interrupt))
-        };
-        let error = match attempt(request.clone()).await {
-            Err(error @ (UpError::Died { .. } | UpError::NotReady { .. })) => error,
-            outcome => return outcome,
-        };
+        let (interrupt, release) = (&mut interrupt, &OnceLock::new());
+        let first = request.clone();
+        let error =
+            match Box::pin(self.attempt(first, environment, &docker, progress, release, interrupt))
+                .await
+            {
+                Err(error @ (UpError::Died { .. } | UpError::NotReady { .. })) => error,
+                outcome => return outcome,
+            };
         // With the user's own settings or state, the failure is a result, which another version must not hide.
         let is_plain = spec.adoption.is_none() && spec.set.is_empty() && self.snapshot.is_none();
         let is_default = request.version.is_none() && request.upgrade_to.is_none();
@@ -110,7 +109,8 @@ impl ClusterRequest {
                     version: Some(tested.clone()),
                     ..request.clone()
                 };
-                attempt(request).await
+                Box::pin(self.attempt(request, environment, &docker, progress, release, interrupt))
+                    .await
             }
             _ => Err(error),
         }
@@ -124,7 +124,7 @@ impl ClusterRequest {
         docker: &Arc<dyn DockerEngine>,
         progress: &Progress,
         release: &OnceLock<Version>,
-        interrupt: Shared<BoxFuture<'_, ()>>,
+        interrupt: &mut BoxFuture<'_, ()>,
     ) -> Result<DockerCluster, UpError> {
         let (spec, options) = (&self.whole_spec(), &self.options);
         spec.validate()?;
@@ -165,7 +165,7 @@ impl ClusterRequest {
             release,
         };
         // Without optimisation, each caller would copy this large future, and a test has only 2 MiB of stack.
-        match Box::pin(attempt.run_or_undo(interrupt.clone().boxed())).await {
+        match Box::pin(attempt.run_or_undo(interrupt)).await {
             Err(error) if attempt.may_be_due_to_optional(&error) => {
                 drop(lock);
                 let optional = self.companions.optional().clone();
@@ -218,7 +218,10 @@ impl Attempt<'_> {
         self.has_optional.load(Ordering::Relaxed) && !matches!(error, UpError::Interrupted { .. })
     }
 
-    async fn run_or_undo(&self, interrupt: BoxFuture<'_, ()>) -> Result<DockerCluster, UpError> {
+    async fn run_or_undo(
+        &self,
+        interrupt: &mut BoxFuture<'_, ()>,
+    ) -> Result<DockerCluster, UpError> {
         let work = AssertUnwindSafe(Box::pin(self.run())).catch_unwind();
         let outcome = tokio::select! {
             outcome = work => outcome,
