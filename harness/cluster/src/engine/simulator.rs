@@ -176,9 +176,9 @@ fn environment(request: &EngineRequest, version: &Version) -> Result<Vec<String>
     Ok(env)
 }
 
-/// Finds the program for containers: `$REHEARSE_AGENT`; this process if it is `rehearse`; a `rehearse`
-/// beside it or in the folder above (where cargo puts it for tests); a copy of this process, if it
-/// contains the simulator; or the `rehearse` on `PATH`.
+/// Finds the program for containers: `$REHEARSE_AGENT`; this process if it is `rehearse`; a copy of this process, if it
+/// contains the simulator; a `rehearse` beside it or in the folder above (where cargo puts it for tests);
+/// or the `rehearse` on `PATH`.
 pub(super) async fn find(context: &EngineContext<'_>) -> Result<PathBuf, EngineError> {
     if !cfg!(target_os = "linux") || Arch::host() != Some(context.arch) {
         return foreign::find(context).await;
@@ -203,6 +203,11 @@ pub(crate) fn find_native(environment: &Environment) -> Result<PathBuf, EngineEr
             PathBuf::from("/proc/self/exe")
         });
     }
+    // Only the copy is sure to have this library's version.
+    #[cfg(all(feature = "simulator", target_os = "linux"))]
+    if let Some(copy) = super::embedded::program(&this) {
+        return copy.map_err(EngineError::Assembly);
+    }
     let candidates = this.parent().into_iter().flat_map(|folder| {
         let above = folder.parent().map(|above| above.join("rehearse"));
         [Some(folder.join("rehearse")), above]
@@ -210,10 +215,6 @@ pub(crate) fn find_native(environment: &Environment) -> Result<PathBuf, EngineEr
     let mut candidates = candidates.flatten();
     if let Some(beside) = candidates.find(|path| crate::environment::is_executable(path)) {
         return Ok(beside);
-    }
-    #[cfg(all(feature = "simulator", target_os = "linux"))]
-    if let Some(copy) = super::embedded::program(&this) {
-        return copy.map_err(EngineError::Assembly);
     }
     environment.find_program("rehearse")
         .ok_or_else(|| EngineError::NoSimulator {
