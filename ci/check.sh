@@ -89,7 +89,7 @@ check_format() {
   fi
   if cargo fmt --version >/dev/null 2>&1; then
     cargo fmt --all --check
-    rustfmt --check --edition 2024 fuzz/fuzz_targets/*.rs examples/*/tests/{*,*/main}.rs # not part of the workspace
+    rustfmt --check --edition 2024 fuzz/fuzz_targets/*.rs examples/*/{src/main,tests/*,tests/*/main}.rs # not part of the workspace
   else
     missing "rustfmt is not installed: formatting was not checked"
   fi

@@ -26,9 +26,9 @@ build() {
   mkdir -p "$scratch/user"
   ln -sfn "$project" "$scratch/rehearse"
   # With our versions, our profile and our build folder, most dependencies are compiled already.
-  cp -pr Cargo.lock examples/cargo-test/{infra,jobs,scenarios,tests} "$scratch/user"
+  cp -pr Cargo.lock examples/cargo-test/{image.sh,infra,jobs,scenarios,src,tests} "$scratch/user"
   {
-    sed 's|\.\./\.\./harness|../rehearse/harness|' examples/cargo-test/Cargo.toml
+    sed 's|\.\./\.\./harness|../rehearse/harness|; /^\[profile/,$d' examples/cargo-test/Cargo.toml
     printf '[lints.rust]\nwarnings = "deny"\n'
     awk '/^\[/ { on = /^\[profile\.dev(\]|\.package\.("\*"|sha2|ring))/ } on' Cargo.toml
   } >"$scratch/user/Cargo.toml"
@@ -37,9 +37,9 @@ build() {
   echo 'const _: &str = nomad_harness::settings::PREFIX;' >>tests/shop/main.rs
   export CARGO_TARGET_DIR=$target RUSTC_WORKSPACE_WRAPPER=clippy-driver
   local built name tree
-  built=$(cargo test --quiet --no-run --message-format json-render-diagnostics)
-  for name in shop scenarios; do # away from `rehearse`
-    cp -p "$(sed -n 's/.*"executable":"\([^"]*\/'"$name"'-[^"]*\)".*/\1/p' <<<"$built")" "$name-test"
+  built=$(cargo test --quiet --test shop --test scenarios --no-run --message-format json-render-diagnostics)
+  for name in shop scenarios; do
+    ln -sf "$(sed -n '/"kind":\["test"\]/s/.*"executable":"\([^"]*\/'"$name"'-[^"]*\)".*/\1/p' <<<"$built")" "$name-test"
   done
   tree=$(cargo tree --quiet --prefix none)
   ! grep -E '^(crossterm|indicatif|clap_complete) ' <<<"$tree" || fail "tests compile parts of the command"
@@ -61,7 +61,7 @@ passes() {
 }
 
 passes_in_nextest() {
-  expect 'Summary.* ([1-9][0-9]*) tests? run: \1 passed(,|$)' cargo nextest run --test-threads 2 "$@"
+  expect 'Summary.* ([1-9][0-9]*) tests? run: \1 passed(,|$)' cargo nextest run --test shop --test scenarios --test-threads 2 "$@"
 }
 
 check_failures() {
@@ -110,6 +110,7 @@ case ${2:-} in
     export REHEARSE_NOMAD_BINARY
     passes ./shop-test --test-threads 1 # the shared cluster runs beside each test's own
     has '^(test .*)?rehearse: Nomad 1.11.3'
+    passes ./shop-test --test-threads 1 --ignored rehearsals::
     passes ./scenarios-test
     ;;
   --repeat)
@@ -122,8 +123,15 @@ case ${2:-} in
   *)
     export REHEARSE_ENGINE=simulator
     RUST_MIN_STACK=1500000 passes ./shop-test # the rest of a test's 2 MiB is for the user
+    has 'rehearse: assumed: .*eu-west-1a'
     expect '^test result: ok. 1 passed' ./scenarios-test leader-freezes
     passes_in_nextest shared::small follower-dies
+    # The library knows the build folder by this file, which cargo writes only if it creates the folder.
+    [ -e "$target/CACHEDIR.TAG" ] && reports=$target/rehearsals || reports=target/rehearsals
+    cp "$reports/tests.txt" output
+    has '^follower-dies: SIMULATED'
+    has '^shared::small_9: assumed: .*Job::fact."datacenter=eu-west-1a"'
+    ! grep '^service::' output || fail "the summary has lines of an earlier run"
     passes unshare --mount --net sh -c 'mount -t tmpfs none /run && ip link set lo up && PATH= ./shop-test shared::'
     check_nothing_is_left
     check_failures
@@ -132,6 +140,6 @@ esac
 check_nothing_is_left
 docker images --format '{{.Repository}}:{{.Tag}}' --filter label=rehearse.origin --filter dangling=false | while read -r tag; do
   origin=$(docker image inspect --format '{{index .Config.Labels "rehearse.origin"}}' "$tag")
-  [[ $origin != *" $PWD/"* ]] || docker image rm "$tag" >/dev/null
+  [[ ! $origin =~ " $target/debug/"(shop$|deps/(shop|scenarios)-) ]] || docker image rm "$tag" >/dev/null
 done
 docker image rm "$image" >/dev/null

@@ -66,7 +66,10 @@ pub type TestResult<T = ()> = Result<T, Box<dyn std::error::Error + Send + Sync>
 #[cfg(feature = "scenario-tests")]
 #[doc(hidden)]
 pub use self::api::scenario_tests::run_scenario_tests;
-pub use self::api::{ClusterExt, Deployment, Job, Rehearsal, Results, compare};
+pub use self::api::{
+    ClusterExt, Deployment, Finding, FindingKind, Instance, Job, Outcome, Rehearsal, Results,
+    Traffic, TrafficReport, compare,
+};
 #[doc(inline)]
 pub use self::{engine::EngineKind, failure::Failure, from::Terraform, parity::Gate};
 pub use rehearse_cluster::{Agent, Cluster, ClusterBuilder, Source};

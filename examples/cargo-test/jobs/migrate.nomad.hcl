@@ -3,7 +3,8 @@ variable "password" {
 }
 
 job "migrate" {
-  type = "batch"
+  type        = "batch"
+  datacenters = ["eu-west-1a"]
 
   group "migrate" {
     restart {

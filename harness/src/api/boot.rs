@@ -1,8 +1,10 @@
 //! Boots a Terraform configuration in a test.
 
+use futures::future::BoxFuture;
 use rehearse_nomad::exit::Exit;
 
-use super::test_host::{TestHost, print};
+use super::test_host::{TestHost, for_test, print};
+use crate::cluster::disclose;
 use crate::runs::differences;
 use crate::spec::Role;
 use crate::target::docker::ClusterRequest;
@@ -24,6 +26,14 @@ impl Terraform {
     /// # Errors
     /// As for [`Terraform::boot`].
     pub async fn boot_with(&self, builder: ClusterBuilder) -> Result<Cluster, Failure> {
+        self.start_boxed(builder).await.map_err(for_test)
+    }
+
+    fn start_boxed(&self, builder: ClusterBuilder) -> BoxFuture<'_, Result<Cluster, Failure>> {
+        Box::pin(self.start_for_test(builder))
+    }
+
+    async fn start_for_test(&self, builder: ClusterBuilder) -> Result<Cluster, Failure> {
         let test = TestHost::new(builder.into_setup()?);
         refuse_own_agents(&test.setup.request)?;
         let Started { cluster, coverage } = Box::pin(up::start(
@@ -36,7 +46,7 @@ impl Terraform {
         let cluster = Cluster::new(cluster, test.setup);
         let coverage = coverage.expect("it has a configuration");
         let adoption = cluster.inner().record().spec.adoption.as_ref();
-        let tested = differences::tested(adoption.expect("it has agents"), &coverage, false);
+        let tested = differences::tested(adoption.expect("it has agents"), &coverage, true);
         if let Some(why) = coverage.weakness() {
             return Err(Failure::not_passed(
                 Exit::Inconclusive,
@@ -44,6 +54,9 @@ impl Terraform {
             ));
         }
         print(&tested);
+        for assumed in &coverage.assumed {
+            disclose(&format!("assumed: {}", assumed.text));
+        }
         Ok(cluster)
     }
 }

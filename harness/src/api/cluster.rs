@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use rehearse_nomad::exit::Exit;
 
-use super::deployment::{deploy, working_agents};
+use super::deployment::working_agents;
+use super::launch::deploy;
+use super::test_host::for_test;
 use crate::fault::Fault;
 use crate::pick::Pick;
 use crate::poll::eventually;
@@ -34,7 +36,13 @@ pub trait ClusterExt: Sealed {
     ///
     /// # Errors
     /// The same as those of `rehearse job run`: the line of a mistake, or what a failed task has written last.
-    async fn deploy(&self, job: impl Into<Job>) -> Result<Deployment<'_>, Failure>;
+    async fn deploy(&self, job: impl Into<Job>) -> Result<Deployment<'static>, Failure>;
+
+    /// Sets one key of a Nomad variable, and keeps its other keys. Templates that read it follow a moment later.
+    ///
+    /// # Errors
+    /// If there is no leader, or Nomad refuses the path.
+    async fn set_nomad_var(&self, path: &str, key: &str, value: &str) -> Result<(), Failure>;
 
     /// Injects any fault of the scenario language, as `rehearse inject` does. It stays until [`ClusterExt::heal`].
     ///
@@ -63,12 +71,22 @@ pub trait ClusterExt: Sealed {
 }
 
 impl ClusterExt for Cluster {
-    async fn deploy(&self, job: impl Into<Job>) -> Result<Deployment<'_>, Failure> {
-        Box::pin(deploy(self, job.into())).await
+    async fn deploy(&self, job: impl Into<Job>) -> Result<Deployment<'static>, Failure> {
+        deploy(self, job.into(), None).await
+    }
+
+    async fn set_nomad_var(&self, path: &str, key: &str, value: &str) -> Result<(), Failure> {
+        self.changes().secrets.add(value);
+        let variables = [(path.into(), [(key.into(), value.into())].into())].into();
+        let api = self.api().await.map_err(Failure::environment)?;
+        let written = crate::adapt::create_given_variables(&api, &variables).await;
+        written.map_err(Failure::environment)
     }
 
     async fn inject(&self, fault: Fault, agent: Agent<'_>) -> Result<(), Failure> {
-        check_fault(self.target(), fault.into()).await?;
+        check_fault(self.target(), fault.into())
+            .await
+            .map_err(for_test)?;
         let on = Pick::Named(vec![agent.name().clone()]);
         let injected = runner::inject_and_keep(&with_journal(self).await?, fault.into(), &on).await;
         injected.map(drop).map_err(Failure::environment)

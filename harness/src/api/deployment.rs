@@ -1,81 +1,43 @@
-//! Deploys a job in a test, and finds its instances.
+//! A job that a test has deployed.
 
 use std::collections::BTreeSet;
-use std::net::SocketAddr;
+use std::marker::PhantomData;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::Arc;
 use std::time::Duration;
 
 use rehearse_nomad::exit::Exit;
 use serde_json::Value;
 use tokio::task::JoinSet;
 
-use super::job::{Job, read_all};
-use super::test_host::print;
+use crate::adapt::FittedJob;
 use crate::adapt::json::{list, ports};
 use crate::directory::Directory;
 use crate::grammar::suggest;
-use crate::jobs::launch::JobCluster;
-use crate::jobs::{Jobs, exit_code};
-use crate::nomad::ApiError;
+use crate::nomad::{Api, ApiError};
 use crate::poll::{Look, eventually};
 use crate::probe::own_services::open_port;
-use crate::runs::secrets;
 use crate::target::{AgentState, Target as _};
-use crate::{Cluster, Failure};
+use crate::{Cluster, Failure, escape};
 
-const INTERVAL: Duration = Duration::from_millis(100);
+pub(super) const INTERVAL: Duration = Duration::from_millis(100);
 
 /// A job that was deployed. Dropping this does not stop the job.
-#[derive(Debug)]
+///
+/// It borrows nothing, so write `Deployment<'static>`. It works until its [`Cluster`] is dropped.
+#[derive(Clone, Debug)]
 pub struct Deployment<'c> {
-    cluster: &'c Cluster,
+    pub(super) cluster: Arc<Cluster>,
     id: String,
     ports: BTreeSet<String>,
     changes: Vec<String>,
-    timeout: Duration,
+    pub(super) timeout: Duration,
+    /// The parameter is released.
+    lifetime: PhantomData<&'c ()>,
 }
 
-pub(super) async fn deploy(cluster: &Cluster, job: Job) -> Result<Deployment<'_>, Failure> {
-    let mut jobs = Jobs {
-        files: read_all(std::slice::from_ref(&job))?,
-        within: job.timeout,
-    };
-    Box::pin(jobs.files.check_for(&cluster.setup().request, &[])).await?;
-    let [file] = &jobs.files.jobs[..] else {
-        return Err(Failure::input(format!(
-            "`{}` has several jobs, and `deploy` takes one",
-            job.path.display()
-        )));
-    };
-    let mut secrets = secrets::of_cluster(&cluster.setup().request);
-    secrets.add_all(&secrets::of_jobs(&jobs.files));
-    cluster.changes().secrets.add_all(&secrets);
-    let progress = |line: &str| {
-        let mut line = line.to_owned();
-        secrets.hide(&mut line);
-        print(&line);
-    };
-    let api = cluster.api().await.map_err(Failure::environment)?;
-    let site = JobCluster::through(cluster.inner(), api.timeout(job.timeout), &progress).await?;
-    let adapted = Box::pin(jobs.files.fitted(&site, &[])).await?.remove(0)?;
-    let ports = port_labels(&adapted.fitted.job);
-    let outcome = jobs.run_file(&site, file, Ok(adapted)).await;
-    let mut text = outcome.text(false);
-    secrets.hide(&mut text);
-    match exit_code(std::slice::from_ref(&outcome)) {
-        Exit::Passed => print(&text),
-        exit => return Err(Failure::not_passed(exit, text)),
-    }
-    Ok(Deployment {
-        cluster,
-        id: outcome.job.unwrap_or_default(),
-        ports,
-        changes: outcome
-            .differences
-            .iter()
-            .map(ToString::to_string)
-            .collect(),
-        timeout: job.timeout,
-    })
+pub(super) fn failed(why: impl ToString) -> Failure {
+    Failure::not_passed(Exit::Failed, escape::lines(&why.to_string()))
 }
 
 fn port_labels(job: &Value) -> BTreeSet<String> {
@@ -87,6 +49,46 @@ fn port_labels(job: &Value) -> BTreeSet<String> {
 }
 
 impl Deployment<'_> {
+    pub(super) fn new(cluster: &Cluster, job: &FittedJob, timeout: Duration) -> Self {
+        let differences = job.changes.differences();
+        Self {
+            cluster: Arc::new(cluster.handle()),
+            id: job.id().to_owned(),
+            ports: port_labels(&job.job),
+            changes: differences.iter().map(ToString::to_string).collect(),
+            timeout,
+            lifetime: PhantomData,
+        }
+    }
+
+    /// Returns a value through which the allocations of a job can be read.
+    pub(super) fn of_job(&self, id: &str) -> Deployment<'static> {
+        Deployment {
+            id: id.to_owned(),
+            ..Deployment::new(&self.cluster, &FittedJob::default(), self.timeout)
+        }
+    }
+
+    pub(super) fn cluster(&self) -> Result<&Cluster, Failure> {
+        if self.cluster.changes().has_ended {
+            return Err(Failure::input(format!(
+                "the cluster of job `{}` was dropped: keep it in a variable",
+                self.id
+            )));
+        }
+        Ok(&self.cluster)
+    }
+
+    pub(super) async fn api(&self) -> Result<Api, Failure> {
+        self.cluster()?.api().await.map_err(Failure::environment)
+    }
+
+    /// Returns an error that quotes a task.
+    pub(super) fn failure(&self, mut text: String) -> Failure {
+        self.cluster.changes().secrets.hide(&mut text);
+        failed(text)
+    }
+
     /// Returns the job's ID.
     #[must_use]
     pub fn id(&self) -> &str {
@@ -99,7 +101,7 @@ impl Deployment<'_> {
         &self.changes
     }
 
-    /// Returns `http://ADDRESS` for [`Deployment::address`].
+    /// Returns `http://ADDRESS` for [`Deployment::address`]. Like that, it cannot show an outage.
     ///
     /// # Errors
     /// As for [`Deployment::address`].
@@ -108,10 +110,13 @@ impl Deployment<'_> {
     }
 
     /// Waits until an instance accepts connections at the port with this label, and returns its address. The address
-    /// works from the test even if this machine has no route to containers. Ask again after the instance has moved.
+    /// works from the test even if this machine has no route to containers.
+    ///
+    /// This cannot show an outage: it waits, and avoids dead clients before Nomad knows of them. The address also ends
+    /// with its instance. Use [`Deployment::traffic`] or [`Deployment::load_balancer`] during faults and rollouts.
     ///
     /// # Errors
-    /// If the job has no such port, or no instance accepts connections within [`Job::timeout`].
+    /// If the job has no such port, or no instance accepts connections within [`Job::timeout`](crate::Job::timeout).
     pub async fn address(&self, port: &str) -> Result<SocketAddr, Failure> {
         if !self.ports.contains(port) {
             let hint = suggest(port, self.ports.iter().map(String::as_str));
@@ -120,15 +125,16 @@ impl Deployment<'_> {
                 self.id
             )));
         }
+        let cluster = self.cluster()?;
         let what = format!("port `{port}` of job `{}` is open", self.id);
         let found = eventually(self.timeout, INTERVAL, &what, || async {
-            let look =
-                async { open_port(&working_agents(self.cluster).await?, &self.id, port).await };
+            let look = async { open_port(&working_agents(cluster).await?, &self.id, port).await };
             look.await.unwrap_or_else(|error| Look::failed(&error))
         });
-        let at = found
-            .await
-            .map_err(|error| Failure::not_passed(Exit::Failed, error.to_string()))?;
+        self.way_to(found.await.map_err(failed)?).await
+    }
+
+    pub(super) async fn way_to(&self, at: (Ipv4Addr, u16)) -> Result<SocketAddr, Failure> {
         let mut forwarders = JoinSet::new();
         let address = Directory::of(self.cluster.inner())
             .open_way_to(at, &mut forwarders)

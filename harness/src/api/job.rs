@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use crate::Failure;
-use crate::adapt::Variables;
+use crate::adapt::{ParsedJob, Variables};
 use crate::from::values::terraform_environment;
 use crate::grammar::suggest;
 use crate::jobs::launch::JobInputs;
@@ -27,6 +27,8 @@ pub struct Job {
     is_strict: bool,
     facts: Vec<String>,
     policies: Vec<PathBuf>,
+    programs: BTreeMap<String, PathBuf>,
+    volume_clients: BTreeMap<String, Vec<String>>,
 }
 
 impl Job {
@@ -42,7 +44,27 @@ impl Job {
             is_strict: false,
             facts: Vec::new(),
             policies: Vec::new(),
+            programs: BTreeMap::new(),
+            volume_clients: BTreeMap::new(),
         }
+    }
+
+    /// Lets a task run this program, usually `env!("CARGO_BIN_EXE_name")`. `task` is its name, or `GROUP.TASK`.
+    ///
+    /// With the driver `docker`, an image with the program, its libraries and a shell replaces the task's image. With
+    /// `raw_exec` and `exec`, the program replaces the command and its download. The arguments stay.
+    ///
+    /// The job is then [strict](Job::strict) and gets no stand-ins, and its deployment fails at the first panic.
+    pub fn program(mut self, task: impl Into<String>, path: impl Into<PathBuf>) -> Self {
+        self.programs.insert(task.into(), path.into());
+        self
+    }
+
+    /// Says which clients have a host volume, e.g. `&["client-1"]` or `&["all"]`.
+    pub fn host_volume(mut self, name: impl Into<String>, clients: &[&str]) -> Self {
+        let clients = clients.iter().map(ToString::to_string).collect();
+        self.volume_clients.insert(name.into(), clients);
+        self
     }
 
     /// Sets a variable of the file. It overrides [`Job::var_file`], which overrides `NOMAD_VAR_name`.
@@ -102,6 +124,20 @@ impl Job {
         self
     }
 
+    /// If no job of a folder has the task, all get the program, and refuse it later.
+    fn assign_programs(&self, jobs: &mut [UserJob]) {
+        for (task, path) in &self.programs {
+            let has_task = |job: &UserJob| {
+                let parsed = ParsedJob::of(job.file.to_json().unwrap_or_default());
+                parsed.tasks_for_program(task).is_ok()
+            };
+            let is_unknown = !jobs.iter().any(has_task);
+            for job in jobs.iter_mut().filter(|job| is_unknown || has_task(job)) {
+                job.programs.insert(task.clone(), path.clone());
+            }
+        }
+    }
+
     /// Reads the file. What must hold for it is added to `all`, so that the strictest job decides.
     pub(super) fn read_into(&self, all: &mut JobInputs) -> Result<Vec<UserJob>, Failure> {
         let given = JobInputs {
@@ -114,7 +150,8 @@ impl Job {
         } else {
             ValuesFor::OneJob
         };
-        let jobs = UserJob::read(&self.path, &given, values_for)?;
+        let mut jobs = UserJob::read(&self.path, &given, values_for)?;
+        self.assign_programs(&mut jobs);
         let declared = jobs
             .iter()
             .flat_map(|job| &job.file.declared)
@@ -133,10 +170,19 @@ impl Job {
                 suggest(name, declared)
             )));
         }
-        all.no_assumptions |= self.is_strict;
-        if !self.allows_stand_ins {
-            all.no_stand_ins = Some("`Job::allow_stand_ins` was not called");
+        if self.is_strict {
+            all.no_assumptions = Some("Job::strict");
         }
+        if !self.programs.is_empty() {
+            all.no_assumptions = Some("Job::program");
+            all.no_stand_ins = Some("a job with `Job::program` gets no stand-ins");
+        } else if !self.allows_stand_ins {
+            all.no_stand_ins
+                .get_or_insert("neither `Job::program` nor `Job::allow_stand_ins` was called");
+        }
+        all.production
+            .volume_clients
+            .extend(self.volume_clients.clone());
         all.production.facts.extend_from_slice(&self.facts);
         for id in jobs.iter().filter_map(|job| job.file.id()) {
             for path in &self.policies {

@@ -5,14 +5,21 @@ mod boot;
 mod cluster;
 mod compare;
 mod deployment;
+mod instance;
 mod job;
+mod launch;
+mod outcome;
 mod rehearsal;
 #[cfg(feature = "scenario-tests")]
 pub mod scenario_tests;
 mod test_host;
+mod traffic;
 
 pub use self::cluster::ClusterExt;
 pub use self::compare::{Results, compare};
 pub use self::deployment::Deployment;
+pub use self::instance::Instance;
 pub use self::job::Job;
+pub use self::outcome::{Finding, FindingKind, Outcome};
 pub use self::rehearsal::Rehearsal;
+pub use self::traffic::{Traffic, TrafficReport};

@@ -1,11 +1,13 @@
 //! Runs a scenario in a test.
 
+use futures::future::BoxFuture;
 use rehearse_nomad::exit::Exit;
 
 use super::boot::refuse_own_agents;
 use super::job::{Job, read_all};
-use super::test_host::{TestHost, print};
-use crate::cluster::folder_for_test;
+use super::test_host::{TestHost, for_test, print};
+use crate::cluster::{disclose, folder_for_test};
+use crate::finding::Kind;
 use crate::jobs::Watched;
 use crate::own_job::{Application, UserRequest};
 use crate::report::{self, Report, Verdict};
@@ -14,10 +16,11 @@ use crate::runs::Part;
 use crate::runs::{
     self, ClusterSource, NewClusters, Reporter, RunOptions, ScenarioRun, Selection, secrets,
 };
+use crate::scenario::JOB_TEMPLATE;
 use crate::target::docker::StateRoot;
-use crate::{Cluster, ClusterBuilder, Failure, Terraform, escape};
+use crate::{Cluster, ClusterBuilder, Failure, Outcome, Terraform, escape};
 
-/// A run of one scenario, as with `rehearse run`. Its report is written to `target/rehearsals/`.
+/// A run of one scenario or of `app`, as with `rehearse run`. Its report is written to `target/rehearsals/`.
 #[derive(Clone)]
 #[must_use = "a rehearsal does nothing until it is run"]
 pub struct Rehearsal {
@@ -25,6 +28,10 @@ pub struct Rehearsal {
     jobs: Vec<Job>,
     new_versions: Vec<Job>,
     requests: Vec<String>,
+    headers: Vec<String>,
+    expected_text: Option<String>,
+    aim: Option<String>,
+    check: Option<String>,
     seed: Option<u64>,
     allows_commands: bool,
     expected: Verdict,
@@ -34,13 +41,14 @@ pub struct Rehearsal {
 
 /// What was read from the user's files, before a cluster is started.
 struct RehearsalInputs {
-    run: ScenarioRun,
+    runs: Vec<ScenarioRun>,
     watched: Option<Watched>,
     agent_files: Vec<AgentFiles>,
 }
 
 impl Rehearsal {
-    /// Takes the name of a scenario that is built in or in `scenarios/`, or the path of its file.
+    /// Takes the name of a scenario that is built in or in `scenarios/`, or the path of its file. `app` stands for all
+    /// runs that test what the files of your jobs promise.
     pub fn new(scenario: impl Into<String>) -> Self {
         Self {
             selection: Selection {
@@ -50,6 +58,10 @@ impl Rehearsal {
             jobs: Vec::new(),
             new_versions: Vec::new(),
             requests: Vec::new(),
+            headers: Vec::new(),
+            expected_text: None,
+            aim: None,
+            check: None,
             seed: None,
             allows_commands: false,
             expected: Verdict::Passed,
@@ -76,6 +88,30 @@ impl Rehearsal {
     /// repeated. Default: the jobs' health checks.
     pub fn request(mut self, url: impl Into<String>) -> Self {
         self.requests.push(url.into());
+        self
+    }
+
+    /// Adds a header to all [requests](Rehearsal::request).
+    pub fn header(mut self, name: &str, value: &str) -> Self {
+        self.headers.push(format!("{name}: {value}"));
+        self
+    }
+
+    /// Sets a text that each answer to a [request](Rehearsal::request) must contain.
+    pub fn expect_text(mut self, text: impl Into<String>) -> Self {
+        self.expected_text = Some(text.into());
+        self
+    }
+
+    /// Names the job whose node gets the fault, or that is rolled out. Default: the first job's node; a rollout of all.
+    pub fn aim(mut self, job: impl Into<String>) -> Self {
+        self.aim = Some(job.into());
+        self
+    }
+
+    /// Runs this shell command before the fault and after the healing, as `--check` does. It must exit with 0.
+    pub fn check(mut self, command: impl Into<String>) -> Self {
+        self.check = Some(command.into());
         self
     }
 
@@ -115,13 +151,41 @@ impl Rehearsal {
         self
     }
 
-    /// Runs the scenario on a new cluster, and removes that.
+    /// Runs the scenario on a new cluster, and removes that. Of `app`, it returns the report that decides.
     ///
     /// # Errors
     /// Unless the scenario has passed: also if it was skipped or inconclusive, or could not run your jobs. The error has
     /// the cause, the measurements, and the folder with the logs.
     pub async fn run(&self) -> Result<Report, Failure> {
-        let mut inputs = self.read()?;
+        Ok(deciding(&self.verify().await?.reports).clone())
+    }
+
+    /// Like [`Rehearsal::run`], and returns all reports with their findings.
+    ///
+    /// # Errors
+    /// As for [`Rehearsal::run`]. To get the findings of a failure, [expect](Rehearsal::expect) it.
+    pub async fn verify(&self) -> Result<Outcome, Failure> {
+        self.start(None).await.map_err(for_test)
+    }
+
+    /// Like [`Rehearsal::run_on`], and returns all reports with their findings.
+    ///
+    /// # Errors
+    /// As for [`Rehearsal::verify`].
+    pub async fn verify_on(&self, cluster: &Cluster) -> Result<Outcome, Failure> {
+        self.start(Some(cluster)).await.map_err(for_test)
+    }
+
+    /// With a box, these large futures are compiled here, and not in each of the user's test programs.
+    fn start<'r>(&'r self, on: Option<&'r Cluster>) -> BoxFuture<'r, Result<Outcome, Failure>> {
+        match on {
+            Some(cluster) => Box::pin(self.on_existing(cluster)),
+            None => Box::pin(self.on_new()),
+        }
+    }
+
+    async fn on_new(&self) -> Result<Outcome, Failure> {
+        let mut inputs = self.read(true)?;
         let test = TestHost::new(self.builder.clone().unwrap_or_default().into_setup()?);
         let request = &test.setup.request;
         if let Some(watched) = &mut inputs.watched {
@@ -133,15 +197,18 @@ impl Rehearsal {
             inputs.agent_files =
                 Box::pin(new.boot(terraform, request.options.keep, &test.host())).await?;
         }
+        if let Some(watched) = inputs.watched.as_ref().filter(|watched| watched.is_app) {
+            watched.files.add_companions(&new.request);
+        }
         let weak_boot = new.weak_boot();
         let clusters = ClusterSource::New {
             engine: test.setup.connect().await?,
             new,
         };
-        let report = self.play(inputs, &clusters, &test).await?;
+        let outcome = self.play(inputs, &clusters, &test).await?;
         match weak_boot {
             Some(why) => Err(Failure::not_passed(Exit::Inconclusive, why)),
-            None => Ok(report),
+            None => Ok(outcome),
         }
     }
 
@@ -150,12 +217,16 @@ impl Rehearsal {
     /// # Errors
     /// As for [`Rehearsal::run`].
     pub async fn run_on(&self, cluster: &Cluster) -> Result<Report, Failure> {
+        Ok(deciding(&self.verify_on(cluster).await?.reports).clone())
+    }
+
+    async fn on_existing(&self, cluster: &Cluster) -> Result<Outcome, Failure> {
         if self.builder.is_some() || self.terraform.is_some() {
             return Err(Failure::input(
                 "`cluster` and `terraform` describe a new cluster: use `run` instead of `run_on`",
             ));
         }
-        let (mut inputs, test) = (self.read()?, TestHost::new(cluster.setup().clone()));
+        let (mut inputs, test) = (self.read(false)?, TestHost::new(cluster.setup().clone()));
         if let Some(watched) = &mut inputs.watched {
             watched.check_for(&test.setup.request).await?;
             cluster
@@ -170,51 +241,76 @@ impl Rehearsal {
         };
         // This stays if the run ends in any other way than with a restored cluster.
         let was_disturbed = std::mem::replace(&mut cluster.changes().is_disturbed, true);
-        let report = self.play(inputs, &clusters, &test).await?;
-        cluster.changes().is_disturbed = was_disturbed || !report.cluster_fit;
-        Ok(report)
+        let outcome = self.play(inputs, &clusters, &test).await?;
+        cluster.changes().is_disturbed =
+            was_disturbed || outcome.reports.iter().any(|report| !report.cluster_fit);
+        Ok(outcome)
     }
 
-    fn read(&self) -> Result<RehearsalInputs, Failure> {
-        let Ok([(argument, scenario)]) = <[_; 1]>::try_from(self.selection.read(&[])?) else {
+    fn read(&self, is_cluster_new: bool) -> Result<RehearsalInputs, Failure> {
+        let (scenarios, is_app) = (self.selection.read(&[])?, self.selection.has_app());
+        if scenarios.len() != 1 && !is_app {
             return Err(Failure::input(format!(
                 "`{}` names several scenarios, and a rehearsal runs one",
                 self.selection.patterns[0]
             )));
-        };
-        if let Some(command) = scenario.first_command().filter(|_| !self.allows_commands) {
-            let problem = format!(
-                "`{argument}` would run a command on this machine, which needs `Rehearsal::allow_commands`: {command}"
-            );
-            return Err(Failure::input(escape::line(&problem)));
         }
-        let seed = self.seed.unwrap_or_else(runs::random_seed);
-        Ok(RehearsalInputs {
-            run: ScenarioRun {
+        let (seed, mut runs) = (self.seed.unwrap_or_else(runs::random_seed), Vec::new());
+        for (argument, scenario) in scenarios {
+            if let Some(command) = scenario.first_command().filter(|_| !self.allows_commands) {
+                let problem = format!(
+                    "`{argument}` would run a command on this machine, which needs `Rehearsal::allow_commands`: {command}"
+                );
+                return Err(Failure::input(escape::line(&problem)));
+            }
+            runs.push(ScenarioRun {
                 part: Part::Alone,
                 scenario,
                 argument,
                 seed,
-            },
-            watched: self.read_jobs()?,
+            });
+        }
+        let mut watched = self.read_jobs(is_app)?;
+        if let Some(watched) = &mut watched {
+            watched.changes_templates =
+                is_cluster_new && runs.iter().any(|run| run.argument == JOB_TEMPLATE);
+            if is_app {
+                runs = runs::plan_app(runs, watched, false);
+            }
+        }
+        Ok(RehearsalInputs {
+            runs,
+            watched,
             agent_files: Vec::new(),
         })
     }
 
-    fn read_jobs(&self) -> Result<Option<Watched>, Failure> {
+    fn read_jobs(&self, is_app: bool) -> Result<Option<Watched>, Failure> {
+        if self.requests.is_empty() && (!self.headers.is_empty() || self.expected_text.is_some()) {
+            return Err(Failure::input(
+                "`header` and `expect_text` need a `request`",
+            ));
+        }
         if self.jobs.is_empty() {
-            if self.requests.is_empty() && self.new_versions.is_empty() {
+            let needs_job = is_app || self.aim.is_some() || self.check.is_some();
+            if self.requests.is_empty() && self.new_versions.is_empty() && !needs_job {
                 return Ok(None);
             }
-            return Err(Failure::input("`request` and `new_version` need a `job`"));
+            return Err(Failure::input(
+                "`app`, `aim`, `check`, `request` and `new_version` need a `job`",
+            ));
         }
         let (mut files, mut next_versions) = (read_all(&self.jobs)?, Vec::new());
         for job in &self.new_versions {
             next_versions.extend(job.read_into(&mut files.given)?);
         }
-        let mut tests = Application::default();
+        let mut tests = Application {
+            aim: self.aim.clone(),
+            check: self.check.clone(),
+            ..Application::default()
+        };
         for url in &self.requests {
-            let request = UserRequest::parse(url, &[], None);
+            let request = UserRequest::parse(url, &self.headers, self.expected_text.as_deref());
             tests
                 .requests
                 .push(request.map_err(|why| Failure::input(format!("request `{url}`: {why}")))?);
@@ -223,7 +319,8 @@ impl Rehearsal {
             files,
             next_versions,
             tests,
-            must_run: true,
+            must_run: !is_app,
+            is_app,
             ..Watched::default()
         }))
     }
@@ -233,15 +330,21 @@ impl Rehearsal {
         inputs: RehearsalInputs,
         clusters: &ClusterSource,
         test: &TestHost,
-    ) -> Result<Report, Failure> {
-        let folder = folder_for_test(&inputs.run.scenario.name);
+    ) -> Result<Outcome, Failure> {
+        let runs = inputs.runs;
+        let folder = folder_for_test(match &runs[..] {
+            [run] => &run.scenario.name,
+            _ => &self.selection.patterns[0],
+        });
         let secrets = secrets::of_cluster(&test.setup.request);
         let mut secrets = secrets::with_jobs(secrets, inputs.watched.as_ref());
         secrets::add_named(&mut secrets, &self.selection.values);
         if let Some(terraform) = &self.terraform {
             terraform.add_secrets(&mut secrets);
         }
-        let runs = vec![inputs.run];
+        for header in &self.headers {
+            secrets::add_header(&mut secrets, header);
+        }
         let reporter = Reporter::open(&folder, &runs, secrets, test.clone());
         let options = RunOptions {
             keep_failed: test.setup.request.options.keep,
@@ -251,10 +354,16 @@ impl Rehearsal {
             ..RunOptions::new(&test.host(), clusters, &reporter)
         };
         let outcome = Box::pin(runs::run_all(&options, runs)).await;
-        let mut reports = reporter.finish(&outcome).reports;
+        let reports = reporter.finish(&outcome).reports;
         outcome?;
         let summary = report::terminal_summary(&reports, false);
-        let report = reports.remove(0).report;
+        for kind in [Kind::Assumed, Kind::BootAssumed, Kind::OnlyChecks] {
+            for finding in report::distinct(kind, &reports) {
+                disclose(&finding.to_string());
+            }
+        }
+        let outcome = Outcome::of(reports);
+        let report = deciding(&outcome.reports);
         if report.verdict != self.expected {
             let text = format!(
                 "the verdict of `{}` is {}, not {}\n{summary}",
@@ -263,6 +372,20 @@ impl Rehearsal {
             return Err(Failure::not_passed(Exit::Failed, text));
         }
         print(&summary);
-        Ok(report)
+        Ok(outcome)
     }
+}
+
+/// Returns the first run that has failed, or else the first that has not passed, or else the first.
+fn deciding(reports: &[Report]) -> &Report {
+    let rank = |report: &&Report| {
+        (
+            report.verdict != Verdict::Failed,
+            report.verdict == Verdict::Passed,
+        )
+    };
+    reports
+        .iter()
+        .min_by_key(rank)
+        .expect("the first run is never cancelled")
 }

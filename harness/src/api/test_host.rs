@@ -1,13 +1,13 @@
 //! A test as the program that calls the library. The test runner shows its lines only if it fails.
 
-use crate::cluster::Setup;
-use crate::escape;
+use crate::cluster::{Setup, with_methods};
 use crate::host::{Host, test_inputs};
 use crate::progress::Progress;
 use crate::runner::TestInputs;
 use crate::runs::Printer;
 use crate::target::Target;
 use crate::timeline::Listener;
+use crate::{Failure, escape};
 
 #[derive(Clone)]
 pub(super) struct TestHost {
@@ -35,7 +35,12 @@ impl TestHost {
 }
 
 pub(super) fn print(text: &str) {
-    eprintln!("{}", escape::lines(text));
+    eprintln!("{}", escape::lines(&with_methods(text)));
+}
+
+/// Lets the hints of an error name methods.
+pub(super) fn for_test(failure: Failure) -> Failure {
+    Failure::not_passed(failure.code(), with_methods(&failure.to_string()))
 }
 
 impl Printer for TestHost {
@@ -47,7 +52,7 @@ impl Printer for TestHost {
         print(line);
     }
 
-    fn view(&self) -> Box<dyn AsRef<Progress>> {
+    fn view(&self) -> Box<dyn AsRef<Progress> + Send + Sync> {
         Box::new(Box::new(self.setup.progress()))
     }
 

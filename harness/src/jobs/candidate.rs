@@ -12,6 +12,7 @@ use crate::finding::{Finding, Kind};
 use crate::own_job::{Application, Lines, OwnJob};
 use crate::runner::{self, RunRequest};
 
+#[derive(Clone)]
 pub struct Candidate {
     pub fitted: FittedJob,
     pub(super) lines: Lines,
@@ -174,10 +175,10 @@ impl Candidate {
                 ));
             }
         }
-        if given.no_assumptions {
+        if let Some(method) = given.no_assumptions {
             for Finding { text, .. } in self.assumptions(given) {
                 problems.push(format!(
-                    "`Job::strict` does not allow the assumption that {text}"
+                    "`{method}` does not allow the assumption that {text}"
                 ));
             }
         }

@@ -114,7 +114,8 @@ pub struct JobInputs {
     pub production: Production,
     /// Why a job that needs a stand-in is refused, as a part of the message.
     pub no_stand_ins: Option<&'static str>,
-    pub no_assumptions: bool,
+    /// The method because of which assumptions are refused.
+    pub no_assumptions: Option<&'static str>,
     /// Secrets in the values of other jobs.
     pub other_secrets: RunSecrets,
 
@@ -197,7 +198,7 @@ pub(super) async fn fitted(
     user_job: &UserJob,
     mut offer: ClusterFeatures,
 ) -> Result<Candidate, Failure> {
-    let (UserJob { source, file }, is_simulated) = (user_job, site.target.engine().simulated);
+    let (UserJob { source, file, .. }, is_simulated) = (user_job, site.target.engine().simulated);
     let mut lines = user_job.lines();
     let remarks;
     [lines.doubts, remarks] = user_job.check(&site.target.record().version, is_simulated)?;
@@ -210,7 +211,7 @@ pub(super) async fn fitted(
     let Prepared {
         text, values, job, ..
     } = &file.prepared;
-    let draft = if let Some(job) = job {
+    let mut draft = if let Some(job) = job {
         ParsedJob::of(job.clone())
     } else if is_simulated {
         file.for_simulator().map_err(wrong)?
@@ -223,6 +224,7 @@ pub(super) async fn fitted(
     if !is_simulated {
         validate(site, name, &draft).await?;
     }
+    super::own_program::put_into(&mut draft, user_job, site.target).await?;
     offer.missing = missing_programs(site, draft.programs()).await;
     if offer.offers("docker") {
         pull_images(site, name, draft.images(), &mut offer).await?;

@@ -4,6 +4,7 @@ mod candidate;
 mod files;
 pub(crate) mod image_arch;
 pub mod launch;
+mod own_program;
 mod progress;
 mod since;
 mod start;

@@ -19,6 +19,8 @@ use crate::own_job::Lines;
 pub struct UserJob {
     pub source: JobText,
     pub(crate) file: JobFile,
+    /// The programs that a test has built, by the names of their tasks.
+    pub(crate) programs: BTreeMap<String, PathBuf>,
 }
 
 /// Whom the values of variables are for.
@@ -50,7 +52,11 @@ impl UserJob {
             None if values_for == ValuesFor::OneJob => values.clone().beside(&source.name),
             None => values.for_variables(declared).beside(&source.name),
         });
-        Self { source, file }
+        Self {
+            source,
+            file,
+            programs: BTreeMap::new(),
+        }
     }
 
     /// Refuses a template of Levant or Nomad Pack.

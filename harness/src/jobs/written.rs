@@ -77,7 +77,7 @@ impl Watched {
 
     async fn parse(
         api: &Api,
-        job @ UserJob { source, file }: &UserJob,
+        job @ UserJob { source, file, .. }: &UserJob,
         namespace: &str,
     ) -> Result<Value, Failure> {
         job.check_rendered()?;

@@ -51,7 +51,7 @@ pub(crate) const CONFIRMATIONS: [&str; 6] = [
 ];
 
 /// Shows the user what happens.
-pub trait Printer: Sync {
+pub trait Printer: Send + Sync {
     /// Shows a line that matters.
     fn message(&self, line: &str);
     /// Shows a line about a wait, which may be left out.
@@ -61,7 +61,7 @@ pub trait Printer: Sync {
         false
     }
     /// Shows how a cluster is created or removed, until the result is dropped.
-    fn view(&self) -> Box<dyn AsRef<Progress>>;
+    fn view(&self) -> Box<dyn AsRef<Progress> + Send + Sync>;
     /// Returns what shows the events of a run, if they are shown.
     fn listener(&self, scenario: &str, cluster: &dyn Target) -> Option<Listener>;
 }

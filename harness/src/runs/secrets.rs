@@ -109,6 +109,25 @@ fn is_in_name(letter: char) -> bool {
     letter.is_alphanumeric() || letter == '_'
 }
 
+pub fn is_public_header(name: &str) -> bool {
+    ["host", "accept", "content-type", "user-agent"].contains(&name.trim().to_lowercase().as_str())
+}
+
+/// Adds the value of `NAME: VALUE`, also without a scheme such as `Bearer` or the name of a cookie.
+pub fn add_header(secrets: &mut RunSecrets, header: &str) {
+    if let Some((name, value)) = header.split_once(':')
+        && !is_public_header(name)
+    {
+        secrets.add(value);
+        for part in value
+            .split(';')
+            .map(|part| part.trim_end_matches([' ', '=']))
+        {
+            secrets.add(part.rsplit([' ', '=']).next().unwrap_or_default());
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -1,5 +1,7 @@
 use nomad_harness::prelude::*;
 
+use crate::{PROGRAM, shop};
+
 async fn error_of(job: Job) -> TestResult<String> {
     let cluster = Cluster::builder().shared().await?;
     Ok(format!("{:?}", cluster.deploy(job).await.unwrap_err()))
@@ -17,18 +19,39 @@ async fn a_mistake_in_the_file_has_its_line() -> TestResult {
 
 #[tokio::test]
 async fn a_misspelt_variable_is_refused() -> TestResult {
-    let error = error_of(Job::file("jobs/web.nomad.hcl").var("greting", "hi")).await?;
-    assert!(error.contains("did you mean `greeting`"), "{error}");
+    let error = error_of(shop().var("verison", 2)).await?;
+    assert!(error.contains("did you mean `version`"), "{error}");
     Ok(())
 }
 
 #[tokio::test]
 async fn a_missing_image_gets_no_stand_in() -> TestResult {
-    let error = error_of(Job::file("jobs/web.nomad.hcl").var("image", "localhost/none:1")).await?;
+    let error = error_of(Job::file("jobs/shop.nomad.hcl")).await?;
     assert!(
-        error.contains("cannot run its own program") && error.contains("localhost/none:1"),
+        error.contains("cannot run its own program") && error.contains("`Job::program`"),
         "{error}"
     );
+    Ok(())
+}
+
+#[tokio::test]
+async fn our_program_gets_nothing_that_is_made_up() -> TestResult {
+    let error = error_of(Job::file("jobs/invoice.nomad.hcl").program("invoice", PROGRAM)).await?;
+    for hint in [
+        r#"Job::nomad_var("nomad/jobs/invoice""#,
+        r#"Job::fact("exec")"#,
+    ] {
+        assert!(error.contains(hint) && !error.contains("`--"), "{error}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_program_needs_its_task_and_must_be_for_linux() -> TestResult {
+    let error = error_of(shop().program("shoop", PROGRAM)).await?;
+    assert!(error.contains("did you mean `shop`"), "{error}");
+    let error = error_of(shop().program("shop", "image.sh")).await?;
+    assert!(error.contains("-unknown-linux-"), "{error}");
     Ok(())
 }
 

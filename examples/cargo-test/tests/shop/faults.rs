@@ -33,11 +33,11 @@ async fn the_api_is_not_that_of_a_frozen_server() -> TestResult {
 #[tokio::test]
 async fn a_drain_moves_the_shop() -> TestResult {
     let cluster = Cluster::builder().servers(1).start().await?;
-    let web = cluster.deploy("jobs/web.nomad.hcl").await?;
-    let instance = cluster.api().await?.job_allocations("web").await?.remove(0);
-    let client = cluster.agent(&instance.node_name).unwrap();
+    let shop = cluster.deploy(crate::shop().var("count", 1)).await?;
+    let instance = shop.instances().await?.remove(0);
+    let client = instance.client();
     cluster.drain(client).await?;
-    assert_ne!(web.address("http").await?.ip(), client.info().address);
+    assert_ne!(shop.address("http").await?.ip(), client.info().address);
     Ok(())
 }
 

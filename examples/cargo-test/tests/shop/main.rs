@@ -4,7 +4,15 @@ mod choices;
 mod database;
 mod failures;
 mod faults;
-mod jobs;
 mod rehearsals;
+mod service;
 mod shared;
 mod terraform;
+
+use nomad_harness::Job;
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_shop");
+
+fn shop() -> Job {
+    Job::file("jobs/shop.nomad.hcl").program("shop", PROGRAM)
+}

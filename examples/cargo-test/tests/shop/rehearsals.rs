@@ -1,10 +1,47 @@
+use nomad_harness::FindingKind;
 use nomad_harness::prelude::*;
 
+use crate::shop;
+
 #[tokio::test]
-async fn a_rollout_of_the_shop_loses_no_request() -> TestResult {
-    let rehearsal = Rehearsal::new("job-rollout").job("jobs/web.nomad.hcl");
-    let report = rehearsal.request("http://web/").run().await?;
-    assert!(report.measure("rollout_ms")? < 120_000.0);
+#[ignore = "it takes minutes"]
+async fn the_shop_keeps_what_its_file_promises() -> TestResult {
+    let app = Rehearsal::new("app").job(shop());
+    let outcome = app.request("http://shop/orders").verify().await?;
+    assert_eq!(outcome.reports[1].measure("shop_requests_lost")?, 0.0);
+    Ok(())
+}
+
+fn orders_of(customer: &str) -> Rehearsal {
+    Rehearsal::new("job-start")
+        .job(shop())
+        .request("http://shop/orders")
+        .header("Customer", customer)
+        .expect_text("for Bob")
+}
+
+#[tokio::test]
+async fn customers_get_their_own_orders() -> TestResult {
+    let cluster = Cluster::builder().servers(1).clients(1).start().await?;
+    let error = orders_of("Bob")
+        .aim("shoop")
+        .run_on(&cluster)
+        .await
+        .unwrap_err();
+    assert!(error.to_string().contains("`Rehearsal::aim`"), "{error}");
+    let outcome = tokio::spawn(async move { orders_of("Bob").verify_on(&cluster).await }).await??;
+    let mut findings = outcome.findings.iter();
+    assert!(findings.any(|found| found.kind == FindingKind::Changed && found.jobs == ["shop"]));
+    Ok(())
+}
+
+#[tokio::test]
+#[ignore = "it waits 30 s for the right answer"]
+async fn a_wrong_answer_is_a_finding() -> TestResult {
+    let outcome = orders_of("Ada").expect(Verdict::Failed).verify().await?;
+    let mut findings = outcome.findings.iter();
+    let cause = findings.find(|found| found.kind == FindingKind::Cause);
+    assert!(cause.unwrap().text.contains("for Ada"), "{cause:?}");
     Ok(())
 }
 
@@ -32,7 +69,7 @@ async fn a_skipped_scenario_is_an_error() {
 #[tokio::test]
 async fn a_scenario_that_would_not_run_the_job_is_an_error() -> TestResult {
     let cluster = Cluster::builder().shared().await?;
-    let rehearsal = Rehearsal::new("acl-default-deny").job("jobs/web.nomad.hcl");
+    let rehearsal = Rehearsal::new("acl-default-deny").job(shop());
     let error = rehearsal.run_on(&cluster).await.unwrap_err();
     assert!(
         error.to_string().contains("would not run your jobs"),

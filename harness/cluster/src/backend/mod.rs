@@ -28,6 +28,8 @@ mod sample_jobs;
 #[doc(hidden)]
 pub mod snapshot;
 mod sweep;
+mod task_exec;
+mod task_program;
 #[cfg(test)]
 mod tests;
 mod tool;

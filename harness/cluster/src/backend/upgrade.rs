@@ -186,6 +186,7 @@ impl DockerCluster {
         self.share_with_consul(agent, &mut container)?;
         let id = self.docker.create_container(&container).await?;
         self.docker.upload(&id, files).await?;
+        self.upload_programs(&id).await?;
         self.connect_to_companions(&id).await?;
         self.create_consul(common, agent, None)
             .await

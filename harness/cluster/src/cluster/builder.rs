@@ -31,7 +31,8 @@ pub enum StartError {
 
 impl std::fmt::Debug for StartError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(&crate::causes::in_lines(self, self.hint().as_deref()))
+        let text = crate::causes::in_lines(self, self.hint().as_deref());
+        f.write_str(&super::with_methods(&text))
     }
 }
 
@@ -159,6 +160,21 @@ impl ClusterBuilder {
     /// Runs a real Vault server. It needs real Nomad, and Docker.
     pub fn vault(mut self, source: Source) -> Self {
         self.setup.request.companions.vault = Some(source);
+        self
+    }
+
+    /// Writes a key into [Consul](ClusterBuilder::consul).
+    pub fn consul_key(mut self, key: impl Into<String>, value: impl ToString) -> Self {
+        let keys = &mut self.setup.request.companions.keys;
+        keys.insert(key.into(), value.to_string());
+        self
+    }
+
+    /// Writes a key of the secret at `path` into [Vault](ClusterBuilder::vault).
+    pub fn vault_secret(mut self, path: &str, key: &str, value: impl ToString) -> Self {
+        let secrets = &mut self.setup.request.companions.secrets;
+        let secret = secrets.entry(path.to_owned()).or_default();
+        secret.insert(key.to_owned(), value.to_string());
         self
     }
 

@@ -29,18 +29,12 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(3);
 pub fn folder_for_test(kind: &str) -> PathBuf {
     static COUNTS: Mutex<BTreeMap<PathBuf, usize>> = Mutex::new(BTreeMap::new());
     let program = std::env::current_exe().unwrap_or_default();
-    let target = program
-        .ancestors()
-        .find(|folder| folder.join("CACHEDIR.TAG").exists());
-    let root = target.unwrap_or("target".as_ref()).join("rehearsals");
     // It ends with a hash, so two crates may have tests with the same name.
     let program = program.file_name().unwrap_or_default();
-    // Rust's test runner names a thread after its test. With other runners, several processes could meet here.
-    let test = match std::thread::current().name() {
-        Some(name) if name != "main" && !name.starts_with("tokio-") => file_name(name),
-        _ => format!("process-{}", std::process::id()),
-    };
-    let (folder, kind) = (root.join(program).join(test), file_name(kind));
+    let (folder, kind) = (
+        report_root().join(program).join(file_name(&test_name())),
+        file_name(kind),
+    );
     let mut counts = COUNTS.lock().unwrap_or_else(PoisonError::into_inner);
     let count = counts.entry(folder.join(&kind)).or_default();
     *count += 1;
@@ -48,6 +42,22 @@ pub fn folder_for_test(kind: &str) -> PathBuf {
     // There is usually none. Other problems show when it is written.
     drop(fs::remove_dir_all(&folder));
     folder
+}
+
+pub(super) fn report_root() -> PathBuf {
+    let program = std::env::current_exe().unwrap_or_default();
+    let target = program
+        .ancestors()
+        .find(|folder| folder.join("CACHEDIR.TAG").exists());
+    target.unwrap_or("target".as_ref()).join("rehearsals")
+}
+
+/// Rust's test runner names a thread after its test. With other runners, several processes could have the same name.
+pub(super) fn test_name() -> String {
+    match std::thread::current().name() {
+        Some(name) if name != "main" && !name.starts_with("tokio-") => name.to_owned(),
+        _ => format!("process-{}", std::process::id()),
+    }
 }
 
 fn file_name(text: &str) -> String {

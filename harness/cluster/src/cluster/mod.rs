@@ -2,6 +2,8 @@
 
 mod agent;
 mod builder;
+mod disclosure;
+mod hints;
 mod leader;
 mod logs;
 #[cfg(feature = "simulator")]
@@ -10,15 +12,19 @@ mod setup;
 #[cfg(feature = "simulator")]
 mod shared;
 
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::Write as _;
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use rehearse_nomad::secrets::RunSecrets;
 
 pub use self::agent::Agent;
 pub use self::builder::{ClusterBuilder, StartError};
+pub use self::disclosure::disclose;
+pub use self::hints::with_methods;
 pub use self::logs::folder_for_test;
 pub use self::setup::{KEEP_CLUSTER, Setup};
 use crate::backend::{DockerCluster, LifecycleError, StateRoot, tear_down};
@@ -37,12 +43,13 @@ type Error = Box<dyn std::error::Error + Send + Sync>;
 /// When it is dropped, the logs of its agents and tasks are written to [`Cluster::log_folder`], and it is removed. With
 /// `REHEARSE_KEEP_CLUSTER=1`, it stays until `rehearse down`.
 pub struct Cluster {
-    inner: DockerCluster,
-    setup: Setup,
+    inner: Arc<DockerCluster>,
+    setup: Arc<Setup>,
     log_folder: PathBuf,
     turn: Option<Turn>,
-    changes: Mutex<Changes>,
-    is_removed: bool,
+    changes: Arc<Mutex<Changes>>,
+    /// Whether the cluster ends with this value.
+    is_owner: bool,
 }
 
 /// A test's turn on a shared cluster.
@@ -63,6 +70,10 @@ pub struct Changes {
     pub secrets: RunSecrets,
     /// The user's containers that are cut off.
     cut_off: Vec<String>,
+    /// The address of each load balancer, and what keeps it running, by job and port.
+    pub balancers: BTreeMap<[String; 2], (SocketAddr, Box<dyn Send>)>,
+    /// Whether it has dropped the cluster.
+    pub has_ended: bool,
 }
 
 impl std::fmt::Debug for Cluster {
@@ -76,9 +87,10 @@ impl std::fmt::Debug for Cluster {
 
 impl Drop for Cluster {
     fn drop(&mut self) {
-        if self.is_removed {
+        if !self.is_owner {
             return;
         }
+        self.end_handles();
         // The test's runtime cannot work while this waits, and its connections neither. So this has its own.
         let ended = std::thread::scope(|scope| scope.spawn(|| block_on(self.end())).join());
         if let Ok(Err(error)) = ended {
@@ -106,13 +118,32 @@ impl Cluster {
         setup.announce(&inner);
         setup.request.runtime = Some(Runtime::of(inner.docker().as_ref()));
         Self {
-            inner,
-            setup,
+            inner: Arc::new(inner),
+            setup: Arc::new(setup),
             log_folder: folder_for_test("cluster"),
             turn: None,
-            changes: Mutex::default(),
-            is_removed: false,
+            changes: Arc::default(),
+            is_owner: true,
         }
+    }
+
+    /// Returns a value that does not keep the cluster. Otherwise, a test that still has a deployment could not give a
+    /// shared cluster back.
+    #[must_use]
+    pub fn handle(&self) -> Self {
+        Self {
+            inner: self.inner.clone(),
+            setup: self.setup.clone(),
+            log_folder: self.log_folder.clone(),
+            turn: None,
+            changes: self.changes.clone(),
+            is_owner: false,
+        }
+    }
+
+    fn end_handles(&self) {
+        self.changes().has_ended = true;
+        self.changes().balancers.clear();
     }
 
     /// Like [`Cluster::target`], for callers that record their [`Changes`] themselves.
@@ -292,7 +323,8 @@ impl Cluster {
     /// # Errors
     /// [`LifecycleError`]. The next sweep removes what is left.
     pub async fn tear_down(mut self) -> Result<(), LifecycleError> {
-        self.is_removed = true;
+        self.is_owner = false;
+        self.end_handles();
         self.inner.remove(&Progress::silent()).await
     }
 }

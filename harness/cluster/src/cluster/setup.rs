@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 use std::fmt::Display;
-use std::io::Write as _;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
+
+use futures::future::BoxFuture;
 
 use super::{Cluster, StartError};
 use crate::backend::as_written::FilesError;
@@ -160,7 +161,9 @@ impl Setup {
                 Event::Engine { label, reason, .. } => {
                     eprintln!("engine: {label}: {}", escape::line(&reason))
                 }
-                Event::Note(note) => eprintln!("note: {}", escape::line(&note)),
+                Event::Note(note) => {
+                    eprintln!("note: {}", escape::line(&super::with_methods(&note)))
+                }
                 _ => {}
             })
         })
@@ -168,21 +171,15 @@ impl Setup {
 
     /// Says what runs, unless this process has said the same before.
     pub fn announce(&self, cluster: &dyn Target) {
-        static SAID: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
         let platforms: BTreeSet<_> = cluster.agents().iter().map(AgentInfo::platform).collect();
         let line = format!(
-            "rehearse: {} on {}\n",
+            "{} on {}",
             cluster.engine().label(),
             Vec::from_iter(platforms).join(", ")
         );
-        if self.listener.is_none()
-            && SAID
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner)
-                .insert(line.clone())
-        {
-            // `cargo test` would hide the output of `eprint!` when the test passes.
-            drop(std::io::stderr().write_all(line.as_bytes()));
+        match self.listener {
+            Some(_) => super::disclosure::record(&line),
+            None => super::disclose(&line),
         }
     }
 
@@ -197,13 +194,16 @@ impl Setup {
         .await
     }
 
-    pub(super) async fn start(self) -> Result<Cluster, StartError> {
-        let (docker, never) = (self.connect().await?, Box::pin(std::future::pending()));
-        let inner = self
-            .request
-            .start(&self.environment, docker, &self.progress(), never)
-            .await?;
-        Ok(Cluster::new(inner, self))
+    /// With a box, this large future is compiled here, and not in each of the user's test programs.
+    pub(super) fn start(self) -> BoxFuture<'static, Result<Cluster, StartError>> {
+        Box::pin(async {
+            let (docker, never) = (self.connect().await?, Box::pin(std::future::pending()));
+            let inner = self
+                .request
+                .start(&self.environment, docker, &self.progress(), never)
+                .await?;
+            Ok(Cluster::new(inner, self))
+        })
     }
 }
 

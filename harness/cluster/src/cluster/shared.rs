@@ -63,7 +63,12 @@ fn sharing_failed(error: io::Error) -> UpError {
 
 /// Returns a name that is the same for equal clusters in one run of tests.
 fn common_name(setup: &Setup) -> String {
-    let description = format!("{} {:?}", setup.request.owner, setup.request);
+    let (request, values) = (&setup.request, &setup.request.companions);
+    let description = format!(
+        "{} {:?}",
+        request.owner,
+        (request, &values.keys, &values.secrets)
+    );
     format!("shared-{}", hex::encode(&Sha256::digest(description)[..5]))
 }
 

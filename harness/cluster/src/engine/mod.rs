@@ -22,6 +22,7 @@ mod packages;
 pub mod release;
 mod shim;
 mod simulator;
+mod task_program;
 mod tested;
 mod userland;
 mod workbench;

@@ -8,10 +8,12 @@ use hcl_edit::Span as _;
 use hcl_edit::structure::{Block, Body};
 use rehearse_jobspec::jobspec::JobspecError;
 
+use super::json::{list, tasks};
 use super::{Fact, FittedJob, Spot};
 
 /// The end of the parser's messages about such parts.
 const ENDING: &str = " is not simulated";
+const ARTIFACT: &str = "`artifact` in";
 /// Parts that are replaced by something else. This is reported elsewhere.
 const REPORTED_ELSEWHERE: &[&str] = &[
     "a check of a service",
@@ -37,6 +39,9 @@ pub(super) fn list_ignored_parts(
     job: &mut FittedJob,
 ) {
     let replaced_lines = task_lines(source, body, &job.stand_ins);
+    // The user's own program may have replaced the only download.
+    let mut all_tasks = list(&job.written, "TaskGroups").iter().flat_map(tasks);
+    let has_artifacts = all_tasks.any(|(_, task)| !list(task, "Artifacts").is_empty());
     let mut ignored: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
     for problem in problems {
         let what = problem
@@ -47,6 +52,7 @@ pub(super) fn list_ignored_parts(
             .iter()
             .any(|start| what.starts_with(start));
         if !is_reported
+            && (has_artifacts || !what.starts_with(ARTIFACT))
             && !replaced_lines
                 .iter()
                 .any(|lines| lines.contains(&problem.line))

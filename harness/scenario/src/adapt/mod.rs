@@ -19,6 +19,7 @@ mod left_out;
 mod missing_parts;
 mod networks;
 mod outline;
+mod own_program;
 mod places;
 mod profile;
 mod programs;

@@ -5,6 +5,7 @@ use serde_json::Value;
 
 use super::{OwnService, list_field, text_field};
 use crate::adapt::is_stand_in;
+use crate::grammar::suggest;
 use crate::nomad::types::AllocStub;
 use crate::probe::request::{Question, Request};
 
@@ -34,6 +35,20 @@ impl Endpoint {
             check: request.map_or(Question::Open, Question::Http),
             is_static: false,
             is_optional: false,
+        }
+    }
+
+    /// Finds a service of a job by its name, or by the label of its port.
+    pub(crate) fn named(job: &Value, name: &str) -> Result<Self, String> {
+        let (id, mut all) = (text_field(job, "ID"), of_job(job, &[]));
+        let hint = suggest(name, all.iter().map(|to| to.service.port.as_str()));
+        all.retain(|to| to.service.name == name || to.service.port == name);
+        match all.first() {
+            None => Err(format!("job `{id}` has no service or port `{name}`{hint}")),
+            Some(first) if all.iter().all(|to| to.group == first.group) => Ok(first.clone()),
+            Some(_) => Err(format!(
+                "several groups of job `{id}` have `{name}`: name a service that only one has"
+            )),
         }
     }
 

@@ -194,7 +194,7 @@ impl AgentReport {
 
 /// The result of a run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[must_use = "a run that has failed also returns a report: look at its verdict"]
+#[must_use = "look at its verdict or its measurements; `Rehearsal::verify` needs neither"]
 pub struct Report {
     /// See [`SCHEMA`].
     pub schema: u32,

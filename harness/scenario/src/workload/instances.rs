@@ -10,8 +10,9 @@ use std::time::{Duration, Instant};
 use futures::future::join_all;
 
 use super::{Context, Load};
-use crate::nomad::Api;
 use crate::nomad::types::AllocStub;
+use crate::nomad::{Api, Query};
+use crate::own_job::Endpoint;
 use crate::poll;
 use crate::probe::http::Port;
 use crate::probe::request::Question;
@@ -92,6 +93,8 @@ pub(super) struct Instances<'l> {
     highest_index: Mutex<u64>,
     /// The version of the job when the load began.
     first_version: OnceLock<u64>,
+    /// With [`Load::route`]: the load for each version of the job.
+    routes: Mutex<BTreeMap<u64, Load>>,
 }
 
 /// Returns the healthy instances. If there are none, a new instance gets requests as soon as it runs, because its
@@ -124,6 +127,7 @@ impl<'l> Instances<'l> {
             forwarder: AtomicUsize::new(0),
             highest_index: Mutex::default(),
             first_version: OnceLock::new(),
+            routes: Mutex::default(),
         }
     }
 
@@ -240,20 +244,45 @@ impl<'l> Instances<'l> {
             versions.max().unwrap_or(0)
         });
         for alloc in listed {
+            if self.update(alloc) || alloc.client_status != "running" {
+                continue;
+            }
             let next = self
                 .load
                 .next
                 .as_deref()
                 .filter(|_| alloc.job_version > first_version);
-            let load = next.unwrap_or(self.load);
+            let load = match &self.load.route {
+                Some(name) => self.load_of_version(alloc, name).await,
+                None => Some(next.unwrap_or(self.load).clone()),
+            };
+            let Some(load) = load else { continue };
             let belongs = load
                 .endpoint
                 .as_ref()
                 .is_none_or(|endpoint| endpoint.belongs_to(alloc));
-            if !self.update(alloc) && belongs && alloc.client_status == "running" {
-                self.add(alloc, load).await;
+            if belongs {
+                self.add(alloc, &load).await;
             }
         }
+    }
+
+    /// In another version, the service may have another group, port or check.
+    async fn load_of_version(&self, alloc: &AllocStub, name: &str) -> Option<Load> {
+        if let Some(load) = lock(&self.routes).get(&alloc.job_version) {
+            return Some(load.clone());
+        }
+        let path = &format!("allocation/{}", alloc.id);
+        let query = &Query::default().timeout(self.context.allowed(service::ANSWER_WITHIN));
+        let whole = self
+            .context
+            .agents
+            .ask(|api| async move { api.get_value(path, query).await });
+        let endpoint = Endpoint::named(&whole.await.ok()?.value["Job"], name).ok()?;
+        let mut load = self.load.clone();
+        (load.port, load.endpoint) = (endpoint.service.port.clone(), Some(endpoint));
+        lock(&self.routes).insert(alloc.job_version, load.clone());
+        Some(load)
     }
 
     async fn list_from_leader(&self, attempts: usize) -> Option<Vec<AllocStub>> {

@@ -19,7 +19,7 @@ use crate::probe::request::{Question, Request};
 use crate::probe::{own_services, service};
 
 /// How long to wait for a static port to accept a connection before the next instance is tried.
-const CONNECT_WITHIN: Duration = Duration::from_millis(500);
+pub(super) const CONNECT_WITHIN: Duration = Duration::from_millis(500);
 
 /// Health checks per second that are enough to measure a pause.
 pub(crate) const SPARSE_RATE: u32 = 2;
@@ -145,6 +145,9 @@ pub struct Load {
     pub(super) prefix: String,
     /// What the instances of the job's next version get, if the user has given one.
     pub(crate) next: Option<Box<Self>>,
+    /// The name by which a test has asked for the service. It is looked up in each version of the job.
+    #[serde(skip)]
+    pub(super) route: Option<String>,
 }
 
 impl Load {
@@ -165,6 +168,7 @@ impl Load {
             is_check: false,
             prefix: String::new(),
             next: None,
+            route: None,
         }
     }
 
@@ -192,6 +196,7 @@ impl Load {
             is_check,
             prefix,
             next: None,
+            route: None,
         }
     }
 
@@ -263,11 +268,16 @@ async fn send(context: &Context, load: &Load, instances: &Instances<'_>, log: &m
         .endpoint
         .as_ref()
         .is_some_and(|endpoint| endpoint.is_static);
-    loop {
+    let mut left = None;
+    while left != Some(0) {
         tokio::select! {
             biased;
-            () = &mut stopped => break,
-            _ = ticks.tick() => {}
+            () = &mut stopped, if left.is_none() => {
+                // A test may stop it right after a fault, which a last round must show.
+                left = Some(load.route.as_ref().map_or(0, |_| instances.routable().len().max(1)));
+                continue;
+            }
+            _ = ticks.tick() => left = left.map(|left| left - 1),
             Some(request) = pending.join_next() => {
                 log.record(context, request);
                 continue;

@@ -7,6 +7,7 @@ mod leader_watch;
 pub(crate) mod load;
 mod load_result;
 pub(crate) mod rollout;
+mod route;
 mod term_watch;
 mod writer;
 mod writer_book;
@@ -31,6 +32,8 @@ use crate::timeline::{Kind, Recorder};
 
 pub use load::Load;
 pub(crate) use load_result::{Failure, Losses, Sent};
+#[doc(hidden)]
+pub use route::{Requests, route};
 pub use writer::JOB_PREFIX as WRITER_JOB_PREFIX;
 
 /// The syntax of all workloads.

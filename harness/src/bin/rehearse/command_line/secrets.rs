@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use nomad_harness::from::values::secret_variables;
-use nomad_harness::runs::secrets::{add_from_file, is_secret_name};
+use nomad_harness::runs::secrets::{add_from_file, add_header, is_public_header, is_secret_name};
 use nomad_harness::terraform::source::read_text;
 use rehearse_nomad::secrets::{RunSecrets, password_in};
 
@@ -68,23 +68,4 @@ pub fn text_before_secret<'t>(
         _ => return has_password.then_some(""),
     };
     (is_secret && !value.is_empty()).then(|| &text[..text.len() - value.len()])
-}
-
-fn is_public_header(name: &str) -> bool {
-    ["host", "accept", "content-type", "user-agent"].contains(&name.trim().to_lowercase().as_str())
-}
-
-/// Adds the value of `NAME: VALUE`, also without a scheme such as `Bearer` or the name of a cookie.
-fn add_header(secrets: &mut RunSecrets, header: &str) {
-    if let Some((name, value)) = header.split_once(':')
-        && !is_public_header(name)
-    {
-        secrets.add(value);
-        for part in value
-            .split(';')
-            .map(|part| part.trim_end_matches([' ', '=']))
-        {
-            secrets.add(part.rsplit([' ', '=']).next().unwrap_or_default());
-        }
-    }
 }

@@ -72,7 +72,7 @@ impl Printer for Terminal {
         self.steps.verbose
     }
 
-    fn view(&self) -> Box<dyn AsRef<Progress>> {
+    fn view(&self) -> Box<dyn AsRef<Progress> + Send + Sync> {
         Box::new(View::with_details(self.steps.verbose))
     }
 

@@ -1,0 +1,41 @@
+//! Runs a command beside a task. It asks Docker, because simulated agents have no `nomad alloc exec`.
+
+use super::DockerCluster;
+use super::tool::read_log;
+use crate::docker::DockerError;
+use crate::spec::AgentName;
+use crate::target::ExecOutput;
+
+/// Takes over the folder and the variables of a task without a container.
+const LIKE_TASK: &str = r#"for process in /proc/[0-9]*; do
+  if grep -qsxzF "NOMAD_ALLOC_ID=$1" $process/environ && grep -qsxzF "NOMAD_TASK_NAME=$2" $process/environ; then
+    mapfile -td '' variables <$process/environ && cd -P $process/cwd && exec env -i "${variables[@]}" "${@:3}"
+  fi
+done
+echo "found no process of the task"; exit 125"#;
+
+impl DockerCluster {
+    #[doc(hidden)]
+    pub async fn exec_in_task(
+        &self,
+        client: &AgentName,
+        [alloc, task]: [&str; 2],
+        command: &[&str],
+    ) -> Result<ExecOutput, DockerError> {
+        let own = self
+            .task_container(client, &format!("{task}-{alloc}"))
+            .await;
+        let (container, start) = match &own {
+            Some(container) => (container.as_str(), Vec::new()),
+            None => (
+                self.container(client),
+                vec!["bash", "-c", LIKE_TASK, "bash", alloc, task],
+            ),
+        };
+        let command = Vec::from_iter(start.iter().chain(command).map(ToString::to_string));
+        let running = self.docker.exec(container, &command).await?;
+        let text = read_log(running.output).await?;
+        let code = self.docker.exec_code(&running.id).await?;
+        Ok(ExecOutput { code, text })
+    }
+}

@@ -1,0 +1,94 @@
+//! Brings a program of the user to the tasks that run it.
+
+use std::fs;
+use std::path::Path;
+
+use super::DockerCluster;
+use crate::causes::with_causes;
+use crate::docker::DockerError;
+use crate::engine::{EngineError, Supply};
+use crate::environment::Environment;
+use crate::progress::Progress;
+use crate::spec::Arch;
+use crate::target::Target as _;
+
+type Error = Box<dyn std::error::Error + Send + Sync>;
+
+/// In the cluster's folder: the archives that all clients have got.
+const UPLOADED: &str = "task-programs";
+
+impl DockerCluster {
+    /// Returns the path at which a task finds the program, and the image for a task in a container.
+    #[doc(hidden)]
+    pub async fn provide_program(
+        &self,
+        program: &Path,
+        in_container: bool,
+    ) -> Result<(String, Option<String>), Error> {
+        static UPLOADING: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
+        let name = program.file_name().unwrap_or_default().to_string_lossy();
+        let program = program.canonicalize()?;
+        if self.docker.processes().is_some() {
+            return Ok((program.display().to_string(), None));
+        }
+        let clients = Vec::from_iter(
+            self.agents()
+                .iter()
+                .filter(|agent| self.runs_tasks(&agent.name)),
+        );
+        let arch = clients.first().ok_or("the cluster has no client")?.arch;
+        let (environment, progress) = (Environment::of_process(), Progress::silent());
+        let supply = Supply::new(&environment, self.docker.as_ref(), &progress);
+        if in_container {
+            let at = format!("/usr/local/bin/{name}");
+            let image = supply.task_image(arch, &program, &at).await;
+            return Ok((at, Some(image.map_err(|error| with_advice(error, arch))?)));
+        }
+        let files = supply.task_files(arch, &program, &name);
+        let (folder, archive) = files.map_err(|error| with_advice(error, arch))?;
+        let uploaded = self.folder.path().join(UPLOADED);
+        let copy = uploaded.join(folder.replace('/', "_"));
+        let _alone = UPLOADING.lock().await;
+        if !copy.exists() {
+            for client in clients {
+                self.docker
+                    .upload(self.container(&client.name), archive.clone())
+                    .await?;
+            }
+            fs::create_dir_all(uploaded)?;
+            fs::write(copy, archive)?;
+        }
+        Ok((format!("{folder}/{name}"), None))
+    }
+
+    /// Gives the programs to the container of an agent that is added or upgraded.
+    pub(super) async fn upload_programs(&self, container: &str) -> Result<(), DockerError> {
+        let copies = fs::read_dir(self.folder.path().join(UPLOADED));
+        for copy in Vec::from_iter(copies.into_iter().flatten().flatten()) {
+            if let Ok(archive) = fs::read(copy.path()) {
+                self.docker.upload(container, archive.into()).await?;
+            }
+        }
+        Ok(())
+    }
+}
+
+fn with_advice(error: EngineError, arch: Arch) -> Error {
+    if !matches!(
+        error,
+        EngineError::Elf { .. } | EngineError::OtherArch { .. }
+    ) {
+        return error.into();
+    }
+    let target = match arch {
+        Arch::Amd64 => "x86_64-unknown-linux-musl",
+        Arch::Arm64 => "aarch64-unknown-linux-musl",
+        Arch::S390x => "s390x-unknown-linux-gnu",
+    };
+    format!(
+        "{}. Tasks run in Linux containers: link it statically for the target `{target}`, e.g. with `cargo zigbuild`, \
+         and give that file to `Job::program`. `ClusterBuilder::as_processes` runs `raw_exec` and `exec` tasks without them",
+        with_causes(&error)
+    )
+    .into()
+}

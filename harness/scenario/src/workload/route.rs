@@ -1,0 +1,97 @@
+//! A test's way to all instances of a service: for requests at a fixed rate, or for its own connections.
+
+use tokio::net::{TcpListener, TcpStream};
+use tokio::task::JoinSet;
+
+use super::instances::Instances;
+use super::load::{self, CONNECT_WITHIN, Loss};
+use super::{Context, Load, Outcome, Running, Setting};
+use crate::directory::Directory;
+use crate::own_job::Endpoint;
+use crate::probe::http::Port;
+use crate::probe::request::{Question, Request};
+use crate::target::Target;
+use crate::timeline::Recorder;
+
+/// Requests per second, as in the built-in scenarios.
+const RATE: u32 = 50;
+
+/// Where the requests for a service come from.
+pub enum Requests {
+    /// They are made here, for this path.
+    Get(String),
+    /// They arrive at this port, and are passed on.
+    From(TcpListener),
+}
+
+/// Sends requests to the service or port with this name, in all versions of a job. Returns when it knows the instances.
+pub async fn route(
+    target: &dyn Target,
+    job: &str,
+    name: &str,
+    requests: Requests,
+) -> Result<Running, String> {
+    let agents = Directory::of(target);
+    let whole = agents.ask(|api| async move { api.stale().job_whole(job).await });
+    let endpoint = Endpoint::named(&whole.await.map_err(|error| error.to_string())?, name)?;
+    let question = match &requests {
+        Requests::Get(path) if !path.starts_with('/') || Request::get(path).build("").is_err() => {
+            return Err(format!("expected a path such as `/orders`, not `{path}`"));
+        }
+        Requests::Get(path) => Question::Http(Request::get(path)),
+        Requests::From(_) => Question::Open,
+    };
+    let mut load = Load::of_user(
+        &endpoint,
+        Some(question),
+        String::new(),
+        RATE,
+        Loss::Nothing,
+    );
+    load.route = Some(name.to_owned());
+    let setting = Setting {
+        slowness: target.engine().slowness,
+        time_scale: target.engine().time_scale,
+        ..Setting::default()
+    };
+    let spawn = |context: Context, not_ready| match requests {
+        Requests::Get(_) => tokio::spawn(load::run(context, load, not_ready)),
+        Requests::From(listener) => tokio::spawn(async move {
+            let instances = Instances::of(&context, &load);
+            instances.refresh().await;
+            instances.check_new().await;
+            drop(not_ready);
+            tokio::join!(
+                instances.keep_updated(),
+                balance(&context, &instances, listener)
+            );
+            Outcome::default()
+        }),
+    };
+    let mut running = Running::start(&name, &agents, &Recorder::new(None), setting, spawn);
+    running.ready().await;
+    Ok(running)
+}
+
+async fn balance(context: &Context, instances: &Instances<'_>, listener: TcpListener) {
+    let (mut connections, mut turn) = (JoinSet::new(), 0_usize);
+    while let Ok((client, _)) = listener.accept().await {
+        while connections.try_join_next().is_some() {}
+        let routable = instances.routable();
+        let mut ports = Vec::from_iter(routable.iter().map(|to| Port::of(&context.agents, to.at)));
+        ports.rotate_left(turn % routable.len().max(1));
+        turn += 1;
+        connections.spawn(pass_on(client, ports));
+    }
+}
+
+/// Connects the client with the first port that accepts. If none does, its connection is closed.
+async fn pass_on(mut client: TcpStream, ports: Vec<Port>) {
+    for port in ports {
+        if let Ok(Ok(mut instance)) = tokio::time::timeout(CONNECT_WITHIN, port.connect()).await {
+            // Both ends see an error themselves.
+            drop(tokio::io::copy_bidirectional(&mut client, &mut instance).await);
+            return;
+        }
+    }
+}

@@ -1,0 +1,174 @@
+//! Looks into the allocations of a deployment.
+
+use std::net::SocketAddr;
+
+use super::deployment::failed;
+use crate::grammar::suggest;
+use crate::nomad::Stream;
+use crate::nomad::types::AllocStub;
+use crate::{Agent, Deployment, Failure};
+
+/// An allocation of a [`Deployment`].
+#[derive(Clone, Debug)]
+pub struct Instance {
+    of: Deployment<'static>,
+    alloc: AllocStub,
+}
+
+impl Deployment<'_> {
+    /// Returns the allocations that Nomad lists as running, by their names. Like Nomad, it learns of a dead client
+    /// only after some time.
+    ///
+    /// # Errors
+    /// If there is no leader.
+    pub async fn instances(&self) -> Result<Vec<Instance>, Failure> {
+        self.allocations(AllocStub::is_running).await
+    }
+
+    /// Returns the [logs](Instance::logs) of a task in all allocations that Nomad has not stopped or replaced.
+    ///
+    /// # Errors
+    /// If there is none with this task, or a client does not answer.
+    pub async fn logs(&self, task: &str) -> Result<String, Failure> {
+        let mut text = String::new();
+        for instance in self
+            .with_task(task, |alloc| !alloc.is_told_to_stop())
+            .await?
+        {
+            text += &instance.logs(task).await?;
+        }
+        Ok(text)
+    }
+
+    /// Runs a [command](Instance::exec) in the first running instance that has this task.
+    ///
+    /// # Errors
+    /// If there is none, or the command fails.
+    pub async fn exec(&self, task: &str, command: &[&str]) -> Result<String, Failure> {
+        self.with_task(task, AllocStub::is_running).await?[0]
+            .exec(task, command)
+            .await
+    }
+
+    pub(super) async fn all_logs(&self) -> Result<String, Failure> {
+        let mut text = String::new();
+        for instance in self.allocations(|_| true).await? {
+            for task in instance.alloc.task_states.keys() {
+                text += &instance.logs(task).await?;
+            }
+        }
+        Ok(text)
+    }
+
+    async fn with_task(
+        &self,
+        task: &str,
+        is_wanted: fn(&AllocStub) -> bool,
+    ) -> Result<Vec<Instance>, Failure> {
+        let mut all = self.allocations(is_wanted).await?;
+        let tasks = all
+            .iter()
+            .flat_map(|instance| instance.alloc.task_states.keys());
+        let hint = suggest(task, tasks.map(String::as_str));
+        all.retain(|instance| instance.alloc.task_states.contains_key(task));
+        if all.is_empty() {
+            return Err(failed(format!(
+                "no instance of `{}` has a task `{task}`{hint}",
+                self.id()
+            )));
+        }
+        Ok(all)
+    }
+
+    async fn allocations(
+        &self,
+        is_wanted: fn(&AllocStub) -> bool,
+    ) -> Result<Vec<Instance>, Failure> {
+        let mut all = self
+            .api()
+            .await?
+            .job_allocations(self.id())
+            .await
+            .map_err(Failure::environment)?;
+        let cluster = self.cluster()?;
+        all.retain(|alloc| is_wanted(alloc) && cluster.agent(&alloc.node_name).is_some());
+        all.sort_by(|first, second| first.name.cmp(&second.name));
+        let of = self.of_job(self.id());
+        Ok(all
+            .into_iter()
+            .map(|alloc| Instance {
+                of: of.clone(),
+                alloc,
+            })
+            .collect())
+    }
+}
+
+impl Instance {
+    /// Returns the ID of its allocation.
+    pub fn id(&self) -> &str {
+        &self.alloc.id
+    }
+
+    /// Returns the client that runs it.
+    pub fn client(&self) -> Agent<'_> {
+        self.of
+            .cluster
+            .agent(&self.alloc.node_name)
+            .expect("only such instances are listed")
+    }
+
+    /// Returns the address of its port with this label, without waiting for it to be open.
+    ///
+    /// # Errors
+    /// If it has no such port.
+    pub async fn address(&self, port: &str) -> Result<SocketAddr, Failure> {
+        let whole = self.of.api().await?.allocation(self.id()).await;
+        match whole.map_err(Failure::environment)?.endpoint(port) {
+            Some(at) => self.of.way_to(at).await,
+            None => Err(Failure::input(format!(
+                "`{}` has no port `{port}`",
+                self.alloc.name
+            ))),
+        }
+    }
+
+    /// Returns the standard output of a task so far, and then its standard error.
+    ///
+    /// # Errors
+    /// If it has no such task, or its client does not answer.
+    pub async fn logs(&self, task: &str) -> Result<String, Failure> {
+        let (api, mut text) = (self.client().api(), String::new());
+        for stream in [Stream::Stdout, Stream::Stderr] {
+            let output = api.task_output(self.id(), task, stream).await;
+            text += &String::from_utf8_lossy(&output.map_err(Failure::environment)?);
+        }
+        Ok(text)
+    }
+
+    /// Runs a program with the files and the variables of a task, and returns its output, including standard error.
+    ///
+    /// # Errors
+    /// Unless it exits with 0 within [`Job::timeout`](crate::Job::timeout). The error has its output.
+    pub async fn exec(&self, task: &str, command: &[&str]) -> Result<String, Failure> {
+        let program = command
+            .first()
+            .ok_or_else(|| Failure::input("the command is empty"))?;
+        let (cluster, client) = (self.of.cluster()?, self.client());
+        let running = cluster
+            .inner()
+            .exec_in_task(client.name(), [self.id(), task], command);
+        let ending = match tokio::time::timeout(self.of.timeout, running)
+            .await
+            .ok()
+            .transpose()?
+        {
+            Some(output) if output.code == 0 => return Ok(output.text),
+            Some(output) => format!("exited with {}: {}", output.code, output.text),
+            None => format!("did not end within {:?}", self.of.timeout),
+        };
+        Err(self
+            .of
+            .failure(format!("`{program}` in task `{task}` {ending}")))
+    }
+}

@@ -1,0 +1,89 @@
+//! What a rehearsal has found, as data.
+
+use crate::cluster::with_methods;
+use crate::finding::{self, Kind};
+use crate::report::{FullReport, Report};
+
+/// The result of a [`Rehearsal`](crate::Rehearsal) that had the expected verdict.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Outcome {
+    /// One for each run. Only `app` has several.
+    pub reports: Vec<Report>,
+    /// Those of all runs.
+    pub findings: Vec<Finding>,
+}
+
+/// Something that a run has found.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Finding {
+    /// The name of the run's scenario.
+    pub scenario: String,
+    /// What it means.
+    pub kind: FindingKind,
+    /// The IDs of the jobs that it is about.
+    pub jobs: Vec<String>,
+    /// Places in your files, as `FILE:LINE` or `FILE`.
+    pub places: Vec<String>,
+    /// The whole message. Its words may change.
+    pub text: String,
+}
+
+/// What a [`Finding`] means.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum FindingKind {
+    /// Why the run has not passed.
+    Cause,
+    /// Another mistake that fails it.
+    Problem,
+    /// A mistake or a doubt that does not fail it.
+    Warning,
+    /// Something that must be true in production.
+    Assumed,
+    /// How a job differs from its file.
+    Changed,
+    /// Something that the run has left out.
+    NotTested,
+    /// Anything else.
+    Note,
+}
+
+impl Outcome {
+    pub(super) fn of(runs: Vec<FullReport>) -> Self {
+        let (mut reports, mut findings) = (Vec::new(), Vec::new());
+        for run in runs {
+            findings.extend(
+                run.findings
+                    .iter()
+                    .map(|found| Finding::of(&run.scenario, found)),
+            );
+            reports.push(run.report);
+        }
+        Self { reports, findings }
+    }
+}
+
+impl Finding {
+    fn of(scenario: &str, found: &finding::Finding) -> Self {
+        Self {
+            scenario: scenario.to_owned(),
+            kind: match found.kind {
+                Kind::Cause => FindingKind::Cause,
+                Kind::Problem => FindingKind::Problem,
+                Kind::Warning | Kind::Doubt => FindingKind::Warning,
+                Kind::Assumed | Kind::BootAssumed => FindingKind::Assumed,
+                Kind::Changed => FindingKind::Changed,
+                Kind::NotTested | Kind::BootNotTested | Kind::OnlyChecks => FindingKind::NotTested,
+                _ => FindingKind::Note,
+            },
+            jobs: found.jobs().map(str::to_owned).collect(),
+            places: found.places.iter().map(ToString::to_string).collect(),
+            text: match found.kind {
+                Kind::Line | Kind::Output => found.text.clone(),
+                _ => with_methods(&found.text),
+            },
+        }
+    }
+}
