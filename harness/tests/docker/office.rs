@@ -96,11 +96,15 @@ async fn a_tag_of_the_user_outlives_the_image_of_an_older_program() {
 
 async fn root_in_an_ordinary_container_runs_nomad_itself() {
     let sandbox = Sandbox::new().await;
-    let images = sandbox.docker.images(&[]).await.unwrap();
-    let mut tags = images.iter().flat_map(|image| &image.tags);
-    let debian = tags
-        .find(|tag| tag.starts_with("plain-test-machine:"))
-        .unwrap();
+    let debian = format!("rehearse-test-debian:{}", std::process::id());
+    let import = r#"set -o pipefail; root=$(../ci/machines.sh --paths | sed -n 's/^image=//p')
+        tar -c -C "${root:?}" --exclude=./usr/share --exclude='./usr/lib/python*' . | docker import - "$0""#;
+    let mut command = Command::new("bash");
+    command
+        .args(["-c", import, &debian])
+        .current_dir(env!("CARGO_MANIFEST_DIR"));
+    let (code, _, err) = sandbox.texts(command).await;
+    assert_eq!(code, 0, "{err}");
     let script = "/rehearse run job-rollout --strict --target process --engine binary --nomad-binary /nomad --pull never \
                   && ! pgrep -a -u nobody";
     let mut command = Command::new("docker");
@@ -120,8 +124,9 @@ async fn root_in_an_ordinary_container_runs_nomad_itself() {
         "--volume={}:/nomad:ro",
         find::nomad().unwrap().display()
     ));
-    command.args([debian, "sh", "-c", script]);
+    command.args([&debian, "sh", "-c", script]);
     let (code, out, err) = sandbox.texts(command).await;
+    sandbox.docker.remove_image(&debian).await.unwrap();
     assert!(code == 0 && out.contains("1 passed"), "{code}: {out}{err}");
 }
 
