@@ -2,7 +2,7 @@
 //! the result is certain.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use super::inspect::inspect;
 use super::instance::Instance;
@@ -127,7 +127,7 @@ impl Lookout {
     async fn hopeless_jobs(&mut self, scene: &Scene<'_>) -> Vec<String> {
         let (now, patience) = (
             millis(scene.recorder.elapsed()),
-            millis(scene.allowed(REACTS_WITHIN)),
+            millis(scene.allowed(REACTS_WITHIN) + scene.extra_time(REACTS_WITHIN, Instant::now())),
         );
         (self.seen.allocations, self.seen.end_ms) = (self.history.so_far(), now);
         let dropped = scene.dropped_jobs();
@@ -136,7 +136,7 @@ impl Lookout {
             .retain(|alloc| !dropped.contains_key(&alloc.job));
         if scene.ledger.ever_touched().is_empty() {
             self.inspect_late_instances(scene).await;
-            self.update_suspicions(scene);
+            self.update_suspicions(scene, patience);
             let jobs = self.cannot_start(patience);
             if !jobs.is_empty() {
                 return jobs;
@@ -181,7 +181,7 @@ impl Lookout {
     }
 
     /// Prints each new suspicion at once.
-    fn update_suspicions(&mut self, scene: &Scene<'_>) {
+    fn update_suspicions(&mut self, scene: &Scene<'_>, patience_ms: f64) {
         crate::runner::hide::in_allocations(scene.recorder.secrets(), &mut self.seen.allocations);
         let (seen, now) = (&self.seen, self.seen.end_ms);
         for group in &seen.groups() {
@@ -192,7 +192,7 @@ impl Lookout {
             let instance = Instance { seen, group, alloc };
             let suspicion = crashes::first_crash(&instance).or_else(|| {
                 instance
-                    .suspicion()
+                    .suspicion(patience_ms / 2.0)
                     .filter(|_| now > alloc.created_ms + INSPECT_AFTER_MS)
             });
             let Some(mut finding) = suspicion else {

@@ -83,10 +83,10 @@ pub(super) fn closed_ports(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> 
 
 impl Instance<'_> {
     /// Returns what seems to keep it from becoming healthy.
-    pub(super) fn suspicion(&self) -> Option<Finding> {
+    pub(super) fn suspicion(&self, patience_ms: f64) -> Option<Finding> {
         // On a busy machine, a template also waits a moment for what exists.
         let mut waits = self.tasks().filter_map(|task| task.seen.missing_data());
-        let has_waited = waits.any(|event| self.seen.end_ms > event.at_ms + 5_000.0);
+        let has_waited = waits.any(|event| self.seen.end_ms > event.at_ms + patience_ms);
         if let Some(why) = self
             .start_error()
             .or(self.missing_data().filter(|_| has_waited))

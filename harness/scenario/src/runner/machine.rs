@@ -5,16 +5,17 @@ use serde::{Deserialize, Serialize};
 use super::disk::Disk;
 use super::heartbeat::Heartbeat;
 use super::strain::{self, Strain};
-use crate::target::Target;
-use crate::timeline::Recorder;
+use crate::step::Scene;
 
 /// What was wrong with this machine during a run.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct MachineLoad {
     /// Describes a time in which the runner got no processor time.
     pub(super) stall: Option<String>,
-    /// Describes slow processors, and a slow disk.
-    pub(super) slow: Vec<String>,
+    /// Describes slow processors.
+    pub(super) busy: Option<String>,
+    /// Describes a slow or full disk.
+    pub(super) disk: Option<String>,
 }
 
 impl MachineLoad {
@@ -28,8 +29,8 @@ impl MachineLoad {
     #[must_use]
     pub fn busy() -> Self {
         Self {
-            stall: None,
-            slow: vec![strain::busy_message(strain::LIMIT)],
+            busy: Some(strain::busy_message(strain::LIMIT)),
+            ..Self::default()
         }
     }
 }
@@ -45,16 +46,18 @@ pub(super) enum LoadMeter {
 }
 
 impl LoadMeter {
-    pub(super) fn start(
-        given: Option<MachineLoad>,
-        target: &dyn Target,
-        recorder: &Recorder,
-    ) -> Self {
-        match given {
-            Some(load) => Self::Given(load),
+    pub(super) fn start(scene: &Scene<'_>) -> Self {
+        let (target, recorder) = (scene.target, &scene.recorder);
+        match scene.request.test.load.clone() {
+            Some(load) => {
+                if load.busy.is_some() {
+                    scene.load.add(strain::LIMIT);
+                }
+                Self::Given(load)
+            }
             None => Self::Measuring {
                 heartbeat: Heartbeat::start(recorder.clone()),
-                strain: Strain::start(recorder.clone()),
+                strain: Strain::start(recorder.clone(), scene.load.clone()),
                 disk: target
                     .disk()
                     .and_then(|folder| Disk::start(folder, recorder.clone())),
@@ -69,14 +72,14 @@ impl LoadMeter {
                 heartbeat,
                 strain,
                 disk,
-            } => {
-                let stall = heartbeat.stop();
-                let mut slow = Vec::from_iter(strain.stop().await);
-                if let Some(disk) = disk {
-                    slow.extend(disk.stop().await);
-                }
-                MachineLoad { stall, slow }
-            }
+            } => MachineLoad {
+                stall: heartbeat.stop(),
+                busy: strain.stop().await,
+                disk: match disk {
+                    Some(disk) => disk.stop().await,
+                    None => None,
+                },
+            },
         }
     }
 }

@@ -62,6 +62,7 @@ pub use recording::RunRecording;
 pub use rehearse_nomad::interrupt::{Interrupt, Interrupter};
 #[doc(hidden)]
 pub use request::{AgentFiles, RunRequest, TestInputs};
+pub(crate) use strain::LoadHistory;
 pub use undo::UndoScope;
 #[doc(hidden)]
 pub use undo::{UndoOutcome, undo_jobs, undo_leftovers};
@@ -192,7 +193,7 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
     let scene = Scene::new(target, recorder.clone(), Ledger::default(), seed);
     let mut scene = scene.journaled(journal.clone());
     scene.request = Arc::new(request);
-    let meter = LoadMeter::start(scene.request.test.load.clone(), target, &recorder);
+    let meter = LoadMeter::start(&scene);
     let everywhere = scene.everywhere();
     let observer = Observer::start(&everywhere, &recorder, !target.has_snapshot());
     let configuration_reader = ConfigurationReader::start(&everywhere);
@@ -243,6 +244,7 @@ async fn judge(
     let recording = RunRecording {
         steps,
         seen,
+        has_stayed_wrong: scene.has_stayed_wrong(),
         load: meter.stop().await,
     };
     (report.verdict, report.reason) = recording.judge(&mut report.findings);
@@ -547,7 +549,11 @@ async fn stop_and_heal(
     };
     if let Some(died) = died {
         report.add_notes(unhealed);
-        return result.after_death(record_early_end(&scene.recorder, &died));
+        let why = record_early_end(&scene.recorder, &died);
+        if scene.ledger.was_change_fatal() {
+            return StepsResult::Failed { why, timed: false };
+        }
+        return result.after_death(why);
     }
     let problem = match result {
         StepsResult::Failed { .. } if unhealed.is_empty() => hung::find_hanging_agents(scene).await,

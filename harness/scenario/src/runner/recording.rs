@@ -13,6 +13,9 @@ use crate::report::Verdict;
 pub struct RunRecording {
     pub(super) steps: StepsResult,
     pub(super) seen: Seen,
+    /// Whether a step has given the cluster all the time that the load asks for, and its state has stayed wrong.
+    #[serde(default)]
+    pub(super) has_stayed_wrong: bool,
     /// The load of the machine during the run.
     pub load: MachineLoad,
 }
@@ -20,6 +23,11 @@ pub struct RunRecording {
 impl RunRecording {
     /// Returns the verdict and its reason, and adds what was found.
     pub fn judge(&self, findings: &mut Vec<Finding>) -> (Verdict, Option<String>) {
+        let MachineLoad { stall, busy, disk } = &self.load;
+        let excuse = busy
+            .as_ref()
+            .filter(|_| !self.has_stayed_wrong)
+            .or(disk.as_ref());
         let mut diagnoses = diagnosis::diagnose(&self.seen);
         let judges_each = !self.seen.dropped.is_empty();
         let is_certain =
@@ -27,7 +35,7 @@ impl RunRecording {
         // One job's mistake fails the run, but does not show that the others were late by their own fault.
         if judges_each
             && diagnoses.iter().any(is_certain)
-            && let Some(problem) = self.load.slow.first()
+            && let Some(problem) = excuse
         {
             for found in diagnoses
                 .iter_mut()
@@ -41,11 +49,11 @@ impl RunRecording {
             .steps
             .clone()
             .with_diagnoses(diagnoses, judges_each, findings)
-            .explained_by(self.load.stall.clone());
+            .explained_by(stall.clone());
         if let StepsResult::Failed { timed: true, .. } = result {
-            result = result.explained_by(self.load.slow.first().cloned());
+            result = result.explained_by(excuse.cloned());
         } else {
-            for problem in &self.load.slow {
+            for problem in busy.iter().chain(disk) {
                 let text = format!("{problem}, so the times of this run may be too long");
                 findings.push(Kind::Note.with(text));
             }

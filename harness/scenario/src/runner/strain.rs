@@ -5,6 +5,7 @@
 
 use std::collections::VecDeque;
 use std::hint::black_box;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use nix::time::{ClockId, clock_gettime};
@@ -23,16 +24,43 @@ const WINDOW: usize = 6;
 /// core.
 pub(super) const LIMIT: f64 = 4.0;
 
+/// All slowdowns of a run with their times. Clones share them.
+#[derive(Clone, Default)]
+pub(crate) struct LoadHistory(Arc<Mutex<Vec<(Instant, f64)>>>);
+
+impl LoadHistory {
+    pub(super) fn add(&self, slowdown: f64) {
+        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        all.push((Instant::now(), slowdown));
+    }
+
+    /// Returns the median since a time, but at least of one window.
+    pub(crate) fn slowdown_since(&self, start: Instant) -> f64 {
+        let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let first = all.partition_point(|(time, _)| *time < start);
+        let recent = &all[first.min(all.len().saturating_sub(WINDOW))..];
+        lower_median(recent.iter().map(|(_, slowdown)| *slowdown).collect())
+    }
+}
+
+/// More than half of the measurements were at least this slow.
+fn lower_median(mut slowdowns: Vec<f64>) -> f64 {
+    slowdowns.sort_by(f64::total_cmp);
+    let middle = slowdowns.get(slowdowns.len().saturating_sub(1) / 2);
+    middle.copied().unwrap_or(1.0)
+}
+
 /// A thread that measures how much slower this machine computes than an idle one.
 pub(super) struct Strain(Gauge<Slowdowns>);
 
 impl Strain {
-    pub(super) fn start(recorder: Recorder) -> Self {
+    pub(super) fn start(recorder: Recorder, history: LoadHistory) -> Self {
         let slowdowns = Slowdowns::default();
         let mut fastest_round = FastestRound::default();
         Self(Gauge::start(INTERVAL, slowdowns, move |slowdowns| {
             let slowdown =
                 compute().map_or(1.0, |computation| fastest_round.slowdown(&computation));
+            history.add(slowdown);
             if slowdowns.add(slowdown) {
                 recorder.record(Kind::Stalled, None, busy_message(slowdowns.worst));
             }
@@ -123,10 +151,7 @@ impl Slowdowns {
         if self.last.len() < WINDOW {
             return false;
         }
-        let mut sorted: Vec<f64> = self.last.iter().copied().collect();
-        sorted.sort_by(f64::total_cmp);
-        // The lower median: more than half of the measurements were at least this slow.
-        let middle = sorted[(WINDOW - 1) / 2];
+        let middle = lower_median(self.last.iter().copied().collect());
         let crossed = self.worst < LIMIT && middle >= LIMIT;
         self.worst = self.worst.max(middle);
         crossed

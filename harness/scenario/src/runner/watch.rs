@@ -1,5 +1,5 @@
-//! Ends a run early if it is interrupted, or if an agent's process ends unexpectedly. That is neither a pass
-//! nor a failure. It is reported with everything that the target knows about it.
+//! Ends a run early if it is interrupted, or if an agent's process ends unexpectedly. That is a failure only if the run
+//! has changed the agent's settings or version. It is reported with everything that the target knows about it.
 
 use std::fmt;
 use std::time::Duration;
@@ -103,10 +103,24 @@ impl Watch<'_> {
         let (agent, state) = again
             .into_iter()
             .find(|(agent, _)| first.iter().any(|(other, _)| other == agent))?;
+        let mut how = cause_of_end::describe(self.target, &agent, &state).await?;
+        let emulator_failed = self.emulator_failed(&agent).await;
+        // Higher codes stand for a signal, which comes from outside.
+        if matches!(
+            state,
+            AgentState::Exited {
+                code: 0..128,
+                oom_killed: false
+            }
+        ) && !emulator_failed
+            && let Some(change) = self.ledger.blame_change(&agent)
+        {
+            how = format!("after {change}, {how}");
+        }
         Some(EarlyEnd::Died {
-            how: cause_of_end::describe(self.target, &agent, &state).await?,
-            emulator_failed: self.emulator_failed(&agent).await,
             agent,
+            how,
+            emulator_failed,
         })
     }
 

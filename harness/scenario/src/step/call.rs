@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Mutex, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -18,12 +18,14 @@ use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
 use crate::nomad::{Api, ApiError, Exchange, Token};
 use crate::pick::Pick;
-use crate::poll::{self, Look};
+use crate::poll::Look;
 use crate::target::CertificateKind;
 
 /// How long to retry until the reason of a refusal by TLS arrives: the server closes the connection, and the
 /// client may see that first.
 const REFUSED_WITHIN: Duration = Duration::from_secs(10);
+/// On a busy machine, the limit of a read without `within`: earlier steps may not have had their effect yet.
+const READ_WITHIN: Duration = Duration::from_secs(1);
 const INTERVAL: Duration = Duration::from_millis(200);
 
 pub(super) const FORM: Form = Form {
@@ -254,14 +256,30 @@ async fn call_until_expected(
         *last.lock().unwrap_or_else(PoisonError::into_inner) = status;
         look
     };
+    let is_read = call.method == "GET";
+    let is_late = || {
+        last.lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .is_some_and(|status| can_be_late(call, status))
+    };
     let refused = call.status.is_none().then_some(REFUSED_WITHIN);
     let outcome = match call.within.or(refused) {
         Some(within) => {
-            let polled = poll::eventually(within, INTERVAL, &what, look).await;
+            let polled = scene.wait_for_state(within, INTERVAL, &what, look).await;
             polled.map_err(|error| error.to_string())
         }
         None => match look().await {
             Look::Done(seen) => Ok(seen),
+            Look::NotYet(_)
+                if is_read
+                    && is_late()
+                    && !scene.extra_time(READ_WITHIN, Instant::now()).is_zero() =>
+            {
+                let polled = scene
+                    .wait_for_state(READ_WITHIN, INTERVAL, &what, look)
+                    .await;
+                polled.map_err(|error| error.to_string())
+            }
             Look::NotYet(seen) | Look::Silent(seen) | Look::Never(seen) => {
                 Err(format!("{what}: {seen}"))
             }

@@ -14,7 +14,7 @@ use crate::finding;
 use crate::grammar::{Arg, Type};
 use crate::nomad::{Api, ApiError};
 use crate::pick::Pick;
-use crate::poll::{Look, eventually};
+use crate::poll::Look;
 use crate::spec::AgentName;
 use crate::target::{CertificateKind, Signer};
 
@@ -146,7 +146,7 @@ pub(super) async fn run(scene: &Scene<'_>, change: &Reconfiguration) -> Result<S
     let mut changed = write_settings(scene, &picked, &change.set).await?;
     if change.reloads {
         for agent in &changed {
-            reload(scene, agent, &change.set).await?;
+            scene.unless_cut(reload(scene, agent, &change.set)).await?;
         }
     } else if !changed.is_empty() {
         let keeping_tasks = scene.with_options(StepOptions {
@@ -155,7 +155,7 @@ pub(super) async fn run(scene: &Scene<'_>, change: &Reconfiguration) -> Result<S
         });
         restart::run(&keeping_tasks, &Pick::Named(changed.clone())).await?;
         for agent in &changed {
-            wait_for_answer(scene, agent).await?;
+            scene.unless_cut(wait_for_answer(scene, agent)).await?;
         }
     }
     if change.trust.is_some() || change.new_certificate {
@@ -195,6 +195,7 @@ async fn write_settings(
                 .configured
                 .settings
                 .insert(agent.clone(), after);
+            scene.ledger.record_change(agent, "its change of settings");
             changed.push(agent.clone());
         }
     }
@@ -218,19 +219,20 @@ fn api(scene: &Scene<'_>, agent: &AgentName) -> Api {
         .timeout(Duration::from_secs(2))
 }
 
-async fn wait_for_answer(scene: &Scene<'_>, agent: &AgentName) -> Result<(), StepError> {
-    let what = format!("`{agent}` answers with its new settings");
-    eventually(scene.allowed(ANSWERS_WITHIN), INTERVAL, &what, || async {
-        // It may not reach the other agents yet, and every real path asks them.
-        match api(scene, agent)
-            .get_value("none", &Default::default())
-            .await
-        {
-            Ok(_) | Err(ApiError::Status { .. }) => Look::Done(()),
-            Err(error) => Look::NotYet(error.to_string()),
-        }
-    })
-    .await?;
+pub(super) async fn wait_for_answer(scene: &Scene<'_>, agent: &AgentName) -> Result<(), StepError> {
+    let what = format!("`{agent}` answers after its start");
+    scene
+        .wait(scene.allowed(ANSWERS_WITHIN), INTERVAL, &what, || async {
+            // It may not reach the other agents yet, and every real path asks them.
+            match api(scene, agent)
+                .get_value("none", &Default::default())
+                .await
+            {
+                Ok(_) | Err(ApiError::Status { .. }) => Look::Done(()),
+                Err(error) => Look::NotYet(error.to_string()),
+            }
+        })
+        .await?;
     Ok(())
 }
 
@@ -243,11 +245,12 @@ async fn reload(
     scene.target.reload(agent).await?;
     scene.ledger.disturb(agent);
     let what = format!("`{agent}` reports its new settings");
-    eventually(scene.allowed(RELOADS_WITHIN), INTERVAL, &what, || {
-        look_at_settings(scene, agent, set)
-    })
-    .await
-    .map_err(StepError::inconclusive)
+    scene
+        .wait(scene.allowed(RELOADS_WITHIN), INTERVAL, &what, || {
+            look_at_settings(scene, agent, set)
+        })
+        .await
+        .map_err(StepError::inconclusive)
 }
 
 async fn look_at_settings(

@@ -11,7 +11,6 @@ use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
 use crate::measure::Measure;
 use crate::nomad::types::AllocStub;
-use crate::poll;
 use crate::probe::{Condition, Probe};
 use crate::timeline::millis;
 
@@ -125,8 +124,8 @@ pub(super) async fn run(
         .released()
         .map_or(INTERVAL, interval)
         .max(scene.request.pause_between_looks());
-    let wait = poll::eventually(within, interval, &what, || {
-        fresh::look_when_settled(scene, that, &agents)
+    let wait = scene.wait_for_state(within, interval, &what, || {
+        Box::pin(fresh::look_when_settled(scene, that, &agents))
     });
     let seen = match wait.await {
         Ok(seen) => seen,

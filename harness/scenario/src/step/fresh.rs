@@ -12,7 +12,7 @@ use futures::future::join_all;
 use super::heartbeats::{self, LONGEST};
 use super::{Scene, StepError};
 use crate::directory::{Directory, Entry};
-use crate::poll::{self, Look};
+use crate::poll::Look;
 use crate::probe::look::answer;
 use crate::probe::{Condition, Probe, nodes};
 
@@ -124,14 +124,15 @@ pub(super) async fn confirm(
     let within = longest.max(deadline.saturating_duration_since(Instant::now()));
     let within = Duration::from_secs(within.as_secs());
     let what = format!("{that}, with a new heartbeat from each");
-    poll::eventually(within, INTERVAL, &what, || async {
-        match that.look(scene, agents).await {
-            Look::Done(_) => look_at_heartbeats(scene, agents, of_servers).await,
-            Look::NotYet(seen) if Instant::now() > deadline => Look::Never(seen),
-            other => other,
-        }
-    })
-    .await?;
+    scene
+        .wait(within, INTERVAL, &what, || async {
+            match that.look(scene, agents).await {
+                Look::Done(_) => look_at_heartbeats(scene, agents, of_servers).await,
+                Look::NotYet(seen) if Instant::now() > deadline => Look::Never(seen),
+                other => other,
+            }
+        })
+        .await?;
     Ok(())
 }
 

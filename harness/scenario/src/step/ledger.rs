@@ -3,6 +3,7 @@
 //! half-way.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
 
@@ -30,6 +31,9 @@ pub struct Ledger {
     unchecked: Arc<Mutex<Vec<Unchecked>>>,
     /// A message for each fault whose effect was not seen.
     without_effect: Arc<Mutex<Vec<String>>>,
+    /// For each agent, the last change of its settings or version, e.g. `its upgrade to 1.9.7`.
+    changes: Arc<Mutex<BTreeMap<AgentName, String>>>,
+    was_change_fatal: Arc<AtomicBool>,
 }
 
 impl Ledger {
@@ -41,6 +45,21 @@ impl Ledger {
         };
         lock(&self.entries).push(injection);
         lock(&self.ever_affected).insert(agent.clone());
+    }
+
+    pub(super) fn record_change(&self, agent: &AgentName, change: &str) {
+        lock(&self.changes).insert(agent.clone(), change.to_owned());
+    }
+
+    /// Returns the last change of an agent that has exited, and records that the change was fatal.
+    pub(crate) fn blame_change(&self, agent: &AgentName) -> Option<String> {
+        let change = lock(&self.changes).get(agent).cloned()?;
+        self.was_change_fatal.store(true, Ordering::Relaxed);
+        Some(change)
+    }
+
+    pub(crate) fn was_change_fatal(&self) -> bool {
+        self.was_change_fatal.load(Ordering::Relaxed)
     }
 
     /// Records that an agent may have lost its contact with the others until now.

@@ -57,6 +57,7 @@ mod time_scale;
 mod transfer;
 mod upgrade;
 mod upgrade_check;
+mod wait;
 mod write;
 
 use std::collections::BTreeMap;

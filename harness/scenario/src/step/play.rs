@@ -79,11 +79,7 @@ impl Step {
                 }
             };
             let outcome = if self.plain().entry().can_be_interrupted() {
-                tokio::select! {
-                    biased;
-                    error = scene.wait_until_cut() => Err(error),
-                    outcome = running => outcome,
-                }
+                scene.unless_cut(running).await
             } else {
                 running.await
             };

@@ -22,7 +22,7 @@ use crate::guard::Guard;
 use crate::journal::JournalError;
 use crate::measure::Measure;
 use crate::pick::{Pick, PickError};
-use crate::runner::RunRequest;
+use crate::runner::{LoadHistory, RunRequest};
 use crate::spec::{AgentName, Role};
 use crate::target::Target;
 use crate::timeline::{Kind, Recorder};
@@ -46,6 +46,7 @@ pub struct Scene<'t> {
     pub(crate) request: Arc<RunRequest>,
     /// The requests to the user's services that have failed.
     pub(crate) losses: Losses,
+    pub(crate) load: LoadHistory,
     /// Lets another process undo changes if this one is killed.
     journal: Option<Arc<Journal>>,
     /// The region of the steps, if one was set by a step.
@@ -54,7 +55,7 @@ pub struct Scene<'t> {
     each: Option<AgentName>,
     /// The options of the current step.
     pub(super) options: StepOptions,
-    cut: Cut<'t>,
+    pub(super) cut: Cut<'t>,
     /// Must complete before the first fault is injected.
     before_first_fault: Shared<BoxFuture<'t, ()>>,
     rng: Arc<Mutex<StdRng>>,
@@ -78,6 +79,8 @@ pub(super) struct SharedState {
     pub dropped: BTreeMap<String, super::DroppedJob>,
     /// Whether a workload has failed that is not about one of the user's jobs.
     pub has_common_breach: bool,
+    /// Whether a step has waited in vain while the servers answered.
+    pub has_stayed_wrong: bool,
     measures: Vec<Measure>,
     jobs: Vec<Left>,
     snapshot: Option<Arc<[u8]>>,
@@ -113,6 +116,7 @@ impl<'t> Scene<'t> {
             ledger,
             request: Arc::default(),
             losses: Losses::default(),
+            load: LoadHistory::default(),
             journal: None,
             region: None,
             each: None,
@@ -277,12 +281,6 @@ impl<'t> Scene<'t> {
     #[must_use]
     pub fn everywhere(&self) -> Directory {
         Directory::of(self.target)
-    }
-
-    /// Waits until the run must end. Returns that as the error of the current step.
-    pub(super) async fn wait_until_cut(&self) -> StepError {
-        let why = self.cut.clone().await;
-        StepError::Inconclusive { why }
     }
 
     pub(super) fn lock(&self) -> MutexGuard<'_, SharedState> {

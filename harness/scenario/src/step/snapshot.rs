@@ -9,7 +9,7 @@ use super::write::{Resend, write};
 use super::{Form, Scene, Step, StepError};
 use crate::failure_kind::FailureKind;
 use crate::nomad::{Api, ApiError, Token};
-use crate::poll::{self, Look};
+use crate::poll::Look;
 
 /// How long restoring may take. A cluster without state must first elect a leader.
 const RESTORED_WITHIN: Duration = Duration::from_secs(30);
@@ -60,17 +60,18 @@ pub(super) async fn restore(scene: &Scene<'_>) -> Result<String, StepError> {
     let what = "restoring the snapshot";
     // A cluster can only be bootstrapped once, so the token is kept for the next attempt.
     let bootstrap_token = Mutex::new(None);
-    let seen = poll::eventually(scene.allowed(RESTORED_WITHIN), INTERVAL, what, || async {
-        let mut last = "no server to ask".to_owned();
-        for entry in agents.servers() {
-            match restore_or_bootstrap(&entry.api, &snapshot, &bootstrap_token).await {
-                Ok(seen) => return Look::Done(seen),
-                Err(error) => last = error.to_string(),
+    let seen = scene
+        .wait(scene.allowed(RESTORED_WITHIN), INTERVAL, what, || async {
+            let mut last = "no server to ask".to_owned();
+            for entry in agents.servers() {
+                match restore_or_bootstrap(&entry.api, &snapshot, &bootstrap_token).await {
+                    Ok(seen) => return Look::Done(seen),
+                    Err(error) => last = error.to_string(),
+                }
             }
-        }
-        Look::NotYet(last)
-    })
-    .await?;
+            Look::NotYet(last)
+        })
+        .await?;
     scene.disturb_servers();
     Ok(seen)
 }

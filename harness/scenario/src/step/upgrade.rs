@@ -10,7 +10,7 @@ use super::{Form, Scene, Step, StepError};
 use crate::fault::Fault;
 use crate::grammar::{Arg, Type};
 use crate::pick::Pick;
-use crate::poll::{Look, eventually};
+use crate::poll::Look;
 use crate::spec::AgentName;
 use crate::target::AgentState;
 use crate::timeline::Kind;
@@ -50,6 +50,9 @@ pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepErro
     scene.record_upgrade(&version);
     let (target, recorder) = (scene.target, &scene.recorder);
     for agent in &picked {
+        scene
+            .ledger
+            .record_change(agent, &format!("its change to version {version}"));
         // If this fails half-way, it is healed like a restart: by starting the agent.
         scene
             .record_fault(Fault::Restart.into(), agent, TIMELINE_NAME)
@@ -80,37 +83,43 @@ pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepErro
     for agent in &picked {
         scene.mark_restarted(agent);
     }
-    for agent in picked
-        .iter()
-        .filter(|agent| options::keeps_tasks(scene, agent))
-    {
-        wait_for_new_version(scene, agent).await?;
+    for agent in &picked {
+        scene
+            .unless_cut(wait_for_start(scene, agent, &version.to_string()))
+            .await?;
     }
     Ok(format!("{} started as {version}", quoted_names(&picked)))
 }
 
-/// Shows that the new program runs. It attaches to its tasks before it registers.
-async fn wait_for_new_version(scene: &Scene<'_>, client: &AgentName) -> Result<(), StepError> {
-    let version = scene
-        .target
-        .next_version()
-        .map(|version| version.to_string())
-        .unwrap_or_default();
-    let what = format!("`{client}` registered with version {version}");
-    let agents = scene.agents_to_ask(&what)?;
-    eventually(scene.allowed(REGISTERS_WITHIN), INTERVAL, &what, || async {
-        match agents.ask(|api| async move { api.nodes().await }).await {
-            Ok(all)
-                if all
-                    .iter()
-                    .any(|node| node.name == client.as_str() && node.version == version) =>
-            {
-                Look::Done(())
-            }
-            Ok(_) => Look::NotYet("it has not".to_owned()),
-            Err(error) => Look::failed(&error),
+/// Shows that the new program runs. A client attaches to its tasks before it registers.
+async fn wait_for_start(
+    scene: &Scene<'_>,
+    agent: &AgentName,
+    version: &str,
+) -> Result<(), StepError> {
+    if !options::keeps_tasks(scene, agent) {
+        if !scene.target.engine().simulated {
+            // This waits only to see whether it exits. Later steps say how long it may take to load its state.
+            drop(super::configure::wait_for_answer(scene, agent).await);
         }
-    })
-    .await?;
+        return Ok(());
+    }
+    let what = format!("`{agent}` registered with version {version}");
+    let agents = scene.agents_to_ask(&what)?;
+    scene
+        .wait(scene.allowed(REGISTERS_WITHIN), INTERVAL, &what, || async {
+            match agents.ask(|api| async move { api.nodes().await }).await {
+                Ok(all)
+                    if all
+                        .iter()
+                        .any(|node| node.name == agent.as_str() && node.version == version) =>
+                {
+                    Look::Done(())
+                }
+                Ok(_) => Look::NotYet("it has not".to_owned()),
+                Err(error) => Look::failed(&error),
+            }
+        })
+        .await?;
     Ok(())
 }

@@ -191,7 +191,18 @@ async fn an_effect_counts_even_if_it_takes_long_to_look_at_it() {
 async fn a_busy_machine_changes_only_the_verdicts_that_it_can_explain() {
     for (step, verdict) in [
         (hold(1), Verdict::Passed),
-        (impossible(), Verdict::Inconclusive),
+        (impossible(), Verdict::Failed),
+        (
+            call("answer-404", TokenSent::Management, 200),
+            Verdict::Failed,
+        ),
+        (
+            Step::Hold {
+                that: Some(Condition::Nodes { ready: Some(99) }),
+                lasting: Duration::from_secs(1),
+            },
+            Verdict::Inconclusive,
+        ),
         (submit_text("job \"answer-400\" {}"), Verdict::Failed),
     ] {
         let target = fake(Defects::default()).await;
@@ -203,5 +214,45 @@ async fn a_busy_machine_changes_only_the_verdicts_that_it_can_explain() {
         )
         .await;
         assert_eq!(report.verdict, verdict, "{report:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_a_busy_machine_gets_more_time_and_the_report_says_so() {
+    let late = Step::ForEach {
+        agents: Pick::Leader,
+        steps: vec![
+            hold(3_000),
+            Step::Heal {
+                fault: Fault::Kill,
+                of: None,
+            },
+        ],
+    };
+    let all_vote = expect(Condition::Voters { healthy: Some(3) }, 2_000);
+    let steps = vec![
+        inject(Fault::Kill, 3),
+        Step::Parallel {
+            steps: vec![late, all_vote],
+        },
+    ];
+    for (load, verdict) in [
+        (MachineLoad::calm(), Verdict::Failed),
+        (MachineLoad::busy(), Verdict::Passed),
+    ] {
+        let target = fake(Defects::default()).await;
+        let report = run_under(
+            load,
+            &scenario(steps.clone()),
+            &target,
+            Options::with_seed(1),
+        )
+        .await;
+        assert_eq!(report.verdict, verdict, "{report:?}");
+        let is_told = report
+            .notes
+            .concat()
+            .contains("passed only because this machine was busy");
+        assert_eq!(is_told, verdict == Verdict::Passed, "{report:?}");
     }
 }

@@ -265,8 +265,9 @@ async fn a_slow_disk_only_explains_failures_caused_by_time() {
         let mut load = meter.stop().await;
         // This machine may really be busy.
         load.stall = None;
-        load.slow.retain(|problem| problem.contains("disk"));
+        load.busy = None;
         let recording = RunRecording {
+            has_stayed_wrong: false,
             steps: result,
             seen: diagnosis::Seen::default(),
             load,
