@@ -458,13 +458,14 @@ async fn missing_programs(site: &JobCluster<'_>, programs: BTreeSet<String>) -> 
 pub async fn register(
     site: &JobCluster<'_>,
     name: &str,
-    adapted: &FittedJob,
+    Candidate { fitted, lines, .. }: &Candidate,
 ) -> Result<Launched, Failure> {
-    let id = adapted.job["ID"].as_str().unwrap_or_default();
+    let id = fitted.id();
+    let body = serde_json::json!({ "Job": fitted.job, "Submission": lines.submission });
     // A retry is harmless: registering the same job twice creates only one version.
     let registered = poll::eventually(REGISTER_WITHIN, RETRY_AFTER, name, || async {
         let registered = async {
-            let reply = site.api.register(&adapted.job).await?;
+            let reply = site.api.register_at(body.clone(), None).await?;
             let job = site.api.job(id).await?;
             Ok(Launched { job, reply })
         };

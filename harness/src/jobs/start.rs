@@ -128,7 +128,7 @@ impl Jobs {
             return Ok(());
         }
         let start = Instant::now();
-        let launched = launch::register(site, file.name(), adapted).await?;
+        let launched = launch::register(site, file.name(), &candidate).await?;
         if launched.reply.eval_id.is_empty() {
             outcome.state = State::Registered;
             return Ok(());

@@ -180,9 +180,35 @@ impl UserJob {
 
     /// Returns the places of its settings.
     pub(super) fn lines(&self) -> Lines {
-        Lines::read(self.name(), &self.file, &|line| {
+        let mut lines = Lines::read(self.name(), &self.file, &|line| {
             self.source.site(line).to_string()
-        })
+        });
+        lines.submission = self.submission();
+        lines
+    }
+
+    /// Returns what `nomad job run` sends beside the job, without values that the file does not name.
+    fn submission(&self) -> serde_json::Value {
+        let (source, prepared) = (&self.source.text, &self.file.prepared);
+        let mut flags = prepared.values.environment.clone();
+        flags.extend(prepared.values.arguments.clone());
+        flags.retain(|name, _| source.contains(name));
+        let mut of_files = serde_json::Map::new();
+        for file in &prepared.values.files {
+            of_files.extend(file.to_json().as_object().cloned().unwrap_or_default());
+        }
+        let mut variables = String::new();
+        for (name, value) in of_files.iter().filter(|(name, _)| source.contains(*name)) {
+            variables += &format!("{name} = {value}\n")
+                .replace("${", "$${")
+                .replace("%{", "%%{");
+        }
+        let format = if prepared.job.is_some() {
+            "json"
+        } else {
+            "hcl2"
+        };
+        serde_json::json!({ "Source": source, "Format": format, "VariableFlags": flags, "Variables": variables })
     }
 }
 

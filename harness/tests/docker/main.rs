@@ -108,6 +108,7 @@ fn main() {
         upgrades::tests(),
         upgrades::forecast::tests(),
         upgrades::snapshots::tests(),
+        upgrades::stored::tests(),
         upgrades::bugs::tests(),
     ])
 }

@@ -41,6 +41,9 @@ pub struct Lines {
     /// What else looks wrong in the job.
     #[serde(default)]
     pub warnings: Vec<Finding>,
+    /// The file and its variables, as `nomad job run` sends them beside the job. They may contain secrets.
+    #[serde(skip)]
+    pub submission: serde_json::Value,
 }
 
 /// The place of a group, and those of the settings that it has.
@@ -90,6 +93,7 @@ impl Lines {
             outline,
             doubts: Vec::new(),
             warnings: Vec::new(),
+            submission: serde_json::Value::Null,
         }
     }
 

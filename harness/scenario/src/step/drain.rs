@@ -24,7 +24,7 @@ pub(super) const FORM: Form = Form {
         Arg::optional(
             "deadline",
             Type::Duration,
-            "allocations that have not moved by then are stopped; default: no limit",
+            "allocations that have not moved by then are stopped; default: no limit, as with `-no-deadline`",
         ),
         Arg::optional(
             "force",

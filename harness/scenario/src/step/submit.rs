@@ -1,7 +1,7 @@
 //! Registers a job from its text. The cluster parses it, so that each version of Nomad applies its own
 //! syntax.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::write::{Resend, write};
 use super::{Form, Scene, Step, StepError};
@@ -64,7 +64,8 @@ pub(super) async fn run(
             scene.target.fit_sample_job(&mut job);
         }
         let id = job.get("ID").and_then(Value::as_str).unwrap_or_default();
-        let sent = send(target_scene, &api, id, &job).await?;
+        let submission = json!({ "Source": hcl, "Format": "hcl2", "VariableFlags": {} });
+        let sent = send(target_scene, &api, id, &job, submission).await?;
         Ok(sent.map(|reply| (id.to_owned(), reply)))
     })
     .await??;
@@ -80,11 +81,26 @@ pub(super) async fn register(
 ) -> Result<String, StepError> {
     let what = format!("registering `{id}`");
     let reply = write(scene, &what, Resend::Always, |api| async move {
-        send(scene, &api, id, job).await
+        send(scene, &api, id, job, submission_of(scene, id, job)).await
     })
     .await??;
     scene.await_deployment(id, reply.job_modify_index);
     Ok(describe_registration(id, &reply))
+}
+
+/// Returns the file of one of the user's jobs. A live cluster does not get the values of its variables, which others could
+/// read there.
+fn submission_of(scene: &Scene<'_>, id: &str, job: &Value) -> Value {
+    let mut jobs = scene.request.application.iter().flat_map(|all| &all.jobs);
+    let Some(own) = jobs.find(|own| own.id == id) else {
+        return Value::Null;
+    };
+    let next = own.next.as_ref().filter(|_| own.first.job != *job);
+    let submission = &next.unwrap_or(&own.first).lines.submission;
+    if scene.target.is_live() && submission.is_object() {
+        return json!({ "Source": submission["Source"], "Format": submission["Format"] });
+    }
+    submission.clone()
 }
 
 /// Starts a periodic job without waiting for its schedule.
@@ -94,10 +110,7 @@ pub(super) async fn launch(scene: &Scene<'_>, id: &str) -> Result<String, StepEr
         scene,
         &format!("starting `{id}`"),
         Resend::IfNotApplied,
-        |api| async move {
-            api.put::<Value>(path, &Query::default(), &serde_json::json!({}))
-                .await
-        },
+        |api| async move { api.put::<Value>(path, &Query::default(), &json!({})).await },
     )
     .await?;
     Ok("started".to_owned())
@@ -112,26 +125,27 @@ fn describe_registration(id: &str, reply: &JobRegistered) -> String {
     seen
 }
 
-/// Registers a job, unless it is somebody else's.
+/// Registers a job, unless it is somebody else's. The servers also store its file, unless that exceeds their
+/// `job_max_source_size`: then they warn.
 async fn send(
     scene: &Scene<'_>,
     api: &Api,
     id: &str,
     job: &Value,
+    submission: Value,
 ) -> Result<Result<JobRegistered, StepError>, ApiError> {
     if let Err(error) = claim(scene, api, id).await? {
         return Ok(Err(error));
     }
+    let body = json!({ "Job": job, "Submission": submission });
     let Some(guard) = scene.guard() else {
-        return api.register(job).await.map(Ok);
+        return api.register_at(body, None).await.map(Ok);
     };
     let index = match guard.check_job(api, id, true).await? {
         Ownership::Ours(index) => index,
         Ownership::Theirs(why) => return Ok(Err(StepError::Inconclusive { why })),
     };
-    let registered = api
-        .register_at(serde_json::json!({ "Job": job }), index)
-        .await;
+    let registered = api.register_at(body, index).await;
     match &registered {
         Ok(_) => guard.after_write(&scene.untouched(), id).await,
         // Nomad has refused it, so a new version would be somebody else's.

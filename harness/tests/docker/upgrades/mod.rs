@@ -3,6 +3,7 @@
 pub mod bugs;
 pub mod forecast;
 pub mod snapshots;
+pub mod stored;
 
 use nomad_harness::report::{Report, Verdict};
 

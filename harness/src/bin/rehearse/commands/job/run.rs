@@ -114,12 +114,10 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
 async fn follow(
     site: &JobCluster<'_>,
     file: &str,
-    Candidate {
-        fitted: adapted, ..
-    }: &Candidate,
+    candidate: &Candidate,
     timeout: Duration,
 ) -> Result<Exit, Failure> {
-    let launched = launch::register(site, file, adapted).await?;
+    let launched = launch::register(site, file, candidate).await?;
     let (id, version) = (&launched.job.id, launched.job.version);
     output::line(&format!("job `{id}`: version {version}"));
     let warnings = launch::warnings(&launched.reply);
@@ -133,8 +131,8 @@ async fn follow(
     let followed = launch::follow(site, &launched, timeout, output::line).await;
     let code = match followed.map(|(ending, _)| ending) {
         Ok(Ending::Succeeded) => {
-            if !adapted.stand_ins.is_empty() {
-                let tasks = adapted.stand_ins.join("`, `");
+            if !candidate.fitted.stand_ins.is_empty() {
+                let tasks = candidate.fitted.stand_ins.join("`, `");
                 output::line(&format!(
                     "warning: `{tasks}` ran as stand-ins: this does not test their own programs"
                 ));
