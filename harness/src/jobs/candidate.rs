@@ -59,6 +59,12 @@ pub fn flaws(jobs: &[UserJob]) -> Vec<Vec<Finding>> {
 }
 
 impl Candidate {
+    pub(super) fn has_containers(&self) -> bool {
+        !crate::adapt::ParsedJob::of(self.fitted.written.clone())
+            .images()
+            .is_empty()
+    }
+
     fn place(&self, change: &JobChange) -> &str {
         self.lines.outline.place(&change.spot)
     }

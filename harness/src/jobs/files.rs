@@ -115,6 +115,14 @@ impl Files {
             .map(|file| launch::fitted(site, file, offer.clone()))
             .collect();
         let mut results: Vec<_> = stream::iter(fitting).buffered(PARALLEL).collect().await;
+        if results.iter().flatten().any(Candidate::has_containers)
+            && let Some(why) = Box::pin(site.target.container_failure()).await
+        {
+            return Err(Failure::environment(format!(
+                "jobs with containers cannot run, because {why}"
+            ))
+            .hint("rehearse doctor"));
+        }
         self.fit_to_each_other(&files, &mut results, &offer)?;
         for result in &mut results {
             if let Ok(candidate) = result

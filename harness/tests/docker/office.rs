@@ -15,6 +15,8 @@ crate::tests! {
     root_in_an_ordinary_container_runs_nomad_itself: [Docker, Nomad, Machines],
     a_default_release_that_does_not_come_up_is_replaced_by_nomad_itself: [Agents, Nomad],
     a_skip_that_the_options_show_starts_no_cluster: [Agents],
+    a_dead_docker_proxy_is_a_problem_of_this_machine: [Docker],
+    without_a_download_a_cached_release_of_nomad_itself_runs: [Agents, Nomad],
 }
 
 const ONE_SERVER: [&str; 3] = ["--engine=simulator", "--servers=1", "--clients=0"];
@@ -209,4 +211,32 @@ async fn a_skip_that_the_options_show_starts_no_cluster() {
         );
         assert!(!err.contains("engine: "), "{err}");
     }
+}
+
+async fn a_dead_docker_proxy_is_a_problem_of_this_machine() {
+    const PROXY: &str = "rehearse-no-proxy.docker";
+    let sandbox = Sandbox::new().await;
+    let up = [
+        "up",
+        "no-proxy",
+        "--engine=simulator",
+        "--servers=1",
+        "--clients=1",
+    ];
+    sandbox.run_ok(&up).await;
+    sandbox.docker.kill_container(PROXY).await.unwrap();
+    sandbox.docker.wait_container(PROXY).await.unwrap();
+    let run = [
+        "job",
+        "run",
+        crate::containers::JOB,
+        "-var",
+        "image=localhost/none:1",
+        "--cluster=no-proxy",
+    ];
+    let (code, out, err) = sandbox.run(&run).await;
+    let cause = format!("`{PROXY}` has ended with exit code 137");
+    assert!(code == 10 && err.contains(&cause), "{code}: {out}{err}");
+    sandbox.run_ok(&["down", "no-proxy"]).await;
+    sandbox.assert_nothing_left("no-proxy").await;
 }

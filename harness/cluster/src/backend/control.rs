@@ -196,6 +196,10 @@ impl Target for DockerCluster {
             .map_err(self.failed("run a container beside", &all_agents()))
     }
 
+    async fn own_failure(&self) -> Option<String> {
+        self.end_of_proxy().await
+    }
+
     fn setting(&self, key: &str) -> Option<&str> {
         self.record.spec.set.get(key).map(String::as_str)
     }

@@ -5,21 +5,27 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::{directory::Directory, escape};
 use rehearse_tools::docker::{CLIENT_DIR, CLIENTS_DIR, ENGINE_VERSION, SOCKET};
 use semver::Version;
 
 use super::DockerCluster;
 use super::folder::{AgentRecord, Record};
 use super::plan::{Common, runs_tasks};
-use crate::docker::{ContainerPlan, DockerEngine, DockerError, VolumePlan, labels};
+use super::tool::last_lines;
+use crate::docker::{ContainerPlan, ContainerState, DockerEngine, DockerError, VolumePlan, labels};
 use crate::engine::{BUILT_IN, Program};
 use crate::spec::{AgentPlan, Arch, Pull, Subnet};
+use crate::target::Target as _;
 
 /// Versions of Nomad whose Docker driver only works for root (`drivers/docker/fingerprint.go`). Agents
 /// here do not run as root.
 const ROOT_ONLY: std::ops::RangeInclusive<Version> = Version::new(1, 7, 0)..=Version::new(1, 8, 3);
 /// The prefix length of the smallest range for tasks, which has 16 addresses.
 const TASK_PREFIX_MAX: u8 = 28;
+
+/// Begins [`Record::no_containers`] if the cause is a failure, and not the kind of cluster.
+pub(super) const REFUSED: &str = "the engine has refused the Docker proxy: ";
 
 /// Returns the path of a client's socket.
 pub(super) fn client_socket() -> String {
@@ -139,7 +145,65 @@ pub(super) fn container(
     })
 }
 
+/// Says how its container has ended.
+pub(super) async fn describe_end(docker: &dyn DockerEngine, cluster: &str, code: i64) -> String {
+    let name = name(cluster);
+    let ended = format!("the Docker proxy `{name}` has ended with exit code {code}");
+    match last_lines(docker, &name, 1).await.trim() {
+        "" => format!("{ended}, and logged nothing"),
+        line => format!("{ended}; its last line: {}", escape::words(line)),
+    }
+}
+
 impl DockerCluster {
+    /// Returns how it has ended, if the cluster has one that no longer runs.
+    pub(super) async fn end_of_proxy(&self) -> Option<String> {
+        match self.docker.container(&name(self.name())).await.ok()?.state {
+            ContainerState::Exited { code, .. } => {
+                Some(describe_end(self.docker.as_ref(), self.name(), code).await)
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns why the clients cannot run containers, although such a cluster should.
+    #[doc(hidden)]
+    pub async fn container_failure(&self) -> Option<String> {
+        if let Some(why) = &self.record.no_containers {
+            return why.starts_with(REFUSED).then(|| why.clone());
+        }
+        if let Some(end) = self.end_of_proxy().await {
+            return Some(end);
+        }
+        // The user's own settings may turn the driver off, and a snapshot has the nodes of another cluster.
+        let spec = &self.record.spec;
+        let has_own_drivers = spec
+            .set
+            .keys()
+            .any(|key| key.starts_with("client.options.driver."));
+        if has_own_drivers || spec.adoption.is_some() || self.has_snapshot() {
+            return None;
+        }
+        let nodes = Directory::of(self)
+            .ask(|api| async move { api.nodes().await })
+            .await
+            .ok()?;
+        nodes
+            .iter()
+            .filter(|node| node.status == "ready")
+            .find_map(|node| {
+                let why = match node.drivers.get("docker") {
+                    Some(driver) if driver.healthy => return None,
+                    Some(driver) => &driver.health_description,
+                    None => "it was not detected",
+                };
+                Some(format!(
+                    "the driver `docker` of `{}` does not work: {why}",
+                    node.name
+                ))
+            })
+    }
+
     /// Starts it, if the cluster has one. It must start before the clients: if the driver does not find
     /// it, it tries again only half a minute later.
     pub(super) async fn start_proxy(&self) -> Result<(), DockerError> {

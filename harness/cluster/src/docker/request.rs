@@ -69,8 +69,7 @@ fn host(plan: &ContainerPlan) -> models::HostConfig {
         mounts: Some(plan.volumes.iter().map(mount).chain(socket).collect()),
         cap_drop: uses_engine.then(|| vec!["ALL".to_owned()]),
         // SELinux does not let a confined process use the socket.
-        security_opt: uses_engine
-            .then(|| vec!["no-new-privileges".to_owned(), "label=disable".to_owned()]),
+        security_opt: uses_engine.then(|| vec!["label=disable".to_owned()]),
         init: Some(plan.init),
         cap_add: Some(plan.capabilities.clone()),
         sysctls: Some(plan.sysctls.clone().into_iter().collect()),

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 
 use super::Finding;
+use crate::backend::as_written::FilesError;
 use crate::backend::{ClusterRequest, DockerCluster, UpError};
 use crate::causes::with_causes;
 use crate::docker::DockerEngine;
@@ -38,6 +39,11 @@ pub async fn test_network(
     let cluster = match request.start(environment, docker, &silent, interrupt).await {
         Ok(cluster) => cluster,
         Err(UpError::Interrupted { .. }) => return None,
+        Err(UpError::Files(FilesError::Proxy(end))) => {
+            return Some(vec![
+                Finding::fail("docker-proxy", end).cost("no cluster can start"),
+            ]);
+        }
         Err(error) => {
             let found = format!("not tried: {}", with_causes(&error));
             return Some(vec![
@@ -55,9 +61,19 @@ pub async fn test_network(
         Err(error) => Finding::warn("tasks", format!("containers cannot be reached: {error}"))
             .cost("scenarios that send requests to tasks do not pass"),
     };
+    let proxy = match (cluster.own_failure().await, &cluster.record().no_containers) {
+        (Some(end), _) => Finding::fail("docker-proxy", end).cost("no cluster can start"),
+        (None, Some(why)) => {
+            Finding::warn("docker-proxy", why).cost("jobs with containers cannot run")
+        }
+        (None, None) => Finding::ok(
+            "docker-proxy",
+            "it runs, and reaches the engine for the driver `docker`",
+        ),
+    };
     // The next sweep removes what is left.
     drop(cluster.tear_down(&silent).await);
-    Some(vec![faults, tasks])
+    Some(vec![faults, tasks, proxy])
 }
 
 /// A connection needs both directions, so it must fail if either one is blocked.

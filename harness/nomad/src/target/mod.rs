@@ -253,6 +253,11 @@ pub trait Target: Send + Sync {
             &all_agents(),
         ))
     }
+    /// Returns how a part of the cluster has failed that is not Nomad's, such as its Docker proxy.
+    #[doc(hidden)]
+    async fn own_failure(&self) -> Option<String> {
+        None
+    }
     /// Starts one more client. From then on, [`Target::agents`] lists it.
     async fn add_client(&self) -> Result<AgentName, ControlError> {
         Err(ControlError::unsupported("add a client to", &all_agents()))

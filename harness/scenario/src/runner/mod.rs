@@ -43,7 +43,7 @@ use crate::scenario::Scenario;
 use crate::spent;
 use crate::step::journal::Journal;
 use crate::step::{Ledger, Scene, Step, StepPosition, heal_all};
-use crate::target::Target;
+use crate::target::{Capability, Target};
 use crate::timeline::{Kind, Listener, Recorder, millis};
 use crate::workload::StopReason;
 
@@ -332,7 +332,16 @@ async fn run_and_heal(
     let result = result.unwrap_or_else(|_| StepsResult::Inconclusive {
         why: "a step failed because of a bug in this program (its message is above)".to_owned(),
     });
-    let result = stop_and_heal(scene, result, report).await;
+    // Healing may start the failed part again.
+    let own_failure = scene
+        .target
+        .own_failure()
+        .await
+        .filter(|_| !scenario.needs().contains(&Capability::RestartEngine));
+    report.cluster_fit &= own_failure.is_none();
+    let result = stop_and_heal(scene, result, report)
+        .await
+        .despite(own_failure);
     let result = result.explained_by(scene.ledger.without_effect());
     let result = result.despite(scene.agents.take_relay_trouble());
     if let Some(version) = scene.upgraded() {

@@ -24,7 +24,7 @@ use tokio::sync::{Notify, OnceCell};
 use super::as_written::{self, Machines};
 use super::companions::CompanionRequest;
 use super::folder::{Folder, StateRoot};
-use super::plan::Common;
+use super::plan::{Common, FilesError};
 use super::snapshot::{Snapshot, SnapshotError};
 use super::{ClusterRequest, DockerCluster};
 use crate::docker::{DockerEngine, labels};
@@ -215,7 +215,11 @@ struct Attempt<'a> {
 
 impl Attempt<'_> {
     fn may_be_due_to_optional(&self, error: &UpError) -> bool {
-        self.has_optional.load(Ordering::Relaxed) && !matches!(error, UpError::Interrupted { .. })
+        self.has_optional.load(Ordering::Relaxed)
+            && !matches!(
+                error,
+                UpError::Interrupted { .. } | UpError::Files(FilesError::Proxy(_))
+            )
     }
 
     async fn run_or_undo(
@@ -265,7 +269,9 @@ impl Attempt<'_> {
         let mut ends = deaths.filter(|death| {
             // Tools that run beside an agent also have its name in their labels. They are expected to end.
             std::future::ready(
-                labels::is_agent(&death.labels) || death.labels.contains_key(labels::COMPANION),
+                labels::is_agent(&death.labels)
+                    || death.labels.contains_key(labels::COMPANION)
+                    || labels::get(&death.labels, labels::ROLE) == Some(labels::PROXY),
             )
         });
         let outcome = tokio::select! {

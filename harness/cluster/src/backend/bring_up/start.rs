@@ -36,6 +36,7 @@ impl Attempt<'_> {
         if let Some(why) = refusal {
             cluster.record.no_containers = Some(why);
         }
+        Box::pin(self.wait_for_containers(&cluster)).await?;
         cluster.finish_companions(self.companions).await?;
         if let Some(snapshot) = self.snapshot
             && let Some(note) = cluster.restore(snapshot).await?
@@ -124,7 +125,7 @@ impl Attempt<'_> {
             self.docker.start_container(&id).await
         };
         let refusal = offered.await.err();
-        refusal.map(|error| error.source.to_string())
+        refusal.map(|error| format!("{}{}", proxy::REFUSED, error.source))
     }
 
     /// Starts the container that answers in place of AWS, if the agents use AWS.

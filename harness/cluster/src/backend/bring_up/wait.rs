@@ -3,19 +3,25 @@
 use std::time::Duration;
 
 use super::{Attempt, UpError};
-use crate::backend::DockerCluster;
 use crate::backend::companions::CompanionError;
 use crate::backend::conditions::{self, Unready};
 use crate::backend::folder::Record;
+use crate::backend::plan::FilesError;
 use crate::backend::tool::{last_lines, log_end};
+use crate::backend::{DockerCluster, proxy};
 use crate::cause_of_end::LINES_READ;
 use crate::docker::{Death, labels};
 use crate::nomad::Token;
+use crate::poll::{Look, eventually};
 use crate::progress::Event;
 use crate::spec::AgentName;
 
 /// How long a cluster of this machine's architecture may take until it is ready, by default.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// If the driver `docker` does not find the proxy at first, it looks again after 30 s.
+const DRIVER_WITHIN: Duration = Duration::from_secs(40);
+const DRIVER_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The result of waiting while containers start.
 pub(super) enum Waited {
@@ -98,6 +104,28 @@ impl Attempt<'_> {
         }
     }
 
+    /// Waits for the driver `docker`. Without it, the cluster still serves other jobs, so that is only a warning here.
+    pub(super) async fn wait_for_containers(&self, cluster: &DockerCluster) -> Result<(), UpError> {
+        if let Some(end) = cluster.end_of_proxy().await {
+            return Err(FilesError::Proxy(end).into());
+        }
+        let waited = eventually(DRIVER_WITHIN, DRIVER_INTERVAL, "containers", || async {
+            match cluster.container_failure().await {
+                None => Look::Done(()),
+                Some(why) if cluster.record.no_containers.is_some() => Look::Never(why),
+                Some(why) => Look::NotYet(why),
+            }
+        });
+        if let Err(error) = waited.await {
+            let note = format!(
+                "jobs with containers cannot run, because {}",
+                error.last_seen()
+            );
+            self.progress.report(Event::Note(note));
+        }
+        Ok(())
+    }
+
     fn keep_token(&self, token: &Token) {
         *self
             .token
@@ -116,6 +144,10 @@ impl Attempt<'_> {
         let called = known.map_or_else(|| format!("`{agent}`"), |known| known.info().called());
         // The engine reports the end before it has saved the last lines of the log.
         drop(self.docker.wait_container(&death.container).await);
+        if labels::get(&death.labels, labels::ROLE) == Some(labels::PROXY) {
+            let end = proxy::describe_end(self.docker.as_ref(), &self.spec.name, death.code).await;
+            return FilesError::Proxy(end).into();
+        }
         let log = last_lines(self.docker.as_ref(), &death.container, LINES_READ).await;
         if let Some(name) = death.labels.get(labels::COMPANION).cloned().map(AgentName) {
             return CompanionError::Ended {

@@ -253,7 +253,7 @@ async fn a_slow_disk_only_explains_failures_caused_by_time() {
         };
         let meter = LoadMeter::Measuring {
             heartbeat: heartbeat::Heartbeat::start(recorder.clone()),
-            strain: strain::Strain::start(recorder.clone()),
+            strain: strain::Strain::start(recorder.clone(), LoadHistory::default()),
             disk: Some(disk::Disk::start_with(
                 Duration::from_millis(1),
                 recorder,

@@ -55,6 +55,10 @@ struct Proxy {
 /// Runs the proxy until it receives a signal to end.
 pub(super) fn run(args: &[String]) -> Result<(), String> {
     let options = parse(args).ok_or(USAGE)?;
+    // Ubuntu's Docker snap cannot start a container with Docker's option for this.
+    #[cfg(target_os = "linux")]
+    nix::sys::prctl::set_no_new_privs()
+        .map_err(|error| format!("cannot give up new privileges: {error}"))?;
     crate::allow_all_open_files();
     let runtime = crate::task::runtime().map_err(|error| format!("no runtime: {error}"))?;
     let places = (Path::new(ENGINE_SOCKET), Path::new(CLIENTS_DIR));
@@ -62,6 +66,9 @@ pub(super) fn run(args: &[String]) -> Result<(), String> {
         let failed = |error: std::io::Error| error.to_string();
         let mut term = signal(SignalKind::terminate()).map_err(failed)?;
         let mut int = signal(SignalKind::interrupt()).map_err(failed)?;
+        let engine = Engine::at(places.0);
+        let answer = engine.ask(axum::http::Method::GET, "/version", None).await;
+        answer.map_err(|error| format!("cannot use the engine's socket: {error}"))?;
         let serving =
             start(options, places).map_err(|error| format!("cannot serve clients: {error}"))?;
         say("serving");
