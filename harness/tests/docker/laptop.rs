@@ -221,11 +221,7 @@ async fn a_release_that_cannot_be_had_is_replaced_but_a_wrong_one_is_not() {
         }
         (code, out + &err)
     };
-    for (status, why) in [
-        (403, "no release can be downloaded"),
-        (429, "429"),
-        (404, "404"),
-    ] {
+    for (status, why) in [(403, "403"), (429, "429"), (404, "404")] {
         let (code, printed) = up(status, &[]).await;
         assert_eq!(code, 0, "{printed}");
         assert!(

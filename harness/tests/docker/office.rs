@@ -1,7 +1,9 @@
 //! The first command on a machine that belongs to a company: with its routes, its proxy, and its CI containers.
 
 use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
 
+use axum::http::StatusCode;
 use nomad_harness::engine::release;
 use nomad_harness::spec::Arch;
 use tokio::process::Command;
@@ -172,6 +174,54 @@ async fn a_default_release_that_does_not_come_up_is_replaced_by_nomad_itself() {
         );
     }
     sandbox.run_ok(&["down"]).await;
+    let printed = up_with_cache(&sandbox, "http://127.0.0.1:1").await;
+    assert!(
+        printed.contains("did not come up on this machine")
+            && printed.matches("engine: ").count() == 1,
+        "{printed}"
+    );
+}
+
+/// Starts and removes a cluster with the default engine. Returns its progress.
+async fn up_with_cache(sandbox: &Sandbox, mirror: &str) -> String {
+    let mut command = sandbox.rehearse();
+    command
+        .args(["up", "--engine=auto", "--servers=1", "--clients=0"])
+        .env("PATH", "");
+    command
+        .env("XDG_CACHE_HOME", sandbox.folder.path().join("cache"))
+        .env("REHEARSE_RELEASES", mirror);
+    let (code, out, err) = sandbox.texts(command).await;
+    assert_eq!(code, 0, "{out}{err}");
+    sandbox.run_ok(&["down"]).await;
+    err
+}
+
+async fn without_a_download_a_cached_release_of_nomad_itself_runs() {
+    let sandbox = Sandbox::without_docker().await;
+    cache_release(sandbox.folder.path(), "1.11.3", &find::nomad().unwrap());
+    // Only a second request learns that this mirror lacks the newest release.
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let mirror = format!("http://{}", listener.local_addr().unwrap());
+    static WAS_ASKED: AtomicBool = AtomicBool::new(false);
+    let answer = || async {
+        if WAS_ASKED.swap(true, Ordering::Relaxed) {
+            StatusCode::NOT_FOUND
+        } else {
+            StatusCode::SERVICE_UNAVAILABLE
+        }
+    };
+    tokio::spawn(axum::serve(listener, axum::Router::new().fallback(answer)).into_future());
+    for (mirror, cause) in [
+        (mirror.as_str(), "(404)"),
+        ("http://127.0.0.1:1", "refused"),
+    ] {
+        let printed = up_with_cache(&sandbox, mirror).await;
+        assert!(
+            printed.contains("engine: Nomad 1.11.3") && printed.contains(cause),
+            "{printed}"
+        );
+    }
 }
 
 /// Stores a program as if it had been downloaded.

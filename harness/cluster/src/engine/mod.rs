@@ -3,6 +3,7 @@
 
 mod assembly;
 mod binary;
+mod choice;
 mod cloud;
 pub mod companion;
 mod elf;
@@ -36,7 +37,6 @@ use std::time::Duration;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
-use crate::causes::with_causes;
 use crate::docker::DockerEngine;
 use crate::environment::Environment;
 use crate::progress::{Event, Progress};
@@ -59,16 +59,13 @@ pub(crate) use simulator::find_native as built_in;
 pub use tested::{TESTED, tested_text};
 pub use workbench::workbench;
 
-/// How long `auto` waits for an answer of the release server.
-const REACHABLE_MAX: Duration = Duration::from_millis(1500);
-
 /// How long a program of this machine may take to answer, unless the user allows more.
 const ANSWER_MAX: Duration = Duration::from_secs(20);
 
 /// The source of the agents' program.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum EngineKind {
-    /// The first that is available: binary, cached release, release, simulator.
+    /// The first that is available: binary, the default release, a cached release, simulator.
     #[default]
     Auto,
     /// The built-in agent.
@@ -199,7 +196,7 @@ impl EngineRequest {
     }
 
     /// Returns the source of releases: the one requested, or the one from the environment.
-    fn releases(&self) -> ReleaseSource {
+    pub(crate) fn releases(&self) -> ReleaseSource {
         let usual = ReleaseSource::from_env();
         ReleaseSource {
             base: self.releases.clone().unwrap_or(usual.base),
@@ -241,9 +238,16 @@ pub(crate) struct EngineContext<'a> {
 impl EngineContext<'_> {
     fn report_download(&self, download: release::Progress) {
         let (received, total) = (download.received, download.total);
-        if download.stage == release::Stage::Downloading {
-            self.progress.report(Event::Download { received, total });
-        }
+        self.progress.report(match download.stage {
+            release::Stage::Waiting => Event::Note(
+                "another process is downloading this release; waiting for it".to_owned(),
+            ),
+            release::Stage::Downloading => Event::Download { received, total },
+            release::Stage::Unpacking => {
+                Event::Note("checking and unpacking the download".to_owned())
+            }
+            release::Stage::Verifying => return,
+        });
     }
 
     fn time_limit(&self) -> Duration {
@@ -356,27 +360,23 @@ async fn provide_in(
         }
         (_, Some(option)) => Err(EngineError::SimulatorOnly { option }),
         (EngineKind::Binary, None) => binary::provide(&context, request, "requested").await,
-        (EngineKind::Release, None) => from_release(&context, request, "requested").await,
+        (EngineKind::Release, None) => choice::wanted_release(&context, request, "requested").await,
         (EngineKind::Image, None) => image::provide(&context, request).await,
-        (EngineKind::Auto, None) => choose(&context, request).await,
+        (EngineKind::Auto, None) => choice::choose(&context, request).await,
     }?;
-    // The warnings for a release are reported before it is downloaded.
-    let version = match program.info.kind.as_str() {
-        "release" => None,
-        _ if program.info.simulated => request.version.as_ref(),
-        _ => Some(&program.version),
-    };
-    if let Some(version) = version {
-        report_cautions(version, progress);
-    }
     progress.report(Event::Engine {
         label: program.info.label(),
         arch,
         reason: program.reason.clone(),
     });
-    // For a release, this was reported before the download.
-    if !program.info.simulated && program.info.kind != EngineKind::Release.to_string() {
-        progress.report(Event::Note(tested_text(&program.version)));
+    match &request.version {
+        Some(version) if program.info.simulated => {
+            report_in_one_line(&release::cautions(version), progress)
+        }
+        None if program.info.simulated => {}
+        // For a release that the user has named, this was reported before the download.
+        Some(_) if program.info.kind == EngineKind::Release.to_string() => {}
+        _ => report_version(&program.version, progress),
     }
     Ok(program)
 }
@@ -393,10 +393,18 @@ fn needs_containers(request: &EngineRequest, arch: Arch) -> Option<String> {
     (Arch::host() != Some(arch)).then(|| format!("a program for {arch}"))
 }
 
-/// Reports why a version should be avoided, if it should.
-fn report_cautions(version: &Version, progress: &Progress) {
-    for caution in release::cautions(version) {
-        progress.report(Event::Note(caution));
+/// Reports that a version is untested, or why it should be avoided.
+fn report_version(version: &Version, progress: &Progress) {
+    let mut notes = release::cautions(version);
+    if !TESTED.contains(version) {
+        notes.insert(0, tested_text(version));
+    }
+    report_in_one_line(&notes, progress);
+}
+
+fn report_in_one_line(notes: &[String], progress: &Progress) {
+    if !notes.is_empty() {
+        progress.report(Event::Note(notes.join("; ")));
     }
 }
 
@@ -415,120 +423,6 @@ pub async fn provide_each(
     Supply::new(environment, docker, progress)
         .provide_each(request, archs)
         .await
-}
-
-/// Chooses the first engine that is available. A program that the user named is never ignored: if it
-/// cannot be used, that is an error.
-async fn choose(
-    context: &EngineContext<'_>,
-    request: &EngineRequest,
-) -> Result<Program, EngineError> {
-    if request.image.is_some() {
-        return image::provide(context, request).await;
-    }
-    if request.binaries.contains_key(&context.arch) {
-        return binary::provide(context, request, "a binary was given").await;
-    }
-    if binary::on_path(context).is_some() {
-        match binary::provide(context, request, "`nomad` is on PATH").await {
-            Ok(program) => return Ok(program),
-            // These are problems of this machine, not of that program.
-            Err(error @ (EngineError::Docker(_) | EngineError::Assembly(_))) => return Err(error),
-            Err(error) => context
-                .progress
-                .report(Event::Note(format!("ignored the `nomad` on PATH: {error}"))),
-        }
-    }
-    let source = request.releases();
-    let version = request.version.clone().unwrap_or_else(release::newest);
-    let is_cached = source.cached(&version, context.arch).is_some();
-    let reason = match (is_cached, &request.version) {
-        (true, _) => "the release is in the cache",
-        (false, Some(_)) => "a version was requested",
-        (false, None) => "no `nomad` on PATH",
-    };
-    // A certain version is only available from HashiCorp. The simulator must not replace it.
-    if request.version.is_some() {
-        return from_release(context, request, reason).await;
-    }
-    let obstacle = if is_cached {
-        None
-    } else {
-        download_obstacle(&source, &version, context.arch).await
-    };
-    let why = match obstacle {
-        Some(why) => why,
-        None => match from_release(context, request, reason).await {
-            Err(error) if is_only_unavailable(&error) => with_causes(&error),
-            outcome => return outcome,
-        },
-    };
-    simulator::provide(context, request, &format!("no `nomad` on PATH, and {why}")).await
-}
-
-/// Returns why it is no use to start a download.
-async fn download_obstacle(
-    source: &ReleaseSource,
-    version: &Version,
-    arch: Arch,
-) -> Option<String> {
-    if release::available(version, arch).is_err() {
-        return Some(format!("no releases for {arch}"));
-    }
-    match tokio::time::timeout(REACHABLE_MAX, source.reachable()).await {
-        Ok(Ok(())) => None,
-        Ok(Err(_)) => Some("no release can be downloaded".to_owned()),
-        Err(_) => Some("the release server does not answer".to_owned()),
-    }
-}
-
-/// Returns whether a release cannot be had, or cannot run here. One that may have been tampered with is an error that
-/// the user must see.
-fn is_only_unavailable(error: &EngineError) -> bool {
-    match error {
-        EngineError::Elf { .. } | EngineError::NotNomad { .. } => true,
-        EngineError::Release { source, .. } => match **source {
-            ReleaseError::Download(_)
-            | ReleaseError::NoKey { .. }
-            | ReleaseError::NoSuchVersion { .. }
-            | ReleaseError::NotBuilt { .. }
-            | ReleaseError::NoCache => true,
-            // Without this feature, no signature can be checked.
-            ReleaseError::Untrusted { .. } => !cfg!(feature = "openpgp"),
-            _ => false,
-        },
-        _ => false,
-    }
-}
-
-async fn from_release(
-    context: &EngineContext<'_>,
-    request: &EngineRequest,
-    reason: &str,
-) -> Result<Program, EngineError> {
-    let version = request.version.clone().unwrap_or_else(release::newest);
-    // Check this before downloading a hundred megabytes.
-    license(request, &version, context.environment)?;
-    context.progress.report(Event::Note(tested_text(&version)));
-    if release::available(&version, context.arch).is_ok() {
-        report_cautions(&version, context.progress);
-    }
-    let report = |progress| context.report_download(progress);
-    let path = request
-        .releases()
-        .fetch(&version, context.arch, &report)
-        .await
-        .map_err(|error| EngineError::Release {
-            version: version.clone(),
-            arch: context.arch,
-            source: Box::new(error),
-        })?;
-    let from = binary::Origin {
-        kind: "release",
-        expected: Some(&version),
-        base: request.base_image.as_deref(),
-    };
-    binary::provide_file(context, &path, &from, reason).await
 }
 
 #[cfg(test)]

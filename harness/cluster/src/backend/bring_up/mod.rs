@@ -52,6 +52,7 @@ pub struct Options {
 /// Starts a cluster, and returns it when it is ready.
 ///
 /// If the request names no version, and the newest release does not come up, the newest tested one is used instead.
+/// The cache remembers that.
 ///
 /// The start is cancelled when `interrupt` completes. Pass a future that waits for signals, or one that never
 /// completes.
@@ -91,7 +92,12 @@ impl ClusterRequest {
                 .await
             {
                 Err(error @ (UpError::Died { .. } | UpError::NotReady { .. })) => error,
-                outcome => return outcome,
+                outcome => {
+                    if let (Ok(_), Some(version)) = (&outcome, release.get()) {
+                        request.releases().set_failed(version, false);
+                    }
+                    return outcome;
+                }
             };
         // With the user's own settings or state, the failure is a result, which another version must not hide.
         let is_plain = spec.adoption.is_none() && spec.set.is_empty() && self.snapshot.is_none();
@@ -104,13 +110,19 @@ impl ClusterRequest {
                 "using Nomad {tested}, the newest tested version, because {failed} did not come up: {}",
                 error.lines().next().unwrap_or_default()
             )));
+                let releases = request.releases();
+                let is_remembered = releases.set_failed(failed, true);
                 let request = EngineRequest {
                     kind: EngineKind::Release,
-                    version: Some(tested.clone()),
+                    version: (!is_remembered).then(|| tested.clone()),
                     ..request.clone()
                 };
-                Box::pin(self.attempt(request, environment, &docker, progress, release, interrupt))
-                    .await
+                let attempt =
+                    self.attempt(request, environment, &docker, progress, release, interrupt);
+                let outcome = Box::pin(attempt).await;
+                // If neither comes up, the version is not the cause.
+                releases.set_failed(failed, outcome.is_ok());
+                outcome
             }
             _ => Err(error),
         }

@@ -7,6 +7,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use reqwest::header::{CONTENT_RANGE, RANGE};
@@ -17,6 +18,13 @@ use tokio::io::AsyncWriteExt as _;
 /// How many times an interrupted transfer is continued within one call. It is only continued if it
 /// received something.
 const RESUMPTIONS: u32 = 20;
+
+/// The pauses before a request is sent again to a server that is away for a moment.
+const RETRY_AFTER: [Duration; 3] = [
+    Duration::from_millis(500),
+    Duration::from_millis(1500),
+    Duration::from_secs(3),
+];
 
 /// Size limit in bytes. The real files have 30 to 170 MB.
 const LARGEST: u64 = 2 << 30;
@@ -98,6 +106,24 @@ pub enum DownloadError {
     Tls(#[source] Box<dyn std::error::Error + Send + Sync>),
 }
 
+impl DownloadError {
+    /// Returns whether this machine does not trust the server's certificate.
+    pub(crate) fn is_untrusted(&self) -> bool {
+        let mut cause: Option<&(dyn std::error::Error + 'static)> = Some(self);
+        while let Some(error) = cause {
+            if let Some(rustls::Error::InvalidCertificate(_)) = error.downcast_ref() {
+                return true;
+            }
+            // `source` skips the error that an `io::Error` wraps.
+            cause = match error.downcast_ref().and_then(io::Error::get_ref) {
+                Some(inner) => Some(inner),
+                None => error.source(),
+            };
+        }
+        matches!(self, Self::NoRoots { .. })
+    }
+}
+
 /// An HTTP client for release servers.
 #[derive(Debug)]
 pub(crate) struct Fetcher {
@@ -107,6 +133,7 @@ pub(crate) struct Fetcher {
     direct: Client,
     stall: Duration,
     has_no_roots: bool,
+    has_had_answer: AtomicBool,
 }
 
 /// Called after each received piece, with the bytes received so far and the size of the file.
@@ -144,6 +171,7 @@ impl Fetcher {
             direct: client().no_proxy().build().map_err(tls_error)?,
             stall,
             has_no_roots: known == 0,
+            has_had_answer: AtomicBool::new(false),
         })
     }
 
@@ -267,6 +295,25 @@ impl Fetcher {
     }
 
     async fn get(&self, url: &str, from: Option<u64>) -> Result<Response, DownloadError> {
+        for pause in RETRY_AFTER {
+            let sent = self.send(Method::GET, url, from).await;
+            let has_had_answer = self
+                .has_had_answer
+                .fetch_or(sent.is_ok(), Ordering::Relaxed);
+            let is_temporary = match &sent {
+                Ok(response) => {
+                    response.status().is_server_error()
+                        || response.status() == StatusCode::TOO_MANY_REQUESTS
+                }
+                // A machine without a network must learn that quickly.
+                Err(DownloadError::Unreachable { .. }) => has_had_answer,
+                Err(_) => false,
+            };
+            if !is_temporary {
+                return sent;
+            }
+            crate::poll::rest(pause).await;
+        }
         self.send(Method::GET, url, from).await
     }
 

@@ -73,6 +73,28 @@ impl ReleaseSource {
         versions
     }
 
+    /// Returns whether a cluster of this release did not come up, although one of an older release did.
+    pub(crate) fn has_failed(&self, version: &Version) -> bool {
+        self.failure_mark(version).is_some_and(|path| path.exists())
+    }
+
+    /// Stores the answer for [`Self::has_failed`]. Returns whether the cache could be changed.
+    pub(crate) fn set_failed(&self, version: &Version, has_failed: bool) -> bool {
+        match self.failure_mark(version) {
+            Some(path) if has_failed => fs::write(path, "").is_ok(),
+            Some(path) => fs::remove_file(path).is_ok(),
+            None => false,
+        }
+    }
+
+    fn failure_mark(&self, version: &Version) -> Option<PathBuf> {
+        Some(
+            self.cache
+                .as_ref()?
+                .join(format!("releases/{version}/did-not-come-up")),
+        )
+    }
+
     /// Returns the newest release of Consul or Vault in the cache.
     pub(crate) fn newest_cached(&self, name: &'static str, arch: Arch) -> Option<PathBuf> {
         let entries = fs::read_dir(self.cache().ok()?.join("releases").join(name)).ok()?;
@@ -319,7 +341,18 @@ impl ReleaseSource {
         let path = folder.join(".lock");
         let file = File::create(&path).map_err(disk("create", &path))?;
         let since = Instant::now();
-        match files::lock_within(&file, self.lock_timeout, || at(progress, Stage::Waiting)).await {
+        let first = std::sync::Once::new();
+        let waiting = || {
+            first.call_once(|| at(progress, Stage::Waiting));
+            if let Some(received) = received_in(folder) {
+                progress(Progress {
+                    stage: Stage::Downloading,
+                    received,
+                    total: None,
+                });
+            }
+        };
+        match files::lock_within(&file, self.lock_timeout, waiting).await {
             Ok(true) => Ok(file),
             Ok(false) => Err(ReleaseError::Locked {
                 path,
@@ -352,6 +385,13 @@ fn at(progress: OnProgress<'_>, stage: Stage) {
         received: 0,
         total: None,
     });
+}
+
+/// Returns how many bytes of the zip file another process has downloaded.
+fn received_in(folder: &Path) -> Option<u64> {
+    let mut files = fs::read_dir(folder).ok()?.flatten();
+    let part = files.find(|file| file.path().extension().is_some_and(|end| end == "part"))?;
+    Some(part.metadata().ok()?.len())
 }
 
 fn is_refusal(status: reqwest::StatusCode) -> bool {

@@ -234,6 +234,9 @@ impl ReleaseError {
             Self::Download(DownloadError::Disk { source, .. })
             | Self::Unpack(UnpackError::Disk { source, .. })
             | Self::Disk { source, .. } => disk_hint(source)?,
+            Self::Download(error) if error.is_untrusted() => {
+                "export SSL_CERT_FILE=PEM    # your authority's certificate".to_owned()
+            }
             Self::Download(_) => {
                 "rehearse up --nomad-binary PATH    # or --engine simulator: no network needed"
                     .to_owned()

@@ -1,6 +1,6 @@
 //! Shows progress on standard error: one changing line on a terminal, plain lines elsewhere.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 
 use indicatif::{HumanBytes, ProgressBar};
@@ -58,6 +58,15 @@ impl Drop for View {
     }
 }
 
+/// A command may start many clusters, but prints each note once.
+fn is_repeated(note: &str) -> bool {
+    static PRINTED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+    !PRINTED
+        .lock()
+        .expect("no panic while it is locked")
+        .insert(note.to_owned())
+}
+
 fn changing(bar: &ProgressBar, waiting: &Mutex<BTreeMap<String, String>>, event: Event) {
     let mut waiting = waiting.lock().expect("no panic while it is locked");
     match event {
@@ -68,6 +77,7 @@ fn changing(bar: &ProgressBar, waiting: &Mutex<BTreeMap<String, String>>, event:
         } => bar.println(escape::line(&format!(
             "engine: {label} for {arch}: {reason}"
         ))),
+        Event::Note(note) if is_repeated(&note) => {}
         Event::Note(note) => bar.println(escape::line(&format!("note: {note}"))),
         Event::Download { received, total } => bar.set_message(download_text(received, total)),
         Event::Image { name, bytes } => bar.set_message(image_text(&name, bytes)),
@@ -99,12 +109,13 @@ fn plain(download: &Mutex<u64>, event: &Event) {
             arch,
             reason,
         } => output::progress(&format!("engine: {label} for {arch}: {reason}")),
+        Event::Note(note) if is_repeated(note) => {}
         Event::Note(note) => output::progress(&format!("note: {note}")),
         Event::Download { received, total } => {
-            // One line for each 10 %, so that logs stay short.
-            let tenth = total.map_or(0, |total| received * 10 / total.max(1));
+            // One line for each 10 % or 10 MB, so that logs stay short.
+            let tenth = total.map_or(received / 10_000_000, |total| received * 10 / total.max(1));
             let mut printed = download.lock().expect("no panic while it is locked");
-            if tenth > *printed {
+            if tenth != *printed {
                 *printed = tenth;
                 output::progress(&download_text(*received, *total));
             }

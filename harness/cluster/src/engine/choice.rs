@@ -1,0 +1,166 @@
+//! Chooses a program if the user has named none: real Nomad whenever there is one.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use semver::Version;
+
+use super::{
+    EngineContext, EngineError, EngineRequest, Program, ReleaseError, TESTED, binary, image,
+    license, release, report_version, simulator,
+};
+use crate::causes::with_causes;
+use crate::progress::Event;
+
+/// Returns why a download has failed in this process, by the server's address. So later clusters do not wait for that
+/// server again, and get the same Nomad.
+fn failed_servers() -> MutexGuard<'static, BTreeMap<String, String>> {
+    static FAILED: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
+    FAILED.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Chooses the first engine that is available. A program that the user named is never ignored: if it
+/// cannot be used, that is an error.
+pub(super) async fn choose(
+    context: &EngineContext<'_>,
+    request: &EngineRequest,
+) -> Result<Program, EngineError> {
+    if request.image.is_some() {
+        return image::provide(context, request).await;
+    }
+    if request.binaries.contains_key(&context.arch) {
+        return binary::provide(context, request, "a binary was given").await;
+    }
+    if binary::on_path(context).is_some() {
+        match binary::provide(context, request, "`nomad` is on PATH").await {
+            Ok(program) => return Ok(program),
+            // These are problems of this machine, not of that program.
+            Err(error @ (EngineError::Docker(_) | EngineError::Assembly(_))) => return Err(error),
+            Err(error) => context
+                .progress
+                .report(Event::Note(format!("ignored the `nomad` on PATH: {error}"))),
+        }
+    }
+    // Nothing else may replace a version that the user has named.
+    if request.version.is_some() {
+        return wanted_release(context, request, "a version was requested").await;
+    }
+    Box::pin(best_release(context, request)).await
+}
+
+/// Tries the default release, the cached ones, and the newest tested one. The simulator is the last resort.
+async fn best_release(
+    context: &EngineContext<'_>,
+    request: &EngineRequest,
+) -> Result<Program, EngineError> {
+    let source = request.releases();
+    let known = failed_servers().get(&source.base).cloned();
+    let why = match known {
+        Some(why) => why,
+        None if release::available(&release::newest(), context.arch).is_err() => {
+            format!("no releases for {}", context.arch)
+        }
+        None => match wanted_release(context, request, "no `nomad` on PATH").await {
+            Err(error) if is_only_unavailable(&error) => note_failure(&error, &source.base),
+            outcome => return outcome,
+        },
+    };
+    let mut others = source.cached_versions(context.arch);
+    others.retain(|version| !release::is_enterprise(version) && !source.has_failed(version));
+    others.reverse();
+    if !failed_servers().contains_key(&source.base) {
+        others.extend(TESTED.last().cloned());
+    }
+    let reason = format!("no `nomad` on PATH, and {why}");
+    for version in &others {
+        match from_release(context, request, version, &reason).await {
+            Err(error) if is_only_unavailable(&error) => {}
+            outcome => return outcome,
+        }
+    }
+    simulator::provide(context, request, &reason).await
+}
+
+/// Describes why a release cannot be had, and remembers that if the server is the cause.
+fn note_failure(error: &EngineError, server: &str) -> String {
+    let mut why = with_causes(error);
+    if let EngineError::Release { source, .. } = error
+        && let ReleaseError::Download(download) = &**source
+    {
+        if download.is_untrusted() {
+            why += " (hint: set SSL_CERT_FILE to your authority's certificate)";
+        }
+        failed_servers().insert(server.to_owned(), why.clone());
+    }
+    why
+}
+
+/// Returns whether a release cannot be had, or cannot run here. One that may have been tampered with is an error that
+/// the user must see.
+fn is_only_unavailable(error: &EngineError) -> bool {
+    match error {
+        EngineError::Elf { .. } | EngineError::NotNomad { .. } => true,
+        EngineError::Release { source, .. } => match **source {
+            ReleaseError::Download(_)
+            | ReleaseError::NoKey { .. }
+            | ReleaseError::NoSuchVersion { .. }
+            | ReleaseError::NotBuilt { .. }
+            | ReleaseError::Unavailable(_)
+            | ReleaseError::NoCache => true,
+            // Without this feature, no signature can be checked.
+            ReleaseError::Untrusted { .. } => !cfg!(feature = "openpgp"),
+            _ => false,
+        },
+        _ => false,
+    }
+}
+
+/// Provides the release that the user has named. The default is the newest, unless that did not come up here.
+pub(super) async fn wanted_release(
+    context: &EngineContext<'_>,
+    request: &EngineRequest,
+    reason: &str,
+) -> Result<Program, EngineError> {
+    let newest = release::newest();
+    match (&request.version, TESTED.last()) {
+        (Some(version), _) => from_release(context, request, version, reason).await,
+        (None, Some(tested))
+            if request.upgrade_to.is_none() && request.releases().has_failed(&newest) =>
+        {
+            let reason = format!(
+                "{newest} did not come up on this machine (`--nomad-version {newest}` tries it again)"
+            );
+            from_release(context, request, tested, &reason).await
+        }
+        _ => from_release(context, request, &newest, reason).await,
+    }
+}
+
+async fn from_release(
+    context: &EngineContext<'_>,
+    request: &EngineRequest,
+    version: &Version,
+    reason: &str,
+) -> Result<Program, EngineError> {
+    // Check this before downloading a hundred megabytes.
+    license(request, version, context.environment)?;
+    if request.version.is_some() && release::available(version, context.arch).is_ok() {
+        report_version(version, context.progress);
+    }
+    let report = |progress| context.report_download(progress);
+    let path = request
+        .releases()
+        .fetch(version, context.arch, &report)
+        .await
+        .map_err(|error| EngineError::Release {
+            version: version.clone(),
+            arch: context.arch,
+            source: Box::new(error),
+        })?;
+    let from = binary::Origin {
+        kind: "release",
+        expected: Some(version),
+        base: request.base_image.as_deref(),
+    };
+    binary::provide_file(context, &path, &from, reason).await
+}
