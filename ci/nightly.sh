@@ -45,7 +45,7 @@ parts=(
   upgrade-1.7.7-1.9.7 upgrade-1.9.7-1.11.3
   vault-2.0.1 packages recipes versions live library testcontainers shop terraform macos vm vm-live units
 )
-upgrades=(server-upgrade client-upgrade upgrade-keeps-everything cluster-upgrade)
+upgrades=(server-upgrade client-upgrade upgrade-keeps-everything cluster-upgrade upgrade-and-back)
 of_processes=(servers-replaced new-addresses ec2-api-away) # containers cannot run them
 
 target=${CARGO_TARGET_DIR:-target}

@@ -265,7 +265,7 @@ fn why_skipped(options: &RunOptions<'_>, scenario: &Scenario, size: &Size) -> Op
             return None;
         }
         return Some(format!(
-            "scenario `{}` would leave your cluster with other settings: run it without `--on`",
+            "scenario `{}` would leave your cluster with other settings or agents: run it without `--on`",
             scenario.name
         ));
     };
@@ -322,6 +322,7 @@ async fn run_one(
         && matches!(options.clusters, ClusterSource::New { .. });
     if slot.jobs.is_some()
         && (!shares_jobs || run.part == Part::Start || slot.size() != Some(&size))
+        || run.scenario.steps.iter().any(crate::step::Step::reads_logs)
     {
         slot.remove().await?;
     }

@@ -81,14 +81,18 @@ impl DockerCluster {
         self.write_files(agent, &files).await
     }
 
-    fn render(
-        &self,
-        agent: &AgentName,
-        key: &str,
-        changes: &BTreeMap<String, String>,
-    ) -> Result<String, PaperError> {
-        let plans: Vec<AgentPlan> = self.record.agents.iter().map(|a| a.plan.clone()).collect();
-        let record = &self.record;
+    fn render(&self, agent: &AgentName, key: &str) -> Result<String, PaperError> {
+        // Read the file again, because agents may have been added or upgraded.
+        let record = self.folder.read()?;
+        let plans: Vec<AgentPlan> = record.agents.iter().map(|a| a.plan.clone()).collect();
+        let is_upgraded = record
+            .agents
+            .iter()
+            .any(|own| own.upgraded && own.plan.name == *agent);
+        let version = match &record.next {
+            Some(next) if is_upgraded => &next.programs[&self.plan(agent).arch].version,
+            _ => &record.version,
+        };
         let own = self.plan(agent);
         let token = self.replication_token(own)?;
         let secrets = Secrets {
@@ -99,9 +103,9 @@ impl DockerCluster {
             &record.spec,
             &plans,
             own,
-            &record.version,
+            version,
             secrets,
-            changes,
+            self.changes().entry(agent.clone()).or_default(),
         )
         .map_err(FilesError::from)?;
         Ok(config)
@@ -112,7 +116,8 @@ impl DockerCluster {
         agent: &AgentName,
         changes: &BTreeMap<String, String>,
     ) -> Result<(), PaperError> {
-        let config = self.render(agent, &self.folder.read_gossip_key()?, changes)?;
+        self.changes().insert(agent.clone(), changes.clone());
+        let config = self.render(agent, &self.folder.read_gossip_key()?)?;
         self.write_files(agent, &[(format!("{CONFIG_DIR}/{CONFIG_FILE}"), &config)])
             .await
     }
@@ -123,7 +128,7 @@ impl DockerCluster {
         key: &str,
         ring: bool,
     ) -> Result<(), PaperError> {
-        let config = self.render(agent, key, &BTreeMap::new())?;
+        let config = self.render(agent, key)?;
         // The format of Serf's keyring: a list of keys, the current one first.
         let keyring = serde_json::json!([key]).to_string();
         let mut files = vec![(format!("{CONFIG_DIR}/{CONFIG_FILE}"), config.as_str())];

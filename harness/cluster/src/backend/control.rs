@@ -1,6 +1,6 @@
 //! Implements [`Target`] for a cluster on Docker.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
@@ -15,7 +15,7 @@ use crate::docker::{ContainerState, DockerError, DockerErrorKind};
 use crate::engine::AGENT_USER;
 use crate::nomad::Api;
 use crate::poll::rest;
-use crate::spec::{AgentName, HTTP_PORT, RPC_PORT, SERF_PORT};
+use crate::spec::{AgentName, HTTP_PORT, RPC_PORT, Role, SERF_PORT};
 use crate::target::{
     AgentInfo, AgentState, Capability, CertificateKind, ControlError, EngineInfo, ExecOutput,
     Killed, Line, STOP_WITHIN, Signer, Target, Traffic, Way, all_agents,
@@ -205,11 +205,25 @@ impl Target for DockerCluster {
     }
 
     async fn add_client(&self) -> Result<AgentName, ControlError> {
-        self.grow().await.map_err(|source| ControlError {
-            action: "add a client to",
-            agent: format!("cluster `{}`", self.name()),
-            source,
-        })
+        self.add_agent(Role::Client, false, &BTreeMap::new()).await
+    }
+
+    async fn add_agent(
+        &self,
+        role: Role,
+        is_next: bool,
+        changes: &BTreeMap<String, String>,
+    ) -> Result<AgentName, ControlError> {
+        self.grow(role, is_next, changes)
+            .await
+            .map_err(|source| ControlError {
+                action: match role {
+                    Role::Server => "add a server to",
+                    Role::Client => "add a client to",
+                },
+                agent: format!("cluster `{}`", self.name()),
+                source,
+            })
     }
 
     fn fit_sample_job(&self, job: &mut serde_json::Value) {
@@ -453,7 +467,7 @@ impl Target for DockerCluster {
             Capability::RestartEngine => self.check_engine_restart(),
             Capability::Upgrade => match self.upgraded() {
                 Some(agent) => Err(format!(
-                    "`{agent}` was already upgraded, and there is no downgrade"
+                    "`{agent}` was already upgraded"
                 )),
                 None => Ok(()),
             },
@@ -537,7 +551,7 @@ impl Target for DockerCluster {
     async fn give_settings(
         &self,
         agent: &AgentName,
-        changes: &std::collections::BTreeMap<String, String>,
+        changes: &BTreeMap<String, String>,
     ) -> Result<(), ControlError> {
         self.write_settings(agent, changes)
             .await
@@ -652,8 +666,13 @@ impl Target for DockerCluster {
     }
 
     async fn upgrade(&self, agent: &AgentName) -> Result<(), ControlError> {
-        let outcome = self.replace_program(agent).await;
+        let outcome = self.replace_program(agent, true).await;
         outcome.map_err(self.failed("upgrade", agent))
+    }
+
+    async fn downgrade(&self, agent: &AgentName) -> Result<(), ControlError> {
+        let outcome = self.replace_program(agent, false).await;
+        outcome.map_err(self.failed("downgrade", agent))
     }
 
     async fn set_clock(&self, agent: &AgentName, ahead: u64) -> Result<(), ControlError> {

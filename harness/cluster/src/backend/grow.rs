@@ -1,24 +1,34 @@
-//! Adds a client to a running cluster. Others have borrowed the list of its agents, so that cannot change: the cluster
+//! Adds an agent to a running cluster. Others have borrowed the list of its agents, so that cannot change: the cluster
 //! is opened again, and this value leads to the new one.
 
-use super::folder::AgentRecord;
+use std::collections::BTreeMap;
+
+use super::folder::{AgentRecord, Record};
 use super::{DockerCluster, StateRoot, plan, proxy};
 use crate::docker::labels;
-use crate::spec::AgentName;
-use crate::target::Capability;
+use crate::spec::{AgentName, AgentPlan, Role};
+use crate::target::{Capability, Target as _};
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
-/// Steps may add clients at the same time.
+/// The addresses after those of so many servers belong to others.
+const SERVERS_MAX: usize = 9;
+
+/// Steps may add agents at the same time.
 static GROWING: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
 
 impl DockerCluster {
-    /// Returns the cluster with all clients that were added.
+    /// Returns the cluster with all agents that were added.
     pub(super) fn latest(&self) -> &Self {
         self.grown.get().map_or(self, |grown| grown.latest())
     }
 
-    pub(super) async fn grow(&self) -> Result<AgentName, Error> {
+    pub(super) async fn grow(
+        &self,
+        role: Role,
+        is_next: bool,
+        changes: &BTreeMap<String, String>,
+    ) -> Result<AgentName, Error> {
         if !self.capabilities.contains(&Capability::AddClient) {
             return Err(format!(
                 "that needs {}",
@@ -29,24 +39,11 @@ impl DockerCluster {
         let _alone = GROWING.lock().await;
         let before = self.folder.read()?;
         let mut record = before.clone();
-        record.spec.clients += 1;
-        record.spec.validate()?;
-        let mut all = record.spec.plan(record.subnet);
-        if proxy::addresses(record.subnet, &all)
-            != proxy::addresses(record.subnet, &before.spec.plan(record.subnet))
-        {
-            return Err("its network has no address left".into());
-        }
-        let (mut plan, like) = all
-            .pop()
-            .zip(before.agents.last())
-            .ok_or("it has no agents")?;
+        let (position, mut plan) = plan_one_more(&mut record, role)?;
+        let like = &before.agents[position - 1];
         plan.arch = like.plan.arch;
-        let program = self
-            .folder
-            .read_programs()?
-            .remove(&plan.arch)
-            .ok_or("its program is unknown")?;
+        let program = self.program(plan.arch, is_next).await?;
+        self.changes().insert(plan.name.clone(), changes.clone());
         let mut common = self.common_of(&self.agents[0].name).await?;
         common.labels.retain(|key, _| {
             ![labels::AGENT, labels::ROLE, labels::ENGINE].contains(&key.as_str())
@@ -58,20 +55,27 @@ impl DockerCluster {
                 .unwrap_or(0),
             image: program.image.clone(),
             emulated: like.emulated,
-            upgraded: false,
+            upgraded: is_next,
             plan,
         };
-        record.agents.push(new.clone());
-        let files = self.files_for(&record, &new)?;
+        record.agents.insert(position, new.clone());
+        let files = self.files_for(&record, &new, &program)?;
         // The proxy needs the new client's volume. It has no state.
-        if let Some(plan) = proxy::container(&common, &record, self.docker.socket()) {
+        if role == Role::Client
+            && let Some(plan) = proxy::container(&common, &record, self.docker.socket())
+        {
             self.docker.remove_container(&plan.name).await?;
             self.docker.create_container(&plan).await?;
             self.start_proxy().await?;
         }
         self.folder.write(&record)?;
         let root = StateRoot::new(self.folder.path().parent().unwrap_or(self.folder.path()));
-        let grown = Self::open(&record.spec.name, &root, self.docker.clone()).await?;
+        let mut grown = Self::open(&record.spec.name, &root, self.docker.clone()).await?;
+        // Earlier steps may have changed how the other agents are reached.
+        grown.apis.extend(self.latest().apis.clone());
+        if let Some(value) = changes.get("tls.http") {
+            grown.api(&new.plan.name).set_plain(value == "false");
+        }
         if let Err(error) = grown
             .create_and_start(&common, &program, &new.plan.name, files)
             .await
@@ -83,4 +87,29 @@ impl DockerCluster {
         self.latest().grown.get_or_init(|| Box::new(grown));
         Ok(new.plan.name)
     }
+}
+
+/// Returns a new agent, and its position among the others.
+fn plan_one_more(record: &mut Record, role: Role) -> Result<(usize, AgentPlan), Error> {
+    let (subnet, mut spec) = (record.subnet, record.spec.clone());
+    if role == Role::Server {
+        // The record keeps the number of servers that form the cluster.
+        let servers = record
+            .agents
+            .iter()
+            .filter(|agent| agent.plan.role == role)
+            .count();
+        if servers >= SERVERS_MAX {
+            return Err(format!("its network has addresses for only {SERVERS_MAX} servers").into());
+        }
+        spec.servers = u16::try_from(servers + 1)?;
+        return Ok((servers, spec.plan(subnet).remove(servers)));
+    }
+    record.spec.clients += 1;
+    record.spec.validate()?;
+    let mut all = record.spec.plan(subnet);
+    if proxy::addresses(subnet, &all) != proxy::addresses(subnet, &spec.plan(subnet)) {
+        return Err("its network has no address left".into());
+    }
+    Ok((record.agents.len(), all.pop().ok_or("it has no agents")?))
 }

@@ -73,6 +73,8 @@ pub struct DockerCluster {
     members: Vec<companions::Member>,
     grown: std::sync::OnceLock<Box<Self>>,
     moved: Moved,
+    /// The settings that scenarios have given to each agent.
+    changes: Mutex<BTreeMap<AgentName, BTreeMap<String, String>>>,
     /// When this process last started each agent again.
     restarts: Mutex<BTreeMap<AgentName, SystemTime>>,
 }
@@ -239,12 +241,17 @@ impl DockerCluster {
             as_written,
             grown: std::sync::OnceLock::new(),
             moved: Moved::default(),
+            changes: Mutex::default(),
             restarts: Mutex::default(),
         })
     }
 
     fn restarts(&self) -> MutexGuard<'_, BTreeMap<AgentName, SystemTime>> {
         self.restarts.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn changes(&self) -> MutexGuard<'_, BTreeMap<AgentName, BTreeMap<String, String>>> {
+        self.changes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Uses the management token for all agents.

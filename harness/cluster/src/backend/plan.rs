@@ -1,5 +1,6 @@
 //! Plans all Docker objects of a cluster before any is created: names, labels, files.
 
+use std::collections::BTreeMap;
 use std::net::TcpListener;
 
 use rand::seq::SliceRandom as _;
@@ -375,9 +376,17 @@ pub(super) fn files(
     authority: &Authority,
     secrets: Secrets<'_>,
     license: Option<&str>,
+    changes: &BTreeMap<String, String>,
 ) -> Result<bytes::Bytes, FilesError> {
     let plan: Vec<AgentPlan> = record.agents.iter().map(|a| a.plan.clone()).collect();
-    let config = agent_config::render(&record.spec, &plan, agent, &record.version, secrets)?;
+    let config = agent_config::render_changed(
+        &record.spec,
+        &plan,
+        agent,
+        &record.version,
+        secrets,
+        changes,
+    )?;
     let leaf = authority.agent_leaf(agent)?;
     let (certificate, key) = tls::leaf_files(record.spec.region_of(agent), agent.role.into());
     let mut files = vec![

@@ -15,7 +15,7 @@ use crate::agent_config::{CONFIG_DIR, Secrets};
 use crate::docker::{DockerError, DockerErrorKind, EngineSaid, archive, labels};
 use crate::engine::{NOMAD, Next, Program};
 use crate::nomad::Token;
-use crate::spec::AgentName;
+use crate::spec::{AgentName, Arch};
 use crate::target::{CertificateKind, STOP_WITHIN};
 
 /// Several agents may be upgraded at the same time, and all are recorded in one file.
@@ -48,12 +48,19 @@ pub enum UpgradeError {
 }
 
 impl DockerCluster {
-    /// Stops the agent and starts it with the program for the upgrade.
-    pub(super) async fn replace_program(&self, agent: &AgentName) -> Result<(), UpgradeError> {
+    /// Stops the agent and starts it with the next program, or with the first one.
+    pub(super) async fn replace_program(
+        &self,
+        agent: &AgentName,
+        is_next: bool,
+    ) -> Result<(), UpgradeError> {
         // Do everything first that can fail without changing anything.
-        let (program, record) = self.next_for(agent).await?;
         let own = self.agent_record(agent);
-        let (files, common) = (self.files_for(&record, own)?, self.common_of(agent).await?);
+        let program = &self.program(own.plan.arch, is_next).await?;
+        let (files, common) = (
+            self.files_for(&self.latest().record, own, program)?,
+            self.common_of(agent).await?,
+        );
         self.stop_container(agent, STOP_WITHIN).await?;
         // Its volume has a name, so it is kept.
         self.docker.remove_container(&own.container).await?;
@@ -62,14 +69,14 @@ impl DockerCluster {
         }
         self.create_and_start(&common, program, agent, files)
             .await?;
-        Ok(self.record_upgrade(agent, &program.image)?)
+        Ok(self.record_upgrade(agent, &program.image, is_next)?)
     }
 
     /// Puts the new program and its files into the agent's container, for its next start.
     pub(super) async fn install_next(&self, agent: &AgentName) -> Result<(), UpgradeError> {
-        let (program, record) = self.next_for(agent).await?;
         let own = self.agent_record(agent);
-        let files = self.files_for(&record, own)?;
+        let program = &self.program(own.plan.arch, true).await?;
+        let files = self.files_for(&self.latest().record, own, program)?;
         if !program.info.simulated {
             let nomad = self
                 .read_nomad(agent, program)
@@ -91,7 +98,7 @@ impl DockerCluster {
             )],
         )
         .await?;
-        Ok(self.record_upgrade(agent, &own.image)?)
+        Ok(self.record_upgrade(agent, &own.image, true)?)
     }
 
     async fn read_nomad(
@@ -119,29 +126,33 @@ impl DockerCluster {
         Ok(found)
     }
 
-    /// Returns the agent's next program, and the cluster with that version.
-    async fn next_for(&self, agent: &AgentName) -> Result<(&Program, Record), UpgradeError> {
-        let program = &self.next().ok_or(UpgradeError::NoVersion)?.programs[&self.plan(agent).arch];
+    /// Returns the next program, or the first one.
+    pub(super) async fn program(&self, arch: Arch, is_next: bool) -> Result<Program, UpgradeError> {
+        let program = if is_next {
+            self.next().map(|next| next.programs[&arch].clone())
+        } else {
+            self.folder.read_programs()?.remove(&arch)
+        };
+        let program = program.ok_or(UpgradeError::NoVersion)?;
         // The image was not used since `rehearse up`, and may have been removed.
         if self.docker.image(&program.image).await?.is_none() {
             return Err(UpgradeError::NoImage {
                 image: program.image.clone(),
             });
         }
-        Ok((
-            program,
-            Record {
-                version: program.version.clone(),
-                ..self.record.clone()
-            },
-        ))
+        Ok(program)
     }
 
     pub(super) fn files_for(
         &self,
         record: &Record,
         own: &AgentRecord,
+        program: &Program,
     ) -> Result<Bytes, UpgradeError> {
+        let record = &Record {
+            version: program.version.clone(),
+            ..record.clone()
+        };
         let token = self.replication_token(&own.plan)?;
         let secrets = Secrets {
             gossip_key: &self.folder.read_gossip_key()?,
@@ -157,6 +168,7 @@ impl DockerCluster {
             &authority,
             secrets,
             license.as_deref(),
+            self.changes().entry(own.plan.name.clone()).or_default(),
         )?)
     }
 
@@ -213,12 +225,17 @@ impl DockerCluster {
             .map(|recorded| recorded.plan.name)
     }
 
-    fn record_upgrade(&self, agent: &AgentName, image: &str) -> Result<(), FolderError> {
+    fn record_upgrade(
+        &self,
+        agent: &AgentName,
+        image: &str,
+        is_next: bool,
+    ) -> Result<(), FolderError> {
         let _lock = RECORD.lock().unwrap_or_else(PoisonError::into_inner);
         let mut record = self.folder.read()?;
         for recorded in &mut record.agents {
             if recorded.plan.name == *agent {
-                recorded.upgraded = true;
+                recorded.upgraded = is_next;
                 image.clone_into(&mut recorded.image);
             }
         }

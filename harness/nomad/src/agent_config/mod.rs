@@ -18,6 +18,8 @@
 //!   clients use different ports for their tasks.
 
 mod adopted;
+#[doc(hidden)]
+pub mod changes;
 pub mod companions;
 mod forced;
 mod hcl;
@@ -272,9 +274,7 @@ pub fn render_changed(
     }
     add_settings(&mut file.tree, spec, agent, version)?;
     for (key, value) in changes {
-        let is_of_security =
-            key == "acl.enabled" || key.starts_with("tls.") && Key::find(key).is_some();
-        if !is_of_security {
+        if !changes::is_of_security(key) {
             check_setting(key, version)?;
         }
         file.tree.set(key, expression(value));
@@ -292,19 +292,11 @@ fn add_settings(
     for (key, value) in &spec.set {
         check_setting(key, version)?;
         // Settings for clients are left out on servers, and the other way round.
-        let other = match agent.role {
-            Role::Server
-                if spec
-                    .adoption
-                    .iter()
-                    .any(|adoption| adoption.is_both(&agent.name)) =>
-            {
-                &[]
-            }
-            Role::Server => ["client.", "plugin."].as_slice(),
-            Role::Client => ["server.", "autopilot."].as_slice(),
-        };
-        if !other.iter().any(|block| key.starts_with(block)) {
+        let is_both = spec
+            .adoption
+            .iter()
+            .any(|adoption| adoption.is_both(&agent.name));
+        if is_both || changes::role_of(key).is_none_or(|role| role == agent.role) {
             tree.set(key, expression(value));
         }
     }
@@ -410,7 +402,10 @@ impl File<'_> {
             .map(|peer| format!("{}:{SERF_PORT}", peer.address))
             .peekable();
         self.flag("server.enabled", true);
-        self.number("server.bootstrap_expect", spec.servers.into());
+        // With 1, a server that is added to the only one would form a cluster of its own.
+        if spec.servers > 1 || near.iter().all(|peer| peer.address > agent.address) {
+            self.number("server.bootstrap_expect", spec.servers.into());
+        }
         self.number("server.raft_protocol", 3);
         self.text("server.encrypt", secrets.gossip_key);
         if !spec.further_regions.is_empty() {

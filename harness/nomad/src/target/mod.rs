@@ -262,6 +262,21 @@ pub trait Target: Send + Sync {
     async fn add_client(&self) -> Result<AgentName, ControlError> {
         Err(ControlError::unsupported("add a client to", &all_agents()))
     }
+    /// Like [`Target::add_client`], with any role, the first or the next version, and changes of the settings.
+    #[doc(hidden)]
+    async fn add_agent(
+        &self,
+        _: Role,
+        _is_next: bool,
+        _changes: &std::collections::BTreeMap<String, String>,
+    ) -> Result<AgentName, ControlError> {
+        Err(ControlError::unsupported("add an agent to", &all_agents()))
+    }
+    /// Like [`Target::upgrade`], back to the first version.
+    #[doc(hidden)]
+    async fn downgrade(&self, agent: &AgentName) -> Result<(), ControlError> {
+        Err(ControlError::unsupported("downgrade", agent))
+    }
     /// Returns notes for all reports, e.g. differences from the cluster that it imitates.
     fn notes(&self) -> Vec<String> {
         Vec::new()
@@ -480,8 +495,7 @@ pub trait Target: Send + Sync {
     fn next_version(&self) -> Option<Version> {
         None
     }
-    /// Stops the agent and starts it with another version, with the same name, address and data. This
-    /// cannot be undone.
+    /// Stops the agent and starts it with another version, with the same name, address and data.
     async fn upgrade(&self, agent: &AgentName) -> Result<(), ControlError> {
         Err(ControlError::unsupported("upgrade", agent))
     }

@@ -7,7 +7,7 @@ use crate::target::{Capability, ControlError, Target};
 pub(super) const WORD: FaultWord = FaultWord {
     name: "wipe",
     about: "kills an agent with SIGKILL and deletes its data; healing starts it as a new \
-            agent at the same address",
+            agent at the same address. If all servers were wiped, their ACLs are bootstrapped again",
     needs: &[Released(Capability::Wipe)],
     takes_down: true,
     inject: |target, agent, _| Box::pin(inject(target, agent)),

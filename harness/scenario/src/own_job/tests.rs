@@ -140,10 +140,12 @@ fn built_in_scenarios_watch_the_user_job_or_say_why_not() {
         "secret-changes",
         "server-upgrade",
         "servers-replaced",
+        "servers-replaced-new-first",
         "spread-and-constraints",
         "system-job-and-new-client",
         "thousand-dispatches",
         "two-regions",
+        "upgrade-and-back",
         "upgrade-keeps-everything",
         "wrong-gossip-key",
     ];

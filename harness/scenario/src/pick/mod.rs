@@ -144,6 +144,14 @@ impl Pick {
         CompanionPick::of(self).map(CompanionPick::product)
     }
 
+    /// Returns the agents, if they are chosen already.
+    pub(crate) fn names(&self) -> &[AgentName] {
+        match self {
+            Self::Named(names) => names,
+            _ => &[],
+        }
+    }
+
     /// Returns the job by which it chooses.
     pub(crate) fn job(&self) -> Option<&str> {
         match (self, CompanionPick::of(self)) {

@@ -5,9 +5,10 @@ use std::fmt;
 use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
 
-use super::Condition;
+use super::{Condition, log, node, placement};
 use crate::directory::Directory;
 use crate::grammar::Word;
+use crate::pick::Pick;
 use crate::poll::Look;
 use crate::scenario::ClusterNeed;
 use crate::step::Scene;
@@ -20,6 +21,10 @@ pub(crate) trait Probe: fmt::Display + Sync {
     /// Returns the jobs that it refers to.
     fn jobs(&self) -> Vec<&str>;
     fn needs(&self) -> Vec<ClusterNeed>;
+    /// Returns its choice of agents, which the step replaces by their names.
+    fn agents_mut(&mut self) -> Option<&mut Pick> {
+        None
+    }
     /// Returns its variant, if it has one.
     fn released(&self) -> Option<&Condition> {
         None
@@ -39,6 +44,13 @@ macro_rules! added_probes {
         }
 
         impl AnyProbe {
+            pub(crate) fn agents_mut(&mut self) -> Option<&mut Pick> {
+                match self {
+                    Self::Released(_) => None,
+                    $($(#[$cfg])? Self::$name(probe) => probe.agents_mut(),)+
+                }
+            }
+
             pub(crate) fn get(&self) -> &dyn Probe {
                 match self {
                     Self::Released(condition) => condition,
@@ -50,6 +62,9 @@ macro_rules! added_probes {
 }
 
 added_probes! {
+    Node(node::Node) as node::WORD,
+    Placement(placement::Placement) as placement::WORD,
+    Log(log::Log) as log::WORD,
     #[cfg(test)]
     TestLog(crate::fake::words::TestLog) as crate::fake::words::PROBE,
 }

@@ -70,7 +70,7 @@ fn is_ready(node: &NodeStub) -> bool {
 }
 
 /// On AWS, a node is named after its machine, so only the address is the same.
-fn is_node_of(node: &NodeStub, client: &Entry) -> bool {
+pub(super) fn is_node_of(node: &NodeStub, client: &Entry) -> bool {
     node.name == client.info.name.as_str() || node.address == client.info.address.to_string()
 }
 

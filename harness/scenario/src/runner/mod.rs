@@ -193,6 +193,7 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
     let scene = Scene::new(target, recorder.clone(), Ledger::default(), seed);
     let mut scene = scene.journaled(journal.clone());
     scene.request = Arc::new(request);
+    scene.bootstraps_itself = scenario.all_steps().into_iter().any(Step::bootstraps);
     let meter = LoadMeter::start(&scene);
     let everywhere = scene.everywhere();
     let observer = Observer::start(&everywhere, &recorder, !target.has_snapshot());

@@ -289,6 +289,9 @@ fn parse_words(value: &Json) -> Option<Vec<String>> {
 fn parse_texts(value: &Json) -> Option<BTreeMap<String, String>> {
     let entries = value.as_object()?.iter();
     entries
-        .map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned())))
+        .map(|(key, value)| match value {
+            Json::Bool(_) | Json::Number(_) => Some((key.clone(), value.to_string())),
+            _ => Some((key.clone(), value.as_str()?.to_owned())),
+        })
         .collect()
 }

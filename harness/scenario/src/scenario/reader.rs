@@ -27,6 +27,8 @@ pub(super) struct Reader<'a> {
     /// Where job files are searched; `None` for a built-in script.
     pub(super) folder: Option<&'a Path>,
     pub(super) problems: Vec<Problem>,
+    /// What looks wrong, but can run.
+    pub(super) warnings: Vec<Problem>,
     pub(super) variables: BTreeMap<String, Variable>,
     /// The number of servers and clients in the script's `needs`.
     pub(super) servers: usize,
@@ -75,6 +77,7 @@ impl<'a> Reader<'a> {
             origin: Origin::whole(Arc::new(Source::new(file, text))),
             folder,
             problems: Vec::new(),
+            warnings: Vec::new(),
             variables: BTreeMap::new(),
             servers: 3,
             clients: 3,

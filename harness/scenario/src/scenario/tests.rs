@@ -624,3 +624,39 @@ fn a_key_with_dots_is_told_to_get_quotes() {
     let problems = problems_of("configure {\non = leader\nset = { var.x = \"1\" }\n}");
     assert_starts(&problems, &["8:9: unknown variable `x`"]);
 }
+
+#[test]
+fn the_keys_types_and_roles_of_settings_are_checked_at_their_lines() {
+    let script = |setting: &str| Script {
+        name: "a".to_owned(),
+        file: "a".to_owned(),
+        text: format!(
+            "scenario \"a\" {{\ndescription = \"a\"\nconfigure {{\non = leader\nset = {{\n{setting}\n}}\n}}\n}}\n"
+        ),
+        folder: None,
+    };
+    for (setting, expected) in [
+        (
+            r#""server.heartbeat_grase" = "5s""#,
+            "did you mean `server.heartbeat_grace`",
+        ),
+        (r#""tls.htp" = true"#, "did you mean `tls.http`"),
+        (r#""server.heartbeat_grace" = 5"#, "expected a duration"),
+    ] {
+        let error = script(setting)
+            .read(&BTreeMap::new())
+            .unwrap_err()
+            .to_string();
+        assert!(
+            error.starts_with("a:6:1: ") && error.contains(expected),
+            "{error}"
+        );
+    }
+    for (setting, warnings) in [
+        (r#""acl.enabled" = false"#, 0),
+        (r#""client.node_pool" = "green""#, 1),
+    ] {
+        script(setting).read(&BTreeMap::new()).unwrap();
+        assert_eq!(script(setting).warnings(&BTreeMap::new()).len(), warnings);
+    }
+}

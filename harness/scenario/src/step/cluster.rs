@@ -1,4 +1,4 @@
-//! The exact cluster of a scenario, and further clients.
+//! The exact cluster of a scenario.
 
 use std::collections::BTreeMap;
 
@@ -32,15 +32,6 @@ pub(super) const FORM: Form = Form {
             carried: None,
         })
     },
-    ..Form::USUAL
-};
-
-pub(super) const ADD_CLIENT: Form = Form {
-    name: "add_client",
-    about: "starts one more client, with the cluster's first version. This cannot be undone: the next scenario gets a new \
-            cluster",
-    example: "add_client {}",
-    build: |_| Step::AddClient,
     ..Form::USUAL
 };
 
@@ -86,12 +77,4 @@ pub(super) fn check(scene: &Scene<'_>, wanted: &ExactCluster) -> Result<String, 
         }),
         None => Ok("as the scenario says".to_owned()),
     }
-}
-
-pub(super) async fn add_client(scene: &Scene<'_>) -> Result<String, StepError> {
-    scene.record_permanent_change("a client was added");
-    Ok(format!(
-        "`{}` has started",
-        scene.target.add_client().await?
-    ))
 }

@@ -92,7 +92,7 @@ enum Trust {
 /// What the earlier steps of a run have changed.
 #[derive(Default)]
 pub(super) struct Configured {
-    settings: BTreeMap<AgentName, BTreeMap<String, String>>,
+    pub settings: BTreeMap<AgentName, BTreeMap<String, String>>,
     /// The old and the new one.
     authorities: Option<[Signer; 2]>,
     trusting_new: BTreeSet<AgentName>,
@@ -123,25 +123,19 @@ impl fmt::Display for Reconfiguration {
 }
 
 impl Step {
-    /// Returns whether it is the step `configure`, or contains one.
+    /// Returns whether it or a step inside leaves the cluster with other settings or servers.
     #[doc(hidden)]
     #[must_use]
     pub fn configures(&self) -> bool {
-        matches!(self.carried(), Some(AddedStep::Configure(_)))
-            || self.inner().iter().any(Self::configures)
+        matches!(
+            self.carried(),
+            Some(AddedStep::Configure(_) | AddedStep::AddAgent(_) | AddedStep::RemoveServer { .. })
+        ) || self.inner().iter().any(Self::configures)
     }
 }
 
 pub(super) async fn run(scene: &Scene<'_>, change: &Reconfiguration) -> Result<String, StepError> {
     let picked = scene.pick(&change.on).await?;
-    if picked
-        .iter()
-        .any(|agent| scene.everywhere().get(agent).is_none())
-    {
-        return Err(StepError::inconclusive(
-            "`configure` is only for agents of Nomad",
-        ));
-    }
     scene.record_permanent_change("agents got other settings");
     let mut changed = write_settings(scene, &picked, &change.set).await?;
     if change.reloads {
@@ -199,6 +193,11 @@ async fn write_settings(
             changed.push(agent.clone());
         }
     }
+    warn_if_unsecured(scene, set);
+    Ok(changed)
+}
+
+pub(super) fn warn_if_unsecured(scene: &Scene<'_>, set: &BTreeMap<String, String>) {
     for key in ["acl.enabled", "tls.http", "tls.rpc"] {
         let warning = finding::Kind::Warning.with(format!(
             "this cluster was NOT SECURED for a time: the scenario turns off `{key}`"
@@ -208,7 +207,6 @@ async fn write_settings(
             findings.push(warning);
         }
     }
-    Ok(changed)
 }
 
 fn api(scene: &Scene<'_>, agent: &AgentName) -> Api {

@@ -5,13 +5,14 @@ use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 
-use super::{AddedStep, Choice, Form, Label, Scene, Statement, Step, StepError, fresh};
+use super::{AddedStep, Choice, Form, Label, Scene, Statement, Step, StepError, fresh, hold};
 use crate::directory::Directory;
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
 use crate::measure::Measure;
 use crate::nomad::types::AllocStub;
-use crate::probe::{Condition, Probe};
+use crate::pick::Pick;
+use crate::probe::{AnyProbe, Condition, Probe};
 use crate::timeline::millis;
 
 /// How often to check. Most conditions take a second or more, and each check needs some API calls.
@@ -108,6 +109,40 @@ fn build(statement: Statement) -> Step {
             time,
             measured_as,
         }),
+    }
+}
+
+impl Step {
+    /// Returns whether it or a step inside searches an agent's log, which must then have no lines of other runs.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn reads_logs(&self) -> bool {
+        matches!(
+            self.carried(),
+            Some(AddedStep::Expect {
+                that: AnyProbe::Log(_),
+                ..
+            })
+        ) || self.inner().iter().any(Self::reads_logs)
+    }
+}
+
+/// The probe's agents are chosen once, so that all checks are about the same ones.
+pub(super) async fn run_added(
+    scene: &Scene<'_>,
+    that: &AnyProbe,
+    when: When,
+    time: Duration,
+    measured_as: Option<&str>,
+) -> Result<String, StepError> {
+    let mut that = that.clone();
+    if let Some(on) = that.agents_mut() {
+        *on = Pick::Named(scene.pick(on).await?);
+    }
+    match when {
+        When::Within => run(scene, that.get(), time, measured_as).await,
+        When::Throughout => hold::throughout(scene, that.get(), time).await,
+        When::Never => hold::never(scene, that.get(), time).await,
     }
 }
 

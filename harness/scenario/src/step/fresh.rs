@@ -29,13 +29,18 @@ pub(crate) async fn look(scene: &Scene<'_>, that: &Condition, agents: &Directory
     if that.job().is_none() {
         return that.look(agents).await;
     }
+    that.look(&with_ended_tasks(scene, agents).await).await
+}
+
+/// Returns a list of these agents that knows when the tasks of each client have ended with it.
+pub(crate) async fn with_ended_tasks(scene: &Scene<'_>, agents: &Directory) -> Directory {
     let touched = scene.ledger.ever_touched();
     let clients = scene.agents.clients().map(|client| &client.info.name);
     let ends = clients
         .filter(|name| touched.contains(name))
         .map(|name| async { Some((name.clone(), scene.target.tasks_ended_at(name).await?)) });
     let ends: BTreeMap<_, _> = join_all(ends).await.into_iter().flatten().collect();
-    that.look(&agents.with_ended_tasks(ends)).await
+    agents.with_ended_tasks(ends)
 }
 
 /// Like [`look`], but the condition is not true before the cluster has taken in what earlier steps did.

@@ -2,7 +2,7 @@
 
 use super::{ActiveFault, Form, Label, Scene, Step, StepError};
 use crate::causes::with_causes;
-use crate::fault::AnyFault;
+use crate::fault::{AnyFault, Fault};
 use crate::grammar::{Arg, Type};
 use crate::pick;
 use crate::spec::Role;
@@ -28,7 +28,7 @@ pub(super) async fn run(
     fault: AnyFault,
     of: Option<Role>,
 ) -> Result<String, StepError> {
-    let mut healed = Vec::new();
+    let (mut healed, mut agents) = (Vec::new(), Vec::new());
     for injection in scene.ledger.active().into_iter().rev() {
         let role = scene.target.agent(&injection.agent).map(|info| info.role);
         if injection.fault == fault && (of.is_none() || role == of) {
@@ -38,6 +38,7 @@ pub(super) async fn run(
             }
             let trace = trace.map_or_else(String::new, |trace| format!(" (until then: {trace})"));
             healed.push(format!("`{}`{trace}", injection.agent));
+            agents.push(injection.agent);
         }
     }
     if healed.is_empty() {
@@ -45,6 +46,9 @@ pub(super) async fn run(
         return Err(StepError::Inconclusive {
             why: format!("there is no {fault}{of} to heal"),
         });
+    }
+    if fault == Fault::Wipe {
+        Box::pin(super::bootstrap::if_all_are_empty(scene, &agents)).await?;
     }
     Ok(format!("healed {}", healed.join(", ")))
 }

@@ -34,6 +34,8 @@ pub struct Ledger {
     /// For each agent, the last change of its settings or version, e.g. `its upgrade to 1.9.7`.
     changes: Arc<Mutex<BTreeMap<AgentName, String>>>,
     was_change_fatal: Arc<AtomicBool>,
+    /// The agents that were stopped for good. They count as having a fault, which is never healed.
+    removed: Arc<Mutex<BTreeSet<AgentName>>>,
 }
 
 impl Ledger {
@@ -45,6 +47,15 @@ impl Ledger {
         };
         lock(&self.entries).push(injection);
         lock(&self.ever_affected).insert(agent.clone());
+    }
+
+    pub(super) fn record_removal(&self, agent: &AgentName) {
+        lock(&self.removed).insert(agent.clone());
+        lock(&self.ever_affected).remove(agent);
+    }
+
+    pub(super) fn removed(&self) -> BTreeSet<AgentName> {
+        lock(&self.removed).clone()
     }
 
     pub(super) fn record_change(&self, agent: &AgentName, change: &str) {
@@ -120,7 +131,11 @@ impl Ledger {
     #[must_use]
     pub fn touched(&self) -> BTreeSet<AgentName> {
         let entries = lock(&self.entries);
-        entries.iter().map(|entry| entry.agent.clone()).collect()
+        entries
+            .iter()
+            .map(|entry| entry.agent.clone())
+            .chain(self.removed())
+            .collect()
     }
 
     /// Returns which of these agents have an active fault that affects them as a group. A partition with all
@@ -138,6 +153,7 @@ impl Ledger {
             .into_iter()
             .filter(|entry| !(all_partitioned && entry.fault == Fault::Partition))
             .map(|entry| entry.agent)
+            .chain(self.removed())
             .filter(|agent| agents.contains(agent))
             .collect()
     }
@@ -153,7 +169,9 @@ impl Ledger {
     pub fn may_be_down(&self) -> BTreeSet<AgentName> {
         let entries = lock(&self.entries);
         let down = entries.iter().filter(|entry| entry.fault.0.takes_down);
-        down.map(|entry| entry.agent.clone()).collect()
+        down.map(|entry| entry.agent.clone())
+            .chain(self.removed())
+            .collect()
     }
 }
 

@@ -3,6 +3,7 @@
 
 mod authority;
 mod background;
+mod bootstrap;
 mod call;
 mod call_path;
 mod carrier;
@@ -29,6 +30,7 @@ pub mod journal;
 mod json_path;
 mod ledger;
 mod measure;
+mod membership;
 mod operator;
 mod options;
 mod parallel;
@@ -118,10 +120,10 @@ steps! {
     };
 
     /// Starts one more client.
-    AddClient as cluster::ADD_CLIENT,
+    AddClient as membership::ADD_CLIENT,
     needs: [Capability::AddClient],
     interruptible: false,
-    does: cluster::add_client(scene).await,
+    does: membership::add_client(scene).await,
     says: f.write_str("add a client");
 
     /// Registers a job from its text.
@@ -698,11 +700,7 @@ steps! {
     },
     needs: that.get().needs(),
     jobs: that.get().jobs(),
-    does: match when {
-        When::Within => expect::run(scene, that.get(), *time, measured_as.as_deref()).await,
-        When::Throughout => hold::throughout(scene, that.get(), *time).await,
-        When::Never => hold::never(scene, that.get(), *time).await,
-    },
+    does: Box::pin(expect::run_added(scene, that, *when, *time, measured_as.as_deref())).await,
     says: f.write_str(&when.describe(that.get(), *time));
 
     /// Restarts tasks of a job of the user, or changes their templates.
@@ -710,6 +708,35 @@ steps! {
     jobs: [&disturbance.job],
     does: Box::pin(disturbance.run(scene)).await,
     says: write!(f, "{disturbance}");
+
+    /// Starts a server, or a client with its own version or settings.
+    AddAgent(new: membership::NewAgent) as membership::ADD_SERVER,
+    needs: [Capability::RealNomad, Capability::AddClient].into_iter().chain(new.is_next.then_some(Capability::Upgrade)),
+    interruptible: false,
+    does: membership::add(scene, new).await,
+    says: write!(f, "add a {}{}", new.role, if new.is_next { " with the next version" } else { "" });
+
+    /// Stops servers for good. Only a cluster that can get new agents may lose one, so never a live one.
+    RemoveServer {
+        on: Pick,
+    } as membership::REMOVE_SERVER,
+    needs: [Capability::RealNomad, Capability::AddClient],
+    interruptible: false,
+    disturbs: true,
+    agents: *on,
+    does: membership::remove(scene, on).await,
+    says: write!(f, "remove {on} for good");
+
+    /// Takes an upgrade back.
+    Downgrade {
+        on: Pick,
+    } as upgrade::DOWNGRADE,
+    needs: [Capability::RealNomad, Capability::Upgrade],
+    interruptible: false,
+    disturbs: true,
+    agents: *on,
+    does: upgrade::take_back(scene, on).await,
+    says: write!(f, "downgrade {on}");
 
     /// Gives agents other settings. Its JSON was released without a tag, so it must stay the last entry.
     #[serde(untagged)]

@@ -32,5 +32,6 @@ pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepErro
         Ok(scene.target.readdress(&picked, true).await?)
     };
     while_stopped(scene, &picked, TIMELINE_NAME, replaced).await?;
+    Box::pin(super::bootstrap::if_all_are_empty(scene, &picked)).await?;
     Ok(format!("new servers in place of {names}"))
 }

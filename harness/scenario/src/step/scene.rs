@@ -47,6 +47,8 @@ pub struct Scene<'t> {
     /// The requests to the user's services that have failed.
     pub(crate) losses: Losses,
     pub(crate) load: LoadHistory,
+    /// Whether the scenario's own steps give empty servers a token.
+    pub(crate) bootstraps_itself: bool,
     /// Lets another process undo changes if this one is killed.
     journal: Option<Arc<Journal>>,
     /// The region of the steps, if one was set by a step.
@@ -87,6 +89,8 @@ pub(super) struct SharedState {
     upgraded: Option<Version>,
     /// How far the agents' clocks are ahead.
     skipped: Duration,
+    /// The agents that run the next version.
+    pub on_next_version: BTreeSet<AgentName>,
     /// Changes that cannot be undone.
     permanent_changes: Vec<String>,
     pub(super) configured: super::configure::Configured,
@@ -117,6 +121,7 @@ impl<'t> Scene<'t> {
             request: Arc::default(),
             losses: Losses::default(),
             load: LoadHistory::default(),
+            bootstraps_itself: false,
             journal: None,
             region: None,
             each: None,
@@ -267,7 +272,7 @@ impl<'t> Scene<'t> {
         }
     }
 
-    /// Returns a copy that knows the clients that were added.
+    /// Returns a copy that knows the agents that were added.
     pub(super) fn with_all_agents(&self) -> Self {
         Self {
             agents: self
@@ -324,6 +329,7 @@ impl<'t> Scene<'t> {
         let unreachable = unreachable
             .into_iter()
             .chain(faulty_clients.cloned())
+            .chain(self.ledger.removed())
             .collect();
         let reachable = self.agents.without(&unreachable);
         if reachable.servers().next().is_some() {
@@ -339,7 +345,7 @@ impl<'t> Scene<'t> {
     /// [`StepError`].
     pub(crate) async fn pick(&self, pick: &Pick) -> Result<Vec<AgentName>, StepError> {
         let picked = self.pick_for_fault(pick).await?;
-        match picked.iter().find(|name| self.agents.get(name).is_none()) {
+        match picked.iter().find(|name| self.target.agent(name).is_none()) {
             Some(name) => Err(StepError::Inconclusive {
                 why: format!(
                     "`{name}` is not an agent of Nomad: only `inject` and `restart` work on it"
@@ -363,7 +369,15 @@ impl<'t> Scene<'t> {
         let pick = known.map_or_else(|| pick.clone(), Pick::Named);
         // Agents that are chosen by name, or were chosen before, may have a fault.
         let among = match &pick {
+            Pick::Named(_) if pick.product().is_none() && self.region.is_none() => {
+                self.everywhere()
+            }
             Pick::Named(_) if pick.product().is_none() => self.agents.clone(),
+            Pick::Everyone if self.region.is_none() => Self {
+                agents: self.everywhere(),
+                ..self.clone()
+            }
+            .untouched(),
             _ => self.untouched(),
         };
         let picked = pick.choose(&among, &mut rng).await?;

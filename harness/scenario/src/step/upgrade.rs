@@ -1,4 +1,4 @@
-//! Upgrades agents to another version.
+//! Upgrades agents to another version, and takes that back.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use futures::future::join_all;
 
 use super::options::{self, KEEP_TASKS, STOP_WITHIN, with_options};
 use super::readdress::quoted_names;
-use super::{Form, Scene, Step, StepError};
+use super::{AddedStep, Form, Scene, Step, StepError};
 use crate::fault::Fault;
 use crate::grammar::{Arg, Type};
 use crate::pick::Pick;
@@ -15,7 +15,6 @@ use crate::spec::AgentName;
 use crate::target::AgentState;
 use crate::timeline::Kind;
 
-const TIMELINE_NAME: &str = "upgrade";
 /// If a client's first registration fails, it tries again after 15 to 30 s.
 const REGISTERS_WITHIN: Duration = Duration::from_secs(60);
 const INTERVAL: Duration = Duration::from_millis(100);
@@ -24,7 +23,7 @@ pub(super) const FORM: Form = Form {
     name: "upgrade",
     about: "stops agents with SIGTERM and starts them as the cluster's second version (`--upgrade-to`), \
             with the same data, address and name; simulated agents only report the next version \
-            number. This cannot be undone: the next scenario gets a new cluster",
+            number. The next scenario gets a new cluster",
     args: &[
         Arg::required("on", Type::Agents, "which agents"),
         STOP_WITHIN,
@@ -40,6 +39,19 @@ pub(super) const FORM: Form = Form {
     ..Form::USUAL
 };
 
+pub(super) const DOWNGRADE: Form = Form {
+    name: "downgrade",
+    about: "takes an `upgrade` of real Nomad back: the first version starts with the data that the next one has written",
+    args: &[Arg::required("on", Type::Agents, "which agents")],
+    example: "downgrade {\n  on = follower\n}",
+    build: |statement| {
+        Step::carrying(AddedStep::Downgrade {
+            on: Pick::of(statement.args.word("on")),
+        })
+    },
+    ..Form::USUAL
+};
+
 pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepError> {
     let Some(version) = scene.target.next_version() else {
         return Err(StepError::Inconclusive {
@@ -48,14 +60,37 @@ pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepErro
     };
     let picked = scene.pick(on).await?;
     scene.record_upgrade(&version);
-    let (target, recorder) = (scene.target, &scene.recorder);
+    scene.lock().on_next_version.extend(picked.clone());
+    start_as(scene, &picked, &version.to_string(), true).await
+}
+
+pub(super) async fn take_back(scene: &Scene<'_>, on: &Pick) -> Result<String, StepError> {
+    let picked = scene.pick(on).await?;
     for agent in &picked {
+        if !scene.lock().on_next_version.remove(agent) {
+            return Err(StepError::inconclusive(format!(
+                "`{agent}` has no upgrade to take back"
+            )));
+        }
+    }
+    start_as(scene, &picked, &scene.target.engine().version, false).await
+}
+
+async fn start_as(
+    scene: &Scene<'_>,
+    picked: &[AgentName],
+    version: &str,
+    is_next: bool,
+) -> Result<String, StepError> {
+    let word = if is_next { "upgrade" } else { "downgrade" };
+    let (target, recorder) = (scene.target, &scene.recorder);
+    for agent in picked {
         scene
             .ledger
             .record_change(agent, &format!("its change to version {version}"));
         // If this fails half-way, it is healed like a restart: by starting the agent.
         scene
-            .record_fault(Fault::Restart.into(), agent, TIMELINE_NAME)
+            .record_fault(Fault::Restart.into(), agent, word)
             .await?;
     }
     let upgraded = join_all(picked.iter().map(|agent| async move {
@@ -69,26 +104,28 @@ pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepErro
         }
         if in_place {
             target.start(agent).await?;
-        } else {
+        } else if is_next {
             target.upgrade(agent).await?;
+        } else {
+            target.downgrade(agent).await?;
         }
-        recorder.record(Kind::Injected, Some(agent), TIMELINE_NAME);
-        recorder.record(Kind::Healed, Some(agent), TIMELINE_NAME);
+        recorder.record(Kind::Injected, Some(agent), word);
+        recorder.record(Kind::Healed, Some(agent), word);
         Ok::<(), StepError>(())
     }))
     .await;
     for outcome in upgraded {
         outcome?;
     }
-    for agent in &picked {
+    for agent in picked {
         scene.mark_restarted(agent);
     }
-    for agent in &picked {
+    for agent in picked {
         scene
-            .unless_cut(wait_for_start(scene, agent, &version.to_string()))
+            .unless_cut(wait_for_start(scene, agent, version))
             .await?;
     }
-    Ok(format!("{} started as {version}", quoted_names(&picked)))
+    Ok(format!("{} started as {version}", quoted_names(picked)))
 }
 
 /// Shows that the new program runs. A client attaches to its tasks before it registers.

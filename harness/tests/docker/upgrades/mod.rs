@@ -20,6 +20,9 @@ crate::tests! {
     tls_in_the_wrong_order_fails: [Nightly, Docker, Nomad],
     an_authority_in_the_wrong_order_fails: [Nightly, Docker, Nomad],
     a_setting_counts_only_if_the_agent_has_it: [Docker, Nomad],
+    settings_outlive_an_upgrade_of_nomad_itself_and_its_way_back: [Agents, Nomad],
+    removing_all_old_servers_at_once_fails: [Nightly, Docker, Nomad],
+    going_back_from_1_7_7_to_1_6_3_fails: [Nightly, Docker, Versions],
 }
 
 const HERE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/docker/upgrades");
@@ -219,4 +222,31 @@ async fn a_setting_counts_only_if_the_agent_has_it() {
             .contains("`acl.enabled`, which may need a restart")
     );
     assert!(report.notes.concat().contains("NOT SECURED"));
+}
+
+async fn settings_outlive_an_upgrade_of_nomad_itself_and_its_way_back() {
+    let (scenario, nomad) = (format!("{HERE}/there-and-back.scenario.hcl"), nomad());
+    let args = [&scenario, "--upgrade-to", &nomad, "--servers=1"];
+    let _report = run(
+        &Sandbox::without_docker().await,
+        &nomad,
+        &args,
+        Verdict::Passed,
+    )
+    .await;
+}
+
+async fn removing_all_old_servers_at_once_fails() {
+    wrong_order("servers-replaced-new-first", "keep_majority", "no leader").await;
+}
+
+async fn going_back_from_1_7_7_to_1_6_3_fails() {
+    let [old, new] = ["1.6.3", "1.7.7"].map(|version| find::nomad_of(version).unwrap());
+    let args = ["upgrade-and-back", "--upgrade-to", &new];
+    let report = run(&Sandbox::new().await, &old, &args, Verdict::Failed).await;
+    let reason = report.reason.unwrap();
+    assert!(
+        reason.starts_with("after its change to version 1.6.3"),
+        "{reason}"
+    );
 }

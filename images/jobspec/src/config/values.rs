@@ -183,6 +183,14 @@ pub fn settings_of(block: &Block) -> Settings {
     all
 }
 
+/// Returns what is expected, if a value does not have the type of its key.
+#[doc(hidden)]
+#[must_use]
+pub fn wrong_type(key: &str, value: &Value) -> Option<String> {
+    let kind = Type::of(key)?;
+    (!kind.accepts(value)).then(|| kind.expected())
+}
+
 /// Returns each key with a wrong value, and what is expected. Values may be secrets, so they are not repeated.
 #[must_use]
 pub fn wrong_values(settings: &Settings) -> Vec<(&str, String)> {
@@ -216,8 +224,7 @@ pub fn wrong_values(settings: &Settings) -> Vec<(&str, String)> {
         {
             return Some("expected at most `max_dynamic_port`".to_owned());
         }
-        let kind = Type::of(key)?;
-        (!kind.accepts(value?)).then(|| kind.expected())
+        wrong_type(key, value?)
     };
     let all = settings.iter();
     all.filter_map(|(key, value)| Some((key.as_str(), problem(key, value.as_ref())?)))

@@ -216,6 +216,7 @@ impl Attempt<'_> {
                 &planned.authority,
                 secrets,
                 license,
+                &Default::default(),
             )?,
         };
         let program = &planned.programs[&agent.plan.arch];

@@ -1,5 +1,6 @@
 //! Parses a script: the file, the `scenario` block and its steps.
 
+mod settings;
 mod steps;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -57,6 +58,20 @@ pub fn read(
             problems.dedup();
             Err(ScriptError { problems })
         }
+    }
+}
+
+impl super::Script {
+    /// Returns what looks wrong in the script, but can run.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn warnings(&self, given: &BTreeMap<String, String>) -> Vec<Problem> {
+        let text = rehearse_jobspec::without_mark(&self.text);
+        let mut reader = Reader::new(&self.file, text, self.folder.as_deref());
+        if let Ok(body) = hcl_text::parse_body(text) {
+            reader.parse_file(&body, given);
+        }
+        reader.warnings
     }
 }
 

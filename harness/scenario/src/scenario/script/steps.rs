@@ -46,6 +46,7 @@ impl Reader<'_> {
             None => return None,
         }
         self.check_choice(form, block);
+        self.check_settings(block, &statement.args);
         if form.steps {
             let around = self.region.clone();
             if let Some(Object::Region(region)) = &statement.object {
@@ -238,6 +239,7 @@ impl Reader<'_> {
                 self.clients = statement.args.opt_size("clients").unwrap_or(self.clients);
             }
             ("add_client", _) => self.clients = self.clients.saturating_add(1),
+            ("add_server", _) => self.servers = self.servers.saturating_add(1),
             ("snapshot", _) => self.snapshot = true,
             ("restore", _) if !self.snapshot => {
                 self.add_problem(here, "no earlier step takes a `snapshot`");
@@ -259,19 +261,7 @@ impl Reader<'_> {
                     self.measures.extend(started.takes);
                 }
             }
-            ("expect", _) => {
-                if let Some(fault) = self.silenced_by {
-                    let message = format!(
-                        "every server has the fault `{fault}` here, so none can be asked: use `on = majority`, or `heal` it before this"
-                    );
-                    self.add_problem(here, message);
-                }
-                let measured = block.body.get_attribute("measured_as");
-                if let Some(attribute) = measured.filter(|_| !statement.args.has("within")) {
-                    let message = "`measured_as` needs `within`";
-                    self.add_problem(attribute.key.span(), message);
-                }
-            }
+            ("expect", _) => self.check_expect(block, &statement.args),
             ("start", _) => {
                 let request = load::request_of(&statement.args);
                 if let Some(Err(message)) = request.map(|request| request.build("")) {
@@ -280,6 +270,19 @@ impl Reader<'_> {
             }
             ("call", _) => self.check_call(block, &statement.args),
             _ => {}
+        }
+    }
+
+    fn check_expect(&mut self, block: &Block, args: &Args) {
+        if let Some(fault) = self.silenced_by {
+            let message = format!(
+                "every server has the fault `{fault}` here, so none can be asked: use `on = majority`, or `heal` it before this"
+            );
+            self.add_problem(block.ident.span(), message);
+        }
+        let measured = block.body.get_attribute("measured_as");
+        if let Some(attribute) = measured.filter(|_| !args.has("within")) {
+            self.add_problem(attribute.key.span(), "`measured_as` needs `within`");
         }
     }
 

@@ -69,12 +69,21 @@ impl Which {
 
     pub fn selection(&self, has_jobs: bool) -> Selection {
         static NAMED: std::sync::Once = std::sync::Once::new();
-        NAMED.call_once(|| self.name_left_out());
-        Selection {
+        let selection = Selection {
             has_jobs,
             patterns: self.patterns.clone(),
             values: self.values(),
-        }
+        };
+        NAMED.call_once(|| {
+            self.name_left_out();
+            let scripts = selection.find().unwrap_or_default();
+            for script in scripts.iter().filter(|script| script.folder.is_some()) {
+                for warning in script.warnings(&selection.values) {
+                    output::message(&format!("warning: {warning}"));
+                }
+            }
+        });
+        selection
     }
 }
 

@@ -1,0 +1,103 @@
+//! Checks the status and the eligibility of certain nodes.
+
+use std::fmt;
+
+use async_trait::async_trait;
+use serde::{Deserialize, Serialize};
+
+use super::look::{answer, done_if};
+use super::nodes::is_node_of;
+use super::{AnyProbe, Probe};
+use crate::directory::Directory;
+use crate::grammar::{Arg, Type, Word};
+use crate::pick::Pick;
+use crate::poll::Look;
+use crate::scenario::ClusterNeed;
+use crate::step::Scene;
+use crate::target::Capability;
+
+pub(super) const WORD: Word<AnyProbe> = Word {
+    name: "node",
+    about: "the servers of real Nomad list the node of each of these clients like this. Unlike `nodes`, it waits for no \
+            new heartbeat",
+    args: &[
+        Arg::required("on", Type::Agents, "which clients"),
+        Arg::optional(
+            "status",
+            Type::Choice(&["ready", "down", "disconnected", "initializing"]),
+            "default: `\"ready\"`",
+        ),
+        Arg::optional(
+            "eligible",
+            Type::Flag,
+            "whether it takes new work; default: either",
+        ),
+    ],
+    takes: &[],
+    build: |args| {
+        AnyProbe::Node(Node {
+            on: Pick::of(args.word("on")),
+            status: args.opt_text("status").unwrap_or("ready".to_owned()),
+            eligible: args.opt_flag("eligible"),
+        })
+    },
+};
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Node {
+    on: Pick,
+    status: String,
+    eligible: Option<bool>,
+}
+
+impl fmt::Display for Node {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let more = match self.eligible {
+            Some(true) => " and eligible",
+            Some(false) => " and ineligible",
+            None => "",
+        };
+        write!(f, "{} {}{more}", self.on, self.status)
+    }
+}
+
+#[async_trait]
+impl Probe for Node {
+    async fn look(&self, scene: &Scene<'_>, agents: &Directory) -> Look<String> {
+        let mut nodes = answer!(agents.ask(|api| async move { api.nodes().await }).await);
+        // A client that has lost its data also has an old node, which is down.
+        nodes.sort_by_key(|node| node.status == "down");
+        let (mut is_true, mut seen) = (true, Vec::new());
+        for name in self.on.names() {
+            let Some(client) = scene
+                .agents
+                .clients()
+                .find(|client| client.info.name == *name)
+            else {
+                return Look::Silent(format!("`{name}` is not a client of this region"));
+            };
+            let Some(node) = nodes.iter().find(|node| is_node_of(node, client)) else {
+                return Look::NotYet(format!("`{name}` has no node"));
+            };
+            let (status, eligibility) = (&node.status, &node.scheduling_eligibility);
+            is_true &= *status == self.status
+                && self
+                    .eligible
+                    .is_none_or(|wanted| wanted == (eligibility == "eligible"));
+            seen.push(format!("`{name}` is {status} and {eligibility}"));
+        }
+        done_if(is_true, seen.join(", "))
+    }
+
+    fn jobs(&self) -> Vec<&str> {
+        Vec::from_iter(self.on.job())
+    }
+
+    fn needs(&self) -> Vec<ClusterNeed> {
+        vec![Capability::RealNomad.into()]
+    }
+
+    fn agents_mut(&mut self) -> Option<&mut Pick> {
+        Some(&mut self.on)
+    }
+}

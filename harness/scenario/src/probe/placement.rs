@@ -1,0 +1,98 @@
+//! Checks on which clients a job runs.
+
+use std::fmt;
+
+use async_trait::async_trait;
+use serde::{Deserialize, Serialize};
+
+use super::look::{answer, done_if};
+use super::nodes::is_node_of;
+use super::{AnyProbe, Probe};
+use crate::directory::Directory;
+use crate::grammar::{Arg, Type, Word};
+use crate::pick::Pick;
+use crate::poll::Look;
+use crate::scenario::ClusterNeed;
+use crate::step::{Scene, fresh};
+use crate::target::Capability;
+
+pub(super) const WORD: Word<AnyProbe> = Word {
+    name: "placement",
+    about: "on real Nomad, each of these clients runs an allocation of the job",
+    args: &[
+        Arg::required("job", Type::Job, "the job"),
+        Arg::required("on", Type::Agents, "which clients"),
+        Arg::optional("only", Type::Flag, "`true`: no other client runs one"),
+    ],
+    takes: &[],
+    build: |args| {
+        AnyProbe::Placement(Placement {
+            on: Pick::of(args.word("on")),
+            job: args.text("job"),
+            only: args.opt_flag("only").unwrap_or(false),
+        })
+    },
+};
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Placement {
+    on: Pick,
+    job: String,
+    only: bool,
+}
+
+impl fmt::Display for Placement {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "`{}` running {}on {}",
+            self.job,
+            if self.only { "only " } else { "" },
+            self.on
+        )
+    }
+}
+
+#[async_trait]
+impl Probe for Placement {
+    async fn look(&self, scene: &Scene<'_>, agents: &Directory) -> Look<String> {
+        let agents = fresh::with_ended_tasks(scene, agents).await;
+        let allocations = answer!(agents.job_allocations(&self.job).await);
+        let mut nodes = answer!(agents.ask(|api| async move { api.nodes().await }).await);
+        nodes.retain(|node| {
+            allocations
+                .iter()
+                .any(|alloc| alloc.is_running() && alloc.node_id == node.id)
+        });
+        if nodes.is_empty() {
+            return Look::NotYet("it runs nowhere".to_owned());
+        }
+        let wanted = self.on.names();
+        let clients = wanted.iter().filter_map(|name| scene.agents.get(name));
+        let found = clients
+            .filter(|client| nodes.iter().any(|node| is_node_of(node, client)))
+            .count();
+        let mut names = Vec::from_iter(nodes.iter().map(|node| node.name.as_str()));
+        names.sort_unstable();
+        done_if(
+            found == wanted.len() && (!self.only || found == nodes.len()),
+            format!("it runs on `{}`", names.join("`, `")),
+        )
+    }
+
+    fn jobs(&self) -> Vec<&str> {
+        self.on
+            .job()
+            .into_iter()
+            .chain([self.job.as_str()])
+            .collect()
+    }
+
+    fn needs(&self) -> Vec<ClusterNeed> {
+        vec![Capability::RealNomad.into()]
+    }
+
+    fn agents_mut(&mut self) -> Option<&mut Pick> {
+        Some(&mut self.on)
+    }
+}

@@ -1,0 +1,60 @@
+//! Checks the argument `set` of a step: its keys, their types, and the role of the agents that get them.
+
+use hcl_edit::Span as _;
+use hcl_edit::expr::Expression;
+use hcl_edit::structure::Block;
+
+use crate::agent_config::changes::{role_of, wrong_key, wrong_value};
+use crate::grammar::Args;
+use crate::pick::Pick;
+use crate::scenario::Problem;
+use crate::scenario::reader::{Reader, Span};
+use crate::spec::Role;
+
+impl Reader<'_> {
+    pub(super) fn check_settings(&mut self, block: &Block, args: &Args) {
+        let Some(attribute) = block.body.get_attribute("set") else {
+            return;
+        };
+        let step = block.ident.as_str();
+        let agents = match step {
+            "add_server" => Some(Pick::Any(Role::Server)),
+            "add_client" => Some(Pick::Any(Role::Client)),
+            _ => args.opt_word("on").map(Pick::of),
+        };
+        let agents = agents.filter(|pick| !matches!(pick, Pick::Each | Pick::Last));
+        for (key, value) in args.opt_texts("set").unwrap_or_default() {
+            let place = self
+                .place_of_key(&attribute.value, &key)
+                .or(attribute.value.span());
+            let at = |message| Problem::at(self.file, self.text, place, message);
+            if let Some(error) = wrong_key(&key, step == "cluster") {
+                self.problems.push(at(error.to_string()));
+            } else if let Some(expected) = wrong_value(&key, &value) {
+                // Simulated agents start with a value that they do not read.
+                let all = if step == "cluster" {
+                    &mut self.warnings
+                } else {
+                    &mut self.problems
+                };
+                all.push(at(format!("`{key}` has a wrong value: {expected}")));
+            } else if let (Some(role), Some(agents)) = (role_of(&key), &agents)
+                && !agents.may_choose(role)
+            {
+                // With `--from`, an agent may have both roles.
+                self.warnings.push(at(format!(
+                    "`{key}` has no effect on {agents}: it is a setting of {role}s"
+                )));
+            }
+        }
+    }
+
+    fn place_of_key(&self, set: &Expression, key: &str) -> Span {
+        let mut places = set.as_object()?.iter().filter_map(|(key, _)| key.span());
+        places.find(|place| {
+            self.text
+                .get(place.clone())
+                .is_some_and(|text| text.trim_matches('"') == key)
+        })
+    }
+}

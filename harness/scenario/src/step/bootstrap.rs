@@ -1,0 +1,66 @@
+//! Servers that have all lost their data no longer know our token. This gives it to them again, so that later steps see
+//! the cluster, and not only its refusals.
+
+use std::time::Duration;
+
+use super::{Scene, Step, StepError};
+use crate::poll::Look;
+use crate::spec::AgentName;
+
+/// The servers must first find each other, and elect a leader.
+const WITHIN: Duration = Duration::from_secs(60);
+const INTERVAL: Duration = Duration::from_millis(200);
+
+impl Step {
+    pub(crate) fn bootstraps(&self) -> bool {
+        match self {
+            Self::Call(call) | Self::CallAndSave { call, .. } => {
+                call.path.starts_with("/v1/acl/bootstrap")
+            }
+            step => matches!(step, Self::Restore),
+        }
+    }
+}
+
+/// Bootstraps the ACLs if these agents, which have just started without data, include all servers.
+pub(super) async fn if_all_are_empty(
+    scene: &Scene<'_>,
+    empty: &[AgentName],
+) -> Result<(), StepError> {
+    // Other regions copy their tokens from the first.
+    let agents = scene
+        .in_first_region()
+        .agents
+        .without(&scene.ledger.removed());
+    if scene.bootstraps_itself
+        || agents
+            .servers()
+            .any(|server| !empty.contains(&server.info.name))
+    {
+        return Ok(());
+    }
+    let Some(server) = agents.servers().next() else {
+        return Ok(());
+    };
+    scene.record_permanent_change(
+        "all servers lost their data, and their ACLs were bootstrapped again",
+    );
+    let secret = server.api.token().map(|token| token.secret());
+    let waited = scene.wait(
+        scene.allowed(WITHIN),
+        INTERVAL,
+        "bootstrapping the ACLs again",
+        || async {
+            match server.api.without_token().acl_bootstrap(secret).await {
+                Ok(made) if Some(made.secret_id.secret()) == secret => Look::Done(()),
+                Ok(_) => Look::Never("Nomad before 1.3.2 cannot get the same token".to_owned()),
+                // ACLs are off, or the answer to an earlier attempt was lost.
+                Err(error) if error.status() == Some(400) => Look::Done(()),
+                Err(error) => Look::Silent(error.to_string()),
+            }
+        },
+    );
+    scene
+        .unless_cut(async { waited.await.map_err(StepError::inconclusive) })
+        .await
+}

@@ -1,0 +1,136 @@
+//! Adds agents to a running cluster, and removes servers for good.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::readdress::quoted_names;
+use super::{ActiveFault, AddedStep, Form, Scene, Step, StepError, configure, inject};
+use crate::fault::Fault;
+use crate::grammar::{Arg, Args, Type};
+use crate::pick::Pick;
+use crate::spec::Role;
+
+pub(super) const ADD_CLIENT: Form = Form {
+    name: "add_client",
+    about: "starts one more client; its arguments need real Nomad. This cannot be undone: the next scenario gets a new cluster",
+    args: &[
+        Arg::optional(
+            "version",
+            Type::Choice(&["first", "next"]),
+            "the cluster's own, or that of `--upgrade-to`; default: `\"first\"`",
+        ),
+        Arg::optional("set", Type::Texts, "its own settings, as for `configure`"),
+    ],
+    example: "add_client {}",
+    build: |statement| match NewAgent::of(Role::Client, &statement.args) {
+        new if new.is_next || !new.set.is_empty() => Step::carrying(AddedStep::AddAgent(new)),
+        _ => Step::AddClient,
+    },
+    ..Form::USUAL
+};
+
+pub(super) const ADD_SERVER: Form = Form {
+    name: "add_server",
+    about: "starts one more server of real Nomad, up to `server-9`. Workloads that run already, and the files of other \
+            agents, do not know it. It is skipped with `--on`",
+    example: "add_server {}",
+    build: |statement| {
+        Step::carrying(AddedStep::AddAgent(NewAgent::of(
+            Role::Server,
+            &statement.args,
+        )))
+    },
+    ..ADD_CLIENT
+};
+
+pub(super) const REMOVE_SERVER: Form = Form {
+    name: "remove_server",
+    about: "stops servers of real Nomad with SIGTERM for good, as when their machines are terminated. Later steps leave \
+            them out. It is skipped with `--on`",
+    args: &[Arg::required(
+        "on",
+        Type::Agents,
+        "which servers, all at once",
+    )],
+    example: "remove_server {\n  on = follower\n}",
+    build: |statement| {
+        Step::carrying(AddedStep::RemoveServer {
+            on: Pick::of(statement.args.word("on")),
+        })
+    },
+    ..Form::USUAL
+};
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) struct NewAgent {
+    pub role: Role,
+    pub is_next: bool,
+    set: BTreeMap<String, String>,
+}
+
+impl NewAgent {
+    fn of(role: Role, args: &Args) -> Self {
+        Self {
+            role,
+            is_next: args
+                .opt_text("version")
+                .is_some_and(|version| version == "next"),
+            set: args.opt_texts("set").unwrap_or_default(),
+        }
+    }
+}
+
+pub(super) async fn add_client(scene: &Scene<'_>) -> Result<String, StepError> {
+    scene.record_permanent_change("a client was added");
+    Ok(format!(
+        "`{}` has started",
+        scene.target.add_client().await?
+    ))
+}
+
+pub(super) async fn add(scene: &Scene<'_>, new: &NewAgent) -> Result<String, StepError> {
+    scene.record_permanent_change(&format!("a {} was added", new.role));
+    configure::warn_if_unsecured(scene, &new.set);
+    let agent = scene
+        .target
+        .add_agent(new.role, new.is_next, &new.set)
+        .await?;
+    scene
+        .lock()
+        .configured
+        .settings
+        .insert(agent.clone(), new.set.clone());
+    if new.is_next {
+        scene.lock().on_next_version.insert(agent.clone());
+    }
+    if new.is_next || !new.set.is_empty() {
+        scene
+            .ledger
+            .record_change(&agent, "its start with its own version or settings");
+    }
+    scene
+        .unless_cut(configure::wait_for_answer(scene, &agent))
+        .await?;
+    Ok(format!("`{agent}` has started"))
+}
+
+pub(super) async fn remove(scene: &Scene<'_>, on: &Pick) -> Result<String, StepError> {
+    let picked = scene.pick(on).await?;
+    let working = scene.untouched();
+    for name in &picked {
+        if working.servers().all(|server| server.info.name != *name) {
+            return Err(StepError::inconclusive(format!(
+                "`{name}` cannot be removed: it is not a server without a fault"
+            )));
+        }
+    }
+    let (names, fault) = (quoted_names(&picked), Fault::Stop.into());
+    scene.record_permanent_change("a server was removed");
+    inject::inject_into(scene, fault, &picked).await?;
+    for agent in picked {
+        scene.ledger.record_removal(&agent);
+        scene.mark_healed(&ActiveFault { fault, agent });
+    }
+    Ok(format!("removed {names}"))
+}
