@@ -74,6 +74,10 @@ use residue::States;
 use result::StepsResult;
 use watch::{EarlyEnd, Watch};
 
+/// The beginning of a note on how far a long step is. The kinds of events are released, so there is none for it.
+#[doc(hidden)]
+pub const PROGRESS: &str = "progress: ";
+
 /// Options for the run of a scenario.
 pub struct Options {
     /// The seed for all random choices.

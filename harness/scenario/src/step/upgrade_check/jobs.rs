@@ -2,6 +2,7 @@
 //! between the plans of the two versions is a finding.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use serde_json::{Value, json};
@@ -11,7 +12,10 @@ use super::{AT_ONCE, Forecast, Upgrade, one_line, some_of, state};
 use crate::adapt::json::{drop_nulls, list, list_mut, text};
 use crate::finding::Kind;
 use crate::nomad::{Api, ApiError, Exchange, cause, segment};
+use crate::runner::PROGRESS;
+use crate::timeline::{self, Recorder};
 
+const PROGRESS_EVERY: Duration = Duration::from_secs(5);
 /// Some versions add an empty `consul` block to every group.
 const HARMLESS: &str = ".Consul";
 
@@ -68,14 +72,40 @@ impl JobPlan {
     }
 }
 
+/// Returns a function to call for each job that is done.
+fn progress<T>(
+    recorder: &Recorder,
+    version: &'static str,
+    total: usize,
+) -> impl FnMut(&T) + use<T> {
+    let (recorder, mut done, mut last) = (recorder.clone(), 0, Instant::now());
+    move |_| {
+        done += 1;
+        if last.elapsed() >= PROGRESS_EVERY {
+            last = Instant::now();
+            let line =
+                format!("{PROGRESS}the {version} version has planned {done} of {total} jobs");
+            recorder.record(timeline::Kind::Note, None, line);
+        }
+    }
+}
+
 fn path(namespace: &str, id: &str, end: &str) -> String {
     format!("job/{}{end}?namespace={}", segment(id), segment(namespace))
 }
 
-pub(super) async fn read(api: &Api, all: &[(String, String)]) -> Result<Vec<Job>, ApiError> {
+pub(super) async fn read(
+    recorder: &Recorder,
+    api: &Api,
+    all: &[(String, String)],
+) -> Result<Vec<Job>, ApiError> {
     let reads = stream::iter(all.to_vec())
         .map(|(namespace, id)| async move { read_job(api, &namespace, &id).await });
-    reads.buffered(AT_ONCE).try_collect().await
+    reads
+        .buffered(AT_ONCE)
+        .inspect(progress(recorder, "first", all.len()))
+        .try_collect()
+        .await
 }
 
 async fn read_job(api: &Api, namespace: &str, id: &str) -> Result<Job, ApiError> {
@@ -198,6 +228,7 @@ fn changed_fields(diff: &Value, above: &str) -> BTreeSet<String> {
 }
 
 pub(super) async fn compare(
+    recorder: &Recorder,
     api: &Api,
     upgrade: &Upgrade<'_>,
     found: &mut Forecast,
@@ -205,7 +236,11 @@ pub(super) async fn compare(
     let Upgrade { jobs, new, .. } = upgrade;
     let plans =
         stream::iter(0..jobs.len()).map(|at| plan(api, &jobs[at].stored, jobs[at].source.as_ref()));
-    let answers: Vec<Answer> = plans.buffered(AT_ONCE).try_collect().await?;
+    let answers: Vec<Answer> = plans
+        .buffered(AT_ONCE)
+        .inspect(progress(recorder, "next", jobs.len()))
+        .try_collect()
+        .await?;
     for (job, answer) in jobs.iter().zip(answers) {
         job.compare(&answer, upgrade, found);
     }

@@ -124,7 +124,7 @@ pub(super) async fn before(scene: &Scene<'_>) -> Result<String, StepError> {
     let read = async {
         let state = state::read(&api).await?;
         Ok::<_, ApiError>(Before {
-            jobs: jobs::read(&api, &state.live_jobs).await?,
+            jobs: jobs::read(&scene.recorder, &api, &state.live_jobs).await?,
             nodes: state::read_nodes(&api, &state).await?,
             // Only a copy may be written to.
             objects: if scene.target.has_snapshot() {
@@ -174,7 +174,7 @@ pub(super) async fn after(scene: &Scene<'_>) -> Result<String, StepError> {
         nodes: &before.nodes,
         agents,
     };
-    jobs::compare(&api, &upgrade, &mut found)
+    jobs::compare(&scene.recorder, &api, &upgrade, &mut found)
         .await
         .map_err(unknown)?;
     objects::compare(&api, &before.objects, &upgrade, &mut found)

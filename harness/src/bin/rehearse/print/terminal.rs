@@ -10,7 +10,7 @@ use indicatif::ProgressBar;
 use nomad_harness::failure::Failure;
 use nomad_harness::progress::Progress;
 use nomad_harness::report::{FullReport, Verdict};
-use nomad_harness::runner::SUSPECTED;
+use nomad_harness::runner::{PROGRESS, SUSPECTED};
 use nomad_harness::runs::{ONLY_CHECKS, Printer, Reporter, Summary, refused_by_strict};
 use nomad_harness::target::Target;
 use nomad_harness::timeline::{Kind, Listener};
@@ -91,7 +91,11 @@ impl Printer for Terminal {
         let held_back = Mutex::new((!self.steps.verbose).then(Vec::new));
         let is_brief = self.is_brief && !self.steps.verbose;
         Some(Box::new(move |event| {
-            if event.kind == Kind::Note && event.detail.starts_with(SUSPECTED) {
+            if event.kind == Kind::Note
+                && [SUSPECTED, PROGRESS]
+                    .iter()
+                    .any(|start| event.detail.starts_with(start))
+            {
                 return output::progress(&event.detail);
             }
             let Some(line) = report::live_line(&engine, &agents, event) else {
