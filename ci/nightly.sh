@@ -28,7 +28,7 @@
 #   shop                 the application in jobs/shop on real Nomad, with requests through its proxy
 #   terraform            changes of terraform/, and roll.sh, on a simulated AWS API
 #   macos                compiles the command for macOS
-#   vm                   faults in a virtual machine that is like a laptop; needs root or sudo
+#   vm                   faults and real Nomad in virtual machines that are like a laptop; needs root or sudo
 #   vm-live              in the same machine: what a live cluster needs of `iptables` and of the driver `exec`
 #   units                in the same machine: whether systemd still starts units as the boot expects
 #

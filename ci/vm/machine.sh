@@ -2,7 +2,7 @@
 # Sourced by ci/vm*.sh. Builds, starts and stops the virtual machine. What it writes is lost when it stops.
 # shellcheck disable=SC2154 # `debian_suite` is set in ci/lib/debian.sh
 
-machine=$(rehearse_cache)/vm
+machine=$(rehearse_cache)/vm-$debian_suite
 
 install_tools() {
   local tool
