@@ -469,6 +469,8 @@ async fn complete(
             .printer()
             .listener(&run.scenario.name, cluster),
         until: options.until,
+        is_cluster_disposable: !options.keep_failed
+            && matches!(options.clusters, ClusterSource::New { .. }),
         is_last_on_cluster: options.is_trial
             && matches!(options.clusters, ClusterSource::New { .. }),
         findings,

@@ -365,7 +365,9 @@ async fn run_and_heal(
 /// Removes the jobs. Then checks whether effects of a fault remain, and whether the cluster is as healthy as
 /// before.
 async fn clean_up(scene: &Scene<'_>, keeps_jobs: bool, before: States, report: &mut FullReport) {
-    if scene.request.is_last_on_cluster {
+    // A new cluster starts sooner than a broken one recovers.
+    let is_broken = scene.ledger.was_change_fatal() || scene.has_stayed_wrong() && !keeps_jobs;
+    if scene.request.is_last_on_cluster || scene.request.is_cluster_disposable && is_broken {
         report.cluster_fit = false;
         return;
     }

@@ -35,6 +35,8 @@ pub struct RunRequest {
     pub keeps_jobs: bool,
     /// Whether the cluster is removed afterwards, so that nothing must be cleaned up.
     pub is_last_on_cluster: bool,
+    /// Whether the cluster is removed if the run leaves it unfit.
+    pub is_cluster_disposable: bool,
     /// Returns whether a line of a job's file, below these others, must not be shown.
     pub may_be_secret: fn(&str, &[&str]) -> bool,
     /// Whether the user has given jobs that this scenario cannot run.
@@ -70,6 +72,7 @@ impl From<Options> for RunRequest {
             ignores_jobs: false,
             keeps_jobs: false,
             is_last_on_cluster: false,
+            is_cluster_disposable: false,
             may_be_secret: |_, _| true,
             command_variables: None,
             replaceable_jobs: None,
