@@ -184,15 +184,32 @@ impl Lookout {
     fn update_suspicions(&mut self, scene: &Scene<'_>, patience_ms: f64) {
         crate::runner::hide::in_allocations(scene.recorder.secrets(), &mut self.seen.allocations);
         let (seen, now) = (&self.seen, self.seen.end_ms);
-        for group in &seen.groups() {
+        let groups = seen.groups();
+        for group in &groups {
             let Some(alloc) = group.unready(now).next() else {
                 self.suspicions.remove(&group.title());
                 continue;
             };
+            // A template rightly waits for the service of a job that is still starting.
+            let mut needed = groups
+                .iter()
+                .filter(|other| group.job.needs.contains(&other.job.id));
+            let may_wait = needed.any(|other| {
+                other.allocations.iter().all(|alloc| {
+                    other
+                        .ready_ms(alloc, now)
+                        .is_none_or(|ready| now < ready + patience_ms)
+                })
+            });
+            let wait_ms = if may_wait {
+                f64::INFINITY
+            } else {
+                patience_ms / 2.0
+            };
             let instance = Instance { seen, group, alloc };
             let suspicion = crashes::first_crash(&instance).or_else(|| {
                 instance
-                    .suspicion(patience_ms / 2.0)
+                    .suspicion(wait_ms)
                     .filter(|_| now > alloc.created_ms + INSPECT_AFTER_MS)
             });
             let Some(mut finding) = suspicion else {
