@@ -43,8 +43,7 @@ job "shop" {
     }
 
     task "shop" {
-      driver      = "docker"
-      kill_signal = "SIGTERM"
+      driver = "docker"
 
       config {
         image = "registry.example.com/shop:${var.version}"

@@ -296,6 +296,8 @@ impl TaskRunner {
         clock::sleep(clock::scaled_nanos(task.shutdown_delay)).await;
         let stop_signal = if plant::is(Plant::KillTimeoutIgnored) {
             Signal::SIGKILL
+        } else if task.driver == "docker" {
+            signal_named(&task.kill_signal).unwrap_or(Signal::SIGTERM)
         } else {
             signal_named(&task.kill_signal).unwrap_or(Signal::SIGINT)
         };
