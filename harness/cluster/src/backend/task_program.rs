@@ -87,7 +87,7 @@ fn with_advice(error: EngineError, arch: Arch) -> Error {
     };
     format!(
         "{}. Tasks run in Linux containers: link it statically for the target `{target}`, e.g. with `cargo zigbuild`, \
-         and give that file to `Job::program`. `ClusterBuilder::as_processes` runs `raw_exec` and `exec` tasks without them",
+         and give that file to `Job::program`. On Linux, `ClusterBuilder::as_processes` runs `raw_exec` and `exec` tasks without them",
         with_causes(&error)
     )
     .into()
