@@ -197,6 +197,10 @@ impl Target for DockerCluster {
     }
 
     async fn own_failure(&self) -> Option<String> {
+        // Only the start of a client starts the proxy again.
+        self.agents()
+            .iter()
+            .find(|agent| self.runs_tasks(&agent.name))?;
         self.end_of_proxy().await
     }
 
