@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use super::{Scene, StepError};
 use crate::failure_kind::FailureKind;
 use crate::nomad::{Api, ApiError};
-use crate::poll::Look;
+use crate::poll::{self, Look};
 use crate::spent;
 
 /// How long to retry if the cluster has no leader. An election takes 1 to 4 s in
@@ -60,16 +60,15 @@ where
         written
     };
     let harmless = |error: &ApiError| resend.is_harmless(error);
-    let written = scene
-        .wait(scene.allowed(ACCEPTED_WITHIN), INTERVAL, what, || async {
-            match agents.ask_while(harmless, timed).await {
-                Err(error) if error.is_retryable() && harmless(&error) => {
-                    Look::NotYet(format!("no server accepted it: {error}"))
-                }
-                written => Look::Done(written),
+    let written = poll::eventually(scene.allowed(ACCEPTED_WITHIN), INTERVAL, what, || async {
+        match agents.ask_while(harmless, timed).await {
+            Err(error) if error.is_retryable() && harmless(&error) => {
+                Look::NotYet(format!("no server accepted it: {error}"))
             }
-        })
-        .await?;
+            written => Look::Done(written),
+        }
+    })
+    .await?;
     written.map_err(|error| {
         if error.is_retryable() {
             StepError::Inconclusive {
