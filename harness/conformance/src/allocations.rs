@@ -214,11 +214,14 @@ async fn a_stopped_task_gets_an_interrupt_and_exits_with_0(fixture: &Fixture) ->
     let expected = ["Killing", "Terminated", "Killed"];
     ensure!(end == Some(&expected[..]), "got {events:?}");
     let events = items(&state["Events"]);
-    let code = events
-        .iter()
-        .find(|event| event["Type"] == "Terminated")
-        .map(|event| &event["Details"]["exit_code"]);
-    ensure!(code == Some(&json!("0")), "it ended with {code:?}");
+    let end = &events[events.len() - 2]["Details"];
+    // When Nomad stops a task, it sometimes ends the executor before it has read the exit code. It then reports its own
+    // error, and -1: https://github.com/hashicorp/nomad/issues/10430.
+    let is_code_lost = end["exit_code"] == "-1" && end["exit_message"].is_string();
+    ensure!(
+        end["exit_code"] == "0" || is_code_lost,
+        "it ended with {end}"
+    );
     let killing = events.iter().find(|event| event["Type"] == "Killing");
     let words = killing.map(|event| &event["DisplayMessage"]);
     let expected = json!("Sent interrupt. Waiting 5s before force killing");
