@@ -206,7 +206,7 @@ fn quoted(text: &str) -> String {
         .replace('\n', "\\n")
         .replace('\r', "\\r")
         .replace('\t', "\\t");
-    format!("\"{}\"", text.replace("${", "$${").replace("%{", "%%{"))
+    format!("\"{}\"", agent::without_templates(&text))
 }
 
 #[cfg(test)]

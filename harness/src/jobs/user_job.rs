@@ -199,9 +199,7 @@ impl UserJob {
         }
         let mut variables = String::new();
         for (name, value) in of_files.iter().filter(|(name, _)| source.contains(*name)) {
-            variables += &format!("{name} = {value}\n")
-                .replace("${", "$${")
-                .replace("%{", "%%{");
+            variables += &agent::without_templates(&format!("{name} = {value}\n"));
         }
         let format = if prepared.job.is_some() {
             "json"

@@ -38,7 +38,7 @@ pub mod state;
 #[path = "../../tools/src/test_ports.rs"]
 mod test_ports;
 
-pub use rehearse_hcl::{nearest, text as hcl_text, without_mark};
+pub use rehearse_hcl::{nearest, text as hcl_text, without_mark, without_templates};
 pub use rehearse_jobspec::{BUILT_IN, TIME_SCALE, clock, jobspec, periodic, types, version};
 pub use rehearse_tools::{
     cloud, docker, grants, plant, processes, selftest, stand_in, tools, workload,

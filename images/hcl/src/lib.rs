@@ -45,3 +45,10 @@ pub use unify::{Field, Type};
 pub fn without_mark(text: &str) -> &str {
     text.strip_prefix('\u{feff}').unwrap_or(text)
 }
+
+/// Escapes the beginnings of templates, so that HCL takes them for text.
+#[doc(hidden)]
+#[must_use]
+pub fn without_templates(text: &str) -> String {
+    text.replace("${", "$${").replace("%{", "%%{")
+}

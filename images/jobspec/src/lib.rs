@@ -16,7 +16,9 @@ pub mod types;
 pub mod version;
 pub mod wildcard;
 
-pub use rehearse_hcl::{nearest, percent_encode, text as hcl_text, without_mark};
+pub use rehearse_hcl::{
+    nearest, percent_encode, text as hcl_text, without_mark, without_templates,
+};
 
 /// The path of the program in containers. Jobs use it.
 pub const BUILT_IN: &str = "/usr/local/bin/rehearse-agent";

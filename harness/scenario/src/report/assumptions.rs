@@ -45,12 +45,8 @@ pub(super) fn answers(all: &[&Finding]) -> Vec<String> {
     let mut facts = std::collections::BTreeSet::new();
     for subject in all.iter().flat_map(|finding| &finding.subjects) {
         if let Subject::Fact(fact) = subject {
-            facts.insert(
-                serde_json::json!(fact)
-                    .to_string()
-                    .replace("${", "$${")
-                    .replace("%{", "%%{"),
-            );
+            let quoted = serde_json::json!(fact).to_string();
+            facts.insert(rehearse_hcl::without_templates(&quoted));
         }
     }
     let mut lines: Vec<String> = Vec::new();

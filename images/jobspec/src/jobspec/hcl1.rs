@@ -6,6 +6,7 @@
 use super::fields::{Form, fields};
 use super::types::Type;
 use crate::hcl1_tokens::{Token, Tokens};
+use crate::without_templates;
 
 /// The maximum depth of blocks and lists.
 const MAX_DEPTH: usize = 30;
@@ -20,11 +21,6 @@ pub fn from_hcl1(text: &str) -> Option<String> {
     };
     writer.write_items(&mut vec!["file".to_owned()], true)?;
     (writer.tokens.peek() == Token::End).then_some(writer.out)
-}
-
-/// Escapes what has a meaning only in HCL 2.
-fn without_templates(text: &str) -> String {
-    text.replace("${", "$${").replace("%{", "%%{")
 }
 
 /// Returns a text in quotes. Those that it contains inside of `${...}` are escaped.

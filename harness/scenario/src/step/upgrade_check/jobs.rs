@@ -162,7 +162,7 @@ fn parse_requests(submission: &Value) -> Vec<Value> {
                 Some(list) if reads_lists && list.trim_start().starts_with(['[', '{']) => {
                     list.to_owned()
                 }
-                _ => value.to_string().replace("${", "$${").replace("%{", "%%{"),
+                _ => rehearse_hcl::without_templates(&value.to_string()),
             };
             variables += &format!("\n{name} = {written}\n");
         }
