@@ -18,6 +18,14 @@ pub struct Selection {
     pub has_jobs: bool,
 }
 
+fn refusal(problems: &[Problem], scripts: &[Script]) -> Failure {
+    Failure::of_problems(problems, |file| {
+        let script = scripts.iter().find(|script| script.file == file)?;
+        Some(script.text.as_str())
+    })
+    .hint("rehearse scenario new NAME    # writes an example that works")
+}
+
 impl Selection {
     /// Returns each scenario with the argument that names it on the command line. Reports all problems at once. The
     /// values may also set the variables `of_terraform`.
@@ -32,17 +40,32 @@ impl Selection {
             }
         }
         if !problems.is_empty() {
-            let failure = Failure::of_problems(&problems, |file| {
-                let script = scripts.iter().find(|script| script.file == file)?;
-                Some(script.text.as_str())
-            });
-            return Err(
-                failure.hint("rehearse scenario new NAME    # writes an example that works")
-            );
+            return Err(refusal(&problems, &scripts));
         }
         self.add_request_rate(&mut scenarios)?;
         self.refuse_unknown(&scenarios, of_terraform)?;
         Ok(scripts.iter().map(argument).zip(scenarios).collect())
+    }
+
+    /// Fails if a script has a setting that no agent takes, and then reports all other problems, too.
+    pub fn refuse_wrong_settings(&self) -> Result<(), Failure> {
+        // `read` says why scripts are not found.
+        let scripts = self.find().unwrap_or_default();
+        let mut problems = Vec::new();
+        for script in &scripts {
+            problems.extend(script.wrong_settings(&self.values));
+        }
+        if problems.is_empty() {
+            return Ok(());
+        }
+        for script in &scripts {
+            if let Err(error) = script.read(&self.values) {
+                problems.extend(error.problems);
+            }
+        }
+        problems.sort();
+        problems.dedup();
+        Err(refusal(&problems, &scripts))
     }
 
     /// Returns whether the group `app` is named, and not a scenario of the user's with that name.

@@ -29,6 +29,8 @@ pub(super) struct Reader<'a> {
     pub(super) problems: Vec<Problem>,
     /// What looks wrong, but can run.
     pub(super) warnings: Vec<Problem>,
+    /// Settings that no agent takes. They are not among the problems, because a run may skip this scenario.
+    pub(super) wrong_settings: Vec<Problem>,
     pub(super) variables: BTreeMap<String, Variable>,
     /// The number of servers and clients in the script's `needs`.
     pub(super) servers: usize,
@@ -78,6 +80,7 @@ impl<'a> Reader<'a> {
             folder,
             problems: Vec::new(),
             warnings: Vec::new(),
+            wrong_settings: Vec::new(),
             variables: BTreeMap::new(),
             servers: 3,
             clients: 3,

@@ -643,10 +643,11 @@ fn the_keys_types_and_roles_of_settings_are_checked_at_their_lines() {
         (r#""tls.htp" = true"#, "did you mean `tls.http`"),
         (r#""server.heartbeat_grace" = 5"#, "expected a duration"),
     ] {
-        let error = script(setting)
-            .read(&BTreeMap::new())
-            .unwrap_err()
-            .to_string();
+        // A run may skip the scenario, and must then run the others.
+        script(setting).read(&BTreeMap::new()).unwrap();
+        let wrong = script(setting).wrong_settings(&BTreeMap::new());
+        assert_eq!(wrong, script(setting).warnings(&BTreeMap::new()));
+        let error = wrong[0].to_string();
         assert!(
             error.starts_with("a:6:1: ") && error.contains(expected),
             "{error}"

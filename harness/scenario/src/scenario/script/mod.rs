@@ -66,12 +66,24 @@ impl super::Script {
     #[doc(hidden)]
     #[must_use]
     pub fn warnings(&self, given: &BTreeMap<String, String>) -> Vec<Problem> {
+        let reader = self.reader_at_end(given);
+        [reader.wrong_settings, reader.warnings].concat()
+    }
+
+    /// Returns the warnings about settings that no agent takes.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn wrong_settings(&self, given: &BTreeMap<String, String>) -> Vec<Problem> {
+        self.reader_at_end(given).wrong_settings
+    }
+
+    fn reader_at_end(&self, given: &BTreeMap<String, String>) -> Reader<'_> {
         let text = rehearse_jobspec::without_mark(&self.text);
         let mut reader = Reader::new(&self.file, text, self.folder.as_deref());
         if let Ok(body) = hcl_text::parse_body(text) {
             reader.parse_file(&body, given);
         }
-        reader.warnings
+        reader
     }
 }
 

@@ -29,13 +29,13 @@ impl Reader<'_> {
                 .or(attribute.value.span());
             let at = |message| Problem::at(self.file, self.text, place, message);
             if let Some(error) = wrong_key(&key, step == "cluster") {
-                self.problems.push(at(error.to_string()));
+                self.wrong_settings.push(at(error.to_string()));
             } else if let Some(expected) = wrong_value(&key, &value) {
                 // Simulated agents start with a value that they do not read.
                 let all = if step == "cluster" {
                     &mut self.warnings
                 } else {
-                    &mut self.problems
+                    &mut self.wrong_settings
                 };
                 all.push(at(format!("`{key}` has a wrong value: {expected}")));
             } else if let (Some(role), Some(agents)) = (role_of(&key), &agents)

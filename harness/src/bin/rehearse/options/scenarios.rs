@@ -67,13 +67,17 @@ impl Which {
         }
     }
 
-    pub fn selection(&self, has_jobs: bool) -> Selection {
-        static NAMED: std::sync::Once = std::sync::Once::new();
-        let selection = Selection {
+    pub fn selection_without_warnings(&self, has_jobs: bool) -> Selection {
+        Selection {
             has_jobs,
             patterns: self.patterns.clone(),
             values: self.values(),
-        };
+        }
+    }
+
+    pub fn selection(&self, has_jobs: bool) -> Selection {
+        static NAMED: std::sync::Once = std::sync::Once::new();
+        let selection = self.selection_without_warnings(has_jobs);
         NAMED.call_once(|| {
             self.name_left_out();
             let scripts = selection.find().unwrap_or_default();

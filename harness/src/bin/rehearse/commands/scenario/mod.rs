@@ -70,6 +70,9 @@ enum Command {
 pub fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     match args.command {
         Command::Check { which } => {
+            which
+                .selection_without_warnings(false)
+                .refuse_wrong_settings()?;
             let scenarios = which.read()?;
             for why in scenarios.iter().filter_map(Scenario::not_simulated) {
                 output::message(&format!("note: {why}"));
