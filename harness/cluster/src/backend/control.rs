@@ -733,13 +733,8 @@ impl Target for DockerCluster {
         agent: &AgentName,
         command: &[String],
     ) -> Result<ExecOutput, ControlError> {
-        let ran = async {
-            let running = self.docker.exec(self.container(agent), command).await?;
-            let text = read_log(running.output).await?;
-            let code = self.docker.exec_code(&running.id).await?;
-            Ok::<_, DockerError>(ExecOutput { code, text })
-        };
-        ran.await
+        self.exec_in_container(self.container(agent), command)
+            .await
             .map_err(self.failed("run a command in the container of", agent))
     }
 }

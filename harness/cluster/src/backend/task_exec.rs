@@ -33,7 +33,15 @@ impl DockerCluster {
             ),
         };
         let command = Vec::from_iter(start.iter().chain(command).map(ToString::to_string));
-        let running = self.docker.exec(container, &command).await?;
+        self.exec_in_container(container, &command).await
+    }
+
+    pub(super) async fn exec_in_container(
+        &self,
+        container: &str,
+        command: &[String],
+    ) -> Result<ExecOutput, DockerError> {
+        let running = self.docker.exec(container, command).await?;
         let text = read_log(running.output).await?;
         let code = self.docker.exec_code(&running.id).await?;
         Ok(ExecOutput { code, text })

@@ -4,8 +4,9 @@ use std::fs;
 use std::path::Path;
 
 use super::DockerCluster;
+use super::folder::FolderError;
+use super::upgrade::UpgradeError;
 use crate::causes::with_causes;
-use crate::docker::DockerError;
 use crate::engine::{EngineError, Supply};
 use crate::environment::Environment;
 use crate::progress::Progress;
@@ -62,12 +63,21 @@ impl DockerCluster {
     }
 
     /// Gives the programs to the container of an agent that is added or upgraded.
-    pub(super) async fn upload_programs(&self, container: &str) -> Result<(), DockerError> {
-        let copies = fs::read_dir(self.folder.path().join(UPLOADED));
-        for copy in Vec::from_iter(copies.into_iter().flatten().flatten()) {
-            if let Ok(archive) = fs::read(copy.path()) {
-                self.docker.upload(container, archive.into()).await?;
-            }
+    pub(super) async fn upload_programs(&self, container: &str) -> Result<(), UpgradeError> {
+        let uploaded = self.folder.path().join(UPLOADED);
+        if !uploaded.exists() {
+            return Ok(());
+        }
+        let unreadable = |source| FolderError::Disk {
+            action: "read",
+            path: uploaded.clone(),
+            source,
+        };
+        for copy in fs::read_dir(&uploaded).map_err(unreadable)? {
+            let archive = copy
+                .and_then(|copy| fs::read(copy.path()))
+                .map_err(unreadable)?;
+            self.docker.upload(container, archive.into()).await?;
         }
         Ok(())
     }
