@@ -17,6 +17,7 @@ crate::tests! {
     root_in_an_ordinary_container_runs_nomad_itself: [Docker, Nomad, Machines],
     a_default_release_that_does_not_come_up_is_replaced_by_nomad_itself: [Agents, Nomad],
     a_skip_that_the_options_show_starts_no_cluster: [Agents],
+    a_wrong_setting_fails_the_check_but_not_a_run_that_skips_it: [Agents],
     a_dead_docker_proxy_is_a_problem_of_this_machine: [Docker],
     without_a_download_a_cached_release_of_nomad_itself_runs: [Agents, Nomad],
 }
@@ -263,16 +264,36 @@ async fn a_skip_that_the_options_show_starts_no_cluster() {
     }
 }
 
+async fn a_wrong_setting_fails_the_check_but_not_a_run_that_skips_it() {
+    let sandbox = Sandbox::without_docker().await;
+    let file = sandbox.folder.path().join("typo.scenario.hcl");
+    let text = r#"scenario "typo" {
+        description = "a misspelt key"
+        configure {
+            on  = leader
+            set = { "server.heartbeat_grase" = "5s" }
+        }
+    }"#;
+    std::fs::write(&file, text).unwrap();
+    for (arguments, expected) in [
+        (["scenario", "check"], 2),
+        (["run", "--engine=simulator"], 31),
+    ] {
+        let mut command = sandbox.rehearse();
+        command
+            .current_dir(sandbox.folder.path())
+            .args(arguments)
+            .arg(&file);
+        let (code, out, err) = sandbox.texts(command).await;
+        let suggestions = err.matches("`server.heartbeat_grace`").count();
+        assert_eq!((code, suggestions), (expected, 1), "{out}{err}");
+    }
+}
+
 async fn a_dead_docker_proxy_is_a_problem_of_this_machine() {
     const PROXY: &str = "rehearse-no-proxy.docker";
     let sandbox = Sandbox::new().await;
-    let up = [
-        "up",
-        "no-proxy",
-        "--engine=simulator",
-        "--servers=1",
-        "--clients=1",
-    ];
+    let up = ["up", "no-proxy", "--engine=simulator"];
     sandbox.run_ok(&up).await;
     sandbox.docker.kill_container(PROXY).await.unwrap();
     sandbox.docker.wait_container(PROXY).await.unwrap();
@@ -287,6 +308,10 @@ async fn a_dead_docker_proxy_is_a_problem_of_this_machine() {
     let (code, out, err) = sandbox.run(&run).await;
     let cause = format!("`{PROXY}` has ended with exit code 137");
     assert!(code == 10 && err.contains(&cause), "{code}: {out}{err}");
+    // This scenario has no containers.
+    sandbox
+        .run_ok(&["run", "mutual-tls-refusals", "--on=no-proxy"])
+        .await;
     sandbox.run_ok(&["down", "no-proxy"]).await;
     sandbox.assert_nothing_left("no-proxy").await;
 }

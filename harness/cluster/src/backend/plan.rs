@@ -346,9 +346,6 @@ pub enum FilesError {
     /// Its Consul agent, in a cluster that already runs.
     #[error(transparent)]
     Consul(Box<super::UpError>),
-    /// The Docker proxy has ended, as this text says.
-    #[error("{0}")]
-    Proxy(String),
     /// The state of another cluster.
     #[error(transparent)]
     Snapshot(super::snapshot::SnapshotError),

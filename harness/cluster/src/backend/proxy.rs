@@ -145,35 +145,41 @@ pub(super) fn container(
     })
 }
 
-/// Says how its container has ended.
-pub(super) async fn describe_end(docker: &dyn DockerEngine, cluster: &str, code: i64) -> String {
-    let name = name(cluster);
-    let ended = format!("the Docker proxy `{name}` has ended with exit code {code}");
-    match last_lines(docker, &name, 1).await.trim() {
-        "" => format!("{ended}, and logged nothing"),
-        line => format!("{ended}; its last line: {}", escape::words(line)),
-    }
-}
-
 impl DockerCluster {
     /// Returns how it has ended, if the cluster has one that no longer runs.
     pub(super) async fn end_of_proxy(&self) -> Option<String> {
-        match self.docker.container(&name(self.name())).await.ok()?.state {
-            ContainerState::Exited { code, .. } => {
-                Some(describe_end(self.docker.as_ref(), self.name(), code).await)
-            }
-            _ => None,
-        }
+        let name = name(self.name());
+        let ContainerState::Exited { code, .. } = self.docker.container(&name).await.ok()?.state
+        else {
+            return None;
+        };
+        let ended = format!("the Docker proxy `{name}` has ended with exit code {code}");
+        let last_line = last_lines(self.docker.as_ref(), &name, 1).await;
+        Some(match last_line.trim() {
+            "" => format!("{ended}, and logged nothing"),
+            line => format!("{ended}; its last line: {}", escape::words(line)),
+        })
     }
 
     /// Returns why the clients cannot run containers, although such a cluster should.
     #[doc(hidden)]
     pub async fn container_failure(&self) -> Option<String> {
-        if let Some(why) = &self.record.no_containers {
-            return why.starts_with(REFUSED).then(|| why.clone());
+        match self.proxy_failure().await {
+            None => self.driver_failure().await,
+            failure => failure,
         }
-        if let Some(end) = self.end_of_proxy().await {
-            return Some(end);
+    }
+
+    pub(super) async fn proxy_failure(&self) -> Option<String> {
+        match &self.record.no_containers {
+            Some(why) => why.starts_with(REFUSED).then(|| why.clone()),
+            None => self.end_of_proxy().await,
+        }
+    }
+
+    pub(super) async fn driver_failure(&self) -> Option<String> {
+        if self.record.no_containers.is_some() {
+            return None;
         }
         // The user's own settings may turn the driver off, and a snapshot has the nodes of another cluster.
         let spec = &self.record.spec;

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 
 use super::Finding;
-use crate::backend::as_written::FilesError;
 use crate::backend::{ClusterRequest, DockerCluster, UpError};
 use crate::causes::with_causes;
 use crate::docker::DockerEngine;
@@ -39,11 +38,6 @@ pub async fn test_network(
     let cluster = match request.start(environment, docker, &silent, interrupt).await {
         Ok(cluster) => cluster,
         Err(UpError::Interrupted { .. }) => return None,
-        Err(UpError::Files(FilesError::Proxy(end))) => {
-            return Some(vec![
-                Finding::fail("docker-proxy", end).cost("no cluster can start"),
-            ]);
-        }
         Err(error) => {
             let found = format!("not tried: {}", with_causes(&error));
             return Some(vec![
@@ -62,7 +56,9 @@ pub async fn test_network(
             .cost("scenarios that send requests to tasks do not pass"),
     };
     let proxy = match (cluster.own_failure().await, &cluster.record().no_containers) {
-        (Some(end), _) => Finding::fail("docker-proxy", end).cost("no cluster can start"),
+        (Some(end), _) => {
+            Finding::fail("docker-proxy", end).cost("jobs with containers cannot run")
+        }
         (None, Some(why)) => {
             Finding::warn("docker-proxy", why).cost("jobs with containers cannot run")
         }

@@ -253,7 +253,7 @@ pub trait Target: Send + Sync {
             &all_agents(),
         ))
     }
-    /// Returns how a part of the cluster has failed that is not Nomad's, such as its Docker proxy.
+    /// Returns how the cluster's Docker proxy has failed, which is not a part of Nomad.
     #[doc(hidden)]
     async fn own_failure(&self) -> Option<String> {
         None

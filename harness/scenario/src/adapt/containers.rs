@@ -88,6 +88,13 @@ fn login(config: &Value) -> Login {
     }
 }
 
+pub(crate) fn has_containers(job: &Value) -> bool {
+    list(job, "TaskGroups")
+        .iter()
+        .flat_map(|group| list(group, "Tasks"))
+        .any(|task| text(task, "Driver") == DOCKER)
+}
+
 /// Returns the images of a job's containers without duplicates.
 pub(super) fn images(job: &Value) -> Vec<Image> {
     let mut job = job.clone();

@@ -61,7 +61,7 @@ pub use template_change::TemplateChange;
 pub use template_data::Variables;
 pub use together::{fit_to_each_other, fit_together};
 
-pub(crate) use containers::NETWORK_TASK;
+pub(crate) use containers::{NETWORK_TASK, has_containers};
 pub(crate) use fact::STAND_INS;
 pub(crate) use outline::has_word;
 pub(crate) use programs::path_in_task_dir;

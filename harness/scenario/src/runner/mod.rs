@@ -338,11 +338,12 @@ async fn run_and_heal(
         why: "a step failed because of a bug in this program (its message is above)".to_owned(),
     });
     // Healing may start the failed part again.
-    let own_failure = scene
-        .target
-        .own_failure()
-        .await
-        .filter(|_| !scenario.needs().contains(&Capability::RestartEngine));
+    let is_unaffected = matches!(result, StepsResult::Passed) && !scene.has_containers();
+    let own_failure = if is_unaffected || scenario.needs().contains(&Capability::RestartEngine) {
+        None
+    } else {
+        scene.target.own_failure().await
+    };
     report.cluster_fit &= own_failure.is_none();
     let result = stop_and_heal(scene, result, report)
         .await

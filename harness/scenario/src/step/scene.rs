@@ -83,6 +83,8 @@ pub(super) struct SharedState {
     pub has_common_breach: bool,
     /// Whether a step has waited in vain while the servers answered.
     pub has_stayed_wrong: bool,
+    /// Whether a job with containers was submitted.
+    pub has_containers: bool,
     measures: Vec<Measure>,
     jobs: Vec<Left>,
     snapshot: Option<Arc<[u8]>>,
@@ -498,6 +500,12 @@ impl<'t> Scene<'t> {
     #[must_use]
     pub fn upgraded(&self) -> Option<Version> {
         self.lock().upgraded.clone()
+    }
+
+    /// Returns whether the run has a job with containers. The user's jobs may be left from the run before.
+    pub(crate) fn has_containers(&self) -> bool {
+        let mut own = self.request.application.iter().flat_map(|all| &all.jobs);
+        self.lock().has_containers || own.any(|own| crate::adapt::has_containers(&own.first.job))
     }
 
     /// Adds to the skipped time, and returns the total.

@@ -137,6 +137,7 @@ async fn send(
     if let Err(error) = claim(scene, api, id).await? {
         return Ok(Err(error));
     }
+    scene.lock().has_containers |= crate::adapt::has_containers(job);
     let body = json!({ "Job": job, "Submission": submission });
     let Some(guard) = scene.guard() else {
         return api.register_at(body, None).await.map(Ok);

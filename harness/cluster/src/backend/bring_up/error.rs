@@ -167,7 +167,6 @@ impl UpError {
             Self::Engine(error) => error.hint(),
             Self::Files(FilesError::Companion(error)) => error.hint(),
             Self::Files(FilesError::Snapshot(_)) => Some("--nomad-version VERSION    # or --nomad-binary PATH: what your servers run".to_owned()),
-            Self::Files(FilesError::Proxy(_)) => Some("--target process    # starts the agents without Docker".to_owned()),
             Self::Emulation { hint, .. } => hint.clone(),
             Self::NoFederation { .. } => Some(
                 "rehearse up --region REGION    # or --engine binary, release, image".to_owned(),

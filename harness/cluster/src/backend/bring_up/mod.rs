@@ -24,7 +24,7 @@ use tokio::sync::{Notify, OnceCell};
 use super::as_written::{self, Machines};
 use super::companions::CompanionRequest;
 use super::folder::{Folder, StateRoot};
-use super::plan::{Common, FilesError};
+use super::plan::Common;
 use super::snapshot::{Snapshot, SnapshotError};
 use super::{ClusterRequest, DockerCluster};
 use crate::docker::{DockerEngine, labels};
@@ -227,11 +227,7 @@ struct Attempt<'a> {
 
 impl Attempt<'_> {
     fn may_be_due_to_optional(&self, error: &UpError) -> bool {
-        self.has_optional.load(Ordering::Relaxed)
-            && !matches!(
-                error,
-                UpError::Interrupted { .. } | UpError::Files(FilesError::Proxy(_))
-            )
+        self.has_optional.load(Ordering::Relaxed) && !matches!(error, UpError::Interrupted { .. })
     }
 
     async fn run_or_undo(
@@ -281,9 +277,7 @@ impl Attempt<'_> {
         let mut ends = deaths.filter(|death| {
             // Tools that run beside an agent also have its name in their labels. They are expected to end.
             std::future::ready(
-                labels::is_agent(&death.labels)
-                    || death.labels.contains_key(labels::COMPANION)
-                    || labels::get(&death.labels, labels::ROLE) == Some(labels::PROXY),
+                labels::is_agent(&death.labels) || death.labels.contains_key(labels::COMPANION),
             )
         });
         let outcome = tokio::select! {

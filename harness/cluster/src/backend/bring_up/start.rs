@@ -36,7 +36,7 @@ impl Attempt<'_> {
         if let Some(why) = refusal {
             cluster.record.no_containers = Some(why);
         }
-        Box::pin(self.wait_for_containers(&cluster)).await?;
+        Box::pin(self.wait_for_containers(&cluster)).await;
         cluster.finish_companions(self.companions).await?;
         if let Some(snapshot) = self.snapshot
             && let Some(note) = cluster.restore(snapshot).await?

@@ -3,12 +3,11 @@
 use std::time::Duration;
 
 use super::{Attempt, UpError};
+use crate::backend::DockerCluster;
 use crate::backend::companions::CompanionError;
 use crate::backend::conditions::{self, Unready};
 use crate::backend::folder::Record;
-use crate::backend::plan::FilesError;
 use crate::backend::tool::{last_lines, log_end};
-use crate::backend::{DockerCluster, proxy};
 use crate::cause_of_end::LINES_READ;
 use crate::docker::{Death, labels};
 use crate::nomad::Token;
@@ -105,16 +104,15 @@ impl Attempt<'_> {
     }
 
     /// Waits for the driver `docker`. Without it, the cluster still serves other jobs, so that is only a warning here.
-    pub(super) async fn wait_for_containers(&self, cluster: &DockerCluster) -> Result<(), UpError> {
-        if let Some(end) = cluster.end_of_proxy().await {
-            return Err(FilesError::Proxy(end).into());
-        }
+    pub(super) async fn wait_for_containers(&self, cluster: &DockerCluster) {
         let waited = eventually(DRIVER_WITHIN, DRIVER_INTERVAL, "containers", || async {
-            match cluster.container_failure().await {
-                None => Look::Done(()),
-                Some(why) if cluster.record.no_containers.is_some() => Look::Never(why),
-                Some(why) => Look::NotYet(why),
+            if let Some(why) = cluster.proxy_failure().await {
+                return Look::Never(why);
             }
+            cluster
+                .driver_failure()
+                .await
+                .map_or(Look::Done(()), Look::NotYet)
         });
         if let Err(error) = waited.await {
             let note = format!(
@@ -123,7 +121,6 @@ impl Attempt<'_> {
             );
             self.progress.report(Event::Note(note));
         }
-        Ok(())
     }
 
     fn keep_token(&self, token: &Token) {
@@ -144,10 +141,6 @@ impl Attempt<'_> {
         let called = known.map_or_else(|| format!("`{agent}`"), |known| known.info().called());
         // The engine reports the end before it has saved the last lines of the log.
         drop(self.docker.wait_container(&death.container).await);
-        if labels::get(&death.labels, labels::ROLE) == Some(labels::PROXY) {
-            let end = proxy::describe_end(self.docker.as_ref(), &self.spec.name, death.code).await;
-            return FilesError::Proxy(end).into();
-        }
         let log = last_lines(self.docker.as_ref(), &death.container, LINES_READ).await;
         if let Some(name) = death.labels.get(labels::COMPANION).cloned().map(AgentName) {
             return CompanionError::Ended {
