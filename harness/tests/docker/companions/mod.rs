@@ -114,8 +114,16 @@ async fn the_library_starts_both_beside_nomad_itself_and_they_need_a_token() {
         .clients(1);
     let builder = builder
         .consul(Source::binary(find::consul().unwrap()))
-        .vault(Source::binary(find::vault().unwrap()));
+        .vault(Source::binary(find::vault().unwrap()))
+        .consul_key("shop/size", "abc")
+        .vault_secret("kv/data/shop", "user", "ali");
     let cluster = builder.start().await.unwrap();
+    let consul = cluster.companion("consul.client-1").unwrap();
+    let key = consul.get("kv/shop/size").await.unwrap();
+    assert_eq!(key[0]["Value"], "YWJj"); // in Base64
+    let vault = cluster.companion("vault.server").unwrap();
+    let secret = vault.get("kv/data/shop").await.unwrap();
+    assert_eq!(secret["data"]["data"]["user"], "ali");
     let body = serde_json::json!({ "policy": "# empty" });
     for (name, path) in [
         ("consul.client-1", "kv/a"),
