@@ -1,7 +1,7 @@
 use nomad_harness::FindingKind;
 use nomad_harness::prelude::*;
 
-use crate::shop;
+use crate::{PROGRAM, shop};
 
 #[tokio::test]
 #[ignore = "it takes minutes"]
@@ -42,6 +42,31 @@ async fn a_wrong_answer_is_a_finding() -> TestResult {
     let mut findings = outcome.findings.iter();
     let cause = findings.find(|found| found.kind == FindingKind::Cause);
     assert!(cause.unwrap().text.contains("for Ada"), "{cause:?}");
+    Ok(())
+}
+
+#[tokio::test]
+#[ignore = "it starts a cluster of its own"]
+async fn a_failed_check_fails_the_rehearsal() -> TestResult {
+    let rehearsal = orders_of("Bob").check("echo the till is $((1 + 1)) short; false");
+    let error = rehearsal.verify().await.unwrap_err();
+    assert!(error.to_string().contains("the till is 2 short"), "{error}");
+    Ok(())
+}
+
+#[tokio::test]
+#[ignore = "it starts a cluster of its own"]
+async fn the_till_runs_where_its_volume_is() -> TestResult {
+    let cluster = Cluster::builder().servers(1).start().await?;
+    let job = Job::file("jobs/till.nomad.hcl").host_volume("receipts", &["client-2"]);
+    let till = cluster.deploy(job.program("shop", PROGRAM)).await?;
+    let instances = till.instances().await?;
+    let clients = Vec::from_iter(
+        instances
+            .iter()
+            .map(|instance| instance.client().name().to_string()),
+    );
+    assert_eq!(clients, ["client-2"; 3]);
     Ok(())
 }
 
