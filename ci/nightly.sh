@@ -127,6 +127,15 @@ run_scenarios() {
   return "$code"
 }
 
+# $1, $2: the old and the new version.
+run_upgrades() {
+  local nomad may_fail=()
+  nomad=$(ci/nomad.sh "$2")
+  [ "$1" != 1.7.7 ] || may_fail=(upgrade-and-back=8) # it cannot read the snapshots of Nomad 1.9
+  rehearse_on "$1" run "${upgrades[@]}" --upgrade-to "$nomad" --target docker --report "$reports" || [ $? = 30 ]
+  all_passed_except "$reports" "${may_fail[@]}"
+}
+
 run_shop() {
   local image code=0
   image=$(ci/shop.sh)
@@ -140,7 +149,7 @@ run_shop() {
 }
 
 run_part() {
-  local kind old new nomad as_root
+  local kind old new as_root
   reports=$target/rehearsals/nightly/$1
   rm -rf "$reports"
   mkdir -p "$reports"
@@ -188,11 +197,7 @@ run_part() {
       ;;
     scenarios) run_scenarios "$old" ;;
     conformance) rehearse_on "$old" conformance --target docker | tee "$reports/conformance.txt" ;;
-    upgrade)
-      nomad=$(ci/nomad.sh "$new")
-      rehearse_on "$old" run "${upgrades[@]}" --upgrade-to "$nomad" --target docker --report "$reports"
-      all_passed_except "$reports"
-      ;;
+    upgrade) run_upgrades "$old" "$new" ;;
   esac
 }
 
