@@ -32,6 +32,7 @@ use crate::spelling::suggest;
 use crate::terraform::aws::AwsCluster;
 use crate::{advisories, escape};
 
+pub(crate) use self::file::read_in_any_encoding;
 pub use self::file::{FileError, SIZE_MAX, read};
 #[doc(hidden)]
 pub use self::recognise::is_job_file;
