@@ -3,7 +3,7 @@
 
 use semver::Version;
 
-use super::adopted::{Changes, JOINING, replace_addresses};
+use super::adopted::{Changes, JOINING, Site, replace_addresses};
 use super::hcl::{Tree, list, quote};
 use super::{
     CLIENT_COMPUTE_MHZ, CLIENT_MEMORY_MB, ConfigError, HTTP_CONNECTIONS_MAX, add_settings,
@@ -99,7 +99,8 @@ impl Forced<'_> {
     /// Replaces the addresses that the machines had while their user data ran with those of their containers.
     #[must_use]
     pub fn with_addresses(&self, text: &str) -> String {
-        replace_addresses(text, self.spec, self.plan, self.agent)
+        let (spec, plan, agent) = (self.spec, self.plan, self.agent);
+        replace_addresses(text, Site { spec, plan, agent })
     }
 }
 

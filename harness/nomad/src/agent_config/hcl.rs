@@ -37,15 +37,6 @@ enum Entry {
     Map(Tree),
 }
 
-impl Entry {
-    fn tree(&mut self) -> Option<&mut Tree> {
-        match self {
-            Self::Value(_) => None,
-            Self::Block(tree) | Self::Labelled(tree) | Self::Map(tree) => Some(tree),
-        }
-    }
-}
-
 impl Tree {
     /// Sets the value at a dotted path. A later value replaces an earlier one.
     pub(super) fn set(&mut self, path: &str, expression: String) {
@@ -80,7 +71,7 @@ impl Tree {
         if let Entry::Value(_) = slot {
             *slot = Entry::Block(Self::default());
         }
-        if let Some(tree) = slot.tree() {
+        if let Entry::Block(tree) | Entry::Labelled(tree) | Entry::Map(tree) = slot {
             tree.set_below(&here, rest, expression);
         }
     }

@@ -35,6 +35,7 @@ use rehearse_jobspec::config::keys::{self, Key};
 use semver::Version;
 
 use crate::spec::{AgentName, AgentPlan, ClusterSpec, RPC_PORT, Role, SERF_PORT};
+use adopted::Site;
 pub use adopted::substitutions;
 #[doc(hidden)]
 pub use forced::Forced;
@@ -257,17 +258,18 @@ pub fn render_changed(
         tree: Tree::default(),
         version,
     };
+    let site = Site { spec, plan, agent };
     if let Some(adopted) = adopted {
         // At least one role is always enabled in the original configuration, so it is never empty.
         if adopted.settings.is_empty() {
             let agent = agent.name.to_string();
             return Err(ConfigError::NotKept { agent });
         }
-        file.tree = adopted::tree(adopted, spec, plan, agent, version, secrets.gossip_key);
+        file.tree = adopted::tree(adopted, site, version, secrets.gossip_key);
     } else {
         file.agent(spec, agent);
         match agent.role {
-            Role::Server => file.server(spec, plan, agent, secrets),
+            Role::Server => file.server(site, secrets),
             Role::Client => file.client(plan, agent),
         }
         file.security(spec, agent);
@@ -384,13 +386,8 @@ impl File<'_> {
         }
     }
 
-    fn server(
-        &mut self,
-        spec: &ClusterSpec,
-        plan: &[AgentPlan],
-        agent: &AgentPlan,
-        secrets: Secrets<'_>,
-    ) {
+    fn server(&mut self, site: Site<'_>, secrets: Secrets<'_>) {
+        let Site { spec, plan, agent } = site;
         let others = plan
             .iter()
             .filter(|peer| peer.role == Role::Server && peer.name != agent.name);

@@ -5,10 +5,10 @@
 use semver::Version;
 use serde_json::Value;
 
-use super::adopted::{ChangedKey, Changes};
+use super::adopted::{ChangedKey, Changes, Site};
 use super::hcl::{list, quote};
 use super::{ALLOC_MOUNTS_DIR, CLIENT_COMPUTE_MHZ, CLIENT_DISK_MB, CLIENT_MEMORY_MB, DATA_DIR};
-use crate::spec::{Adopted, AgentPlan, ClusterSpec, RPC_PORT, Role, SERF_PORT};
+use crate::spec::{Adopted, ClusterSpec, RPC_PORT, Role, SERF_PORT};
 
 const DATA: &str = "the data is in the container's volume";
 const CORES: &str = "this machine has other processor cores";
@@ -43,12 +43,7 @@ const LOGSTORE: Version = Version::new(2, 0, 0);
 
 impl Changes<'_> {
     /// Changes all settings that would prevent the agent from starting or joining the cluster.
-    pub(super) fn replace_unusable(
-        &mut self,
-        spec: &ClusterSpec,
-        plan: &[AgentPlan],
-        agent: &AgentPlan,
-    ) {
+    pub(super) fn replace_unusable(&mut self, site: Site<'_>) {
         for setting in &self.adopted.settings {
             let left_out = LEFT_OUT.iter().find(|(key, _)| {
                 setting.key == *key || (key.ends_with('.') && setting.key.starts_with(key))
@@ -59,11 +54,11 @@ impl Changes<'_> {
         }
         self.addresses();
         self.services();
-        self.join_without_consul(spec, plan, agent);
-        if agent.role == Role::Server {
-            self.server(spec);
+        self.join_without_consul(site);
+        if site.agent.role == Role::Server {
+            self.server(site.spec);
         }
-        if agent.role == Role::Client || self.adopted.is_client {
+        if site.agent.role == Role::Client || self.adopted.is_client {
             self.client();
         }
     }
@@ -122,7 +117,7 @@ impl Changes<'_> {
     }
 
     /// Adds the addresses of the servers, if the agent finds them through Consul.
-    fn join_without_consul(&mut self, spec: &ClusterSpec, plan: &[AgentPlan], agent: &AgentPlan) {
+    fn join_without_consul(&mut self, site: Site<'_>) {
         let settings = &self.adopted.settings;
         if settings.iter().any(|setting| names_servers(&setting.key)) {
             return;
@@ -130,7 +125,7 @@ impl Changes<'_> {
         let names_consul = settings
             .iter()
             .any(|setting| setting.key.starts_with("consul."));
-        let why = if let Some(adoption) = &spec.adoption
+        let why = if let Some(adoption) = &site.spec.adoption
             && let Some(joined) = &adoption.joined
         {
             joined.as_str()
@@ -139,15 +134,11 @@ impl Changes<'_> {
         } else {
             return;
         };
-        let (key, port) = match agent.role {
+        let (key, port) = match site.agent.role {
             Role::Server => ("server.server_join.retry_join", SERF_PORT),
             Role::Client => ("client.servers", RPC_PORT),
         };
-        let servers = plan
-            .iter()
-            .filter(|peer| peer.role == Role::Server && peer.name != agent.name)
-            .map(|peer| format!("{}:{port}", peer.address));
-        self.set(key, list(servers), why);
+        self.set(key, list(site.servers(port)), why);
     }
 
     fn server(&mut self, spec: &ClusterSpec) {
@@ -271,7 +262,7 @@ fn is_here(address: &str, host: &str) -> bool {
 }
 
 /// Returns a value as text without quotes, because files may contain numbers and booleans as strings.
-fn plain(value: &Value) -> String {
+pub(super) fn plain(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone(),
         other => other.to_string(),

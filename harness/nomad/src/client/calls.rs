@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD as BASE64;
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::api::{Api, ApiError};
@@ -26,11 +27,19 @@ pub fn segment(text: &str) -> String {
 }
 
 impl Api {
-    async fn read<T: serde::de::DeserializeOwned>(&self, path: &str) -> Result<T, ApiError> {
+    pub(super) async fn read<T: DeserializeOwned>(&self, path: &str) -> Result<T, ApiError> {
         Ok(self.get(path, &Query::default()).await?.value)
     }
 
-    async fn write<T: serde::de::DeserializeOwned>(
+    /// Reads a list or a map. Go encodes an empty one as `null`.
+    pub(super) async fn list<T: DeserializeOwned + Default>(
+        &self,
+        path: &str,
+    ) -> Result<T, ApiError> {
+        Ok(self.read::<Option<T>>(path).await?.unwrap_or_default())
+    }
+
+    pub(super) async fn write<T: DeserializeOwned>(
         &self,
         path: &str,
         body: &Value,
@@ -53,10 +62,7 @@ impl Api {
     /// # Errors
     /// [`ApiError`].
     pub async fn peers(&self) -> Result<Vec<String>, ApiError> {
-        Ok(self
-            .read::<Option<_>>("status/peers")
-            .await?
-            .unwrap_or_default())
+        self.list("status/peers").await
     }
 
     /// Returns the servers in the gossip pool, as this agent sees them.
@@ -122,7 +128,7 @@ impl Api {
     /// # Errors
     /// [`ApiError`].
     pub async fn nodes(&self) -> Result<Vec<NodeStub>, ApiError> {
-        Ok(self.read::<Option<_>>("nodes").await?.unwrap_or_default())
+        self.list("nodes").await
     }
 
     /// Returns one node by its complete ID.
@@ -209,8 +215,7 @@ impl Api {
     /// # Errors
     /// [`ApiError`].
     pub async fn job_allocations(&self, id: &str) -> Result<Vec<AllocStub>, ApiError> {
-        let path = format!("job/{}/allocations", segment(id));
-        Ok(self.read::<Option<_>>(&path).await?.unwrap_or_default())
+        self.list(&format!("job/{}/allocations", segment(id))).await
     }
 
     /// Like [`Api::job_allocations`], but waits until something has changed since `index`, at most for
@@ -249,8 +254,7 @@ impl Api {
     /// # Errors
     /// [`ApiError`].
     pub async fn job_evaluations(&self, id: &str) -> Result<Vec<Evaluation>, ApiError> {
-        let path = format!("job/{}/evaluations", segment(id));
-        Ok(self.read::<Option<_>>(&path).await?.unwrap_or_default())
+        self.list(&format!("job/{}/evaluations", segment(id))).await
     }
 
     /// Returns all deployments.
@@ -258,10 +262,7 @@ impl Api {
     /// # Errors
     /// [`ApiError`].
     pub async fn deployments(&self) -> Result<Vec<Deployment>, ApiError> {
-        Ok(self
-            .read::<Option<_>>("deployments")
-            .await?
-            .unwrap_or_default())
+        self.list("deployments").await
     }
 
     /// Returns a job's deployments.
@@ -269,8 +270,7 @@ impl Api {
     /// # Errors
     /// [`ApiError`].
     pub async fn job_deployments(&self, id: &str) -> Result<Vec<Deployment>, ApiError> {
-        let path = format!("job/{}/deployments", segment(id));
-        Ok(self.read::<Option<_>>(&path).await?.unwrap_or_default())
+        self.list(&format!("job/{}/deployments", segment(id))).await
     }
 
     /// Returns a job's newest deployment; `None` if there is none.

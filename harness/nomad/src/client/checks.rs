@@ -6,7 +6,6 @@ use serde::Deserialize;
 
 use super::api::{Api, ApiError};
 use super::calls::segment;
-use super::query::Query;
 
 /// The last result of a health check.
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -41,9 +40,8 @@ impl Api {
     /// Returns the checks of an allocation that do not pass. Nomad has this call since 1.4.
     async fn check_results(&self, alloc: &str) -> Result<Vec<CheckResult>, ApiError> {
         let path = format!("client/allocation/{}/checks", segment(alloc));
-        let all: Option<BTreeMap<String, CheckResult>> =
-            self.get(&path, &Query::default()).await?.value;
-        let all = all.unwrap_or_default().into_values();
+        let all: BTreeMap<String, CheckResult> = self.list(&path).await?;
+        let all = all.into_values();
         Ok(all.filter(|result| result.status == "failure").collect())
     }
 }

@@ -51,10 +51,7 @@ impl Api {
     /// # Errors
     /// [`ApiError`].
     pub async fn gossip_keys(&self) -> Result<GossipKeys, ApiError> {
-        Ok(self
-            .get("agent/keyring/list", &Query::default())
-            .await?
-            .value)
+        self.read("agent/keyring/list").await
     }
 
     /// Changes the gossip keys of all servers: `verb` is `install`, `use` or `remove`.
@@ -63,8 +60,7 @@ impl Api {
     /// [`ApiError`].
     pub async fn change_gossip_keys(&self, verb: &str, key: &str) -> Result<GossipKeys, ApiError> {
         let path = format!("agent/keyring/{verb}");
-        let body = json!({ "Key": key });
-        Ok(self.put(&path, &Query::default(), &body).await?.value)
+        self.write(&path, &json!({ "Key": key })).await
     }
 
     /// Proves that the leader has a majority: it commits a change of autopilot's configuration, on a condition that is
@@ -88,8 +84,7 @@ impl Api {
         global: bool,
     ) -> Result<AclToken, ApiError> {
         let body = json!({ "Name": name, "Type": "management", "Global": global });
-        let made = self.put("acl/token", &Query::default(), &body).await?;
-        Ok(made.value)
+        self.write("acl/token", &body).await
     }
 
     /// Deletes the token with this accessor ID.
@@ -109,9 +104,7 @@ impl Api {
     pub async fn signal_allocation(&self, id: &str, signal: &str) -> Result<(), ApiError> {
         let path = format!("client/allocation/{}/signal", segment(id));
         let body = json!({ "Task": "", "Signal": signal });
-        self.put::<Value>(&path, &Query::default(), &body)
-            .await
-            .map(drop)
+        self.write::<Value>(&path, &body).await.map(drop)
     }
 
     /// Returns the allocations of all jobs in the default namespace.
@@ -119,9 +112,7 @@ impl Api {
     /// # Errors
     /// [`ApiError`].
     pub async fn all_allocations(&self) -> Result<Vec<AllocStub>, ApiError> {
-        let query = Query::default();
-        let all = self.get::<Option<_>>("allocations", &query).await?;
-        Ok(all.value.unwrap_or_default())
+        self.list("allocations").await
     }
 }
 

@@ -106,15 +106,13 @@ impl ClusterSpec {
                 });
             }
         }
-        if self.further_regions.len() > FURTHER_REGIONS_MAX || self.adoption.is_some() {
-            let most = match self.adoption {
-                Some(_) => 0,
-                None => FURTHER_REGIONS_MAX,
-            };
-            let regions = self.further_regions.len();
-            if regions > most {
-                problems.push(SpecProblem::Regions { regions, most });
-            }
+        let most = match self.adoption {
+            Some(_) => 0,
+            None => FURTHER_REGIONS_MAX,
+        };
+        let regions = self.further_regions.len();
+        if regions > most {
+            problems.push(SpecProblem::Regions { regions, most });
         }
     }
 }
@@ -238,12 +236,10 @@ impl SpecProblem {
     fn hint(&self) -> Option<String> {
         match self {
             Self::Servers { servers } => {
-                let odd = if *servers < 2 {
-                    1
-                } else if *servers < 5 {
-                    3
-                } else {
-                    5
+                let odd = match servers {
+                    0..2 => 1,
+                    2..5 => 3,
+                    _ => 5,
                 };
                 Some(format!("rehearse up --servers {odd}"))
             }

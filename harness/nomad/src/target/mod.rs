@@ -156,15 +156,15 @@ impl ControlError {
     pub fn was_killed(&self) -> bool {
         self.source.is::<Killed>()
     }
+}
 
-    /// The target does not support the action.
-    fn unsupported(action: &'static str, agent: &AgentName) -> Self {
-        Self {
-            action,
-            agent: format!("`{agent}`"),
-            source: Box::new(Unsupported),
-        }
-    }
+/// Returns the error for an action that the target does not support.
+fn unsupported<T>(action: &'static str, agent: &AgentName) -> Result<T, ControlError> {
+    Err(ControlError {
+        action,
+        agent: format!("`{agent}`"),
+        source: Box::new(Unsupported),
+    })
 }
 
 /// The name in errors that concern the whole cluster.
@@ -248,10 +248,7 @@ pub trait Target: Send + Sync {
         _script: &str,
         _files: &[(String, Vec<u8>)],
     ) -> Result<ExecOutput, ControlError> {
-        Err(ControlError::unsupported(
-            "run a container beside",
-            &all_agents(),
-        ))
+        unsupported("run a container beside", &all_agents())
     }
     /// Returns how the cluster's Docker proxy has failed, which is not a part of Nomad.
     #[doc(hidden)]
@@ -260,7 +257,7 @@ pub trait Target: Send + Sync {
     }
     /// Starts one more client. From then on, [`Target::agents`] lists it.
     async fn add_client(&self) -> Result<AgentName, ControlError> {
-        Err(ControlError::unsupported("add a client to", &all_agents()))
+        unsupported("add a client to", &all_agents())
     }
     /// Like [`Target::add_client`], with any role, the first or the next version, and changes of the settings.
     #[doc(hidden)]
@@ -270,12 +267,12 @@ pub trait Target: Send + Sync {
         _is_next: bool,
         _changes: &std::collections::BTreeMap<String, String>,
     ) -> Result<AgentName, ControlError> {
-        Err(ControlError::unsupported("add an agent to", &all_agents()))
+        unsupported("add an agent to", &all_agents())
     }
     /// Like [`Target::upgrade`], back to the first version.
     #[doc(hidden)]
     async fn downgrade(&self, agent: &AgentName) -> Result<(), ControlError> {
-        Err(ControlError::unsupported("downgrade", agent))
+        unsupported("downgrade", agent)
     }
     /// Returns notes for all reports, e.g. differences from the cluster that it imitates.
     fn notes(&self) -> Vec<String> {
@@ -317,11 +314,11 @@ pub trait Target: Send + Sync {
     }
     /// Like [`Target::stop_within`] for a client, but its tasks keep running.
     async fn stop_keeping_tasks(&self, agent: &AgentName, _: Duration) -> Result<(), ControlError> {
-        Err(ControlError::unsupported("keep the tasks of", agent))
+        unsupported("keep the tasks of", agent)
     }
     /// Gives a running client the version of [`Target::upgrade`], for its next start.
     async fn install_upgrade(&self, agent: &AgentName) -> Result<(), ControlError> {
-        Err(ControlError::unsupported("upgrade", agent))
+        unsupported("upgrade", agent)
     }
     /// Returns the last time at which all tasks of a client had ended together with it: now, if it does not run.
     /// Returns `None` if that has not happened, or is not known.
@@ -372,15 +369,15 @@ pub trait Target: Send + Sync {
         _way: Way,
         _traffic: Traffic,
     ) -> Result<(), ControlError> {
-        Err(ControlError::unsupported("block", agent))
+        unsupported("block", agent)
     }
     /// Adds a network problem for the agent; [`Target::heal`] undoes it.
     async fn shape(&self, agent: &AgentName, _: Line) -> Result<(), ControlError> {
-        Err(ControlError::unsupported("change the network of", agent))
+        unsupported("change the network of", agent)
     }
     /// Removes the data of a stopped agent.
     async fn wipe(&self, agent: &AgentName) -> Result<(), ControlError> {
-        Err(ControlError::unsupported("wipe", agent))
+        unsupported("wipe", agent)
     }
     /// Writes a certificate for the agent. The agent reads it at its start or when it reloads its
     /// files.
@@ -389,7 +386,7 @@ pub trait Target: Send + Sync {
         agent: &AgentName,
         _: CertificateKind,
     ) -> Result<(), ControlError> {
-        Err(ControlError::unsupported("write the certificate of", agent))
+        unsupported("write the certificate of", agent)
     }
     /// Returns a certificate and key for a caller of the API.
     async fn caller_certificate(
@@ -397,17 +394,11 @@ pub trait Target: Send + Sync {
         _: CertificateKind,
     ) -> Result<(String, String), ControlError> {
         let caller = AgentName("the caller".to_owned());
-        Err(ControlError::unsupported(
-            "create a certificate for",
-            &caller,
-        ))
+        unsupported("create a certificate for", &caller)
     }
     /// Returns the authority that signs such certificates; for `Foreign`, a new one.
     async fn signer(&self, _: CertificateKind) -> Result<Signer, ControlError> {
-        Err(ControlError::unsupported(
-            "find the authority of",
-            &all_agents(),
-        ))
+        unsupported("find the authority of", &all_agents())
     }
     /// Writes the agent's configuration with these changes. It reads that when it starts or reloads its files.
     #[doc(hidden)]
@@ -416,23 +407,20 @@ pub trait Target: Send + Sync {
         agent: &AgentName,
         _changes: &std::collections::BTreeMap<String, String>,
     ) -> Result<(), ControlError> {
-        Err(ControlError::unsupported("give settings to", agent))
+        unsupported("give settings to", agent)
     }
     /// Gives the agent its trusted authorities (PEM). It reads them when it starts or reloads its files.
     async fn give_authorities(&self, agent: &AgentName, _pem: &str) -> Result<(), ControlError> {
-        Err(ControlError::unsupported("give an authority to", agent))
+        unsupported("give an authority to", agent)
     }
     /// Stores the authority that signs from now on. Callers of the agents present its certificate, and trust it and
     /// the authorities after it.
     async fn keep_authority(&self, _: &Signer) -> Result<(), ControlError> {
-        Err(ControlError::unsupported(
-            "keep the authority of",
-            &all_agents(),
-        ))
+        unsupported("keep the authority of", &all_agents())
     }
     /// Makes the agent read its files again (SIGHUP).
     async fn reload(&self, agent: &AgentName) -> Result<(), ControlError> {
-        Err(ControlError::unsupported("reload", agent))
+        unsupported("reload", agent)
     }
     /// Writes a gossip key to a server's configuration, and with `ring` also to its keyring. The server
     /// reads it at its start.
@@ -442,7 +430,7 @@ pub trait Target: Send + Sync {
         _key: &str,
         _ring: bool,
     ) -> Result<(), ControlError> {
-        Err(ControlError::unsupported("write the gossip key of", agent))
+        unsupported("write the gossip key of", agent)
     }
     /// Returns the gossip key in the cluster's files.
     fn gossip_key(&self) -> Option<String> {
@@ -450,42 +438,36 @@ pub trait Target: Send + Sync {
     }
     /// Stores the new gossip key of the cluster.
     async fn keep_gossip_key(&self, _: &str) -> Result<(), ControlError> {
-        Err(ControlError::unsupported(
-            "save the gossip key of",
-            &all_agents(),
-        ))
+        unsupported("save the gossip key of", &all_agents())
     }
     /// Limits the agent to this many processors; `None` removes the limit.
     async fn throttle(&self, agent: &AgentName, _: Option<f64>) -> Result<(), ControlError> {
-        Err(ControlError::unsupported("throttle", agent))
+        unsupported("throttle", agent)
     }
     /// Limits the agent to this many more bytes of memory than it uses now; `None` removes the limit.
     async fn squeeze(&self, agent: &AgentName, _: Option<u64>) -> Result<(), ControlError> {
-        Err(ControlError::unsupported("limit the memory of", agent))
+        unsupported("limit the memory of", agent)
     }
     /// Damages the Raft log of a stopped server.
     async fn spoil_log(&self, agent: &AgentName) -> Result<(), ControlError> {
-        Err(ControlError::unsupported("damage the Raft log of", agent))
+        unsupported("damage the Raft log of", agent)
     }
     /// Returns whether the Raft log was damaged by [`Target::spoil_log`] and its data still exist.
     async fn log_is_spoiled(&self, agent: &AgentName) -> Result<bool, ControlError> {
-        Err(ControlError::unsupported("check the Raft log of", agent))
+        unsupported("check the Raft log of", agent)
     }
     /// Fills the file system with the agent's data completely; [`Target::unfill`] undoes it.
     async fn fill(&self, agent: &AgentName) -> Result<(), ControlError> {
-        Err(ControlError::unsupported("fill the disk of", agent))
+        unsupported("fill the disk of", agent)
     }
     /// Frees the file system with the agent's data again.
     async fn unfill(&self, agent: &AgentName) -> Result<(), ControlError> {
-        Err(ControlError::unsupported("free the disk of", agent))
+        unsupported("free the disk of", agent)
     }
     /// Restarts the engine that runs the agents, which stops all of its containers, including those of
     /// others. Returns when it answers again.
     async fn restart_engine(&self) -> Result<(), ControlError> {
-        Err(ControlError::unsupported(
-            "restart the engine of",
-            &all_agents(),
-        ))
+        unsupported("restart the engine of", &all_agents())
     }
     /// Waits until the engine that runs the agents answers.
     async fn engine_is_back(&self) -> Result<(), ControlError> {
@@ -497,33 +479,33 @@ pub trait Target: Send + Sync {
     }
     /// Stops the agent and starts it with another version, with the same name, address and data.
     async fn upgrade(&self, agent: &AgentName) -> Result<(), ControlError> {
-        Err(ControlError::unsupported("upgrade", agent))
+        unsupported("upgrade", agent)
     }
     /// Sets the clock of a simulated agent so many seconds ahead of the machine's clock, which is not changed.
     async fn set_clock(&self, agent: &AgentName, _ahead: u64) -> Result<(), ControlError> {
-        Err(ControlError::unsupported("set the clock of", agent))
+        unsupported("set the clock of", agent)
     }
     /// Gives stopped servers new addresses and, if `renamed`, new names. All agents learn them at their next start. This
     /// cannot be undone.
     async fn readdress(&self, servers: &[AgentName], _renamed: bool) -> Result<(), ControlError> {
         let all = all_agents();
         let first = servers.first().unwrap_or(&all);
-        Err(ControlError::unsupported("change the address of", first))
+        unsupported("change the address of", first)
     }
     /// Writes the IDs and addresses of stopped servers to the `peers.json` of each. Returns the addresses.
     async fn give_peers(&self, servers: &[AgentName]) -> Result<Vec<String>, ControlError> {
         let all = all_agents();
         let first = servers.first().unwrap_or(&all);
-        Err(ControlError::unsupported("write `peers.json` for", first))
+        unsupported("write `peers.json` for", first)
     }
     /// Makes a stopped client find the servers through a simulated EC2 API, which returns errors.
     async fn search_by_ec2(&self, client: &AgentName) -> Result<(), ControlError> {
-        Err(ControlError::unsupported("simulate EC2 for", client))
+        unsupported("simulate EC2 for", client)
     }
     /// From now on, the simulated EC2 API answers. At its next start, the client finds the servers as before. Returns
     /// `false` if there is no simulated EC2 API.
     async fn ec2_answers(&self, client: &AgentName) -> Result<bool, ControlError> {
-        Err(ControlError::unsupported("simulate EC2 for", client))
+        unsupported("simulate EC2 for", client)
     }
     /// Returns how many requests the simulated EC2 API has refused.
     async fn ec2_refusals(&self) -> u64 {
@@ -531,9 +513,6 @@ pub trait Target: Send + Sync {
     }
     /// Runs a command in the agent's container.
     async fn exec(&self, agent: &AgentName, _: &[String]) -> Result<ExecOutput, ControlError> {
-        Err(ControlError::unsupported(
-            "run a command in the container of",
-            agent,
-        ))
+        unsupported("run a command in the container of", agent)
     }
 }

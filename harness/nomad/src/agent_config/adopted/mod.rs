@@ -7,6 +7,7 @@ use rehearse_jobspec::config::keys::Key;
 use semver::Version;
 
 use super::hcl::{Tree, list, quote};
+use super::unusable::plain;
 use super::{
     CLIENT_COMPUTE_MHZ, CLIENT_DISK_MB, CLIENT_MEMORY_MB, DATA_DIR, DISK_FREE_IGNORED,
     HTTP_CONNECTIONS_MAX, TLS_DIR,
@@ -39,16 +40,28 @@ pub(super) struct ChangedKey {
     pub(super) why: String,
 }
 
+/// An agent in its cluster.
+#[derive(Clone, Copy)]
+pub(super) struct Site<'a> {
+    pub(super) spec: &'a ClusterSpec,
+    pub(super) plan: &'a [AgentPlan],
+    pub(super) agent: &'a AgentPlan,
+}
+
+impl Site<'_> {
+    /// Returns the addresses of the other servers.
+    pub(super) fn servers(self, port: u16) -> Vec<String> {
+        self.plan
+            .iter()
+            .filter(|peer| peer.role == Role::Server && peer.name != self.agent.name)
+            .map(|peer| format!("{}:{port}", peer.address))
+            .collect()
+    }
+}
+
 /// Returns the agent's configuration as a tree.
-pub(super) fn tree(
-    adopted: &Adopted,
-    spec: &ClusterSpec,
-    plan: &[AgentPlan],
-    agent: &AgentPlan,
-    version: &Version,
-    gossip_key: &str,
-) -> Tree {
-    let changes = find_changes(adopted, spec, plan, agent, version, gossip_key);
+pub(super) fn tree(adopted: &Adopted, site: Site<'_>, version: &Version, gossip_key: &str) -> Tree {
+    let changes = find_changes(adopted, site, version, gossip_key);
     let mut tree = Tree::default();
     for setting in &adopted.settings {
         if !changes.iter().any(|change| change.key == setting.key) {
@@ -73,7 +86,7 @@ pub fn substitutions(
     version: &Version,
 ) -> Vec<Substitution> {
     let mut substitutions = Vec::new();
-    for change in find_changes(adopted, spec, plan, agent, version, "") {
+    for change in find_changes(adopted, Site { spec, plan, agent }, version, "") {
         let setting = adopted
             .settings
             .iter()
@@ -96,12 +109,11 @@ pub fn substitutions(
 
 fn find_changes(
     adopted: &Adopted,
-    spec: &ClusterSpec,
-    plan: &[AgentPlan],
-    agent: &AgentPlan,
+    site: Site<'_>,
     version: &Version,
     gossip_key: &str,
 ) -> Vec<ChangedKey> {
+    let Site { spec, agent, .. } = site;
     let mut all = Changes {
         adopted,
         version,
@@ -121,7 +133,7 @@ fn find_changes(
             "the address in this cluster's network, which is known before the start",
         );
     }
-    all.join_servers(spec, plan, agent);
+    all.join_servers(site);
     if all.theirs("server.encrypt").is_some() {
         all.made.push(ChangedKey {
             key: "server.encrypt".to_owned(),
@@ -161,26 +173,19 @@ fn find_changes(
         "true".to_owned(),
         "the agent would ask HashiCorp for newer versions",
     );
-    all.replace_unusable(spec, plan, agent);
+    all.replace_unusable(site);
     if agent.role == Role::Client || adopted.is_client {
         all.set_resources();
     }
-    all.replace_machine_values(spec, plan, agent);
+    all.replace_machine_values(site);
     all.made
 }
 
 /// Returns the texts of a key whose value is one text or a list.
 pub(super) fn entries(value: &serde_json::Value) -> Vec<String> {
     match value {
-        serde_json::Value::Array(all) => all.iter().map(entry_text).collect(),
-        single => vec![entry_text(single)],
-    }
-}
-
-fn entry_text(entry: &serde_json::Value) -> String {
-    match entry.as_str() {
-        Some(text) => text.to_owned(),
-        None => entry.to_string(),
+        serde_json::Value::Array(all) => all.iter().map(plain).collect(),
+        single => vec![plain(single)],
     }
 }
 
@@ -194,13 +199,8 @@ enum JoinAddress {
     ByServers(String),
 }
 
-fn translate_address(
-    entry: &str,
-    spec: &ClusterSpec,
-    plan: &[AgentPlan],
-    agent: &AgentPlan,
-) -> JoinAddress {
-    let adoption = spec.adoption.as_ref();
+fn translate_address(entry: &str, site: Site<'_>) -> JoinAddress {
+    let adoption = site.spec.adoption.as_ref();
     if let Some(why) = adoption.and_then(|adoption| adoption.joined.as_ref()) {
         return JoinAddress::ByServers(why.clone());
     }
@@ -219,19 +219,14 @@ fn translate_address(
             "the name `{host}` does not exist here: the servers' addresses"
         ));
     }
-    match replace_addresses(entry, spec, plan, agent) {
+    match replace_addresses(entry, site) {
         same if same == entry => JoinAddress::AsWritten,
         address => JoinAddress::At(address),
     }
 }
 
 /// Replaces the original addresses of machines with those that they have here.
-pub(super) fn replace_addresses(
-    text: &str,
-    spec: &ClusterSpec,
-    plan: &[AgentPlan],
-    agent: &AgentPlan,
-) -> String {
+pub(super) fn replace_addresses(text: &str, site: Site<'_>) -> String {
     let mut out = String::new();
     let mut rest = text;
     while let Some(begin) = rest.find(|c: char| c.is_ascii_digit()) {
@@ -239,9 +234,12 @@ pub(super) fn replace_addresses(
         let word = &rest[begin..end.map_or(rest.len(), |end| begin + end)];
         out.push_str(&rest[..begin]);
         let host = word.trim_end_matches('.');
-        if let Some(adoption) = &spec.adoption
-            && let Some(machine) = adoption.agent_at(host, &agent.name)
-            && let Some(planned) = plan.iter().find(|planned| planned.name == machine.name)
+        if let Some(adoption) = &site.spec.adoption
+            && let Some(machine) = adoption.agent_at(host, &site.agent.name)
+            && let Some(planned) = site
+                .plan
+                .iter()
+                .find(|planned| planned.name == machine.name)
         {
             out.push_str(&word.replacen(host, &planned.address.to_string(), 1));
         } else {
@@ -311,7 +309,7 @@ impl Changes<'_> {
     /// Sets the addresses of the servers. The original addresses are replaced with those that the
     /// machines have here. An address that belongs to none of the machines stays, because it did not
     /// work in the original cluster either.
-    fn join_servers(&mut self, spec: &ClusterSpec, plan: &[AgentPlan], agent: &AgentPlan) {
+    fn join_servers(&mut self, site: Site<'_>) {
         for key in JOINING {
             let Some(theirs) = self.theirs(key).map(entries) else {
                 continue;
@@ -323,16 +321,11 @@ impl Changes<'_> {
             } else {
                 RPC_PORT
             };
-            let others = plan
-                .iter()
-                .filter(|peer| peer.role == Role::Server && peer.name != agent.name);
-            let servers: Vec<String> = others
-                .map(|server| format!("{}:{port}", server.address))
-                .collect();
+            let servers = site.servers(port);
             let mut ours: Vec<String> = Vec::new();
             let mut whys = Vec::new();
             for entry in &theirs {
-                match translate_address(entry, spec, plan, agent) {
+                match translate_address(entry, site) {
                     JoinAddress::AsWritten => ours.push(entry.clone()),
                     JoinAddress::At(address) => {
                         ours.push(address);
@@ -364,16 +357,11 @@ impl Changes<'_> {
 
     /// Replaces values that contain the original addresses of machines, and names that AWS would
     /// provide.
-    fn replace_machine_values(
-        &mut self,
-        spec: &ClusterSpec,
-        plan: &[AgentPlan],
-        agent: &AgentPlan,
-    ) {
+    fn replace_machine_values(&mut self, site: Site<'_>) {
         for setting in &self.adopted.settings {
             let theirs = setting.value.to_string();
-            let own = quote(agent.name.as_str());
-            let ours = replace_addresses(&theirs, spec, plan, agent);
+            let own = quote(site.agent.name.as_str());
+            let ours = replace_addresses(&theirs, site);
             let (ours, why) = if setting.key == "name" && theirs != own {
                 let why = if theirs.contains(PLACEHOLDER_INSTANCE) {
                     "on AWS this is the machine's ID"
@@ -382,7 +370,7 @@ impl Changes<'_> {
                 };
                 (own, why)
             } else if ours != theirs
-                && ours == theirs.replace(&self.adopted.host, &agent.address.to_string())
+                && ours == theirs.replace(&self.adopted.host, &site.agent.address.to_string())
             {
                 (ours, "the machine's own address")
             } else if ours != theirs {

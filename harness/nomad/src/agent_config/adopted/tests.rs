@@ -41,7 +41,12 @@ pub(in crate::agent_config) fn written(
         .position(|planned| planned.role == adopted.role)
         .unwrap();
     plan[at].name = adopted.name.clone();
-    let text = tree(adopted, &spec, &plan, &plan[at], &version, "c2VjcmV0").write();
+    let site = Site {
+        spec: &spec,
+        plan: &plan,
+        agent: &plan[at],
+    };
+    let text = tree(adopted, site, &version, "c2VjcmV0").write();
     (
         text,
         substitutions(adopted, &spec, &plan, &plan[at], &version),
@@ -139,7 +144,12 @@ fn cloud_discovery_is_kept_if_its_requests_are_answered() {
             joined: None,
             version: None,
         });
-        let text = tree(&adopted, &spec, &plan, &plan[0], &version, "").write();
+        let site = Site {
+            spec: &spec,
+            plan: &plan,
+            agent: &plan[0],
+        };
+        let text = tree(&adopted, site, &version, "").write();
         let declared = substitutions(&adopted, &spec, &plan, &plan[0], &version);
         let key = |key: &str| declared.iter().find(|change| change.key == key).cloned();
         let join = key("server.server_join.retry_join");

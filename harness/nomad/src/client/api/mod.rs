@@ -21,7 +21,7 @@ use serde_json::Value;
 
 use self::connection::{Way, client};
 use self::error::sort_failure;
-use self::reply::{Headers, Nulls, decode, decode_edited, header_texts};
+use self::reply::{Nulls, decode, decode_edited, header_texts, without_body};
 use super::exchange::{Answer, Exchange};
 use super::query::{Query, Reply};
 use super::types::Token;
@@ -177,13 +177,11 @@ impl Api {
     /// [`ApiError`].
     pub async fn certificate_served(&self) -> Result<Vec<u8>, ApiError> {
         let request = Exchange::new("GET", "status/leader?stale");
-        let (call, after) = (request.call(&self.addr), self.timeout_for(&request.path));
-        let sent = self.request(&request, after)?.send().await;
-        let response = sent.map_err(|error| sort_failure(&call, after, &error))?;
+        let (answer, response) = self.open(&request, self.timeout_for(&request.path)).await?;
         let shown = response.extensions().get::<reqwest::tls::TlsInfo>();
         let shown = shown.and_then(reqwest::tls::TlsInfo::peer_certificate);
         shown.map(<[u8]>::to_vec).ok_or_else(|| ApiError::Decode {
-            call: call.clone(),
+            call: answer.call,
             reason: "a certificate was expected".to_owned(),
             body: "none".to_owned(),
         })
@@ -371,17 +369,7 @@ impl Api {
     /// # Errors
     /// [`ApiError`], if there was no complete reply.
     pub async fn exchange(&self, request: &Exchange) -> Result<Answer, ApiError> {
-        let (call, after) = (request.call(&self.addr), self.timeout_for(&request.path));
-        let sort = |error: reqwest::Error| sort_failure(&call, after, &error);
-        let response = self.request(request, after)?.send().await.map_err(sort)?;
-        let (status, headers) = (response.status().as_u16(), header_texts(response.headers()));
-        let body = response.bytes().await.map_err(sort)?.to_vec();
-        Ok(Answer {
-            call,
-            status,
-            headers,
-            body,
-        })
+        self.exchange_until(request, |_| false).await
     }
 
     /// Like [`Api::exchange`], for a reply that never ends: reads until `enough` returns true for the
@@ -394,23 +382,16 @@ impl Api {
         request: &Exchange,
         enough: impl Fn(&[u8]) -> bool + Send,
     ) -> Result<Answer, ApiError> {
-        let (call, after) = (request.call(&self.addr), self.timeout_for(&request.path));
-        let sort = |error: reqwest::Error| sort_failure(&call, after, &error);
-        let mut response = self.request(request, after)?.send().await.map_err(sort)?;
-        let (status, headers) = (response.status().as_u16(), header_texts(response.headers()));
-        let mut body = Vec::new();
-        while !enough(&body) {
+        let after = self.timeout_for(&request.path);
+        let (mut answer, mut response) = self.open(request, after).await?;
+        let sort = |error: reqwest::Error| sort_failure(&answer.call, after, &error);
+        while !enough(&answer.body) {
             match response.chunk().await.map_err(sort)? {
-                Some(piece) => body.extend_from_slice(&piece),
+                Some(piece) => answer.body.extend_from_slice(&piece),
                 None => break,
             }
         }
-        Ok(Answer {
-            call,
-            status,
-            headers,
-            body,
-        })
+        Ok(answer)
     }
 
     /// Like [`Api::exchange`], for a stream that may stay silent: returns the status, and the bytes that arrive
@@ -420,24 +401,15 @@ impl Api {
     /// # Errors
     /// [`ApiError`], if there was no status.
     pub async fn listen(&self, request: &Exchange, duration: Duration) -> Result<Answer, ApiError> {
-        let call = request.call(&self.addr);
         let after = self.timeout_for(&request.path) + duration;
-        let sent = self.request(request, after)?.send().await;
-        let mut response = sent.map_err(|error| sort_failure(&call, after, &error))?;
-        let (status, headers) = (response.status().as_u16(), header_texts(response.headers()));
-        let mut body = Vec::new();
+        let (mut answer, mut response) = self.open(request, after).await?;
         let reading = async {
             while let Ok(Some(piece)) = response.chunk().await {
-                body.extend_from_slice(&piece);
+                answer.body.extend_from_slice(&piece);
             }
         };
         let _still_open = tokio::time::timeout(duration, reading).await;
-        Ok(Answer {
-            call,
-            status,
-            headers,
-            body,
-        })
+        Ok(answer)
     }
 
     /// Returns the timeout for a call. It is longer for blocking queries.
@@ -451,26 +423,41 @@ impl Api {
         self.defaults.timeout.unwrap_or(CALL_TIMEOUT) + wait
     }
 
-    fn request(
+    /// Sends a request. Returns the answer without its body, and the response to read that from.
+    async fn open(
         &self,
         exchange: &Exchange,
         after: Duration,
-    ) -> Result<reqwest::RequestBuilder, ApiError> {
+    ) -> Result<(Answer, reqwest::Response), ApiError> {
         let method = Method::from_bytes(exchange.method.as_bytes())
             .map_err(|error| ApiError::Client(Box::new(error)))?;
-        self.log(&method, &exchange.path);
-        let url = self.url(&exchange.path);
-        let mut request = self.way.get().0.request(method, url).timeout(after);
-        if let Some(token) = &self.token {
-            request = request.header("X-Nomad-Token", token.secret());
-        }
+        let mut request = self.request(method, &exchange.path).timeout(after);
         for (name, value) in &exchange.headers {
             request = request.header(name, value);
         }
-        Ok(match &exchange.body {
-            Some(body) => request.body(body.clone()),
+        if let Some(body) = &exchange.body {
+            request = request.body(body.clone());
+        }
+        let call = exchange.call(&self.addr);
+        let sent = request.send().await;
+        let response = sent.map_err(|error| sort_failure(&call, after, &error))?;
+        let answer = Answer {
+            call,
+            status: response.status().as_u16(),
+            headers: header_texts(response.headers()),
+            body: Vec::new(),
+        };
+        Ok((answer, response))
+    }
+
+    /// Logs a request, and begins it with the token.
+    fn request(&self, method: Method, path: &str) -> reqwest::RequestBuilder {
+        self.log(&method, path);
+        let request = self.http().request(method, self.url(path));
+        match &self.token {
+            Some(token) => request.header("X-Nomad-Token", token.secret()),
             None => request,
-        })
+        }
     }
 
     /// Logs a request without its query, headers and body, which may contain secrets.
@@ -503,28 +490,21 @@ impl Api {
             let wait = query.blocking.map_or(Duration::ZERO, |(_, wait)| wait);
             CALL_TIMEOUT + wait + wait / 16
         });
-        self.log(&method, &call.path);
-        let (http, _) = self.way.get();
-        let mut request = http
-            .request(method, self.url(&call.path))
-            .query(&query_sent.pairs())
-            .timeout(timeout);
-        if let Some(token) = &self.token {
-            request = request.header("X-Nomad-Token", token.secret());
-        }
+        let request = self.request(method, &call.path);
+        let mut request = request.query(&query_sent.pairs()).timeout(timeout);
         if let Some(body) = body {
             request = request.json(body);
         }
         let sort = |error: reqwest::Error| sort_failure(&call, timeout, &error);
         let response = request.send().await.map_err(sort)?;
         let status = response.status().as_u16();
-        let headers = Headers::read(response.headers());
+        let reply = without_body(&response);
         let bytes = response.bytes().await.map_err(sort)?.to_vec();
         if !(200..300).contains(&status) && !accepted.contains(&status) {
             let body = String::from_utf8_lossy(&bytes).trim().to_owned();
             return Err(ApiError::Status { call, status, body });
         }
-        Ok((call, headers.reply(status, bytes)))
+        Ok((call, reply.map(|()| bytes)))
     }
 }
 

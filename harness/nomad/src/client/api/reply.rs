@@ -9,33 +9,16 @@ use serde_json::Value;
 use super::{ApiError, Call};
 use crate::client::query::Reply;
 
-/// The headers of Nomad's replies to reads.
-pub(super) struct Headers {
-    index: Option<u64>,
-    known_leader: Option<bool>,
-    last_contact: Option<Duration>,
-}
-
-impl Headers {
-    pub(super) fn read(headers: &reqwest::header::HeaderMap) -> Self {
-        let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
-        Self {
-            index: text("x-nomad-index").and_then(|value| value.parse().ok()),
-            known_leader: text("x-nomad-knownleader").map(|value| value == "true"),
-            last_contact: text("x-nomad-lastcontact")
-                .and_then(|value| value.parse().ok())
-                .map(Duration::from_millis),
-        }
-    }
-
-    pub(super) fn reply(self, status: u16, value: Vec<u8>) -> Reply<Vec<u8>> {
-        Reply {
-            value,
-            index: self.index,
-            known_leader: self.known_leader,
-            last_contact: self.last_contact,
-            status,
-        }
+/// Reads the status, and the headers of Nomad's replies to reads.
+pub(super) fn without_body(response: &reqwest::Response) -> Reply<()> {
+    let text = |name: &str| response.headers().get(name)?.to_str().ok();
+    let number = |name: &str| text(name)?.parse::<u64>().ok();
+    Reply {
+        value: (),
+        index: number("x-nomad-index"),
+        known_leader: text("x-nomad-knownleader").map(|value| value == "true"),
+        last_contact: number("x-nomad-lastcontact").map(Duration::from_millis),
+        status: response.status().as_u16(),
     }
 }
 
