@@ -128,8 +128,7 @@ impl Keys {
         let Some(url) = self.url()? else {
             return Err(AttachError::input("`NOMAD_ADDR` is not set", ADDRESS_HINT));
         };
-        let name = self.variable("NOMAD_TLS_SERVER_NAME");
-        let api = match name.filter(|name| self.uses_tls() && is_name(name)) {
+        let api = match self.server_name().filter(|_| self.uses_tls()) {
             Some(name) => self.api_at(name, SharedAddress::new(resolve(&url)?)),
             None => Api::new(ApiConfig {
                 addr: url.to_string(),
@@ -156,12 +155,7 @@ impl Keys {
             return vec![agent.to_owned()];
         }
         let mut names = vec![format!("{role}.{region}.nomad"), "localhost".to_owned()];
-        if let Some(name) = self
-            .variable("NOMAD_TLS_SERVER_NAME")
-            .filter(|name| is_name(name))
-        {
-            names.push(name.to_owned());
-        }
+        names.extend(self.server_name().map(str::to_owned));
         names
     }
 
@@ -173,6 +167,12 @@ impl Keys {
         }
     }
 
+    /// An IP address does not count: in a URL it is not looked up, so the connection would go there.
+    fn server_name(&self) -> Option<&str> {
+        self.variable("NOMAD_TLS_SERVER_NAME")
+            .filter(|name| name.parse::<IpAddr>().is_err())
+    }
+
     fn uses_tls(&self) -> bool {
         match self.url() {
             _ if self.is_behind_balancer => false,
@@ -180,11 +180,6 @@ impl Keys {
             _ => !self.config.ca_pem.is_empty(),
         }
     }
-}
-
-/// An IP address in a URL is not looked up, so the connection would go there.
-fn is_name(text: &str) -> bool {
-    text.parse::<IpAddr>().is_err()
 }
 
 fn resolve(url: &Url) -> Result<SocketAddr, AttachError> {

@@ -13,12 +13,12 @@ use super::state::Managed;
 use super::{
     AttachError, Folder, Keys, Live, NomadCluster, Operator, Ssh, Survey, ask, by_address,
 };
-use crate::aws::{Aws, GROUP_TAG, Instance, InstanceState, Patience};
-use crate::cluster::attachment::{access, outputs_in};
-use crate::cluster::discovery::is_production;
+use crate::aws::{Aws, GROUP_TAG, Instance, InstanceState};
+use crate::cluster::attachment::{access, outputs_in, parse};
+use crate::cluster::discovery::production_tag;
 use crate::cluster::{
-    AccessError, AttachedAgent, Attachment, AttachmentError, Discovery, Journal, LiveCluster,
-    Machines, Shell, Waits, discover,
+    AccessError, AttachedAgent, Attachment, Discovery, Journal, LiveCluster, Machines, Shell,
+    Waits, discover,
 };
 use crate::spec::{AgentName, Role};
 
@@ -60,10 +60,7 @@ impl Attached {
         let mut document = Value::Null;
         if let Some(Description { text, file, .. }) = &source.description {
             let text = rehearse_jobspec::without_mark(text);
-            document = serde_json::from_str(text).map_err(|error| AttachmentError::NotJson {
-                from: file.clone(),
-                reason: error.to_string(),
-            })?;
+            document = parse(text, file)?;
             if source.tag.is_none()
                 && outputs_in(&document)["cluster"]["value"]["cluster_tag"].is_object()
             {
@@ -78,11 +75,7 @@ impl Attached {
         // These outputs say where the cluster is. The variables may be left over from another one.
         operator.variables.remove("NOMAD_ADDR");
         operator.variables.remove("NOMAD_REGION");
-        let aws = Aws::new(
-            &operator.environment.aws,
-            &attachment.aws_region,
-            Patience::default(),
-        )?;
+        let aws = operator.aws(&attachment.aws_region)?;
         let discovery = discover(&attachment, &aws).await?;
         let own = folder_named(&attachment.name, &discovery.account, &aws, &operator);
         let ids = attachment
@@ -117,11 +110,7 @@ impl Attached {
     ) -> Result<Self, AttachError> {
         let managed = Managed::of(document);
         let mut attachment = without_agents(source, document, &managed, operator)?;
-        let aws = Aws::new(
-            &operator.environment.aws,
-            &attachment.aws_region,
-            Patience::default(),
-        )?;
+        let aws = operator.aws(&attachment.aws_region)?;
         let account = aws.caller().await?.account;
         let machines = candidates(&managed, source.tag.as_ref(), &aws).await?;
         let ids: BTreeSet<String> = machines.iter().map(|machine| machine.id.clone()).collect();
@@ -238,10 +227,8 @@ impl Attached {
             .cloned()
             .collect();
         let mut operator = self.operator.clone();
-        if operator
-            .variables
-            .get("NOMAD_ADDR")
-            .is_some_and(|address| is_former_address(address, &machines, &self.folder))
+        if let Some(address) = operator.variables.get("NOMAD_ADDR")
+            && is_former_address(address, &machines, &self.folder)
         {
             operator.variables.remove("NOMAD_ADDR");
         }
@@ -321,14 +308,11 @@ fn without_agents(
         }
     };
     refuse_production("cluster", &name)?;
-    let of_state = managed
-        .regions
-        .first()
-        .filter(|_| managed.regions.len() == 1);
-    let Some(region) = of_state
-        .cloned()
-        .or_else(|| crate::aws::region(&operator.environment.aws))
-    else {
+    let region = match managed.regions.len() {
+        1 => managed.regions.first().cloned(),
+        _ => crate::aws::region(&operator.environment.aws),
+    };
+    let Some(region) = region else {
         return Err(AttachError::input(
             "the cluster's AWS region is not known",
             "export AWS_REGION=eu-central-1",
@@ -363,12 +347,7 @@ async fn candidates(
         // AWS takes `*` in a value as a pattern.
         machines.retain(|machine| machine.tags.get(key) == Some(value));
     }
-    machines.retain(|machine| {
-        !matches!(
-            machine.state,
-            InstanceState::ShuttingDown | InstanceState::Terminated
-        )
-    });
+    machines.retain(|machine| !machine.state.is_gone());
     if machines.len() > 2 * NODES_MAX {
         let problem = format!(
             "{} machines were found, and the limit is {}",
@@ -459,11 +438,7 @@ async fn entrance(machines: &[Instance], keys: &Keys, ssh: &Ssh) -> Result<Route
         .iter()
         .filter(|machine| machine.state == InstanceState::Running)
     {
-        if let Some((key, value)) = machine
-            .tags
-            .iter()
-            .find(|(key, value)| is_production(key, value))
-        {
+        if let Some((key, value)) = production_tag(&machine.tags) {
             error = production(&format!(
                 "the machine `{}`, with the tag `{key}={value}`,",
                 machine.id

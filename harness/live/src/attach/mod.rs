@@ -19,6 +19,8 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use reqwest::Url;
+
 pub use self::error::AttachError;
 pub use self::folder::Folder;
 pub use self::keys::Keys;
@@ -28,6 +30,7 @@ use self::roster::Roster;
 pub use self::roster::refuse_production;
 use self::route::Route;
 pub(crate) use self::ssh::{Host, Ssh};
+use crate::aws::{Aws, AwsError, Patience};
 pub use crate::cluster::abilities::{Abilities, Group};
 use crate::cluster::{Access, Journal, LiveCluster, Machines};
 use crate::environment::Environment;
@@ -45,6 +48,10 @@ pub struct Operator {
 }
 
 impl Operator {
+    fn aws(&self, region: &str) -> Result<Aws, AwsError> {
+        Aws::new(&self.environment.aws, region, Patience::default())
+    }
+
     fn ssh(&self, folder: &Folder) -> Result<Arc<Ssh>, AttachError> {
         if let Some(file) = &self.ssh_config
             && let Err(error) = std::fs::File::open(file)
@@ -55,12 +62,7 @@ impl Operator {
             ));
         }
         folder.create()?;
-        let program = self.environment.find_program("ssh");
-        Ok(Arc::new(Ssh::new(
-            program,
-            self.ssh_config.clone(),
-            folder.0.join("ssh-hosts.json"),
-        )))
+        Ok(Arc::new(Ssh::new(self, folder)))
     }
 }
 
@@ -166,27 +168,24 @@ impl Survey {
 
 /// Returns a client for `NOMAD_ADDR`, and its host.
 fn by_address(keys: &Keys) -> Result<(Api, String), AttachError> {
-    if keys.url()?.is_some_and(|url| url.password().is_some()) {
+    let url = keys.url()?;
+    if url.as_ref().and_then(Url::password).is_some() {
         let problem = "`NOMAD_ADDR` contains a password, which would appear in reports";
         return Err(AttachError::input(
             problem,
             "use the address of a server, and NOMAD_TOKEN",
         ));
     }
-    let host = keys
-        .url()?
-        .and_then(|url| url.host_str().map(str::to_owned))
-        .unwrap_or_default();
-    refuse_production("address", &host)?;
-    Ok((keys.api()?, host))
+    let host = url.as_ref().and_then(Url::host_str).unwrap_or_default();
+    refuse_production("address", host)?;
+    Ok((keys.api()?, host.to_owned()))
 }
 
 async fn ask(api: &Api, keys: &mut Keys) -> Result<Roster, AttachError> {
     let roster = Roster::ask(api).await?;
     keys.follow(&api.agent_self_whole().await?["config"]);
-    if let Some(wanted) = keys
-        .variable("NOMAD_REGION")
-        .filter(|wanted| *wanted != roster.region)
+    if let Some(wanted) = keys.variable("NOMAD_REGION")
+        && wanted != roster.region
     {
         let problem = format!(
             "`NOMAD_REGION` is `{wanted}`, but the agent that answers is in `{}`",
@@ -216,14 +215,14 @@ impl Live {
 
     pub fn nomad(&self) -> &NomadCluster {
         match self {
-            Self::Aws(cluster) => cluster.nomad(),
+            Self::Aws(cluster) => &cluster.nomad,
             Self::Nomad(cluster, _) => cluster,
         }
     }
 
     pub fn nomad_mut(&mut self) -> &mut NomadCluster {
         match self {
-            Self::Aws(cluster) => cluster.nomad_mut(),
+            Self::Aws(cluster) => &mut cluster.nomad,
             Self::Nomad(cluster, _) => cluster,
         }
     }

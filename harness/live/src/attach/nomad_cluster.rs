@@ -51,7 +51,7 @@ pub struct NomadCluster {
     /// The end of the sample jobs' IDs.
     sample_suffix: String,
     /// The agents whose machines have no Python; `None` if that is not known.
-    without_python: Option<Vec<AgentName>>,
+    pub(crate) without_python: Option<Vec<AgentName>>,
     /// The path of the built-in program, if the cluster is a local one.
     program: Option<String>,
 }
@@ -207,10 +207,6 @@ impl NomadCluster {
         self.program = Some(path);
     }
 
-    pub(crate) fn set_without_python(&mut self, agents: Option<Vec<AgentName>>) {
-        self.without_python = agents;
-    }
-
     /// Returns how a job from [`Target::fit_sample_job`] runs here, or why it cannot.
     pub fn describe_sample_job(&self, job: &Value) -> Result<String, String> {
         if self.program.is_some() {
@@ -251,30 +247,21 @@ impl NomadCluster {
     /// Returns a line for each agent: what Nomad calls it, and how it is reached.
     pub fn lines(&self) -> Vec<String> {
         let mut lines = Vec::new();
-        for Agent {
-            name,
-            nomad_name,
-            version,
-            address,
-            ..
-        } in &self.roster.agents
-        {
-            let route = &self.routes[name];
+        for agent in &self.roster.agents {
+            let route = &self.routes[&agent.name];
             let way = match (&route.problem, route.tunnel()) {
                 (Some(why), _) => format!("its API is not reached ({why})"),
                 (None, Some(_)) => "reached through ssh".to_owned(),
                 (None, None) => format!("reached at {}", route.task_address().address()),
             };
             lines.push(format!(
-                "{name} is `{nomad_name}` ({address}), Nomad {version}, {way}"
+                "{} is `{}` ({}), Nomad {}, {way}",
+                agent.name, agent.nomad_name, agent.address, agent.version
             ));
         }
-        lines.extend(
-            self.roster
-                .left_out
-                .iter()
-                .map(|why| format!("{why}, so it is left alone")),
-        );
+        for why in &self.roster.left_out {
+            lines.push(format!("{why}, so it is left alone"));
+        }
         lines
     }
 
@@ -383,12 +370,8 @@ impl Target for NomadCluster {
 
     fn findings(&self) -> Vec<Finding> {
         let mut notes = Vec::new();
-        if let Some(newer) = self
-            .roster
-            .agents
-            .iter()
-            .find(|agent| agent.version != self.engine.version)
-        {
+        let mut agents = self.roster.agents.iter();
+        if let Some(newer) = agents.find(|agent| agent.version != self.engine.version) {
             notes.push(format!(
                 "the agents' versions differ: `{}` runs {}",
                 newer.name, newer.version
@@ -400,26 +383,17 @@ impl Target for NomadCluster {
             ));
         }
         let mut findings = Vec::from_iter(notes.iter().map(|note| Kind::Note.with(note)));
-        for Agent {
-            name,
-            nomad_name,
-            instance_id,
-            ..
-        } in &self.roster.agents
-        {
-            let mut finding = Kind::Machine.with(format!("{name} is `{nomad_name}`"));
-            finding.subjects = vec![
-                Subject::Machine(name.to_string()),
-                Subject::Machine(nomad_name.clone()),
-            ];
-            match instance_id {
-                Some(id) => findings.push(
-                    finding
-                        .followed_by(format_args!(" on {id}"))
-                        .about(Subject::Machine(id.clone())),
-                ),
-                None if nomad_name != name.as_str() => findings.push(finding),
-                None => {}
+        for agent in &self.roster.agents {
+            let (name, nomad_name) = (agent.name.as_str(), &agent.nomad_name);
+            let finding = Kind::Machine
+                .with(format!("{name} is `{nomad_name}`"))
+                .about(Subject::Machine(name.to_owned()))
+                .about(Subject::Machine(nomad_name.clone()));
+            if let Some(id) = &agent.instance_id {
+                let finding = finding.followed_by(format_args!(" on {id}"));
+                findings.push(finding.about(Subject::Machine(id.clone())));
+            } else if nomad_name != name {
+                findings.push(finding);
             }
         }
         findings

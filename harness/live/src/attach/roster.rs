@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{AttachError, Host};
 use crate::aws::Instance;
-use crate::cluster::discovery::is_production;
-use crate::cluster::{AttachedAgent, Attachment, names_production};
+use crate::cluster::discovery::production_tag;
+use crate::cluster::{Attachment, names_production};
 use crate::nomad::types::{Member, Node};
 use crate::nomad::{Api, Query, segment};
 use crate::spec::{AgentName, Arch, Role};
@@ -147,11 +147,8 @@ impl Roster {
             let path = format!("node/{}", segment(&stub.id));
             api.get::<WholeNode>(&path, &Query::default()).await
         });
-        for node in nodes
-            .buffered(READS_AT_ONCE)
-            .try_collect::<Vec<_>>()
-            .await?
-        {
+        let nodes: Vec<_> = nodes.buffered(READS_AT_ONCE).try_collect().await?;
+        for node in nodes {
             roster.add_client(Agent::of_node(node.value)?);
         }
         Ok(roster)
@@ -242,17 +239,12 @@ impl Roster {
     /// Gives the agents the names that they have in the outputs of `terraform/`.
     pub(super) fn name_agents_as_in(&mut self, attachment: &Attachment) -> Result<(), AttachError> {
         let found = std::mem::take(&mut self.agents);
-        for AttachedAgent {
-            name,
-            role,
-            instance_id,
-            ..
-        } in &attachment.agents
-        {
+        for attached in &attachment.agents {
+            let (name, role, instance_id) = (&attached.name, attached.role, &attached.instance_id);
             let agent = found
                 .iter()
                 .find(|agent| agent.instance_id.as_ref() == Some(instance_id));
-            let Some(agent) = agent.filter(|agent| agent.role == *role) else {
+            let Some(agent) = agent.filter(|agent| agent.role == role) else {
                 let problem = format!(
                     "Nomad lists no running {role} on the machine of `{name}` (`{instance_id}`)"
                 );
@@ -335,11 +327,7 @@ impl Agent {
         refuse_production("datacenter", &node.datacenter)?;
         refuse_production("node pool", &node.node_pool)?;
         refuse_production("node class", &node.node_class)?;
-        if let Some((key, value)) = node
-            .meta
-            .iter()
-            .find(|(key, value)| is_production(key, value))
-        {
+        if let Some((key, value)) = production_tag(&node.meta) {
             return Err(production(&format!(
                 "the node `{}`, with `{key} = {value}`,",
                 node.name
@@ -349,6 +337,7 @@ impl Agent {
         let http: Option<SocketAddrV4> = node.http_addr.parse().ok();
         let address = value(attributes, "unique.network.ip-address").parse().ok();
         let address = address.or(http.map(|http| *http.ip()));
+        let address = address.ok_or_else(|| without_ipv4(&node.name))?;
         let drivers = node
             .drivers
             .iter()
@@ -374,11 +363,7 @@ impl Agent {
             version: value(attributes, "nomad.version").to_owned(),
             arch: value(attributes, "cpu.arch").parse().ok(),
             node: Some(facts),
-            ..Self::new(
-                &node.name,
-                Role::Client,
-                address.ok_or_else(|| without_ipv4(&node.name))?,
-            )
+            ..Self::new(&node.name, Role::Client, address)
         })
     }
 

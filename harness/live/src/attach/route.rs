@@ -135,19 +135,14 @@ impl Route {
         roster: Option<&Roster>,
     ) -> Result<(), String> {
         let place = SharedAddress::new(address);
-        let (api, peers) = self
-            .greet(&place, keys)
-            .await
-            .map_err(|error| with_causes(&error))?;
+        let why = |error: ApiError| with_causes(&error);
+        let (api, peers) = self.greet(&place, keys).await.map_err(why)?;
         // A private address may belong to another machine in the user's own network.
         if let Some(roster) = roster
             && !(roster
                 .servers()
                 .any(|server| peers.contains(&server.address))
-                && self
-                    .is_own(&api)
-                    .await
-                    .map_err(|error| with_causes(&error))?)
+                && self.is_own(&api).await.map_err(why)?)
         {
             return Err("another agent answers there".to_owned());
         }

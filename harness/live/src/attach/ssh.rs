@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::process::{Output, Stdio};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tokio::process::Command;
 
+use super::{Folder, Operator};
 use crate::aws::{Instance, Invocation};
 use crate::escape;
 
@@ -97,15 +98,11 @@ pub(crate) struct Ssh {
 }
 
 impl Ssh {
-    pub(super) fn new(
-        program: Option<PathBuf>,
-        config: Option<PathBuf>,
-        known_as_file: PathBuf,
-    ) -> Self {
+    pub(super) fn new(operator: &Operator, folder: &Folder) -> Self {
         Self {
-            program,
-            config,
-            known_as_file,
+            program: operator.environment.find_program("ssh"),
+            config: operator.ssh_config.clone(),
+            known_as_file: folder.0.join("ssh-hosts.json"),
             logins: Mutex::default(),
         }
     }
@@ -129,12 +126,7 @@ impl Ssh {
 
     /// Finds the address of a machine at which the user can log in.
     pub(crate) async fn login(&self, host: &Host) -> Result<Login, SshError> {
-        if let Some(login) = self
-            .logins
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .get(host)
-        {
+        if let Some(login) = self.logins().get(host) {
             return Ok(login.clone());
         }
         let mut ways: Vec<_> = host
@@ -169,18 +161,16 @@ impl Ssh {
         )
         .await?;
         let settings = String::from_utf8_lossy(&settings.stdout);
+        let settings: Vec<&str> = settings.lines().collect();
         let mut arguments = Vec::new();
         // `accept-new` still refuses a key that has changed.
-        if !settings
-            .lines()
-            .any(|line| line == "stricthostkeychecking accept-new")
-        {
+        if !settings.contains(&"stricthostkeychecking accept-new") {
             arguments.push("-oStrictHostKeyChecking=yes".to_owned());
         }
         if address != known_as {
             arguments.push(format!("-oHostName={address}"));
             if !settings
-                .lines()
+                .iter()
                 .any(|line| line.starts_with("hostkeyalias "))
             {
                 arguments.push(format!("-oHostKeyAlias={known_as}"));
@@ -207,13 +197,17 @@ impl Ssh {
         })
     }
 
+    fn logins(&self) -> MutexGuard<'_, BTreeMap<Host, Login>> {
+        self.logins.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     fn known_as(&self) -> BTreeMap<String, Ipv4Addr> {
         let text = std::fs::read_to_string(&self.known_as_file).unwrap_or_default();
         serde_json::from_str(&text).unwrap_or_default()
     }
 
     fn remember(&self, host: &Host, known_as: Ipv4Addr, login: Login) {
-        let mut logins = self.logins.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut logins = self.logins();
         logins.insert(host.clone(), login);
         let mut all = self.known_as();
         if all.insert(host.id.clone(), known_as) != Some(known_as)

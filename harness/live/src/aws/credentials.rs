@@ -129,24 +129,20 @@ pub(super) async fn find(
     }
     tried.push("AWS_ACCESS_KEY_ID is not set".to_owned());
     if environment.web_identity {
-        return from_command(environment, || CredentialsError::Identity {
-            variable: "AWS_WEB_IDENTITY_TOKEN_FILE",
-        })
-        .await;
+        let variable = "AWS_WEB_IDENTITY_TOKEN_FILE";
+        return from_command(environment, CredentialsError::Identity { variable }).await;
     }
     match from_files(environment).await {
         Ok(Ok(found)) => return Ok(found),
         Ok(Err(why)) => tried.push(why),
         Err(error @ CredentialsError::NotRead { .. }) => {
-            return from_command(environment, || error).await;
+            return from_command(environment, error).await;
         }
         Err(error) => return Err(error),
     }
     if environment.container {
-        return from_command(environment, || CredentialsError::Identity {
-            variable: "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI or ..._FULL_URI",
-        })
-        .await;
+        let variable = "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI or ..._FULL_URI";
+        return from_command(environment, CredentialsError::Identity { variable }).await;
     }
     if environment.metadata_disabled {
         tried.push("AWS_EC2_METADATA_DISABLED is set".to_owned());
@@ -291,11 +287,9 @@ async fn from_process(profile: &str, command: &str) -> Result<Credentials, Crede
 /// installed.
 async fn from_command(
     environment: &AwsEnvironment,
-    without: impl FnOnce() -> CredentialsError,
+    without: CredentialsError,
 ) -> Result<Credentials, CredentialsError> {
-    let Some(program) = &environment.command else {
-        return Err(without());
-    };
+    let program = environment.command.as_ref().ok_or(without)?;
     let mut command = tokio::process::Command::new(program);
     command.args(["configure", "export-credentials", "--format", "process"]);
     if let Some(profile) = &environment.profile {
@@ -338,13 +332,7 @@ async fn from_metadata(environment: &AwsEnvironment, wire: &Wire) -> Result<Cred
     if role.status != 200 {
         return Err("the machine has no role".to_owned());
     }
-    let role = role
-        .text
-        .lines()
-        .next()
-        .unwrap_or_default()
-        .trim()
-        .to_owned();
+    let role = role.text.lines().next().unwrap_or_default().trim();
     let keys = wire
         .metadata("GET", &format!("{list}{role}"), &shown)
         .await?;

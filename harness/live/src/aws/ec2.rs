@@ -6,7 +6,7 @@ use std::net::Ipv4Addr;
 
 use roxmltree::Node;
 
-use super::{Aws, AwsError, Service};
+use super::{Aws, AwsError};
 
 /// The tag that AWS gives to the machines of an autoscaling group.
 pub(crate) const GROUP_TAG: &str = "aws:autoscaling:groupName";
@@ -27,6 +27,12 @@ pub enum InstanceState {
     ShuttingDown,
     /// It was deleted and cannot be started again.
     Terminated,
+}
+
+impl InstanceState {
+    pub(crate) fn is_gone(self) -> bool {
+        matches!(self, Self::ShuttingDown | Self::Terminated)
+    }
 }
 
 impl fmt::Display for InstanceState {
@@ -78,11 +84,7 @@ impl Aws {
         key: &str,
         value: &str,
     ) -> Result<Vec<Instance>, AwsError> {
-        self.describe(vec![
-            ("Filter.1.Name".to_owned(), format!("tag:{key}")),
-            ("Filter.1.Value.1".to_owned(), value.to_owned()),
-        ])
-        .await
+        self.describe(filter(&format!("tag:{key}"), &[value])).await
     }
 
     /// Returns those of these instances that exist.
@@ -91,9 +93,7 @@ impl Aws {
         const IDS_MAX: usize = 200;
         let mut found = Vec::new();
         for ids in ids.chunks(IDS_MAX) {
-            let mut filter = vec![("Filter.1.Name".to_owned(), "instance-id".to_owned())];
-            filter.extend(numbered("Filter.1.Value", ids.iter().copied()));
-            found.extend(self.describe(filter).await?);
+            found.extend(self.describe(filter("instance-id", ids)).await?);
         }
         Ok(found)
     }
@@ -111,18 +111,13 @@ impl Aws {
             ("Tag.1.Value", "true"),
         ];
         let parameters = parameters.map(|(key, value)| (key.to_owned(), value.to_owned()));
-        self.query(Service::Ec2, action, &parameters)
-            .await
-            .map(drop)
+        self.ec2(action, &parameters).await.map(drop)
     }
 
     /// Returns why a machine has last changed its state, if EC2 says so.
     pub(crate) async fn state_reason(&self, id: &str) -> Option<String> {
         let wanted = numbered("InstanceId", [id]);
-        let xml = self
-            .query(Service::Ec2, "DescribeInstances", &wanted)
-            .await
-            .ok()?;
+        let xml = self.ec2("DescribeInstances", &wanted).await.ok()?;
         let document = roxmltree::Document::parse(&xml).ok()?;
         let reason = document
             .descendants()
@@ -136,7 +131,7 @@ impl Aws {
         parameters.push(("DryRun".to_owned(), "true".to_owned()));
         // A dry run always ends with an error. A server that ignores `DryRun` shows it at the harmless request.
         for action in ["StartInstances", "StopInstances"] {
-            match self.query(Service::Ec2, action, &parameters).await {
+            match self.ec2(action, &parameters).await {
                 Err(error) if error.code() == Some("DryRunOperation") => {}
                 answer => return answer.map(drop),
             }
@@ -150,9 +145,7 @@ impl Aws {
         loop {
             let mut page_parameters = parameters.clone();
             page_parameters.extend(next.map(|token| ("NextToken".to_owned(), token)));
-            let text = self
-                .query(Service::Ec2, "DescribeInstances", &page_parameters)
-                .await?;
+            let text = self.ec2("DescribeInstances", &page_parameters).await?;
             let (instances, more) = read_instances(&text)?;
             found.extend(instances);
             next = more;
@@ -196,9 +189,7 @@ impl Aws {
 
     async fn change_state(&self, action: &str, id: &str) -> Result<(), AwsError> {
         let parameters = numbered("InstanceId", [id]);
-        self.query(Service::Ec2, action, &parameters)
-            .await
-            .map(drop)
+        self.ec2(action, &parameters).await.map(drop)
     }
 }
 
@@ -211,6 +202,13 @@ pub(super) fn numbered<'a>(
         .enumerate()
         .map(|(index, value)| (format!("{name}.{}", index + 1), value.to_owned()))
         .collect()
+}
+
+/// Returns the parameters for one filter.
+pub(super) fn filter(name: &str, values: &[&str]) -> Vec<(String, String)> {
+    let mut parameters = vec![("Filter.1.Name".to_owned(), name.to_owned())];
+    parameters.extend(numbered("Filter.1.Value", values.iter().copied()));
+    parameters
 }
 
 fn child<'a>(node: Node<'a, 'a>, name: &str) -> Option<Node<'a, 'a>> {
@@ -235,10 +233,7 @@ fn items<'a>(node: Node<'a, 'a>, set: &str) -> impl Iterator<Item = Node<'a, 'a>
 
 /// Parses a page of instances, and the token of the next page.
 pub(super) fn read_instances(xml: &str) -> Result<(Vec<Instance>, Option<String>), AwsError> {
-    let unreadable = |reason: String| AwsError::Unreadable {
-        action: "DescribeInstances".to_owned(),
-        reason,
-    };
+    let unreadable = |reason: String| AwsError::unreadable("DescribeInstances", reason);
     let document =
         roxmltree::Document::parse(xml).map_err(|error| unreadable(error.to_string()))?;
     let root = document.root_element();

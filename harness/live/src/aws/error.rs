@@ -80,6 +80,13 @@ const TEMPORARY: &[&str] = &[
 ];
 
 impl AwsError {
+    pub(super) fn unreadable(action: &str, reason: impl std::fmt::Display) -> Self {
+        Self::Unreadable {
+            action: action.to_owned(),
+            reason: reason.to_string(),
+        }
+    }
+
     /// Returns whether the same call may succeed a moment later.
     #[must_use]
     pub fn is_passing(&self) -> bool {
@@ -213,7 +220,7 @@ fn from_xml(text: &str) -> Option<(String, String)> {
     let document = roxmltree::Document::parse(text).ok()?;
     let error = document
         .descendants()
-        .find(|node| node.has_tag_name("Error") || node.tag_name().name() == "Error")?;
+        .find(|node| node.tag_name().name() == "Error")?;
     Some((
         child_text(error, "Code").to_owned(),
         shortened(child_text(error, "Message")),

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::ec2::{numbered, text};
+use super::ec2::{filter, numbered, text};
 use super::{Aws, Service};
 
 /// A private network may have a way to EC2, but none to autoscaling.
@@ -16,7 +16,7 @@ impl Aws {
     /// Returns whether one of these machines is a spot instance.
     pub(crate) async fn has_spot_instance(&self, ids: &[&str]) -> bool {
         let wanted = numbered("InstanceId", ids.iter().copied());
-        let xml = self.query(Service::Ec2, "DescribeInstances", &wanted).await;
+        let xml = self.ec2("DescribeInstances", &wanted).await;
         let lifecycles = properties(xml.ok(), "instanceId", "instanceLifecycle");
         lifecycles.values().any(|lifecycle| lifecycle == "spot")
     }
@@ -24,20 +24,14 @@ impl Aws {
     /// Returns whether each of these instance types has an instance store: `true` or `false`.
     pub(crate) async fn instance_stores(&self, types: BTreeSet<&str>) -> Properties {
         let wanted = numbered("InstanceType", types);
-        let xml = self
-            .query(Service::Ec2, "DescribeInstanceTypes", &wanted)
-            .await;
+        let xml = self.ec2("DescribeInstanceTypes", &wanted).await;
         properties(xml.ok(), "instanceType", "instanceStorageSupported")
     }
 
     /// Returns whether all volumes of these machines are known to be without encryption.
     pub(crate) async fn has_only_plain_volumes(&self, ids: &[&str]) -> bool {
-        let mut filter = vec![(
-            "Filter.1.Name".to_owned(),
-            "attachment.instance-id".to_owned(),
-        )];
-        filter.extend(numbered("Filter.1.Value", ids.iter().copied()));
-        let xml = self.query(Service::Ec2, "DescribeVolumes", &filter).await;
+        let filter = filter("attachment.instance-id", ids);
+        let xml = self.ec2("DescribeVolumes", &filter).await;
         let volumes = properties(xml.ok(), "volumeId", "encrypted");
         !volumes.is_empty() && volumes.values().all(|encrypted| encrypted == "false")
     }
@@ -49,7 +43,7 @@ impl Aws {
         }
         let wanted = numbered("AutoScalingGroupNames.member", groups);
         let service = (Service::Ec2, "autoscaling");
-        let query = self.query_named(service, "2011-01-01", "DescribeAutoScalingGroups", &wanted);
+        let query = self.query(service, "2011-01-01", "DescribeAutoScalingGroups", &wanted);
         let xml = tokio::time::timeout(GROUPS_WITHIN, query).await;
         properties(
             xml.ok().and_then(Result::ok),

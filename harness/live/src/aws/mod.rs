@@ -173,23 +173,15 @@ impl Aws {
         Ok(found)
     }
 
-    /// Calls a service with the Query protocol (EC2, STS), and returns the XML reply.
-    async fn query(
-        &self,
-        service: Service,
-        action: &str,
-        parameters: &[(String, String)],
-    ) -> Result<String, AwsError> {
-        let version = match service {
-            Service::Sts => "2011-06-15",
-            _ => "2016-11-15",
-        };
-        self.query_named((service, service.word()), version, action, parameters)
-            .await
+    async fn ec2(&self, action: &str, parameters: &[(String, String)]) -> Result<String, AwsError> {
+        let service = (Service::Ec2, "ec2");
+        self.query(service, "2016-11-15", action, parameters).await
     }
 
+    /// Calls a service with the Query protocol (EC2, STS), and returns the XML reply.
+    ///
     /// [`Service`] is released and cannot grow, so a part of EC2 that has its own address comes with its own name.
-    async fn query_named(
+    async fn query(
         &self,
         service: (Service, &str),
         version: &str,
@@ -222,10 +214,7 @@ impl Aws {
         let text = self
             .call((Service::Ssm, "ssm"), action, &headers, &body.to_string())
             .await?;
-        serde_json::from_str(&text).map_err(|error| AwsError::Unreadable {
-            action: action.to_owned(),
-            reason: error.to_string(),
-        })
+        serde_json::from_str(&text).map_err(|error| AwsError::unreadable(action, error))
     }
 
     /// Signs and sends a request until there is a final answer.

@@ -107,10 +107,7 @@ impl Aws {
         let command = answer["Command"]["CommandId"].as_str();
         command
             .map(str::to_owned)
-            .ok_or_else(|| AwsError::Unreadable {
-                action: SEND_COMMAND.to_owned(),
-                reason: "no `CommandId`".to_owned(),
-            })
+            .ok_or_else(|| AwsError::unreadable(SEND_COMMAND, "no `CommandId`"))
     }
 
     /// Returns the state of a command; `None` if Systems Manager does not know it yet.

@@ -2,6 +2,8 @@
 
 use super::{Aws, AwsError, Service};
 
+const ACTION: &str = "GetCallerIdentity";
+
 /// The identity to which the credentials belong.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Caller {
@@ -17,9 +19,10 @@ impl Aws {
     /// # Errors
     /// [`AwsError`].
     pub async fn caller(&self) -> Result<Caller, AwsError> {
-        let xml = self.query(Service::Sts, "GetCallerIdentity", &[]).await?;
-        let document =
-            roxmltree::Document::parse(&xml).map_err(|error| unreadable(error.to_string()))?;
+        let service = (Service::Sts, "sts");
+        let xml = self.query(service, "2011-06-15", ACTION, &[]).await?;
+        let document = roxmltree::Document::parse(&xml)
+            .map_err(|error| AwsError::unreadable(ACTION, error))?;
         Ok(Caller {
             account: element_text(&document, "Account")?,
             arn: element_text(&document, "Arn")?,
@@ -33,13 +36,6 @@ fn element_text(document: &roxmltree::Document<'_>, name: &str) -> Result<String
         .find(|node| node.tag_name().name() == name);
     match element.and_then(|node| node.text()) {
         Some(text) => Ok(text.trim().to_owned()),
-        None => Err(unreadable(format!("no `{name}`"))),
-    }
-}
-
-fn unreadable(reason: String) -> AwsError {
-    AwsError::Unreadable {
-        action: "GetCallerIdentity".to_owned(),
-        reason,
+        None => Err(AwsError::unreadable(ACTION, format!("no `{name}`"))),
     }
 }

@@ -97,10 +97,7 @@ impl Wire {
         let now = now.expect("a time of this era");
         let signed = sign::headers(&request, &keys, region, service, &now);
         let mut builder = self.http.post(url.clone()).body(body.to_owned());
-        for (name, value) in headers.iter().map(|(name, value)| (*name, value)) {
-            builder = builder.header(name, value);
-        }
-        for (name, value) in &signed {
+        for (name, value) in headers.iter().chain(&signed) {
             builder = builder.header(*name, value);
         }
         answer(builder).await

@@ -126,11 +126,7 @@ impl Attachment {
     /// # Errors
     /// [`AttachmentError`], with all problems at once.
     pub fn read(text: &str, from: &str) -> Result<Self, AttachmentError> {
-        let value: Value =
-            serde_json::from_str(text).map_err(|error| AttachmentError::NotJson {
-                from: from.to_owned(),
-                reason: error.to_string(),
-            })?;
+        let value = parse(text, from)?;
         let outputs = outputs_in(&value);
         if outputs.as_object().is_none_or(serde_json::Map::is_empty) {
             return Err(AttachmentError::Empty {
@@ -138,21 +134,16 @@ impl Attachment {
             });
         }
         let mut problems = Vec::new();
-        let access = access(outputs);
-        let cluster = match &outputs["cluster"]["value"] {
-            Value::Null => {
-                problems.push("there is no output `cluster`".to_owned());
-                None
+        let cluster = &outputs["cluster"]["value"];
+        match Cluster::deserialize(cluster) {
+            Ok(cluster) => {
+                validate(&cluster, &mut problems);
+                if problems.is_empty() {
+                    return Ok(Self::of(cluster, access(outputs)));
+                }
             }
-            value => Cluster::deserialize(value)
-                .map_err(|error| problems.push(format!("output `cluster`: {error}")))
-                .ok(),
-        };
-        if let Some(cluster) = cluster {
-            validate(&cluster, &mut problems);
-            if problems.is_empty() {
-                return Ok(Self::of(cluster, access));
-            }
+            Err(_) if cluster.is_null() => problems.push("there is no output `cluster`".to_owned()),
+            Err(error) => problems.push(format!("output `cluster`: {error}")),
         }
         Err(AttachmentError::Wrong {
             from: from.to_owned(),
@@ -196,6 +187,13 @@ impl Attachment {
     }
 }
 
+pub(crate) fn parse(text: &str, from: &str) -> Result<Value, AttachmentError> {
+    serde_json::from_str(text).map_err(|error| AttachmentError::NotJson {
+        from: from.to_owned(),
+        reason: error.to_string(),
+    })
+}
+
 fn validate(cluster: &Cluster, problems: &mut Vec<String>) {
     if cluster.cluster_tag.key.is_empty() || cluster.cluster_tag.value.is_empty() {
         problems.push("output `cluster`: `cluster_tag` is empty".to_owned());
@@ -234,18 +232,13 @@ pub(crate) fn outputs_in(document: &Value) -> &Value {
 }
 
 pub(crate) fn access(outputs: &Value) -> Access {
-    let text = |name: &str| {
-        outputs[name]["value"]
-            .as_str()
-            .unwrap_or_default()
-            .to_owned()
-    };
+    let text = |name: &str| outputs[name]["value"].as_str().unwrap_or_default();
     Access {
         ca_file: text("ca_file").into(),
         cert_file: text("cert_file").into(),
         key_file: text("key_file").into(),
         token_file: text("token_file").into(),
-        tls_server_name: text("tls_server_name"),
+        tls_server_name: text("tls_server_name").into(),
     }
 }
 

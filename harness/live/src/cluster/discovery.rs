@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use super::attachment::{AttachedAgent, Attachment};
-use crate::aws::{Aws, AwsError, GROUP_TAG, Instance, InstanceState};
+use crate::aws::{Aws, AwsError, GROUP_TAG, Instance};
 use crate::escape;
 use crate::spec::AgentName;
 
@@ -88,27 +88,20 @@ pub async fn discover(attachment: &Attachment, aws: &Aws) -> Result<Discovery, A
             Err(error) => return Err(error),
         }
     }
-    let seen: Vec<Seen> = attachment
-        .agents
-        .iter()
-        .map(|agent| {
-            let instance = found.remove(&agent.instance_id);
-            let refusal = match &instance {
-                None => Some(format!("AWS has no `{}`", agent.instance_id)),
-                Some(instance) => refusal(instance, attachment),
-            };
-            Seen {
-                agent: agent.clone(),
-                instance,
-                refusal,
-            }
-        })
-        .collect();
-    let ids: Vec<String> = attachment
-        .agents
-        .iter()
-        .map(|agent| agent.instance_id.clone())
-        .collect();
+    let (mut seen, mut ids) = (Vec::new(), Vec::new());
+    for agent in &attachment.agents {
+        let instance = found.remove(&agent.instance_id);
+        let refusal = match &instance {
+            None => Some(format!("AWS has no `{}`", agent.instance_id)),
+            Some(instance) => refusal(instance, attachment),
+        };
+        seen.push(Seen {
+            agent: agent.clone(),
+            instance,
+            refusal,
+        });
+        ids.push(agent.instance_id.clone());
+    }
     let reached = aws
         .reached_by_ssm(&ids)
         .await
@@ -151,10 +144,7 @@ pub(super) fn refusal(instance: &Instance, attachment: &Attachment) -> Option<St
     else {
         return Some(format!("`{id}` is not a machine in the Terraform outputs"));
     };
-    if matches!(
-        instance.state,
-        InstanceState::ShuttingDown | InstanceState::Terminated
-    ) {
+    if instance.state.is_gone() {
         return Some(format!("`{id}` is {}", instance.state));
     }
     match instance.tags.get(key) {
@@ -184,9 +174,14 @@ pub(super) fn refusal(instance: &Instance, attachment: &Attachment) -> Option<St
     }
 }
 
+/// Returns the first of these tags that means production.
+pub(crate) fn production_tag(tags: &BTreeMap<String, String>) -> Option<(&String, &String)> {
+    tags.iter().find(|(key, value)| is_production(key, value))
+}
+
 /// Returns whether a machine is for production, according to a tag about its purpose or a word in its
 /// name. If it is unclear, the answer is yes, because the machine is then not changed.
-pub(crate) fn is_production(key: &str, value: &str) -> bool {
+fn is_production(key: &str, value: &str) -> bool {
     let keys = words(key);
     if PRODUCTION.contains(&keys.join("-").as_str()) {
         // A tag such as `production`, often without a value.
@@ -359,6 +354,7 @@ pub struct Row {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::aws::InstanceState;
 
     #[test]
     fn production_is_recognized_but_not_similar_words() {

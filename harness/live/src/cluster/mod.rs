@@ -104,7 +104,7 @@ pub fn capabilities(with_ssm: bool) -> BTreeSet<Capability> {
 /// A running cluster on AWS.
 pub struct LiveCluster {
     machines: Machines,
-    nomad: NomadCluster,
+    pub(crate) nomad: NomadCluster,
     pub(crate) abilities: Abilities,
     without_ssm: Option<String>,
     descriptions: Descriptions,
@@ -148,16 +148,7 @@ impl LiveCluster {
     /// Finds out which faults work here. It changes nothing.
     pub(crate) async fn inspect(&mut self, discovery: &Discovery) {
         self.abilities = Abilities::inspect(&self.machines, discovery).await;
-        self.nomad
-            .set_without_python(self.abilities.without_python.clone());
-    }
-
-    pub(crate) fn nomad(&self) -> &NomadCluster {
-        &self.nomad
-    }
-
-    pub(crate) fn nomad_mut(&mut self) -> &mut NomadCluster {
-        &mut self.nomad
+        self.nomad.without_python = self.abilities.without_python.clone();
     }
 
     /// Returns the machines.
@@ -190,13 +181,7 @@ impl LiveCluster {
         }
         let ended = self.machines.end_process(agent, script).await;
         if let Ok(Some(code)) = ended {
-            self.processes().insert(
-                agent.clone(),
-                AgentState::Exited {
-                    code,
-                    oom_killed: false,
-                },
-            );
+            self.processes().insert(agent.clone(), exited(code));
         } else {
             // The script may have done half of its work. If this fails, too, the journal keeps the entry.
             drop(self.machines.start(agent).await);
@@ -253,11 +238,12 @@ where
 #[error("it was over too early: somebody else has healed it, or this computer could not renew it")]
 struct EndedEarly;
 
-/// EC2 knows no exit code.
-const OFF: AgentState = AgentState::Exited {
-    code: 0,
-    oom_killed: false,
-};
+fn exited(code: i64) -> AgentState {
+    AgentState::Exited {
+        code,
+        oom_killed: false,
+    }
+}
 
 #[async_trait]
 impl Target for LiveCluster {
@@ -327,10 +313,9 @@ impl Target for LiveCluster {
             .map_err(failed("get the state of", agent))?;
         Ok(match machine.map(|machine| machine.state) {
             Some(InstanceState::Running) => AgentState::Running,
-            Some(InstanceState::Terminated | InstanceState::ShuttingDown) | None => {
-                AgentState::Gone
-            }
-            Some(_) => OFF,
+            // EC2 knows no exit code.
+            Some(state) if !state.is_gone() => exited(0),
+            _ => AgentState::Gone,
         })
     }
 

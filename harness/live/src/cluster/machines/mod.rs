@@ -124,19 +124,14 @@ impl Machines {
     }
 
     fn id(&self, agent: &AgentName) -> Result<String, LeverError> {
-        let found = self
-            .attachment
-            .agent(agent)
-            .map(|agent| agent.instance_id.clone());
-        found.ok_or_else(|| LeverError::NoAgent {
+        if let Some(found) = self.attachment.agent(agent) {
+            return Ok(found.instance_id.clone());
+        }
+        let agents = self.attachment.agents.iter();
+        let names: Vec<_> = agents.map(|agent| format!("`{}`", agent.name)).collect();
+        Err(LeverError::NoAgent {
             agent: agent.clone(),
-            known: self
-                .attachment
-                .agents
-                .iter()
-                .map(|agent| format!("`{}`", agent.name))
-                .collect::<Vec<_>>()
-                .join(", "),
+            known: names.join(", "),
         })
     }
 
@@ -145,17 +140,16 @@ impl Machines {
     /// # Errors
     /// [`LeverError::Refused`].
     pub fn permit(&self, discovery: &Discovery) -> Result<(), LeverError> {
-        self.refuse(discovery.refusals())
-    }
-
-    fn refuse(&self, reasons: Vec<String>) -> Result<(), LeverError> {
+        let reasons = discovery.refusals();
         if reasons.is_empty() {
             return Ok(());
         }
-        Err(LeverError::Refused(Refused {
-            name: self.attachment.name.clone(),
-            reasons,
-        }))
+        Err(self.refused(reasons))
+    }
+
+    fn refused(&self, reasons: Vec<String>) -> LeverError {
+        let name = self.attachment.name.clone();
+        LeverError::Refused(Refused { name, reasons })
     }
 
     /// Returns all machines that still exist, by their IDs.
@@ -178,19 +172,14 @@ impl Machines {
     /// different than when the cluster was attached.
     async fn machine(&self, agent: &AgentName) -> Result<Instance, LeverError> {
         let id = self.id(agent)?;
-        let found = self.look().await?.remove(&id);
-        let why = match &found {
-            None => Some(format!(
-                "`{id}` no longer exists or no longer has the cluster's tag"
-            )),
-            Some(instance) => refusal(instance, &self.attachment),
+        let why = match self.look().await?.remove(&id) {
+            None => format!("`{id}` no longer exists or no longer has the cluster's tag"),
+            Some(instance) => match refusal(&instance, &self.attachment) {
+                Some(why) => why,
+                None => return Ok(instance),
+            },
         };
-        self.refuse(
-            why.map(|why| format!("`{agent}`: {why}"))
-                .into_iter()
-                .collect(),
-        )?;
-        Ok(found.expect("else it is refused"))
+        Err(self.refused(vec![format!("`{agent}`: {why}")]))
     }
 
     /// Records a change to an agent's machine before it is made.
@@ -403,16 +392,13 @@ impl Machines {
     /// # Errors
     /// [`LeverError`]. The entry is kept.
     pub async fn undo(&self, entry: &Entry) -> Result<(), LeverError> {
+        let agent = entry.agent.clone();
         match &entry.done {
-            Done::Stop | Done::Kill | Done::Reboot => self.start(&entry.agent).await.map(drop),
-            Done::Drain => Err(LeverError::ByNomad {
-                agent: entry.agent.clone(),
-            }),
-            Done::Pause => self.resume(&entry.agent).await,
-            Done::Isolate { .. } => self.rejoin(&entry.agent).await,
-            Done::Terminate => Err(LeverError::Terminated {
-                agent: entry.agent.clone(),
-            }),
+            Done::Stop | Done::Kill | Done::Reboot => self.start(&agent).await.map(drop),
+            Done::Drain => Err(LeverError::ByNomad { agent }),
+            Done::Pause => self.resume(&agent).await,
+            Done::Isolate { .. } => self.rejoin(&agent).await,
+            Done::Terminate => Err(LeverError::Terminated { agent }),
         }
     }
 

@@ -66,9 +66,7 @@ impl Machines {
         let output = self
             .inject(agent, Done::Kill, Scripted::Kill, script)
             .await?;
-        self.faults()
-            .renewals
-            .remove(&(agent.clone(), Scripted::Pause));
+        self.stop_renewing(agent, Scripted::Pause);
         Ok(output
             .lines()
             .find_map(|line| line.strip_prefix("exit ")?.parse().ok()))

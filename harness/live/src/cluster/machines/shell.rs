@@ -120,17 +120,9 @@ impl Machines {
     /// Cancels the commands whose end this computer has not seen.
     #[doc(hidden)]
     pub async fn cancel_commands(&self) {
-        for file in self
-            .courier
-            .pending
-            .read_dir()
-            .into_iter()
-            .flatten()
-            .flatten()
-        {
-            self.courier
-                .cancel(&file.file_name().to_string_lossy())
-                .await;
+        let courier = &self.courier;
+        for file in courier.pending.read_dir().into_iter().flatten().flatten() {
+            courier.cancel(&file.file_name().to_string_lossy()).await;
         }
     }
 
