@@ -14,6 +14,9 @@ use crate::poll::{Look, eventually};
 const SECTION: &str = "ACL";
 /// Rules of a policy that may only read jobs of the default namespace.
 pub(super) const READER: &str = "namespace \"default\" { policy = \"read\" }";
+pub(super) const WRITER: &str = "namespace \"default\" { policy = \"write\" }";
+pub(super) const NODE_READER: &str = "node { policy = \"read\" }";
+pub(super) const AGENT_READER: &str = "agent { policy = \"read\" }";
 
 pub(super) const CASES: &[Case] = &[
     law!(bootstrapping_works_once),
@@ -65,6 +68,15 @@ fn path_of(token: &Value) -> String {
     format!("acl/token/{accessor}")
 }
 
+/// Like [`Fixture::read`], with another token or at another agent.
+pub(super) async fn read_with(api: &Api, path: &str) -> Result<Value, Broken> {
+    api.exchange(&get(path)).await?.value()
+}
+
+pub(super) async fn may_read(api: &Api, path: &str) -> Law {
+    api.exchange(&get(path)).await?.success()
+}
+
 pub(super) async fn denied(api: &Api, request: Exchange) -> Law {
     api.exchange(&request)
         .await?
@@ -72,10 +84,8 @@ pub(super) async fn denied(api: &Api, request: Exchange) -> Law {
 }
 
 async fn bootstrapping_works_once(fixture: &Fixture) -> Law {
-    fixture
-        .put("acl/bootstrap", &json!({}))
-        .await?
-        .refused(400, "ACL bootstrap already done (reset index: ")
+    let answer = fixture.put("acl/bootstrap", &json!({})).await?;
+    answer.refused(400, "ACL bootstrap already done (reset index: ")
 }
 
 async fn the_management_token_sees_itself(fixture: &Fixture) -> Law {
@@ -113,10 +123,8 @@ async fn an_unknown_token_is_refused(fixture: &Fixture) -> Law {
 
 async fn a_client_token_needs_a_policy(fixture: &Fixture) -> Law {
     let body = json!({ "Name": "none", "Type": "client" });
-    fixture
-        .put("acl/token", &body)
-        .await?
-        .refused(400, "client token missing policies")
+    let answer = fixture.put("acl/token", &body).await?;
+    answer.refused(400, "client token missing policies")
 }
 
 async fn a_token_may_name_a_policy_that_does_not_exist(fixture: &Fixture) -> Law {
@@ -127,67 +135,56 @@ async fn a_token_may_name_a_policy_that_does_not_exist(fixture: &Fixture) -> Law
 
 async fn a_management_token_has_no_policy(fixture: &Fixture) -> Law {
     let body = json!({ "Type": "management", "Policies": ["any"] });
-    fixture
-        .put("acl/token", &body)
-        .await?
-        .refused(400, "management token cannot be associated with policies")
+    let answer = fixture.put("acl/token", &body).await?;
+    answer.refused(400, "management token cannot be associated with policies")
 }
 
 async fn a_token_is_client_or_management(fixture: &Fixture) -> Law {
     let body = json!({ "Type": "owner" });
-    fixture
-        .put("acl/token", &body)
-        .await?
-        .refused(400, "token type must be client or management")
+    let answer = fixture.put("acl/token", &body).await?;
+    answer.refused(400, "token type must be client or management")
 }
 
 async fn a_new_token_has_an_accessor_and_a_secret(fixture: &Fixture) -> Law {
     let name = fixture.named("owner");
     let body = json!({ "Name": name, "Type": "management" });
     let token = fixture.token(&body).await?;
-    ensure!(token["Name"] == name, "got {}", token["Name"]);
+    ensure!(token["Name"] == name, "got {}", token["Name"])?;
     for key in ["AccessorID", "SecretID"] {
         let id = token[key].as_str().unwrap_or_default();
-        ensure!(uuid::Uuid::parse_str(id).is_ok(), "`{key}` is not a UUID");
+        ensure!(uuid::Uuid::parse_str(id).is_ok(), "`{key}` is not a UUID")?;
     }
-    with_token_of(fixture, &token)?
-        .exchange(&get("nodes"))
-        .await?
-        .success()
+    may_read(&with_token_of(fixture, &token)?, "nodes").await
 }
 
 async fn a_list_of_tokens_hides_the_secrets(fixture: &Fixture) -> Law {
     let tokens = fixture.read("acl/tokens").await?;
     let some = items(&tokens);
-    ensure!(!some.is_empty(), "no tokens");
+    ensure!(!some.is_empty(), "no tokens")?;
     let shown = some.iter().filter(|token| token.get("SecretID").is_some());
     let shown = shown.count();
-    ensure!(shown == 0, "{shown} tokens show their secret");
+    ensure!(shown == 0, "{shown} tokens show their secret")?;
     let keys = ["AccessorID", "Name", "Type", "Policies", "Global"];
     some[0].must_have_keys_as("a token", &keys)
 }
 
 async fn an_unknown_accessor_is_404(fixture: &Fixture) -> Law {
     let path = format!("acl/token/{}", uuid::Uuid::new_v4());
-    fixture
-        .get(&path)
-        .await?
-        .refused(404, "ACL token not found")
+    let answer = fixture.get(&path).await?;
+    answer.refused(404, "ACL token not found")
 }
 
 async fn deleting_an_unknown_token_is_refused(fixture: &Fixture) -> Law {
     let path = format!("acl/token/{}", uuid::Uuid::new_v4());
-    fixture
-        .delete(&path)
-        .await?
-        .refused(400, "Cannot delete nonexistent tokens")
+    let answer = fixture.delete(&path).await?;
+    answer.refused(400, "Cannot delete nonexistent tokens")
 }
 
 async fn a_deleted_token_is_refused(fixture: &Fixture) -> Law {
     let body = json!({ "Name": fixture.named("gone"), "Type": "management" });
     let token = fixture.write("acl/token", &body).await?;
     let api = with_token_of(fixture, &token)?;
-    api.exchange(&get("nodes")).await?.success()?;
+    may_read(&api, "nodes").await?;
     fixture.delete(&path_of(&token)).await?.empty()?;
     api.exchange(&get("nodes")).await?.status(403).map(drop)
 }
@@ -200,8 +197,7 @@ async fn a_tokens_name_can_be_changed(fixture: &Fixture) -> Law {
     let changed = fixture.write(&path, &token).await?;
     changed["Name"].must_be(&token["Name"])?;
     let same = changed["SecretID"] == token["SecretID"];
-    ensure!(same, "the secret changed as well");
-    Ok(())
+    ensure!(same, "the secret changed as well")
 }
 
 async fn writing_a_policy_returns_an_empty_body(fixture: &Fixture) -> Law {
@@ -211,7 +207,7 @@ async fn writing_a_policy_returns_an_empty_body(fixture: &Fixture) -> Law {
     let body = json!({ "Name": name, "Description": "reads", "Rules": READER });
     fixture.put(&path, &body).await?.empty()?;
     let policy = fixture.read(&path).await?;
-    ensure!(policy["Rules"] == READER, "got {policy}");
+    ensure!(policy["Rules"] == READER, "got {policy}")?;
     policy.must_have("Description", "reads")
 }
 
@@ -223,10 +219,8 @@ async fn a_policy_with_invalid_rules_is_refused(fixture: &Fixture) -> Law {
         "namespace \"default\" { policy = \"everything\" }",
     ] {
         let body = json!({ "Name": name, "Rules": rules });
-        fixture
-            .put(&format!("acl/policy/{name}"), &body)
-            .await?
-            .refused(status, "policy 0 invalid")?;
+        let answer = fixture.put(&format!("acl/policy/{name}"), &body).await?;
+        answer.refused(status, "policy 0 invalid")?;
     }
     Ok(())
 }
@@ -242,10 +236,8 @@ async fn a_policys_name_must_match_the_path(fixture: &Fixture) -> Law {
 async fn a_policys_name_cannot_contain_spaces(fixture: &Fixture) -> Law {
     let status = if fixture.at_least(1, 3, 0) { 400 } else { 404 };
     let body = json!({ "Name": "two words", "Rules": READER });
-    fixture
-        .put("acl/policy/two%20words", &body)
-        .await?
-        .refused(status, "invalid name")
+    let answer = fixture.put("acl/policy/two%20words", &body).await?;
+    answer.refused(status, "invalid name")
 }
 
 async fn an_unknown_policy_is_404(fixture: &Fixture) -> Law {
@@ -267,9 +259,9 @@ async fn a_deleted_policy_is_gone(fixture: &Fixture) -> Law {
 async fn a_token_sees_only_its_own_policies(fixture: &Fixture) -> Law {
     let token = fixture.with_rules("one", READER).await?;
     fixture.with_rules("other", READER).await?;
-    let seen = token.exchange(&get("acl/policies")).await?.value()?;
+    let seen = read_with(&token, "acl/policies").await?;
     let names = texts(&seen, "Name");
-    ensure!(names == [fixture.named("one")], "it sees {names:?}");
+    ensure!(names == [fixture.named("one")], "it sees {names:?}")?;
     let other = format!("acl/policy/{}", fixture.named("other"));
     denied(&token, get(&other)).await
 }
@@ -277,7 +269,7 @@ async fn a_token_sees_only_its_own_policies(fixture: &Fixture) -> Law {
 async fn a_reader_can_read_jobs_but_not_submit_them(fixture: &Fixture) -> Law {
     let reader = fixture.with_rules("reader", READER).await?;
     for path in ["jobs", "allocations", "evaluations", "deployments"] {
-        reader.exchange(&get(path)).await?.success()?;
+        may_read(&reader, path).await?;
     }
     let job = sample_jobs::waiting(fixture, "web");
     fixture.purge_at_end(sample_jobs::id(&job));
@@ -296,24 +288,18 @@ async fn a_reader_of_one_namespace_sees_no_nodes(fixture: &Fixture) -> Law {
 async fn single_capabilities_are_granted(fixture: &Fixture) -> Law {
     let rules = "namespace \"default\" { capabilities = [\"list-jobs\"] }";
     let lister = fixture.with_rules("lister", rules).await?;
-    let job = sample_jobs::waiting(fixture, "web");
-    fixture.register(&job).await?;
+    let job = fixture.register_waiting().await?;
     let list = format!("jobs?prefix={}", sample_jobs::id(&job));
-    let seen = lister.exchange(&get(&list)).await?.value()?;
+    let seen = read_with(&lister, &list).await?;
     seen.must_have_items(1)?;
     denied(&lister, get(&format!("job/{}", sample_jobs::id(&job)))).await
 }
 
 async fn node_rights_are_separate_from_namespace_rights(fixture: &Fixture) -> Law {
-    let reader = fixture
-        .with_rules("nodes", "node { policy = \"read\" }")
-        .await?;
-    reader.exchange(&get("nodes")).await?.success()?;
+    let reader = fixture.with_rules("nodes", NODE_READER).await?;
+    may_read(&reader, "nodes").await?;
     let node = fixture.first_node().await?;
-    reader
-        .exchange(&get(&format!("node/{node}")))
-        .await?
-        .success()?;
+    may_read(&reader, &format!("node/{node}")).await?;
     denied(&reader, get("jobs")).await?;
     let path = format!("node/{node}/eligibility");
     let body = json!({ "Eligibility": "eligible" });
@@ -346,8 +332,8 @@ async fn a_token_can_read_itself_by_its_accessor(fixture: &Fixture) -> Law {
     let token = fixture.token(&body).await?;
     let own = with_token_of(fixture, &token)?;
     let path = path_of(&token);
-    let seen = own.exchange(&get(&path)).await?.value()?;
-    ensure!(seen["SecretID"] == token["SecretID"], "another secret");
+    let seen = read_with(&own, &path).await?;
+    ensure!(seen["SecretID"] == token["SecretID"], "another secret")?;
     let other = fixture.read("acl/token/self").await?;
     let path = path_of(&other);
     denied(&own, get(&path)).await
@@ -357,7 +343,7 @@ async fn a_token_expires(fixture: &Fixture) -> Law {
     let body = json!({ "Type": "management", "ExpirationTTL": "1h" });
     let token = fixture.token(&body).await?;
     let time = token["ExpirationTime"].as_str().unwrap_or_default();
-    ensure!(time.starts_with("20"), "it expires at `{time}`");
+    ensure!(time.starts_with("20"), "it expires at `{time}`")?;
     let body = json!({ "Type": "management", "ExpirationTTL": "1s" });
     fixture.put("acl/token", &body).await?.status(400).map(drop)
 }

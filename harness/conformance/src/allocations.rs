@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::acl::denied;
+use super::acl::{READER, denied};
 use super::answer::{Expect as _, ExpectJson as _, items, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
@@ -87,20 +87,19 @@ async fn a_running_tasks_events_come_in_order(fixture: &Fixture) -> Law {
     ensure!(
         events == ["Received", "Task Setup", "Started"],
         "got {events:?}"
-    );
+    )?;
     let words = texts(&state["Events"], "DisplayMessage");
     let expected = [
         "Task received by client",
         "Building Task Directory",
         "Task started by client",
     ];
-    ensure!(words == expected, "got {words:?}");
+    ensure!(words == expected, "got {words:?}")?;
     let times: Vec<_> = items(&state["Events"])
         .iter()
         .map(|event| event["Time"].as_u64())
         .collect();
-    ensure!(times.is_sorted(), "got {times:?}");
-    Ok(())
+    ensure!(times.is_sorted(), "got {times:?}")
 }
 
 async fn a_running_task_has_no_finish_time(fixture: &Fixture) -> Law {
@@ -109,7 +108,7 @@ async fn a_running_task_has_no_finish_time(fixture: &Fixture) -> Law {
     let state = &alloc["TaskStates"]["main"];
     for time in ["FinishedAt", "LastRestart"] {
         let is_null = state.get(time).is_some_and(Value::is_null);
-        ensure!(is_null, "`{time}` is not null: {state}");
+        ensure!(is_null, "`{time}` is not null: {state}")?;
     }
     let event = &state["Events"][0];
     let keys = ["ExitCode", "Signal", "FailsTask", "Message", "KillReason"];
@@ -136,10 +135,9 @@ async fn an_allocation_shows_its_resources(fixture: &Fixture) -> Law {
     let alloc = fixture.read(&format!("allocation/{id}")).await?;
     let given = &alloc["AllocatedResources"];
     let task = &given["Tasks"]["main"];
-    ensure!(task["Cpu"]["CpuShares"] == 20, "got {given}");
-    ensure!(task["Memory"]["MemoryMB"] == 16, "got {given}");
-    ensure!(given["Shared"]["DiskMB"] == 300, "got {given}");
-    Ok(())
+    ensure!(task["Cpu"]["CpuShares"] == 20, "got {given}")?;
+    ensure!(task["Memory"]["MemoryMB"] == 16, "got {given}")?;
+    ensure!(given["Shared"]["DiskMB"] == 300, "got {given}")
 }
 
 async fn an_allocation_carries_its_job_as_it_was(fixture: &Fixture) -> Law {
@@ -147,13 +145,11 @@ async fn an_allocation_carries_its_job_as_it_was(fixture: &Fixture) -> Law {
     fixture.wait_deployed(&job, "successful").await?;
     job = sample_jobs::changed(&job, "new");
     fixture.register(&job).await?;
-    let path = format!("job/{}/allocations", sample_jobs::id(&job));
     let two = |allocs: &Value| items(allocs).len() == 2;
-    fixture.wait_for("a replacement", &path, two).await?;
+    fixture.wait_allocs(&job, "a replacement", two).await?;
     let old = fixture.read(&format!("allocation/{id}")).await?;
     let version = &old["Job"]["Version"];
-    ensure!(*version == 0, "it carries version {version}");
-    Ok(())
+    ensure!(*version == 0, "it carries version {version}")
 }
 
 async fn a_healthy_allocation_is_marked_as_healthy(fixture: &Fixture) -> Law {
@@ -163,10 +159,9 @@ async fn a_healthy_allocation_is_marked_as_healthy(fixture: &Fixture) -> Law {
     let health = &alloc["DeploymentStatus"];
     health.must_have("Healthy", true)?;
     let time = health["Timestamp"].as_str().unwrap_or_default();
-    ensure!(time.starts_with("20"), "got {health}");
+    ensure!(time.starts_with("20"), "got {health}")?;
     let has = alloc["DeploymentID"].as_str().is_some();
-    ensure!(has, "it names no deployment");
-    Ok(())
+    ensure!(has, "it names no deployment")
 }
 
 async fn a_stopped_allocation_is_replaced(fixture: &Fixture) -> Law {
@@ -176,7 +171,7 @@ async fn a_stopped_allocation_is_replaced(fixture: &Fixture) -> Law {
     let eval = fixture.wait_evaluated(&reply).await?;
     eval.must_have("TriggeredBy", "alloc-stop")?;
     let allocs = fixture.wait_running(&job, 1).await?;
-    ensure!(allocs[0]["ID"] != id, "the same still runs");
+    ensure!(allocs[0]["ID"] != id, "the same still runs")?;
     let old = fixture.read(&format!("allocation/{id}")).await?;
     old["DesiredStatus"].must_be("stop")?;
     old["DesiredDescription"].must_be("alloc is being migrated")
@@ -184,16 +179,13 @@ async fn a_stopped_allocation_is_replaced(fixture: &Fixture) -> Law {
 
 async fn stopping_an_unknown_allocation_is_404(fixture: &Fixture) -> Law {
     let path = format!("allocation/{}/stop", uuid::Uuid::new_v4());
-    fixture
-        .put(&path, &json!({}))
-        .await?
-        .refused(404, "allocation not found")
+    let answer = fixture.put(&path, &json!({})).await?;
+    answer.refused(404, "allocation not found")
 }
 
 async fn stopping_an_allocation_needs_the_right(fixture: &Fixture) -> Law {
     let (_, id) = one(fixture).await?;
-    let rules = "namespace \"default\" { policy = \"read\" }";
-    let reader = fixture.with_rules("reader", rules).await?;
+    let reader = fixture.with_rules("reader", READER).await?;
     let request = crate::nomad::Exchange::new("PUT", &format!("allocation/{id}/stop"));
     denied(&reader, request).await
 }
@@ -212,7 +204,7 @@ async fn a_stopped_task_gets_an_interrupt_and_exits_with_0(fixture: &Fixture) ->
     let events = texts(&state["Events"], "Type");
     let end = events.get(events.len().saturating_sub(3)..);
     let expected = ["Killing", "Terminated", "Killed"];
-    ensure!(end == Some(&expected[..]), "got {events:?}");
+    ensure!(end == Some(&expected[..]), "got {events:?}")?;
     let events = items(&state["Events"]);
     let end = &events[events.len() - 2]["Details"];
     // When Nomad stops a task, it sometimes ends the executor before it has read the exit code. It then reports its own
@@ -221,21 +213,18 @@ async fn a_stopped_task_gets_an_interrupt_and_exits_with_0(fixture: &Fixture) ->
     ensure!(
         end["exit_code"] == "0" || is_code_lost,
         "it ended with {end}"
-    );
+    )?;
     let killing = events.iter().find(|event| event["Type"] == "Killing");
     let words = killing.map(|event| &event["DisplayMessage"]);
     let expected = json!("Sent interrupt. Waiting 5s before force killing");
-    ensure!(words == Some(&expected), "got {words:?}");
-    Ok(())
+    ensure!(words == Some(&expected), "got {words:?}")
 }
 
 async fn a_task_can_be_restarted(fixture: &Fixture) -> Law {
     let (_, id) = one(fixture).await?;
     let path = format!("client/allocation/{id}/restart");
-    fixture
-        .put(&path, &json!({ "TaskName": "main" }))
-        .await?
-        .success()?;
+    let answer = fixture.put(&path, &json!({ "TaskName": "main" })).await?;
+    answer.success()?;
     let again = |alloc: &Value| {
         let state = &alloc["TaskStates"]["main"];
         let kinds = texts(&state["Events"], "Type");
@@ -250,10 +239,8 @@ async fn a_task_can_be_restarted(fixture: &Fixture) -> Law {
 async fn restarting_an_unknown_task_is_refused(fixture: &Fixture) -> Law {
     let (_, id) = one(fixture).await?;
     let path = format!("client/allocation/{id}/restart");
-    fixture
-        .put(&path, &json!({ "TaskName": "nobody" }))
-        .await?
-        .refused(500, "Could not find task")
+    let answer = fixture.put(&path, &json!({ "TaskName": "nobody" })).await?;
+    answer.refused(500, "Could not find task")
 }
 
 async fn a_task_can_be_sent_a_signal(fixture: &Fixture) -> Law {
@@ -293,13 +280,12 @@ async fn a_stub_has_resources_only_on_request(fixture: &Fixture) -> Law {
     let path = format!("allocations?prefix={id}");
     let plain = fixture.read(&path).await?;
     let hidden = plain[0]["AllocatedResources"].is_null();
-    ensure!(hidden, "unasked: {plain}");
+    ensure!(hidden, "unasked: {plain}")?;
     let with = fixture.read(&format!("{path}&resources=true")).await?;
     let shown = with[0]["AllocatedResources"].is_object();
-    ensure!(shown, "request for, and absent: {with}");
+    ensure!(shown, "request for, and absent: {with}")?;
     let without = fixture.read(&format!("{path}&task_states=false")).await?;
-    ensure!(without[0]["TaskStates"].is_null(), "got {without}");
-    Ok(())
+    ensure!(without[0]["TaskStates"].is_null(), "got {without}")
 }
 
 async fn an_unknown_path_of_an_allocation_is_404(fixture: &Fixture) -> Law {
@@ -312,14 +298,12 @@ async fn a_replacement_names_its_predecessor(fixture: &Fixture) -> Law {
     fixture
         .write(&format!("allocation/{id}/stop"), &json!({}))
         .await?;
-    let path = format!("job/{}/allocations", sample_jobs::id(&job));
     let two = |allocs: &Value| items(allocs).len() == 2;
-    let allocs = fixture.wait_for("a replacement", &path, two).await?;
+    let allocs = fixture.wait_allocs(&job, "a replacement", two).await?;
     let new = items(&allocs).iter().find(|alloc| alloc["ID"] != id);
     let new = new
         .and_then(|alloc| alloc["ID"].as_str())
         .unwrap_or_default();
     let new = fixture.read(&format!("allocation/{new}")).await?;
-    ensure!(new["PreviousAllocation"] == id, "got {new}");
-    Ok(())
+    ensure!(new["PreviousAllocation"] == id, "got {new}")
 }

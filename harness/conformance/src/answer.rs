@@ -49,8 +49,7 @@ impl Expect for Answer {
             "{}: expected the text `{text}`, got `{}`",
             answer.call,
             truncated(&body)
-        );
-        Ok(())
+        )
     }
 
     fn value(self) -> Result<Value, Broken> {
@@ -63,13 +62,11 @@ impl Expect for Answer {
 
     fn empty(self) -> Law {
         let answer = self.status(200)?;
-        if answer.body.is_empty() {
-            return Ok(());
-        }
         let (call, body) = (&answer.call, truncated(&answer.text()));
-        Err(Broken::new(format!(
+        ensure!(
+            answer.body.is_empty(),
             "{call}: expected no body, got `{body}`"
-        )))
+        )
     }
 
     fn success(self) -> Law {
@@ -81,12 +78,16 @@ impl Expect for Answer {
 pub(super) trait ExpectJson {
     /// It must be this value.
     fn must_be(&self, expected: impl Serialize) -> Law;
+    /// The same, but the error says that `name` is something else.
+    fn must_be_as(&self, name: &str, expected: impl Serialize) -> Law;
     /// It must be an object with this value under this key.
     fn must_have(&self, key: &str, expected: impl Serialize) -> Law;
     /// It must be an object with all these keys.
     fn must_have_keys(&self, keys: &[&str]) -> Law;
     /// The same for an object that is large or has secrets: the error calls it `name`, and does not show it.
     fn must_have_keys_as(&self, name: &str, keys: &[&str]) -> Law;
+    /// The same for a part of `whole`, which the error shows.
+    fn must_have_keys_in(&self, whole: &Value, name: &str, keys: &[&str]) -> Law;
     /// It must have this many [`items`].
     fn must_have_items(&self, count: usize) -> Law;
     /// It must be an array in which some element has this text under this key.
@@ -95,36 +96,38 @@ pub(super) trait ExpectJson {
 
 impl ExpectJson for Value {
     fn must_be(&self, expected: impl Serialize) -> Law {
-        ensure!(*self == json!(expected), "got {self}");
-        Ok(())
+        ensure!(*self == json!(expected), "got {self}")
+    }
+
+    fn must_be_as(&self, name: &str, expected: impl Serialize) -> Law {
+        ensure!(*self == json!(expected), "{name} is {self}")
     }
 
     fn must_have(&self, key: &str, expected: impl Serialize) -> Law {
-        ensure!(self[key] == json!(expected), "got {self}");
-        Ok(())
+        ensure!(self[key] == json!(expected), "got {self}")
     }
 
     fn must_have_keys(&self, keys: &[&str]) -> Law {
-        let lacking = missing_keys(self, keys);
-        ensure!(lacking.is_empty(), "it does not have {lacking:?}: {self}");
-        Ok(())
+        self.must_have_keys_in(self, "it", keys)
+    }
+
+    fn must_have_keys_in(&self, whole: &Value, name: &str, keys: &[&str]) -> Law {
+        let checked = self.must_have_keys_as(name, keys);
+        checked.map_err(|broken| Broken::new(format!("{}: {whole}", broken.seen)))
     }
 
     fn must_have_keys_as(&self, name: &str, keys: &[&str]) -> Law {
         let lacking = missing_keys(self, keys);
-        ensure!(lacking.is_empty(), "{name} does not have {lacking:?}");
-        Ok(())
+        ensure!(lacking.is_empty(), "{name} does not have {lacking:?}")
     }
 
     fn must_have_items(&self, count: usize) -> Law {
-        ensure!(items(self).len() == count, "got {self}");
-        Ok(())
+        ensure!(items(self).len() == count, "got {self}")
     }
 
     fn must_list(&self, key: &str, text: &str) -> Law {
         let listed = texts(self, key);
-        ensure!(listed.contains(&text), "got {listed:?}");
-        Ok(())
+        ensure!(listed.contains(&text), "got {listed:?}")
     }
 }
 

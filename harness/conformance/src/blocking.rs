@@ -72,7 +72,7 @@ async fn wakes<T>(
         !shows(&before),
         "it is already changed: {:.200}",
         before.text()
-    );
+    )?;
     let following = async {
         let mut known = index(&before).max(1);
         loop {
@@ -84,8 +84,8 @@ async fn wakes<T>(
             ensure!(
                 now > known,
                 "after {took:?}, the index is {now}; it was {known}"
-            );
-            ensure!(took < Duration::from_secs(30), "it took {took:?}");
+            )?;
+            ensure!(took < Duration::from_secs(30), "it took {took:?}")?;
             if shows(&answer) {
                 return Ok(());
             }
@@ -100,20 +100,19 @@ async fn wakes<T>(
     tokio::try_join!(following, changing).map(drop)
 }
 
-async fn index_0_is_answered_at_once(fixture: &Fixture) -> Law {
+async fn answers_at_once(fixture: &Fixture, path: &str) -> Law {
     let start = Instant::now();
-    fixture.get("nodes?index=0&wait=30s").await?.success()?;
+    fixture.get(path).await?.success()?;
     let took = start.elapsed();
-    ensure!(took < SLACK, "it took {took:?}");
-    Ok(())
+    ensure!(took < SLACK, "it took {took:?}")
+}
+
+async fn index_0_is_answered_at_once(fixture: &Fixture) -> Law {
+    answers_at_once(fixture, "nodes?index=0&wait=30s").await
 }
 
 async fn an_old_index_is_answered_at_once(fixture: &Fixture) -> Law {
-    let start = Instant::now();
-    fixture.get("nodes?index=1&wait=30s").await?.success()?;
-    let took = start.elapsed();
-    ensure!(took < SLACK, "it took {took:?}");
-    Ok(())
+    answers_at_once(fixture, "nodes?index=1&wait=30s").await
 }
 
 async fn without_a_change_the_answer_comes_after_the_wait(fixture: &Fixture) -> Law {
@@ -124,10 +123,9 @@ async fn without_a_change_the_answer_comes_after_the_wait(fixture: &Fixture) -> 
     let answer = fixture.get(&path).await?.status(200)?;
     let took = start.elapsed();
     let wait = Duration::from_secs(2);
-    ensure!(took >= wait, "it took only {took:?}");
-    ensure!(took < wait + wait / 16 + SLACK, "it took {took:?}");
-    ensure!(self::index(&answer) == index, "the index rose");
-    Ok(())
+    ensure!(took >= wait, "it took only {took:?}")?;
+    ensure!(took < wait + wait / 16 + SLACK, "it took {took:?}")?;
+    ensure!(self::index(&answer) == index, "the index rose")
 }
 
 async fn a_change_ends_the_wait_of_its_object(fixture: &Fixture) -> Law {
@@ -147,8 +145,7 @@ async fn a_change_of_another_job_does_not_change_the_answer(fixture: &Fixture) -
     let (seen, written) = tokio::join!(fixture.get(&path), fixture.register(&other));
     written?;
     let seen = seen?.status(200)?;
-    ensure!(self::index(&seen) == index, "the index rose");
-    Ok(())
+    ensure!(self::index(&seen) == index, "the index rose")
 }
 
 async fn registering_the_job_ends_the_wait(fixture: &Fixture) -> Law {
@@ -201,10 +198,8 @@ async fn an_index_must_be_a_number(fixture: &Fixture) -> Law {
 async fn a_wait_must_be_a_duration(fixture: &Fixture) -> Law {
     for text in ["soon", "10"] {
         let path = format!("nodes?index=1&wait={text}");
-        fixture
-            .get(&path)
-            .await?
-            .refused(400, "Invalid wait time")?;
+        let answer = fixture.get(&path).await?;
+        answer.refused(400, "Invalid wait time")?;
     }
     Ok(())
 }
@@ -216,6 +211,5 @@ async fn stale_queries_wait_too(fixture: &Fixture) -> Law {
     let path = format!("job/{}?stale&index={index}&wait=1s", sample_jobs::id(&job));
     fixture.get(&path).await?.success()?;
     let took = start.elapsed();
-    ensure!(took >= Duration::from_secs(1), "it took only {took:?}");
-    Ok(())
+    ensure!(took >= Duration::from_secs(1), "it took only {took:?}")
 }

@@ -160,12 +160,13 @@ macro_rules! law {
 }
 pub(super) use law;
 
-/// Returns an error unless a condition is true. The other arguments format the text about what was seen.
+/// Is an error unless a condition is true. The other arguments format the text about what was seen.
 macro_rules! ensure {
     ($condition:expr, $($seen:tt)+) => {
-        let condition: bool = $condition;
-        if !condition {
-            return Err($crate::case::Broken::new(format!($($seen)+)));
+        if $condition {
+            Ok(())
+        } else {
+            Err($crate::case::Broken::new(format!($($seen)+)))
         }
     };
 }

@@ -40,6 +40,12 @@ fn parameterized(fixture: &Fixture, payload: &str) -> Value {
     job
 }
 
+async fn register_parent(fixture: &Fixture, payload: &str) -> Result<Value, Broken> {
+    let job = parameterized(fixture, payload);
+    fixture.register(&job).await?;
+    Ok(job)
+}
+
 fn periodic(fixture: &Fixture) -> Value {
     let mut job = sample_jobs::batch(fixture, "clock", 0);
     job["Periodic"] = json!({
@@ -68,8 +74,7 @@ async fn runs_without_evaluation(fixture: &Fixture, job: &Value, marked: &str) -
     let seen = fixture.read_job(job).await?;
     seen["Status"].must_be("running")?;
     let list = fixture.list_job(job).await?;
-    ensure!(list[0][marked] == true, "got {list}");
-    Ok(())
+    ensure!(list[0][marked] == true, "got {list}")
 }
 
 async fn a_parameterized_job_runs_and_has_no_evaluation(fixture: &Fixture) -> Law {
@@ -78,12 +83,11 @@ async fn a_parameterized_job_runs_and_has_no_evaluation(fixture: &Fixture) -> La
 }
 
 async fn a_dispatch_creates_a_child_job(fixture: &Fixture) -> Law {
-    let job = parameterized(fixture, "optional");
-    fixture.register(&job).await?;
+    let job = register_parent(fixture, "optional").await?;
     let reply = child(fixture, &job, json!({ "Meta": { "must": "1" } })).await?;
     let id = reply["DispatchedJobID"].as_str().unwrap_or_default();
     let start = format!("{}/dispatch-", sample_jobs::id(&job));
-    ensure!(id.starts_with(&start), "the child is `{id}`");
+    ensure!(id.starts_with(&start), "the child is `{id}`")?;
     fixture.wait_evaluated(&reply).await?;
     let path = format!("job/{}", id.replace('/', "%2F"));
     let dead = |job: &Value| job["Status"] == "dead";
@@ -95,20 +99,17 @@ async fn a_dispatch_creates_a_child_job(fixture: &Fixture) -> Law {
 }
 
 async fn a_dispatched_job_is_evaluated_from_the_start(fixture: &Fixture) -> Law {
-    let job = parameterized(fixture, "optional");
-    fixture.register(&job).await?;
+    let job = register_parent(fixture, "optional").await?;
     let reply = child(fixture, &job, json!({ "Meta": { "must": "1" } })).await?;
     let (job, eval) = (&reply["JobCreateIndex"], &reply["EvalCreateIndex"]);
     ensure!(
         job.is_u64() && job == eval,
         "the job has the index {job}, its evaluation {eval}"
-    );
-    Ok(())
+    )
 }
 
 async fn a_dispatched_job_gets_the_meta_and_payload(fixture: &Fixture) -> Law {
-    let job = parameterized(fixture, "optional");
-    fixture.register(&job).await?;
+    let job = register_parent(fixture, "optional").await?;
     let body = json!({ "Meta": { "must": "1", "may": "2" }, "Payload": "aGVsbG8=" });
     let reply = child(fixture, &job, body).await?;
     let id = reply["DispatchedJobID"].as_str().unwrap_or_default();
@@ -118,59 +119,45 @@ async fn a_dispatched_job_gets_the_meta_and_payload(fixture: &Fixture) -> Law {
     meta.must_have("must", "1")?;
     meta.must_have("may", "2")?;
     let payload = seen["Payload"].as_str().unwrap_or_default();
-    ensure!(!payload.is_empty(), "no payload");
-    Ok(())
+    ensure!(!payload.is_empty(), "no payload")
 }
 
 async fn a_dispatch_without_required_data_is_refused(fixture: &Fixture) -> Law {
-    let job = parameterized(fixture, "required");
-    fixture.register(&job).await?;
+    let job = register_parent(fixture, "required").await?;
     let words = "Payload is not provided but required by parameterized job";
-    dispatch(fixture, &job, json!({ "Meta": { "must": "1" } }))
-        .await?
-        .refused(500, words)?;
+    let answer = dispatch(fixture, &job, json!({ "Meta": { "must": "1" } })).await?;
+    answer.refused(500, words)?;
     let words = "Dispatch did not provide required meta keys: [must]";
-    dispatch(fixture, &job, json!({ "Payload": "aGVsbG8=" }))
-        .await?
-        .refused(500, words)
+    let answer = dispatch(fixture, &job, json!({ "Payload": "aGVsbG8=" })).await?;
+    answer.refused(500, words)
 }
 
 async fn a_dispatch_with_unknown_meta_is_refused(fixture: &Fixture) -> Law {
-    let job = parameterized(fixture, "optional");
-    fixture.register(&job).await?;
+    let job = register_parent(fixture, "optional").await?;
     let words = "Dispatch request included unpermitted metadata keys: [other]";
-    dispatch(
-        fixture,
-        &job,
-        json!({ "Meta": { "must": "1", "other": "2" } }),
-    )
-    .await?
-    .refused(500, words)
+    let body = json!({ "Meta": { "must": "1", "other": "2" } });
+    dispatch(fixture, &job, body).await?.refused(500, words)
 }
 
 async fn a_payload_may_be_forbidden(fixture: &Fixture) -> Law {
-    let job = parameterized(fixture, "forbidden");
-    fixture.register(&job).await?;
+    let job = register_parent(fixture, "forbidden").await?;
     let body = json!({ "Meta": { "must": "1" }, "Payload": "aGVsbG8=" });
     let words = "Payload provided but forbidden by parameterized job";
     dispatch(fixture, &job, body).await?.refused(500, words)
 }
 
 async fn dispatching_an_ordinary_job_is_refused(fixture: &Fixture) -> Law {
-    let job = sample_jobs::waiting(fixture, "web");
-    fixture.register(&job).await?;
+    let job = fixture.register_waiting().await?;
     let words = format!(
         "Specified job \"{}\" is not a parameterized job",
         sample_jobs::id(&job)
     );
-    dispatch(fixture, &job, json!({}))
-        .await?
-        .refused(500, &words)
+    let answer = dispatch(fixture, &job, json!({})).await?;
+    answer.refused(500, &words)
 }
 
 async fn a_parameterized_job_is_not_evaluated(fixture: &Fixture) -> Law {
-    let job = parameterized(fixture, "optional");
-    fixture.register(&job).await?;
+    let job = register_parent(fixture, "optional").await?;
     fixture
         .put_to(&job, "evaluate", &json!({ "JobID": sample_jobs::id(&job) }))
         .await?
@@ -178,8 +165,7 @@ async fn a_parameterized_job_is_not_evaluated(fixture: &Fixture) -> Law {
 }
 
 async fn a_parents_summary_counts_its_children(fixture: &Fixture) -> Law {
-    let job = parameterized(fixture, "optional");
-    fixture.register(&job).await?;
+    let job = register_parent(fixture, "optional").await?;
     child(fixture, &job, json!({ "Meta": { "must": "1" } })).await?;
     let path = format!("job/{}/summary", sample_jobs::id(&job));
     let dead = |summary: &Value| summary["Children"]["Dead"] == 1;
@@ -190,8 +176,7 @@ async fn a_parents_summary_counts_its_children(fixture: &Fixture) -> Law {
 }
 
 async fn the_same_idempotency_token_creates_one_child_job(fixture: &Fixture) -> Law {
-    let job = parameterized(fixture, "optional");
-    fixture.register(&job).await?;
+    let job = register_parent(fixture, "optional").await?;
     let path = format!(
         "job/{}/dispatch?idempotency_token=once",
         sample_jobs::id(&job)
@@ -201,8 +186,7 @@ async fn the_same_idempotency_token_creates_one_child_job(fixture: &Fixture) -> 
     let id = first["DispatchedJobID"].as_str().unwrap_or_default();
     fixture.purge_at_end(id);
     let second = fixture.write(&path, &body).await?;
-    ensure!(second["DispatchedJobID"] == id, "got {first}, {second}");
-    Ok(())
+    ensure!(second["DispatchedJobID"] == id, "got {first}, {second}")
 }
 
 async fn a_periodic_job_runs_and_has_no_evaluation(fixture: &Fixture) -> Law {
@@ -220,39 +204,31 @@ async fn a_periodic_job_can_be_forced_to_run(fixture: &Fixture) -> Law {
     let child = eval["JobID"].as_str().unwrap_or_default();
     fixture.purge_at_end(child);
     let start = format!("{}/periodic-", sample_jobs::id(&job));
-    ensure!(child.starts_with(&start), "the child is `{child}`");
+    ensure!(child.starts_with(&start), "the child is `{child}`")?;
     let path = format!("job/{}", child.replace('/', "%2F"));
     let seen = fixture.read(&path).await?;
     seen["ParentID"].must_be(sample_jobs::id(&job))?;
-    ensure!(items(&seen["TaskGroups"]).len() == 1, "got {seen}");
-    Ok(())
+    ensure!(items(&seen["TaskGroups"]).len() == 1, "got {seen}")
 }
 
 async fn only_a_periodic_job_can_be_forced_to_run(fixture: &Fixture) -> Law {
-    let job = sample_jobs::waiting(fixture, "web");
-    fixture.register(&job).await?;
-    fixture
-        .put_to(&job, "periodic/force", &json!({}))
-        .await?
-        .refused(500, "can't force launch non-periodic job")
+    let job = fixture.register_waiting().await?;
+    let answer = fixture.put_to(&job, "periodic/force", &json!({})).await?;
+    answer.refused(500, "can't force launch non-periodic job")
 }
 
 async fn a_periodic_job_must_be_a_batch_job(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::service(fixture, "web");
     job["Periodic"] = periodic(fixture)["Periodic"].clone();
-    fixture
-        .submit(&job)
-        .await?
-        .refused(500, "Periodic can only be used with \"batch\"")
+    let answer = fixture.submit(&job).await?;
+    answer.refused(500, "Periodic can only be used with \"batch\"")
 }
 
 async fn an_invalid_cron_expression_is_refused(fixture: &Fixture) -> Law {
     let mut job = periodic(fixture);
     job["Periodic"]["Spec"] = json!("now and then");
-    fixture
-        .submit(&job)
-        .await?
-        .refused(500, "Invalid cron spec")
+    let answer = fixture.submit(&job).await?;
+    answer.refused(500, "Invalid cron spec")
 }
 
 async fn a_plan_shows_the_next_launch(fixture: &Fixture) -> Law {
@@ -263,8 +239,7 @@ async fn a_plan_shows_the_next_launch(fixture: &Fixture) -> Law {
     ensure!(
         next.contains("-01-01T00:00:00Z"),
         "the next launch is {next}"
-    );
-    Ok(())
+    )
 }
 
 async fn a_periodic_job_has_a_time_zone(fixture: &Fixture) -> Law {
@@ -299,7 +274,7 @@ async fn a_filter_finds_the_jobs_that_create_others(fixture: &Fixture) -> Law {
         );
         let found = fixture.read(&path).await?;
         let ids = texts(&found, "ID");
-        ensure!(ids == [sample_jobs::id(job)], "`{filter}` finds {ids:?}");
+        ensure!(ids == [sample_jobs::id(job)], "`{filter}` finds {ids:?}")?;
     }
     Ok(())
 }

@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 
+use super::acl::read_with;
 use super::answer::Expect as _;
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
@@ -42,11 +43,11 @@ async fn reads_return_an_index_and_whether_there_is_a_leader(fixture: &Fixture) 
         let answer = fixture.get(path).await?.status(200)?;
         let index = answer.header("x-nomad-index").unwrap_or_default();
         let number: u64 = index.parse().unwrap_or(0);
-        ensure!(number >= 1, "{path}: the index is `{index}`");
+        ensure!(number >= 1, "{path}: the index is `{index}`")?;
         let known = answer.header("x-nomad-knownleader");
-        ensure!(known == Some("true"), "{path}: known leader {known:?}");
+        ensure!(known == Some("true"), "{path}: known leader {known:?}")?;
         let contact = answer.header("x-nomad-lastcontact");
-        ensure!(contact == Some("0"), "{path}: last contact {contact:?}");
+        ensure!(contact == Some("0"), "{path}: last contact {contact:?}")?;
     }
     Ok(())
 }
@@ -56,9 +57,9 @@ async fn a_404_also_has_an_index(fixture: &Fixture) -> Law {
     for path in ["job", "node", "evaluation", "allocation", "deployment"] {
         let answer = fixture.get(&format!("{path}/{id}")).await?.status(404)?;
         let has = answer.header("x-nomad-index").is_some();
-        ensure!(has, "{path}: no index");
+        ensure!(has, "{path}: no index")?;
         let known = answer.header("x-nomad-knownleader");
-        ensure!(known == Some("true"), "{path}: known leader {known:?}");
+        ensure!(known == Some("true"), "{path}: known leader {known:?}")?;
     }
     Ok(())
 }
@@ -70,8 +71,7 @@ async fn a_write_returns_its_index(fixture: &Fixture) -> Law {
     let header = answer.header("x-nomad-index").map(str::to_owned);
     let reply = answer.value()?;
     let index = reply["Index"].as_u64().map(|index| index.to_string());
-    ensure!(header.is_some() && header == index, "{header:?}, {reply}");
-    Ok(())
+    ensure!(header.is_some() && header == index, "{header:?}, {reply}")
 }
 
 async fn every_agent_accepts_writes(fixture: &Fixture) -> Law {
@@ -84,7 +84,7 @@ async fn every_agent_accepts_writes(fixture: &Fixture) -> Law {
         let request = Exchange::new("PUT", "jobs").json(&json!({ "Job": job }));
         entry.api.exchange(&request).await?.success()?;
         let seen = &fixture.read(&path).await?["Meta"];
-        ensure!(seen["agent"] == agent, "after a write at `{agent}`: {seen}");
+        ensure!(seen["agent"] == agent, "after a write at `{agent}`: {seen}")?;
     }
     Ok(())
 }
@@ -96,14 +96,13 @@ async fn a_write_is_seen_by_a_read_of_any_server(fixture: &Fixture) -> Law {
     for (turn, entry) in fixture.directory.servers().enumerate() {
         job["Priority"] = json!(20 + turn);
         fixture.register(&job).await?;
-        let seen = entry.api.exchange(&Exchange::new("GET", &path)).await?;
-        let seen = seen.value()?;
+        let seen = read_with(&entry.api, &path).await?;
         let who = &entry.info.name;
         ensure!(
             seen["Priority"] == 20 + turn,
             "{who} still has {}",
             seen["Priority"]
-        );
+        )?;
     }
     Ok(())
 }
@@ -129,10 +128,9 @@ async fn a_follower_answers_stale_reads_itself(fixture: &Fixture) -> Law {
         .status(200)?;
     let contact = answer.header("x-nomad-lastcontact").unwrap_or_default();
     let age: u64 = contact.parse().unwrap_or(u64::MAX);
-    ensure!(age < 10_000, "it is {contact} ms old");
+    ensure!(age < 10_000, "it is {contact} ms old")?;
     let known = answer.header("x-nomad-knownleader");
-    ensure!(known == Some("true"), "known leader {known:?}");
-    Ok(())
+    ensure!(known == Some("true"), "known leader {known:?}")
 }
 
 async fn the_leaders_answer_is_not_stale(fixture: &Fixture) -> Law {
@@ -140,8 +138,7 @@ async fn the_leaders_answer_is_not_stale(fixture: &Fixture) -> Law {
     let request = Exchange::new("GET", "nodes?stale");
     let answer = leader.api.exchange(&request).await?.status(200)?;
     let contact = answer.header("x-nomad-lastcontact");
-    ensure!(contact == Some("0"), "it is {contact:?} ms old");
-    Ok(())
+    ensure!(contact == Some("0"), "it is {contact:?} ms old")
 }
 
 async fn indexes_never_go_down(fixture: &Fixture) -> Law {
@@ -151,7 +148,7 @@ async fn indexes_never_go_down(fixture: &Fixture) -> Law {
         job["Priority"] = json!(30 + turn);
         let reply = fixture.register(&job).await?;
         let index = reply["Index"].as_u64().unwrap_or(0);
-        ensure!(index > last, "after {last} came {reply}");
+        ensure!(index > last, "after {last} came {reply}")?;
         last = index;
     }
     Ok(())
@@ -162,12 +159,11 @@ async fn an_objects_index_is_that_of_its_write(fixture: &Fixture) -> Law {
     let reply = fixture.register(&job).await?;
     let seen: Value = fixture.read_job(&job).await?;
     let written = &reply["JobModifyIndex"];
-    ensure!(written.is_u64(), "got {reply}");
-    ensure!(seen["JobModifyIndex"] == *written, "{reply}, {seen}");
-    ensure!(seen["CreateIndex"] == *written, "{reply}, {seen}");
+    ensure!(written.is_u64(), "got {reply}")?;
+    ensure!(seen["JobModifyIndex"] == *written, "{reply}, {seen}")?;
+    ensure!(seen["CreateIndex"] == *written, "{reply}, {seen}")?;
     ensure!(
         seen["ModifyIndex"].as_u64() >= written.as_u64(),
         "{reply}, {seen}"
-    );
-    Ok(())
+    )
 }

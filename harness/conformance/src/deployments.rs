@@ -5,10 +5,10 @@ use std::time::Duration;
 use semver::Version;
 use serde_json::{Value, json};
 
-use super::answer::{Expect as _, ExpectJson as _, items, missing_keys, moment};
+use super::answer::{Expect as _, ExpectJson as _, items, moment};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
-use super::sample_jobs;
+use super::sample_jobs::{self, id};
 use crate::nomad::Answer;
 use crate::poll::throughout;
 use crate::spec::Role;
@@ -93,7 +93,7 @@ fn without_progress(job: &Value) -> Value {
 }
 
 async fn becomes_stable(fixture: &Fixture, job: &Value) -> Law {
-    let path = format!("job/{}", sample_jobs::id(job));
+    let path = format!("job/{}", id(job));
     let stable = |job: &Value| job["Stable"] == true;
     fixture.wait_for("a stable job", &path, stable).await?;
     Ok(())
@@ -105,15 +105,11 @@ async fn newest(
     version: u64,
     status: &str,
 ) -> Result<Value, Broken> {
-    let path = format!("job/{}/deployment", sample_jobs::id(job));
+    let path = format!("job/{}/deployment", id(job));
     let what = format!("a deployment of version {version} that is {status}");
     let matches =
         |deployment: &Value| deployment["JobVersion"] == version && deployment["Status"] == status;
     fixture.wait_for(&what, &path, matches).await
-}
-
-fn name(deployment: &Value) -> &str {
-    deployment["ID"].as_str().unwrap_or_default()
 }
 
 async fn change(
@@ -124,6 +120,14 @@ async fn change(
 ) -> Result<Answer, Broken> {
     body["DeploymentID"] = json!(id);
     fixture.put(&format!("deployment/{verb}/{id}"), &body).await
+}
+
+async fn fail(fixture: &Fixture, deployment: &Value) -> Result<Answer, Broken> {
+    change(fixture, "fail", id(deployment), json!({})).await
+}
+
+async fn promote(fixture: &Fixture, deployment: &Value) -> Result<Answer, Broken> {
+    change(fixture, "promote", id(deployment), json!({ "All": true })).await
 }
 
 async fn a_first_version_is_deployed(fixture: &Fixture) -> Law {
@@ -138,7 +142,7 @@ async fn a_first_version_is_deployed(fixture: &Fixture) -> Law {
         ("UnhealthyAllocs", 0),
         ("DesiredCanaries", 0),
     ] {
-        ensure!(group[key] == expected, "`{key}` is {}", group[key]);
+        ensure!(group[key] == expected, "`{key}` is {}", group[key])?;
     }
     Ok(())
 }
@@ -152,7 +156,7 @@ async fn a_deployment_has_its_main_fields(fixture: &Fixture) -> Law {
     let job = deployed(fixture, &[]).await?;
     let list = fixture.read_of(&job, "deployments").await?;
     let deployment = fixture
-        .read(&format!("deployment/{}", name(&list[0])))
+        .read(&format!("deployment/{}", id(&list[0])))
         .await?;
     let keys = [
         "ID",
@@ -179,19 +183,14 @@ async fn a_deployment_has_its_main_fields(fixture: &Fixture) -> Law {
         "PlacedCanaries",
     ];
     let group = &deployment["TaskGroups"]["web"];
-    let lacking = missing_keys(group, &keys);
-    ensure!(
-        lacking.is_empty(),
-        "the group does not have {lacking:?}: {deployment}"
-    );
-    ensure!(group["PlacedCanaries"].is_null(), "got {group}");
-    Ok(())
+    group.must_have_keys_in(&deployment, "the group", &keys)?;
+    ensure!(group["PlacedCanaries"].is_null(), "got {group}")
 }
 
 async fn a_deployments_allocations_are_listed(fixture: &Fixture) -> Law {
     let job = deployed(fixture, &[]).await?;
     let deployment = fixture.read_of(&job, "deployment").await?;
-    let path = format!("deployment/allocations/{}", name(&deployment));
+    let path = format!("deployment/allocations/{}", id(&deployment));
     let allocs = fixture.read(&path).await?;
     allocs.must_have_items(2)?;
     for alloc in items(&allocs) {
@@ -205,7 +204,7 @@ async fn a_deployments_allocations_are_listed(fixture: &Fixture) -> Law {
 async fn deployments_are_listed_by_id_prefix(fixture: &Fixture) -> Law {
     let job = deployed(fixture, &[]).await?;
     let deployment = fixture.read_of(&job, "deployment").await?;
-    let id = name(&deployment);
+    let id = id(&deployment);
     let list = fixture
         .read(&format!("deployments?prefix={}", &id[..8]))
         .await?;
@@ -238,19 +237,18 @@ async fn a_changed_task_is_rolled_out_one_by_one(fixture: &Fixture) -> Law {
         let all = items(&allocs).iter();
         all.filter(move |alloc| alloc["JobVersion"] == version)
     };
-    ensure!(of(1).count() == 2, "got {allocs}");
+    ensure!(of(1).count() == 2, "got {allocs}")?;
     ensure!(
         of(0).all(|alloc| alloc["DesiredStatus"] == "stop"),
         "got {allocs}"
-    );
+    )?;
     // The second allocation must be placed after the first one is healthy.
     let mut placed: Vec<_> = of(1).map(|alloc| alloc["CreateTime"].as_u64()).collect();
     placed.sort_unstable();
-    ensure!(placed[0] < placed[1], "both were placed at once");
+    ensure!(placed[0] < placed[1], "both were placed at once")?;
     let mut made: Vec<_> = of(1).map(|alloc| alloc["CreateIndex"].as_u64()).collect();
     made.dedup();
-    ensure!(made.len() == 2, "both were placed by one plan");
-    Ok(())
+    ensure!(made.len() == 2, "both were placed by one plan")
 }
 
 async fn another_count_is_deployed_in_place(fixture: &Fixture) -> Law {
@@ -261,8 +259,7 @@ async fn another_count_is_deployed_in_place(fixture: &Fixture) -> Law {
     newest(fixture, &job, 1, "successful").await?;
     let after = fixture.wait_running(&job, 3).await?;
     let kept = |old: &Value| after.iter().any(|new| new["ID"] == old["ID"]);
-    ensure!(before.iter().all(kept), "some were replaced");
-    Ok(())
+    ensure!(before.iter().all(kept), "some were replaced")
 }
 
 async fn a_batch_job_has_no_deployment(fixture: &Fixture) -> Law {
@@ -277,12 +274,13 @@ async fn without_parallelism_there_is_no_deployment(fixture: &Fixture) -> Law {
     update(&mut job, &[("MaxParallel", json!(0))]);
     fixture.start(&job, 2).await?;
     fixture.register(&sample_jobs::changed(&job, "new")).await?;
-    let path = format!("job/{}/allocations", sample_jobs::id(&job));
     let replaced = |allocs: &Value| {
         let of = |a: &&Value| a["JobVersion"] == 1 && a["ClientStatus"] == "running";
         items(allocs).iter().filter(of).count() == 2
     };
-    fixture.wait_for("2 of version 1", &path, replaced).await?;
+    fixture
+        .wait_allocs(&job, "2 of version 1", replaced)
+        .await?;
     let all = fixture.read_of(&job, "deployments").await?;
     all.must_have_items(0)
 }
@@ -305,15 +303,14 @@ async fn slow_deployment(fixture: &Fixture) -> Result<(Value, Value), Broken> {
 }
 
 async fn ends(fixture: &Fixture, deployment: &Value, status: &str, words: &str) -> Law {
-    let path = format!("deployment/{}", name(deployment));
+    let path = format!("deployment/{}", id(deployment));
     let over = |deployment: &Value| deployment["Status"] == status;
     let deployment = fixture.wait_for(status, &path, over).await?;
     let description = &deployment["StatusDescription"];
     ensure!(
         *description == words,
         "expected `{words}`, got {description}"
-    );
-    Ok(())
+    )
 }
 
 async fn a_newer_version_cancels_the_deployment(fixture: &Fixture) -> Law {
@@ -339,15 +336,14 @@ async fn no_allocation_is_healthy_before_its_time(fixture: &Fixture) -> Law {
         let healthy = moment(&stub["DeploymentStatus"]["Timestamp"])?;
         let after = (healthy - began).as_seconds_f64();
         let least = fixture.seconds(2).as_secs_f64();
-        ensure!(after >= least, "it was healthy {after} s after its start");
+        ensure!(after >= least, "it was healthy {after} s after its start")?;
     }
     Ok(())
 }
 
 async fn a_deployment_can_be_failed(fixture: &Fixture) -> Law {
     let (_, deployment) = slow_deployment(fixture).await?;
-    let reply = change(fixture, "fail", name(&deployment), json!({})).await?;
-    let reply = reply.value()?;
+    let reply = fail(fixture, &deployment).await?.value()?;
     let keys = [
         "EvalID",
         "EvalCreateIndex",
@@ -355,20 +351,15 @@ async fn a_deployment_can_be_failed(fixture: &Fixture) -> Law {
         "RevertedJobVersion",
     ];
     reply.must_have_keys_as("the reply", &keys)?;
-    ensure!(reply["RevertedJobVersion"].is_null(), "got {reply}");
-    ends(
-        fixture,
-        &deployment,
-        "failed",
-        "Deployment marked as failed",
-    )
-    .await
+    ensure!(reply["RevertedJobVersion"].is_null(), "got {reply}")?;
+    let words = "Deployment marked as failed";
+    ends(fixture, &deployment, "failed", words).await
 }
 
 async fn a_terminal_deployment_is_not_changed(fixture: &Fixture) -> Law {
     let (_, deployment) = slow_deployment(fixture).await?;
-    let id = name(&deployment);
-    change(fixture, "fail", id, json!({})).await?.success()?;
+    let id = id(&deployment);
+    fail(fixture, &deployment).await?.success()?;
     for (verb, body, words) in [
         ("fail", json!({}), "can't fail terminal deployment"),
         (
@@ -399,7 +390,7 @@ async fn a_terminal_deployment_is_not_changed(fixture: &Fixture) -> Law {
 
 async fn pause(fixture: &Fixture, deployment: &Value, paused: bool) -> Law {
     let body = json!({ "Pause": paused });
-    let answer = change(fixture, "pause", name(deployment), body).await?;
+    let answer = change(fixture, "pause", id(deployment), body).await?;
     answer.success()
 }
 
@@ -412,10 +403,10 @@ async fn a_paused_deployment_places_nothing_until_it_resumes(fixture: &Fixture) 
     let running = newest(fixture, &job, 1, "running").await?;
     pause(fixture, &running, true).await?;
     ends(fixture, &running, "paused", "Deployment is paused").await?;
-    let path = format!("deployment/allocations/{}", name(&running));
+    let path = format!("deployment/allocations/{}", id(&running));
     let first = fixture.read(&path).await?;
     let body = json!({ "HealthyAllocationIDs": [first[0]["ID"]] });
-    let reply = change(fixture, "allocation-health", name(&running), body).await?;
+    let reply = change(fixture, "allocation-health", id(&running), body).await?;
     // Without the pause, this evaluation would place the second allocation.
     fixture.wait_evaluated(&reply.value()?).await?;
     let allocs = fixture.read(&path).await?;
@@ -451,25 +442,17 @@ async fn paused_without_progress(fixture: &Fixture) -> Result<Value, Broken> {
 
 async fn a_paused_deployment_misses_its_progress_deadline(fixture: &Fixture) -> Law {
     let paused = paused_without_progress(fixture).await?;
-    ends(
-        fixture,
-        &paused,
-        "failed",
-        "Failed due to progress deadline",
-    )
-    .await
+    let words = "Failed due to progress deadline";
+    ends(fixture, &paused, "failed", words).await
 }
 
 async fn a_paused_deployment_outlasts_its_progress_deadline(fixture: &Fixture) -> Law {
     let paused = paused_without_progress(fixture).await?;
-    let path = format!("deployment/{}", name(&paused));
+    let path = format!("deployment/{}", id(&paused));
     let is_paused = || async {
-        let now = fixture.read(&path).await.map_err(|broken| broken.seen)?;
-        if now["Status"] == "paused" {
-            Ok(())
-        } else {
-            Err(format!("it is {}", now["Status"]))
-        }
+        let now = fixture.read(&path).await;
+        let checked = now.and_then(|now| now["Status"].must_be_as("it", "paused"));
+        checked.map_err(|broken| broken.seen)
     };
     let long = Duration::from_secs(PAUSED_DEADLINE + 2);
     let tick = Duration::from_millis(500);
@@ -481,7 +464,7 @@ async fn a_paused_deployment_outlasts_its_progress_deadline(fixture: &Fixture) -
 async fn with_canary(fixture: &Fixture) -> Result<(Value, Value), Broken> {
     let job = deployed(fixture, &[("Canary", json!(1))]).await?;
     fixture.register(&sample_jobs::changed(&job, "new")).await?;
-    let path = format!("job/{}/deployment", sample_jobs::id(&job));
+    let path = format!("job/{}/deployment", id(&job));
     let ready = |deployment: &Value| {
         let group = &deployment["TaskGroups"]["web"];
         deployment["JobVersion"] == 1 && group["HealthyAllocs"] == 1
@@ -499,30 +482,21 @@ async fn canaries_wait_for_promotion(fixture: &Fixture) -> Law {
     group.must_have("DesiredCanaries", 1)?;
     group.must_have("Promoted", false)?;
     let canaries = items(&group["PlacedCanaries"]);
-    ensure!(canaries.len() == 1, "got {group}");
+    ensure!(canaries.len() == 1, "got {group}")?;
     let allocs = fixture.wait_running(&job, 3).await?;
     let canary = allocs.iter().find(|alloc| alloc["ID"] == canaries[0]);
     let marked = canary.map(|alloc| &alloc["DeploymentStatus"]["Canary"]);
-    ensure!(marked == Some(&json!(true)), "got {canary:?}");
-    Ok(())
+    ensure!(marked == Some(&json!(true)), "got {canary:?}")
 }
 
 async fn promotion_replaces_the_rest(fixture: &Fixture) -> Law {
     let (job, deployment) = with_canary(fixture).await?;
-    let reply = change(
-        fixture,
-        "promote",
-        name(&deployment),
-        json!({ "All": true }),
-    )
-    .await?;
-    reply.success()?;
+    promote(fixture, &deployment).await?.success()?;
     let done = newest(fixture, &job, 1, "successful").await?;
-    ensure!(done["TaskGroups"]["web"]["Promoted"] == true, "got {done}");
+    ensure!(done["TaskGroups"]["web"]["Promoted"] == true, "got {done}")?;
     let allocs = fixture.wait_running(&job, 2).await?;
     let new = allocs.iter().all(|alloc| alloc["JobVersion"] == 1);
-    ensure!(new, "not all are of the new version");
-    Ok(())
+    ensure!(new, "not all are of the new version")
 }
 
 async fn healthy_canaries_are_promoted_with_auto_promote(fixture: &Fixture) -> Law {
@@ -530,18 +504,15 @@ async fn healthy_canaries_are_promoted_with_auto_promote(fixture: &Fixture) -> L
     let job = deployed(fixture, &changes).await?;
     fixture.register(&sample_jobs::changed(&job, "new")).await?;
     let done = newest(fixture, &job, 1, "successful").await?;
-    ensure!(done["TaskGroups"]["web"]["Promoted"] == true, "got {done}");
-    Ok(())
+    ensure!(done["TaskGroups"]["web"]["Promoted"] == true, "got {done}")
 }
 
 async fn promoting_a_deployment_without_canaries_changes_nothing(fixture: &Fixture) -> Law {
     let (job, deployment) = slow_deployment(fixture).await?;
-    let id = name(&deployment);
-    let reply = change(fixture, "promote", id, json!({ "All": true })).await?;
-    reply.success()?;
+    let id = id(&deployment);
+    promote(fixture, &deployment).await?.success()?;
     let now = fixture.wait_deployed(&job, "running").await?;
-    ensure!(now["ID"] == id, "another deployment runs: {now}");
-    Ok(())
+    ensure!(now["ID"] == id, "another deployment runs: {now}")
 }
 
 async fn unhealthy_canaries_are_not_promoted(fixture: &Fixture) -> Law {
@@ -551,20 +522,15 @@ async fn unhealthy_canaries_are_not_promoted(fixture: &Fixture) -> Law {
     fixture.register(&next).await?;
     let running = newest(fixture, &job, 1, "running").await?;
     let words = "Task group \"web\" has 0/1 healthy allocations";
-    change(fixture, "promote", name(&running), json!({ "All": true }))
-        .await?
-        .refused(500, words)
+    promote(fixture, &running).await?.refused(500, words)
 }
 
 async fn failing_a_deployment_stops_only_its_canaries(fixture: &Fixture) -> Law {
     let (job, deployment) = with_canary(fixture).await?;
-    change(fixture, "fail", name(&deployment), json!({}))
-        .await?
-        .success()?;
+    fail(fixture, &deployment).await?.success()?;
     let allocs = fixture.wait_running(&job, 2).await?;
     let old = allocs.iter().all(|alloc| alloc["JobVersion"] == 0);
-    ensure!(old, "the canary was not the one that stopped");
-    Ok(())
+    ensure!(old, "the canary was not the one that stopped")
 }
 
 async fn without_progress_a_deployment_fails(fixture: &Fixture) -> Law {
@@ -584,14 +550,13 @@ async fn a_failed_deployment_goes_back_to_the_stable_version(fixture: &Fixture) 
         .find(|deployment| deployment["JobVersion"] == 1);
     let words = of_1.map(|deployment| &deployment["StatusDescription"]);
     let expected = "Failed due to progress deadline - rolling back to job version 0";
-    ensure!(words == Some(&json!(expected)), "got {words:?}");
+    ensure!(words == Some(&json!(expected)), "got {words:?}")?;
     let now = fixture.read_job(&job).await?;
     let command = &now["TaskGroups"][0]["Tasks"][0]["Config"]["command"];
     ensure!(
         *command != "/nowhere/at-all",
         "it is still the broken version"
-    );
-    Ok(())
+    )
 }
 
 async fn a_failed_first_version_has_nothing_to_go_back_to(fixture: &Fixture) -> Law {
@@ -599,9 +564,7 @@ async fn a_failed_first_version_has_nothing_to_go_back_to(fixture: &Fixture) -> 
     update(&mut job, &slow_update(fixture));
     update(&mut job, &[("AutoRevert", json!(true))]);
     let deployment = fixture.deploy(&job, "running").await?;
-    change(fixture, "fail", name(&deployment), json!({}))
-        .await?
-        .success()?;
+    fail(fixture, &deployment).await?.success()?;
     let words = "Deployment marked as failed - no stable job version to auto revert to";
     ends(fixture, &deployment, "failed", words).await
 }
@@ -612,16 +575,15 @@ async fn with_manual_health_checks_the_api_sets_the_health(fixture: &Fixture) ->
     let allocs = fixture.start(&job, 1).await?;
     let deployment = fixture.wait_deployed(&job, "running").await?;
     deployment["TaskGroups"]["web"].must_have("HealthyAllocs", 0)?;
-    let id = name(&deployment);
+    let id = id(&deployment);
     let none = change(fixture, "allocation-health", id, json!({})).await?;
     none.refused(
         500,
         "must specify at least one healthy/unhealthy allocation ID",
     )?;
     let body = json!({ "HealthyAllocationIDs": [allocs[0]["ID"]] });
-    change(fixture, "allocation-health", id, body)
-        .await?
-        .success()?;
+    let answer = change(fixture, "allocation-health", id, body).await?;
+    answer.success()?;
     fixture.wait_deployed(&job, "successful").await.map(drop)
 }
 
@@ -635,8 +597,7 @@ async fn a_deployment_with_unhealthy_allocations_fails_at_once_without_a_deadlin
     let mut next = broken(&job);
     update(&mut next, &[("ProgressDeadline", json!(0))]);
     if REFUSE_NO_DEADLINE.contains(&fixture.version) {
-        let body = json!({ "Job": next });
-        let refusal = fixture.put("jobs", &body).await?;
+        let refusal = fixture.submit(&next).await?;
         return refusal.refused(500, "longer than the group's progress deadline (0s)");
     }
     fixture.register(&next).await?;
@@ -648,10 +609,8 @@ async fn changing_a_deployment_needs_its_id(fixture: &Fixture) -> Law {
     let id = uuid::Uuid::new_v4();
     for verb in ["promote", "pause", "allocation-health"] {
         let path = format!("deployment/{verb}/{id}");
-        fixture
-            .put(&path, &json!({ "All": true }))
-            .await?
-            .refused(400, "DeploymentID must be specified")?;
+        let answer = fixture.put(&path, &json!({ "All": true })).await?;
+        answer.refused(400, "DeploymentID must be specified")?;
         fixture
             .put(&path, &json!({ "DeploymentID": "another" }))
             .await?
@@ -671,8 +630,7 @@ async fn a_deployment_has_its_creation_time(fixture: &Fixture) -> Law {
     } else {
         deployment["ModifyTime"] == 0
     };
-    ensure!(made > 0 && expected, "made at {made}, changed at {changed}");
-    Ok(())
+    ensure!(made > 0 && expected, "made at {made}, changed at {changed}")
 }
 
 /// Returns a system job whose allocations become healthy quickly.
@@ -698,7 +656,7 @@ async fn a_system_job_is_deployed_to_every_node(fixture: &Fixture) -> Law {
     let done = fixture.wait_deployed(&job, "successful").await?;
     let group = &done["TaskGroups"]["web"];
     for key in ["DesiredTotal", "PlacedAllocs", "HealthyAllocs"] {
-        ensure!(group[key] == nodes, "`{key}` is {}", group[key]);
+        ensure!(group[key] == nodes, "`{key}` is {}", group[key])?;
     }
     becomes_stable(fixture, &job).await
 }
@@ -711,13 +669,12 @@ async fn a_changed_system_job_is_rolled_out_one_by_one(fixture: &Fixture) -> Law
     newest(fixture, &job, 1, "successful").await?;
     let allocs = fixture.wait_running(&job, nodes).await?;
     let new = allocs.iter().all(|alloc| alloc["JobVersion"] == 1);
-    ensure!(new, "not all are of the new version");
+    ensure!(new, "not all are of the new version")?;
     let mut made: Vec<_> = allocs
         .iter()
         .map(|alloc| alloc["CreateIndex"].as_u64())
         .collect();
     made.sort_unstable();
     made.dedup();
-    ensure!(made.len() == nodes, "some were replaced by the same plan");
-    Ok(())
+    ensure!(made.len() == nodes, "some were replaced by the same plan")
 }

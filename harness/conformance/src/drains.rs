@@ -71,10 +71,8 @@ async fn drained(fixture: &Fixture, node: &str) -> Result<Value, Broken> {
 async fn draining_an_unknown_node_is_refused(fixture: &Fixture) -> Law {
     let path = format!("node/{}/drain", uuid::Uuid::new_v4());
     let body = json!({ "DrainSpec": { "Deadline": SECOND } });
-    fixture
-        .put(&path, &body)
-        .await?
-        .refused(500, "node not found")
+    let answer = fixture.put(&path, &body).await?;
+    answer.refused(500, "node not found")
 }
 
 async fn a_drained_node_is_empty_and_stays_ineligible(fixture: &Fixture) -> Law {
@@ -84,11 +82,9 @@ async fn a_drained_node_is_empty_and_stays_ineligible(fixture: &Fixture) -> Law 
     let keys = ["NodeModifyIndex", "EvalIDs", "EvalCreateIndex", "Index"];
     reply.must_have_keys_as("the reply", &keys)?;
     let after = drained(fixture, &node).await?;
-    let word = &after["SchedulingEligibility"];
-    ensure!(*word == "ineligible", "it is {word}");
+    after["SchedulingEligibility"].must_be_as("it", "ineligible")?;
     let allocs = fixture.wait_running(&job, 1).await?;
-    ensure!(allocs[0]["NodeID"] != node, "it is still there");
-    Ok(())
+    ensure!(allocs[0]["NodeID"] != node, "it is still there")
 }
 
 async fn a_drain_moves_services_one_by_one(fixture: &Fixture) -> Law {
@@ -98,23 +94,22 @@ async fn a_drain_moves_services_one_by_one(fixture: &Fixture) -> Law {
     fixture.wait_deployed(&job, "successful").await?;
     let node = fixture.first_node().await?;
     let there = before.iter().filter(|a| a["NodeID"] == node).count();
-    ensure!(there >= 2, "only {there} began on the node");
+    ensure!(there >= 2, "only {there} began on the node")?;
     drain(fixture, &node, 60 * SECOND, true).await?;
     drained(fixture, &node).await?;
     let after = fixture.wait_running(&job, 6).await?;
     let away = after.iter().all(|alloc| alloc["NodeID"] != node);
-    ensure!(away, "some are still there");
+    ensure!(away, "some are still there")?;
     let all = fixture.read_of(&job, "allocations").await?;
     let words = texts(&all, "DesiredDescription");
     let moved = words.iter().filter(|w| **w == "alloc is being migrated");
-    ensure!(moved.count() == there, "got {words:?}");
+    ensure!(moved.count() == there, "got {words:?}")?;
     let old = |alloc: &Value| before.iter().any(|earlier| earlier["ID"] == alloc["ID"]);
     let new = after.iter().filter(|alloc| !old(alloc));
     let mut made: Vec<_> = new.map(|alloc| alloc["CreateIndex"].as_u64()).collect();
     made.sort_unstable();
     made.dedup();
-    ensure!(made.len() == there, "some were moved by the same plan");
-    Ok(())
+    ensure!(made.len() == there, "some were moved by the same plan")
 }
 
 /// Starts a long batch job. Returns the job and its node.
@@ -130,14 +125,13 @@ async fn a_running_drain_is_shown(fixture: &Fixture) -> Law {
     drain(fixture, &node, 600 * SECOND, true).await?;
     let seen = fixture.read(&format!("node/{node}")).await?;
     let strategy = &seen["DrainStrategy"];
-    ensure!(strategy["Deadline"] == 600 * SECOND, "got {strategy}");
+    ensure!(strategy["Deadline"] == 600 * SECOND, "got {strategy}")?;
     strategy.must_have("IgnoreSystemJobs", false)?;
     let keys = ["ForceDeadline", "StartedAt"];
     strategy.must_have_keys_as("it", &keys)?;
     let list = fixture.read(&format!("nodes?prefix={node}")).await?;
-    ensure!(list[0]["Drain"] == true, "got {list}");
-    let word = &list[0]["SchedulingEligibility"];
-    ensure!(*word == "ineligible", "it is {word}");
+    ensure!(list[0]["Drain"] == true, "got {list}")?;
+    list[0]["SchedulingEligibility"].must_be_as("it", "ineligible")?;
     if fixture.at_least(1, 1, 0) {
         seen["LastDrain"].must_have("Status", "draining")?;
     }
@@ -148,13 +142,9 @@ async fn a_draining_node_cannot_be_made_eligible(fixture: &Fixture) -> Law {
     let (_, node) = busy(fixture).await?;
     drain(fixture, &node, 600 * SECOND, true).await?;
     let words = "can not set node's scheduling eligibility to eligible while it is draining";
-    fixture
-        .put(
-            &format!("node/{node}/eligibility"),
-            &json!({ "Eligibility": "eligible" }),
-        )
-        .await?
-        .refused(500, words)
+    let path = format!("node/{node}/eligibility");
+    let body = json!({ "Eligibility": "eligible" });
+    fixture.put(&path, &body).await?.refused(500, words)
 }
 
 async fn a_cancelled_drain_leaves_the_node_as_requested(fixture: &Fixture) -> Law {
@@ -176,7 +166,6 @@ async fn a_cancelled_drain_leaves_the_node_as_requested(fixture: &Fixture) -> La
 
 /// Waits until an allocation is replaced by another one that is running.
 async fn replaced(fixture: &Fixture, job: &Value, old: &Value) -> Result<Value, Broken> {
-    let path = format!("job/{}/allocations", sample_jobs::id(job));
     let new = |alloc: &&Value| {
         alloc["DesiredStatus"] == "run"
             && alloc["ClientStatus"] == "running"
@@ -188,7 +177,7 @@ async fn replaced(fixture: &Fixture, job: &Value, old: &Value) -> Result<Value, 
         stops.is_none_or(|old| old["DesiredStatus"] == "stop")
             && items(allocs).iter().filter(new).count() == 1
     };
-    let allocs = fixture.wait_for("a replacement", &path, replaced).await?;
+    let allocs = fixture.wait_allocs(job, "a replacement", replaced).await?;
     let found = items(&allocs).iter().find(new).cloned();
     found.ok_or_else(|| Broken::new("it was there a moment ago"))
 }
@@ -200,7 +189,7 @@ async fn a_drain_waits_for_batch_work_until_its_deadline(fixture: &Fixture) -> L
     drain(fixture, &node, 4 * SECOND, true).await?;
     drained(fixture, &node).await?;
     let took = start.elapsed();
-    ensure!(took >= fixture.seconds(3), "it took only {took:?}");
+    ensure!(took >= fixture.seconds(3), "it took only {took:?}")?;
     stopped(fixture, &before[0]).await
 }
 
@@ -230,8 +219,7 @@ async fn drained_batch_work_is_placed_again(fixture: &Fixture) -> Law {
     drain(fixture, &node, -1, true).await?;
     drained(fixture, &node).await?;
     let after = replaced(fixture, &job, &before[0]).await?;
-    ensure!(after["NodeID"] != node, "it is still there");
-    Ok(())
+    ensure!(after["NodeID"] != node, "it is still there")
 }
 
 async fn drained_batch_work_ends(fixture: &Fixture) -> Law {
@@ -242,8 +230,7 @@ async fn drained_batch_work_ends(fixture: &Fixture) -> Law {
     stopped(fixture, &before[0]).await?;
     fixture.wait_dead(&job).await?;
     let allocs = fixture.read_of(&job, "allocations").await?;
-    ensure!(items(&allocs).len() == 1, "it was placed again: {allocs}");
-    Ok(())
+    ensure!(items(&allocs).len() == 1, "it was placed again: {allocs}")
 }
 
 async fn system_jobs_are_drained_last_or_left(fixture: &Fixture) -> Law {
@@ -258,17 +245,14 @@ async fn system_jobs_are_drained_last_or_left(fixture: &Fixture) -> Law {
     drained(fixture, &node).await?;
     let left = fixture.wait_running(&job, nodes - 1).await?;
     let away = left.iter().all(|alloc| alloc["NodeID"] != node);
-    ensure!(away, "it is still there");
-    Ok(())
+    ensure!(away, "it is still there")
 }
 
 async fn a_drain_is_recorded_in_the_nodes_events(fixture: &Fixture) -> Law {
     let node = fixture.first_node().await?;
     drain(fixture, &node, 30 * SECOND, true).await?;
     let seen = drained(fixture, &node).await?;
-    let words = texts(&seen["Events"], "Message");
-    for expected in ["Node drain strategy set", "Node drain complete"] {
-        ensure!(words.contains(&expected), "got {words:?}");
-    }
+    seen["Events"].must_list("Message", "Node drain strategy set")?;
+    seen["Events"].must_list("Message", "Node drain complete")?;
     seen["LastDrain"].must_have("Status", "complete")
 }

@@ -34,7 +34,7 @@ async fn answers_are_json(fixture: &Fixture) -> Law {
     for path in ["jobs", "status/leader", "agent/members"] {
         let answer = fixture.get(path).await?.status(200)?;
         let kind = answer.header("content-type").unwrap_or_default();
-        ensure!(kind.starts_with("application/json"), "{path} is `{kind}`");
+        ensure!(kind.starts_with("application/json"), "{path} is `{kind}`")?;
     }
     Ok(())
 }
@@ -44,7 +44,7 @@ async fn answers_are_indented_on_request(fixture: &Fixture) -> Law {
         let answer = fixture.get(&format!("agent/members{query}")).await?;
         let text = answer.status(200)?.text();
         let indented = text.starts_with("{\n  ") || text.starts_with("{\n    ");
-        ensure!(indented && text.ends_with("}\n"), "{query}: `{text:.80}`");
+        ensure!(indented && text.ends_with("}\n"), "{query}: `{text:.80}`")?;
     }
     Ok(())
 }
@@ -54,7 +54,7 @@ async fn answers_are_not_indented_by_default(fixture: &Fixture) -> Law {
         let answer = fixture.get(&format!("agent/members{query}")).await?;
         let text = answer.status(200)?.text();
         let is_one_line = text.contains("Members") && !text.contains('\n');
-        ensure!(is_one_line, "{query}: `{text:.80}`");
+        ensure!(is_one_line, "{query}: `{text:.80}`")?;
     }
     Ok(())
 }
@@ -63,17 +63,15 @@ async fn answers_are_compressed_when_accepted(fixture: &Fixture) -> Law {
     let request = Exchange::new("GET", "nodes").header("Accept-Encoding", "gzip");
     let answer = fixture.ask(request).await?.status(200)?;
     let encoding = answer.header("content-encoding");
-    ensure!(encoding == Some("gzip"), "the encoding is {encoding:?}");
-    ensure!(answer.body.starts_with(&[0x1f, 0x8b]), "it is not gzip");
-    Ok(())
+    ensure!(encoding == Some("gzip"), "the encoding is {encoding:?}")?;
+    ensure!(answer.body.starts_with(&[0x1f, 0x8b]), "it is not gzip")
 }
 
 async fn errors_are_plain_text(fixture: &Fixture) -> Law {
     let answer = fixture.get("job/nowhere").await?.status(404)?;
     let kind = answer.header("content-type").unwrap_or_default();
-    ensure!(kind.starts_with("text/plain"), "it is `{kind}`");
-    ensure!(answer.text() == "job not found", "got `{}`", answer.text());
-    Ok(())
+    ensure!(kind.starts_with("text/plain"), "it is `{kind}`")?;
+    ensure!(answer.text() == "job not found", "got `{}`", answer.text())
 }
 
 async fn a_body_that_is_not_json_is_a_bad_request(fixture: &Fixture) -> Law {
@@ -93,8 +91,7 @@ async fn a_missing_body_is_a_bad_request(fixture: &Fixture) -> Law {
 }
 
 async fn put_and_post_do_the_same(fixture: &Fixture) -> Law {
-    let mut job = sample_jobs::waiting(fixture, "web");
-    fixture.register(&job).await?;
+    let mut job = fixture.register_waiting().await?;
     let own = format!("job/{}", sample_jobs::id(&job));
     for (method, path, priority) in [("POST", "jobs", 1), ("POST", &own, 2), ("PUT", &own, 3)] {
         job["Priority"] = json!(priority);
@@ -104,7 +101,7 @@ async fn put_and_post_do_the_same(fixture: &Fixture) -> Law {
         ensure!(
             *seen == priority,
             "after {method} {path}, the priority is {seen}"
-        );
+        )?;
     }
     Ok(())
 }
@@ -119,20 +116,19 @@ async fn the_root_redirects_to_the_web_page(fixture: &Fixture) -> Law {
     let answer = fixture.ask(Exchange::at_root("GET", "/")).await?;
     let answer = answer.status(307)?;
     let place = answer.header("location").unwrap_or_default();
-    ensure!(place == "/ui/", "it leads to `{place}`");
-    Ok(())
+    ensure!(place == "/ui/", "it leads to `{place}`")
 }
 
 async fn an_empty_list_is_not_null(fixture: &Fixture) -> Law {
     let prefix = fixture.named("nobody");
     let jobs = fixture.read(&format!("jobs?prefix={prefix}")).await?;
-    ensure!(jobs == json!([]), "jobs: {jobs}");
+    ensure!(jobs == json!([]), "jobs: {jobs}")?;
     let path = format!("job/{prefix}/allocations");
     let allocs = fixture.read(&path).await?;
-    ensure!(allocs == json!([]), "allocations: {allocs}");
+    ensure!(allocs == json!([]), "allocations: {allocs}")?;
     for path in ["volumes?type=csi", "plugins?type=csi"] {
         let found = fixture.read(path).await?;
-        ensure!(found == json!([]), "{path}: {found}");
+        ensure!(found == json!([]), "{path}: {found}")?;
     }
     Ok(())
 }
@@ -149,7 +145,7 @@ async fn full_evaluations_leave_out_what_is_empty(fixture: &Fixture) -> Law {
         "NodeID",
         "FailedTGAllocs",
     ] {
-        ensure!(eval.get(key).is_none(), "it has an empty `{key}`: {eval}");
+        ensure!(eval.get(key).is_none(), "it has an empty `{key}`: {eval}")?;
     }
     Ok(())
 }
@@ -173,7 +169,7 @@ async fn full_allocations_leave_out_what_is_empty(fixture: &Fixture) -> Law {
         "FollowupEvalID",
         "DesiredDescription",
     ] {
-        ensure!(alloc.get(key).is_none(), "it has an empty `{key}`");
+        ensure!(alloc.get(key).is_none(), "it has an empty `{key}`")?;
     }
     Ok(())
 }
@@ -184,11 +180,8 @@ async fn durations_are_nanoseconds(fixture: &Fixture) -> Law {
     fixture.register(&job).await?;
     let job = fixture.read_job(&job).await?;
     let group = &job["TaskGroups"][0];
-    let seen = &group["Tasks"][0]["KillTimeout"];
-    ensure!(*seen == 7_000_000_000_u64, "the kill timeout is {seen}");
-    let seen = &group["Update"]["HealthyDeadline"];
-    ensure!(*seen == 30_000_000_000_u64, "the deadline is {seen}");
-    Ok(())
+    group["Tasks"][0]["KillTimeout"].must_be_as("the kill timeout", 7_000_000_000_u64)?;
+    group["Update"]["HealthyDeadline"].must_be_as("the deadline", 30_000_000_000_u64)
 }
 
 async fn a_bearer_token_is_accepted(fixture: &Fixture) -> Law {
@@ -208,13 +201,12 @@ async fn lists_are_given_in_pages(fixture: &Fixture) -> Law {
     let first = fixture.get(&list).await?.status(200)?;
     let next = first.header("x-nomad-nexttoken").unwrap_or_default();
     let rest = fixture.get(&format!("{list}&next_token={next}")).await?;
-    ensure!(!next.is_empty(), "no token for the next page");
+    ensure!(!next.is_empty(), "no token for the next page")?;
     let end = rest.header("x-nomad-nexttoken").map(str::to_owned);
     let (first, rest) = (first.value()?, rest.value()?);
     let sizes = (items(&first).len(), items(&rest).len());
-    ensure!(sizes == (2, 1), "the pages hold {sizes:?}");
-    ensure!(end.is_none(), "the last page leads on to {end:?}");
-    Ok(())
+    ensure!(sizes == (2, 1), "the pages hold {sizes:?}")?;
+    ensure!(end.is_none(), "the last page leads on to {end:?}")
 }
 
 async fn lists_are_filtered_by_an_expression(fixture: &Fixture) -> Law {
@@ -226,10 +218,8 @@ async fn lists_are_filtered_by_an_expression(fixture: &Fixture) -> Law {
     let path = format!("jobs?filter=Name%20%3D%3D%20%22{name}%22");
     let found = fixture.read(&path).await?;
     found.must_have_items(1)?;
-    ensure!(found[0]["ID"] == name, "got {found}");
-    fixture
-        .get("jobs?filter=nonsense%20%3D")
-        .await?
-        .status(400)?;
+    ensure!(found[0]["ID"] == name, "got {found}")?;
+    let answer = fixture.get("jobs?filter=nonsense%20%3D").await?;
+    answer.status(400)?;
     Ok(())
 }

@@ -39,7 +39,7 @@ async fn an_evaluation_has_its_job_and_its_trigger(fixture: &Fixture) -> Law {
         "ModifyIndex",
         "SnapshotIndex",
     ] {
-        ensure!(eval[key].as_u64() > Some(0), "`{key}` is {}", eval[key]);
+        ensure!(eval[key].as_u64() > Some(0), "`{key}` is {}", eval[key])?;
     }
     Ok(())
 }
@@ -48,7 +48,7 @@ async fn an_evaluation_names_its_deployment(fixture: &Fixture) -> Law {
     let job = sample_jobs::service(fixture, "web");
     let eval = fixture.evaluate(&job).await?;
     let deployment = fixture.read_of(&job, "deployment").await?;
-    ensure!(deployment["ID"].is_string(), "got {deployment}");
+    ensure!(deployment["ID"].is_string(), "got {deployment}")?;
     eval.must_have("DeploymentID", &deployment["ID"])
 }
 
@@ -87,7 +87,7 @@ async fn all_evaluations_of_a_job_are_listed(fixture: &Fixture) -> Law {
     let ids = texts(&evals, "ID");
     for eval in [first, second] {
         let id = eval["ID"].as_str().unwrap_or_default();
-        ensure!(ids.contains(&id), "`{id}` is not in {ids:?}");
+        ensure!(ids.contains(&id), "`{id}` is not in {ids:?}")?;
     }
     Ok(())
 }
@@ -100,8 +100,7 @@ async fn an_evaluations_allocations_are_listed(fixture: &Fixture) -> Law {
     let allocs = fixture.read(&path).await?;
     allocs.must_have_items(2)?;
     let its = items(&allocs).iter().all(|alloc| alloc["EvalID"] == id);
-    ensure!(its, "got {allocs}");
-    Ok(())
+    ensure!(its, "got {allocs}")
 }
 
 async fn a_deregistration_is_an_evaluation_for_services(fixture: &Fixture) -> Law {
@@ -118,7 +117,7 @@ async fn an_evaluation_shows_what_could_not_be_placed(fixture: &Fixture) -> Law 
     sample_jobs::group(&mut job)["Count"] = serde_json::json!(3);
     let eval = fixture.evaluate(&job).await?;
     let queued = &eval["QueuedAllocations"]["web"];
-    ensure!(*queued == 3, "{queued} wait: {eval}");
+    ensure!(*queued == 3, "{queued} wait: {eval}")?;
     eval["FailedTGAllocs"]["web"].must_have("CoalescedFailures", 2)
 }
 
@@ -142,8 +141,7 @@ async fn evaluations_are_listed_by_job_and_status(fixture: &Fixture) -> Law {
     ensure!(
         texts(&blocked, "ID") == [eval["BlockedEval"].as_str().unwrap_or_default()],
         "got {blocked}"
-    );
-    Ok(())
+    )
 }
 
 async fn evaluations_are_counted(fixture: &Fixture) -> Law {
@@ -165,6 +163,5 @@ async fn an_evaluation_lists_related_ones_on_request(fixture: &Fixture) -> Law {
     let found: Value = fixture.read(&path).await?;
     let relatives = texts(&found["RelatedEvals"], "ID");
     let blocked = eval["BlockedEval"].as_str().unwrap_or_default();
-    ensure!(relatives == [blocked], "got {relatives:?}");
-    Ok(())
+    ensure!(relatives == [blocked], "got {relatives:?}")
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
+use super::acl::NODE_READER;
 use super::answer::{Expect as _, ExpectJson as _, items};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
@@ -66,8 +67,7 @@ async fn a_registered_job_is_an_event(fixture: &Fixture) -> Law {
     ensure!(
         received["Payload"]["Job"]["ID"] == sample_jobs::id(&job),
         "got {received}"
-    );
-    Ok(())
+    )
 }
 
 async fn an_evaluation_event_contains_the_evaluation(fixture: &Fixture) -> Law {
@@ -91,27 +91,20 @@ async fn a_topic_can_select_one_key(fixture: &Fixture) -> Law {
 }
 
 async fn the_index_of_events_must_be_a_number(fixture: &Fixture) -> Law {
-    fixture
-        .get("event/stream?index=soon")
-        .await?
-        .refused(400, "Unable to parse index")
+    let answer = fixture.get("event/stream?index=soon").await?;
+    answer.refused(400, "Unable to parse index")
 }
 
 async fn a_topic_is_one_name_and_one_key(fixture: &Fixture) -> Law {
-    fixture
-        .get("event/stream?topic=Job:a:b")
-        .await?
-        .refused(400, "Invalid topic query")
+    let answer = fixture.get("event/stream?topic=Job:a:b").await?;
+    answer.refused(400, "Invalid topic query")
 }
 
 /// Requests events of jobs with a token that may only read nodes. Returns what arrives within two seconds: with the
 /// right, there would be an event at once.
 async fn without_rights(fixture: &Fixture) -> Result<Answer, Broken> {
-    let rules = "node { policy = \"read\" }";
-    let reader = fixture.with_rules("reader", rules).await?;
-    fixture
-        .register(&sample_jobs::waiting(fixture, "web"))
-        .await?;
+    let reader = fixture.with_rules("reader", NODE_READER).await?;
+    fixture.register_waiting().await?;
     let request = Exchange::new("GET", "event/stream?topic=Job&index=0");
     Ok(reader.listen(&request, Duration::from_secs(2)).await?)
 }
@@ -129,13 +122,11 @@ async fn a_listener_without_rights_is_refused(fixture: &Fixture) -> Law {
 
 async fn a_listener_without_rights_gets_no_events(fixture: &Fixture) -> Law {
     let answer = without_rights(fixture).await?.status(200)?;
-    ensure!(answer.body.is_empty(), "got `{:.200}`", answer.text());
-    Ok(())
+    ensure!(answer.body.is_empty(), "got `{:.200}`", answer.text())
 }
 
 async fn followers_and_clients_stream_events_too(fixture: &Fixture) -> Law {
-    let job = sample_jobs::waiting(fixture, "web");
-    fixture.register(&job).await?;
+    let job = fixture.register_waiting().await?;
     let query = format!("topic=Job:{}&index=0", sample_jobs::id(&job));
     for entry in fixture.directory.all() {
         let received = event(&entry.api, &query, |event| event["Type"] == "JobRegistered").await?;
@@ -143,7 +134,7 @@ async fn followers_and_clients_stream_events_too(fixture: &Fixture) -> Law {
             received["Key"] == sample_jobs::id(&job),
             "{}: {received}",
             entry.info.name
-        );
+        )?;
     }
     Ok(())
 }

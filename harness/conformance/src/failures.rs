@@ -46,7 +46,6 @@ fn reschedules(job: &mut Value, attempts: u64) {
 /// Registers a job and waits until `count` allocations have ended. Returns their stubs, the newest first.
 async fn ended(fixture: &Fixture, job: &Value, count: usize) -> Result<Vec<Value>, Broken> {
     fixture.register(job).await?;
-    let path = format!("job/{}/allocations", sample_jobs::id(job));
     // An allocation has failed as soon as one of its tasks has, while the others are still stopping.
     let is_dead = |task: &Value| task["State"] == "dead";
     let ended = |alloc: &Value| {
@@ -59,7 +58,7 @@ async fn ended(fixture: &Fixture, job: &Value, count: usize) -> Result<Vec<Value
         allocs.len() == count && allocs.iter().all(ended)
     };
     let what = format!("{count} allocations that have ended");
-    let allocs = fixture.wait_for(&what, &path, all).await?;
+    let allocs = fixture.wait_allocs(job, &what, all).await?;
     let mut allocs = items(&allocs).to_vec();
     allocs.sort_by_key(|alloc| std::cmp::Reverse(alloc["CreateIndex"].as_u64()));
     Ok(allocs)
@@ -82,8 +81,7 @@ async fn a_batch_task_that_exits_with_0_is_complete(fixture: &Fixture) -> Law {
     ensure!(
         events == ["Received", "Task Setup", "Started", "Terminated"],
         "got {events:?}"
-    );
-    Ok(())
+    )
 }
 
 async fn a_batch_task_that_exits_otherwise_has_failed(fixture: &Fixture) -> Law {
@@ -97,19 +95,17 @@ async fn a_batch_task_that_exits_otherwise_has_failed(fixture: &Fixture) -> Law 
         .iter()
         .find(|event| event["Type"] == "Terminated");
     let code = ends.map(|event| &event["Details"]["exit_code"]);
-    ensure!(code == Some(&json!("3")), "got {state}");
+    ensure!(code == Some(&json!("3")), "got {state}")?;
     let words = ends.and_then(|event| event["DisplayMessage"].as_str());
     let matches = words.is_some_and(|words| words.starts_with("Exit Code: 3"));
-    ensure!(matches, "got {words:?}");
-    Ok(())
+    ensure!(matches, "got {words:?}")
 }
 
 async fn a_complete_batch_job_is_dead(fixture: &Fixture) -> Law {
     let job = sample_jobs::batch(fixture, "once", 0);
     ended(fixture, &job, 1).await?;
     let job = fixture.wait_dead(&job).await?;
-    ensure!(job["Stop"] == false, "it was stopped");
-    Ok(())
+    ensure!(job["Stop"] == false, "it was stopped")
 }
 
 async fn registering_the_same_batch_job_runs_nothing(fixture: &Fixture) -> Law {
@@ -125,11 +121,10 @@ async fn a_failed_task_is_restarted_as_often_as_configured(fixture: &Fixture) ->
     restarts(&mut job, 2);
     let allocs = ended(fixture, &job, 1).await?;
     let state = &allocs[0]["TaskStates"]["main"];
-    ensure!(state["Restarts"] == 2, "{} restarts", state["Restarts"]);
+    ensure!(state["Restarts"] == 2, "{} restarts", state["Restarts"])?;
     let events = events(&allocs[0]);
     let starts = events.iter().filter(|kind| **kind == "Started").count();
-    ensure!(starts == 3, "it started {starts} times: {events:?}");
-    Ok(())
+    ensure!(starts == 3, "it started {starts} times: {events:?}")
 }
 
 async fn restarts_are_recorded_with_their_reason(fixture: &Fixture) -> Law {
@@ -145,7 +140,7 @@ async fn restarts_are_recorded_with_their_reason(fixture: &Fixture) -> Law {
     let matches = words
         .iter()
         .any(|message| message.starts_with("Exceeded allowed attempts 1"));
-    ensure!(matches, "got {words:?}");
+    ensure!(matches, "got {words:?}")?;
     events.must_list("Type", "Restarting")
 }
 
@@ -172,9 +167,7 @@ async fn an_update_in_place_does_not_change_the_restart_policy(fixture: &Fixture
         events.contains(&"Restarting") || events.contains(&"Not Restarting")
     };
     let alloc = fixture.wait_for("a decision", &path, decided).await?;
-    let events = events(&alloc);
-    ensure!(events.contains(&"Restarting"), "got {events:?}");
-    Ok(())
+    alloc["TaskStates"]["main"]["Events"].must_list("Type", "Restarting")
 }
 
 async fn a_missing_command_fails_the_task(fixture: &Fixture) -> Law {
@@ -183,9 +176,8 @@ async fn a_missing_command_fails_the_task(fixture: &Fixture) -> Law {
     let allocs = ended(fixture, &job, 1).await?;
     allocs[0].must_have("ClientStatus", "failed")?;
     let events = events(&allocs[0]);
-    ensure!(events.contains(&"Driver Failure"), "got {events:?}");
-    ensure!(!events.contains(&"Started"), "got {events:?}");
-    Ok(())
+    ensure!(events.contains(&"Driver Failure"), "got {events:?}")?;
+    ensure!(!events.contains(&"Started"), "got {events:?}")
 }
 
 async fn a_failed_service_is_rescheduled(fixture: &Fixture) -> Law {
@@ -212,8 +204,7 @@ async fn a_failed_service_is_rescheduled(fixture: &Fixture) -> Law {
         "got {} and {}",
         new["Name"],
         old["Name"]
-    );
-    Ok(())
+    )
 }
 
 async fn a_failed_batch_allocation_is_rescheduled_after_its_delay(fixture: &Fixture) -> Law {
@@ -225,7 +216,7 @@ async fn a_failed_batch_allocation_is_rescheduled_after_its_delay(fixture: &Fixt
     let placed = time(&allocs[0], "CreateTime");
     let waited = placed.saturating_sub(failed);
     let least = fixture.seconds(5).as_nanos();
-    ensure!(u128::from(waited) >= least, "it waited only {waited} ns");
+    ensure!(u128::from(waited) >= least, "it waited only {waited} ns")?;
     let evals = fixture.read_of(&job, "evaluations").await?;
     evals.must_list("TriggeredBy", "alloc-failure")
 }
@@ -237,8 +228,7 @@ async fn rescheduling_ends_with_its_attempts(fixture: &Fixture) -> Law {
     fixture.wait_dead(&job).await?;
     let allocs = fixture.read_of(&job, "allocations").await?;
     let count = items(&allocs).len();
-    ensure!(count == 2, "there are {count} allocations");
-    Ok(())
+    ensure!(count == 2, "there are {count} allocations")
 }
 
 async fn rescheduling_is_recorded(fixture: &Fixture) -> Law {
@@ -246,7 +236,7 @@ async fn rescheduling_is_recorded(fixture: &Fixture) -> Law {
     reschedules(&mut job, 1);
     let allocs = ended(fixture, &job, 2).await?;
     let events = &allocs[0]["RescheduleTracker"]["Events"];
-    ensure!(items(events).len() == 1, "got {}", allocs[0]);
+    ensure!(items(events).len() == 1, "got {}", allocs[0])?;
     let event = &events[0];
     event.must_have("PrevAllocID", &allocs[1]["ID"])?;
     event.must_have("PrevNodeID", &allocs[1]["NodeID"])?;
@@ -272,10 +262,8 @@ async fn a_failed_task_stops_the_other_tasks_of_its_group(fixture: &Fixture) -> 
     let allocs = ended(fixture, &job, 1).await?;
     allocs[0].must_have("ClientStatus", "failed")?;
     let other = &allocs[0]["TaskStates"]["other"];
-    let events = texts(&other["Events"], "Type");
-    ensure!(events.contains(&"Sibling Task Failed"), "got {events:?}");
-    ensure!(events.contains(&"Killed"), "got {events:?}");
-    Ok(())
+    other["Events"].must_list("Type", "Sibling Task Failed")?;
+    other["Events"].must_list("Type", "Killed")
 }
 
 async fn the_end_of_a_leader_task_stops_the_others(fixture: &Fixture) -> Law {
@@ -298,8 +286,7 @@ async fn a_prestart_task_comes_first(fixture: &Fixture) -> Law {
     let states = &allocs[0]["TaskStates"];
     let ended = moment(&states["first"]["FinishedAt"])?;
     let started = moment(&states["main"]["StartedAt"])?;
-    ensure!(ended <= started, "{ended}, {started}");
-    Ok(())
+    ensure!(ended <= started, "{ended}, {started}")
 }
 
 async fn a_dead_system_allocation_is_not_rescheduled(fixture: &Fixture) -> Law {
@@ -308,8 +295,7 @@ async fn a_dead_system_allocation_is_not_rescheduled(fixture: &Fixture) -> Law {
     let nodes = fixture.nodes().await?.len();
     let allocs = ended(fixture, &job, nodes).await?;
     let failed = allocs.iter().all(|a| a["ClientStatus"] == "failed");
-    ensure!(failed, "not all have failed");
-    Ok(())
+    ensure!(failed, "not all have failed")
 }
 
 async fn a_changed_job_replaces_what_waits_for_its_reschedule(fixture: &Fixture) -> Law {
@@ -327,9 +313,8 @@ async fn a_changed_job_replaces_what_waits_for_its_reschedule(fixture: &Fixture)
         let mut allocs = items(allocs).iter();
         allocs.any(|alloc| alloc["JobVersion"] == 1 && alloc["ClientStatus"] == "running")
     };
-    let path = format!("job/{}/allocations", sample_jobs::id(&job));
     fixture
-        .wait_for("a running allocation of version 1", &path, replaced)
+        .wait_allocs(&job, "a running allocation of version 1", replaced)
         .await
         .map(drop)
 }

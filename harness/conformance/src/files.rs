@@ -27,10 +27,9 @@ pub(super) const CASES: &[Case] = &[
 async fn with_output(fixture: &Fixture) -> Result<String, Broken> {
     let job = sample_jobs::batch(fixture, "once", 0);
     fixture.register(&job).await?;
-    let path = format!("job/{}/allocations", sample_jobs::id(&job));
     let over = |allocs: &Value| allocs[0]["ClientStatus"] == "complete";
     let allocs = fixture
-        .wait_for("a complete allocation", &path, over)
+        .wait_allocs(&job, "a complete allocation", over)
         .await?;
     let id = allocs[0]["ID"].as_str().unwrap_or_default();
     fixture.wait_output(id).await?;
@@ -42,12 +41,11 @@ async fn an_allocations_folder_is_listed(fixture: &Fixture) -> Law {
     let files = fixture.read(&format!("client/fs/ls/{id}")).await?;
     let names = texts(&files, "Name");
     for name in ["alloc", "main"] {
-        ensure!(names.contains(&name), "`{name}` is not in {names:?}");
+        ensure!(names.contains(&name), "`{name}` is not in {names:?}")?;
     }
     let folder = items(&files).iter().find(|file| file["Name"] == "main");
     let is = folder.is_some_and(|file| file["IsDir"] == true);
-    ensure!(is, "got {files}");
-    Ok(())
+    ensure!(is, "got {files}")
 }
 
 async fn a_file_is_described(fixture: &Fixture) -> Law {
@@ -56,8 +54,7 @@ async fn a_file_is_described(fixture: &Fixture) -> Law {
     let file = fixture.read(&path).await?;
     file.must_have("Name", "main.stdout.0")?;
     file.must_have("IsDir", false)?;
-    ensure!(file["Size"].as_u64() > Some(0), "got {file}");
-    Ok(())
+    ensure!(file["Size"].as_u64() > Some(0), "got {file}")
 }
 
 fn logs(id: &str, query: &str) -> String {
@@ -68,8 +65,7 @@ async fn a_log_is_read_as_text(fixture: &Fixture) -> Law {
     let id = with_output(fixture).await?;
     let answer = fixture.get(&logs(&id, "plain=true")).await?.status(200)?;
     let text = answer.text();
-    ensure!(text.contains("exits with 0, as told"), "got `{text}`");
-    Ok(())
+    ensure!(text.contains("exits with 0, as told"), "got `{text}`")
 }
 
 async fn a_log_is_read_in_frames(fixture: &Fixture) -> Law {
@@ -82,10 +78,9 @@ async fn a_log_is_read_in_frames(fixture: &Fixture) -> Law {
         .and_then(Result::ok)
         .unwrap_or_default();
     let data = frame["Data"].as_str().unwrap_or_default();
-    ensure!(!data.is_empty(), "the first frame has no data: `{text}`");
+    ensure!(!data.is_empty(), "the first frame has no data: `{text}`")?;
     let file = frame["File"].as_str().unwrap_or_default();
-    ensure!(file.ends_with("main.stdout.0"), "got {frame}");
-    Ok(())
+    ensure!(file.ends_with("main.stdout.0"), "got {frame}")
 }
 
 async fn a_log_is_read_from_its_end(fixture: &Fixture) -> Law {
@@ -93,7 +88,7 @@ async fn a_log_is_read_from_its_end(fixture: &Fixture) -> Law {
     let query = "plain=true&origin=end&offset=8";
     let answer = fixture.get(&logs(&id, query)).await?.status(200)?;
     let text = answer.text();
-    ensure!(text.len() == 8 && text.ends_with("told\n"), "got `{text}`");
+    ensure!(text.len() == 8 && text.ends_with("told\n"), "got `{text}`")?;
     fixture
         .get(&logs(&id, "plain=true&origin=middle"))
         .await?
@@ -117,12 +112,11 @@ async fn a_file_is_read_whole_and_in_part(fixture: &Fixture) -> Law {
     let file = "path=alloc/logs/main.stdout.0";
     let whole = fixture.get(&format!("client/fs/cat/{id}?{file}")).await?;
     let whole = whole.status(200)?.text();
-    ensure!(whole.contains("as told"), "got `{whole}`");
+    ensure!(whole.contains("as told"), "got `{whole}`")?;
     let path = format!("client/fs/readat/{id}?{file}&offset=3&limit=5");
     let part = fixture.get(&path).await?.status(200)?.text();
     let expected = whole.get(3..8).unwrap_or_default();
-    ensure!(part == expected, "expected `{expected}`, got `{part}`");
-    Ok(())
+    ensure!(part == expected, "expected `{expected}`, got `{part}`")
 }
 
 async fn an_unknown_file_is_refused(fixture: &Fixture) -> Law {
@@ -132,9 +126,9 @@ async fn an_unknown_file_is_refused(fixture: &Fixture) -> Law {
     if answer.status == 501 {
         return answer.status(404).map(drop);
     }
-    ensure!(answer.status >= 400, "got {}", answer.text());
+    ensure!(answer.status >= 400, "got {}", answer.text())?;
     let text = answer.text();
-    ensure!(text.contains("no such file"), "got `{text}`");
+    ensure!(text.contains("no such file"), "got `{text}`")?;
     if !fixture.at_least(1, 3, 0) {
         return Ok(());
     }
@@ -146,18 +140,14 @@ async fn an_unknown_file_is_refused(fixture: &Fixture) -> Law {
 }
 
 async fn reading_files_needs_an_allocation(fixture: &Fixture) -> Law {
-    fixture
-        .get("client/fs/ls/")
-        .await?
-        .refused(400, "must provide a valid alloc id")
+    let answer = fixture.get("client/fs/ls/").await?;
+    answer.refused(400, "must provide a valid alloc id")
 }
 
 async fn an_unknown_allocations_files_are_404(fixture: &Fixture) -> Law {
     let id = uuid::Uuid::new_v4();
-    fixture
-        .get(&format!("client/fs/ls/{id}"))
-        .await?
-        .refused(404, "Unknown allocation")
+    let answer = fixture.get(&format!("client/fs/ls/{id}")).await?;
+    answer.refused(404, "Unknown allocation")
 }
 
 async fn reading_logs_needs_the_right_to_read_them(fixture: &Fixture) -> Law {

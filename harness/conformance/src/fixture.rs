@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::answer::{Expect as _, items, truncated};
 use super::case::{Broken, Law, ensure};
 use super::run::Options;
-use super::sample_jobs::id;
+use super::sample_jobs::{self, id};
 use crate::directory::{Directory, Entry};
 use crate::nomad::{Answer, Api, Exchange, Token};
 use crate::poll::{Look, eventually};
@@ -172,8 +172,7 @@ impl Fixture {
         let is_gone = matches!(answer.status, ..300 | 404 | 501)
             // Some endpoints of Nomad return 500 instead of 404.
             || answer.status == 500 && answer.text().contains("not found");
-        ensure!(is_gone, "{}: {}", answer.call, truncated(&answer.text()));
-        Ok(())
+        ensure!(is_gone, "{}: {}", answer.call, truncated(&answer.text()))
     }
 
     /// Purges a job. Cases must not simply send `?purge=true`, which can crash the leader.
@@ -186,6 +185,13 @@ impl Fixture {
     pub(super) async fn register(&self, job: &Value) -> Result<Value, Broken> {
         self.purge_at_end(id(job));
         self.submit(job).await?.value()
+    }
+
+    /// Registers a job that no node can run. Returns the job.
+    pub(super) async fn register_waiting(&self) -> Result<Value, Broken> {
+        let job = sample_jobs::waiting(self, "web");
+        self.register(&job).await?;
+        Ok(job)
     }
 
     /// Sends a job that may be refused. It is not purged when the case ends.
@@ -259,7 +265,6 @@ impl Fixture {
         job: &Value,
         count: usize,
     ) -> Result<Vec<Value>, Broken> {
-        let path = format!("job/{}/allocations", id(job));
         let what = format!("{count} running allocations");
         let should_run = |alloc: &&Value| alloc["DesiredStatus"] == "run";
         let all_running = |allocs: &Value| {
@@ -269,8 +274,19 @@ impl Fixture {
                     .iter()
                     .all(|alloc| alloc["ClientStatus"] == "running")
         };
-        let allocs = self.wait_for(&what, &path, all_running).await?;
+        let allocs = self.wait_allocs(job, &what, all_running).await?;
         Ok(items(&allocs).iter().filter(should_run).cloned().collect())
+    }
+
+    /// Like [`Fixture::wait_for`], for the list of a job's allocations.
+    pub(super) async fn wait_allocs(
+        &self,
+        job: &Value,
+        what: &str,
+        condition: impl Fn(&Value) -> bool,
+    ) -> Result<Value, Broken> {
+        let path = format!("job/{}/allocations", id(job));
+        self.wait_for(what, &path, condition).await
     }
 
     /// Waits until the first output of an allocation's task is in its log. A task counts as running before its program
@@ -284,19 +300,14 @@ impl Fixture {
     /// Waits until the evaluation in the reply to a write is complete. Returns the evaluation.
     pub(super) async fn wait_evaluated(&self, reply: &Value) -> Result<Value, Broken> {
         let id = reply["EvalID"].as_str().unwrap_or_default();
-        if id.is_empty() {
-            return Err(Broken::new(format!(
-                "expected the ID of an evaluation in the reply, got {}",
-                truncated(&reply.to_string())
-            )));
-        }
+        ensure!(
+            !id.is_empty(),
+            "expected the ID of an evaluation in the reply, got {}",
+            truncated(&reply.to_string())
+        )?;
         let over = |eval: &Value| eval["Status"] != "pending";
-        self.wait_for(
-            "the evaluation to be done",
-            &format!("evaluation/{id}"),
-            over,
-        )
-        .await
+        let (what, path) = ("the evaluation to be done", format!("evaluation/{id}"));
+        self.wait_for(what, &path, over).await
     }
 
     /// Waits until a job's newest deployment has this status. Returns the deployment.
@@ -359,7 +370,7 @@ impl Fixture {
             node["Status"] == "ready" && node["SchedulingEligibility"] == "eligible"
         };
         let usable: Vec<Value> = items(&nodes).iter().filter(usable).cloned().collect();
-        ensure!(!usable.is_empty(), "no node is ready and eligible");
+        ensure!(!usable.is_empty(), "no node is ready and eligible")?;
         Ok(usable)
     }
 

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::answer::{Expect as _, ExpectJson as _, missing_keys, texts};
+use super::answer::{Expect as _, ExpectJson as _, texts};
 use super::case::{Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
@@ -59,11 +59,7 @@ async fn registering_answers_with_an_evaluation(fixture: &Fixture) -> Law {
         "Warnings",
         "Index",
     ];
-    let lacking = missing_keys(&reply, &keys);
-    ensure!(
-        lacking.is_empty(),
-        "the reply does not have {lacking:?}: {reply}"
-    );
+    reply.must_have_keys_in(&reply, "the reply", &keys)?;
     let eval = fixture.wait_evaluated(&reply).await?;
     eval.must_have("JobID", sample_jobs::id(&job))?;
     eval.must_have("TriggeredBy", "job-register")?;
@@ -72,8 +68,7 @@ async fn registering_answers_with_an_evaluation(fixture: &Fixture) -> Law {
 }
 
 async fn a_job_is_read_with_its_defaults(fixture: &Fixture) -> Law {
-    let job = sample_jobs::waiting(fixture, "web");
-    fixture.register(&job).await?;
+    let job = fixture.register_waiting().await?;
     let job = fixture.read_job(&job).await?;
     for (key, expected) in [
         ("Priority", json!(50)),
@@ -87,17 +82,16 @@ async fn a_job_is_read_with_its_defaults(fixture: &Fixture) -> Law {
         ("Periodic", json!(null)),
         ("ParameterizedJob", json!(null)),
     ] {
-        ensure!(job.get(key) == Some(&expected), "`{key}` is {}", job[key]);
+        ensure!(job.get(key) == Some(&expected), "`{key}` is {}", job[key])?;
     }
     let time = job["SubmitTime"].as_i64().unwrap_or(0);
-    ensure!(time > 1_600_000_000_000_000_000, "submitted at {time}");
+    ensure!(time > 1_600_000_000_000_000_000, "submitted at {time}")?;
     let group = &job["TaskGroups"][0];
     let disk = &group["EphemeralDisk"];
-    ensure!(disk["SizeMB"] == 300, "the disk is {disk}");
+    ensure!(disk["SizeMB"] == 300, "the disk is {disk}")?;
     group["Migrate"].must_have("MaxParallel", 1)?;
     let task = &group["Tasks"][0];
-    ensure!(task["KillTimeout"] == 5_000_000_000_u64, "got {task}");
-    Ok(())
+    ensure!(task["KillTimeout"] == 5_000_000_000_u64, "got {task}")
 }
 
 /// The job is as the `nomad` command sends it: fields that are not in the file are `null`.
@@ -116,39 +110,21 @@ async fn missing_fields_of_a_jobs_blocks_get_defaults(fixture: &Fixture) -> Law 
     let job = fixture.read_job(&job).await?;
     let group = &job["TaskGroups"][0];
     let task = &group["Tasks"][0];
+    let (restart, reschedule) = (&group["RestartPolicy"], &group["ReschedulePolicy"]);
+    let (task_restart, logs) = (&task["RestartPolicy"], &task["LogConfig"]);
     for (place, value, expected) in [
         ("Count", &group["Count"], json!(1)),
-        (
-            "restart mode",
-            &group["RestartPolicy"]["Mode"],
-            json!("fail"),
-        ),
-        (
-            "a task's attempts",
-            &task["RestartPolicy"]["Attempts"],
-            json!(1),
-        ),
-        (
-            "unlimited",
-            &group["ReschedulePolicy"]["Unlimited"],
-            json!(true),
-        ),
-        (
-            "delay",
-            &group["ReschedulePolicy"]["Delay"],
-            json!(7 * SECOND),
-        ),
+        ("restart mode", &restart["Mode"], json!("fail")),
+        ("a task's attempts", &task_restart["Attempts"], json!(1)),
+        ("unlimited", &reschedule["Unlimited"], json!(true)),
+        ("delay", &reschedule["Delay"], json!(7 * SECOND)),
         ("MaxParallel", &group["Update"]["MaxParallel"], json!(2)),
-        (
-            "MaxFileSizeMB",
-            &task["LogConfig"]["MaxFileSizeMB"],
-            json!(10),
-        ),
+        ("MaxFileSizeMB", &logs["MaxFileSizeMB"], json!(10)),
     ] {
         ensure!(
             *value == expected,
             "{place}: expected {expected}, got {value}"
-        );
+        )?;
     }
     Ok(())
 }
@@ -168,8 +144,7 @@ async fn an_unknown_job_is_404(fixture: &Fixture) -> Law {
 }
 
 async fn a_listed_job_has_its_main_fields(fixture: &Fixture) -> Law {
-    let job = sample_jobs::waiting(fixture, "web");
-    fixture.register(&job).await?;
+    let job = fixture.register_waiting().await?;
     let list = fixture.list_job(&job).await?;
     let stub = &list[0];
     let keys = [
@@ -197,12 +172,7 @@ async fn a_listed_job_has_its_main_fields(fixture: &Fixture) -> Law {
     let keys = [
         "Queued", "Complete", "Failed", "Running", "Starting", "Lost",
     ];
-    let lacking = missing_keys(summary, &keys);
-    ensure!(
-        lacking.is_empty(),
-        "the summary does not have {lacking:?}: {stub}"
-    );
-    Ok(())
+    summary.must_have_keys_in(stub, "the summary", &keys)
 }
 
 async fn jobs_are_listed_by_id_prefix(fixture: &Fixture) -> Law {
@@ -217,26 +187,21 @@ async fn jobs_are_listed_by_id_prefix(fixture: &Fixture) -> Law {
         .await?;
     let ids = texts(&list, "ID");
     let expected = [sample_jobs::id(&first), sample_jobs::id(&other)];
-    ensure!(ids == expected, "expected {expected:?}, got {ids:?}");
-    Ok(())
+    ensure!(ids == expected, "expected {expected:?}, got {ids:?}")
 }
 
 async fn a_list_has_no_versions_in_it(fixture: &Fixture) -> Law {
-    let job = sample_jobs::waiting(fixture, "web");
-    fixture.register(&job).await?;
+    let job = fixture.register_waiting().await?;
     let list = fixture.list_job(&job).await?;
-    ensure!(list[0]["ID"] == sample_jobs::id(&job), "got {list}");
-    ensure!(list[0].get("Version").is_none(), "got {list}");
-    ensure!(list[0].get("TaskGroups").is_none(), "got {list}");
-    Ok(())
+    ensure!(list[0]["ID"] == sample_jobs::id(&job), "got {list}")?;
+    ensure!(list[0].get("Version").is_none(), "got {list}")?;
+    ensure!(list[0].get("TaskGroups").is_none(), "got {list}")
 }
 
 async fn no_job_in_the_body_is_a_bad_request(fixture: &Fixture) -> Law {
     for path in ["jobs", "job/any", "job/any/plan", "validate/job"] {
-        fixture
-            .put(path, &json!({}))
-            .await?
-            .refused(400, "Job must be specified")?;
+        let answer = fixture.put(path, &json!({})).await?;
+        answer.refused(400, "Job must be specified")?;
     }
     Ok(())
 }
@@ -250,14 +215,10 @@ async fn no_id_in_the_job_is_a_bad_request(fixture: &Fixture) -> Law {
 
 async fn an_id_that_differs_from_the_path_is_a_bad_request(fixture: &Fixture) -> Law {
     let body = json!({ "Job": sample_jobs::waiting(fixture, "web") });
-    fixture
-        .put("job/another", &body)
-        .await?
-        .refused(400, "Job ID does not match name")?;
-    fixture
-        .put("job/another/plan", &body)
-        .await?
-        .refused(400, "Job ID does not match")
+    let answer = fixture.put("job/another", &body).await?;
+    answer.refused(400, "Job ID does not match name")?;
+    let answer = fixture.put("job/another/plan", &body).await?;
+    answer.refused(400, "Job ID does not match")
 }
 
 async fn an_invalid_job_is_500_with_all_problems(fixture: &Fixture) -> Law {
@@ -271,7 +232,7 @@ async fn an_invalid_job_is_500_with_all_problems(fixture: &Fixture) -> Law {
         "Missing task driver",
         "Task group web validation failed",
     ] {
-        ensure!(text.contains(words), "`{words}` is not in `{text}`");
+        ensure!(text.contains(words), "`{words}` is not in `{text}`")?;
     }
     Ok(())
 }
@@ -310,12 +271,8 @@ async fn names_of_groups_must_be_unique(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::service(fixture, "web");
     let group = sample_jobs::group(&mut job).clone();
     job["TaskGroups"] = json!([group, group]);
-    refused(
-        fixture,
-        job,
-        "Job task group 2 redefines 'web' from group 1",
-    )
-    .await
+    let words = "Job task group 2 redefines 'web' from group 1";
+    refused(fixture, job, words).await
 }
 
 async fn the_healthy_deadline_must_be_before_the_progress_deadline(fixture: &Fixture) -> Law {
@@ -329,12 +286,8 @@ async fn a_batch_job_has_no_update_block(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::batch(fixture, "once", 0);
     let update = sample_jobs::service(fixture, "web")["TaskGroups"][0]["Update"].clone();
     sample_jobs::group(&mut job)["Update"] = update;
-    refused(
-        fixture,
-        job,
-        "Job type \"batch\" does not allow update block",
-    )
-    .await
+    let words = "Job type \"batch\" does not allow update block";
+    refused(fixture, job, words).await
 }
 
 async fn a_system_job_has_no_reschedule_policy(fixture: &Fixture) -> Law {
@@ -361,13 +314,11 @@ async fn a_service_without_shutdown_delay_gives_a_warning(fixture: &Fixture) -> 
         json!([{ "Name": "web", "Provider": "nomad", "PortLabel": "http" }]);
     let reply = fixture.register(&job).await?;
     let words = reply["Warnings"].as_str().unwrap_or_default();
-    ensure!(words.contains("shutdown_delay"), "got `{words}`");
-    Ok(())
+    ensure!(words.contains("shutdown_delay"), "got `{words}`")
 }
 
 async fn a_jobs_type_cannot_be_changed(fixture: &Fixture) -> Law {
-    let job = sample_jobs::waiting(fixture, "web");
-    fixture.register(&job).await?;
+    fixture.register_waiting().await?;
     let other = sample_jobs::batch(fixture, "web", 0);
     let words = "cannot update job from type \"service\" to \"batch\"";
     refused(fixture, other, words).await
@@ -378,19 +329,15 @@ async fn enforcing_index_0_means_that_the_job_must_not_exist(fixture: &Fixture) 
     fixture.purge_at_end(sample_jobs::id(&job));
     let body = json!({ "Job": job, "EnforceIndex": true, "JobModifyIndex": 0 });
     fixture.put("jobs", &body).await?.success()?;
-    fixture
-        .put("jobs", &body)
-        .await?
-        .refused(500, "Enforcing job modify index 0: job already exists")
+    let answer = fixture.put("jobs", &body).await?;
+    answer.refused(500, "Enforcing job modify index 0: job already exists")
 }
 
 async fn an_enforced_index_must_be_the_jobs(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::waiting(fixture, "web");
     let body = json!({ "Job": job, "EnforceIndex": true, "JobModifyIndex": 7 });
-    fixture
-        .put("jobs", &body)
-        .await?
-        .refused(500, "Enforcing job modify index 7: job does not exist")?;
+    let answer = fixture.put("jobs", &body).await?;
+    answer.refused(500, "Enforcing job modify index 7: job does not exist")?;
     let index = fixture.register(&job).await?["JobModifyIndex"].clone();
     let conflict = "Enforcing job modify index 7: job exists with conflicting job modify index: ";
     fixture.put("jobs", &body).await?.refused(500, conflict)?;
@@ -411,8 +358,7 @@ async fn a_job_without_datacenters_runs_in_all(fixture: &Fixture) -> Law {
     fixture.register(&job).await?;
     let job = fixture.read_job(&job).await?;
     let seen = &job["Datacenters"];
-    ensure!(*seen == json!(["*"]), "the datacenters are {seen}");
-    Ok(())
+    ensure!(*seen == json!(["*"]), "the datacenters are {seen}")
 }
 
 async fn a_slash_in_a_jobs_id_is_part_of_it(fixture: &Fixture) -> Law {
@@ -426,8 +372,7 @@ async fn a_slash_in_a_jobs_id_is_part_of_it(fixture: &Fixture) -> Law {
         job.must_have("Version", 0)?;
     }
     let summary = fixture.read(&format!("job/{encoded}/summary")).await?;
-    ensure!(summary["JobID"] == id, "got {summary}");
-    Ok(())
+    ensure!(summary["JobID"] == id, "got {summary}")
 }
 
 async fn a_jobs_summary_counts_its_allocations(fixture: &Fixture) -> Law {
@@ -438,7 +383,7 @@ async fn a_jobs_summary_counts_its_allocations(fixture: &Fixture) -> Law {
     let summary = fixture.wait_for("2 running", &path, running).await?;
     let counts = &summary["Summary"]["web"];
     for key in ["Queued", "Complete", "Failed", "Starting", "Lost"] {
-        ensure!(counts[key] == 0, "`{key}` is {}", counts[key]);
+        ensure!(counts[key] == 0, "`{key}` is {}", counts[key])?;
     }
     let waiting = sample_jobs::waiting(fixture, "waits");
     fixture.evaluate(&waiting).await?;
@@ -450,8 +395,7 @@ async fn a_jobs_summary_counts_its_allocations(fixture: &Fixture) -> Law {
 async fn a_stopped_job_is_dead_and_still_there(fixture: &Fixture) -> Law {
     let job = sample_jobs::waiting(fixture, "web");
     fixture.evaluate(&job).await?;
-    let path = format!("job/{}", sample_jobs::id(&job));
-    let reply = fixture.delete(&path).await?.value()?;
+    let reply = fixture.stop(&job).await?.value()?;
     let eval = fixture.wait_evaluated(&reply).await?;
     eval.must_have("TriggeredBy", "job-deregister")?;
     let job = fixture.wait_dead(&job).await?;
@@ -477,23 +421,19 @@ async fn stopping_an_unknown_job_is_not_an_error(fixture: &Fixture) -> Law {
 
 async fn purge_must_be_a_boolean(fixture: &Fixture) -> Law {
     let path = format!("job/{}?purge=perhaps", fixture.named("none"));
-    fixture
-        .delete(&path)
-        .await?
-        .refused(500, "Failed to parse value of \"purge\"")
+    let answer = fixture.delete(&path).await?;
+    answer.refused(500, "Failed to parse value of \"purge\"")
 }
 
 async fn a_stopped_jobs_allocations_complete(fixture: &Fixture) -> Law {
     let job = sample_jobs::service(fixture, "web");
     fixture.start(&job, 1).await?;
-    let path = format!("job/{}", sample_jobs::id(&job));
-    fixture.delete(&path).await?.success()?;
+    fixture.stop(&job).await?.success()?;
     let over = |allocs: &serde_json::Value| {
         allocs[0]["DesiredStatus"] == "stop" && allocs[0]["ClientStatus"] == "complete"
     };
-    let list = format!("{path}/allocations");
     let allocs = fixture
-        .wait_for("a complete allocation", &list, over)
+        .wait_allocs(&job, "a complete allocation", over)
         .await?;
     let state = &allocs[0]["TaskStates"]["main"];
     state.must_have("State", "dead")?;
@@ -504,7 +444,7 @@ async fn a_jobs_latest_deployment_may_be_null(fixture: &Fixture) -> Law {
     let job = sample_jobs::batch(fixture, "once", 0);
     fixture.evaluate(&job).await?;
     let latest = fixture.read_of(&job, "deployment").await?;
-    ensure!(latest.is_null(), "got {latest}");
+    ensure!(latest.is_null(), "got {latest}")?;
     let all = fixture.read_of(&job, "deployments").await?;
     all.must_have_items(0)
 }
@@ -516,7 +456,7 @@ async fn evaluating_a_job_makes_an_evaluation(fixture: &Fixture) -> Law {
     let reply = fixture
         .write(&path, &json!({ "JobID": sample_jobs::id(&job) }))
         .await?;
-    ensure!(reply["EvalID"] != first["EvalID"], "got {reply}");
+    ensure!(reply["EvalID"] != first["EvalID"], "got {reply}")?;
     let eval = fixture.wait_evaluated(&reply).await?;
     eval.must_have("JobID", sample_jobs::id(&job))
 }
@@ -539,7 +479,7 @@ async fn a_jobs_source_is_kept(fixture: &Fixture) -> Law {
     let kept = fixture
         .read(&format!("job/{id}/submission?version=0"))
         .await?;
-    ensure!(kept["Source"] == source, "got {kept}");
+    ensure!(kept["Source"] == source, "got {kept}")?;
     fixture
         .get(&format!("job/{id}/submission?version=9"))
         .await?

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::acl::denied;
+use super::acl::{AGENT_READER, denied};
 use super::answer::{Expect as _, ExpectJson as _, items};
 use super::case::{Case, Law, ensure, law};
 use super::fixture::Fixture;
@@ -30,11 +30,10 @@ async fn every_server_has_the_gossip_key(fixture: &Fixture) -> Law {
     let ring = fixture.read("agent/keyring/list").await?;
     ring.must_have_keys(&["Messages", "Keys", "NumNodes"])?;
     let servers = fixture.directory.servers().count();
-    ensure!(ring["NumNodes"] == servers, "got {}", ring["NumNodes"]);
+    ensure!(ring["NumNodes"] == servers, "got {}", ring["NumNodes"])?;
     let keys = ring["Keys"].as_object().into_iter().flatten();
     let everywhere = keys.clone().any(|(_, count)| *count == servers);
-    ensure!(everywhere, "no key is on all {servers} servers");
-    Ok(())
+    ensure!(everywhere, "no key is on all {servers} servers")
 }
 
 async fn a_gossip_key_is_installed_and_removed(fixture: &Fixture) -> Law {
@@ -44,11 +43,10 @@ async fn a_gossip_key_is_installed_and_removed(fixture: &Fixture) -> Law {
     fixture.at_end(remove.clone());
     let servers = fixture.directory.servers().count();
     let ring = fixture.read("agent/keyring/list").await?;
-    ensure!(ring["Keys"][SPARE] == servers, "it is not on all servers");
+    ensure!(ring["Keys"][SPARE] == servers, "it is not on all servers")?;
     fixture.ask(remove).await?.success()?;
     let ring = fixture.read("agent/keyring/list").await?;
-    ensure!(ring["Keys"].get(SPARE).is_none(), "it is still there");
-    Ok(())
+    ensure!(ring["Keys"].get(SPARE).is_none(), "it is still there")
 }
 
 async fn the_gossip_key_in_use_is_not_removed(fixture: &Fixture) -> Law {
@@ -57,7 +55,7 @@ async fn the_gossip_key_in_use_is_not_removed(fixture: &Fixture) -> Law {
     ensure!(
         keys.is_some_and(|keys| keys.len() == 1),
         "more than one key"
-    );
+    )?;
     let key = keys.and_then(|keys| keys.keys().next());
     let body = json!({ "Key": key });
     let answer = fixture.put("agent/keyring/remove", &body).await?;
@@ -65,10 +63,8 @@ async fn the_gossip_key_in_use_is_not_removed(fixture: &Fixture) -> Law {
 }
 
 async fn an_unknown_verb_of_the_keyring_is_404(fixture: &Fixture) -> Law {
-    fixture
-        .get("agent/keyring/nothing")
-        .await?
-        .refused(404, "resource not found")
+    let answer = fixture.get("agent/keyring/nothing").await?;
+    answer.refused(404, "resource not found")
 }
 
 async fn clients_have_no_gossip_key(fixture: &Fixture) -> Law {
@@ -82,17 +78,14 @@ async fn clients_have_no_gossip_key(fixture: &Fixture) -> Law {
 }
 
 async fn gossip_keys_need_the_right_to_change_agents(fixture: &Fixture) -> Law {
-    let reader = fixture
-        .with_rules("reader", "agent { policy = \"read\" }")
-        .await?;
+    let reader = fixture.with_rules("reader", AGENT_READER).await?;
     denied(&reader, Exchange::new("GET", "agent/keyring/list")).await
 }
 
 async fn there_is_an_active_root_key(fixture: &Fixture) -> Law {
     let keys = fixture.read("operator/keyring/keys").await?;
     let active = items(&keys).iter().filter(|key| key["State"] == "active");
-    ensure!(active.count() == 1, "got {keys}");
-    Ok(())
+    ensure!(active.count() == 1, "got {keys}")
 }
 
 async fn after_a_rotation_the_new_root_key_is_active(fixture: &Fixture) -> Law {

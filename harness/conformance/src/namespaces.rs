@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::acl::{denied, get};
+use super::acl::{denied, get, may_read, read_with};
 use super::answer::{Expect as _, ExpectJson as _, items, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
@@ -50,26 +50,20 @@ async fn the_default_namespace_exists(fixture: &Fixture) -> Law {
 }
 
 async fn the_default_namespace_cannot_be_deleted(fixture: &Fixture) -> Law {
-    fixture
-        .delete("namespace/default")
-        .await?
-        .refused(500, "can not delete default namespace")
+    let answer = fixture.delete("namespace/default").await?;
+    answer.refused(500, "can not delete default namespace")
 }
 
 async fn a_job_in_an_unknown_namespace_is_refused(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::waiting(fixture, "web");
     job["Namespace"] = json!("nowhere");
-    fixture
-        .submit(&job)
-        .await?
-        .refused(500, "nonexistent namespace")
+    let answer = fixture.submit(&job).await?;
+    answer.refused(500, "nonexistent namespace")
 }
 
 async fn an_unknown_namespace_is_404(fixture: &Fixture) -> Law {
-    fixture
-        .get("namespace/nowhere")
-        .await?
-        .refused(404, "Namespace not found")
+    let answer = fixture.get("namespace/nowhere").await?;
+    answer.refused(404, "Namespace not found")
 }
 
 async fn a_new_namespace_is_read_and_deleted(fixture: &Fixture) -> Law {
@@ -83,9 +77,8 @@ async fn a_new_namespace_is_read_and_deleted(fixture: &Fixture) -> Law {
 
 async fn two_namespaces_can_have_the_same_job_id(fixture: &Fixture) -> Law {
     let name = create(fixture).await?;
-    let mut job = sample_jobs::waiting(fixture, "web");
+    let mut job = fixture.register_waiting().await?;
     let id = sample_jobs::id(&job).to_owned();
-    fixture.register(&job).await?;
     job["Namespace"] = json!(name);
     job["Priority"] = json!(9);
     let there = format!("job/{id}?namespace={name}");
@@ -111,21 +104,18 @@ async fn create_with_job(fixture: &Fixture) -> Result<(String, String), Broken> 
 async fn a_star_lists_all_namespaces(fixture: &Fixture) -> Law {
     let (name, id) = create_with_job(fixture).await?;
     let own = fixture.read(&format!("jobs?prefix={id}")).await?;
-    ensure!(items(&own).is_empty(), "the default one lists {own}");
+    ensure!(items(&own).is_empty(), "the default one lists {own}")?;
     let all = fixture
         .read(&format!("jobs?prefix={id}&namespace=*"))
         .await?;
-    ensure!(texts(&all, "Namespace") == [name], "got {all}");
-    Ok(())
+    ensure!(texts(&all, "Namespace") == [name], "got {all}")
 }
 
 async fn a_namespace_with_jobs_is_not_deleted(fixture: &Fixture) -> Law {
     let (name, _) = create_with_job(fixture).await?;
     let path = format!("namespace/{name}");
-    fixture
-        .delete(&path)
-        .await?
-        .refused(500, "non-terminal jobs")
+    let answer = fixture.delete(&path).await?;
+    answer.refused(500, "non-terminal jobs")
 }
 
 async fn writing_a_namespace_returns_an_empty_body(fixture: &Fixture) -> Law {
@@ -138,16 +128,14 @@ async fn writing_a_namespace_returns_an_empty_body(fixture: &Fixture) -> Law {
     let keys = ["Name", "Description", "Quota", "CreateIndex", "ModifyIndex"];
     namespace.must_have_keys(&keys)?;
     let newer = namespace["ModifyIndex"].as_u64() > namespace["CreateIndex"].as_u64();
-    ensure!(newer, "got {namespace}");
+    ensure!(newer, "got {namespace}")?;
     fixture.delete(&path).await?.empty()
 }
 
 async fn a_namespaces_name_must_match_the_path(fixture: &Fixture) -> Law {
     let path = format!("namespace/{}", fixture.named("one"));
-    fixture
-        .put(&path, &json!({ "Name": "other" }))
-        .await?
-        .refused(400, "Namespace name does not match request path")
+    let answer = fixture.put(&path, &json!({ "Name": "other" })).await?;
+    answer.refused(400, "Namespace name does not match request path")
 }
 
 async fn a_namespaces_name_cannot_contain_spaces(fixture: &Fixture) -> Law {
@@ -175,10 +163,10 @@ async fn reader_of(fixture: &Fixture, name: &str) -> Result<Api, Broken> {
 async fn a_token_sees_only_its_namespaces(fixture: &Fixture) -> Law {
     let name = create(fixture).await?;
     let reader = reader_of(fixture, &name).await?;
-    let seen = reader.exchange(&get("namespaces")).await?.value()?;
-    ensure!(texts(&seen, "Name") == [name.as_str()], "got {seen}");
+    let seen = read_with(&reader, "namespaces").await?;
+    ensure!(texts(&seen, "Name") == [name.as_str()], "got {seen}")?;
     let path = format!("namespace/{name}");
-    reader.exchange(&get(&path)).await?.success()?;
+    may_read(&reader, &path).await?;
     denied(&reader, get("namespace/default")).await
 }
 
@@ -186,10 +174,10 @@ async fn rights_apply_only_in_their_namespace(fixture: &Fixture) -> Law {
     let (name, id) = create_with_job(fixture).await?;
     let reader = reader_of(fixture, &name).await?;
     let path = format!("job/{id}?namespace={name}");
-    reader.exchange(&get(&path)).await?.success()?;
+    may_read(&reader, &path).await?;
     denied(&reader, get("jobs")).await?;
-    let all = reader.exchange(&get("jobs?namespace=*")).await?.value()?;
-    ensure!(texts(&all, "Namespace") == [name], "got {all}");
+    let all = read_with(&reader, "jobs?namespace=*").await?;
+    ensure!(texts(&all, "Namespace") == [name], "got {all}")?;
     denied(&reader, Exchange::new("DELETE", &path)).await
 }
 
@@ -206,16 +194,15 @@ async fn an_allocation_is_in_its_jobs_namespace(fixture: &Fixture) -> Law {
     let found = fixture
         .wait_for("a complete allocation", &there, complete)
         .await?;
-    ensure!(found[0]["Namespace"] == name, "got {found}");
+    ensure!(found[0]["Namespace"] == name, "got {found}")?;
     let own = fixture.read(&format!("job/{id}/allocations")).await?;
-    ensure!(items(&own).is_empty(), "the default one has {own}");
+    ensure!(items(&own).is_empty(), "the default one has {own}")?;
     let all = fixture.read("allocations?namespace=*").await?;
     all.must_list("Namespace", name.as_str())?;
     let evals = fixture
         .read(&format!("evaluations?namespace={name}"))
         .await?;
-    ensure!(!items(&evals).is_empty(), "no evaluation");
-    Ok(())
+    ensure!(!items(&evals).is_empty(), "no evaluation")
 }
 
 async fn a_namespace_may_forbid_a_driver(fixture: &Fixture) -> Law {
@@ -225,10 +212,8 @@ async fn a_namespace_may_forbid_a_driver(fixture: &Fixture) -> Law {
     fixture.put("namespace", &body).await?.success()?;
     let mut job = sample_jobs::waiting(fixture, "web");
     job["Namespace"] = json!(name);
-    fixture
-        .submit(&job)
-        .await?
-        .refused(500, "\"raw_exec\" is not allowed in namespace")
+    let answer = fixture.submit(&job).await?;
+    answer.refused(500, "\"raw_exec\" is not allowed in namespace")
 }
 
 async fn a_namespace_with_variables_is_not_deleted(fixture: &Fixture) -> Law {
@@ -245,6 +230,5 @@ async fn a_namespace_with_variables_is_not_deleted(fixture: &Fixture) -> Law {
         answer.refused(500, "has variables associated with it")?;
     }
     let still = fixture.read(&path).await?;
-    ensure!(still["Name"] == name, "got {still}");
-    Ok(())
+    ensure!(still["Name"] == name, "got {still}")
 }

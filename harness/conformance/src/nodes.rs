@@ -1,9 +1,9 @@
 //! Nodes: the registrations of clients.
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::answer::{Expect as _, ExpectJson as _, items, texts};
-use super::case::{Case, Law, ensure, law};
+use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 use crate::nomad::Exchange;
@@ -41,7 +41,7 @@ async fn every_client_is_a_ready_node(fixture: &Fixture) -> Law {
     let names: Vec<_> = nodes.iter().filter_map(|n| n["Name"].as_str()).collect();
     for client in fixture.directory.of_role(Role::Client) {
         let name = client.info.name.as_str();
-        ensure!(names.contains(&name), "`{name}` is not in {names:?}");
+        ensure!(names.contains(&name), "`{name}` is not in {names:?}")?;
     }
     Ok(())
 }
@@ -66,13 +66,12 @@ async fn a_listed_node_has_its_main_fields(fixture: &Fixture) -> Law {
     for node in fixture.nodes().await? {
         node.must_have_keys(&keys)?;
         node.must_have("Datacenter", &fixture.datacenter)?;
-        let version = fixture.version.to_string();
-        ensure!(node["Version"] == version, "got {}", node["Version"]);
+        node["Version"].must_be(fixture.version.to_string())?;
         let address = node["Address"].as_str().unwrap_or_default();
         let entries = fixture.directory.of_role(Role::Client);
         let mut addresses = entries.map(|entry| entry.info.address.to_string());
         let is = addresses.any(|listed| listed == address);
-        ensure!(is, "{address} is not one of the clients");
+        ensure!(is, "{address} is not one of the clients")?;
     }
     Ok(())
 }
@@ -87,16 +86,18 @@ async fn a_nodes_driver_is_detected_and_healthy(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn a_node_hides_its_secret(fixture: &Fixture) -> Law {
+async fn read_first_node(fixture: &Fixture) -> Result<Value, Broken> {
     let id = fixture.first_node().await?;
-    let node = fixture.read(&format!("node/{id}")).await?;
-    ensure!(node["SecretID"] == "", "its secret is shown");
-    Ok(())
+    fixture.read(&format!("node/{id}")).await
+}
+
+async fn a_node_hides_its_secret(fixture: &Fixture) -> Law {
+    let node = read_first_node(fixture).await?;
+    ensure!(node["SecretID"] == "", "its secret is shown")
 }
 
 async fn a_node_has_its_attributes(fixture: &Fixture) -> Law {
-    let id = fixture.first_node().await?;
-    let node = fixture.read(&format!("node/{id}")).await?;
+    let node = read_first_node(fixture).await?;
     let keys = [
         "cpu.arch",
         "cpu.numcores",
@@ -112,71 +113,59 @@ async fn a_node_has_its_attributes(fixture: &Fixture) -> Law {
     node["Attributes"].must_have_keys_as("it", &keys)?;
     let attributes = node["Attributes"].as_object().into_iter().flatten();
     let texts = attributes.clone().all(|(_, value)| value.is_string());
-    ensure!(texts, "not all attributes are texts");
-    ensure!(node["Attributes"]["kernel.name"] == "linux", "no linux");
-    ensure!(node["Attributes"]["driver.raw_exec"] == "1", "no raw_exec");
-    Ok(())
+    ensure!(texts, "not all attributes are texts")?;
+    ensure!(node["Attributes"]["kernel.name"] == "linux", "no linux")?;
+    ensure!(node["Attributes"]["driver.raw_exec"] == "1", "no raw_exec")
 }
 
 async fn a_node_has_its_resources(fixture: &Fixture) -> Law {
-    let id = fixture.first_node().await?;
-    let node = fixture.read(&format!("node/{id}")).await?;
+    let node = read_first_node(fixture).await?;
     let resources = &node["NodeResources"];
-    ensure!(resources["Cpu"]["CpuShares"] == 4000, "got {resources}");
-    ensure!(resources["Memory"]["MemoryMB"] == 4096, "got {resources}");
+    ensure!(resources["Cpu"]["CpuShares"] == 4000, "got {resources}")?;
+    ensure!(resources["Memory"]["MemoryMB"] == 4096, "got {resources}")?;
     ensure!(
         resources["Disk"]["DiskMB"].as_u64() > Some(0),
         "got {resources}"
-    );
+    )?;
     let reserved = &node["ReservedResources"];
-    ensure!(reserved["Cpu"]["CpuShares"] == 0, "got {reserved}");
-    Ok(())
+    ensure!(reserved["Cpu"]["CpuShares"] == 0, "got {reserved}")
 }
 
 async fn a_node_has_the_address_of_its_api(fixture: &Fixture) -> Law {
-    let id = fixture.first_node().await?;
-    let node = fixture.read(&format!("node/{id}")).await?;
+    let node = read_first_node(fixture).await?;
     let address = fixture.first(Role::Client)?.info.address;
-    ensure!(
-        node["HTTPAddr"] == format!("{address}:4646"),
-        "got {}",
-        node["HTTPAddr"]
-    );
+    node["HTTPAddr"].must_be(format!("{address}:4646"))?;
     node["TLSEnabled"].must_be(true)?;
     let class = node["ComputedClass"].as_str().unwrap_or_default();
-    ensure!(class.starts_with("v1:"), "its class is `{class}`");
+    ensure!(class.starts_with("v1:"), "its class is `{class}`")?;
     let at = node["StatusUpdatedAt"].as_u64().unwrap_or(0);
     ensure!(
         at > 1_600_000_000 && at < 20_000_000_000,
         "{at} is not a time in seconds"
-    );
-    Ok(())
+    )
 }
 
 async fn a_nodes_registration_is_recorded_in_its_events(fixture: &Fixture) -> Law {
-    let id = fixture.first_node().await?;
-    let node = fixture.read(&format!("node/{id}")).await?;
+    let node = read_first_node(fixture).await?;
     let events = items(&node["Events"]);
-    ensure!(events.len() <= 10, "it has {} events", events.len());
+    ensure!(events.len() <= 10, "it has {} events", events.len())?;
     for event in events {
         event.must_have_keys(&["Message", "Subsystem", "Timestamp", "Details"])?;
     }
     let words = texts(&node["Events"], "Message");
     let known = words.iter().any(|word| word.starts_with("Node "));
-    ensure!(known, "got {words:?}");
-    Ok(())
+    ensure!(known, "got {words:?}")
 }
 
 async fn nodes_are_listed_by_id_prefix(fixture: &Fixture) -> Law {
     let id = fixture.first_node().await?;
     let found = fixture.read(&format!("nodes?prefix={}", &id[..8])).await?;
-    ensure!(texts(&found, "ID").contains(&id.as_str()), "got {found}");
+    ensure!(texts(&found, "ID").contains(&id.as_str()), "got {found}")?;
     let others = items(&found).iter().filter(|node| {
         let id_of = node["ID"].as_str().unwrap_or_default();
         !id_of.starts_with(&id[..8])
     });
-    ensure!(others.count() == 0, "got {found}");
-    Ok(())
+    ensure!(others.count() == 0, "got {found}")
 }
 
 async fn an_invalid_id_prefix_is_refused(fixture: &Fixture) -> Law {
@@ -191,10 +180,10 @@ async fn an_invalid_id_prefix_is_refused(fixture: &Fixture) -> Law {
 async fn resources_are_listed_on_request(fixture: &Fixture) -> Law {
     // By default they are missing or null.
     let plain = fixture.read("nodes").await?;
-    ensure!(plain[0]["NodeResources"].is_null(), "unasked: {plain}");
+    ensure!(plain[0]["NodeResources"].is_null(), "unasked: {plain}")?;
     let with = fixture.read("nodes?resources=true").await?;
     for key in ["NodeResources", "ReservedResources"] {
-        ensure!(with[0][key].is_object(), "`{key}` is {}", with[0][key]);
+        ensure!(with[0][key].is_object(), "`{key}` is {}", with[0][key])?;
     }
     Ok(())
 }
@@ -207,15 +196,11 @@ async fn an_unknown_node_is_404_to_read(fixture: &Fixture) -> Law {
 async fn an_unknown_node_is_500_to_change(fixture: &Fixture) -> Law {
     let path = format!("node/{}", uuid::Uuid::new_v4());
     let body = json!({ "Eligibility": "eligible" });
-    fixture
-        .put(&format!("{path}/eligibility"), &body)
-        .await?
-        .refused(500, "node not found")?;
+    let answer = fixture.put(&format!("{path}/eligibility"), &body).await?;
+    answer.refused(500, "node not found")?;
     for verb in ["evaluate", "purge"] {
-        fixture
-            .put(&format!("{path}/{verb}"), &json!({}))
-            .await?
-            .refused(500, "node not found")?;
+        let answer = fixture.put(&format!("{path}/{verb}"), &json!({})).await?;
+        answer.refused(500, "node not found")?;
     }
     Ok(())
 }
@@ -246,7 +231,7 @@ async fn an_ineligible_node_gets_nothing_new_and_keeps_what_it_has(fixture: &Fix
     let mut more = sample_jobs::service(fixture, "more");
     more["Constraints"] = job["Constraints"].clone();
     let eval = fixture.evaluate(&more).await?;
-    ensure!(eval["QueuedAllocations"]["web"] == 1, "got {eval}");
+    ensure!(eval["QueuedAllocations"]["web"] == 1, "got {eval}")?;
     fixture.wait_running(&job, 1).await?;
     fixture.write(&path, &eligible).await?;
     fixture.wait_running(&more, 1).await?;
@@ -263,12 +248,8 @@ async fn eligibility_is_recorded_as_an_event(fixture: &Fixture) -> Law {
         .await?;
     fixture.write(&path, &eligible).await?;
     let node = fixture.read(&format!("node/{node}")).await?;
-    let words = texts(&node["Events"], "Message");
-    for word in ["ineligible", "eligible"] {
-        let expected = format!("Node marked as {word} for scheduling");
-        ensure!(words.contains(&expected.as_str()), "got {words:?}");
-    }
-    Ok(())
+    node["Events"].must_list("Message", "Node marked as ineligible for scheduling")?;
+    node["Events"].must_list("Message", "Node marked as eligible for scheduling")
 }
 
 async fn a_nodes_allocations_are_listed_with_their_jobs(fixture: &Fixture) -> Law {
@@ -277,10 +258,9 @@ async fn a_nodes_allocations_are_listed_with_their_jobs(fixture: &Fixture) -> La
     let node = allocs[0]["NodeID"].as_str().unwrap_or_default();
     let there = fixture.read(&format!("node/{node}/allocations")).await?;
     let found = items(&there).iter().find(|a| a["ID"] == allocs[0]["ID"]);
-    ensure!(found.is_some(), "it is not among its node's");
+    ensure!(found.is_some(), "it is not among its node's")?;
     let whole = found.is_some_and(|alloc| alloc["Job"]["ID"] == sample_jobs::id(&job));
-    ensure!(whole, "its job is not in it");
-    Ok(())
+    ensure!(whole, "its job is not in it")
 }
 
 async fn evaluating_a_node_evaluates_its_jobs(fixture: &Fixture) -> Law {
@@ -290,7 +270,7 @@ async fn evaluating_a_node_evaluates_its_jobs(fixture: &Fixture) -> Law {
     let reply = fixture
         .write(&format!("node/{node}/evaluate"), &json!({}))
         .await?;
-    ensure!(!items(&reply["EvalIDs"]).is_empty(), "got {reply}");
+    ensure!(!items(&reply["EvalIDs"]).is_empty(), "got {reply}")?;
     let evals = fixture.read_of(&job, "evaluations").await?;
     evals.must_list("TriggeredBy", "node-update")
 }
@@ -299,15 +279,14 @@ async fn a_nodes_pool_is_default(fixture: &Fixture) -> Law {
     let nodes = fixture.nodes().await?;
     let pools: Vec<_> = nodes.iter().map(|node| &node["NodePool"]).collect();
     let all = pools.iter().all(|pool| **pool == "default");
-    ensure!(all, "got {pools:?}");
-    Ok(())
+    ensure!(all, "got {pools:?}")
 }
 
 async fn the_built_in_pools_exist(fixture: &Fixture) -> Law {
     let pools = fixture.read("node/pools").await?;
     let names = texts(&pools, "Name");
     for name in ["default", "all"] {
-        ensure!(names.contains(&name), "`{name}` is not in {names:?}");
+        ensure!(names.contains(&name), "`{name}` is not in {names:?}")?;
     }
     Ok(())
 }
@@ -322,14 +301,13 @@ async fn a_pool_lists_its_nodes_and_jobs(fixture: &Fixture) -> Law {
         ensure!(
             ids.contains(&node.as_str()),
             "{name}: {node} is not in {ids:?}"
-        );
+        )?;
     }
-    let job = sample_jobs::waiting(fixture, "web");
-    fixture.register(&job).await?;
+    let job = fixture.register_waiting().await?;
     for (name, expected) in [("default", true), ("all", false)] {
         let jobs = fixture.read(&format!("node/pool/{name}/jobs")).await?;
         let is_there = texts(&jobs, "ID").contains(&sample_jobs::id(&job));
-        ensure!(is_there == expected, "{name}: {jobs}");
+        ensure!(is_there == expected, "{name}: {jobs}")?;
     }
     fixture
         .get(&format!("node/pool/{}", fixture.named("none")))

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::acl::denied;
+use super::acl::{denied, get};
 use super::answer::{Expect as _, ExpectJson as _, items};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
@@ -40,17 +40,17 @@ async fn every_server_votes_and_one_leads(fixture: &Fixture) -> Law {
     let servers = items(&raft["Servers"]);
     let count = |key: &str| servers.iter().filter(|s| s[key] == true).count();
     let expected = fixture.directory.servers().count();
-    ensure!(servers.len() == expected, "got {raft}");
-    ensure!(count("Voter") == expected, "got {raft}");
-    ensure!(count("Leader") == 1, "got {raft}");
+    ensure!(servers.len() == expected, "got {raft}")?;
+    ensure!(count("Voter") == expected, "got {raft}")?;
+    ensure!(count("Leader") == 1, "got {raft}")?;
     for server in servers {
         server.must_have("RaftProtocol", "3")?;
         let node = server["Node"].as_str().unwrap_or_default();
         let suffix = format!(".{}", fixture.region);
-        ensure!(node.ends_with(&suffix), "got {server}");
+        ensure!(node.ends_with(&suffix), "got {server}")?;
         let address = server["Address"].as_str().unwrap_or_default();
         let known = fixture.directory.at(address).is_some();
-        ensure!(known, "{address} is not one of the servers");
+        ensure!(known, "{address} is not one of the servers")?;
     }
     Ok(())
 }
@@ -59,31 +59,22 @@ async fn the_raft_configuration_needs_a_management_token(fixture: &Fixture) -> L
     let reader = fixture
         .with_rules("operator", "operator { policy = \"deny\" }")
         .await?;
-    let request = Exchange::new("GET", "operator/raft/configuration");
-    denied(&reader, request).await
+    denied(&reader, get("operator/raft/configuration")).await
 }
 
 async fn removing_a_peer_needs_its_id(fixture: &Fixture) -> Law {
-    fixture
-        .delete("operator/raft/peer")
-        .await?
-        .refused(400, "Must specify the peer's ID to remove")?;
+    let answer = fixture.delete("operator/raft/peer").await?;
+    answer.refused(400, "Must specify the peer's ID to remove")?;
     let words = "Removing a peer by address is not supported";
-    fixture
-        .delete("operator/raft/peer?address=b")
-        .await?
-        .refused(400, words)
+    let answer = fixture.delete("operator/raft/peer?address=b").await?;
+    answer.refused(400, words)
 }
 
 async fn removing_a_peer_needs_exactly_one_name(fixture: &Fixture) -> Law {
-    fixture
-        .delete("operator/raft/peer")
-        .await?
-        .refused(400, "Must specify either ?id")?;
-    fixture
-        .delete("operator/raft/peer?id=a&address=b")
-        .await?
-        .refused(400, "Must specify only one of ?id or ?address")
+    let answer = fixture.delete("operator/raft/peer").await?;
+    answer.refused(400, "Must specify either ?id")?;
+    let answer = fixture.delete("operator/raft/peer?id=a&address=b").await?;
+    answer.refused(400, "Must specify only one of ?id or ?address")
 }
 
 async fn removing_an_unknown_peer_is_refused(fixture: &Fixture) -> Law {
@@ -105,8 +96,7 @@ async fn autopilot_reports_a_complete_cluster_as_healthy(fixture: &Fixture) -> L
     let servers = fixture.directory.servers().count();
     let tolerance = (servers - 1) / 2;
     health.must_have("FailureTolerance", tolerance)?;
-    ensure!(items(&health["Servers"]).len() == servers, "got {health}");
-    Ok(())
+    ensure!(items(&health["Servers"]).len() == servers, "got {health}")
 }
 
 async fn autopilot_shows_since_when_each_server_is_stable(fixture: &Fixture) -> Law {
@@ -129,9 +119,9 @@ async fn autopilot_shows_since_when_each_server_is_stable(fixture: &Fixture) -> 
         server.must_have_keys(&keys)?;
         server.must_have("SerfStatus", "alive")?;
         let contact = server["LastContact"].as_str().unwrap_or_default();
-        ensure!(contact.ends_with('s'), "got {server}");
+        ensure!(contact.ends_with('s'), "got {server}")?;
         let since = server["StableSince"].as_str().unwrap_or_default();
-        ensure!(since.starts_with("20"), "got {server}");
+        ensure!(since.starts_with("20"), "got {server}")?;
     }
     Ok(())
 }
@@ -158,8 +148,7 @@ async fn autopilots_health_needs_the_right_to_read_operators(fixture: &Fixture) 
         answer.status = 200;
     }
     let health = answer.value()?;
-    ensure!(health["Healthy"].is_boolean(), "got {health}");
-    Ok(())
+    ensure!(health["Healthy"].is_boolean(), "got {health}")
 }
 
 async fn autopilots_durations_are_strings(fixture: &Fixture) -> Law {
@@ -167,8 +156,7 @@ async fn autopilots_durations_are_strings(fixture: &Fixture) -> Law {
     config.must_have("LastContactThreshold", "200ms")?;
     config.must_have("ServerStabilizationTime", "10s")?;
     config.must_have("MaxTrailingLogs", 250)?;
-    ensure!(config["CleanupDeadServers"].is_boolean(), "got {config}");
-    Ok(())
+    ensure!(config["CleanupDeadServers"].is_boolean(), "got {config}")
 }
 
 async fn autopilots_configuration_is_changed_only_at_its_index(fixture: &Fixture) -> Law {
@@ -179,43 +167,37 @@ async fn autopilots_configuration_is_changed_only_at_its_index(fixture: &Fixture
     other["MaxTrailingLogs"] = json!(300);
     let wrong = format!("{AUTOPILOT}?cas={}", index + 1_000_000);
     let refused = fixture.write(&wrong, &other).await?;
-    ensure!(refused == false, "expected false, got {refused}");
+    ensure!(refused == false, "expected false, got {refused}")?;
     let right = format!("{AUTOPILOT}?cas={index}");
     let taken = fixture.write(&right, &other).await?;
-    ensure!(taken == true, "expected true, got {taken}");
+    ensure!(taken == true, "expected true, got {taken}")?;
     let after = fixture.read(AUTOPILOT).await?;
     after.must_have("MaxTrailingLogs", 300)?;
-    ensure!(after["ModifyIndex"].as_u64() > Some(index), "got {after}");
-    Ok(())
+    ensure!(after["ModifyIndex"].as_u64() > Some(index), "got {after}")
 }
 
 async fn an_invalid_autopilot_configuration_is_refused(fixture: &Fixture) -> Law {
     let body = json!({ "LastContactThreshold": "soon" });
-    fixture
-        .put(AUTOPILOT, &body)
-        .await?
-        .refused(400, "Error parsing autopilot config")
+    let answer = fixture.put(AUTOPILOT, &body).await?;
+    answer.refused(400, "Error parsing autopilot config")
 }
 
 async fn a_community_edition_has_no_licence(fixture: &Fixture) -> Law {
     let answer = fixture.get("operator/license").await?.status(204)?;
-    ensure!(answer.body.is_empty(), "got {}", answer.text());
-    Ok(())
+    ensure!(answer.body.is_empty(), "got {}", answer.text())
 }
 
 async fn a_snapshot_is_an_archive_with_its_digest(fixture: &Fixture) -> Law {
     let answer = fixture.get("operator/snapshot").await?.status(200)?;
     let digest = answer.header("digest").unwrap_or_default();
-    ensure!(digest.starts_with("sha-256="), "the digest is `{digest}`");
+    ensure!(digest.starts_with("sha-256="), "the digest is `{digest}`")?;
     let gzip = answer.body.starts_with(&[0x1f, 0x8b]);
-    ensure!(gzip, "{} bytes that are not gzip", answer.body.len());
-    Ok(())
+    ensure!(gzip, "{} bytes that are not gzip", answer.body.len())
 }
 
 async fn a_snapshot_needs_a_management_token(fixture: &Fixture) -> Law {
     let anonymous = fixture.api()?.without_token();
-    let request = Exchange::new("GET", "operator/snapshot");
-    denied(&anonymous, request).await
+    denied(&anonymous, get("operator/snapshot")).await
 }
 
 async fn a_restored_snapshot_brings_back_deleted_jobs(fixture: &Fixture) -> Law {
@@ -264,21 +246,15 @@ async fn wait_idle(fixture: &Fixture) -> Result<(), Broken> {
 
 async fn leadership_is_transferred_to_exactly_one_named_peer(fixture: &Fixture) -> Law {
     let path = "operator/raft/transfer-leadership";
-    fixture
-        .put(path, &json!({}))
-        .await?
-        .refused(400, "must specify id or address")?;
+    let answer = fixture.put(path, &json!({})).await?;
+    answer.refused(400, "must specify id or address")?;
     let id = uuid::Uuid::new_v4();
     let both = format!("{path}?id={id}&address=10.0.0.1:4647");
-    fixture
-        .put(&both, &json!({}))
-        .await?
-        .refused(400, "must specify either id or address")
+    let answer = fixture.put(&both, &json!({})).await?;
+    answer.refused(400, "must specify either id or address")
 }
 
 async fn an_unknown_operator_path_is_404(fixture: &Fixture) -> Law {
-    fixture
-        .get("operator/raft/nothing")
-        .await?
-        .refused(404, "Invalid method")
+    let answer = fixture.get("operator/raft/nothing").await?;
+    answer.refused(404, "Invalid method")
 }

@@ -60,35 +60,25 @@ async fn a_job_file_becomes_a_job(fixture: &Fixture) -> Law {
     group.must_have("Count", 2)?;
     let task = &group["Tasks"][0];
     task.must_have("Driver", "raw_exec")?;
-    ensure!(task["Config"]["args"] == json!(["a", "b"]), "got {task}");
-    Ok(())
+    ensure!(task["Config"]["args"] == json!(["a", "b"]), "got {task}")
 }
 
 async fn an_empty_job_file_is_refused(fixture: &Fixture) -> Law {
-    fixture
-        .post("jobs/parse", &json!({ "JobHCL": "" }))
-        .await?
-        .refused(400, "Job spec is empty")
+    let answer = fixture.post("jobs/parse", &json!({ "JobHCL": "" })).await?;
+    answer.refused(400, "Job spec is empty")
 }
 
 async fn an_invalid_job_file_is_refused_with_the_position(fixture: &Fixture) -> Law {
     let body = json!({ "JobHCL": "job \"x\" {\n  group \"g\" {\n" });
-    fixture
-        .post("jobs/parse", &body)
-        .await?
-        .refused(400, "input.hcl:")
+    let answer = fixture.post("jobs/parse", &body).await?;
+    answer.refused(400, "input.hcl:")
 }
 
 async fn parsing_without_canonicalize_adds_no_defaults(fixture: &Fixture) -> Law {
     let job = parse(fixture, SMALL, false).await?;
     job.must_have("ID", "small")?;
-    ensure!(
-        job["Priority"].is_null(),
-        "the priority is {}",
-        job["Priority"]
-    );
-    ensure!(job["Type"].is_null(), "the type is {}", job["Type"]);
-    Ok(())
+    job["Priority"].must_be_as("the priority", Value::Null)?;
+    job["Type"].must_be_as("the type", Value::Null)
 }
 
 async fn parsing_with_canonicalize_adds_defaults(fixture: &Fixture) -> Law {
@@ -99,12 +89,8 @@ async fn parsing_with_canonicalize_adds_defaults(fixture: &Fixture) -> Law {
     } else {
         50
     };
-    ensure!(
-        job["Priority"] == priority,
-        "the priority is {}",
-        job["Priority"]
-    );
-    ensure!(job["Type"] == "service", "the type is {}", job["Type"]);
+    job["Priority"].must_be_as("the priority", priority)?;
+    job["Type"].must_be_as("the type", "service")?;
     let group = &job["TaskGroups"][0];
     let restart = &group["RestartPolicy"];
     restart.must_have("Attempts", 2)?;
@@ -119,18 +105,15 @@ async fn parsing_with_canonicalize_adds_defaults(fixture: &Fixture) -> Law {
 
 async fn durations_in_a_job_file_become_nanoseconds(fixture: &Fixture) -> Law {
     let job = parse(fixture, SMALL, false).await?;
-    let seen = &job["TaskGroups"][0]["Tasks"][0]["KillTimeout"];
-    ensure!(*seen == 90_000_000_000_u64, "the kill timeout is {seen}");
-    Ok(())
+    job["TaskGroups"][0]["Tasks"][0]["KillTimeout"]
+        .must_be_as("the kill timeout", 90_000_000_000_u64)
 }
 
 async fn an_unknown_block_is_refused(fixture: &Fixture) -> Law {
     let text = SMALL.replace("count = 2", "count = 2\n nonsense {}");
     let body = json!({ "JobHCL": text });
-    fixture
-        .post("jobs/parse", &body)
-        .await?
-        .refused(400, "nonsense")
+    let answer = fixture.post("jobs/parse", &body).await?;
+    answer.refused(400, "nonsense")
 }
 
 async fn locals_and_functions_are_evaluated(fixture: &Fixture) -> Law {
@@ -150,18 +133,14 @@ fn with_variable() -> String {
 async fn variables_take_their_defaults(fixture: &Fixture) -> Law {
     let text = with_variable();
     let job = parse(fixture, &text, false).await?;
-    let seen = &job["TaskGroups"][0]["Count"];
-    ensure!(*seen == 5, "the count is {seen}");
-    Ok(())
+    job["TaskGroups"][0]["Count"].must_be_as("the count", 5)
 }
 
 async fn variables_can_be_passed_with_the_file(fixture: &Fixture) -> Law {
     let text = with_variable();
     let body = json!({ "JobHCL": text, "Variables": "count = 7\n" });
     let job = fixture.post("jobs/parse", &body).await?.value()?;
-    let seen = &job["TaskGroups"][0]["Count"];
-    ensure!(*seen == 7, "the count is {seen}");
-    Ok(())
+    job["TaskGroups"][0]["Count"].must_be_as("the count", 7)
 }
 
 async fn dynamic_blocks_are_expanded(fixture: &Fixture) -> Law {
@@ -177,8 +156,7 @@ async fn dynamic_blocks_are_expanded(fixture: &Fixture) -> Law {
     let job = parse(fixture, &SMALL.replace("count = 2", block), false).await?;
     let constraints = &job["TaskGroups"][0]["Constraints"];
     let targets: Vec<_> = items(constraints).iter().map(|c| &c["RTarget"]).collect();
-    ensure!(targets == ["x86_64", "arm64"], "got {constraints}");
-    Ok(())
+    ensure!(targets == ["x86_64", "arm64"], "got {constraints}")
 }
 
 async fn runtime_variables_stay_as_they_are(fixture: &Fixture) -> Law {
@@ -190,7 +168,7 @@ async fn a_correct_job_is_valid(fixture: &Fixture) -> Law {
     let body = json!({ "Job": sample_jobs::service(fixture, "web") });
     let reply = fixture.write("validate/job", &body).await?;
     reply.must_have("Error", "")?;
-    ensure!(reply["ValidationErrors"].is_null(), "got {reply}");
+    ensure!(reply["ValidationErrors"].is_null(), "got {reply}")?;
     reply.must_have("DriverConfigValidated", true)
 }
 
@@ -203,9 +181,8 @@ async fn all_problems_of_a_job_are_reported_at_once(fixture: &Fixture) -> Law {
     let reply = fixture.write("validate/job", &body).await?;
     let problems = reply["Error"].as_str().unwrap_or_default();
     for words in ["Invalid job type", "Missing task driver"] {
-        ensure!(problems.contains(words), "`{words}` is not in `{problems}`");
+        ensure!(problems.contains(words), "`{words}` is not in `{problems}`")?;
     }
     let count = items(&reply["ValidationErrors"]).len();
-    ensure!(count >= 2, "only {count} problems are reported: {reply}");
-    Ok(())
+    ensure!(count >= 2, "only {count} problems are reported: {reply}")
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use super::answer::{Expect as _, ExpectJson as _, items, texts};
+use super::answer::{Expect as _, ExpectJson as _, items};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
@@ -56,8 +56,7 @@ fn nodes_of(allocs: &[Value]) -> BTreeSet<&str> {
 
 fn run_on_distinct_nodes(allocs: &[Value], nodes: usize) -> Law {
     let used = nodes_of(allocs);
-    ensure!(used.len() == nodes, "it runs on {used:?}");
-    Ok(())
+    ensure!(used.len() == nodes, "it runs on {used:?}")
 }
 
 /// Registers a job that cannot be placed. Returns its evaluation and the blocked one.
@@ -65,7 +64,7 @@ async fn blocked(fixture: &Fixture, job: &Value) -> Result<(Value, Value), Broke
     let eval = fixture.evaluate(job).await?;
     let id = eval["BlockedEval"].as_str().unwrap_or_default();
     eval.must_have("Status", "complete")?;
-    ensure!(!id.is_empty(), "no blocked evaluation: {eval}");
+    ensure!(!id.is_empty(), "no blocked evaluation: {eval}")?;
     let blocked = fixture.read(&format!("evaluation/{id}")).await?;
     Ok((eval, blocked))
 }
@@ -77,8 +76,7 @@ async fn as_many_allocations_run_as_the_count_says(fixture: &Fixture) -> Law {
     ensure!(
         jobs.iter().all(|id| **id == sample_jobs::id(&job)),
         "got {jobs:?}"
-    );
-    Ok(())
+    )
 }
 
 async fn names_count_from_0_and_fill_gaps(fixture: &Fixture) -> Law {
@@ -91,12 +89,11 @@ async fn names_count_from_0_and_fill_gaps(fixture: &Fixture) -> Law {
     let expected =
         |count| -> BTreeSet<String> { (0..count).map(|n| format!("{id}.web[{n}]")).collect() };
     let seen = names(&fixture.start(&job, 3).await?);
-    ensure!(seen == expected(3), "got {seen:?}");
+    ensure!(seen == expected(3), "got {seen:?}")?;
     fixture.wait_deployed(&job, "successful").await?;
     sample_jobs::group(&mut job)["Count"] = json!(2);
     let seen = names(&fixture.start(&job, 2).await?);
-    ensure!(seen == expected(2), "after one less: {seen:?}");
-    Ok(())
+    ensure!(seen == expected(2), "after one less: {seen:?}")
 }
 
 async fn a_count_of_0_runs_nothing(fixture: &Fixture) -> Law {
@@ -112,18 +109,14 @@ async fn a_lower_count_stops_allocations(fixture: &Fixture) -> Law {
     fixture.start(&job, 2).await?;
     sample_jobs::group(&mut job)["Count"] = json!(1);
     fixture.start(&job, 1).await?;
-    let path = format!("job/{}/allocations", sample_jobs::id(&job));
     let over = |allocs: &Value| {
         let mut stopped = items(allocs)
             .iter()
             .filter(|a| a["DesiredStatus"] == "stop");
         stopped.any(|alloc| alloc["ClientStatus"] == "complete")
     };
-    let allocs = fixture.wait_for("one stopped", &path, over).await?;
-    let words = texts(&allocs, "DesiredDescription");
-    let expected = "alloc not needed due to job update";
-    ensure!(words.contains(&expected), "got {words:?}");
-    Ok(())
+    let allocs = fixture.wait_allocs(&job, "one stopped", over).await?;
+    allocs.must_list("DesiredDescription", "alloc not needed due to job update")
 }
 
 async fn a_system_job_runs_once_on_every_node(fixture: &Fixture) -> Law {
@@ -147,10 +140,9 @@ async fn with_too_few_distinct_hosts_allocations_wait(fixture: &Fixture) -> Law 
     job["Constraints"] = json!([{ "Operand": "distinct_hosts", "RTarget": "true" }]);
     let (eval, _) = blocked(fixture, &job).await?;
     let queued = &eval["QueuedAllocations"]["web"];
-    ensure!(*queued == 1, "{queued} wait");
+    ensure!(*queued == 1, "{queued} wait")?;
     let filtered = &eval["FailedTGAllocs"]["web"]["ConstraintFiltered"];
-    ensure!(filtered["distinct_hosts"] == nodes, "got {eval}");
-    Ok(())
+    ensure!(filtered["distinct_hosts"] == nodes, "got {eval}")
 }
 
 async fn distinct_properties_separate_allocations(fixture: &Fixture) -> Law {
@@ -158,8 +150,7 @@ async fn distinct_properties_separate_allocations(fixture: &Fixture) -> Law {
     job["Constraints"] = constraint("${attr.kernel.name}", "distinct_property", "1");
     let (eval, _) = blocked(fixture, &job).await?;
     let queued = &eval["QueuedAllocations"]["web"];
-    ensure!(*queued == 1, "{queued} wait: {eval}");
-    Ok(())
+    ensure!(*queued == 1, "{queued} wait: {eval}")
 }
 
 async fn chosen_by(fixture: &Fixture, operand: &str, right: &str) -> Law {
@@ -171,8 +162,7 @@ async fn chosen_by(fixture: &Fixture, operand: &str, right: &str) -> Law {
     ensure!(
         used == BTreeSet::from([node.as_str()]),
         "it runs on {used:?}"
-    );
-    Ok(())
+    )
 }
 
 async fn a_constraint_chooses_the_node(fixture: &Fixture) -> Law {
@@ -207,37 +197,30 @@ async fn an_unsatisfied_constraint_leaves_the_job_waiting(fixture: &Fixture) -> 
     let nodes = fixture.nodes().await?.len();
     failed.must_have("NodesFiltered", nodes)?;
     let filtered = &failed["ConstraintFiltered"]["${attr.kernel.name} = nothing"];
-    ensure!(filtered.as_u64() > Some(0), "got {failed}");
+    ensure!(filtered.as_u64() > Some(0), "got {failed}")?;
     blocked.must_have("Status", "blocked")?;
     blocked.must_have("TriggeredBy", "queued-allocs")?;
     blocked.must_have("PreviousEval", &eval["ID"])
 }
 
-/// Returns the status of a job whose allocations wait for a node.
-async fn status_of_waiting(fixture: &Fixture, job: &Value) -> Result<Value, Broken> {
+/// Checks the status of a job whose allocations wait for a node.
+async fn waits_as(fixture: &Fixture, job: &Value, status: &str) -> Law {
     blocked(fixture, job).await?;
-    let seen = fixture.read_job(job).await?;
-    Ok(seen["Status"].clone())
+    fixture.read_job(job).await?["Status"].must_be_as("the job", status)
 }
 
 async fn a_job_that_waits_for_nodes_is_pending(fixture: &Fixture) -> Law {
-    let status = status_of_waiting(fixture, &sample_jobs::waiting(fixture, "web")).await?;
-    ensure!(status == "pending", "the job is {status}");
-    Ok(())
+    waits_as(fixture, &sample_jobs::waiting(fixture, "web"), "pending").await
 }
 
 async fn a_job_whose_deployment_waits_is_running(fixture: &Fixture) -> Law {
-    let status = status_of_waiting(fixture, &sample_jobs::waiting(fixture, "web")).await?;
-    ensure!(status == "running", "the job is {status}");
-    Ok(())
+    waits_as(fixture, &sample_jobs::waiting(fixture, "web"), "running").await
 }
 
 async fn a_job_that_waits_without_a_deployment_is_pending(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::waiting(fixture, "web");
     sample_jobs::group(&mut job)["Update"]["MaxParallel"] = json!(0);
-    let status = status_of_waiting(fixture, &job).await?;
-    ensure!(status == "pending", "the job is {status}");
-    Ok(())
+    waits_as(fixture, &job, "pending").await
 }
 
 async fn changed_affinities_replace_nothing(fixture: &Fixture) -> Law {
@@ -248,8 +231,7 @@ async fn changed_affinities_replace_nothing(fixture: &Fixture) -> Law {
     }]);
     fixture.evaluate(&job).await?;
     let after = fixture.wait_running(&job, 1).await?;
-    ensure!(after[0]["ID"] == before[0]["ID"], "it was replaced");
-    Ok(())
+    ensure!(after[0]["ID"] == before[0]["ID"], "it was replaced")
 }
 
 async fn an_unknown_datacenter_leaves_the_job_waiting(fixture: &Fixture) -> Law {
@@ -258,8 +240,7 @@ async fn an_unknown_datacenter_leaves_the_job_waiting(fixture: &Fixture) -> Law 
     let (eval, _) = blocked(fixture, &job).await?;
     let failed = &eval["FailedTGAllocs"]["web"];
     let evaluated = failed["NodesEvaluated"].as_u64().unwrap_or(0);
-    ensure!(evaluated == 0, "{evaluated} nodes were evaluated: {failed}");
-    Ok(())
+    ensure!(evaluated == 0, "{evaluated} nodes were evaluated: {failed}")
 }
 
 async fn an_unknown_driver_leaves_the_job_waiting(fixture: &Fixture) -> Law {
@@ -267,8 +248,7 @@ async fn an_unknown_driver_leaves_the_job_waiting(fixture: &Fixture) -> Law {
     sample_jobs::task(&mut job)["Driver"] = json!("nonsense");
     let (eval, _) = blocked(fixture, &job).await?;
     let filtered = &eval["FailedTGAllocs"]["web"]["ConstraintFiltered"];
-    ensure!(filtered["missing drivers"].as_u64() > Some(0), "got {eval}");
-    Ok(())
+    ensure!(filtered["missing drivers"].as_u64() > Some(0), "got {eval}")
 }
 
 async fn a_failed_placement_names_the_exhausted_resource(fixture: &Fixture) -> Law {
@@ -277,8 +257,7 @@ async fn a_failed_placement_names_the_exhausted_resource(fixture: &Fixture) -> L
     let failed = &eval["FailedTGAllocs"]["web"];
     let nodes = fixture.nodes().await?.len();
     failed.must_have("NodesExhausted", nodes)?;
-    ensure!(failed["DimensionExhausted"]["cpu"] == nodes, "got {failed}");
-    Ok(())
+    ensure!(failed["DimensionExhausted"]["cpu"] == nodes, "got {failed}")
 }
 
 async fn removing_the_constraint_ends_the_wait(fixture: &Fixture) -> Law {
@@ -292,8 +271,7 @@ async fn removing_the_constraint_ends_the_wait(fixture: &Fixture) -> Law {
     let eval = fixture.wait_for("an end of the wait", &path, over).await?;
     let status = &eval["Status"];
     let canceled = *status == "canceled" || *status == "cancelled";
-    ensure!(canceled || *status == "complete", "it is {status}");
-    Ok(())
+    ensure!(canceled || *status == "complete", "it is {status}")
 }
 
 async fn lower_resource_needs_end_the_wait(fixture: &Fixture) -> Law {
@@ -314,8 +292,7 @@ async fn an_affinity_prefers_a_node(fixture: &Fixture) -> Law {
         allocs[0]["NodeID"] == node,
         "it runs on {}",
         allocs[0]["NodeID"]
-    );
-    Ok(())
+    )
 }
 
 async fn a_spread_spreads_evenly(fixture: &Fixture) -> Law {
@@ -334,7 +311,7 @@ async fn a_reserved_port_is_used_once_on_each_node(fixture: &Fixture) -> Law {
     ]);
     let (eval, _) = blocked(fixture, &job).await?;
     let queued = &eval["QueuedAllocations"]["web"];
-    ensure!(*queued == 1, "{queued} wait: {eval}");
+    ensure!(*queued == 1, "{queued} wait: {eval}")?;
     let allocs = fixture.wait_running(&job, nodes as usize).await?;
     run_on_distinct_nodes(&allocs, nodes as usize)
 }
@@ -359,11 +336,11 @@ async fn dynamic_ports_are_in_their_range(fixture: &Fixture) -> Law {
         let port = &alloc["AllocatedResources"]["Shared"]["Ports"][0];
         port.must_have("Label", "http")?;
         let value = port["Value"].as_u64().unwrap_or(0);
-        ensure!((20_000..=32_000).contains(&value), "the port is {value}");
+        ensure!((20_000..=32_000).contains(&value), "the port is {value}")?;
         let address = port["HostIP"].as_str().unwrap_or_default();
         let at = fixture.directory.at(&format!("{address}:0"));
         let here = at.is_some_and(|entry| stub["NodeName"] == entry.info.name.as_str());
-        ensure!(here, "the port is on {address}: {stub}");
+        ensure!(here, "the port is on {address}: {stub}")?;
     }
     Ok(())
 }
@@ -376,7 +353,7 @@ async fn an_allocation_has_its_scores(fixture: &Fixture) -> Law {
     ensure!(
         metrics["NodesEvaluated"].as_u64() > Some(0),
         "got {metrics}"
-    );
+    )?;
     let scores = items(&metrics["ScoreMetaData"]);
     let chosen = scores
         .iter()
@@ -385,10 +362,9 @@ async fn an_allocation_has_its_scores(fixture: &Fixture) -> Law {
         return Err(Broken::new(format!("its node has no score: {metrics}")));
     };
     let binpack = chosen["Scores"]["binpack"].as_f64().unwrap_or(-1.0);
-    ensure!((0.0..=1.0).contains(&binpack), "binpack is {binpack}");
+    ensure!((0.0..=1.0).contains(&binpack), "binpack is {binpack}")?;
     let norm = chosen["NormScore"].as_f64().unwrap_or(-9.0);
-    ensure!((-1.0..=1.0).contains(&norm), "the score is {norm}");
-    Ok(())
+    ensure!((-1.0..=1.0).contains(&norm), "the score is {norm}")
 }
 
 async fn a_sysbatch_job_runs_once_on_every_node_to_its_end(fixture: &Fixture) -> Law {
@@ -397,15 +373,13 @@ async fn a_sysbatch_job_runs_once_on_every_node_to_its_end(fixture: &Fixture) ->
     job["Type"] = json!("sysbatch");
     sample_jobs::group(&mut job)["ReschedulePolicy"] = json!(null);
     fixture.register(&job).await?;
-    let path = format!("job/{}/allocations", sample_jobs::id(&job));
     let over = |allocs: &Value| {
         let allocs = items(allocs);
         allocs.len() == nodes && allocs.iter().all(|a| a["ClientStatus"] == "complete")
     };
-    let allocs = fixture.wait_for("all complete", &path, over).await?;
+    let allocs = fixture.wait_allocs(&job, "all complete", over).await?;
     let used = nodes_of(items(&allocs));
-    ensure!(used.len() == nodes, "it ran on {used:?}");
-    Ok(())
+    ensure!(used.len() == nodes, "it ran on {used:?}")
 }
 
 async fn a_datacenter_may_be_a_pattern(fixture: &Fixture) -> Law {

@@ -27,9 +27,7 @@ pub(super) const CASES: &[Case] = &[
 
 async fn plan(fixture: &Fixture, job: &Value, diff: bool) -> Result<Value, Broken> {
     let body = json!({ "Job": job, "Diff": diff });
-    fixture
-        .write(&format!("job/{}/plan", sample_jobs::id(job)), &body)
-        .await
+    fixture.put_to(job, "plan", &body).await?.value()
 }
 
 /// Returns the counts of a plan's group that are not 0.
@@ -58,26 +56,23 @@ async fn a_plan_of_the_same_job_replaces_nothing(fixture: &Fixture) -> Law {
     // With ACLs, a registered job contains the submitter's token, but a job in a plan does not. Nomad then considers
     // it changed, and updates it in place.
     let nothing = [json!({ "Ignore": 2 }), json!({ "InPlaceUpdate": 2 })];
-    ensure!(nothing.contains(&counts), "got {counts}");
-    Ok(())
+    ensure!(nothing.contains(&counts), "got {counts}")
 }
 
 async fn a_plan_of_another_count_is_in_place(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::services(fixture, "web", 1);
     fixture.start(&job, 1).await?;
     sample_jobs::group(&mut job)["Count"] = json!(2);
-    let counts = desired(&plan(fixture, &job, false).await?);
-    let expected = json!({ "Place": 1, "InPlaceUpdate": 1 });
-    counts.must_be(expected)
+    let plan = plan(fixture, &job, false).await?;
+    desired(&plan).must_be(json!({ "Place": 1, "InPlaceUpdate": 1 }))
 }
 
 async fn a_plan_of_fewer_stops_some(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::services(fixture, "web", 2);
     fixture.start(&job, 2).await?;
     sample_jobs::group(&mut job)["Count"] = json!(1);
-    let counts = desired(&plan(fixture, &job, false).await?);
-    let expected = json!({ "Stop": 1, "InPlaceUpdate": 1 });
-    counts.must_be(expected)
+    let plan = plan(fixture, &job, false).await?;
+    desired(&plan).must_be(json!({ "Stop": 1, "InPlaceUpdate": 1 }))
 }
 
 async fn a_plan_of_a_changed_task_replaces(fixture: &Fixture) -> Law {
@@ -85,9 +80,8 @@ async fn a_plan_of_a_changed_task_replaces(fixture: &Fixture) -> Law {
     fixture.start(&job, 2).await?;
     fixture.wait_deployed(&job, "successful").await?;
     let changed = sample_jobs::changed(&job, "new");
-    let counts = desired(&plan(fixture, &changed, false).await?);
-    let expected = json!({ "Ignore": 1, "DestructiveUpdate": 1 });
-    counts.must_be(expected)
+    let plan = plan(fixture, &changed, false).await?;
+    desired(&plan).must_be(json!({ "Ignore": 1, "DestructiveUpdate": 1 }))
 }
 
 async fn a_plan_shows_canaries(fixture: &Fixture) -> Law {
@@ -96,22 +90,20 @@ async fn a_plan_shows_canaries(fixture: &Fixture) -> Law {
     fixture.start(&job, 2).await?;
     fixture.wait_deployed(&job, "successful").await?;
     let changed = sample_jobs::changed(&job, "new");
-    let counts = desired(&plan(fixture, &changed, false).await?);
-    let expected = json!({ "Ignore": 2, "Canary": 1 });
-    counts.must_be(expected)
+    let plan = plan(fixture, &changed, false).await?;
+    desired(&plan).must_be(json!({ "Ignore": 2, "Canary": 1 }))
 }
 
 async fn a_plan_shows_what_does_not_fit(fixture: &Fixture) -> Law {
     let job = sample_jobs::too_large(fixture, "web");
     let plan = plan(fixture, &job, false).await?;
     let failed = &plan["FailedTGAllocs"]["web"];
-    ensure!(failed["NodesEvaluated"].as_u64() > Some(0), "got {plan}");
+    ensure!(failed["NodesEvaluated"].as_u64() > Some(0), "got {plan}")?;
     let exhausted = &failed["DimensionExhausted"]["cpu"];
-    ensure!(exhausted.as_u64() > Some(0), "got {failed}");
+    ensure!(exhausted.as_u64() > Some(0), "got {failed}")?;
     let fits = self::plan(fixture, &sample_jobs::service(fixture, "fits"), false).await?;
     let failed = &fits["FailedTGAllocs"];
-    ensure!(failed.is_null(), "got {failed}");
-    Ok(())
+    ensure!(failed.is_null(), "got {failed}")
 }
 
 async fn a_plan_shows_the_differences_on_request(fixture: &Fixture) -> Law {
@@ -128,15 +120,13 @@ async fn a_plan_shows_the_differences_on_request(fixture: &Fixture) -> Law {
         .iter()
         .find(|field| field["Name"] == "Count");
     let shown = count.is_some_and(|field| field["Old"] == "1" && field["New"] == "4");
-    ensure!(shown, "the count is not shown: {diff}");
+    ensure!(shown, "the count is not shown: {diff}")?;
     let unasked = plan(fixture, &job, false).await?;
-    ensure!(unasked["Diff"].is_null(), "unasked: {}", unasked["Diff"]);
-    Ok(())
+    ensure!(unasked["Diff"].is_null(), "unasked: {}", unasked["Diff"])
 }
 
 async fn a_plan_of_an_unchanged_job_has_no_difference(fixture: &Fixture) -> Law {
-    let job = sample_jobs::waiting(fixture, "web");
-    fixture.register(&job).await?;
+    let job = fixture.register_waiting().await?;
     let plan = plan(fixture, &job, true).await?;
     plan["Diff"].must_have("Type", "None")
 }
@@ -144,10 +134,8 @@ async fn a_plan_of_an_unchanged_job_has_no_difference(fixture: &Fixture) -> Law 
 async fn a_plan_of_an_invalid_job_is_refused(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::service(fixture, "web");
     sample_jobs::task(&mut job)["Driver"] = json!("");
-    fixture
-        .put_to(&job, "plan", &json!({ "Job": job }))
-        .await?
-        .refused(500, "Missing task driver")
+    let answer = fixture.put_to(&job, "plan", &json!({ "Job": job })).await?;
+    answer.refused(500, "Missing task driver")
 }
 
 async fn a_plan_returns_the_index_to_enforce(fixture: &Fixture) -> Law {
@@ -158,8 +146,7 @@ async fn a_plan_returns_the_index_to_enforce(fixture: &Fixture) -> Law {
     let evals = fixture.read_of(&job, "evaluations").await?;
     let triggers = texts(&evals, "TriggeredBy");
     let planned = triggers.iter().filter(|t| **t == "job-register").count();
-    ensure!(planned == 1, "the plan left an evaluation: {triggers:?}");
-    Ok(())
+    ensure!(planned == 1, "the plan left an evaluation: {triggers:?}")
 }
 
 /// Returns the object with this name from a list.
@@ -170,8 +157,7 @@ fn named<'v>(list: &'v Value, name: &str) -> &'v Value {
 }
 
 async fn a_plan_shows_every_changed_object(fixture: &Fixture) -> Law {
-    let mut job = sample_jobs::waiting(fixture, "web");
-    fixture.register(&job).await?;
+    let mut job = fixture.register_waiting().await?;
     job["Meta"] = json!({ "mark": "1" });
     sample_jobs::group(&mut job)["RestartPolicy"]["Attempts"] = json!(1);
     let task = sample_jobs::task(&mut job);
@@ -192,7 +178,7 @@ async fn a_plan_shows_every_changed_object(fixture: &Fixture) -> Law {
     ensure!(
         delay["Type"] == "None",
         "an unchanged field is shown: {delay}"
-    );
+    )?;
     let task = &group["Tasks"][0];
     task.must_have("Type", "Edited")?;
     task.must_have("Name", "main")?;
@@ -224,13 +210,12 @@ async fn a_plan_shows_the_effect_of_each_change(fixture: &Fixture) -> Law {
     ensure!(
         *updates == json!({ "create": 1, "ignore": 1 }),
         "one at a time: got {updates}"
-    );
+    )?;
     sample_jobs::group(&mut more)["Update"]["MaxParallel"] = json!(2);
     let edited = plan(fixture, &more, true).await?;
     let updates = &edited["Diff"]["TaskGroups"][0]["Updates"];
     ensure!(
         *updates == json!({ "create": 1, "create/destroy update": 1 }),
         "two at a time: got {updates}"
-    );
-    Ok(())
+    )
 }

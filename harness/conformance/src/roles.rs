@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::acl::{READER, denied, get, with_token_of};
+use super::acl::{READER, denied, get, may_read, read_with, with_token_of};
 use super::answer::{Expect as _, ExpectJson as _, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
@@ -49,8 +49,8 @@ async fn a_role_grants_its_policies(fixture: &Fixture) -> Law {
     let role = create(fixture, "role").await?;
     let (token, api) = token_with_role(fixture, &role).await?;
     let link = json!([{ "ID": role["ID"], "Name": role["Name"] }]);
-    ensure!(token["Roles"] == link, "got {}", token["Roles"]);
-    api.exchange(&get("jobs")).await?.success()?;
+    ensure!(token["Roles"] == link, "got {}", token["Roles"])?;
+    may_read(&api, "jobs").await?;
     denied(&api, get("nodes")).await
 }
 
@@ -72,55 +72,40 @@ async fn a_role_is_read_by_id_and_by_name(fixture: &Fixture) -> Law {
     by_name.must_have("ID", &role["ID"])?;
     let all = fixture.read("acl/roles").await?;
     let name = fixture.named("role");
-    ensure!(texts(&all, "Name").contains(&name.as_str()), "got {all}");
-    Ok(())
+    ensure!(texts(&all, "Name").contains(&name.as_str()), "got {all}")
 }
 
 async fn a_role_needs_an_existing_policy(fixture: &Fixture) -> Law {
     let body = json!({ "Name": fixture.named("none") });
-    fixture
-        .put("acl/role", &body)
-        .await?
-        .refused(400, "at least one policy should be specified")?;
+    let answer = fixture.put("acl/role", &body).await?;
+    answer.refused(400, "at least one policy should be specified")?;
     let body = json!({ "Name": fixture.named("none"), "Policies": [{ "Name": "nowhere" }] });
-    fixture
-        .put("acl/role", &body)
-        .await?
-        .refused(400, "cannot find policy nowhere")
+    let answer = fixture.put("acl/role", &body).await?;
+    answer.refused(400, "cannot find policy nowhere")
 }
 
 async fn a_roles_name_must_be_unique_and_valid(fixture: &Fixture) -> Law {
     let role = create(fixture, "role").await?;
     let body = json!({ "Name": role["Name"], "Policies": role["Policies"] });
-    fixture
-        .put("acl/role", &body)
-        .await?
-        .refused(400, "already exists")?;
+    let answer = fixture.put("acl/role", &body).await?;
+    answer.refused(400, "already exists")?;
     let body = json!({ "Name": "two words", "Policies": role["Policies"] });
-    fixture
-        .put("acl/role", &body)
-        .await?
-        .refused(400, "invalid name 'two words'")
+    let answer = fixture.put("acl/role", &body).await?;
+    answer.refused(400, "invalid name 'two words'")
 }
 
 async fn an_unknown_role_is_404(fixture: &Fixture) -> Law {
     let path = format!("acl/role/{}", uuid::Uuid::new_v4());
-    fixture
-        .get(&path)
-        .await?
-        .refused(404, "ACL role not found")?;
-    fixture
-        .get("acl/role/name/nowhere")
-        .await?
-        .refused(404, "ACL role not found")
+    let answer = fixture.get(&path).await?;
+    answer.refused(404, "ACL role not found")?;
+    let answer = fixture.get("acl/role/name/nowhere").await?;
+    answer.refused(404, "ACL role not found")
 }
 
 async fn a_token_needs_an_existing_role(fixture: &Fixture) -> Law {
     let body = json!({ "Type": "client", "Roles": [{ "Name": "nowhere" }] });
-    fixture
-        .put("acl/token", &body)
-        .await?
-        .refused(400, "cannot find role nowhere")
+    let answer = fixture.put("acl/token", &body).await?;
+    answer.refused(400, "cannot find role nowhere")
 }
 
 async fn a_token_shows_the_new_name_of_its_role(fixture: &Fixture) -> Law {
@@ -134,14 +119,13 @@ async fn a_token_shows_the_new_name_of_its_role(fixture: &Fixture) -> Law {
         seen["Roles"][0]["Name"] == role["Name"],
         "got {}",
         seen["Roles"]
-    );
-    Ok(())
+    )
 }
 
 async fn a_deleted_role_grants_nothing(fixture: &Fixture) -> Law {
     let role = create(fixture, "role").await?;
     let (_, api) = token_with_role(fixture, &role).await?;
-    api.exchange(&get("jobs")).await?.success()?;
+    may_read(&api, "jobs").await?;
     fixture.delete(&path_of(&role)).await?.empty()?;
     denied(&api, get("jobs")).await
 }
@@ -150,12 +134,12 @@ async fn a_token_sees_only_its_own_roles(fixture: &Fixture) -> Law {
     let own = create(fixture, "own").await?;
     let other = create(fixture, "other").await?;
     let (_, api) = token_with_role(fixture, &own).await?;
-    let seen = api.exchange(&get("acl/roles")).await?.value()?;
+    let seen = read_with(&api, "acl/roles").await?;
     ensure!(
         texts(&seen, "ID") == [own["ID"].as_str().unwrap_or_default()],
         "got {seen}"
-    );
-    api.exchange(&get(&path_of(&own))).await?.success()?;
+    )?;
+    may_read(&api, &path_of(&own)).await?;
     denied(&api, get(&path_of(&other))).await?;
     let body = json!({ "Name": "any", "Policies": own["Policies"] });
     denied(&api, Exchange::new("PUT", "acl/role").json(&body)).await

@@ -10,12 +10,7 @@ const SECOND: i64 = 1_000_000_000;
 /// Returns a batch job with one task that exits at once with this code, and is not rescheduled.
 pub(super) fn batch(fixture: &Fixture, what: &str, code: u8) -> Value {
     let code = code.to_string();
-    let mut job = job(
-        fixture,
-        what,
-        "batch",
-        &["workload", "-exit", code.as_str()],
-    );
+    let mut job = job(fixture, what, "batch", &["workload", "-exit", &code]);
     job["TaskGroups"][0]["ReschedulePolicy"] = json!({ "Attempts": 0, "Unlimited": false });
     job
 }

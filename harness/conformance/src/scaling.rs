@@ -43,7 +43,7 @@ async fn scaling_changes_the_count_and_the_version(fixture: &Fixture) -> Law {
     let keys = ["EvalID", "EvalCreateIndex", "JobModifyIndex", "Index"];
     reply.must_have_keys_as("the reply", &keys)?;
     let job = fixture.read(&format!("job/{id}")).await?;
-    ensure!(job["TaskGroups"][0]["Count"] == 3, "got {job}");
+    ensure!(job["TaskGroups"][0]["Count"] == 3, "got {job}")?;
     job["Version"].must_be(1)
 }
 
@@ -62,7 +62,7 @@ async fn the_scales_status_counts_each_group(fixture: &Fixture) -> Law {
     fixture.start(&job, 2).await?;
     fixture.wait_deployed(&job, "successful").await?;
     let status = fixture.read(&format!("job/{id}/scale")).await?;
-    ensure!(status["JobID"] == id, "got {status}");
+    ensure!(status["JobID"] == id, "got {status}")?;
     status.must_have("JobStopped", false)?;
     let group = &status["TaskGroups"]["web"];
     for (key, expected) in [
@@ -72,20 +72,18 @@ async fn the_scales_status_counts_each_group(fixture: &Fixture) -> Law {
         ("Healthy", 2),
         ("Unhealthy", 0),
     ] {
-        ensure!(group[key] == expected, "`{key}` is {}", group[key]);
+        ensure!(group[key] == expected, "`{key}` is {}", group[key])?;
     }
     Ok(())
 }
 
 async fn scaling_an_unknown_job_is_404(fixture: &Fixture) -> Law {
-    scale(fixture, &fixture.named("none"), to(1))
-        .await?
-        .refused(404, "not found")
+    let answer = scale(fixture, &fixture.named("none"), to(1)).await?;
+    answer.refused(404, "not found")
 }
 
 async fn scaling_an_unknown_group_is_refused(fixture: &Fixture) -> Law {
-    let job = sample_jobs::waiting(fixture, "web");
-    fixture.register(&job).await?;
+    let job = fixture.register_waiting().await?;
     let body = json!({ "Target": { "Group": "nothing" }, "Count": 1 });
     scale(fixture, sample_jobs::id(&job), body).await?.refused(
         400,
@@ -98,9 +96,8 @@ async fn scaling_is_refused_during_a_deployment(fixture: &Fixture) -> Law {
     let update = &mut sample_jobs::group(&mut job)["Update"];
     update["MinHealthyTime"] = json!(20_000_000_000_u64);
     fixture.deploy(&job, "running").await?;
-    scale(fixture, sample_jobs::id(&job), to(2))
-        .await?
-        .refused(400, "job scaling blocked due to active deployment")
+    let answer = scale(fixture, sample_jobs::id(&job), to(2)).await?;
+    answer.refused(400, "job scaling blocked due to active deployment")
 }
 
 fn bounded(fixture: &Fixture) -> Value {
@@ -129,24 +126,22 @@ async fn scaling_is_recorded_as_an_event(fixture: &Fixture) -> Law {
     scale(fixture, id, to(2)).await?.success()?;
     let status = fixture.read(&format!("job/{id}/scale")).await?;
     let events = items(&status["TaskGroups"]["web"]["Events"]);
-    ensure!(events.len() == 1, "got {status}");
+    ensure!(events.len() == 1, "got {status}")?;
     events[0].must_have("Count", 2)?;
     events[0].must_have("PreviousCount", 1)?;
     events[0].must_have("Message", "for a case")
 }
 
 async fn a_scaling_event_can_be_recorded_without_a_count(fixture: &Fixture) -> Law {
-    let job = sample_jobs::waiting(fixture, "web");
+    let job = fixture.register_waiting().await?;
     let id = sample_jobs::id(&job);
-    fixture.register(&job).await?;
     let body = json!({ "Target": { "Group": "web" }, "Message": "no change", "Error": true });
     let reply = scale(fixture, id, body).await?.value()?;
     reply.must_have("EvalID", "")?;
     let status = fixture.read(&format!("job/{id}/scale")).await?;
     let event = &status["TaskGroups"]["web"]["Events"][0];
-    ensure!(event["Error"] == true, "got {status}");
-    ensure!(event["Count"].is_null(), "got {status}");
-    Ok(())
+    ensure!(event["Error"] == true, "got {status}")?;
+    ensure!(event["Count"].is_null(), "got {status}")
 }
 
 async fn scaling_policies_are_listed(fixture: &Fixture) -> Law {
@@ -155,21 +150,18 @@ async fn scaling_policies_are_listed(fixture: &Fixture) -> Law {
     let path = format!("scaling/policies?job={}", sample_jobs::id(&job));
     let policies = fixture.read(&path).await?;
     let policy = &policies[0];
-    ensure!(policy["Enabled"] == true, "got {policies}");
+    ensure!(policy["Enabled"] == true, "got {policies}")?;
     let target = &policy["Target"]["Job"];
-    ensure!(*target == sample_jobs::id(&job), "got {policies}");
+    ensure!(*target == sample_jobs::id(&job), "got {policies}")?;
     let id = policy["ID"].as_str().unwrap_or_default();
     let whole = fixture.read(&format!("scaling/policy/{id}")).await?;
     whole.must_have("Max", 3)
 }
 
 async fn a_negative_count_is_refused(fixture: &Fixture) -> Law {
-    let job = sample_jobs::waiting(fixture, "web");
-    fixture.register(&job).await?;
-    scale(fixture, sample_jobs::id(&job), to(-1))
-        .await?
-        .status(400)
-        .map(drop)
+    let job = fixture.register_waiting().await?;
+    let answer = scale(fixture, sample_jobs::id(&job), to(-1)).await?;
+    answer.status(400).map(drop)
 }
 
 async fn registering_may_preserve_the_counts(fixture: &Fixture) -> Law {
@@ -181,6 +173,5 @@ async fn registering_may_preserve_the_counts(fixture: &Fixture) -> Law {
     fixture.write("jobs", &body).await?;
     let seen = fixture.read(&format!("job/{id}")).await?;
     let count = &seen["TaskGroups"][0]["Count"];
-    ensure!(*count == 2, "the count became {count}");
-    Ok(())
+    ensure!(*count == 2, "the count became {count}")
 }

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::acl::denied;
+use super::acl::{WRITER, denied};
 use super::answer::{Expect as _, ExpectJson as _};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
@@ -46,17 +46,15 @@ async fn only_system_jobs_preempt_by_default(fixture: &Fixture) -> Law {
         ("BatchSchedulerEnabled", false),
         ("ServiceSchedulerEnabled", false),
     ] {
-        ensure!(config[key] == expected, "`{key}` is {}", config[key]);
+        ensure!(config[key] == expected, "`{key}` is {}", config[key])?;
     }
     Ok(())
 }
 
 async fn an_unknown_algorithm_is_refused(fixture: &Fixture) -> Law {
     let body = json!({ "SchedulerAlgorithm": "nonsense" });
-    fixture
-        .put(PATH, &body)
-        .await?
-        .refused(400, "invalid scheduler algorithm: nonsense")
+    let answer = fixture.put(PATH, &body).await?;
+    answer.refused(400, "invalid scheduler algorithm: nonsense")
 }
 
 async fn the_configuration_is_changed_only_at_its_index(fixture: &Fixture) -> Law {
@@ -71,9 +69,8 @@ async fn the_configuration_is_changed_only_at_its_index(fixture: &Fixture) -> La
     reply.must_have("Updated", true)?;
     let after = fixture.read(PATH).await?["SchedulerConfig"].clone();
     let seen = &after["PreemptionConfig"]["BatchSchedulerEnabled"];
-    ensure!(*seen == true, "got {after}");
-    ensure!(after["ModifyIndex"].as_u64() > Some(index), "got {after}");
-    Ok(())
+    ensure!(*seen == true, "got {after}")?;
+    ensure!(after["ModifyIndex"].as_u64() > Some(index), "got {after}")
 }
 
 async fn the_spread_algorithm_spreads(fixture: &Fixture) -> Law {
@@ -89,13 +86,11 @@ async fn the_spread_algorithm_spreads(fixture: &Fixture) -> Law {
         .filter_map(|score| score["Scores"]["binpack"].as_f64());
     // An almost empty node scores high when spreading, low when packing.
     let highest = spreads.fold(0.0, f64::max);
-    ensure!(highest > 0.7, "the highest score is {highest}: {scores}");
-    Ok(())
+    ensure!(highest > 0.7, "the highest score is {highest}: {scores}")
 }
 
 async fn reading_the_configuration_needs_the_right_to_read_operators(fixture: &Fixture) -> Law {
-    let rules = "namespace \"default\" { policy = \"write\" }";
-    let writer = fixture.with_rules("writer", rules).await?;
+    let writer = fixture.with_rules("writer", WRITER).await?;
     denied(&writer, Exchange::new("GET", PATH)).await
 }
 
@@ -107,8 +102,7 @@ async fn registration_can_be_rejected(fixture: &Fixture) -> Law {
     fixture.purge_at_end(sample_jobs::id(&job));
     // A management token can still register jobs.
     fixture.submit(&job).await?.success()?;
-    let rules = "namespace \"default\" { policy = \"write\" }";
-    let writer = fixture.with_rules("writer", rules).await?;
+    let writer = fixture.with_rules("writer", WRITER).await?;
     let request = Exchange::new("PUT", "jobs").json(&json!({ "Job": job }));
     writer.exchange(&request).await?.status(403).map(drop)
 }

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::acl::denied;
+use super::acl::{NODE_READER, denied};
 use super::answer::{Expect as _, items};
 use super::case::{Case, Law, ensure, law};
 use super::fixture::Fixture;
@@ -19,8 +19,7 @@ pub(super) const CASES: &[Case] = &[
 ];
 
 async fn jobs_and_nodes_are_found(fixture: &Fixture) -> Law {
-    let job = sample_jobs::waiting(fixture, "web");
-    fixture.register(&job).await?;
+    let job = fixture.register_waiting().await?;
     let node = fixture.first_node().await?;
     for (context, prefix, expected) in [
         ("jobs", sample_jobs::id(&job), sample_jobs::id(&job)),
@@ -30,8 +29,8 @@ async fn jobs_and_nodes_are_found(fixture: &Fixture) -> Law {
         let found = fixture.post("search", &body).await?.value()?;
         let matches = items(&found["Matches"][context]);
         let has = matches.iter().any(|found| found == expected);
-        ensure!(has, "`{expected}` is not in {found}");
-        ensure!(found["Truncations"][context] == false, "got {found}");
+        ensure!(has, "`{expected}` is not in {found}")?;
+        ensure!(found["Truncations"][context] == false, "got {found}")?;
     }
     Ok(())
 }
@@ -44,9 +43,8 @@ async fn a_search_in_all_contexts_lists_all_contexts(fixture: &Fixture) -> Law {
     ensure!(
         matches.is_some_and(|all| all.contains_key("jobs")),
         "got {found}"
-    );
-    ensure!(count > 1, "got {found}");
-    Ok(())
+    )?;
+    ensure!(count > 1, "got {found}")
 }
 
 async fn a_search_returns_at_most_20_matches(fixture: &Fixture) -> Law {
@@ -57,15 +55,12 @@ async fn a_search_returns_at_most_20_matches(fixture: &Fixture) -> Law {
     let body = json!({ "Prefix": fixture.named("many-"), "Context": "jobs" });
     let found = fixture.post("search", &body).await?.value()?;
     let count = items(&found["Matches"]["jobs"]).len();
-    ensure!(count == 20, "{count} are found");
-    ensure!(found["Truncations"]["jobs"] == true, "got {found}");
-    Ok(())
+    ensure!(count == 20, "{count} are found")?;
+    ensure!(found["Truncations"]["jobs"] == true, "got {found}")
 }
 
 async fn a_search_needs_the_right_to_read_its_context(fixture: &Fixture) -> Law {
-    let reader = fixture
-        .with_rules("reader", "node { policy = \"read\" }")
-        .await?;
+    let reader = fixture.with_rules("reader", NODE_READER).await?;
     let of = |context: &str| {
         let body = json!({ "Prefix": "", "Context": context });
         Exchange::new("POST", "search").json(&body)

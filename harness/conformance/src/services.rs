@@ -70,7 +70,7 @@ async fn a_running_allocation_registers_its_service(fixture: &Fixture) -> Law {
         service.must_have("JobID", sample_jobs::id(&job))?;
         service.must_have("Tags", json!(["one", "two"]))?;
         let port = service["Port"].as_u64().unwrap_or(0);
-        ensure!(port >= 20_000, "got {service}");
+        ensure!(port >= 20_000, "got {service}")?;
     }
     Ok(())
 }
@@ -79,10 +79,10 @@ async fn a_job_and_an_allocation_list_their_services(fixture: &Fixture) -> Law {
     let (job, name) = serving(fixture).await?;
     let found = registered(fixture, &name, 2).await?;
     let of_job = fixture.read_of(&job, "services").await?;
-    ensure!(items(&of_job).len() == 2, "the job: {of_job}");
+    ensure!(items(&of_job).len() == 2, "the job: {of_job}")?;
     let id = found[0]["AllocID"].as_str().unwrap_or_default();
     let of_alloc = fixture.read(&format!("allocation/{id}/services")).await?;
-    ensure!(texts(&of_alloc, "AllocID") == [id], "{id}: {of_alloc}");
+    ensure!(texts(&of_alloc, "AllocID") == [id], "{id}: {of_alloc}")?;
     let path = format!("job/{}/services", fixture.named("none"));
     fixture.get(&path).await?.refused(404, "job not found")
 }
@@ -98,8 +98,7 @@ async fn services_are_listed_by_namespace(fixture: &Fixture) -> Law {
     let has = names
         .as_ref()
         .is_some_and(|all| all.contains(&name.as_str()));
-    ensure!(has, "`{name}` is not in {list}");
-    Ok(())
+    ensure!(has, "`{name}` is not in {list}")
 }
 
 async fn a_stopped_jobs_services_are_gone(fixture: &Fixture) -> Law {
@@ -179,7 +178,7 @@ async fn checks_have_their_results(fixture: &Fixture) -> Law {
     good.must_have("Output", "nomad: http ok")?;
     good.must_have("Mode", "healthiness")?;
     good.must_have("Check", "asks")?;
-    ensure!(good["Service"] == fixture.named("svc"), "got {good}");
+    ensure!(good["Service"] == fixture.named("svc"), "got {good}")?;
     fixture.wait_deployed(&job, "successful").await?;
     // Another job: if only the check changed, the allocation would stay, with the old result for some time.
     let mut job = checked(fixture, &json!({ "Type": "tcp" }));
@@ -187,8 +186,7 @@ async fn checks_have_their_results(fixture: &Fixture) -> Law {
     let alloc = started(fixture, &job).await?;
     let open = found(fixture, &alloc, "success").await?;
     open.must_have("Output", "nomad: tcp ok")?;
-    ensure!(open.get("StatusCode").is_none(), "got {open}");
-    Ok(())
+    ensure!(open.get("StatusCode").is_none(), "got {open}")
 }
 
 async fn a_deployment_waits_for_checks(fixture: &Fixture) -> Law {
@@ -205,14 +203,8 @@ async fn a_deployment_waits_for_checks(fixture: &Fixture) -> Law {
         alloc["DeploymentStatus"]["Healthy"].is_boolean()
     });
     let seen = fixture.wait_for("its health", &path, is_known).await?;
-    let health = &seen["DeploymentStatus"]["Healthy"];
-    ensure!(*health == false, "its health is {health}");
-    ensure!(
-        seen["ClientStatus"] == "running",
-        "it is {}",
-        seen["ClientStatus"]
-    );
-    Ok(())
+    seen["DeploymentStatus"]["Healthy"].must_be_as("its health", false)?;
+    seen["ClientStatus"].must_be_as("it", "running")
 }
 
 async fn a_deployment_does_not_wait_for_readiness_checks(fixture: &Fixture) -> Law {
@@ -247,12 +239,10 @@ async fn an_allocation_without_checks_lists_none(fixture: &Fixture) -> Law {
     let alloc = started(fixture, &sample_jobs::service(fixture, "web")).await?;
     let path = format!("client/allocation/{alloc}/checks");
     let results = fixture.read(&path).await?;
-    ensure!(results.is_null(), "got {results}");
+    ensure!(results.is_null(), "got {results}")?;
     let unknown = format!("client/allocation/{}/checks", uuid::Uuid::new_v4());
-    fixture
-        .get(&unknown)
-        .await?
-        .refused(404, "Unknown allocation")
+    let answer = fixture.get(&unknown).await?;
+    answer.refused(404, "Unknown allocation")
 }
 
 async fn an_invalid_check_is_refused(fixture: &Fixture) -> Law {
@@ -276,8 +266,8 @@ async fn an_invalid_check_is_refused(fixture: &Fixture) -> Law {
             "refers to non-existent task nobody",
         ),
     ] {
-        let body = json!({ "Job": checked(fixture, &check) });
-        fixture.put("jobs", &body).await?.refused(500, words)?;
+        let job = checked(fixture, &check);
+        fixture.submit(&job).await?.refused(500, words)?;
     }
     Ok(())
 }
@@ -303,11 +293,10 @@ async fn a_service_without_a_name_gets_one_from_its_job(fixture: &Fixture) -> La
     let group = &read["TaskGroups"][0];
     let of_group = texts(&group["Services"], "Name");
     let expected = [format!("{id}-web"), format!("{id}-web-ui")];
-    ensure!(of_group == expected, "the group's are {of_group:?}");
+    ensure!(of_group == expected, "the group's are {of_group:?}")?;
     let of_task = texts(&group["Tasks"][0]["Services"], "Name");
     ensure!(
         of_task == [format!("{id}-web-main")],
         "the task's are {of_task:?}"
-    );
-    Ok(())
+    )
 }

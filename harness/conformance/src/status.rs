@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 
+use super::acl::{may_read, read_with};
 use super::answer::{Expect as _, ExpectJson as _, items};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
@@ -27,28 +28,25 @@ pub(super) const CASES: &[Case] = &[
 async fn the_leader_is_named_by_its_rpc_address(fixture: &Fixture) -> Law {
     let leader = fixture.read("status/leader").await?;
     let address = leader.as_str().unwrap_or_default();
-    ensure!(address.ends_with(":4647"), "expected IP:4647, got {leader}");
+    ensure!(address.ends_with(":4647"), "expected IP:4647, got {leader}")?;
     ensure!(
         fixture.directory.at(address).is_some(),
         "{leader} is not one of the cluster's servers"
-    );
-    Ok(())
+    )
 }
 
 async fn every_agent_names_the_same_leader(fixture: &Fixture) -> Law {
-    let request = Exchange::new("GET", "status/leader");
     let mut seen: Vec<Value> = Vec::new();
     for entry in fixture.directory.all() {
-        seen.push(entry.api.exchange(&request).await?.value()?);
+        seen.push(read_with(&entry.api, "status/leader").await?);
     }
     let first = &seen[0];
     let is_address = first.as_str().is_some_and(|text| !text.is_empty());
-    ensure!(is_address, "the leader is {first}");
+    ensure!(is_address, "the leader is {first}")?;
     ensure!(
         seen.iter().all(|leader| leader == first),
         "the agents name {seen:?}"
-    );
-    Ok(())
+    )
 }
 
 async fn the_peers_are_the_servers_rpc_addresses(fixture: &Fixture) -> Law {
@@ -61,8 +59,7 @@ async fn the_peers_are_the_servers_rpc_addresses(fixture: &Fixture) -> Law {
     for list in [&mut expected, &mut seen] {
         list.sort_by_key(ToString::to_string);
     }
-    ensure!(seen == expected, "expected {expected:?}, got {seen:?}");
-    Ok(())
+    ensure!(seen == expected, "expected {expected:?}, got {seen:?}")
 }
 
 async fn the_regions_are_listed(fixture: &Fixture) -> Law {
@@ -73,10 +70,7 @@ async fn the_regions_are_listed(fixture: &Fixture) -> Law {
 async fn status_needs_no_token(fixture: &Fixture) -> Law {
     let anonymous = fixture.api()?.without_token();
     for path in ["status/leader", "status/peers", "regions", "agent/health"] {
-        anonymous
-            .exchange(&Exchange::new("GET", path))
-            .await?
-            .success()?;
+        may_read(&anonymous, path).await?;
     }
     Ok(())
 }
@@ -85,7 +79,7 @@ async fn status_returns_no_index(fixture: &Fixture) -> Law {
     for path in ["status/leader", "status/peers", "regions"] {
         let answer = fixture.get(path).await?.status(200)?;
         let index = answer.header("x-nomad-index");
-        ensure!(index.is_none(), "{path} carries the index {index:?}");
+        ensure!(index.is_none(), "{path} carries the index {index:?}")?;
     }
     Ok(())
 }
@@ -124,8 +118,6 @@ async fn the_health_of_a_missing_role_is_500_in_json(fixture: &Fixture) -> Law {
 }
 
 async fn an_unknown_region_has_no_path(fixture: &Fixture) -> Law {
-    fixture
-        .get("jobs?region=nowhere")
-        .await?
-        .refused(500, "No path to region")
+    let answer = fixture.get("jobs?region=nowhere").await?;
+    answer.refused(500, "No path to region")
 }

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::acl::denied;
+use super::acl::{WRITER, denied};
 use super::answer::Expect as _;
 use super::case::{Case, Law, law};
 use super::fixture::Fixture;
@@ -18,15 +18,14 @@ pub(super) const CASES: &[Case] = &[
 ];
 
 async fn reconciling_summaries_returns_an_empty_body(fixture: &Fixture) -> Law {
-    fixture
+    let answer = fixture
         .put("system/reconcile/summaries", &json!({}))
-        .await?
-        .empty()
+        .await?;
+    answer.empty()
 }
 
 async fn garbage_collection_needs_a_management_token(fixture: &Fixture) -> Law {
-    let rules = "namespace \"default\" { policy = \"write\" }";
-    let writer = fixture.with_rules("writer", rules).await?;
+    let writer = fixture.with_rules("writer", WRITER).await?;
     denied(&writer, Exchange::new("PUT", "system/gc")).await
 }
 

@@ -111,7 +111,7 @@ async fn an_agents_certificate_is_signed_by_the_authority(fixture: &Fixture) -> 
         ensure!(
             accepted == is_trusted,
             "accepted with {whose} authority: {accepted}"
-        );
+        )?;
     }
     Ok(())
 }

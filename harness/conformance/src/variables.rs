@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 
+use super::acl::READER;
 use super::answer::{Expect as _, ExpectJson as _, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
@@ -40,8 +41,7 @@ async fn a_variable_is_written_and_read(fixture: &Fixture) -> Law {
     let seen = fixture
         .read(&format!("var/{}", fixture.named("var")))
         .await?;
-    ensure!(seen["Items"]["key"] == "secret", "got {seen}");
-    Ok(())
+    ensure!(seen["Items"]["key"] == "secret", "got {seen}")
 }
 
 async fn an_unknown_variable_is_404(fixture: &Fixture) -> Law {
@@ -54,9 +54,8 @@ async fn variables_are_listed_without_their_values(fixture: &Fixture) -> Law {
     let list = fixture
         .read(&format!("vars?prefix={}", fixture.named("")))
         .await?;
-    ensure!(texts(&list, "Path") == [fixture.named("var")], "got {list}");
-    ensure!(list[0].get("Items").is_none(), "the values are shown");
-    Ok(())
+    ensure!(texts(&list, "Path") == [fixture.named("var")], "got {list}")?;
+    ensure!(list[0].get("Items").is_none(), "the values are shown")
 }
 
 async fn a_variable_is_changed_only_at_its_index(fixture: &Fixture) -> Law {
@@ -65,12 +64,11 @@ async fn a_variable_is_changed_only_at_its_index(fixture: &Fixture) -> Law {
         let answer = set(fixture, "two", "?cas=0").await?.status(409)?;
         serde_json::from_slice(&answer.body).unwrap_or_default()
     };
-    ensure!(conflict["Items"]["key"] == "one", "got {conflict}");
+    ensure!(conflict["Items"]["key"] == "one", "got {conflict}")?;
     let query = format!("?cas={}", first["ModifyIndex"]);
     let second = set(fixture, "two", &query).await?.value()?;
     let rose = second["ModifyIndex"].as_u64() > first["ModifyIndex"].as_u64();
-    ensure!(rose, "got {second}");
-    Ok(())
+    ensure!(rose, "got {second}")
 }
 
 async fn a_deleted_variable_is_gone(fixture: &Fixture) -> Law {
@@ -91,9 +89,7 @@ async fn variables_need_separate_rights(fixture: &Fixture) -> Law {
     set(fixture, "one", "").await?.success()?;
     let path = fixture.named("var");
     let request = Exchange::new("GET", &format!("var/{path}"));
-    let reader = fixture
-        .with_rules("jobs", "namespace \"default\" { policy = \"read\" }")
-        .await?;
+    let reader = fixture.with_rules("jobs", READER).await?;
     reader.exchange(&request).await?.status(403)?;
     let rules = format!(
         "namespace \"default\" {{\n  variables {{\n    path \"{path}\" {{\n      \

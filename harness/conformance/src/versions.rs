@@ -60,11 +60,11 @@ async fn same_again(fixture: &Fixture, registered: &Value) -> Law {
     let before = fixture.read_job(registered).await?;
     let reply = fixture.register(registered).await?;
     let has = reply["EvalID"].as_str().is_some_and(|id| !id.is_empty());
-    ensure!(has, "no evaluation: {reply}");
+    ensure!(has, "no evaluation: {reply}")?;
     let after = fixture.read_job(registered).await?;
     for key in ["Version", "JobModifyIndex", "CreateIndex"] {
-        ensure!(before[key].is_u64(), "`{key}` is {}", before[key]);
-        ensure!(before[key] == after[key], "`{key}` became {}", after[key]);
+        ensure!(before[key].is_u64(), "`{key}` is {}", before[key])?;
+        ensure!(before[key] == after[key], "`{key}` became {}", after[key])?;
     }
     Ok(())
 }
@@ -73,8 +73,7 @@ async fn a_changed_job_gets_the_next_version(fixture: &Fixture) -> Law {
     let registered = versions(fixture, 3).await?;
     let seen = fixture.read_job(&registered).await?;
     seen["Version"].must_be(2)?;
-    ensure!(seen["JobModifyIndex"] != seen["CreateIndex"], "got {seen}");
-    Ok(())
+    ensure!(seen["JobModifyIndex"] != seen["CreateIndex"], "got {seen}")
 }
 
 async fn versions_are_listed_newest_first(fixture: &Fixture) -> Law {
@@ -85,9 +84,8 @@ async fn versions_are_listed_newest_first(fixture: &Fixture) -> Law {
         .map(|job| job["Version"].as_u64())
         .collect();
     let expected = [Some(2), Some(1), Some(0)];
-    ensure!(numbers == expected, "got {numbers:?}");
-    ensure!(seen["Diffs"].is_null(), "unasked: {}", seen["Diffs"]);
-    Ok(())
+    ensure!(numbers == expected, "got {numbers:?}")?;
+    ensure!(seen["Diffs"].is_null(), "unasked: {}", seen["Diffs"])
 }
 
 async fn six_versions_are_kept(fixture: &Fixture) -> Law {
@@ -97,8 +95,7 @@ async fn six_versions_are_kept(fixture: &Fixture) -> Law {
         .iter()
         .filter_map(|job| job["Version"].as_u64())
         .collect();
-    ensure!(numbers == [7, 6, 5, 4, 3, 2], "got {numbers:?}");
-    Ok(())
+    ensure!(numbers == [7, 6, 5, 4, 3, 2], "got {numbers:?}")
 }
 
 async fn stopping_a_job_creates_a_version(fixture: &Fixture) -> Law {
@@ -130,44 +127,38 @@ async fn reverting_registers_an_old_version_again(fixture: &Fixture) -> Law {
 
 async fn reverting_to_the_current_version_is_refused(fixture: &Fixture) -> Law {
     let registered = versions(fixture, 2).await?;
-    revert(fixture, &registered, json!({ "JobVersion": 1 }))
-        .await?
-        .refused(500, "can't revert to current version")
+    let answer = revert(fixture, &registered, json!({ "JobVersion": 1 })).await?;
+    answer.refused(500, "can't revert to current version")
 }
 
 async fn reverting_to_an_unknown_version_is_refused(fixture: &Fixture) -> Law {
     let registered = versions(fixture, 2).await?;
     let id = sample_jobs::id(&registered);
     let words = format!("job \"{id}\" in namespace \"default\" at version 9 not found");
-    revert(fixture, &registered, json!({ "JobVersion": 9 }))
-        .await?
-        .refused(500, &words)
+    let answer = revert(fixture, &registered, json!({ "JobVersion": 9 })).await?;
+    answer.refused(500, &words)
 }
 
 async fn reverting_an_unknown_job_is_refused(fixture: &Fixture) -> Law {
     let registered = sample_jobs::waiting(fixture, "none");
     let words = format!("job \"{}\" not found", sample_jobs::id(&registered));
-    revert(fixture, &registered, json!({ "JobVersion": 0 }))
-        .await?
-        .refused(500, &words)
+    let answer = revert(fixture, &registered, json!({ "JobVersion": 0 })).await?;
+    answer.refused(500, &words)
 }
 
 async fn reverting_can_enforce_the_current_version(fixture: &Fixture) -> Law {
     let registered = versions(fixture, 3).await?;
     let body = json!({ "JobVersion": 0, "EnforcePriorVersion": 1 });
-    revert(fixture, &registered, body)
-        .await?
-        .refused(500, "Current job has version 2; enforcing version 1")?;
+    let answer = revert(fixture, &registered, body).await?;
+    answer.refused(500, "Current job has version 2; enforcing version 1")?;
     let body = json!({ "JobVersion": 0, "EnforcePriorVersion": 2 });
     revert(fixture, &registered, body).await?.success()
 }
 
 async fn reverting_needs_the_jobs_id(fixture: &Fixture) -> Law {
     let path = format!("job/{}/revert", fixture.named("none"));
-    fixture
-        .put(&path, &json!({ "JobVersion": 0 }))
-        .await?
-        .refused(400, "JobID must be specified")?;
+    let answer = fixture.put(&path, &json!({ "JobVersion": 0 })).await?;
+    answer.refused(400, "JobID must be specified")?;
     fixture
         .put(&path, &json!({ "JobID": "another", "JobVersion": 0 }))
         .await?
@@ -180,20 +171,18 @@ async fn a_version_can_be_marked_as_stable(fixture: &Fixture) -> Law {
     let path = format!("job/{id}/stable");
     let body = json!({ "JobID": id, "JobVersion": 0, "Stable": true });
     let reply = fixture.write(&path, &body).await?;
-    ensure!(reply["Index"].as_u64() > Some(0), "got {reply}");
+    ensure!(reply["Index"].as_u64() > Some(0), "got {reply}")?;
     let seen = fixture.read_job(&registered).await?;
     seen["Stable"].must_be(true)?;
     let body = json!({ "JobID": id, "JobVersion": 9, "Stable": true });
-    fixture
-        .put(&path, &body)
-        .await?
-        .refused(500, "at version 9 not found")
+    let answer = fixture.put(&path, &body).await?;
+    answer.refused(500, "at version 9 not found")
 }
 
 async fn versions_show_their_differences_on_request(fixture: &Fixture) -> Law {
     let registered = versions(fixture, 2).await?;
     let seen = fixture.read_of(&registered, "versions?diffs=true").await?;
     let kinds = texts(&seen["Diffs"], "Type");
-    ensure!(kinds == ["Edited"], "got {}", seen["Diffs"]);
+    ensure!(kinds == ["Edited"], "got {}", seen["Diffs"])?;
     seen["Diffs"][0]["Fields"].must_list("Name", "Meta[version]")
 }
