@@ -4,6 +4,7 @@
 use serde_json::Value;
 
 use super::json::{blocks, list, list_mut, ports, remove_fields, services, tasks, text};
+use super::networks::for_each_service_and_check;
 use super::tasks::DOCKER;
 use super::{Changes, Fact, Spot};
 
@@ -145,25 +146,15 @@ fn check_containers(group: &Value, changes: &mut Changes) {
 
 fn use_client_address(owner: &mut Value) {
     let mut labels = Vec::new();
-    for service in list_mut(owner, "Services") {
-        labels.extend(remove_inner_address(service));
-        for check in list_mut(service, "Checks") {
-            labels.extend(remove_inner_address(check));
+    for_each_service_and_check(owner, |block| {
+        if has_inner_address(block) {
+            remove_fields(block, &["AddressMode"]);
+            labels.push(text(block, "PortLabel").to_owned());
+        }
+    });
+    for label in labels {
+        if !label.is_empty() && label.parse::<u16>().is_err() {
+            super::containers::publish_mapped_port(owner, &label);
         }
     }
-    for label in labels
-        .iter()
-        .filter(|label| !label.is_empty() && label.parse::<u16>().is_err())
-    {
-        super::containers::publish_mapped_port(owner, label);
-    }
-}
-
-/// Returns the label of the port, if the service or check had an inner address.
-fn remove_inner_address(service_or_check: &mut Value) -> Option<String> {
-    if !has_inner_address(service_or_check) {
-        return None;
-    }
-    remove_fields(service_or_check, &["AddressMode"]);
-    Some(text(service_or_check, "PortLabel").to_owned())
 }

@@ -39,24 +39,19 @@ pub struct Changes(Vec<JobChange>);
 
 impl Changes {
     pub fn harmless(&mut self, owner: &str, what: impl Into<String>) {
-        self.add(
-            ChangeKind::Harmless,
-            Spot::new(owner, ""),
-            what.into(),
-            None,
-        );
+        self.add(ChangeKind::Harmless, Spot::new(owner, ""), what, None);
     }
 
     pub fn assume(&mut self, spot: Spot, fact: Fact, what: impl Into<String>) {
-        self.add(ChangeKind::Assumption(fact), spot, what.into(), None);
+        self.add(ChangeKind::Assumption(fact), spot, what, None);
     }
 
     pub fn mistake(&mut self, spot: Spot, why: impl Into<String>) {
-        self.add(ChangeKind::Mistake, spot, why.into(), None);
+        self.add(ChangeKind::Mistake, spot, why, None);
     }
 
     pub(super) fn warn(&mut self, spot: Spot, why: impl Into<String>) {
-        self.add(ChangeKind::Warning, spot, why.into(), None);
+        self.add(ChangeKind::Warning, spot, why, None);
     }
 
     /// Adds a mistake if the job cannot work, and a warning otherwise.
@@ -71,15 +66,15 @@ impl Changes {
         } else {
             ChangeKind::Warning
         };
-        self.add(kind, spot, why, Some(other_place.to_owned()));
+        self.add(kind, spot, why, Some(other_place));
     }
 
-    fn add(&mut self, kind: ChangeKind, spot: Spot, what: String, other_place: Option<String>) {
+    fn add(&mut self, kind: ChangeKind, spot: Spot, what: impl Into<String>, other: Option<&str>) {
         let change = JobChange {
             kind,
             spot,
-            what,
-            other_place,
+            what: what.into(),
+            other_place: other.map(str::to_owned),
         };
         if !self.0.contains(&change) {
             self.0.push(change);

@@ -1,7 +1,7 @@
 //! Gives real Consul and Vault what a job's templates need, unless the user has filled them.
 
 use super::items::Items;
-use super::json::{list, tasks, text};
+use super::json::{all_tasks, text};
 use super::queries::{self, Query};
 use super::template_data::made_up_key;
 use super::{Changes, Fact, FittedJob, Production};
@@ -20,19 +20,17 @@ pub async fn fill_companions(
             .iter()
             .find(|companion| companion.product == product)
     });
-    for group in list(job, "TaskGroups") {
-        for (spot, task) in Vec::from_iter(tasks(group)) {
-            let role = text(&task["Vault"], "Role");
-            if let Some(vault) = vault
-                && !role.is_empty()
-            {
-                vault.add_role(role).await?;
-                changes.assume(
-                    spot.join("vault.role"),
-                    Fact::VaultRole(role.to_owned()),
-                    "",
-                );
-            }
+    for (spot, task) in Vec::from_iter(all_tasks(job)) {
+        let role = text(&task["Vault"], "Role");
+        if let Some(vault) = vault
+            && !role.is_empty()
+        {
+            vault.add_role(role).await?;
+            changes.assume(
+                spot.join("vault.role"),
+                Fact::VaultRole(role.to_owned()),
+                "",
+            );
         }
     }
     let all = queries::of_job(job);

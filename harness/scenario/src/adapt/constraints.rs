@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use rehearse_jobspec::constraint::{meets_constraint, operand};
 use rehearse_jobspec::types::Constraint;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::shape::client_setting;
 use super::{Changes, ClusterFeatures, Fact, Spot};
@@ -46,31 +46,30 @@ pub(super) fn fit(
     };
     for (index, written) in std::mem::take(constraints).into_iter().enumerate() {
         let spot = Spot::new(place, &format!("constraint[{index}].attribute"));
-        let constraint = serde_json::from_value(written.clone()).ok();
-        if let Some(pin) = constraint
-            .as_ref()
-            .and_then(|constraint| pin(constraint, &spot, eligible, changes))
-        {
-            constraints.push(pin);
-        } else if constraint.is_none_or(|constraint| stays(&constraint, spot, eligible, changes)) {
+        let Ok(constraint) = serde_json::from_value(written.clone()) else {
+            constraints.push(written);
+            continue;
+        };
+        if let Some(client) = pin(&constraint, eligible) {
+            let machine = &constraint.r_target;
+            let what = format!("the machine `{machine}`: `{client}` takes its place");
+            changes.assume(spot, fact(&constraint), what);
+            constraints.push(
+                json!({ "LTarget": "${node.unique.name}", "Operand": "=", "RTarget": client }),
+            );
+        } else if stays(&constraint, spot, eligible, changes) {
             constraints.push(written);
         }
     }
 }
 
-/// If a constraint names one machine of production, returns one that names a client here.
-fn pin(
-    constraint: &Constraint,
-    spot: &Spot,
-    eligible: &mut ClusterFeatures,
-    changes: &mut Changes,
-) -> Option<Value> {
-    let Constraint {
-        l_target,
-        operand,
-        r_target,
-    } = constraint;
-    if !names_one_machine(l_target, operand)
+fn fact(of: &Constraint) -> Fact {
+    Fact::Constraint([&of.l_target, &of.operand, &of.r_target].map(String::clone))
+}
+
+/// If a constraint names one machine of production, returns the client that takes its place.
+fn pin(constraint: &Constraint, eligible: &mut ClusterFeatures) -> Option<String> {
+    if !names_one_machine(&constraint.l_target, &constraint.operand)
         || eligible.satisfies(constraint)
         || why_impossible(constraint, eligible).is_some()
     {
@@ -83,16 +82,10 @@ fn pin(
     if clients.iter().any(|client| named.contains(client)) {
         clients.retain(|client| named.contains(client));
     }
-    let sum: usize = r_target.bytes().map(usize::from).sum();
+    let sum: usize = constraint.r_target.bytes().map(usize::from).sum();
     let client = clients[sum.checked_rem(clients.len())?].clone();
     eligible.nodes.retain(|node| node.name == client);
-    let fact = Fact::Constraint([l_target, operand, r_target].map(String::clone));
-    changes.assume(
-        spot.clone(),
-        fact,
-        format!("the machine `{r_target}`: `{client}` takes its place"),
-    );
-    Some(serde_json::json!({ "LTarget": "${node.unique.name}", "Operand": "=", "RTarget": client }))
+    Some(client)
 }
 
 pub(super) fn names_one_machine(attribute: &str, operand: &str) -> bool {
@@ -119,7 +112,7 @@ fn stays(
         },
         _ => constraint.clone(),
     };
-    let fact = Fact::Constraint([l_target, operand, r_target].map(String::clone));
+    let fact = fact(constraint);
     let setting = client_setting(constraint);
     if eligible.satisfies(&needed) {
         eligible

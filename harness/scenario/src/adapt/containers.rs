@@ -5,7 +5,7 @@ use std::path::Path;
 use rehearse_tools::docker::{allows_capability, allows_security_option};
 use serde_json::{Value, json};
 
-use super::json::{list, list_mut, remove_fields, text};
+use super::json::{all_tasks, list, list_mut, push, remove_fields, strings, text};
 use super::tasks::{DOCKER, PROGRAM};
 use super::{Changes, ClusterFeatures, Fact, Spot};
 use crate::agent_config::MODES_RESTRICTED;
@@ -88,25 +88,19 @@ fn login(config: &Value) -> Login {
     }
 }
 
-pub(crate) fn has_containers(job: &Value) -> bool {
-    list(job, "TaskGroups")
-        .iter()
-        .flat_map(|group| list(group, "Tasks"))
-        .any(|task| text(task, "Driver") == DOCKER)
+/// Returns whether a task of `job` runs in a container.
+#[doc(hidden)]
+pub fn has_containers(job: &Value) -> bool {
+    all_tasks(job).any(|(_, task)| is_container(task))
 }
 
 /// Returns the images of a job's containers without duplicates.
 pub(super) fn images(job: &Value) -> Vec<Image> {
     let mut job = job.clone();
     resolve_images(&mut job);
-    let tasks = list(&job, "TaskGroups")
-        .iter()
-        .flat_map(|group| list(group, "Tasks"));
     let mut images: Vec<Image> = Vec::new();
-    for config in tasks
-        .filter(|task| text(task, "Driver") == DOCKER)
-        .map(|task| &task["Config"])
-    {
+    for (_, task) in all_tasks(&job).filter(|(_, task)| is_container(task)) {
+        let config = &task["Config"];
         let name = text(config, "image");
         if name.is_empty() || name.contains("${") || images.iter().any(|image| image.name == name) {
             continue;
@@ -166,15 +160,6 @@ pub(super) fn wrong_image(task: &Value, features: &ClusterFeatures) -> Option<St
         .then(|| format!("`{image}` is not a valid name of an image"))
 }
 
-/// Records that a setting of a container was not tested.
-fn assume_option(place: &str, key: &str, what: impl Into<String>, changes: &mut Changes) {
-    changes.assume(
-        Spot::new(place, "config").join(key),
-        Fact::DockerOption(key.to_owned()),
-        what,
-    );
-}
-
 /// Returns why a container cannot run here; `None` if it can.
 pub(super) fn obstacle(task: &Value, features: &ClusterFeatures) -> Option<String> {
     let config = &task["Config"];
@@ -212,32 +197,54 @@ fn is_image_name(image: &str) -> bool {
         && !path.contains(char::is_uppercase)
 }
 
-fn is_container(task: &&Value) -> bool {
-    text(task, "Driver") == DOCKER
+fn is_container(task: &Value) -> bool {
+    task["Driver"] == DOCKER
+}
+
+fn containers(group: &Value) -> impl Iterator<Item = &Value> {
+    let tasks = list(group, "Tasks").iter();
+    tasks.filter(|task| is_container(task))
+}
+
+fn containers_mut(group: &mut Value) -> impl Iterator<Item = &mut Value> {
+    let tasks = list_mut(group, "Tasks").iter_mut();
+    tasks.filter(|task| is_container(task))
+}
+
+/// Records the changes to the `config` of one container.
+struct ConfigChanges<'c> {
+    spot: Spot,
+    all: &'c mut Changes,
+}
+
+impl ConfigChanges<'_> {
+    fn assume(&mut self, key: &str, fact: Fact, what: impl Into<String>) {
+        self.all.assume(self.spot.join(key), fact, what);
+    }
+
+    /// Records that a setting was not tested, and what happens in its place.
+    fn untested(&mut self, key: &str, what: &str) {
+        let fact = Fact::DockerOption(key.to_owned());
+        self.assume(key, fact, format!("`{key}`: {what}"));
+    }
 }
 
 /// Removes the settings that clients do not support for containers.
 pub(super) fn fit(group: &mut Value, features: &ClusterFeatures, changes: &mut Changes) {
     let of = text(group, "Name").to_owned();
-    for task in list_mut(group, "Tasks") {
-        if !is_container(&&*task) {
-            continue;
-        }
-        let place = format!("{of}.{}", text(task, "Name"));
+    for task in containers_mut(group) {
+        let spot = Spot::new(&format!("{of}.{}", text(task, "Name")), "config");
+        let changes = &mut ConfigChanges { spot, all: changes };
         let login = login(&task["Config"]);
         let is_pulled_by_client = login.is_of_client();
         if !login.user.is_empty() {
-            changes.assume(
-                Spot::new(&place, "config.auth"),
-                Fact::Login(login.user),
-                "",
-            );
+            changes.assume("auth", Fact::Login(login.user), "");
         }
         if !task["Config"]["pid_mode"].is_null()
             && features.oldest_nomad() >= Some(MODES_RESTRICTED)
             && !features.is_adopted()
         {
-            assume_option(&place, "pid_mode", "", changes);
+            changes.assume("pid_mode", Fact::DockerOption("pid_mode".to_owned()), "");
         }
         let Value::Object(config) = &mut task["Config"] else {
             continue;
@@ -245,32 +252,22 @@ pub(super) fn fit(group: &mut Value, features: &ClusterFeatures, changes: &mut C
         config.retain(|key, value| {
             let is_removed = UNSUPPORTED_SETTINGS.contains(&key.as_str()) && !value.is_null();
             if is_removed {
-                assume_option(
-                    &place,
-                    key,
-                    format!("`{key}`: left out, because it depends on the client's machine"),
-                    changes,
-                );
+                changes.untested(key, "left out, because it depends on the client's machine");
             }
             !is_removed
                 && (!IMAGE_SETTINGS.contains(&key.as_str()) || is_pulled_by_client && key == "auth")
         });
         let config = &mut task["Config"];
-        remove_rights(config, &place, features, changes);
-        replace_modes(config, &place, changes);
-        remove_volume_drivers(config, &place, changes);
-        replace_volumes(config, &place, changes);
+        remove_rights(config, features, changes);
+        replace_modes(config, changes);
+        remove_volume_drivers(config, changes);
+        replace_volumes(config, changes);
     }
 }
 
 /// Removes the capabilities and security options that containers of clients cannot have. The program starts
 /// without them, and only fails where it needs them.
-fn remove_rights(
-    config: &mut Value,
-    place: &str,
-    features: &ClusterFeatures,
-    changes: &mut Changes,
-) {
+fn remove_rights(config: &mut Value, features: &ClusterFeatures, changes: &mut ConfigChanges<'_>) {
     for key in ["cap_add", "security_opt"] {
         let Value::Array(entries) = &mut config[key] else {
             continue;
@@ -283,9 +280,9 @@ fn remove_rights(
             };
             if !is_kept {
                 let what = format!(
-                    "`{key}`: `{name}` is left out, because it gives access to the client's machine"
+                    "`{name}` is left out, because it gives access to the client's machine"
                 );
-                assume_option(place, key, what, changes);
+                changes.untested(key, &what);
             }
             is_kept
         });
@@ -298,24 +295,16 @@ fn driver_refuses(capability: &str, features: &ClusterFeatures) -> bool {
         && capability.to_ascii_lowercase().trim_start_matches("cap_") == "net_raw"
 }
 
-fn replace_modes(config: &mut Value, place: &str, changes: &mut Changes) {
+fn replace_modes(config: &mut Value, changes: &mut ConfigChanges<'_>) {
     let mode = text(config, "network_mode").to_owned();
     let is_known = matches!(mode.as_str(), "" | "bridge" | "default" | "host" | "none");
     if !is_known && !mode.starts_with("container:") {
-        changes.assume(
-            Spot::new(place, "config.network_mode"),
-            Fact::Network(mode.clone()),
-            format!("network `{mode}`: replaced by the cluster's network"),
-        );
+        let what = format!("network `{mode}`: replaced by the cluster's network");
+        changes.assume("network_mode", Fact::Network(mode), what);
         config["network_mode"] = Value::Null;
     }
     if text(config, "ipc_mode") == "host" {
-        assume_option(
-            place,
-            "ipc_mode",
-            "`ipc_mode`: replaced by a separate namespace",
-            changes,
-        );
+        changes.untested("ipc_mode", "replaced by a separate namespace");
         config["ipc_mode"] = Value::Null;
     }
     let kind = ["type", "driver"]
@@ -323,12 +312,8 @@ fn replace_modes(config: &mut Value, place: &str, changes: &mut Changes) {
         .find_map(|key| block(config, "logging")[*key].as_str());
     let kind = kind.filter(|kind| !matches!(*kind, "json-file" | "local" | "none"));
     if let Some(kind) = kind {
-        assume_option(
-            place,
-            "logging",
-            format!("`logging`: its output is stored locally, and not sent with `{kind}`"),
-            changes,
-        );
+        let what = format!("its output is stored locally, and not sent with `{kind}`");
+        changes.untested("logging", &what);
         config["logging"] = Value::Null;
     }
     if let Value::Object(config) = config {
@@ -339,7 +324,7 @@ fn replace_modes(config: &mut Value, place: &str, changes: &mut Changes) {
 
 /// Replaces volumes that have options for their driver by volumes without options. With options, a volume could be on
 /// another machine, e.g. in a network file system, or could be any folder of this machine.
-fn remove_volume_drivers(config: &mut Value, place: &str, changes: &mut Changes) {
+fn remove_volume_drivers(config: &mut Value, changes: &mut ConfigChanges<'_>) {
     for key in ["mount", "mounts"] {
         if config[key].is_object() {
             config[key] = json!([config[key]]);
@@ -353,8 +338,8 @@ fn remove_volume_drivers(config: &mut Value, place: &str, changes: &mut Changes)
             let driver = options.and_then(|options| options.remove("driver_config"));
             if driver.is_some_and(|driver| !driver.is_null()) {
                 let source = text(mount, "source");
-                changes.assume(
-                    Spot::new(place, "config").with_text(source),
+                changes.all.assume(
+                    changes.spot.with_text(source),
                     Fact::Storage(source.to_owned()),
                     format!(
                         "volume `{source}` has options for its driver: replaced by an empty volume"
@@ -366,7 +351,7 @@ fn remove_volume_drivers(config: &mut Value, place: &str, changes: &mut Changes)
 }
 
 /// Replaces folders of the machine by empty volumes of the client, and removes files of the machine.
-fn replace_volumes(config: &mut Value, place: &str, changes: &mut Changes) {
+fn replace_volumes(config: &mut Value, changes: &mut ConfigChanges<'_>) {
     let mut mounts = Vec::new();
     if let Value::Array(volumes) = &mut config["volumes"] {
         volumes.retain(|volume| {
@@ -376,7 +361,7 @@ fn replace_volumes(config: &mut Value, place: &str, changes: &mut Changes) {
             };
             if source.starts_with('/') {
                 let read_only = parts.next().is_some_and(|end| end.contains("ro"));
-                mounts.extend(replace_folder(source, target, read_only, place, changes));
+                mounts.extend(replace_folder(source, target, read_only, changes));
             }
             !source.starts_with('/')
         });
@@ -388,17 +373,14 @@ fn replace_volumes(config: &mut Value, place: &str, changes: &mut Changes) {
                 let is_removed = text(mount, "type") == "bind" && source.starts_with('/');
                 if is_removed {
                     let (target, read_only) = (text(mount, "target"), mount["readonly"] == true);
-                    mounts.extend(replace_folder(source, target, read_only, place, changes));
+                    mounts.extend(replace_folder(source, target, read_only, changes));
                 }
                 !is_removed
             });
         }
     }
-    if !mounts.is_empty() {
-        match &mut config["mount"] {
-            Value::Array(all) => all.extend(mounts),
-            other => *other = json!(mounts),
-        }
+    for mount in mounts {
+        push(&mut config["mount"], mount);
     }
     if let Value::Object(config) = config {
         config.retain(|_, value| !value.is_null());
@@ -410,10 +392,9 @@ fn replace_folder(
     source: &str,
     target: &str,
     read_only: bool,
-    place: &str,
-    changes: &mut Changes,
+    changes: &mut ConfigChanges<'_>,
 ) -> Option<Value> {
-    let spot = Spot::new(place, "config").with_text(source);
+    let spot = changes.spot.with_text(source);
     let fact = Fact::HostPath(source.to_owned());
     let of_machine = SYSTEM_FOLDERS
         .iter()
@@ -423,14 +404,15 @@ fn replace_folder(
         .next()
         .is_some_and(|last| last.trim_start_matches('.').contains('.'));
     if of_machine || is_file || source == "/" {
-        changes.assume(spot, fact, format!("`{source}` of the client: left out"));
+        let what = format!("`{source}` of the client: left out");
+        changes.all.assume(spot, fact, what);
         return None;
     }
     let name = source
         .trim_matches('/')
         .replace(|c: char| !c.is_ascii_alphanumeric(), "-");
     let what = format!("`{source}` of the client: replaced by an empty volume");
-    changes.assume(spot, fact, what);
+    changes.all.assume(spot, fact, what);
     Some(json!({ "type": "volume", "source": name, "target": target, "readonly": read_only }))
 }
 
@@ -447,8 +429,7 @@ pub(super) enum ContainerShare {
 }
 
 pub(super) fn container_share(group: &Value) -> ContainerShare {
-    let tasks = list(group, "Tasks");
-    match (tasks.iter().filter(is_container).count(), tasks.len()) {
+    match (containers(group).count(), list(group, "Tasks").len()) {
         (0, _) => ContainerShare::None,
         (_, 1) => ContainerShare::Alone,
         (some, all) if some == all => ContainerShare::All,
@@ -458,17 +439,13 @@ pub(super) fn container_share(group: &Value) -> ContainerShare {
 
 /// Returns whether the group's first container has `network_mode = "host"`.
 pub(super) fn first_uses_client_network(group: &Value) -> bool {
-    let first = list(group, "Tasks").iter().find(is_container);
+    let first = containers(group).next();
     first.is_some_and(|task| text(&task["Config"], "network_mode") == "host")
 }
 
 /// Opens ports of the group's first container.
 pub(super) fn publish_ports(group: &mut Value, labels: Vec<String>) {
-    let mut tasks = list_mut(group, "Tasks").iter_mut();
-    let Some(task) = tasks
-        .find(|task| is_container(&&**task))
-        .filter(|_| !labels.is_empty())
-    else {
+    let Some(task) = containers_mut(group).next().filter(|_| !labels.is_empty()) else {
         return;
     };
     let mut all = list(&task["Config"], "ports").to_vec();
@@ -505,10 +482,7 @@ pub(super) fn add_network_task(group: &mut Value, image: &str) {
 
 /// Moves a group's containers into their client's network. They can reach each other there, too.
 pub(super) fn use_client_network(group: &mut Value) {
-    for task in list_mut(group, "Tasks")
-        .iter_mut()
-        .filter(|task| is_container(&&**task))
-    {
+    for task in containers_mut(group) {
         task["Config"]["network_mode"] = json!("host");
     }
 }
@@ -516,18 +490,19 @@ pub(super) fn use_client_network(group: &mut Value) {
 /// Returns the port in the container to which `port_map` maps a port of the task; 0 if it maps none. Also publishes
 /// the port.
 pub(super) fn publish_mapped_port(task: &mut Value, label: &str) -> i64 {
-    if !is_container(&&*task) {
+    if !is_container(task) {
         return 0;
     }
-    let to = block(&task["Config"], "port_map")[label]
+    publish_port(task, label);
+    block(&task["Config"], "port_map")[label]
         .as_i64()
-        .unwrap_or(0);
-    let mut all = list(&task["Config"], "ports").to_vec();
-    if !all.iter().any(|port| port == label) {
-        all.push(json!(label));
+        .unwrap_or(0)
+}
+
+pub(super) fn publish_port(task: &mut Value, label: &str) {
+    if !strings(&task["Config"], "ports").contains(&label) {
+        push(&mut task["Config"]["ports"], json!(label));
     }
-    task["Config"]["ports"] = json!(all);
-    to
 }
 
 /// Removes a task's `port_map` before its own network is moved to the group, or if Nomad ignores it. Otherwise it stays,

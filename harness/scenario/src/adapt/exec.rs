@@ -3,9 +3,12 @@
 
 use std::path::Path;
 
+use rehearse_shell::file_name;
 use serde_json::{Value, json};
 
-use super::json::{blocks, list, list_mut, program_inputs, remove_fields, text};
+use super::json::{
+    blocks, change_texts, field_texts, list_mut, program_inputs, remove_fields, text, text_or,
+};
 use super::programs::called_programs;
 use super::tasks::RAW_EXEC;
 use super::{Changes, ClusterFeatures, Fact, Spot, has_word};
@@ -23,9 +26,7 @@ const FOLDERS: [(&str, &str); 3] = [
 ];
 
 pub(super) fn check(task: &Value, spot: &Spot, changes: &mut Changes) {
-    let user = Some(text(task, "User"))
-        .filter(|user| !user.is_empty())
-        .unwrap_or("nobody");
+    let user = text_or(task, "User", "nobody");
     for (spot, template) in blocks(task, spot, "Templates", "template") {
         if user != "root" && is_only_for_root(template) && is_opened(template, task) {
             let (file, mode) = (text(template, "DestPath"), text(template, "Perms"));
@@ -35,16 +36,8 @@ pub(super) fn check(task: &Value, spot: &Spot, changes: &mut Changes) {
     for program in called_programs(task) {
         let mut visible = IN_CHROOT
             .into_iter()
-            .chain(
-                list(task, "VolumeMounts")
-                    .iter()
-                    .map(|mount| text(mount, "Destination")),
-            )
-            .chain(
-                list(task, "Templates")
-                    .iter()
-                    .map(|template| text(template, "DestPath")),
-            );
+            .chain(field_texts(task, "VolumeMounts", "Destination"))
+            .chain(field_texts(task, "Templates", "DestPath"));
         if program.starts_with('/')
             && !visible.any(|folder| Path::new(&program).starts_with(folder))
         {
@@ -62,13 +55,7 @@ fn is_only_for_root(template: &Value) -> bool {
 
 /// Returns whether the task names a template's file. Nomad itself makes the file of `command` readable.
 fn is_opened(template: &Value, task: &Value) -> bool {
-    let name = format!(
-        "/{}",
-        text(template, "DestPath")
-            .rsplit('/')
-            .next()
-            .unwrap_or_default()
-    );
+    let name = format!("/{}", file_name(text(template, "DestPath")));
     template["Envvars"] != true
         && !text(&task["Config"], "command").ends_with(&name)
         && program_inputs(task)
@@ -95,8 +82,8 @@ pub(super) fn fit(
             &mut task["Config"],
             &["cap_add", "cap_drop", "ipc_mode", "pid_mode"],
         );
-        replace_in_values(&mut task["Config"]);
-        replace_in_values(&mut task["Env"]);
+        change_texts(&mut task["Config"], &replace_in_value);
+        change_texts(&mut task["Env"], &replace_in_value);
         list_mut(task, "Templates")
             .iter_mut()
             .for_each(replace_in_template);
@@ -130,15 +117,8 @@ pub(super) fn fit(
     }
 }
 
-fn replace_in_values(value: &mut Value) {
-    match value {
-        Value::String(text) => {
-            *text = replace_folders(text, true, |variable| format!("${{{variable}}}"))
-        }
-        Value::Array(items) => items.iter_mut().for_each(replace_in_values),
-        Value::Object(fields) => fields.values_mut().for_each(replace_in_values),
-        _ => {}
-    }
+fn replace_in_value(text: &str) -> String {
+    replace_folders(text, true, |variable| format!("${{{variable}}}"))
 }
 
 /// Changes only the text between the template's actions.

@@ -157,10 +157,8 @@ impl Fact {
     /// Returns the assumption, its place, and the option that supplies it.
     pub fn finding(&self, place: &str) -> Finding {
         let (statement, supply) = self.describe();
-        let mut finding = Kind::Assumed.with(statement).naming(place);
-        finding
-            .subjects
-            .push(Subject::Topic(self.topic().to_owned()));
+        let topic = Subject::Topic(self.topic().to_owned());
+        let mut finding = Kind::Assumed.with(statement).naming(place).about(topic);
         finding
             .subjects
             .extend(self.confirmation().map(Subject::Fact));

@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use rehearse_jobspec::types::{Constraint, Node};
 
 use super::Variables;
-use super::json::{list, text};
+use super::json::field_texts;
+use super::provided::get;
 use crate::nomad::types::Node as ApiNode;
-use crate::nomad::{Api, ApiError, Query};
+use crate::nomad::{Api, ApiError};
 use crate::spec::ClusterSpec;
 
 /// What a cluster offers to jobs.
@@ -76,8 +77,7 @@ impl ClusterFeatures {
             if stub.status != "ready" {
                 continue;
             }
-            let path = format!("node/{}", stub.id);
-            let whole = api.get_value(&path, &Query::default()).await?.value;
+            let whole = get(api, &format!("node/{}", stub.id)).await?;
             let own = whole["HostVolumes"].as_object();
             volumes.extend(own.into_iter().flat_map(|own| own.keys().cloned()));
             nodes.push(to_agent_node(api.node(&stub.id).await?));
@@ -85,18 +85,11 @@ impl ClusterFeatures {
         let own = api.agent_self_whole().await?;
         let region = own["config"]["Region"].as_str().unwrap_or("global");
         // Nomad before 1.3 has no services.
-        let listed = api
-            .get_value("services", &Query::default())
-            .await
-            .map(|reply| reply.value)
-            .unwrap_or_default();
-        let services = list(&listed[0], "Services")
-            .iter()
-            .map(|service| text(service, "ServiceName").to_owned())
-            .collect();
+        let listed = get(api, "services").await.unwrap_or_default();
+        let services = field_texts(&listed[0], "Services", "ServiceName");
         Ok(Self {
             nodes,
-            services,
+            services: services.map(str::to_owned).collect(),
             regions: vec![region.to_owned()],
             volumes,
             ..Self::default()
@@ -143,20 +136,18 @@ impl ClusterFeatures {
 
     /// Returns whether clients have a setting only because a job has asked for it.
     pub(super) fn is_made_up(&self, key: &str) -> bool {
-        self.spec
-            .iter()
-            .flat_map(|spec| spec.agent_settings.values())
-            .any(|settings| settings.contains_key(key))
+        self.agent_settings().any(|own| own.contains_key(key))
+    }
+
+    fn agent_settings(&self) -> impl Iterator<Item = &BTreeMap<String, String>> {
+        let specs = self.spec.iter();
+        specs.flat_map(|spec| spec.agent_settings.values())
     }
 
     /// Returns whether production has just as many clients.
     pub(super) fn has_all_clients(&self) -> bool {
         // Otherwise, we have decided how many of them are of each kind.
-        let kinds: BTreeSet<_> = self
-            .spec
-            .iter()
-            .flat_map(|spec| spec.agent_settings.values())
-            .collect();
+        let kinds: BTreeSet<_> = self.agent_settings().collect();
         self.is_adopted() || self.production.has_client_count && kinds.len() < 2
     }
 
@@ -180,18 +171,18 @@ impl ClusterFeatures {
 
     /// Returns whether a client has this attribute.
     pub(super) fn has(&self, attribute: &str) -> bool {
-        self.nodes
-            .iter()
-            .any(|node| node.attributes.contains_key(attribute))
+        self.values::<String>(attribute).next().is_some()
+    }
+
+    /// Returns the clients' values of an attribute, as far as they can be parsed.
+    fn values<T: std::str::FromStr>(&self, attribute: &str) -> impl Iterator<Item = T> {
+        let nodes = self.nodes.iter();
+        nodes.filter_map(move |node| node.attributes.get(attribute)?.parse().ok())
     }
 
     /// Returns the oldest version of Nomad on the clients.
     pub(super) fn oldest_nomad(&self) -> Option<semver::Version> {
-        let versions = self.nodes.iter().filter_map(|node| {
-            let version = node.attributes.get("nomad.version")?;
-            version.parse().ok()
-        });
-        versions.min()
+        self.values("nomad.version").min()
     }
 
     /// Returns whether clients do not download artifacts.
@@ -208,11 +199,7 @@ impl ClusterFeatures {
 
     /// Returns the highest value of a numeric attribute on one client.
     pub(super) fn highest(&self, attribute: &str) -> u64 {
-        let numbers = self.nodes.iter().filter_map(|node| {
-            let number = node.attributes.get(attribute)?;
-            number.parse::<u64>().ok()
-        });
-        numbers.max().unwrap_or(u64::MAX)
+        self.values(attribute).max().unwrap_or(u64::MAX)
     }
 }
 

@@ -86,7 +86,10 @@ impl Content {
         self.errors().all(|error| error.kind == Problem::NoValue)
     }
 
-    pub(super) fn for_simulator(self: Arc<Self>) -> Result<ParsedJob, Vec<JobspecError>> {
+    pub(super) fn for_simulator(
+        self: Arc<Self>,
+        changes: Changes,
+    ) -> Result<ParsedJob, Vec<JobspecError>> {
         let errors: Vec<_> = self.errors().cloned().collect();
         let mut job = match &self.job {
             Some(job) if errors.is_empty() => canonical_json(job),
@@ -95,7 +98,7 @@ impl Content {
         missing_parts::add(&mut job, &self.blocks);
         Ok(ParsedJob {
             job,
-            changes: Changes::default(),
+            changes,
             content: Some(self),
         })
     }
@@ -149,15 +152,8 @@ impl JobFile {
 
     /// Returns the job for simulated agents, or all errors for which Nomad itself would refuse the file.
     pub fn for_simulator(&self) -> Result<ParsedJob, Vec<JobspecError>> {
-        let job = self
-            .content
-            .clone()
-            .map_err(|error| vec![error])?
-            .for_simulator()?;
-        Ok(ParsedJob {
-            changes: self.changes.clone(),
-            ..job
-        })
+        let content = self.content.clone().map_err(|error| vec![error])?;
+        content.for_simulator(self.changes.clone())
     }
 
     /// Takes the job that Nomad has made of this file.
@@ -169,16 +165,13 @@ impl JobFile {
     }
 
     pub fn id(&self) -> Option<String> {
-        self.field("ID")
+        Some(text(&self.to_json()?, "ID").to_owned())
     }
 
     /// Returns the ID of the job, if it runs all the time.
     pub fn service_id(&self) -> Option<String> {
-        if self.field("Type")?.ends_with("batch") {
-            None
-        } else {
-            self.id()
-        }
+        let job = self.to_json()?;
+        (!text(&job, "Type").ends_with("batch")).then(|| text(&job, "ID").to_owned())
     }
 
     /// Returns the job in the API's format, even if the file has errors.
@@ -189,10 +182,6 @@ impl JobFile {
             missing_parts::add(&mut job, self.blocks()?);
             Some(job)
         })
-    }
-
-    fn field(&self, name: &str) -> Option<String> {
-        Some(text(&self.to_json()?, name).to_owned())
     }
 
     pub(crate) fn blocks(&self) -> Option<&JobFileBlock> {

@@ -23,6 +23,36 @@ pub(crate) fn text<'v>(value: &'v Value, name: &str) -> &'v str {
     value[name].as_str().unwrap_or_default()
 }
 
+/// Returns a text; `default` if there is none, or if it is empty.
+pub(crate) fn text_or<'v>(value: &'v Value, name: &str, default: &'v str) -> &'v str {
+    match text(value, name) {
+        "" => default,
+        own => own,
+    }
+}
+
+/// Returns the items of a list that are texts.
+pub(crate) fn strings<'v>(value: &'v Value, name: &str) -> Vec<&'v str> {
+    list(value, name).iter().filter_map(Value::as_str).collect()
+}
+
+/// Returns one text of each item of a list.
+pub(crate) fn field_texts<'v>(
+    value: &'v Value,
+    name: &str,
+    field: &str,
+) -> impl Iterator<Item = &'v str> {
+    list(value, name).iter().map(move |item| text(item, field))
+}
+
+/// Adds an item to a list, which is created if there is none.
+pub(super) fn push(list: &mut Value, item: Value) {
+    match list {
+        Value::Array(items) => items.push(item),
+        other => *other = Value::Array(vec![item]),
+    }
+}
+
 pub(super) fn remove_fields(value: &mut Value, names: &[&str]) {
     if let Value::Object(fields) = value {
         for name in names {
@@ -39,14 +69,14 @@ pub(crate) fn group_and_tasks(group: &Value) -> impl Iterator<Item = (Spot, &Val
 /// Returns the tasks of a group, each with its place in the file.
 pub(crate) fn tasks(group: &Value) -> impl Iterator<Item = (Spot, &Value)> {
     list(group, "Tasks").iter().map(|task| {
-        (
-            Spot::new(
-                &format!("{}.{}", text(group, "Name"), text(task, "Name")),
-                "",
-            ),
-            task,
-        )
+        let owner = format!("{}.{}", text(group, "Name"), text(task, "Name"));
+        (Spot::new(&owner, ""), task)
     })
+}
+
+/// Returns the tasks of all groups of a job.
+pub(crate) fn all_tasks(job: &Value) -> impl Iterator<Item = (Spot, &Value)> {
+    list(job, "TaskGroups").iter().flat_map(tasks)
 }
 
 /// Returns the items of a list, each with the place of the block that it comes from.
@@ -70,11 +100,13 @@ pub(crate) fn services(group: &Value) -> impl Iterator<Item = (Spot, &Value)> {
 
 /// Returns the ports of a group's networks.
 pub fn ports(group: &Value) -> impl Iterator<Item = &Value> {
-    list(group, "Networks").iter().flat_map(|network| {
-        list(network, "ReservedPorts")
-            .iter()
-            .chain(list(network, "DynamicPorts"))
-    })
+    list(group, "Networks").iter().flat_map(network_ports)
+}
+
+pub(crate) fn network_ports(network: &Value) -> impl Iterator<Item = &Value> {
+    list(network, "ReservedPorts")
+        .iter()
+        .chain(list(network, "DynamicPorts"))
 }
 
 /// Returns all texts in a value.
@@ -87,13 +119,20 @@ pub(crate) fn texts(value: &Value) -> Vec<&str> {
     }
 }
 
+/// Replaces all texts in a value.
+pub(super) fn change_texts(value: &mut Value, change: &dyn Fn(&str) -> String) {
+    let descend = |inner| change_texts(inner, change);
+    match value {
+        Value::String(text) => *text = change(text),
+        Value::Array(items) => items.iter_mut().for_each(descend),
+        Value::Object(fields) => fields.values_mut().for_each(descend),
+        _ => {}
+    }
+}
+
 /// Returns the texts that a task's program gets: its settings, its environment and its templates.
 pub(crate) fn program_inputs(task: &Value) -> Vec<&str> {
     let mut inputs = [texts(&task["Config"]), texts(&task["Env"])].concat();
-    inputs.extend(
-        list(task, "Templates")
-            .iter()
-            .map(|template| text(template, "EmbeddedTmpl")),
-    );
+    inputs.extend(field_texts(task, "Templates", "EmbeddedTmpl"));
     inputs
 }

@@ -6,10 +6,9 @@ use std::ops::Range;
 
 use hcl_edit::Span as _;
 use hcl_edit::structure::{Block, Body};
-use rehearse_jobspec::jobspec::JobspecError;
 
-use super::json::{list, tasks};
-use super::{Fact, FittedJob, Spot};
+use super::json::{all_tasks, list};
+use super::{Content, Fact, FittedJob, Spot};
 
 /// The end of the parser's messages about such parts.
 const ENDING: &str = " is not simulated";
@@ -32,18 +31,13 @@ const REPORTED_ELSEWHERE: &[&str] = &[
 
 /// Records the ignored parts of a file. It leaves out tasks that are replaced by the built-in
 /// workload, because their settings are not used anyway.
-pub(super) fn list_ignored_parts(
-    source: &str,
-    body: &Body,
-    problems: &[JobspecError],
-    job: &mut FittedJob,
-) {
-    let replaced_lines = task_lines(source, body, &job.stand_ins);
+pub(super) fn list_ignored_parts(file: &Content, job: &mut FittedJob) {
+    let replaced_lines = task_lines(&file.text, &file.body, &job.stand_ins);
     // The user's own program may have replaced the only download.
-    let mut all_tasks = list(&job.written, "TaskGroups").iter().flat_map(tasks);
-    let has_artifacts = all_tasks.any(|(_, task)| !list(task, "Artifacts").is_empty());
+    let has_artifacts =
+        all_tasks(&job.written).any(|(_, task)| !list(task, "Artifacts").is_empty());
     let mut ignored: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
-    for problem in problems {
+    for problem in &file.problems {
         let what = problem
             .message
             .strip_suffix(ENDING)

@@ -60,16 +60,14 @@ fn volume_mount(block: &JobFileBlock) -> Value {
 fn services(of: &mut Value, written: &JobFileBlock) {
     let services = list_mut(of, "Services").iter_mut();
     for (service, written) in services.zip(written.blocks("service")) {
-        if let Some(connect) = written.block("connect") {
-            let gateway = connect
-                .block("gateway")
-                .and_then(|gateway| gateway.block("terminating"));
-            service["Connect"] =
-                json!({ "Gateway": { "Terminating": gateway.map(|_| json!({})) } });
-        }
-        let sidecar = written
-            .block("connect")
-            .and_then(|connect| connect.block("sidecar_service"));
+        let Some(connect) = written.block("connect") else {
+            continue;
+        };
+        let gateway = connect
+            .block("gateway")
+            .and_then(|gateway| gateway.block("terminating"));
+        service["Connect"] = json!({ "Gateway": { "Terminating": gateway.map(|_| json!({})) } });
+        let sidecar = connect.block("sidecar_service");
         let Some(proxy) = sidecar.and_then(|sidecar| sidecar.block("proxy")) else {
             continue;
         };

@@ -46,7 +46,7 @@ use serde_json::{Value, json};
 
 pub use change::{ChangeKind, Changes, JobChange};
 pub use companions::fill_companions;
-pub use containers::{Image, Login};
+pub use containers::{Image, Login, has_containers};
 pub use fact::Fact;
 pub use features::{ClusterFeatures, Production};
 pub use job_file::{JobFile, Prepared, prepare, written_api_job};
@@ -61,7 +61,7 @@ pub use template_change::TemplateChange;
 pub use template_data::Variables;
 pub use together::{fit_to_each_other, fit_together};
 
-pub(crate) use containers::{NETWORK_TASK, has_containers};
+pub(crate) use containers::NETWORK_TASK;
 pub(crate) use fact::STAND_INS;
 pub(crate) use outline::has_word;
 pub(crate) use programs::path_in_task_dir;
@@ -70,7 +70,7 @@ pub(crate) use upstreams::PROXY_TASK;
 pub(crate) use volumes::{volume_of_client, writable_volumes};
 
 use job_file::Content;
-use json::{list_mut, text};
+use json::{all_tasks, list_mut, text};
 
 /// A difference between the job on the cluster and its file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -105,18 +105,14 @@ pub struct FittedJob {
 impl FittedJob {
     /// Takes a name such as `web.server`.
     pub fn has_task(&self, name: &str) -> bool {
-        json::list(&self.job, "TaskGroups")
-            .iter()
-            .flat_map(json::tasks)
-            .any(|(spot, _)| spot.owner == name)
+        all_tasks(&self.job).any(|(spot, _)| spot.owner == name)
     }
 
     /// Returns the place of each task that names this image.
     pub fn spots_of_image(&self, image: &str) -> Vec<Spot> {
         let mut job = self.written.clone();
         containers::resolve_images(&mut job);
-        let tasks = json::list(&job, "TaskGroups").iter().flat_map(json::tasks);
-        tasks
+        all_tasks(&job)
             .filter(|(_, task)| task["Config"]["image"] == image)
             .map(|(spot, _)| spot.join("config.image"))
             .collect()
@@ -157,7 +153,7 @@ pub struct ParsedJob {
 /// All errors for which Nomad itself would refuse the file.
 pub fn read(source: &str, values: &Values) -> Result<ParsedJob, Vec<JobspecError>> {
     let content = Content::parse(rehearse_jobspec::without_mark(source), values);
-    Arc::new(content.map_err(|error| vec![error])?).for_simulator()
+    Arc::new(content.map_err(|error| vec![error])?).for_simulator(Changes::default())
 }
 
 impl ParsedJob {
@@ -216,7 +212,7 @@ impl ParsedJob {
     pub fn fit(self, features: &ClusterFeatures) -> AdaptedJob {
         let fitted = self.fitted(features);
         AdaptedJob {
-            variables: provided::needed_variables([&fitted]),
+            variables: provided::needed_variables(&fitted.job),
             differences: fitted.changes.differences(),
             job: fitted.job,
             stand_ins: fitted.stand_ins,
@@ -244,7 +240,7 @@ impl ParsedJob {
             adapted.job = json!(job);
         }
         if let Some(file) = self.content {
-            left_out::list_ignored_parts(&file.text, &file.body, &file.problems, &mut adapted);
+            left_out::list_ignored_parts(&file, &mut adapted);
         }
         adapted
     }

@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 
 use super::containers::{self, ContainerShare};
-use super::json::{list, list_mut, text};
+use super::json::{field_texts, list, list_mut, network_ports, text};
+use super::tasks::kept_tasks;
 use super::{Changes, ClusterFeatures, Fact, Spot, upstreams};
 
 /// A port of the group or of one of its tasks.
@@ -26,9 +27,7 @@ pub(super) fn fit(
     changes: &mut Changes,
 ) {
     let place = text(group, "Name").to_owned();
-    let modes: BTreeSet<String> = list(group, "Networks")
-        .iter()
-        .map(|network| text(network, "Mode"))
+    let modes: BTreeSet<String> = field_texts(group, "Networks", "Mode")
         .filter(|mode| !matches!(*mode, "" | "host"))
         .map(str::to_owned)
         .collect();
@@ -57,9 +56,7 @@ pub(super) fn fit(
         );
     }
     let mut ports = take_ports(group);
-    let all_replaced = list(group, "Tasks")
-        .iter()
-        .all(|t| replaced.iter().any(|n| n == text(t, "Name")));
+    let all_replaced = kept_tasks(group, replaced).is_empty();
     if contained == ContainerShare::Alone && !uses_client_network {
         containers::publish_ports(group, labels(&ports));
     } else if !all_replaced && !uses_client_network {
@@ -94,7 +91,6 @@ pub(super) fn fit(
 fn take_ports(group: &mut Value) -> Vec<Port> {
     let mut ports = ports_of(list(group, "Networks"));
     for task in list_mut(group, "Tasks") {
-        let name = text(task, "Name").to_owned();
         let mut own = ports_of(list(&task["Resources"], "Networks"));
         for port in &mut own {
             port.to = containers::publish_mapped_port(task, &port.label);
@@ -103,7 +99,7 @@ fn take_ports(group: &mut Value) -> Vec<Port> {
         if task["Resources"].is_object() {
             task["Resources"]["Networks"] = Value::Null;
         }
-        ports.extend(with_unique_labels(own, &ports, task, &name));
+        ports.extend(with_unique_labels(own, &ports, task));
     }
     ports
 }
@@ -123,14 +119,10 @@ fn note_host_networks(group: &Value, place: &str, changes: &mut Changes) {
 }
 
 fn note_dns(group: &Value, place: &str, changes: &mut Changes) {
-    let of_tasks = list(group, "Tasks")
-        .iter()
-        .flat_map(|task| list(&task["Resources"], "Networks"));
-    if list(group, "Networks")
-        .iter()
-        .chain(of_tasks)
-        .any(|network| network["DNS"].is_object())
-    {
+    let of_tasks = list(group, "Tasks").iter().map(|task| &task["Resources"]);
+    let owners = of_tasks.chain([group]);
+    let mut networks = owners.flat_map(|owner| list(owner, "Networks"));
+    if networks.any(|network| network["DNS"].is_object()) {
         changes.assume(
             Spot::new(place, "network.dns"),
             Fact::Dns,
@@ -165,11 +157,7 @@ fn labels(ports: &[Port]) -> Vec<String> {
 fn ports_of(networks: &[Value]) -> Vec<Port> {
     networks
         .iter()
-        .flat_map(|network| {
-            list(network, "ReservedPorts")
-                .iter()
-                .chain(list(network, "DynamicPorts"))
-        })
+        .flat_map(network_ports)
         .map(|port| Port {
             label: text(port, "Label").to_owned(),
             value: port["Value"].as_u64().unwrap_or(0),
@@ -180,16 +168,11 @@ fn ports_of(networks: &[Value]) -> Vec<Port> {
 
 /// Returns a task's ports for its group. If a label is already used there, the port is renamed, also in the
 /// task's services.
-fn with_unique_labels(
-    mut own: Vec<Port>,
-    others: &[Port],
-    task: &mut Value,
-    name: &str,
-) -> Vec<Port> {
+fn with_unique_labels(mut own: Vec<Port>, others: &[Port], task: &mut Value) -> Vec<Port> {
     let mut renamed = BTreeMap::new();
     for port in &mut own {
         if others.iter().any(|other| other.label == port.label) {
-            let new = format!("{name}-{}", port.label);
+            let new = format!("{}-{}", text(task, "Name"), port.label);
             renamed.insert(port.label.clone(), new.clone());
             port.label = new;
         }
@@ -207,7 +190,7 @@ fn with_unique_labels(
     own
 }
 
-fn for_each_service_and_check(owner: &mut Value, mut change: impl FnMut(&mut Value)) {
+pub(super) fn for_each_service_and_check(owner: &mut Value, mut change: impl FnMut(&mut Value)) {
     for service in list_mut(owner, "Services") {
         change(service);
         for check in list_mut(service, "Checks") {

@@ -77,10 +77,7 @@ impl Outline {
         let Some(job) = blocks.and_then(|file| file.block("job")) else {
             return outline;
         };
-        outline.lines = (1..)
-            .zip(text.lines())
-            .map(|(number, line)| (place(number), line.to_owned()))
-            .collect();
+        outline.lines = with_places(text, place);
         for (place, line) in &outline.lines {
             outline
                 .included
@@ -143,6 +140,12 @@ impl Outline {
     /// Returns the places of the lines of a setting that have its text.
     pub(crate) fn search(&self, spot: &Spot) -> Vec<&str> {
         self.places_with(self.range(spot).unwrap_or_default(), &spot.text)
+    }
+
+    /// Returns the first place at which one of these blocks has a text.
+    pub(crate) fn first_in(&self, blocks: &[Spot], text: &str) -> Option<&str> {
+        let mut spots = blocks.iter().map(|block| block.with_text(text));
+        spots.find_map(|spot| self.search(&spot).first().copied())
     }
 
     /// Returns whether the block around a setting may get a value from this variable of the file.
@@ -226,10 +229,11 @@ fn included_lines(job: &str, line: &str) -> Option<Vec<(String, String)>> {
         .iter()
         .find(|path| path.metadata().is_ok_and(is_small))?;
     let text = std::fs::read_to_string(path).ok()?;
-    let lines = (1..).zip(text.lines());
-    Some(
-        lines
-            .map(|(number, line)| (format!("{}:{number}", path.display()), line.to_owned()))
-            .collect(),
-    )
+    let path = path.display();
+    Some(with_places(&text, &|number| format!("{path}:{number}")))
+}
+
+fn with_places(text: &str, place: &dyn Fn(usize) -> String) -> Vec<(String, String)> {
+    let lines = (1..).zip(text.lines().map(str::to_owned));
+    lines.map(|(number, line)| (place(number), line)).collect()
 }

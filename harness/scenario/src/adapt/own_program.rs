@@ -5,8 +5,8 @@ use rehearse_shell::{SHELLS, file_name};
 use serde_json::{Value, json};
 
 use super::ParsedJob;
-use super::json::{list, list_mut, remove_fields, tasks, text};
-use super::programs::{called_programs, path_in_task_dir};
+use super::json::{all_tasks, list, list_mut, remove_fields, text};
+use super::programs::{called_programs, path_in_task_dir, template_of};
 use super::tasks::{DOCKER, RAW_EXEC};
 use crate::grammar::suggest;
 
@@ -15,7 +15,7 @@ impl ParsedJob {
     /// Finds the tasks called `TASK` or `GROUP.TASK`. Returns the long name of each, and whether it is a container.
     pub fn tasks_for_program(&self, name: &str) -> Result<Vec<(String, bool)>, String> {
         let (mut found, mut others) = (Vec::new(), Vec::new());
-        for (spot, task) in list(&self.job, "TaskGroups").iter().flat_map(tasks) {
+        for (spot, task) in all_tasks(&self.job) {
             match text(task, "Driver") {
                 _ if task["Name"] != name && spot.owner != name => others.push(text(task, "Name")),
                 driver @ (DOCKER | RAW_EXEC | "exec") => found.push((spot.owner, driver == DOCKER)),
@@ -70,11 +70,7 @@ fn put_into(task: &mut Value, path: &str, image: Option<&str>) -> Result<String,
         .and_then(Value::as_str)
         .unwrap_or_default()
         .to_owned();
-    let is_script = SHELLS.contains(&file_name(&first))
-        || list(task, "Templates").iter().any(|template| {
-            path_in_task_dir(&first)
-                .is_some_and(|file| Some(file) == path_in_task_dir(text(template, "DestPath")))
-        });
+    let is_script = SHELLS.contains(&file_name(&first)) || template_of(task, &first).is_some();
     // Otherwise, the words are arguments for the image's own entry point.
     let names_program = task["Driver"] != DOCKER
         || !entrypoint.is_empty()

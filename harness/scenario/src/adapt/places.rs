@@ -7,7 +7,7 @@ use rehearse_jobspec::types::{Constraint, Node};
 use serde_json::{Value, json};
 
 use super::constraints::{self, GROUP_WIDE};
-use super::json::{list, list_mut, remove_fields, text};
+use super::json::{list, list_mut, remove_fields, strings, text, text_or};
 use super::{Changes, ClusterFeatures, Fact, Spot};
 use crate::agent_config::{CLIENT_COMPUTE_MHZ, CLIENT_MEMORY_MB};
 
@@ -37,39 +37,28 @@ pub(super) fn fit_job(
         remove_fields(job, &["Multiregion"]);
     }
     let region = text(job, "Region").to_owned();
-    if let (false, Some(own)) = (
-        region.is_empty() || features.regions.contains(&region),
-        features.regions.first(),
-    ) {
+    if !region.is_empty()
+        && !features.regions.contains(&region)
+        && let Some(own) = features.regions.first()
+    {
         // `global` is only Nomad's default, so changing it is not reported.
         let spot = Spot::new("", "region");
-        if region != "global"
-            && features.is_given("region")
-            && features
-                .spec
-                .iter()
-                .all(|spec| spec.further_regions.is_empty())
-        {
-            changes.mistake(
-                spot,
-                format!("the job is for the region `{region}`, and your cluster is in `{own}`"),
-            );
+        let is_fixed = features.is_given("region")
+            && matches!(&features.spec, Some(spec) if spec.further_regions.is_empty());
+        if region != "global" && is_fixed {
+            let why =
+                format!("the job is for the region `{region}`, and your cluster is in `{own}`");
+            changes.mistake(spot, why);
         } else if region != "global" {
-            changes.assume(
-                spot,
-                Fact::Region(region.clone()),
-                format!("region `{region}`: replaced by the cluster's region `{own}`"),
-            );
+            let what = format!("region `{region}`: replaced by the cluster's region `{own}`");
+            changes.assume(spot, Fact::Region(region), what);
         }
         job["Region"] = json!(own);
     }
     let namespace = text(job, "Namespace").to_owned();
     if !matches!(namespace.as_str(), "" | "default") {
-        changes.assume(
-            Spot::new("", "namespace"),
-            Fact::Namespace(namespace.clone()),
-            format!("namespace `{namespace}`: it runs in `default`"),
-        );
+        let what = format!("namespace `{namespace}`: it runs in `default`");
+        changes.assume(Spot::new("", "namespace"), Fact::Namespace(namespace), what);
         job["Namespace"] = json!("default");
     }
     fit_datacenters(job, features, changes);
@@ -82,10 +71,7 @@ pub(super) fn fit_job(
 
 /// Returns whether a client is in a job's datacenters and node pool.
 fn is_eligible(node: &Node, job: &Value) -> bool {
-    let wanted: Vec<&str> = list(job, "Datacenters")
-        .iter()
-        .filter_map(Value::as_str)
-        .collect();
+    let wanted = strings(job, "Datacenters");
     allows_datacenter(&wanted, &node.datacenter) && is_in_pool(node, text(job, "NodePool"))
 }
 
@@ -103,12 +89,9 @@ pub(super) fn candidates(
     group: &Value,
     features: &ClusterFeatures,
 ) -> BTreeSet<String> {
-    let of_tasks = list(group, "Tasks")
-        .iter()
-        .flat_map(|task| list(task, "Constraints"));
-    let all = list(job, "Constraints").iter();
-    let all = all.chain(list(group, "Constraints")).chain(of_tasks);
-    let all: Vec<Constraint> = all
+    let owners = [job, group].into_iter().chain(list(group, "Tasks"));
+    let all: Vec<Constraint> = owners
+        .flat_map(|owner| list(owner, "Constraints"))
         .cloned()
         .filter_map(|constraint| serde_json::from_value(constraint).ok())
         .filter(|constraint: &Constraint| !GROUP_WIDE.contains(&constraint.operand.as_str()))
@@ -126,15 +109,12 @@ pub(super) fn is_in_pool(node: &Node, pool: &str) -> bool {
     pool == "all" || pool_or_default(&node.node_pool) == pool_or_default(pool)
 }
 
-fn pool_or_default(pool: &str) -> &str {
+pub(super) fn pool_or_default(pool: &str) -> &str {
     if pool.is_empty() { "default" } else { pool }
 }
 
 fn fit_pool(job: &mut Value, features: &ClusterFeatures, changes: &mut Changes) {
-    let pool = Some(text(job, "NodePool"))
-        .filter(|pool| !pool.is_empty())
-        .unwrap_or("default")
-        .to_owned();
+    let pool = text_or(job, "NodePool", "default").to_owned();
     let (spot, fact) = (Spot::new("", "node_pool"), Fact::NodePool(pool.clone()));
     if features.nodes.is_empty() || features.nodes.iter().any(|node| is_in_pool(node, &pool)) {
         if features.is_made_up("client.node_pool") && pool != "default" && pool != "all" {
@@ -156,31 +136,22 @@ fn fit_pool(job: &mut Value, features: &ClusterFeatures, changes: &mut Changes) 
 }
 
 fn fit_datacenters(job: &mut Value, features: &ClusterFeatures, changes: &mut Changes) {
-    let wanted: Vec<&str> = list(job, "Datacenters")
-        .iter()
-        .filter_map(Value::as_str)
-        .collect();
-    let has_client = features
+    let wanted = strings(job, "Datacenters");
+    let available: BTreeSet<&str> = features
         .nodes
         .iter()
-        .any(|node| allows_datacenter(&wanted, &node.datacenter));
-    let (spot, fact) = (
-        Spot::new("", "datacenters"),
-        Fact::Datacenter(wanted.join(",")),
-    );
+        .map(|node| &*node.datacenter)
+        .collect();
+    let has_client = available.iter().any(|own| allows_datacenter(&wanted, own));
+    let spot = Spot::new("", "datacenters");
+    let fact = Fact::Datacenter(wanted.join(","));
     if has_client || features.nodes.is_empty() {
         if features.is_made_up("datacenter") && !allows_datacenter(&wanted, "dc1") {
             changes.assume(spot, fact, "");
         }
         return;
     }
-    let mut available: Vec<&str> = features
-        .nodes
-        .iter()
-        .map(|node| node.datacenter.as_str())
-        .collect();
-    available.sort_unstable();
-    available.dedup();
+    let available = Vec::from_iter(available);
     let what = format!(
         "datacenters `{}`: the clients are in `{}`",
         wanted.join("`, `"),
@@ -211,8 +182,8 @@ pub(super) fn fit_group(
     }
     let features = &eligible;
     limit_count(group, written, features, changes);
-    limit_disk(group, &place, features, changes);
-    replace_cores(group, &place, features, changes);
+    limit_disk(group, features, changes);
+    replace_cores(group, features, changes);
     limit_resources(
         group,
         ["CPU", "cpu", "MHz"],
@@ -237,10 +208,8 @@ fn limit_count(
     changes: &mut Changes,
 ) {
     let nodes = u64::try_from(features.nodes.len()).unwrap_or(u64::MAX);
-    let (name, wanted) = (
-        text(group, "Name").to_owned(),
-        group["Count"].as_u64().unwrap_or(1),
-    );
+    let name = text(group, "Name").to_owned();
+    let wanted = group["Count"].as_u64().unwrap_or(1);
     let mut constraints = list(written, "Constraints")
         .iter()
         .chain(list(group, "Constraints"));
@@ -275,34 +244,29 @@ fn limit_count(
     group["Count"] = json!(wanted.min(nodes));
 }
 
-fn has_static_port(group: &Value) -> bool {
+pub(super) fn has_static_port(group: &Value) -> bool {
     !list(&group["Networks"][0], "ReservedPorts").is_empty()
 }
 
 /// Reduces the disk space that a group reserves if it is a large part of the free space. All clients share the disk of
 /// this machine, and nothing limits how much a group really writes.
-fn limit_disk(group: &mut Value, place: &str, features: &ClusterFeatures, changes: &mut Changes) {
+fn limit_disk(group: &mut Value, features: &ClusterFeatures, changes: &mut Changes) {
     let free = features.highest("unique.storage.bytesfree") >> 20;
     let wanted = group["EphemeralDisk"]["SizeMB"].as_u64().unwrap_or(0);
     if wanted > USUAL_DISK_MIB && wanted > free / DISK_SHARE {
-        changes.assume(Spot::new(place, "ephemeral_disk.size"), Fact::Size("size", wanted), format!("{wanted} MiB of disk space: only {USUAL_DISK_MIB} MiB are reserved, because all clients share a disk"
-            ),
-        );
+        let spot = Spot::new(text(group, "Name"), "ephemeral_disk.size");
+        changes.assume(spot, Fact::Size("size", wanted), format!("{wanted} MiB of disk space: only {USUAL_DISK_MIB} MiB are reserved, because all clients share a disk"));
         group["EphemeralDisk"]["SizeMB"] = json!(USUAL_DISK_MIB);
     }
 }
 
 /// Replaces reserved cores by processor time if clients cannot reserve cores.
-fn replace_cores(
-    group: &mut Value,
-    place: &str,
-    features: &ClusterFeatures,
-    changes: &mut Changes,
-) {
+fn replace_cores(group: &mut Value, features: &ClusterFeatures, changes: &mut Changes) {
     const CORES: &str = "cpu.reservablecores";
     if features.has(CORES) && features.highest(CORES) > 0 {
         return;
     }
+    let place = text(group, "Name").to_owned();
     for task in list_mut(group, "Tasks") {
         let cores = task["Resources"]["Cores"].as_u64().unwrap_or(0);
         if cores > 0 {

@@ -6,7 +6,7 @@ use regex::regex;
 use rehearse_shell::{SHELLS, Script, file_name, interpreter};
 use serde_json::Value;
 
-use super::json::{list, text};
+use super::json::{list, strings, text};
 
 /// Programs that run scripts in other languages.
 const INTERPRETERS: &[&str] = &[
@@ -34,8 +34,7 @@ pub(super) fn called_programs(task: &Value) -> BTreeSet<String> {
     let Some(program) = command.next() else {
         return BTreeSet::new();
     };
-    let args = list(config, "args").iter().filter_map(Value::as_str);
-    let args: Vec<&str> = command.chain(args).collect();
+    let args: Vec<&str> = command.chain(strings(config, "args")).collect();
     let mut found = BTreeSet::from([program.to_owned()]);
     let name = file_name(program);
     let is_shell = SHELLS.contains(&name);
@@ -77,25 +76,26 @@ pub(crate) fn path_in_task_dir(path: &str) -> Option<&str> {
     found.or_else(|| path.strip_prefix("$NOMAD_TASK_DIR/"))
 }
 
+/// Returns the template that creates a file in the task's folder.
+pub(super) fn template_of<'t>(task: &'t Value, path: &str) -> Option<&'t Value> {
+    let file = path_in_task_dir(path)?;
+    let mut templates = list(task, "Templates").iter();
+    templates.find(|template| path_in_task_dir(text(template, "DestPath")) == Some(file))
+}
+
 /// Returns the programs that a script calls, if a template creates the script.
 fn programs_in_template(task: &Value, path: &str) -> BTreeSet<String> {
-    let template = list(task, "Templates").iter().find(|template| {
-        path_in_task_dir(path).is_some()
-            && path_in_task_dir(text(template, "DestPath")) == path_in_task_dir(path)
-    });
-    let Some(template) = template else {
+    let Some(template) = template_of(task, path) else {
         return BTreeSet::new();
     };
     let script = text(template, "EmbeddedTmpl").trim_start();
     let Some((program, _)) = interpreter(script) else {
         return commands(script);
     };
-    let mut found = if SHELLS.contains(&file_name(program)) {
-        commands(script)
-    } else {
-        BTreeSet::new()
-    };
-    found.insert(program.to_owned());
+    let mut found = BTreeSet::from([program.to_owned()]);
+    if SHELLS.contains(&file_name(program)) {
+        found.extend(commands(script));
+    }
     found
 }
 

@@ -23,13 +23,10 @@ fn variable_queries(job: &Value) -> Vec<queries::Query<'_>> {
     all
 }
 
-/// Returns the variables that the templates of these jobs read, with made-up values.
-pub(super) fn needed_variables<'j>(jobs: impl IntoIterator<Item = &'j FittedJob>) -> Variables {
+/// Returns the variables that the templates of a job read, with made-up values.
+pub(super) fn needed_variables(job: &Value) -> Variables {
     let mut variables = Variables::new();
-    for query in jobs
-        .into_iter()
-        .flat_map(|fitted| variable_queries(&fitted.job))
-    {
+    for query in variable_queries(job) {
         variables
             .entry(query.path().to_owned())
             .or_default()
@@ -97,17 +94,10 @@ async fn needs_policy(api: &Api, job: &str) -> Result<bool, ApiError> {
     if !has_acls(api).await? {
         return Ok(false);
     }
-    let listed = api
-        .get_value("acl/policies", &Query::default())
-        .await?
-        .value;
+    let listed = get(api, "acl/policies").await?;
     for policy in listed.as_array().cloned().unwrap_or_default() {
         let name = text(&policy, "Name");
-        let attached = api
-            .get_value(&format!("acl/policy/{name}"), &Query::default())
-            .await?
-            .value["JobACL"]
-            .take();
+        let attached = get(api, &format!("acl/policy/{name}")).await?["JobACL"].take();
         if name != policy_name(job, 0)
             && attached["Namespace"] == "default"
             && ["", job].contains(&text(&attached, "JobID"))
@@ -126,22 +116,13 @@ async fn record_and_grant(
     granted: &BTreeSet<String>,
 ) -> Result<(), ApiError> {
     if !granted.is_empty() {
-        let rules: String = granted
-            .iter()
-            .map(|path| {
-                format!(
-                    "path {} {{\n capabilities = [\"read\", \"list\"]\n }}\n",
-                    json!(path)
-                )
-            })
-            .collect();
-        write_policy(
-            api,
-            job,
-            0,
-            &format!("namespace \"default\" {{\n variables {{\n {rules} }}\n}}\n"),
-        )
-        .await?;
+        let mut rules = "namespace \"default\" {\n variables {\n ".to_owned();
+        for path in granted {
+            let path = json!(path);
+            rules += &format!("path {path} {{\n capabilities = [\"read\", \"list\"]\n }}\n");
+        }
+        rules += " }\n}\n";
+        write_policy(api, job, 0, &rules).await?;
     }
     if !created.is_empty() {
         job["Meta"][CREATED_VARIABLES] = json!(Vec::from_iter(created).join(","));
@@ -213,6 +194,10 @@ pub async fn remove_variables(api: &Api, job: &Value) -> Result<(), ApiError> {
     Ok(())
 }
 
+pub(super) async fn get(api: &Api, path: &str) -> Result<Value, ApiError> {
+    Ok(api.get_value(path, &Query::default()).await?.value)
+}
+
 fn ignore_not_found<T>(answer: Result<T, ApiError>) -> Result<(), ApiError> {
     match answer {
         Err(error) if error.status() != Some(404) => Err(error),
@@ -222,11 +207,8 @@ fn ignore_not_found<T>(answer: Result<T, ApiError>) -> Result<(), ApiError> {
 
 /// A variable that does not exist has no items.
 async fn read_variable(api: &Api, path: &str) -> Result<Items, ApiError> {
-    match api
-        .get_value(&format!("var/{path}"), &Query::default())
-        .await
-    {
-        Ok(reply) => Ok(items::of_object(&reply.value["Items"])),
+    match get(api, &format!("var/{path}")).await {
+        Ok(variable) => Ok(items::of_object(&variable["Items"])),
         Err(error) if error.status() == Some(404) => Ok(Items::new()),
         Err(error) => Err(error),
     }
@@ -249,11 +231,8 @@ fn may_read(path: &str, job: &str, group: &str, task: &Value) -> bool {
 }
 
 fn policy_name(id: &str, number: u16) -> String {
-    let id: String = id
-        .chars()
-        .map(|c| if c.is_ascii_alphanumeric() { c } else { '-' })
-        .take(100)
-        .collect();
+    let mut id = id.replace(|c: char| !c.is_ascii_alphanumeric(), "-");
+    id.truncate(100);
     if number == 0 {
         format!("rehearse-{id}")
     } else {

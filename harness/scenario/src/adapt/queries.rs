@@ -4,7 +4,7 @@ use rehearse_jobspec::template::{self, Call};
 use rehearse_jobspec::types::Template;
 use serde_json::Value;
 
-use super::json::{blocks, list, services, tasks, text};
+use super::json::{blocks, field_texts, list, services, tasks, text, text_or};
 use super::template_data::{known_env, service_name};
 use super::{Changes, ClusterFeatures, Fact, FittedJob, Spot, has_word};
 
@@ -75,9 +75,7 @@ impl Query<'_> {
         let volumes = list(config, "volumes")
             .iter()
             .filter_map(|volume| volume.as_str()?.split(':').next());
-        let mounts = list(config, "mount")
-            .iter()
-            .map(|mount| text(mount, "source"));
+        let mounts = field_texts(config, "mount", "source");
         let file = self
             .template
             .dest_path
@@ -196,19 +194,14 @@ pub fn check_services(
             });
         }
     }
-    for FittedJob {
-        written, changes, ..
-    } in jobs.iter_mut().map(|job| &mut **job)
-    {
+    for job in jobs {
+        let (written, changes) = (&job.written, &mut job.changes);
         for (spot, name) in super::upstreams::destinations(written) {
             let named = registered.iter().filter(|service| service.name == name);
             match named.max_by_key(|service| service.is_in_mesh) {
                 None => changes.assume(spot, Fact::Service(name.to_owned()), ""),
-                Some(Registration {
-                    is_in_mesh: false,
-                    place,
-                    ..
-                }) if !has_gateway => {
+                Some(service) if !service.is_in_mesh && !has_gateway => {
+                    let place = &service.place;
                     let why = format!(
                         "the service `{name}` ({place}) has no `sidecar_service`, so this upstream reaches nothing"
                     );
@@ -244,9 +237,7 @@ pub fn check_services(
 }
 
 pub(super) fn namespace(job: &Value) -> &str {
-    Some(text(job, "Namespace"))
-        .filter(|name| !name.is_empty())
-        .unwrap_or("default")
+    text_or(job, "Namespace", "default")
 }
 
 impl Registration {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use super::json::{list, list_mut, program_inputs, remove_fields, tasks, text};
+use super::json::{list_mut, network_ports, program_inputs, remove_fields, tasks, text};
 use super::{Changes, ClusterFeatures, Fact, Spot};
 
 /// Settings that only Consul services have.
@@ -53,7 +53,7 @@ pub(super) fn fit(
 ) {
     let (place, network) = (text(group, "Name").to_owned(), group["Networks"][0].clone());
     let is_replaced = |task: &Value| replaced.iter().any(|name| name == text(task, "Name"));
-    let all_replaced = list(group, "Tasks").iter().all(is_replaced);
+    let all_replaced = super::tasks::kept_tasks(group, replaced).is_empty();
     fit_services(group, &place, all_replaced, &network, features, changes);
     for task in list_mut(group, "Tasks") {
         let (place, is_replaced) = (format!("{place}.{}", text(task, "Name")), is_replaced(task));
@@ -137,26 +137,19 @@ pub(super) fn uses_of_consul(task: &Value) -> BTreeSet<(String, &str)> {
 
 /// Removes from a Consul service what needs Envoy.
 fn without_connect(service: &mut Value, network: &Value, spot: &Spot, changes: &mut Changes) {
+    let name = text(service, "Name").to_owned();
     if !service["Connect"].is_null() {
-        let what = format!(
-            "service `{}`: plain connections in place of Consul Connect",
-            text(service, "Name")
-        );
+        let what = format!("service `{name}`: plain connections in place of Consul Connect");
         changes.assume(spot.join("connect"), Fact::Connect, what);
         remove_fields(service, &["Connect", "Kind"]);
     }
-    check_own_port(service, network, spot, changes);
     for check in list_mut(service, "Checks") {
         remove_fields(check, &["Expose"]);
-    }
-}
-
-/// Changes checks of ports that only Connect has, because its proxies do not run here.
-fn check_own_port(service: &mut Value, network: &Value, spot: &Spot, changes: &mut Changes) {
-    let name = text(service, "Name").to_owned();
-    for check in list_mut(service, "Checks") {
+        // Connect's proxies do not run here, so its own ports do not exist.
         let label = text(check, "PortLabel").to_owned();
-        if label.starts_with(CONNECT_PORT) && !has_port(network, &label) {
+        if label.starts_with(CONNECT_PORT)
+            && network_ports(network).all(|port| port["Label"] != label)
+        {
             let what = format!(
                 "service `{name}`: its check of port `{label}` uses the service's own port"
             );
@@ -164,13 +157,6 @@ fn check_own_port(service: &mut Value, network: &Value, spot: &Spot, changes: &m
             check["PortLabel"] = json!("");
         }
     }
-}
-
-fn has_port(network: &Value, label: &str) -> bool {
-    ["ReservedPorts", "DynamicPorts"]
-        .into_iter()
-        .flat_map(|kind| list(network, kind))
-        .any(|port| text(port, "Label") == label)
 }
 
 /// Removes or changes checks that Nomad does not support, or that the built-in workload would not pass.
@@ -184,13 +170,16 @@ fn fit_checks(service: &mut Value, is_replaced: bool, spot: &Spot, changes: &mut
     let Some(Value::Array(checks)) = service.get_mut("Checks") else {
         return;
     };
+    let mut note = |what: &str| {
+        let what = format!("service `{name}`: its {what}");
+        changes.assume(spot.join("check"), Fact::Check(name.clone()), what);
+    };
     checks.retain(|check| {
         let script = text(check, "Type").eq_ignore_ascii_case("script");
         if script {
-            let what = format!(
-                "service `{name}`: its script check is left out, because {owner} cannot have one"
-            );
-            changes.assume(spot.join("check"), Fact::Check(name.clone()), what);
+            note(&format!(
+                "script check is left out, because {owner} cannot have one"
+            ));
         }
         !script
     });
@@ -198,18 +187,11 @@ fn fit_checks(service: &mut Value, is_replaced: bool, spot: &Spot, changes: &mut
         let kind = text(check, "Type").to_lowercase();
         let encrypted = text(check, "Protocol").eq_ignore_ascii_case("https");
         match kind.as_str() {
-            "http" if encrypted && is_replaced => {
-                changes.assume(
-                    spot.join("check"),
-                    Fact::Check(name.clone()),
-                    format!("service `{name}`: its check uses HTTP, not HTTPS"),
-                );
-            }
+            "http" if encrypted && is_replaced => note("check uses HTTP, not HTTPS"),
             "http" if !encrypted => {}
             "tcp" => {}
             _ => {
-                let what = format!("service `{name}`: its {kind} check only opens the port");
-                changes.assume(spot.join("check"), Fact::Check(name.clone()), what);
+                note(&format!("{kind} check only opens the port"));
                 check["Type"] = json!("tcp");
                 // Nomad ignores the request of a TCP check, but the load of a scenario sends it.
                 if kind != "http" {

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use rehearse_jobspec::jobspec::Values;
-use rehearse_jobspec::types::{Constraint, Job, TaskGroup};
+use rehearse_jobspec::types::{Constraint, Job, Resources, TaskGroup};
 
 use super::JobFile;
-use super::places::allows_datacenter;
+use super::places::{allows_datacenter, pool_or_default};
+use crate::agent_config::{CLIENT_COMPUTE_MHZ, CLIENT_MEMORY_MB};
 use crate::spec::{AgentName, ClusterSpec, Role};
 
 /// The default datacenter of a cluster.
@@ -49,13 +50,10 @@ impl Shape {
     #[doc(hidden)]
     pub fn of_files<'f>(files: impl Iterator<Item = &'f JobFile>) -> Self {
         let jobs: Vec<Job> = files.filter_map(JobFile::job_despite_errors).collect();
-        let mut shape = Self::default();
-        if jobs.is_empty() {
-            return shape;
+        Self {
+            places: required_places(&jobs),
+            settings: client_size(&jobs),
         }
-        shape.places = required_places(&jobs);
-        shape.set_client_size(&jobs);
-        shape
     }
 
     /// Applies this shape to a cluster, but does not change anything that the user specified. With
@@ -112,50 +110,34 @@ impl Shape {
         }
         chosen
     }
-
-    /// Sets the processor and memory of clients. Each client has enough for all jobs. So any client can be
-    /// lost or drained, and constraints can place all jobs on the same one.
-    fn set_client_size(&mut self, jobs: &[Job]) {
-        let (mut total_cpu, mut total_memory) = (0, 0);
-        let (mut largest_cpu, mut largest_memory) = (0, 0);
-        for group in jobs.iter().flat_map(|job| &job.task_groups) {
-            let (cpu, memory) = Self::cpu_and_memory(group);
-            let count = u64::try_from(group.count).unwrap_or(0);
-            total_cpu += count * cpu;
-            total_memory += count * memory;
-            largest_cpu = cpu.max(largest_cpu);
-            largest_memory = memory.max(largest_memory);
-        }
-        let cpu = u64::max(total_cpu, largest_cpu * 2);
-        if cpu > CLIENT_MHZ {
-            self.set("client.cpu_total_compute", &cpu.to_string());
-        }
-        let memory = u64::max(total_memory, largest_memory * 2);
-        if memory > CLIENT_MIB {
-            self.set("client.memory_total_mb", &memory.to_string());
-        }
-    }
-
-    /// Returns the MHz and MiB that one instance of a group reserves.
-    fn cpu_and_memory(group: &TaskGroup) -> (u64, u64) {
-        let (mut cpu, mut memory) = (0, 0);
-        for task in &group.tasks {
-            if let Some(resources) = &task.resources {
-                cpu += u64::try_from(resources.cpu).unwrap_or(0);
-                memory += u64::try_from(resources.memory_mb).unwrap_or(0);
-            }
-        }
-        (cpu, memory)
-    }
-
-    fn set(&mut self, key: &str, value: &str) {
-        self.settings.insert(key.to_owned(), value.to_owned());
-    }
 }
 
-/// The default processor and memory of a client.
-const CLIENT_MHZ: u64 = crate::agent_config::CLIENT_COMPUTE_MHZ as u64;
-const CLIENT_MIB: u64 = crate::agent_config::CLIENT_MEMORY_MB as u64;
+/// Returns the settings for the processor and memory of clients. Each client has enough for all jobs. So any client
+/// can be lost or drained, and constraints can place all jobs on the same one.
+fn client_size(jobs: &[Job]) -> BTreeMap<String, String> {
+    let cpu = needed(jobs, |task| u64::try_from(task.cpu).ok());
+    let memory = needed(jobs, |task| u64::try_from(task.memory_mb).ok());
+    let mut settings = BTreeMap::new();
+    if cpu > u64::from(CLIENT_COMPUTE_MHZ) {
+        settings.insert("client.cpu_total_compute".to_owned(), cpu.to_string());
+    }
+    if memory > u64::from(CLIENT_MEMORY_MB) {
+        settings.insert("client.memory_total_mb".to_owned(), memory.to_string());
+    }
+    settings
+}
+
+/// Returns how much of a resource all instances reserve, or two of the largest one if that is more.
+fn needed(jobs: &[Job], amount: fn(&Resources) -> Option<u64>) -> u64 {
+    let (mut total, mut largest) = (0, 0);
+    for group in jobs.iter().flat_map(|job| &job.task_groups) {
+        let resources = group.tasks.iter().flat_map(|task| &task.resources);
+        let instance: u64 = resources.filter_map(amount).sum();
+        total += u64::try_from(group.count).unwrap_or(0) * instance;
+        largest = instance.max(largest);
+    }
+    u64::max(total, largest * 2)
+}
 
 /// Returns the kinds of clients that jobs need. Requirements that do not contradict each other are combined.
 fn required_places(jobs: &[Job]) -> Vec<ClientGroup> {
@@ -170,23 +152,16 @@ fn required_places(jobs: &[Job]) -> Vec<ClientGroup> {
         for group in &job.task_groups {
             let settings = required_settings(job, group);
             let known = found
-                .iter_mut()
-                .find(|(place, _)| place.is_compatible_with(&datacenters, &settings));
-            match known {
-                Some((place, count)) => {
-                    place.add_requirements(&datacenters, settings);
-                    place.clients = place.clients.max(separate_clients(job, group));
-                    *count += 1;
-                }
-                None => {
-                    let mut place = ClientGroup {
-                        clients: separate_clients(job, group),
-                        ..ClientGroup::default()
-                    };
-                    place.add_requirements(&datacenters, settings);
-                    found.push((place, 1));
-                }
+                .iter()
+                .position(|(place, _)| place.is_compatible_with(&datacenters, &settings));
+            let at = known.unwrap_or(found.len());
+            if known.is_none() {
+                found.push((ClientGroup::default(), 0));
             }
+            let (place, count) = &mut found[at];
+            place.add_requirements(&datacenters, settings);
+            place.clients = place.clients.max(separate_clients(job, group));
+            *count += 1;
         }
     }
     found.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
@@ -224,7 +199,8 @@ impl ClientGroup {
 
     fn add_requirements(&mut self, datacenters: &[&str], settings: BTreeMap<String, String>) {
         self.settings.extend(settings);
-        if self.datacenter.is_some() {
+        // A pattern that matches everything is not a requirement.
+        if self.datacenter.is_some() || datacenters.contains(&"*") {
             return;
         }
         self.datacenter = match datacenters {
@@ -234,10 +210,6 @@ impl ClientGroup {
             }
             [first, ..] => Some(first.replace(['*', '?'], "1")),
         };
-        // A pattern that matches everything is not a requirement.
-        if datacenters.contains(&"*") {
-            self.datacenter = None;
-        }
     }
 }
 
@@ -246,19 +218,13 @@ impl ClientGroup {
 fn required_settings(job: &Job, group: &TaskGroup) -> BTreeMap<String, String> {
     let mut found = BTreeMap::new();
     // A job without a pool only runs in the default one.
-    let pool = match job.node_pool.as_str() {
-        "" => "default",
-        pool => pool,
-    };
+    let pool = pool_or_default(&job.node_pool);
     if pool != "all" {
         found.insert(NODE_POOL.to_owned(), pool.to_owned());
     }
-    let of_tasks = group
-        .tasks
-        .iter()
-        .flat_map(|task| task.constraints.iter().flatten());
-    let own = group.constraints.iter().flatten().chain(of_tasks);
-    for constraint in job.constraints.iter().flatten().chain(own) {
+    let of_tasks = group.tasks.iter().map(|task| &task.constraints);
+    let lists = [&job.constraints, &group.constraints].into_iter();
+    for constraint in lists.chain(of_tasks).flatten().flatten() {
         if let (Some(key), Some(value)) = (client_setting(constraint), required_value(constraint)) {
             found.entry(key).or_insert(value);
         }

@@ -7,7 +7,9 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use rehearse_jobspec::types::Template;
 use serde_json::{Value, json};
 
-use super::json::{list, list_mut, remove_fields, text};
+use super::json::{
+    all_tasks, field_texts, list, list_mut, network_ports, remove_fields, strings, text,
+};
 use super::volumes::exists_on_client;
 use super::{Changes, ClusterFeatures, Fact, Spot, containers, exec, programs, template_data};
 use crate::spelling::nearest;
@@ -113,9 +115,7 @@ fn obstacle(
         ));
     }
     // A program without a container uses the files of its client, where no volume can be added.
-    let mut mounts = list(task, "VolumeMounts")
-        .iter()
-        .map(|mount| text(mount, "Volume"));
+    let mut mounts = field_texts(task, "VolumeMounts", "Volume");
     let volume = mounts.find(|name| !exists_on_client(&group["Volumes"][*name], features))?;
     Some((
         "volume_mount",
@@ -134,22 +134,17 @@ fn lacks_artifacts(group: &Value, features: &ClusterFeatures) -> bool {
 /// Returns whether a program must be downloaded as an artifact, because it is in the task's own folder and no
 /// template creates it there.
 fn needs_download(program: &str, task: &Value) -> bool {
-    let own = ["$", "/alloc/"]
-        .iter()
-        .any(|start| program.starts_with(start));
+    let own = program.starts_with('$') || program.starts_with("/alloc/");
     let is_own = own || programs::path_in_task_dir(program).is_some();
     let is_own = is_own || program.contains('/') && !program.starts_with('/');
     let name = programs::path_in_task_dir(program).unwrap_or(program);
-    let mut written = list(task, "Templates")
-        .iter()
-        .map(|template| text(template, "DestPath"));
+    let mut written = field_texts(task, "Templates", "DestPath");
     is_own && !written.any(|path| programs::path_in_task_dir(path).unwrap_or(path) == name)
 }
 
 /// Returns the programs that a job's tasks call on their clients.
 pub(super) fn programs(job: &Value) -> BTreeSet<String> {
-    let groups = list(job, "TaskGroups").iter();
-    let tasks = groups.flat_map(|group| list(group, "Tasks"));
+    let tasks = all_tasks(job).map(|(_, task)| task);
     let own = tasks.filter(|task| [RAW_EXEC, "exec"].contains(&text(task, "Driver")));
     let called = own.flat_map(programs::called_programs);
     called
@@ -170,7 +165,6 @@ pub(super) fn replace_unavailable_tasks(
     let has_main_task = list(group, "Tasks").iter().any(is_main);
     let mut replaced = Vec::new();
     for task in list_mut(group, "Tasks") {
-        let driver = text(task, "Driver").to_owned();
         let name = text(task, "Name").to_owned();
         let place = format!("{of}.{name}");
         let spot = Spot::new(&place, "");
@@ -178,23 +172,13 @@ pub(super) fn replace_unavailable_tasks(
         let Some((setting, why)) = obstacle(task, &written, features) else {
             template_data::fit(task, (job, &of), features, changes);
             exec::fit(task, &spot, features, changes);
-            remove_unavailable_files(
-                task,
-                &spot,
-                lacks_artifacts(&written, features),
-                features,
-                changes,
-            );
+            remove_unavailable_files(task, &spot, &written, features, changes);
             continue;
         };
-        let program = program_name(task, &driver);
-        let what = format!("{program}: {why}, so the built-in web server replaces it");
-        changes.assume(
-            spot.join(setting),
-            Fact::Program(format!("{program}: {why}")),
-            what,
-        );
-        replace_with_workload(task, kind, &driver, has_main_task);
+        let why = format!("{}: {why}", program_name(task));
+        let what = format!("{why}, so the built-in web server replaces it");
+        changes.assume(spot.join(setting), Fact::Program(why), what);
+        replace_with_workload(task, kind, has_main_task);
         replaced.push(name);
     }
     // A Consul gateway has no task in the file. Nomad creates one that runs Envoy.
@@ -208,7 +192,7 @@ pub(super) fn replace_unavailable_tasks(
         let resources = json!({ "CPU": 100, "MemoryMB": 64 });
         let mut task =
             json!({ "Name": name, "Driver": "docker", "Config": {}, "Resources": resources });
-        replace_with_workload(&mut task, kind, "docker", true);
+        replace_with_workload(&mut task, kind, true);
         group["Tasks"] = json!([task]);
         replaced.push(name.to_owned());
     }
@@ -219,7 +203,7 @@ pub(super) fn replace_unavailable_tasks(
 fn remove_unavailable_files(
     task: &mut Value,
     spot: &Spot,
-    lacks_artifacts: bool,
+    group: &Value,
     features: &ClusterFeatures,
     changes: &mut Changes,
 ) {
@@ -231,11 +215,8 @@ fn remove_unavailable_files(
         );
         remove_fields(task, &["Artifacts"]);
     }
-    let all = list(task, "Templates");
-    let written: BTreeSet<String> = all
-        .iter()
-        .map(|template| text(template, "DestPath").to_owned())
-        .collect();
+    let written =
+        BTreeSet::from_iter(field_texts(task, "Templates", "DestPath").map(str::to_owned));
     let Some(Value::Array(all)) = task.get_mut("Templates") else {
         return;
     };
@@ -248,27 +229,21 @@ fn remove_unavailable_files(
             && !in_allocation
                 .iter()
                 .any(|folder| source.starts_with(folder));
-        let why = match serde_json::from_value::<Template>(entry.clone()) {
-            _ if is_of_client => Some((
-                Fact::HostPath(source.to_owned()),
-                format!("clients do not have `{source}`"),
-            )),
-            _ if needs_download && lacks_artifacts => Some((
-                Fact::Download,
-                "its content would have to be downloaded".to_owned(),
-            )),
-            Ok(template) if features.is_simulated() => {
-                let what = rehearse_jobspec::template::not_simulated(&template);
-                what.map(|what| {
-                    (
-                        Fact::NotSimulated(what.clone()),
-                        format!("simulated agents have no {what}"),
-                    )
-                })
-            }
-            _ => None,
+        let (why, fact) = if is_of_client {
+            let why = format!("clients do not have `{source}`");
+            (why, Fact::HostPath(source.to_owned()))
+        } else if needs_download && lacks_artifacts(group, features) {
+            let why = "its content would have to be downloaded".to_owned();
+            (why, Fact::Download)
+        } else if features.is_simulated()
+            && let Ok(template) = serde_json::from_value::<Template>(entry.clone())
+            && let Some(what) = rehearse_jobspec::template::not_simulated(&template)
+        {
+            let why = format!("simulated agents have no {what}");
+            (why, Fact::NotSimulated(what))
+        } else {
+            return true;
         };
-        let Some((fact, why)) = why else { return true };
         let to = text(entry, "DestPath");
         changes.assume(
             spot.with_text(to),
@@ -280,12 +255,12 @@ fn remove_unavailable_files(
 }
 
 /// Returns a short name of the program that the task would run.
-fn program_name(task: &Value, driver: &str) -> String {
+fn program_name(task: &Value) -> String {
     let config = &task["Config"];
     let known = ["image", "command", "jar_path", "class", "image_path"];
     match known.iter().find_map(|key| config[*key].as_str()) {
         Some(program) => format!("`{program}`"),
-        None => format!("its `{driver}` program"),
+        None => format!("its `{}` program", text(task, "Driver")),
     }
 }
 
@@ -311,9 +286,9 @@ fn fingerprint(task: &Value) -> String {
     format!("{:016x}", hasher.finish())
 }
 
-fn replace_with_workload(task: &mut Value, kind: &str, driver: &str, has_main_task: bool) {
+fn replace_with_workload(task: &mut Value, kind: &str, has_main_task: bool) {
     // Without these characters, the client does not try to replace `${...}`.
-    let version = program_name(task, driver).replace(['`', '$', '{', '}'], "");
+    let version = program_name(task).replace(['`', '$', '{', '}'], "");
     let mut args = vec![STAND_IN.to_owned(), "-version".to_owned(), version];
     let is_batch = matches!(kind, "batch" | "sysbatch");
     let is_main = is_main(task);
@@ -338,13 +313,16 @@ fn replace_with_workload(task: &mut Value, kind: &str, driver: &str, has_main_ta
     }
 }
 
+/// Returns the tasks of a group that run their own program.
+pub(super) fn kept_tasks<'g>(group: &'g Value, replaced: &[String]) -> Vec<&'g Value> {
+    let is_kept = |task: &&Value| replaced.iter().all(|name| name != text(task, "Name"));
+    list(group, "Tasks").iter().filter(is_kept).collect()
+}
+
 /// Tells each replaced task the ports of its group on which it must listen.
 pub(super) fn pass_ports(group: &mut Value, replaced: &[String]) {
     let mut owners = port_owners(group, replaced);
-    let network = &group["Networks"][0];
-    let ports = ["ReservedPorts", "DynamicPorts"].into_iter();
-    let labels: Vec<String> = ports
-        .flat_map(|kind| list(network, kind))
+    let labels: Vec<String> = network_ports(&group["Networks"][0])
         .map(|port| text(port, "Label").to_owned())
         .collect();
     // If the first long-running task was replaced, it listens on the ports that no service uses.
@@ -379,10 +357,7 @@ fn port_owners(group: &Value, replaced: &[String]) -> BTreeMap<String, String> {
     let mut uses = Vec::new();
     for task in list(group, "Tasks") {
         let of_services = list(task, "Services").iter().flat_map(ports_of_service);
-        let published = list(&task["Config"], "ports")
-            .iter()
-            .filter_map(Value::as_str);
-        for label in of_services.chain(published) {
+        for label in of_services.chain(strings(&task["Config"], "ports")) {
             uses.push((label, text(task, "Name")));
         }
     }
@@ -405,8 +380,5 @@ fn port_owners(group: &Value, replaced: &[String]) -> BTreeMap<String, String> {
 
 /// Returns the labels of the ports that a service and its checks use.
 fn ports_of_service(service: &Value) -> impl Iterator<Item = &str> {
-    let checks = list(service, "Checks").iter();
-    checks
-        .map(|check| text(check, "PortLabel"))
-        .chain([text(service, "PortLabel")])
+    field_texts(service, "Checks", "PortLabel").chain([text(service, "PortLabel")])
 }

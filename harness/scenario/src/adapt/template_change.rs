@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::json::{list_mut, text};
+use super::json::{list_mut, text, text_or};
 use super::{FittedJob, queries};
 
 /// A run does not wait for a template with a longer `splay`.
@@ -69,13 +69,8 @@ fn is_free(path: &str, all: &[queries::Query<'_>]) -> bool {
 }
 
 fn add_line(template: &mut Value, variable: &str, reloads: bool) -> bool {
-    let [open, close] =
-        [("LeftDelim", "{{"), ("RightDelim", "}}")].map(|(name, usual)| {
-            match text(template, name) {
-                "" => usual,
-                own => own,
-            }
-        });
+    let open = text_or(template, "LeftDelim", "{{");
+    let close = text_or(template, "RightDelim", "}}");
     let data = text(template, "EmbeddedTmpl");
     let line = format!("{open} if nomadVarExists \"{variable}\" {close}\n{open} end {close}");
     // A file of one line may be a password, which the empty line would change.

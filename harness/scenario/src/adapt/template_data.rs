@@ -9,7 +9,7 @@ use rehearse_jobspec::types::Template;
 use semver::Version;
 use serde_json::{Value, json};
 
-use super::json::{list, list_mut, remove_fields, text};
+use super::json::{list_mut, push, remove_fields, text};
 use super::{Changes, ClusterFeatures, Fact, Spot};
 
 /// The items of each variable, by its path.
@@ -55,7 +55,7 @@ pub(super) fn fit(
     features: &ClusterFeatures,
     changes: &mut Changes,
 ) {
-    let place = format!("{group}.{}", text(task, "Name"));
+    let spot = Spot::new(&format!("{group}.{}", text(task, "Name")), "");
     let env = known_env(task, job, group);
     for (index, written) in list_mut(task, "Templates").iter_mut().enumerate() {
         let Ok(mut template) = serde_json::from_value::<Template>(written.clone()) else {
@@ -70,10 +70,8 @@ pub(super) fn fit(
             template
                 .embedded_tmpl
                 .replace_range(call.span.clone(), &new);
-            let (function, path) = (
-                call.function.as_str(),
-                call.arguments.first().cloned().unwrap_or_default(),
-            );
+            let function = call.function.as_str();
+            let path = call.arguments.first().cloned().unwrap_or_default();
             let answer = if new.starts_with("nomadService") {
                 "asks Nomad"
             } else {
@@ -86,15 +84,12 @@ pub(super) fn fit(
                 _ if features.has_consul() => Fact::Connect,
                 _ => Fact::Consul,
             };
-            changes.assume(
-                Spot::new(&place, &format!("template[{index}]")).with_text(function),
-                fact,
-                what,
-            );
+            let block = spot.join(&format!("template[{index}]"));
+            changes.assume(block.with_text(function), fact, what);
         }
         written["EmbeddedTmpl"] = json!(template.embedded_tmpl);
     }
-    replace_vault(task, features, &place, changes);
+    replace_vault(task, features, &spot, changes);
 }
 
 /// Returns a text as a Go string literal.
@@ -119,13 +114,8 @@ fn replacement(call: &Call, template: &Template, features: &ClusterFeatures) -> 
         return None;
     }
     Some(match call.function.as_str() {
-        "secret" | "pkiCert" => {
-            if call.answer.is_object() {
-                parse_json_call(&call.answer)
-            } else {
-                parse_json_call(&json!({ "Data": {} }))
-            }
-        }
+        "secret" | "pkiCert" if call.answer.is_object() => parse_json_call(&call.answer),
+        "secret" | "pkiCert" => parse_json_call(&json!({ "Data": {} })),
         "key" => go_string(&made_up_key(call, template)),
         "keyOrDefault" => written_argument(call, template, 1)
             .unwrap_or("\"\"")
@@ -194,12 +184,12 @@ pub(super) fn service_name(query: &str) -> &str {
 }
 
 /// Adds a made-up Vault token to a task that needs one.
-fn replace_vault(task: &mut Value, features: &ClusterFeatures, place: &str, changes: &mut Changes) {
+fn replace_vault(task: &mut Value, features: &ClusterFeatures, spot: &Spot, changes: &mut Changes) {
     if task["Vault"].is_null() || features.has_vault() {
         return;
     }
     changes.assume(
-        Spot::new(place, "vault"),
+        spot.join("vault"),
         Fact::Vault,
         "Vault: its token is made up",
     );
@@ -214,9 +204,7 @@ fn replace_vault(task: &mut Value, features: &ClusterFeatures, place: &str, chan
         "EmbeddedTmpl": MADE_UP,
         "ChangeMode": "noop",
     });
-    let mut all = list(task, "Templates").to_vec();
-    all.push(file);
-    task["Templates"] = json!(all);
+    push(&mut task["Templates"], file);
     remove_fields(task, &["Vault"]);
 }
 
@@ -236,10 +224,7 @@ mod tests {
             &mut changes,
         );
         let job = json!({ "ID": "web", "TaskGroups": [{ "Name": "g", "Tasks": [task] }] });
-        let variables = crate::adapt::provided::needed_variables([&crate::adapt::FittedJob {
-            job,
-            ..Default::default()
-        }]);
+        let variables = crate::adapt::provided::needed_variables(&job);
         let notes_as_text = changes
             .differences()
             .iter()

@@ -55,17 +55,9 @@ fn check_static_ports(jobs: &mut [(&str, &mut FittedJob)], features: &ClusterFea
     type User<'f> = (&'f str, BTreeSet<String>, Option<usize>);
     // By the host network and the number.
     let mut users: BTreeMap<_, Vec<User<'_>>> = BTreeMap::new();
-    for (
-        file,
-        FittedJob {
-            job,
-            written,
-            changes,
-            ..
-        },
-    ) in jobs
-    {
-        if job["ID"] != written["ID"] || text(written, "Type").ends_with("batch") {
+    for (file, fitted) in jobs {
+        let (written, changes) = (&fitted.written, &mut fitted.changes);
+        if fitted.job["ID"] != written["ID"] || text(written, "Type").ends_with("batch") {
             continue;
         }
         for group in list(written, "TaskGroups") {
@@ -74,15 +66,11 @@ fn check_static_ports(jobs: &mut [(&str, &mut FittedJob)], features: &ClusterFea
             // Constraints may keep groups apart in production, although our clients satisfy all of them.
             let is_known = features.is_adopted()
                 || list(written, "Constraints").is_empty() && list(group, "Constraints").is_empty();
-            for port in list(&group["Networks"][0], "ReservedPorts")
-                .iter()
-                .filter(|port| {
-                    is_known
-                        && !nodes.is_empty()
-                        && count != Some(0)
-                        && port["IgnoreCollision"] != true
-                })
-            {
+            if !is_known || nodes.is_empty() || count == Some(0) {
+                continue;
+            }
+            let ports = list(&group["Networks"][0], "ReservedPorts");
+            for port in ports.iter().filter(|port| port["IgnoreCollision"] != true) {
                 let number = port["Value"].as_u64().unwrap_or(0);
                 let others = users
                     .entry((text(port, "HostNetwork").to_owned(), number))
@@ -107,30 +95,20 @@ fn check_static_ports(jobs: &mut [(&str, &mut FittedJob)], features: &ClusterFea
 
 /// If the user has named a host volume that no job uses, a job that asks for an unknown one has the wrong name.
 fn check_host_volumes(jobs: &mut [(&str, &mut FittedJob)], features: &ClusterFeatures) {
-    let mut unused: BTreeSet<&str> = features
-        .production
-        .volume_clients
-        .keys()
-        .map(String::as_str)
-        .collect();
-    for group in jobs
-        .iter()
-        .flat_map(|(_, fitted)| list(&fitted.written, "TaskGroups"))
-    {
-        for (_, volume) in group["Volumes"].as_object().into_iter().flatten() {
-            unused.remove(text(volume, "Source"));
+    let mut unused = features.production.volume_clients.clone();
+    for (_, fitted) in &*jobs {
+        for group in list(&fitted.written, "TaskGroups") {
+            for (_, volume) in group["Volumes"].as_object().into_iter().flatten() {
+                unused.remove(text(volume, "Source"));
+            }
         }
     }
     for (_, fitted) in jobs.iter_mut().filter(|_| !unused.is_empty()) {
         for change in fitted.changes.clone().all() {
             if let ChangeKind::Assumption(Fact::HostVolume(name)) = &change.kind {
-                fitted.changes.mistake(
-                    change.spot.clone(),
-                    format!(
-                        "no client has the host volume `{name}`{}",
-                        suggest(name, unused.iter().copied())
-                    ),
-                );
+                let hint = suggest(name, unused.keys().map(String::as_str));
+                let why = format!("no client has the host volume `{name}`{hint}");
+                fitted.changes.mistake(change.spot.clone(), why);
             }
         }
     }
@@ -166,7 +144,7 @@ impl JobsOnCluster {
             let count = if is_system {
                 nodes.len()
             } else {
-                usize::try_from(group["Count"].as_u64().unwrap_or(1)).unwrap_or(usize::MAX)
+                crate::own_job::count(group)
             };
             self.reserve_ports(group, (&nodes, count), port_use, &mut adapted.changes);
         }
@@ -227,21 +205,15 @@ impl JobsOnCluster {
             let users = self.ports.entry(*port).or_default();
             users.push((count, nodes.clone()));
         }
-        let (mut kept_ports, moved_ports): (Vec<Value>, Vec<Value>) =
-            fixed.into_iter().partition(|port| {
-                port["Value"]
-                    .as_u64()
-                    .is_some_and(|value| kept.contains(&value))
-            });
+        let is_kept = |port: &Value| kept.iter().any(|number| port["Value"] == *number);
+        let (mut kept_ports, moved_ports): (Vec<_>, Vec<_>) = fixed.into_iter().partition(is_kept);
         if moved_ports.is_empty() || port_use == PortUse::ClientNetwork {
             return;
         }
         let mut dynamic = list(network, "DynamicPorts").to_vec();
         for mut port in moved_ports {
-            let (label, value) = (
-                text(&port, "Label").to_owned(),
-                port["Value"].as_u64().unwrap_or(0),
-            );
+            let label = text(&port, "Label");
+            let value = port["Value"].as_u64().unwrap_or(0);
             let what =
                 format!("port `{label}`: {value} is in use on the clients, so it gets a free one");
             let spot = Spot::new(&place, &format!("network.port.{label}.static"));
@@ -254,9 +226,10 @@ impl JobsOnCluster {
         }
         if port_use == PortUse::CouldMove {
             // The group now gets a network of its own, so all its ports must be published.
-            for port in kept_ports.iter().cloned().chain(dynamic.clone()) {
-                let label = text(&port, "Label").to_owned();
-                publish(&mut group["Tasks"][0], &label);
+            let task = &mut group["Tasks"][0];
+            remove_fields(&mut task["Config"], &["network_mode"]);
+            for port in kept_ports.iter().chain(&dynamic) {
+                super::containers::publish_port(task, text(port, "Label"));
             }
             for port in &mut kept_ports {
                 if port["To"].as_i64().unwrap_or(0) == 0 {
@@ -282,16 +255,6 @@ impl JobsOnCluster {
             .map(|(count, their_nodes)| their_nodes.intersection(nodes).count().min(*count))
             .sum()
     }
-}
-
-/// Opens a port of a container that no longer uses its client's network.
-fn publish(task: &mut Value, label: &str) {
-    remove_fields(&mut task["Config"], &["network_mode"]);
-    let mut all = list(&task["Config"], "ports").to_vec();
-    if !all.iter().any(|port| port == label) {
-        all.push(json!(label));
-    }
-    task["Config"]["ports"] = json!(all);
 }
 
 /// How a group's programs use their ports.

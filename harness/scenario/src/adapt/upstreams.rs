@@ -3,8 +3,8 @@
 use serde_json::{Value, json};
 
 use super::containers::NETWORK_TASK;
-use super::json::{list, list_mut, services, text};
-use super::tasks::{DOCKER, PROGRAM};
+use super::json::{change_texts, list, list_mut, services, text};
+use super::tasks::{DOCKER, PROGRAM, kept_tasks};
 use super::{Changes, ClusterFeatures, Fact, Spot};
 
 /// The name of the task that replaces the proxy.
@@ -17,12 +17,8 @@ struct Upstream {
 }
 
 fn upstreams(group: &Value) -> Vec<Upstream> {
-    let of_tasks = list(group, "Tasks")
-        .iter()
-        .flat_map(|task| list(task, "Services"));
-    let services = list(group, "Services").iter().chain(of_tasks);
-    let all = services
-        .flat_map(|service| list(&service["Connect"]["SidecarService"]["Proxy"], "Upstreams"));
+    let all = services(group)
+        .flat_map(|(_, service)| list(&service["Connect"]["SidecarService"]["Proxy"], "Upstreams"));
     let mut found: Vec<Upstream> = Vec::new();
     for upstream in all {
         let port = upstream["LocalBindPort"].as_u64().unwrap_or(0);
@@ -64,10 +60,7 @@ pub(super) fn fit(
     changes: &mut Changes,
 ) {
     let all = upstreams(group);
-    let kept_tasks: Vec<&Value> = list(group, "Tasks")
-        .iter()
-        .filter(|task| !replaced.iter().any(|name| name == text(task, "Name")))
-        .collect();
+    let kept_tasks = kept_tasks(group, replaced);
     if all.is_empty() || kept_tasks.is_empty() {
         return;
     }
@@ -158,27 +151,14 @@ fn set_env(group: &mut Value, all: &[Upstream]) {
             ] {
                 // Nomad fills in `env` in a random order, so one of its variables cannot rely on another.
                 for name in [&name, &upstream.service] {
+                    let variable = format!("${{NOMAD_UPSTREAM_{part}_{name}}}");
                     for field in ["Env", "Config"] {
-                        replace_in_texts(
-                            &mut task[field],
-                            &format!("${{NOMAD_UPSTREAM_{part}_{name}}}"),
-                            value,
-                        );
+                        change_texts(&mut task[field], &|text| text.replace(&variable, value));
                     }
                 }
                 task["Env"][format!("NOMAD_UPSTREAM_{part}_{name}")] = json!(value);
             }
         }
-    }
-}
-
-fn replace_in_texts(value: &mut Value, from: &str, to: &str) {
-    let replace = |inner| replace_in_texts(inner, from, to);
-    match value {
-        Value::String(text) => *text = text.replace(from, to),
-        Value::Array(items) => items.iter_mut().for_each(replace),
-        Value::Object(fields) => fields.values_mut().for_each(replace),
-        _ => {}
     }
 }
 

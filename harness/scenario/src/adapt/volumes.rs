@@ -5,10 +5,11 @@
 use rehearse_tools::docker::SHARED_VOLUME;
 use serde_json::{Value, json};
 
-use super::json::{list, list_mut, text};
-use super::places::candidates;
+use super::json::{field_texts, list, list_mut, push, text};
+use super::places::{candidates, has_static_port};
 use super::tasks::DOCKER;
 use super::{Changes, ClusterFeatures, Fact, Spot};
+use crate::own_job::count;
 
 /// Returns whether a client has a group's volume.
 pub(super) fn exists_on_client(volume: &Value, features: &ClusterFeatures) -> bool {
@@ -22,8 +23,6 @@ pub(super) fn fit(
     changes: &mut Changes,
 ) -> Vec<Value> {
     let place = text(group, "Name").to_owned();
-    let count = group["Count"].as_u64().unwrap_or(1);
-    let has_canary = group["Update"]["Canary"].as_u64() > Some(0);
     let Some(Value::Object(volumes)) = group.get_mut("Volumes") else {
         return Vec::new();
     };
@@ -31,53 +30,46 @@ pub(super) fn fit(
     volumes.retain(|name, volume| {
         let stays = exists_on_client(volume, features);
         if !stays {
-            note_missing(
-                volume,
-                &Spot::new(&place, "volume").join(name),
-                (count, has_canary),
-                features,
-                changes,
-            );
             missing.insert(name.clone(), volume.clone());
         }
         stays
     });
+    for (name, volume) in &missing {
+        note_missing(group, name, volume, features, changes);
+    }
     for task in list_mut(group, "Tasks") {
         let of_task = format!("{place}.{}", text(task, "Name"));
         let Some(Value::Array(mounts)) = task.get_mut("VolumeMounts") else {
             continue;
         };
-        let mut others = Vec::new();
-        mounts.retain(|mount| match missing.get(text(mount, "Volume")) {
-            Some(volume) => {
-                others.push((mount.clone(), volume.clone()));
-                false
-            }
-            None => true,
-        });
+        let is_missing = |mount: &mut Value| missing.contains_key(text(mount, "Volume"));
+        let others: Vec<Value> = mounts.extract_if(.., is_missing).collect();
         // Tasks without a container that need a volume were already replaced, and the replacement does not
         // need it.
         if text(task, "Driver") != DOCKER {
             continue;
         }
-        for (mount, volume) in others {
-            add_docker_volume(task, &mount, &volume, &of_task, changes);
+        for mount in others {
+            let volume = &missing[text(&mount, "Volume")];
+            add_docker_volume(task, &mount, volume, &of_task, changes);
         }
     }
     missing
-        .into_iter()
-        .map(|(_, volume)| volume)
+        .into_values()
         .filter(|volume| volume["Type"] == "host")
         .collect()
 }
 
 fn note_missing(
+    group: &Value,
+    name: &str,
     volume: &Value,
-    spot: &Spot,
-    (count, has_canary): (u64, bool),
     features: &ClusterFeatures,
     changes: &mut Changes,
 ) {
+    let spot = Spot::new(text(group, "Name"), "volume").join(name);
+    let count = count(group);
+    let has_canary = group["Update"]["Canary"].as_u64() > Some(0);
     let source = text(volume, "Source").to_owned();
     if volume["Type"] != "host" {
         if volume["AccessMode"] == "single-node-writer" && count > 1 && volume["PerAlloc"] != true {
@@ -107,10 +99,8 @@ pub(super) fn bind_to_clients(
     features: &ClusterFeatures,
     changes: &mut Changes,
 ) {
-    let is_apart = wants_distinct_hosts(job)
-        || wants_distinct_hosts(group)
-        || !list(&group["Networks"][0], "ReservedPorts").is_empty();
-    let count = usize::try_from(group["Count"].as_u64().unwrap_or(1)).unwrap_or(usize::MAX);
+    let is_apart =
+        wants_distinct_hosts(job) || wants_distinct_hosts(group) || has_static_port(group);
     let ids = candidates(job, group, features);
     let nodes = features.nodes.iter().filter(|node| ids.contains(&node.id));
     let mut names: Vec<String> = nodes.map(|node| node.name.clone()).collect();
@@ -118,7 +108,7 @@ pub(super) fn bind_to_clients(
     for volume in volumes {
         let source = text(volume, "Source");
         let wanted = if is_apart || volume["PerAlloc"] == true {
-            count
+            count(group)
         } else {
             1
         };
@@ -134,16 +124,13 @@ pub(super) fn bind_to_clients(
             "host volume `{source}`: on {clients} (`--host-volume {source}=CLIENTS` changes that)"
         );
         changes.harmless(text(group, "Name"), what);
-        let mut all = list(group, "Constraints").to_vec();
-        all.push(json!({ "LTarget": "${node.unique.name}", "Operand": "set_contains_any", "RTarget": clients }));
-        group["Constraints"] = json!(all);
+        let constraint = json!({ "LTarget": "${node.unique.name}", "Operand": "set_contains_any", "RTarget": clients });
+        push(&mut group["Constraints"], constraint);
     }
 }
 
 fn wants_distinct_hosts(job_or_group: &Value) -> bool {
-    list(job_or_group, "Constraints")
-        .iter()
-        .any(|constraint| constraint["Operand"] == "distinct_hosts")
+    field_texts(job_or_group, "Constraints", "Operand").any(|operand| operand == "distinct_hosts")
 }
 
 /// Returns the mounts of the volumes to which a container can write.
@@ -191,11 +178,9 @@ fn add_docker_volume(
         "target": text(mount, "Destination"),
         "readonly": read_only,
     });
-    let config = &mut task["Config"];
-    let mut all = list(config, "mount").to_vec();
-    if config["mount"].is_object() {
-        all.push(config["mount"].clone());
+    let mounts = &mut task["Config"]["mount"];
+    if mounts.is_object() {
+        *mounts = json!([mounts]);
     }
-    all.push(new);
-    config["mount"] = json!(all);
+    push(mounts, new);
 }
